@@ -10,9 +10,7 @@ sealed record BucketFailure(string Tenant, string Problem, DateTimeOffset Since,
     internal DateTimeOffset RetryAt { get; init; }
 }
 
-/// <summary>
-/// Tracks the tenants whose writes fail while InfluxDB is otherwise healthy, for <c>/health</c> and the log.
-/// </summary>
+/// <summary>Tracks InfluxDB write failures of individual tenants, for <c>/health</c> and the log.</summary>
 sealed class BucketFailures(TimeProvider clock, ILogger<BucketFailures> log)
 {
     /// <summary>How long a transient failure of one tenant's bucket may block the points of all tenants.</summary>

@@ -6,8 +6,8 @@ using Pipeline.Processors.AnalysisJobs;
 namespace Pipeline.Processors;
 
 /// <summary>
-/// The settings of a consumed topic. Kafka doesn't record who produced a record, so they specify the tenant and whether
-/// headers are trusted.
+/// The settings of a consumed topic. They specify the tenant and whether headers are trusted, because Kafka doesn't
+/// identify a record's producer.
 /// </summary>
 public sealed class TopicOptions
 {
@@ -97,8 +97,8 @@ public sealed class KafkaOptions : IValidatableObject
         RequestTopics.Count > 0 ? RequestTopics : [new TopicOptions { Name = Topics.AnalysisRequests }];
 
     /// <summary>
-    /// Returns the topics that a process with these roles creates at startup and checks for its health. The names are
-    /// distinct, because librdkafka crashes the process if a request creates the same topic twice.
+    /// Returns the topics that a process with these roles creates and monitors. The names are distinct, because
+    /// librdkafka crashes the process if a request creates the same topic twice.
     /// </summary>
     public IReadOnlyList<string> NamesFor(IReadOnlySet<string> roles) =>
         [
@@ -157,8 +157,8 @@ public sealed class KafkaOptions : IValidatableObject
             QueuedMaxMessagesKbytes = 1024,
             // How soon the client fetches again after its queue was full. The default of 1 s leaves the consumer idle.
             FetchQueueBackoffMs = 5,
-            // Pausing a partition discards what was fetched for it, so one fetch should fit into its queue, decompressed.
-            // The client limits a whole fetch to its own queue's size. A larger record is still fetched.
+            // Pausing a partition discards its fetched data, so a decompressed fetch should fit the partition's queue.
+            // The client limits a whole fetch to the size of its prefetch queue. A larger record is still fetched.
             MaxPartitionFetchBytes = 256 * 1024,
             FetchMinBytes = linger > TimeSpan.Zero ? 128 * 1024 : 1,
             FetchWaitMaxMs = linger > TimeSpan.Zero ? (int)Math.Ceiling(Math.Min(linger.TotalMilliseconds, 50)) : 50,

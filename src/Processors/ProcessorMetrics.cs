@@ -167,9 +167,7 @@ sealed class ProcessorMetrics
             _records.Record(records, Label("road", consumer));
     }
 
-    /// <summary>
-    /// Publishes the dead-letter counters as 0, so that <c>increase()</c> sees the first dead letter.
-    /// </summary>
+    /// <summary>Publishes the dead-letter counters as 0, so <c>increase()</c> sees their first increment.</summary>
     public void InitializeCounters()
     {
         foreach (var reason in Enum.GetValues<FaultReason>())
@@ -248,7 +246,6 @@ sealed class ProcessorMetrics
             _skipped.Add(points, Label("road", consumer), Label("reason", "beyond_retention"));
     }
 
-    /// <summary>Counts points that were skipped because their tenant has no usable bucket.</summary>
     public void CountWithoutBucket(string consumer, int points) =>
         _skipped.Add(points, Label("road", consumer), Label("reason", "no_bucket"));
 

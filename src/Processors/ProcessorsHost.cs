@@ -89,8 +89,8 @@ static class ProcessorsHost
     public static void AddProcessors(this WebApplicationBuilder builder)
     {
         var (services, configuration) = (builder.Services, builder.Configuration);
-        // The roles are needed before the options are validated. Read only this setting, so that errors in the others
-        // are reported by the normal validation.
+        // The roles are needed before the options are validated. Read only this setting, so that the normal validation
+        // reports errors in other settings.
         var configuredRoles = configuration[$"{ProcessorsOptions.Section}:{nameof(ProcessorsOptions.Roles)}"];
         var roles = (
             configuredRoles is null ? new ProcessorsOptions() : new ProcessorsOptions { Roles = configuredRoles }

@@ -12,11 +12,12 @@ namespace Pipeline.Processors;
 /// </summary>
 sealed class TenantPointWriter(InfluxWriter influx, PointBuckets buckets, BucketFailures failures)
 {
-    /// <summary>The shared key of all tenants that exceed the limit on buckets. Their number is unbounded.</summary>
+    /// <summary>One key for all tenants beyond the bucket limit, because their number is unbounded.</summary>
     const string OverLimitKey = "*";
 
     /// <summary>
-    /// Less than the margin that <see cref="Operations.Erasure.InfluxErasureTarget"/> adds to the write timeout.
+    /// The time limit for creating a missing bucket and starting the write again. It is less than the margin that
+    /// <see cref="Operations.Erasure.InfluxErasureTarget"/> adds to the write timeout.
     /// </summary>
     static readonly TimeSpan ImmediateRetryWindow = TimeSpan.FromSeconds(4);
 
@@ -73,8 +74,8 @@ sealed class TenantPointWriter(InfluxWriter influx, PointBuckets buckets, Bucket
             if (e.Status == HttpStatusCode.NotFound)
             {
                 if (await influx.EnsureBucketAsync(tenant, cancellationToken) is not { } createError)
-                    // An erasure waits for only one write plus a few seconds. After that, the whole batch must be
-                    // retried.
+                    // An erasure waits for only one write timeout plus a few seconds. If this write could finish later
+                    // than that, retry the whole batch instead.
                     return Stopwatch.GetElapsedTime(startedAt) < ImmediateRetryWindow
                         ? new(await influx.WriteAsync(tenant, lines, cancellationToken))
                         : throw new InfluxUnavailableException(

@@ -29,7 +29,7 @@ sealed class JobAdmitter(JobClaims claims, DeadLetterStore deadLetters, ResultPr
                     .. await AdmitAsync(jobs[..(jobs.Count / 2)], cancellationToken),
                     .. await AdmitAsync(jobs[(jobs.Count / 2)..], cancellationToken),
                 ];
-            // If only the algorithm's name is the cause, the job gets its row and ends in the usual way.
+            // PostgreSQL may have rejected only the algorithm's name, so retry with that name escaped.
             var algorithm = StorableText.EscapeName(only.Job.Algorithm);
             if (algorithm != only.Job.Algorithm)
                 return await AdmitAsync(

@@ -6,7 +6,7 @@ using Pipeline.Sinks.AnalysisJobs;
 
 namespace Pipeline.Processors.AnalysisJobs;
 
-/// <summary>The failpoints of a job.</summary>
+/// <summary>The fault injection points in the handling of a job.</summary>
 public enum RequestPoint
 {
     RequestsAdmitted,
@@ -49,8 +49,8 @@ sealed class JobBatchHandler(
         var triage = new JobTriage();
         try
         {
-            // 1. Give each request a row, and skip those that are finished or conflicting. After a crash between here
-            // and step 3, the next reader finds the jobs interrupted and runs each in isolation.
+            // 1. Insert a row for each job, and skip finished or conflicting jobs. After a crash between here and step
+            // 3, the partition's next owner runs each interrupted job in isolation.
             var admissions = await AdmitAsync(requests, cancellationToken);
             requests = [.. admissions.Where(a => a.Admission is not null).Select(a => a.Request)];
             foreach (var (request, admission) in admissions)
@@ -61,7 +61,7 @@ sealed class JobBatchHandler(
             // 2. Run the short jobs, a few at a time.
             _completed.Remove(triage.Runnable.Select(r => r.Job.Key));
             await RunAsync(triage, cancellationToken);
-            // 3. Produce the results. After a crash here, results-postgres finishes the rows, and the jobs are skipped.
+            // 3. Produce the results. After a crash here, results-postgres stores them, and the jobs are skipped.
             await results.ProduceAsync(triage.Results, cancellationToken);
             _completed.Add(triage.Results.Select(a => a.Key));
             _failpoint?.Invoke(RequestPoint.ResultsProduced);
@@ -72,8 +72,8 @@ sealed class JobBatchHandler(
         }
         catch
         {
-            // Release the jobs, so that the next reader doesn't suspect them of a crash. An admission that failed may
-            // still have been committed.
+            // Release the jobs, so that they aren't suspected of causing a crash. This is needed even if step 1 failed,
+            // because its transaction may have committed.
             await claims.TryReleaseAsync(requests);
             throw;
         }
@@ -122,8 +122,8 @@ sealed class JobBatchHandler(
     }
 
     /// <summary>
-    /// Requests with the same id are admitted one after another. The row belongs to one of them, and the others are
-    /// conflicts or duplicates.
+    /// Admits the requests. If several share an id, they are admitted sequentially, so that one owns the job's row and
+    /// the others are conflicts or duplicates.
     /// </summary>
     async Task<List<(JobRecord Request, Admission? Admission)>> AdmitAsync(
         IReadOnlyList<JobRecord> requests,

@@ -18,14 +18,11 @@ sealed class JobExecutor(
 
     readonly ConcurrencyLimiter _isolation = new(int.MaxValue);
 
-    /// <summary>
-    /// How long a job that was estimated to be short may block its partition. If it takes longer, the estimate was
-    /// wrong.
-    /// </summary>
+    /// <summary>How long a job that was estimated to be short may block its partition.</summary>
     public TimeSpan InlineTimeout =>
         settings.LongFrom * 10 > TimeSpan.FromSeconds(1) ? settings.LongFrom * 10 : TimeSpan.FromSeconds(1);
 
-    /// <summary>Jobs that are estimated to take longer don't run on their partition.</summary>
+    /// <summary>The estimated duration above which a job doesn't run on its partition's worker.</summary>
     public TimeSpan LongJobThreshold => settings.LongFrom;
 
     public bool HasCapacity => engine.HasCapacity;

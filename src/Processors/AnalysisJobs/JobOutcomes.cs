@@ -65,12 +65,10 @@ static class JobOutcomes
             }
         );
 
-    /// <summary>The prefix of the engine's codes. Other failures have the consumer's name as their prefix.</summary>
+    /// <summary>Precedes the engine's error codes. Other fingerprints start with the consumer's name.</summary>
     const string EngineFingerprintPrefix = "engine:";
 
-    /// <summary>
-    /// Describes an engine fault in the terms of all dead letters, with the engine's code as the fingerprint.
-    /// </summary>
+    /// <summary>Converts an engine fault to a failure cause, with the error code as its fingerprint.</summary>
     public static FailureCause ToCause(AnalysisFault fault, AnalysisRequest? request) =>
         new(
             request is null ? "receiving" : "processing",

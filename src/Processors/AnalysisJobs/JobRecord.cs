@@ -12,7 +12,7 @@ namespace Pipeline.Processors.AnalysisJobs;
 /// <param name="Request">Null if there is a fault.</param>
 sealed record JobRecord(FailedRecord Record, NewJob Job, AnalysisRequest? Request, AnalysisFault? Fault)
 {
-    /// <summary>Whether the job takes too long to run on its partition.</summary>
+    /// <summary>Whether the job takes too long to run on its partition's worker.</summary>
     public bool IsLong { get; init; }
 
     /// <summary>The placeholder cause of a message that hasn't failed yet.</summary>
@@ -51,9 +51,7 @@ sealed record JobRecord(FailedRecord Record, NewJob Job, AnalysisRequest? Reques
     /// Parses the request. An unexpected exception becomes a fault, because it would otherwise also break all other
     /// code that parses these bytes, including dead-letter handling.
     /// </summary>
-    /// <param name="value">
-    /// The record's value. It is replaced by the request if that is in an envelope, so that both have the same digest.
-    /// </param>
+    /// <param name="value">The record's value. Any envelope is removed, so it doesn't affect the digest.</param>
     static AnalysisFault? ReadValue(FailedRecord record, ref byte[] value, out AnalysisRequest? request)
     {
         try
@@ -88,9 +86,7 @@ sealed record JobRecord(FailedRecord Record, NewJob Job, AnalysisRequest? Reques
             : null;
     }
 
-    /// <summary>
-    /// Gets the tenant from the header if the topic's headers are trusted, and otherwise from the topic.
-    /// </summary>
+    /// <summary>Gets the tenant from a trusted header, or else from the topic's settings.</summary>
     /// <returns>False if a trusted header is unreadable, so that the tenant is unknown.</returns>
     public static bool TryGetTenant(TopicOptions topic, Confluent.Kafka.Headers? headers, out string tenant)
     {

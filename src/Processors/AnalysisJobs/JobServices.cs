@@ -28,7 +28,7 @@ static class JobServices
             p.GetRequiredService<AnalysisSettings>().Lease
         )
         {
-            // Without RabbitMQ there is no isolation message that could be lost, so this never needs to expire.
+            // Without RabbitMQ, no isolation message can be lost, so the window never needs to expire.
             IsolationWindow = withRabbitMq ? TimeSpan.FromMinutes(10) : TimeSpan.FromDays(3650),
         });
         services.AddSingleton<JobClaims>().AddSingleton<JobAdmitter>().AddSingleton<JobAbandoner>();
@@ -42,7 +42,6 @@ static class JobServices
         services.AddSingleton<IJobTopics, KafkaJobTopics>().AddJobReplays(ProcessName.Create());
     }
 
-    /// <summary>Adds the schedules role.</summary>
     public static void AddScheduledJobs(this IServiceCollection services, IReadOnlySet<string> roles, bool withInflux)
     {
         services.TryAddSingleton<TopicProducer>();

@@ -5,12 +5,12 @@ using Pipeline.Processors.Retries;
 
 namespace Pipeline.Processors.AnalysisJobs;
 
-/// <summary>Sorts the jobs of a batch by what must happen to them next.</summary>
+/// <summary>Groups the jobs of a batch by their next step.</summary>
 sealed class JobTriage
 {
     public List<JobRecord> Runnable { get; } = [];
 
-    /// <summary>Jobs that take too long to run on a partition.</summary>
+    /// <summary>Jobs that take too long to run on a partition's worker.</summary>
     public List<JobRecord> LongJobs { get; } = [];
 
     /// <summary>
@@ -71,7 +71,7 @@ sealed class JobTriage
             fault.Reason == AnalysisFaultCode.Timeout
             && request.Request!.Options.TimeoutMs > timeout.TotalMilliseconds
         )
-            // It was wrongly estimated to be short and didn't get its full timeout, so this isn't an attempt.
+            // The job was wrongly estimated to be short and didn't get its full timeout, so no attempt is counted.
             LongJobs.Add(request);
         else if (fault.Reason != AnalysisFaultCode.Cancelled)
             Failed.Add((request, JobOutcomes.ToCause(fault, request.Request)));

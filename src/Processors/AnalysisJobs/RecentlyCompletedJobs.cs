@@ -3,8 +3,8 @@ using Pipeline.Sinks.AnalysisJobs;
 namespace Pipeline.Processors.AnalysisJobs;
 
 /// <summary>
-/// The jobs whose results this process produced most recently. Until results-postgres stores a result, the job's row
-/// still says running, so a request that is read again would run a second time.
+/// Remembers the jobs whose results this process produced recently, so that a redelivered request doesn't run twice. A
+/// job's row stays in the running state until results-postgres has stored the result.
 /// </summary>
 sealed class RecentlyCompletedJobs(int capacity = 20_000)
 {

@@ -25,10 +25,7 @@ sealed class RequestsProcessor(
 
     public IReadOnlyList<string> TopicNames { get; } = [.. kafka.Requests.Select(t => t.Name)];
 
-    /// <summary>
-    /// Zero, because a client is waiting for each job. Under load, the records that arrive during one batch form the
-    /// next.
-    /// </summary>
+    /// <summary>Zero, because clients are waiting. Under load, records still accumulate into batches.</summary>
     public TimeSpan? Linger => TimeSpan.Zero;
 
     public int? MaxConcurrentBatches => settings.ConcurrentBatchesMax;
@@ -65,10 +62,7 @@ sealed class RequestsPartition(
     TimeProvider clock
 ) : IPartitionProcessor
 {
-    /// <summary>
-    /// The number of jobs that share database round trips. More would delay the first results and hold more of them in
-    /// memory.
-    /// </summary>
+    /// <summary>Jobs per database round trip. More would delay the first results and use more memory.</summary>
     const int BatchSize = 64;
 
     ConsumerPartition? _partition;

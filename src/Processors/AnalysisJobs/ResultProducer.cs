@@ -8,7 +8,7 @@ namespace Pipeline.Processors.AnalysisJobs;
 /// <param name="Trace">The request's <c>traceparent</c>.</param>
 readonly record struct TracedResult(JobKey Key, byte[] Result, byte[]? Trace);
 
-/// <summary>Produces results to their topic. A result that is too large for it is replaced by an error.</summary>
+/// <summary>Produces job results. A result that exceeds the topic's size limit is replaced by an error.</summary>
 sealed class ResultProducer(TopicProducer producer, TopicConfigReader topics, KafkaOptions kafka)
 {
     /// <inheritdoc cref="TopicProducer.ProduceAsync"/>
@@ -22,7 +22,8 @@ sealed class ResultProducer(TopicProducer producer, TopicConfigReader topics, Ka
             topic,
             (await topics.ReadCachedAsync(topic, cancellationToken)).MaxBatchBytes
         );
-        // Only a huge tenant name makes an error too large. PostgreSQL rejects such a job, so it has a dead letter.
+        // An error that is still too large is dropped. That takes a huge tenant name, which PostgreSQL rejects, so the
+        // job already has a dead letter.
         await producer.TryProduceAsync(
             topic,
             [.. tooLarge.Select(m => CreateMessage(ToTooLargeError(messages[m], limit)))],

@@ -87,7 +87,7 @@ sealed class ResultsPartition(
         );
         var stored = await WriteAsync(results, cancellationToken);
         await deadLetterStore.WriteAsync(_partition!, deadLetters, cancellationToken);
-        // Verify last, so that a PostgreSQL replica whose history has these offsets also has their results. This is
+        // Verify last, so that a PostgreSQL replica never has the records' checksums without their results. This is
         // safe because a result is valid in any generation of the partition.
         await Verifier.VerifyAsync(batch, cancellationToken);
         metrics.CountResults("stored", stored);
@@ -121,7 +121,7 @@ sealed class ResultsPartition(
             {
                 if (result.Error is { } error && StorableText.Escape(error) is var escaped && escaped != error)
                     return await WriteAsync([new(result with { Error = escaped }, record)], cancellationToken);
-                // The job's id or tenant can't be stored, so it has no row to finish. It already has a dead letter.
+                // PostgreSQL rejects the job's id or tenant, so the job has no row, and already has a dead letter.
                 if (result is { Error.Code: StoreRefusedCode, Result: null, Metadata: null })
                     return 0;
                 var deadLetter = CreateDeadLetter(record, result.Key.Tenant, FaultReason.StoreRefused, e.Message);
@@ -135,10 +135,7 @@ sealed class ResultsPartition(
         }
     }
 
-    /// <summary>
-    /// Replaces a result that PostgreSQL rejected with an error. Of the original text, only the id and the tenant
-    /// remain.
-    /// </summary>
+    /// <summary>Converts a rejected result to an error, keeping only the job's id and tenant.</summary>
     static JobResult ToRejectionError(JobResult result, Exception e) =>
         result with
         {

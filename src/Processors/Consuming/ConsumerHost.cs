@@ -7,7 +7,7 @@ namespace Pipeline.Processors.Consuming;
 
 /// <summary>
 /// Runs the poll thread and partition workers of one processor, and shuts them down gracefully. If the Kafka client is
-/// stuck, they are shut down in the same way and restarted with a new client.
+/// stuck, the host restarts them with a new client.
 /// </summary>
 sealed class ConsumerHost(
     IProcessor processor,
@@ -39,7 +39,7 @@ sealed class ConsumerHost(
 
     public GroupState Group => _poller?.Group ?? GroupState.Unknown;
 
-    /// <summary>The auto-tuner may change the option while the consumer runs.</summary>
+    /// <summary>The current limit, which the auto-tuner may change while the consumer runs.</summary>
     public int MaxConcurrentBatches => processor.MaxConcurrentBatches ?? options.ConcurrentBatchesMax;
 
     public ServerWaits Waits { get; } = new(clock);
@@ -78,7 +78,10 @@ sealed class ConsumerHost(
             _recreateClient = new();
     }
 
-    /// <summary>A client that is being replaced counts as joining, so it isn't reported as recovered.</summary>
+    /// <summary>
+    /// Lists pending operations for the watchdog. A client that is being replaced counts as joining its group, so it
+    /// isn't reported as recovered.
+    /// </summary>
     IEnumerable<ClientWait> GetWaits() =>
         _poller?.Progress.GetWaits(_recreateClient.IsCancellationRequested ? GroupState.Unknown : Group, Workers) ?? [];
 
@@ -136,9 +139,7 @@ sealed class ConsumerHost(
         }
     }
 
-    /// <summary>
-    /// Leaves the consumer group, with a timeout. If the broker hangs, it removes this member when the session expires.
-    /// </summary>
+    /// <summary>Leaves the consumer group. If that times out, the membership expires with the session.</summary>
     async Task LeaveGroupAsync(RecordPoller poller)
     {
         var leaving = Task.Run(

@@ -52,7 +52,7 @@ static class ConsumingServices
                 topics.Count > 0 && topics.TrueForAll(t => t[nameof(TopicOptions.TrustHeaders)] is { Length: > 0 })
             );
 
-    /// <summary>Adds a hosted service that runs this processor in its own consumer group.</summary>
+    /// <summary>Adds a hosted service that runs the processor in its own consumer group.</summary>
     public static void AddConsumer<T>(this IServiceCollection services)
         where T : class, IProcessor
     {

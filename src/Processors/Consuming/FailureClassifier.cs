@@ -15,9 +15,7 @@ public enum FailureKind
     /// <summary>The record can never be stored. It becomes a dead letter immediately, without a retry.</summary>
     Invalid,
 
-    /// <summary>
-    /// The partition has another owner, or the outcome of a commit is unknown. The worker reacquires the partition.
-    /// </summary>
+    /// <summary>The partition must be reacquired, because it has a new owner or a commit is in doubt.</summary>
     Fenced,
 
     /// <summary>

@@ -34,8 +34,5 @@ sealed class FailureLimit(int maxFailures, TimeProvider clock)
     }
 }
 
-/// <summary>
-/// Thrown when so many records fail that the processor must be the cause. The process stops without committing the
-/// batch.
-/// </summary>
+/// <summary>Thrown if too many records fail. The process stops without committing the batch.</summary>
 public sealed class ProcessorFaultyException(string message, Exception inner) : Exception(message, inner);

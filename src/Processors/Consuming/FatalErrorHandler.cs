@@ -5,7 +5,6 @@ namespace Pipeline.Processors.Consuming;
 /// <summary>Stops the process after an error that retrying can't fix.</summary>
 sealed class FatalErrorHandler(IHostApplicationLifetime lifetime, ILogger<FatalErrorHandler> log)
 {
-    /// <summary>Returns the handler for a consumer's fatal errors.</summary>
     public Action<Exception> ForConsumer(string consumer) =>
         e =>
         {

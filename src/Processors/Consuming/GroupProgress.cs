@@ -28,7 +28,7 @@ sealed class GroupProgress(ConsumerConfig config, string topic)
 
     public IEnumerable<ClientWait> GetWaits(GroupState group, IEnumerable<PartitionWorker> workers)
     {
-        // A dead member delays a rebalance until its session ends.
+        // Allow extra time, because a dead member delays a rebalance until its session expires.
         if (group.IsJoining)
             return
             [

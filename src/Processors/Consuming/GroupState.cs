@@ -51,9 +51,7 @@ sealed record GroupState(string JoinState, long Rebalances, int Assigned, string
             }
             : this;
 
-    /// <summary>
-    /// Returns the state after a statistics report. A rejection is kept until the consumer has joined.
-    /// </summary>
+    /// <summary>Applies a statistics report. A rejection is kept until the consumer has joined.</summary>
     public GroupState Apply(string statistics) =>
         Parse(statistics) is { } next
             ? next with

@@ -9,7 +9,7 @@ interface IProcessor
     /// <summary>The processor's role. It is also the label of its metrics and its default group name.</summary>
     string Name { get; }
 
-    /// <summary>The consumer group's name without the prefix. Processors that share a name override it.</summary>
+    /// <summary>The consumer group's name without the prefix. Override it if processors share a name.</summary>
     string Group => Name;
 
     IReadOnlyList<string> TopicNames { get; }
@@ -46,10 +46,7 @@ interface IProcessor
 /// </summary>
 interface IPartitionProcessor : IAsyncDisposable
 {
-    /// <summary>
-    /// Takes ownership of the partition and returns the first offset to consume. The worker calls it again after every
-    /// failure.
-    /// </summary>
+    /// <summary>Takes ownership of the partition and returns its start offset. Repeated after a failure.</summary>
     /// <exception cref="PartitionMismatchException">The partition must stop until an operator resumes it.</exception>
     Task<long> AcquireAsync(CancellationToken cancellationToken);
 

@@ -8,9 +8,7 @@ namespace Pipeline.Processors.Consuming;
 /// </summary>
 interface IRecordSource
 {
-    /// <summary>
-    /// Starts filling the worker's queue from this offset. The worker must have acquired the partition.
-    /// </summary>
+    /// <summary>Starts filling the worker's queue from this offset, once the partition is acquired.</summary>
     void Start(PartitionWorker worker, long offset);
 
     /// <summary>

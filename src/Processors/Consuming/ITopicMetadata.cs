@@ -5,7 +5,7 @@ namespace Pipeline.Processors.Consuming;
 /// <summary>Reads topic ids, offset ranges and partition counts from Kafka or from the simulator.</summary>
 interface ITopicMetadata
 {
-    /// <summary>Returns the topic's id. It always comes from a request that is sent after this call starts.</summary>
+    /// <summary>Returns the topic's id from a request that is sent after this call starts.</summary>
     /// <exception cref="TopicUnavailableException">The topic is missing, or the cluster doesn't respond.</exception>
     Task<string> ReadIdAsync(string topic);
 

@@ -84,8 +84,7 @@ sealed class KafkaTopicMetadata(
         }
         catch (Exception e) when (e is KafkaException or TimeoutException)
         {
-            // The client caches each partition's leader, and keeps calling a former leader until its metadata is
-            // refreshed.
+            // Refresh the metadata, or the client would keep calling a former leader that it has cached.
             await Task.Run(() => RefreshLeaders(partition.Topic));
             throw new TopicUnavailableException($"{partition.Topic}[{partition.Partition.Value}]: {GetReason(e)}", e);
         }
@@ -129,7 +128,7 @@ sealed class KafkaTopicMetadata(
         {
             return (await describer.ReadIdsAsync([topic], Timeout, CancellationToken.None))[topic];
         }
-        // The client is disposed only during shutdown, so that must not be a fatal error.
+        // ObjectDisposedException occurs only during shutdown, so it must not be fatal.
         catch (Exception e) when (e is KafkaException or ObjectDisposedException)
         {
             throw new TopicUnavailableException($"{topic}: {e.Message}", e);

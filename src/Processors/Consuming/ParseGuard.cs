@@ -5,7 +5,7 @@ namespace Pipeline.Processors.Consuming;
 
 /// <summary>
 /// Guards the code that parses records, which may throw, hang or crash the process. All consumers share the guard,
-/// because a poison record in one of them crashes them all.
+/// because one consumer's poison record crashes the whole process.
 /// </summary>
 sealed class ParseGuard(ConcurrencyLimiter limiter, ProcessingDeadline deadline, FailureLimit failures)
 {
@@ -19,8 +19,8 @@ sealed class ParseGuard(ConcurrencyLimiter limiter, ProcessingDeadline deadline,
         );
 
     /// <summary>
-    /// Creates a guard for a replay. It shares the permits and the deadline, but tracks suspected partitions
-    /// separately. It has no failure limit, because a replay can read years of failing records within a minute.
+    /// Creates a guard for a replay. The new guard shares the permits and the deadline, but not the suspected
+    /// partitions. It has no failure limit, because a replay can read years of failing records within a minute.
     /// </summary>
     public ParseGuard ForReplay(TimeProvider clock) => new(limiter, deadline, new FailureLimit(int.MaxValue, clock));
 

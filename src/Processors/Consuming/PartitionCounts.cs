@@ -6,12 +6,8 @@ namespace Pipeline.Processors.Consuming;
 /// <param name="HandedOver">Records that were published to RabbitMQ to be processed later.</param>
 /// <param name="HalvedWrites">Writes that were split in half because the database rejected them.</param>
 /// <param name="LostOffsets">Offsets that Kafka deleted before this consumer read them.</param>
-/// <param name="UntrustedHeaders">
-/// Records whose <c>ingest</c> header was ignored, because their topic's headers are not trusted.
-/// </param>
-/// <remarks>
-/// The type is immutable and only the worker replaces it, so other threads never see a partial update.
-/// </remarks>
+/// <param name="UntrustedHeaders">Records whose <c>ingest</c> header was ignored as untrusted.</param>
+/// <remarks>Only the worker replaces this immutable value, so other threads never see a partial update.</remarks>
 public sealed record PartitionCounts(
     long DeadLetters = 0,
     long Duplicates = 0,

@@ -10,9 +10,7 @@ namespace Pipeline.Processors.Consuming;
 /// </summary>
 sealed class PartitionQueue(int maxRecords, long maxBytes, TimeProvider clock)
 {
-    /// <summary>
-    /// The approximate memory that a record needs in addition to its value, for its key, headers and objects.
-    /// </summary>
+    /// <summary>The approximate memory for a record's key, headers and objects.</summary>
     public const int RecordOverheadBytes = 700;
 
     readonly Lock _sync = new();
@@ -97,9 +95,7 @@ sealed class PartitionQueue(int maxRecords, long maxBytes, TimeProvider clock)
     /// <returns>The offset to seek to.</returns>
     public long Rewind() => _overlap.Rewind();
 
-    /// <summary>
-    /// Signals that the partition can't be read from the current offset, so the worker must reacquire it.
-    /// </summary>
+    /// <summary>Makes the worker reacquire the partition, because the current offset is unreadable.</summary>
     public void MarkUnreadable()
     {
         lock (_sync)
@@ -109,7 +105,7 @@ sealed class PartitionQueue(int maxRecords, long maxBytes, TimeProvider clock)
         }
     }
 
-    /// <summary>Throws this exception to the worker after it has taken all queued records.</summary>
+    /// <summary>Makes the queue throw this exception once the worker has taken all queued records.</summary>
     public void FailWhenDrained(Exception failure)
     {
         lock (_sync)
@@ -128,9 +124,7 @@ sealed class PartitionQueue(int maxRecords, long maxBytes, TimeProvider clock)
         }
     }
 
-    /// <summary>
-    /// The timestamp of the oldest queued record in Unix milliseconds, or null if the queue is empty.
-    /// </summary>
+    /// <summary>The Unix timestamp of the oldest queued record, or null if the queue is empty.</summary>
     public long? OldestTimestampMs
     {
         get
@@ -149,9 +143,7 @@ sealed class PartitionQueue(int maxRecords, long maxBytes, TimeProvider clock)
         }
     }
 
-    /// <summary>
-    /// Waits until there are offsets to process, and then up to <paramref name="linger"/> for a full batch.
-    /// </summary>
+    /// <summary>Waits for offsets to process, then up to <paramref name="linger"/> for a full batch.</summary>
     /// <exception cref="TopicUnavailableException">The partition has to be acquired again.</exception>
     public async Task WaitForBatchAsync(
         int maxBatchRecords,

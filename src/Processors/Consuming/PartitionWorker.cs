@@ -47,10 +47,7 @@ sealed class PartitionWorker(
     /// <summary>The error that is blocking the partition, or null while it is running.</summary>
     public string? LastError { get; private set; }
 
-    /// <summary>
-    /// The failures since the partition was assigned. They are kept after recovery, so that brief failures stay
-    /// visible.
-    /// </summary>
+    /// <summary>All failures since the partition was assigned, so that brief ones stay visible.</summary>
     public PartitionFailures Failures { get; private set; } = new(0, null, null);
 
     /// <summary>Whether every attempt has failed for two minutes. The host is then unhealthy.</summary>
@@ -62,10 +59,7 @@ sealed class PartitionWorker(
     /// <summary>The time spent processing batches.</summary>
     public BusyTime Busy { get; } = new(settings.Clock);
 
-    /// <summary>
-    /// The timestamp of the oldest record that is queued or being processed, in Unix milliseconds, or null if there is
-    /// none.
-    /// </summary>
+    /// <summary>The Unix timestamp of the oldest record that is queued or being processed, if any.</summary>
     public long? OldestTimestampMs => _batchTimestampMs ?? Queue.OldestTimestampMs;
 
     public long NextOffset { get; private set; }
@@ -76,7 +70,7 @@ sealed class PartitionWorker(
     /// <summary>Whether <see cref="NextOffset"/> is known. It stays true after the first acquisition.</summary>
     public bool HasOffset { get; private set; }
 
-    /// <summary>Records that the client has started fetching from the acquired offset.</summary>
+    /// <summary>Called when the client has started fetching from the acquired offset.</summary>
     public void MarkRunning()
     {
         State = PartitionState.Running;
@@ -85,13 +79,10 @@ sealed class PartitionWorker(
 
     public void Start() => _running = settings.StartAsync(RunAsync);
 
-    /// <summary>
-    /// Stops the worker after its current batch. The batch is aborted if the shutdown timeout expires.
-    /// </summary>
+    /// <summary>Stops the worker after its current batch, which the shutdown timeout may abort.</summary>
     public async Task StopAsync()
     {
-        // Cancel on the workers' scheduler, because cancellation callbacks can be slow and the caller is the poll
-        // thread.
+        // Cancel on the workers' scheduler, so that slow cancellation callbacks don't block the poll thread.
         await settings.StartAsync(() =>
         {
             _stopping.Cancel();
@@ -213,7 +204,7 @@ sealed class PartitionWorker(
                 _batchLimit.OnStarted(batch.Records.Count);
                 if (Queue.IsAtMostHalfFull)
                     source.Resume(this);
-                // A revocation doesn't cancel the batch. It takes only milliseconds, and fencing rejects its write if
+                // A revocation doesn't cancel the batch, which takes only milliseconds. Fencing rejects the write if
                 // the partition has a new owner.
                 _batchTimestampMs = batch.Records.Count > 0 ? batch.Records[0].Message.Timestamp.UnixTimestampMs : null;
                 NextOffset = await ProcessTimedAsync(batch);
@@ -239,24 +230,18 @@ sealed class PartitionWorker(
         return await processor.ProcessAsync(batch, settings.AbortToken);
     }
 
-    /// <summary>
-    /// Waits while an operator has paused the partition. Records stay in the queue, and the client stops fetching when
-    /// the queue is full.
-    /// </summary>
+    /// <summary>Waits while an operator has paused the partition. Fetching stops once the queue is full.</summary>
     async Task WaitWhilePausedAsync(CancellationToken cancellationToken)
     {
         while (settings.IsPaused(partition))
             await Task.Delay(PausePollInterval, settings.Clock, cancellationToken);
     }
 
-    /// <summary>
-    /// Records a failure and waits before the next attempt. A retry is always safe, because it starts from the stored
-    /// offset.
-    /// </summary>
+    /// <summary>Records a failure and backs off. Retries are safe, since they start at the stored offset.</summary>
     /// <returns>False if the failure is fatal.</returns>
     async Task<bool> HandleFailureAsync(Exception e, int failures)
     {
-        // pipeline doctor chooses its advice by this code.
+        // The doctor command uses this code to choose its advice.
         var code =
             e is UnreadableBatchException ? UnreadableBatchException.Code : (e as PartitionMismatchException)?.Code;
         LastError = code is null ? e.Message : $"{e.Message} ({code})";

@@ -9,9 +9,7 @@ public enum Reading
     /// <summary>Records are parsed in normal batches.</summary>
     Together,
 
-    /// <summary>
-    /// Each batch is marked before it is parsed, which means that its offsets are committed to PostgreSQL.
-    /// </summary>
+    /// <summary>Each batch is marked before it is parsed, by saving its offset range in PostgreSQL.</summary>
     Marked,
 
     /// <summary>Records are marked and parsed in small parts of a batch.</summary>
@@ -39,14 +37,14 @@ sealed class PoisonGuard(int maxBatchRecords)
     public const int MaxCrashes = 2 * CrashMarks.CrashesBeforeIsolation;
 
     /// <summary>
-    /// The size of the first batch after a crash. A new process is slow during JIT compilation, and if it is killed for
-    /// another reason then, few records should become suspects.
+    /// The size of the first batch after a crash. It is small, so that few records become suspects if the new process
+    /// is killed for an unrelated reason while JIT compilation slows it down.
     /// </summary>
     readonly int _maxFirstBatchRecords = (maxBatchRecords + 4) / 5;
 
     /// <summary>
-    /// The square root of the batch size, which minimizes the number of transactions. Each part needs one, and after
-    /// another crash, so does each record of the suspected part.
+    /// The square root of the batch size, which minimizes the number of transactions. The search needs one transaction
+    /// per part, and then one per record of the suspected part.
     /// </summary>
     readonly int _maxPartRecords = (int)Math.Ceiling(Math.Sqrt(maxBatchRecords));
 
@@ -75,8 +73,8 @@ sealed class PoisonGuard(int maxBatchRecords)
             fence.CrashCount,
             fence.CrashCount >= CrashMarks.CrashesBeforeSuspectingWrites
         );
-        // For an unmarked batch, only the maximum size is known. It is measured in records, because a batch can span
-        // any number of offsets without a record.
+        // The crashed batch may have been unmarked, so mark a full batch of records. Count records and not offsets,
+        // because any number of offsets can be empty.
         (_recordsLeftToMark, _markingEnd) = (isSuspected ? maxBatchRecords : 0, end);
         _suspectedMode =
             fence.MarkedOffset is not null || fence.CrashCount >= CrashMarks.CrashesBeforeIsolation ? Reading.Alone
@@ -118,9 +116,9 @@ sealed class PoisonGuard(int maxBatchRecords)
     }
 
     /// <summary>
-    /// The crash count to restore when a batch has been parsed and its mark is cleared. Unrelated crashes mostly happen
-    /// during the write, so they shouldn't count against the records. Null if so many owners crashed without a mark
-    /// that the write may be the cause. The mark then stays until the batch is stored.
+    /// The crash count to restore when a parsed batch's mark is cleared, so that unrelated crashes, which mostly happen
+    /// during the write, don't count against its records. Null if repeated crashes without a mark suggest that the
+    /// write itself is the cause. The mark then stays until the batch is stored.
     /// </summary>
     public int? CrashCountAfterParsing => _isWriteSuspected ? null : _crashes;
 

@@ -4,16 +4,14 @@ namespace Pipeline.Processors.Consuming;
 /// Limits the time for parsing a batch, not including database calls. Code that hangs can't be canceled, so the process
 /// is killed, and the partition's next owner finds the record with <see cref="PoisonGuard"/>.
 /// </summary>
-/// <remarks>
-/// The timeout is split into consecutive intervals, so that a suspended process or machine uses up only one of them.
-/// </remarks>
+/// <remarks>The timeout is split into intervals, so suspending the process or machine uses up only one.</remarks>
 sealed class ProcessingDeadline(TimeSpan timeout, TimeProvider clock, Action<string>? onExpired = null)
 {
     const int IntervalCount = 10;
 
     readonly Action<string> _onExpired = onExpired ?? KillProcess;
 
-    /// <summary>Starts a timer that kills the process unless it is disposed before the deadline.</summary>
+    /// <summary>Starts a timer that kills the process at the deadline. Dispose the timer to cancel it.</summary>
     public ITimer Start(string description)
     {
         var intervalsLeft = IntervalCount;

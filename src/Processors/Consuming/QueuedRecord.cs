@@ -105,14 +105,12 @@ readonly struct QueuedRecord
 
     static ReadOnlySpan<char> DecodeName(ReadOnlySpan<byte> bytes) => MemoryMarshal.Cast<byte, char>(bytes);
 
-    /// <summary>Copies the records of one partition.</summary>
+    /// <summary>Copies the records of one partition into chunks.</summary>
     public sealed class Writer
     {
         const int MaxCopiedBytes = RecordChunk.Size / 8;
 
-        /// <summary>
-        /// The full chunks, oldest first. <c>End</c> is the exclusive upper bound of a chunk's offsets.
-        /// </summary>
+        /// <summary>The full chunks, oldest first, each with its exclusive end offset.</summary>
         readonly Queue<(RecordChunk Chunk, long End)> _fullChunks = new();
         RecordChunk? _chunk;
 

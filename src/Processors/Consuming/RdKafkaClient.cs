@@ -7,8 +7,8 @@ namespace Pipeline.Processors.Consuming;
 
 /// <summary>
 /// Calls librdkafka's DescribeTopics directly, to work around a bug in Confluent.Kafka 2.16. If a partition has no
-/// in-sync replica, that library reads a missing list in the response, never completes the call, and may crash the
-/// process when it is disposed.
+/// in-sync replica, Confluent.Kafka reads a list that the response lacks. The call then never completes, and disposing
+/// the client may crash the process.
 /// </summary>
 sealed partial class RdKafkaClient : SafeHandleZeroOrMinusOneIsInvalid
 {

@@ -9,7 +9,7 @@ sealed class RecordChunk(string topic, Partition partition)
 {
     public const int Size = 32 * 1024;
 
-    /// <summary>Keeps up to 16 MiB. On a machine with few cores, the shared pool keeps less than one batch needs.</summary>
+    /// <summary>A pool of up to 16 MiB. With few cores, the shared pool is too small for one batch.</summary>
     static readonly ArrayPool<byte> Pool = ArrayPool<byte>.Create(Size, maxArraysPerBucket: 512);
 
     byte[]? _bytes = Pool.Rent(Size);
@@ -24,7 +24,7 @@ sealed class RecordChunk(string topic, Partition partition)
 
     public void Release()
     {
-        // Code that kept a segment by mistake then reads zeros, so its tests fail even if the array is not reused.
+        // Clear the array, so that a use after release fails tests even if the array isn't reused.
         Pool.Return(Bytes, clearArray: true);
         _bytes = null;
     }

@@ -117,9 +117,9 @@ sealed class RecordPoller : IRecordSource, IDisposable
             if (!IsCurrent(worker) || !worker.IsStarted || !_unpaused.Add(worker.Partition))
                 return;
             _consumer.Resume([worker.Partition]);
-            // If all of a broker's partitions were paused, librdkafka's thread for that broker sleeps for up to a
-            // second. Resuming doesn't wake it, but seeking does. A seek clears the leader epoch, so the client can't
-            // detect a truncated partition. OverlapCheck and the verifier do that instead.
+            // Seek to wake librdkafka's broker thread, which sleeps for up to a second if all its partitions were
+            // paused. Resuming doesn't wake it. A seek clears the leader epoch, so OverlapCheck and the verifier must
+            // detect a truncated partition in place of the client.
             Seek(worker, worker.Fetch.Position);
         });
 
@@ -144,10 +144,7 @@ sealed class RecordPoller : IRecordSource, IDisposable
         }
     }
 
-    /// <summary>
-    /// Returns the group's committed offset, or null. It waits for the coordinator, so don't call it on the poll
-    /// thread.
-    /// </summary>
+    /// <summary>Reads the committed offset from the coordinator. Don't wait for it on the poll thread.</summary>
     public Task<long?> ReadCommittedOffsetAsync(TopicPartition partition, CancellationToken cancellationToken) =>
         Task.Run<long?>(
             () =>
@@ -242,9 +239,9 @@ sealed class RecordPoller : IRecordSource, IDisposable
             return new TopicPartitionOffset(partition, Offset.Unset);
         var worker = _createWorker(partition, this);
         _workers[partition] = worker;
-        // Pause the partition after this callback, until the worker has acquired it. Assign the committed offset and
-        // not a logical one, such as the end. If the lookup of a logical offset completes after a seek, librdkafka
-        // repeats the lookup and jumps there, skipping unread records.
+        // Pause the partition after this callback, until the worker has acquired it. Assign the committed offset, not a
+        // logical offset such as Offset.End. If the lookup of a logical offset completes after a seek, librdkafka
+        // repeats the lookup and moves to that offset, skipping unread records.
         _unpaused.Add(partition);
         _commands.Enqueue(() =>
         {
@@ -292,10 +289,7 @@ sealed class RecordPoller : IRecordSource, IDisposable
             _consumer.Resume([worker.Partition]);
     }
 
-    /// <summary>
-    /// Reassigns the partition to recreate its fetcher. After an out-of-range offset, the fetcher has stopped and
-    /// rejects seeks.
-    /// </summary>
+    /// <summary>Recreates the partition's fetcher, which rejects seeks after an out-of-range offset.</summary>
     void Reassign(TopicPartitionOffset from)
     {
         if (_consumer.Assignment.Contains(from.TopicPartition))

@@ -8,9 +8,7 @@ static class RecordTraces
     public static IEnumerable<byte[]> GetTraceParents(this IEnumerable<KeyValuePair<string, byte[]?>> headers) =>
         headers.Where(h => h.Key == Topics.TraceHeaderName).Select(h => h.Value).OfType<byte[]>();
 
-    /// <summary>
-    /// Returns one record's trace header, or null. It doesn't allocate, because it runs for every result.
-    /// </summary>
+    /// <summary>Returns a record's trace header, or null. It runs per result, so it doesn't allocate.</summary>
     public static byte[]? FindTraceParent(this IReadOnlyList<KeyValuePair<string, byte[]?>> headers)
     {
         for (var i = 0; i < headers.Count; i++)

@@ -46,10 +46,7 @@ sealed class TopicDescriber(AdminClientConfig settings) : IDisposable
         }
     }
 
-    /// <summary>
-    /// Returns the client with an added reference, which keeps it alive even if it is replaced. The caller must release
-    /// the reference.
-    /// </summary>
+    /// <summary>Returns the client with an added reference, which the caller must release.</summary>
     RdKafkaClient Acquire()
     {
         lock (_sync)

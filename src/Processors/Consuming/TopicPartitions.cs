@@ -7,7 +7,6 @@ static class TopicPartitions
 {
     static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>Returns the topic's current number of partitions.</summary>
     /// <exception cref="TopicUnavailableException">
     /// The topic is being recreated, or the cluster doesn't know it yet. Returning 0 would make callers skip its
     /// partitions.

@@ -27,10 +27,7 @@ sealed class TopicSetup(
     static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10),
         RetryDelay = TimeSpan.FromSeconds(2);
 
-    /// <summary>
-    /// Creates missing topics if that is enabled, retrying while Kafka is unavailable. Then warns about unsafe
-    /// settings.
-    /// </summary>
+    /// <summary>Creates missing topics if enabled, retrying during outages. Warns about unsafe settings.</summary>
     public async Task EnsureAsync(CancellationToken cancellationToken)
     {
         while (topics.Options.CreateTopics)
@@ -54,7 +51,7 @@ sealed class TopicSetup(
 
     /// <summary>
     /// Creates the topics, lowering the default replication factor until the cluster accepts it. Counting the brokers
-    /// in the metadata wouldn't work, because it omits brokers that are temporarily down.
+    /// wouldn't work, because the metadata omits brokers that are temporarily down.
     /// </summary>
     async Task CreateAsync()
     {
@@ -151,9 +148,7 @@ sealed class TopicSetup(
         }
     }
 
-    /// <summary>
-    /// Logs a warning for each topic with too few replicas. Adding brokers doesn't add replicas to a topic.
-    /// </summary>
+    /// <summary>Warns about topics with too few replicas. Adding brokers doesn't add replicas.</summary>
     async Task CheckReplicasAsync()
     {
         try

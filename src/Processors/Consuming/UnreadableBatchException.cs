@@ -2,9 +2,7 @@ using Confluent.Kafka;
 
 namespace Pipeline.Processors.Consuming;
 
-/// <summary>
-/// The Kafka client can't decode a batch. It returns none of the bytes, so the records can't become dead letters.
-/// </summary>
+/// <summary>Thrown if the Kafka client can't decode a batch. No bytes are available for dead letters.</summary>
 sealed class UnreadableBatchException(TopicPartitionOffset batch, Error error)
     : Exception(
         $"{batch.Topic}[{batch.Partition.Value}]: the Kafka client can't decode the batch at offset {batch.Offset}: "

@@ -17,9 +17,7 @@ sealed record WorkerSettings(
     Action<Exception> OnFatalError
 )
 {
-    /// <summary>
-    /// The scheduler for workers. The simulator replaces the thread pool with a deterministic scheduler.
-    /// </summary>
+    /// <summary>The workers' scheduler. The simulator uses a deterministic one.</summary>
     public TaskScheduler Scheduler { get; init; } = TaskScheduler.Default;
 
     public Random Random { get; init; } = Random.Shared;
@@ -32,9 +30,7 @@ sealed record WorkerSettings(
 
     public TimeSpan MaintenanceInterval { get; init; } = TimeSpan.FromHours(1);
 
-    /// <summary>
-    /// Overrides the <c>BatchLinger</c> option, which the auto-tuner may change while the consumer runs.
-    /// </summary>
+    /// <summary>Overrides the <c>BatchLinger</c> option, which the auto-tuner may change at run time.</summary>
     public TimeSpan? LingerOverride { get; init; }
 
     /// <summary>How long a partial batch waits for more records.</summary>

@@ -5,8 +5,8 @@ using Pipeline.Processors.Servers;
 namespace Pipeline.Processors.Events;
 
 /// <summary>
-/// Opens an incident for offsets without a record in a compacted topic. In other topics, they are transaction markers
-/// or aborted records. Here they may be deleted events, and a consumer can't tell the difference.
+/// Opens an incident for offsets without a record in a compacted topic. Such gaps may be deleted events, and a consumer
+/// can't distinguish them from transaction markers or aborted records.
 /// </summary>
 sealed partial class CompactionGaps(
     TopicConfigReader topics,
@@ -27,7 +27,7 @@ sealed partial class CompactionGaps(
     public async Task RecordAsync(ConsumerPartition source, RecordBatch batch, CancellationToken cancellationToken)
     {
         var config = await topics.ReadCachedAsync(source.Topic, cancellationToken);
-        // An operator may have corrected the policy while these records were waiting.
+        // An operator may have turned compaction off since these records were written.
         var wasCompacted =
             batch.Records is [var first, ..]
             && topics.WasCompactedSince(source.Topic, first.Message.Timestamp.UnixTimestampMs);

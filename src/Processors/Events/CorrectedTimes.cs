@@ -92,8 +92,8 @@ sealed class CorrectedTimes(
     }
 
     /// <summary>
-    /// Waits briefly for events-postgres to reach the cached range. It doesn't wait for a whole backlog, because the
-    /// batch holds one of the few batch permits.
+    /// Waits for events-postgres to reach the cached range. The wait is short, because this batch holds one of the few
+    /// batch permits.
     /// </summary>
     async Task WaitForCatchUpAsync(CancellationToken cancellationToken)
     {

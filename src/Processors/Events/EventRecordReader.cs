@@ -7,9 +7,7 @@ using Pipeline.Sinks.Envelopes;
 namespace Pipeline.Processors.Events;
 
 /// <summary>The metadata of an event, such as its tenant, id and times.</summary>
-/// <param name="ReceivedAtUs">
-/// The time of receipt from the <c>ingest</c> header, or else the record's timestamp.
-/// </param>
+/// <param name="ReceivedAtUs">The receive time in the <c>ingest</c> header, or else the record's timestamp.</param>
 /// <param name="LoggedAtUs">The broker's append time, or this process's time if the topic uses CreateTime.</param>
 /// <param name="IsTimeCorrected">Whether the event's time was corrected for the sender's clock.</param>
 readonly record struct EventOrigin(
@@ -35,7 +33,6 @@ readonly record struct EventOrigin(
     /// <summary>Identifies the dead letter that this event was redriven from, if any.</summary>
     public RedriveHeader? RedrivenFrom { get; init; }
 
-    /// <summary>Whether the topic's headers are trusted.</summary>
     public bool HeadersTrusted { get; init; }
 }
 
@@ -50,10 +47,7 @@ sealed class StoredConsumeResult : ConsumeResult<byte[], byte[]>
     /// <inheritdoc cref="StoredRecord.GrownUs"/>
     public long? IncreaseUs { get; init; }
 
-    /// <summary>
-    /// The topic's settings at the time when the record was stored. Null if the topic is still configured, in which
-    /// case the current settings apply.
-    /// </summary>
+    /// <summary>The topic's settings when the record was stored. Null if the topic is still configured.</summary>
     public TopicOptions? Settings { get; init; }
 
     /// <param name="isConfigured">Whether the record's topic is still configured.</param>
@@ -95,9 +89,7 @@ sealed class EventRecordReader(TopicOptions topic, string topicId, TimeProvider 
 {
     readonly IngestHeader.Parser _headerParser = new();
 
-    /// <summary>
-    /// The current event's fields, as positions in <see cref="Bytes"/>. Valid until the next record is read.
-    /// </summary>
+    /// <summary>The event's fields, as positions in <see cref="Bytes"/>. Valid until the next read.</summary>
     public ParsedEvent Parsed;
 
     /// <summary>The event's bytes: the record's value without its envelopes.</summary>
@@ -190,10 +182,7 @@ sealed class EventRecordReader(TopicOptions topic, string topicId, TimeProvider 
     public void SetCorrectedTime(long occurredAtUs) =>
         Origin = Origin with { OccurredAtUs = occurredAtUs, IsTimeCorrected = true };
 
-    /// <summary>
-    /// Returns the metadata that is available without parsing the record, which is the topic's tenant and the record's
-    /// times.
-    /// </summary>
+    /// <summary>Returns the topic's tenant and the record's times, without parsing the record.</summary>
     public EventOrigin GetDefaultOrigin(in QueuedRecord record)
     {
         var recordUs = Math.Clamp(record.Timestamp.UnixTimestampMs, 0, MaxTimestampMs) * 1000;
@@ -217,14 +206,10 @@ sealed class EventRecordReader(TopicOptions topic, string topicId, TimeProvider 
         };
     }
 
-    /// <summary>
-    /// The start of the year 9000. Timestamps are clamped to it, so that time arithmetic can't overflow.
-    /// </summary>
+    /// <summary>The start of the year 9000. Clamping timestamps to it prevents arithmetic overflow.</summary>
     const long MaxTimestampMs = 221_845_392_000_000;
 
-    /// <summary>
-    /// Returns whether the record has an <c>ingest</c> header that is ignored because it isn't trusted.
-    /// </summary>
+    /// <summary>Returns whether the record has an <c>ingest</c> header that is ignored as untrusted.</summary>
     public bool HasUntrustedHeader(ConsumeResult<byte[], byte[]> record) =>
         !topic.TrustHeaders
         && record.Message.Headers is { Count: > 0 } headers
@@ -259,7 +244,7 @@ sealed class EventRecordReader(TopicOptions topic, string topicId, TimeProvider 
             && !_headerParser.TryParse(bytes = ingest, out header)
         )
             return new EventFault(FaultReason.InvalidHeader, Topics.IngestHeaderName);
-        // Most records have only the ingest header. Skip the second lookup for them, which costs as much as the first.
+        // Most records have only the ingest header, so skipping the second lookup halves their lookup cost.
         if (
             (header is not null && record.HeaderCount == 1)
             || record.FindHeader(Topics.AttemptHeaderName) is not { } attempt
@@ -275,7 +260,7 @@ sealed class EventRecordReader(TopicOptions topic, string topicId, TimeProvider 
         Parsed.EventIdToken.Kind == JsonTokenType.String ? Parsed.EventId
         : record.Original is StoredConsumeResult { EventId: { } stored } ? stored
         : Origin.RedrivenFrom is { } redriven ? redriven.DerivedId
-        // A redrive derives the id without parsing the record, so it includes the envelope.
+        // Match the id of a redrive, which doesn't parse the record and therefore includes the envelope.
         : Bytes != record.Value
             ? RedriveHeader.Of(topicId, record.Partition.Value, record.Offset, record.Value.AsArray(), header).DerivedId
         : header?.BatchId is { } batch

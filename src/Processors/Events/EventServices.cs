@@ -66,8 +66,8 @@ static class EventServices
     }
 
     /// <summary>
-    /// Adds the events-influx role. Without InfluxDB, it consumes nothing, and only keeps erasures from waiting forever
-    /// for a store that no processor uses.
+    /// Adds the events-influx role. Without InfluxDB, the role consumes nothing, and only keeps erasures from waiting
+    /// forever for InfluxDB.
     /// </summary>
     public static void AddEventsInflux(this IServiceCollection services, bool withInflux)
     {

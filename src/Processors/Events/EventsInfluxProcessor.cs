@@ -21,7 +21,7 @@ sealed class EventsInfluxProcessor(
     TimeProvider clock
 ) : IProcessor
 {
-    /// <summary>Partitions share these buffers, so there are only as many as there are concurrent batches.</summary>
+    /// <summary>A pool of buffers for all partitions. It needs only one buffer per concurrent batch.</summary>
     readonly ConcurrentStack<PointBatch> _idleBatches = new();
 
     public string Name => Roles.EventsInflux;

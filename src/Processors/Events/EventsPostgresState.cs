@@ -5,9 +5,7 @@ using Pipeline.Sinks.Undo;
 
 namespace Pipeline.Processors.Events;
 
-/// <summary>
-/// Reads the data that events-influx needs from PostgreSQL: poison records, erasures and the stored times of events.
-/// </summary>
+/// <summary>Reads poison records, erasures and stored event times from PostgreSQL for events-influx.</summary>
 sealed class EventsPostgresState(
     PoisonRecords poisonRecords,
     TombstoneReader erasures,
@@ -20,10 +18,10 @@ sealed class EventsPostgresState(
     static readonly TimeSpan StallTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>
-    /// Returns the offsets of the poison records to skip. After a crash, it first waits until events-postgres in this
-    /// process has passed the range. Only that consumer can find a poison record, so the process would crash forever if
-    /// events-influx always parsed the record first. The wait has a timeout, so that PostgreSQL can't block writes to
-    /// InfluxDB.
+    /// Returns the offsets of the poison records to skip. After a crash, it first waits until this process's
+    /// events-postgres has passed the range, because only that consumer can find a poison record. Otherwise
+    /// events-influx could crash on the record forever. The wait has a timeout, so PostgreSQL can't block InfluxDB
+    /// writes.
     /// </summary>
     public async Task<IReadOnlySet<long>> ReadPoisonOffsetsAsync(
         ConsumerPartition partition,
@@ -82,7 +80,7 @@ sealed class EventsPostgresState(
         }
         catch (Exception e) when (PostgresFaults.IsRejection(e))
         {
-            // A tenant whose name PostgreSQL rejects has no stored events.
+            // Query each tenant separately. A tenant whose name PostgreSQL rejects has no stored events.
             Dictionary<(string Tenant, Guid EventId), long> found = [];
             foreach (var tenant in events.GroupBy(id => id.Tenant).Where(ids => ids.Count() < events.Count))
             foreach (var (id, time) in await ReadTimesAsync([.. tenant], cancellationToken))

@@ -82,7 +82,7 @@ sealed class InfluxPartition(
             records.Records.GetTraceParents()
         );
         await verifier.VerifyAsync(records, cancellationToken);
-        // A tombstone may be added after this refresh. The erasure then waits for one write timeout, so it also deletes
+        // If an erasure starts after this refresh, it waits for one write timeout before deleting, so it also deletes
         // the points of the next write.
         if (await postgres.RefreshTombstonesAsync(_tombstones, cancellationToken))
             await _times!.RefreshAsync(cancellationToken);
@@ -99,8 +99,8 @@ sealed class InfluxPartition(
         }
         foreach (var (i, range) in (await FilterAndGroupAsync(batch, cancellationToken)).Index())
         {
-            // An erasure waits for only one write, and this write may start long after the refresh above. If the
-            // tombstones have changed, restart the batch. Points that are written twice overwrite themselves.
+            // This write may start long after the refresh above, and an erasure waits for only one write timeout. So
+            // restart the batch if the tombstones have changed. Points that are written twice overwrite themselves.
             if (
                 (i > 0 || _pendingTimeLookups.Count > 0)
                 && await postgres.RefreshTombstonesAsync(_tombstones, cancellationToken)
@@ -165,8 +165,8 @@ sealed class InfluxPartition(
     }
 
     /// <summary>
-    /// Parses a record and adds its point. A parsing error is skipped, because events-postgres stores its dead letter.
-    /// An exception while the point is built becomes a dead letter here.
+    /// Parses a record and adds its point. An invalid record is skipped, because events-postgres stores its dead
+    /// letter. If building the point throws, this consumer stores the dead letter.
     /// </summary>
     void BuildPoint(in QueuedRecord record, int index, PointBatch batch)
     {

@@ -15,9 +15,7 @@ sealed class PointBatch
     LineProtocol _lines = new(),
         _groupedLines = new();
 
-    /// <summary>
-    /// A scratch buffer for the current line, so that a failure can't leave a partial line in the batch.
-    /// </summary>
+    /// <summary>A scratch buffer, so that a failure can't leave a partial line in the batch.</summary>
     readonly LineProtocol _line = new();
     List<(int End, int RecordIndex, EventOrigin Origin)> _points = [];
     IReadOnlyList<ConsumeResult<byte[], byte[]>> _records = [];
@@ -60,9 +58,7 @@ sealed class PointBatch
         _line.WriteRaw("\n"u8);
     }
 
-    /// <summary>
-    /// Returns a point's line without its custom fields. The memory is valid until the next line is written.
-    /// </summary>
+    /// <summary>Returns a point's line without custom fields, valid until the next line is written.</summary>
     public ReadOnlyMemory<byte> GetLineWithoutCustomFields(int index)
     {
         var (record, origin) = (_records[_points[index].RecordIndex], _points[index].Origin);

@@ -1,8 +1,6 @@
 namespace Pipeline.Processors.Events;
 
-/// <summary>
-/// A range of one tenant's points in a batch, which is sent in one write. The end index is exclusive.
-/// </summary>
+/// <summary>A range of one tenant's points that is sent in one write. The end index is exclusive.</summary>
 readonly record struct PointRange(string Tenant, int Start, int End)
 {
     public int Count => End - Start;

@@ -14,12 +14,10 @@ sealed class PointWriter(InfluxPoints influx, DeadLetterStore deadLetters, Proce
     /// Writes a range of points. One invalid line makes InfluxDB reject the whole request, so a rejected range is
     /// bisected to find that line. InfluxDB may have stored the other lines, but sending them again is harmless.
     /// </summary>
-    /// <param name="addCounts">
-    /// Called immediately for each dead letter and each split, because a later write may fail.
-    /// </param>
+    /// <param name="addCounts">Called at once for each dead letter and split, because a later write may fail.</param>
     /// <param name="throwIfErased">
     /// Throws if events were erased since the points were built. It is called before each additional write, because an
-    /// erasure waits for only one write.
+    /// erasure waits for only one write timeout.
     /// </param>
     public async Task WriteAsync(
         ConsumerPartition partition,
@@ -95,9 +93,7 @@ sealed class PointWriter(InfluxPoints influx, DeadLetterStore deadLetters, Proce
         return sent - result.Expired;
     }
 
-    /// <summary>
-    /// Retries a point without its custom fields, so that a rejected custom field doesn't lose the standard fields.
-    /// </summary>
+    /// <summary>Retries a rejected point without its custom fields, to save its standard fields.</summary>
     async Task<bool> TryWriteWithoutCustomFieldsAsync(
         string tenant,
         ReadOnlyMemory<byte> line,

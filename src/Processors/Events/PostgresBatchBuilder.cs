@@ -5,10 +5,7 @@ using Pipeline.Sinks.Postgres.Events;
 
 namespace Pipeline.Processors.Events;
 
-/// <summary>
-/// Converts a partition's records to a batch for PostgreSQL. Valid events become rows, and other records become dead
-/// letters.
-/// </summary>
+/// <summary>Converts a partition's valid events to rows, and its other records to dead letters.</summary>
 sealed class PostgresBatchBuilder(TopicOptions topic, string topicId, ParseGuard parseGuard, TimeProvider clock)
 {
     readonly EventRecordReader _reader = new(topic, topicId, clock);

@@ -99,8 +99,7 @@ sealed class PostgresPartition(
         }
         catch (PartitionMismatchException e) when (e.Code == "offset_beyond_end")
         {
-            // While this process waited for the row lock, the previous owner may have passed the end offset that was
-            // read.
+            // The end offset may be stale, because the previous owner kept writing during the wait for the row lock.
             extent = await metadata.ReadExtentAsync(partition);
             return await postgres.RunAsync(
                 token => writer.AcquireAsync(consumerPartition, extent, token),
@@ -165,8 +164,8 @@ sealed class PostgresPartition(
         }
         else
         {
-            // The permit is held until the records are stored, because writing them can also crash the process. A
-            // worker that reads records one at a time waits for the other workers only once.
+            // Hold the permit until the records are stored, because writing them can also crash the process. One permit
+            // covers the whole loop, so an exclusive worker waits for the other workers only once.
             using var permit = await parseGuard.AcquireAsync(exclusive: mode == Reading.Alone, cancellationToken);
             for (var rest = records; rest.From < rest.Next; )
             {
@@ -177,12 +176,12 @@ sealed class PostgresPartition(
     }
 
     /// <summary>
-    /// Builds the batch, after marking its records if they are suspected. The caller must hold a permit. Records that
-    /// were marked while waiting for a permit could be blamed for another partition's crash.
+    /// Builds the batch, after marking its records if they are suspected. The caller must already hold a permit, or the
+    /// marked records could be blamed for another partition's crash during the wait.
     /// </summary>
     async Task<EventBatch> BuildBatchAsync(RecordBatch records, Reading mode, CancellationToken cancellationToken)
     {
-        // 1. Mark the records. A crash counts against them until step 3 or their commit clears the mark.
+        // 1. Mark the records. A crash counts against them until the mark is cleared, in step 3 or at the commit.
         if (mode == Reading.Alone)
             await postgres.RunAsync(
                 token => writer.MarkTryingAsync(records.Records[0].Offset, token),
@@ -212,9 +211,7 @@ sealed class PostgresPartition(
         return batch;
     }
 
-    /// <summary>
-    /// Returns the current traffic rules or, for a replay, the rules that the live consumer applied to these offsets.
-    /// </summary>
+    /// <summary>Returns the current traffic rules. A replay gets those that the live consumer applied.</summary>
     async Task<IReadOnlyList<TrafficRuleRange>> GetTrafficRulesAsync(
         EventBatch batch,
         CancellationToken cancellationToken

@@ -90,10 +90,6 @@ static class HealthEndpoints
         EngineState.Capture(services, services.GetService<RunningJobs>()?.Count);
 }
 
-/// <summary>
-/// The readiness check. The process is ready if it isn't stopping, its dependencies are healthy, and the schema is
-/// current.
-/// </summary>
 sealed class Readiness(DependencyWatch dependencyMonitor, SchemaReady schema, IHostApplicationLifetime lifetime)
     : IHealthCheck
 {

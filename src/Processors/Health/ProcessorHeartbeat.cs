@@ -5,7 +5,7 @@ using Pipeline.Sinks.Postgres.Schema;
 
 namespace Pipeline.Processors.Health;
 
-/// <summary>Registers this processor with its health, so that Ingest can report on it without calling it.</summary>
+/// <summary>Stores this processor's health and progress in PostgreSQL, where Ingest reads them.</summary>
 sealed class ProcessorHeartbeat(
     InstanceStore store,
     Registration registration,
@@ -24,7 +24,7 @@ sealed class ProcessorHeartbeat(
 
     protected override Heartbeat? Describe()
     {
-        // Before the first probes have finished, the process isn't ready, which would look like a fault.
+        // Send no heartbeat before the first probes have finished, because the process would look unhealthy.
         if (!health.IsProbed)
             return null;
         var consumers = health.Consumers;

@@ -27,7 +27,7 @@ sealed class ProgressMeter(DependencyWatch dependencyMonitor, TimeProvider clock
             worker.Partition.Partition.Value,
             worker.State.ToString().ToLowerInvariant(),
             worker.HasOffset ? worker.NextOffset : null,
-            // The client keeps reporting the last end that it saw while Kafka is unavailable.
+            // Omit the end offset while Kafka is unavailable, because the client reports a stale value.
             dependencyMonitor.IsHealthy(Dependencies.Kafka)
             && consumer.Group.EndOffsets.TryGetValue(worker.Partition, out var end)
                 ? end

@@ -19,14 +19,11 @@ sealed class SharedGroupMonitor(
     ILogger<SharedGroupMonitor> log
 ) : PeriodicWorker(clock, log)
 {
-    /// <summary>
-    /// A crash, a rebalance or a new partition also looks like a shared group, but not for this many checks in a row.
-    /// </summary>
+    /// <summary>Ignores crashes, rebalances and new partitions, which briefly look like a shared group.</summary>
     const int MinConsecutiveChecks = 4;
 
     Dictionary<string, int> _checks = [];
 
-    /// <summary>The names of the shared groups.</summary>
     public List<string> Groups =>
         [.. _checks.Where(group => group.Value >= MinConsecutiveChecks).Select(group => group.Key)];
 
@@ -56,7 +53,7 @@ sealed class SharedGroupMonitor(
         _checks = checks;
     }
 
-    /// <returns>0 for a missing topic or an outage, which have their own findings.</returns>
+    /// <returns>0 if the topic is missing or Kafka is unavailable. Other checks report those problems.</returns>
     async Task<int> CountPartitionsAsync(string topic)
     {
         try

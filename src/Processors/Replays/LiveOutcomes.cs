@@ -36,8 +36,8 @@ sealed class LiveOutcomes(
     ) => trafficRules.ReadRangesAsync(partition, batch.FirstOffset, batch.NextOffset, cancellationToken);
 
     /// <summary>
-    /// Copies the live revision's durations to events that report a running total. They can't be recomputed, because
-    /// the row with the previous total may have been deleted.
+    /// Copies the live revision's durations to events that report a running total. The durations can't be recomputed,
+    /// because the row with the previous total may have been deleted.
     /// </summary>
     async Task CopyDurationsAsync(ConsumerPartition partition, EventBatch batch, CancellationToken cancellationToken)
     {

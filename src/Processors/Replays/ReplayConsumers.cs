@@ -69,8 +69,8 @@ sealed class ReplayConsumers(
     }
 
     /// <summary>
-    /// Returns whether the replay failed or was replaced too recently to start. After a promotion, the live consumers
-    /// switch to the new revision first.
+    /// Returns whether the replay must wait after a recent failure or promotion. The delay after a promotion lets the
+    /// live consumers switch to the new revision first.
     /// </summary>
     bool IsStartDelayed(Replay replay) =>
         _failedAt.TryGetValue(replay.Revision, out var failedAt) && Clock.GetElapsedTime(failedAt) < DelayAfterFailure

@@ -9,9 +9,8 @@ using Pipeline.Sinks.DeadLetters;
 namespace Pipeline.Processors.Replays;
 
 /// <summary>
-/// Replays one partition. It first reads the partition's earlier generations from PostgreSQL's rows, followed by the
-/// records that have expired in Kafka. It then continues from Kafka. All records go through the same processor as live
-/// records.
+/// Replays one partition, with the same processor as for live records. Earlier generations and records that have
+/// expired in Kafka are read from PostgreSQL first. The rest is read from Kafka.
 /// </summary>
 /// <param name="openProcessor">Opens the processor for this partition, or for a partition that is no longer consumed.</param>
 /// <param name="topics">The configured event topics.</param>
@@ -84,8 +83,8 @@ sealed class ReplayPartition(
     }
 
     /// <summary>
-    /// Waits without opening a session if the replay has been promoted or discarded, so that it doesn't compete with
-    /// the live consumer.
+    /// Waits while the replay is promoted or discarded. No PostgreSQL session is opened, so the replay doesn't compete
+    /// with the live consumer.
     /// </summary>
     async Task WaitWhileStoppedAsync(CancellationToken cancellationToken)
     {
@@ -93,9 +92,7 @@ sealed class ReplayPartition(
             await Task.Delay(PollInterval, clock, cancellationToken);
     }
 
-    /// <summary>
-    /// Waits while the replay has reached its end, is on hold, or has caught up with the live consumer.
-    /// </summary>
+    /// <summary>Waits while the replay is at its end, on hold, or caught up with the live consumer.</summary>
     async Task WaitForMoreRecordsAsync(StoredPartition generation, long next, CancellationToken cancellationToken)
     {
         var lastCheck = clock.GetTimestamp();
@@ -126,8 +123,8 @@ sealed class ReplayPartition(
         {
             if (
                 await positions.FindUnreadAsync(replay, generation, cancellationToken) is { } unread
-                // Skip a generation whose first rows were dropped. Reading the rest would make it look complete, while
-                // skipping it prevents the replay's promotion.
+                // Skip a generation whose first rows were dropped, which prevents the replay's promotion. Reading the
+                // remaining rows would make the generation look complete.
                 && await positions.TryPinRowsAsync(replay, generation, cancellationToken)
             )
             {
@@ -146,9 +143,9 @@ sealed class ReplayPartition(
     }
 
     /// <summary>
-    /// Replays the partitions that Kafka assigns to no consumer. Partition 0 of each topic handles those that
-    /// disappeared when the topic was recreated with fewer partitions. Partition 0 of the first topic also handles the
-    /// topics that are no longer configured.
+    /// Replays orphaned partitions, which Kafka assigns to no consumer. If a topic was recreated with fewer partitions,
+    /// the worker of its partition 0 replays the removed ones. For the first topic, that worker also replays the topics
+    /// that are no longer configured.
     /// </summary>
     async Task ReplayOrphanedAsync(CancellationToken cancellationToken)
     {
@@ -177,8 +174,8 @@ sealed class ReplayPartition(
     }
 
     /// <summary>
-    /// Replays the records that have expired in Kafka from their rows. If the live consumer hasn't passed them yet, it
-    /// throws so that the worker retries.
+    /// Replays from PostgreSQL the records that have expired in Kafka. Throws if the live consumer hasn't passed them
+    /// yet, so that the worker retries.
     /// </summary>
     async Task<long> ReplayExpiredAsync(
         StoredPartition generation,
@@ -257,7 +254,7 @@ sealed class ReplayPartition(
         }
         catch (DecryptionException e)
         {
-            // The replay waits for the key.
+            // Make the worker retry until the decryption key is available.
             throw new TopicUnavailableException(e.Message, e);
         }
     }
@@ -295,8 +292,8 @@ sealed class ReplayPartition(
     }
 
     /// <summary>
-    /// Waits until the live consumer has passed this offset, which is usually imminent, and until no hold blocks it. If
-    /// the live consumer makes no progress for a while, the method returns so that the partition is reacquired.
+    /// Waits until the live consumer has passed this offset, usually only briefly, and the replay isn't on hold. If the
+    /// live consumer makes no progress for a while, the method returns so that the partition is reacquired.
     /// </summary>
     public async Task<long> WaitForOffsetLimitAsync(long from, CancellationToken cancellationToken)
     {

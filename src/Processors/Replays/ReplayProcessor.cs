@@ -50,9 +50,7 @@ sealed class ReplayProcessor(
 
     public Replay Replay => replay;
 
-    /// <summary>
-    /// Sets this process's share of the replay's rate limit, in proportion to its share of the partitions.
-    /// </summary>
+    /// <summary>Gives this process a share of the replay's rate limit, in proportion to its partitions.</summary>
     /// <param name="assigned">The number of assigned partitions, which is 0 before the first assignment.</param>
     public async Task UpdateRateShareAsync(int assigned)
     {

@@ -4,15 +4,15 @@ namespace Pipeline.Processors.Replays;
 
 /// <summary>
 /// Throttles a replay so that it doesn't slow down live events. If a rate is set, the replay is limited to that rate.
-/// Otherwise it runs at full speed while no live events arrive. While they do, it yields by storing one small part of a
-/// batch at a time, with pauses in between.
+/// Otherwise it runs at full speed, but yields while live events arrive, by storing each batch in small parts with
+/// pauses in between.
 /// </summary>
 /// <param name="live">The live consumer's load, or null to never yield.</param>
 sealed class ReplayThrottle(TimeProvider clock, LiveLoad? live = null)
 {
     /// <summary>
-    /// The size of a part while the replay yields. It is small because live events compete with it for PostgreSQL and
-    /// the CPU. If more live events than this arrive within <see cref="PartWindow"/>, that number is used instead.
+    /// The minimum size of a part while the replay yields. Parts are small to leave PostgreSQL and the CPU to live
+    /// events, but grow to the number of live events per <see cref="PartWindow"/>.
     /// </summary>
     const int MinPartRecords = 250;
 
@@ -36,9 +36,7 @@ sealed class ReplayThrottle(TimeProvider clock, LiveLoad? live = null)
     /// <summary>The limit in records per second, or null to yield to live events instead.</summary>
     public double? Rate { get; set; }
 
-    /// <summary>
-    /// Whether the live consumer is waiting for the replay, or is about to. This disables throttling.
-    /// </summary>
+    /// <summary>Whether throttling is off because the live consumer is or will soon be waiting.</summary>
     public bool IsUrgent { get; set; }
 
     bool ShouldYield => Rate is null && !IsUrgent && live?.IsActive == true && !_stopped.Task.IsCompleted;
@@ -47,7 +45,7 @@ sealed class ReplayThrottle(TimeProvider clock, LiveLoad? live = null)
     public void Stop() => _stopped.TrySetResult();
 
     /// <param name="records">The number of records that are ready to be stored.</param>
-    /// <param name="store">Stores the given number of records, which may be only some of them.</param>
+    /// <param name="store">Stores the given number of records, which may be fewer than are ready.</param>
     public async Task StoreAsync(int records, Func<int, Task> store, CancellationToken cancellationToken)
     {
         if (!ShouldYield)

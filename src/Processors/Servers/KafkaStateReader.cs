@@ -37,7 +37,7 @@ sealed class KafkaStateReader(KafkaOptions kafka, SharedClient<IAdminClient> adm
                         ])
                 )
         );
-        // Topics belong to the whole cluster, so only the first entry lists their problems.
+        // Topics belong to the whole cluster, so report their problems only with the first broker.
         var problems = await topicCheck;
         return [.. states.SelectMany(s => s).Select((s, i) => i == 0 ? s with { Settings = problems } : s)];
     }

@@ -18,9 +18,7 @@ static class LogDirectories
 
     const int MaxResponseBytes = 1 << 20;
 
-    /// <summary>
-    /// The size of a partition's entry, which has its index, size, offset lag and <c>is_future_key</c> flag.
-    /// </summary>
+    /// <summary>The size of a partition entry: index, size, offset lag and <c>is_future_key</c>.</summary>
     const int PartitionBytes = 4 + 8 + 8 + 1;
 
     static readonly byte[] ClientId = Encoding.ASCII.GetBytes("pipeline-processors");
@@ -108,7 +106,6 @@ static class LogDirectories
 
     static long? NullIfNegative(long bytes) => bytes < 0 ? null : bytes;
 
-    /// <summary>Reads the fields of a response in order.</summary>
     sealed class ResponseReader(byte[] bytes)
     {
         int _position;

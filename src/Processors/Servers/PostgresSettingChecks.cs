@@ -27,9 +27,7 @@ static class PostgresSettingChecks
         new("enable_partition_pruning", "on", SlowPlans, IsNote: true),
     ];
 
-    /// <summary>
-    /// Returns the problems that no single setting reveals, each with the SQL condition that detects it.
-    /// </summary>
+    /// <summary>Returns the problems that no single setting reveals, with the SQL that detects each.</summary>
     static (string Sql, SettingProblem Problem)[] GetConditions(NpgsqlConnection connection) =>
         [
             (

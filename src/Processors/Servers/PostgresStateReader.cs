@@ -3,9 +3,7 @@ using Pipeline.Sinks.Postgres.Schema;
 
 namespace Pipeline.Processors.Servers;
 
-/// <summary>
-/// Reads PostgreSQL's version, database size and settings. PostgreSQL doesn't report free disk space.
-/// </summary>
+/// <summary>Reads PostgreSQL's version, database size and settings. Free disk space isn't available.</summary>
 sealed class PostgresStateReader(NpgsqlDataSource database) : IServerStateReader
 {
     public string Server => Dependencies.Postgres;

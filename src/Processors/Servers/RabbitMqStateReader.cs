@@ -4,9 +4,7 @@ using Pipeline.Processors.Retries.RabbitMq;
 
 namespace Pipeline.Processors.Servers;
 
-/// <summary>
-/// Reads the version and free disk space of RabbitMQ's nodes from the management API, if it is configured.
-/// </summary>
+/// <summary>Reads each RabbitMQ node's version and free disk space from the optional management API.</summary>
 sealed class RabbitMqStateReader(RabbitMqOptions options, RabbitMqPublisher? publisher = null)
     : IServerStateReader,
         IDisposable

@@ -21,7 +21,7 @@ sealed partial class ServerStateMonitor(
 
     protected override string FailureMessage => "Reading the servers' versions and disk space failed.";
 
-    /// <summary>Polls more often while InfluxDB rejects writes, so that the finding clears soon after a fix.</summary>
+    /// <summary>Polls more often while InfluxDB rejects writes, so that a fix is noticed quickly.</summary>
     protected override TimeSpan NextDelay(TimeSpan elapsed, int failures) =>
         States.Any(s => s is { Server: Dependencies.Influx, Address: not null, Problem: not null })
             ? TimeSpan.FromSeconds(5)

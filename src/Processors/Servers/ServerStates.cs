@@ -7,9 +7,7 @@ static class ServerStates
 {
     static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>
-    /// Queries the servers in parallel. A server that fails or times out doesn't hide the others' results.
-    /// </summary>
+    /// <summary>Queries the servers in parallel. One failure or timeout doesn't hide the other results.</summary>
     public static async Task<IReadOnlyList<ServerState>> ReadAsync(
         IEnumerable<IServerStateReader> readers,
         TimeProvider clock,

@@ -2,12 +2,12 @@ using Pipeline.Operations.Retention;
 
 namespace Pipeline.Processors.Servers;
 
-/// <summary>Finds signs of missing events that the conservation check can't see, because it compares only counters.</summary>
+/// <summary>Finds signs of lost events that the counter-based conservation check can't detect.</summary>
 static class StoredEventChecks
 {
     /// <summary>
-    /// The topics that had gaps without a compaction incident. Kafka doesn't report a topic's earlier cleanup policy, so
-    /// only an operator can know whether transactions explain them.
+    /// Selects the topics that had gaps without a compaction incident. Kafka doesn't report a topic's earlier cleanup
+    /// policy, so only an operator can know whether transactions or compaction caused the gaps.
     /// </summary>
     static readonly string SelectGaps = $"""
         SELECT DISTINCT o.topic FROM pipeline.offsets o JOIN pipeline.outcomes c USING (consumer, topic_id, partition)

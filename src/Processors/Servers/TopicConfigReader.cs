@@ -5,9 +5,7 @@ using Pipeline.Hosting.Kafka;
 
 namespace Pipeline.Processors.Servers;
 
-/// <summary>
-/// Reads the settings of topics. The result is empty if the broker denies or doesn't support the request.
-/// </summary>
+/// <summary>Reads topic settings. The result is empty if the broker denies or doesn't support the request.</summary>
 sealed class TopicConfigReader(SharedClient<IAdminClient> admin, TimeProvider clock)
 {
     static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3),
@@ -16,7 +14,7 @@ sealed class TopicConfigReader(SharedClient<IAdminClient> admin, TimeProvider cl
     readonly ConcurrentDictionary<string, (TopicConfig Config, long ReadAt)> _cache = new();
     readonly ConcurrentDictionary<string, long> _compactedAtMs = new();
 
-    /// <summary>Whether this process has seen the topic compacted since a record with this timestamp was written.</summary>
+    /// <summary>Whether this process has seen compaction enabled for the topic at or after this time.</summary>
     public bool WasCompactedSince(string topic, long timestampMs) =>
         _compactedAtMs.TryGetValue(topic, out var seenMs) && timestampMs <= seenMs;
 

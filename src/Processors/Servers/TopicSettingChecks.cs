@@ -77,7 +77,7 @@ sealed class TopicSettingChecks(TopicConfigReader configs, NeededTopics topics)
                     IsNote: true
                 )
             );
-        // Jobs and results have their id as the key, so compaction rarely deletes one.
+        // For jobs and results this is only a note. They are keyed by id, so compaction rarely deletes any.
         if (config.IsCompacted)
             Add(
                 "cleanup.policy",

@@ -10,7 +10,7 @@ sealed class BrokerConnections
 {
     bool _hasNewConnection;
 
-    /// <summary>Turns on the log messages about connections. There are none per fetch or per record.</summary>
+    /// <summary>Enables connection logging, which adds no messages per fetch or per record.</summary>
     public static Dictionary<string, string> WithConnectionLogging(ConsumerConfig config) =>
         new(config) { ["debug"] = "broker", ["log.queue"] = "false" };
 

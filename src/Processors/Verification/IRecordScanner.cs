@@ -20,9 +20,7 @@ sealed record ScannedRecord(long Offset, int Checksum, Timestamp Timestamp, byte
 /// <summary>Reads ranges of one partition in any order, from Kafka or from the simulator.</summary>
 interface IRecordScanner : IDisposable
 {
-    /// <summary>
-    /// Returns the last stable offset, which is the partition's end or the start of its first open transaction.
-    /// </summary>
+    /// <summary>Returns the last stable offset: the end, or the start of the first open transaction.</summary>
     Task<long> ReadStableEndAsync();
 
     /// <returns>Every record of the range, in order.</returns>

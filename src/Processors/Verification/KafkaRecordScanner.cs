@@ -10,7 +10,9 @@ sealed class KafkaRecordScanner(IConsumer<byte[], byte[]> consumer, TopicPartiti
 {
     static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>After a restore, every partition needs a scan, and each client has a thread for each broker.</summary>
+    /// <summary>
+    /// Limits threads when all partitions are scanned after a restore. A client has one thread per broker.
+    /// </summary>
     const int MaxClients = 3;
 
     public static RecordScannerFactory CreateFactory(KafkaOptions kafka)

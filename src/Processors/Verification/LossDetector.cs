@@ -16,8 +16,8 @@ sealed partial class LossDetector(
     public int PageSize { get; init; } = 1000;
 
     /// <summary>
-    /// Compares records backwards from an offset. After a mismatch, it continues until a page has a match and no
-    /// mismatch, so the work depends on the size of the loss and not of the partition.
+    /// Compares records backwards from an offset. After a mismatch, the scan continues until a page has a match and no
+    /// mismatch, so its cost depends only on the size of the loss.
     /// </summary>
     /// <returns>
     /// The checksums of the last records before the offset, or null if a loss was found and the history has changed.
@@ -40,7 +40,7 @@ sealed partial class LossDetector(
     )
     {
         var extent = await metadata.ReadExtentAsync(new(history.Topic, history.Partition));
-        // A second client confirms the end, because a former leader may report an old one.
+        // Confirm the end offset with a second client, because a former leader may report a stale value.
         var isLost = extent.End < history.ReadTo && await scanner.ReadStableEndAsync() < history.ReadTo;
         ScannedRecord? survivor = null;
         DateTime? rereadFrom = null;

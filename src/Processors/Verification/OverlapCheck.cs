@@ -36,9 +36,7 @@ sealed class OverlapCheck(Anchor anchor)
         return Anchor.Offset;
     }
 
-    /// <summary>
-    /// Returns whether a record or end-of-partition event validly continues from <paramref name="position"/>.
-    /// </summary>
+    /// <summary>Returns whether a record or EOF event continues from <paramref name="position"/>.</summary>
     public bool TryAccept(ConsumeResult<byte[], byte[]> record, long position)
     {
         var offset = record.Offset.Value;
@@ -58,7 +56,7 @@ sealed class OverlapCheck(Anchor anchor)
         }
         if (record.IsPartitionEOF)
             return true;
-        // A new leader may be a broker that the client was already connected to.
+        // Check the epoch, because a leader change doesn't always open a new connection.
         NeedsRewind = _leaderEpoch is not null && _leaderEpoch != record.LeaderEpoch;
         _leaderEpoch = record.LeaderEpoch;
         return !NeedsRewind;

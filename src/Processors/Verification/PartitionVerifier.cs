@@ -11,9 +11,7 @@ enum BeyondHead
     /// <summary>Reacquire the partition, which realigns the position and the head. Used by events-postgres.</summary>
     Reacquire,
 
-    /// <summary>
-    /// Continue unchecked, and let events-postgres record the checksums. Used by other event consumers.
-    /// </summary>
+    /// <summary>Continue unchecked, and leave the checksums to events-postgres. For other event consumers.</summary>
     Continue,
 
     /// <summary>Move the head to the consumer's start position. Used by the only consumer of a topic.</summary>
@@ -44,12 +42,12 @@ sealed class PartitionVerifier(
     /// <summary>The offset at which the generation that is being read ends.</summary>
     public long GenerationEnd { get; private set; } = long.MaxValue;
 
-    /// <summary>The last generation that this consumer read to its end. Its group's commit may not show that yet.</summary>
+    /// <summary>The last generation that this consumer finished. The committed offset may lag behind.</summary>
     public string? FinishedGenerationId { get; private set; }
 
     public void FinishGeneration() => FinishedGenerationId = _history.GetGenerationId(GenerationEnd - 1);
 
-    /// <summary>Reads the history, after recording a loss if the partition is too short or a batch differed.</summary>
+    /// <summary>Reads the history. If the partition is too short or a batch mismatched, checks for a loss.</summary>
     public async Task<(PartitionHistory History, PartitionExtent Extent)> OpenAsync(
         string topicId,
         CancellationToken cancellationToken
@@ -106,13 +104,11 @@ sealed class PartitionVerifier(
         return anchor;
     }
 
-    /// <summary>
-    /// Makes the next start scan the partition, to find out whether the anchor was lost or only removed by compaction.
-    /// </summary>
+    /// <summary>Makes <see cref="StartAsync"/> check whether the anchor was lost or only compacted away.</summary>
     public void InvalidateAnchor() => _isAnchorInvalid = true;
 
-    /// <summary>Compares a batch with the history and records its new part. Call it before its offsets are committed.</summary>
-    /// <exception cref="RecordsChangedException">Another record was read at one of these offsets.</exception>
+    /// <summary>Compares a batch with the history and appends new checksums. Call it before committing.</summary>
+    /// <exception cref="RecordsChangedException">The history has a different record at one of the offsets.</exception>
     /// <exception cref="FencedException">The history has changed.</exception>
     public async Task VerifyAsync(RecordBatch batch, CancellationToken cancellationToken)
     {

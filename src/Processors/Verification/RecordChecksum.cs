@@ -6,7 +6,8 @@ using Pipeline.Processors.Consuming;
 namespace Pipeline.Processors.Verification;
 
 /// <summary>
-/// The CRC-32C of a record's timestamp, key, value and header values. Checksums are stored, so this must never change.
+/// Computes the CRC-32C of a record's timestamp, key, value and header values. Checksums are stored, so the algorithm
+/// must never change.
 /// </summary>
 static class RecordChecksum
 {

@@ -61,9 +61,7 @@ sealed class KafkaJobRangeReader : IJobRangeReader
         _watchdogRegistration = watchdog?.Watch(Name, GetWaits, () => _isStuck = true);
     }
 
-    /// <summary>
-    /// The partitions' histories. They supply the generation for a job id that is derived from an offset.
-    /// </summary>
+    /// <summary>The partitions' histories, which supply the generation for offset-based job ids.</summary>
     public Dictionary<TopicPartition, PartitionHistory> Histories { get; init; } = [];
 
     public IReadOnlyCollection<JobReplayRange> Positions => _positions.Values;
@@ -74,7 +72,7 @@ sealed class KafkaJobRangeReader : IJobRangeReader
         {
             var record = await Task.Run(() => Consume(cancellationToken), cancellationToken);
             var range = _positions[record.TopicPartition];
-            // An open transaction looks like the end of the partition. When it ends, more records or a later end follow.
+            // An open transaction causes an early EOF event. Keep reading until the range is complete.
             if (range.Next >= range.End || (record.IsPartitionEOF && record.Offset.Value < range.End))
                 continue;
             var isPastEnd = record.Offset.Value >= range.End;
@@ -129,7 +127,10 @@ sealed class KafkaJobRangeReader : IJobRangeReader
         }
     }
 
-    /// <summary>Jobs run one at a time, so a record from any partition counts as progress for all of them.</summary>
+    /// <summary>
+    /// Lists pending fetches for the watchdog. Jobs run one at a time, so any record counts as progress for all
+    /// partitions.
+    /// </summary>
     IEnumerable<ClientWait> GetWaits() =>
         _isWaiting
             ? _fetches

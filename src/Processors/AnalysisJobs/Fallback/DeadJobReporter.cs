@@ -11,7 +11,8 @@ sealed class DeadJobReporter(ResultProducer results)
 {
     public Task ReportAsync(FailedRecord record, CancellationToken cancellationToken)
     {
-        // A conflicting id belongs to another request. A job that was read too late starts over if it is sent again.
+        // Produce no error if the id belongs to another request, or if the job was read too late and may have been
+        // resubmitted.
         if (
             record.Cause.Reason == FaultReason.ConflictingDuplicate
             || record.Cause.Fingerprint == JobOutcomes.TooLate.Fingerprint

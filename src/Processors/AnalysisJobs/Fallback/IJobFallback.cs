@@ -3,16 +3,16 @@ using Pipeline.Analysis.Python;
 namespace Pipeline.Processors.AnalysisJobs.Fallback;
 
 /// <summary>
-/// Handles the jobs that a partition can't finish at once: those that failed, take long, or may have crashed a process.
-/// <see cref="RabbitMqFallback"/> queues them. <see cref="NoQueueFallback"/> abandons them.
+/// Handles the jobs that a partition's worker can't finish, because they failed, are long, or may have crashed a
+/// process. <see cref="RabbitMqFallback"/> queues them. <see cref="NoQueueFallback"/> abandons them.
 /// </summary>
 interface IJobFallback
 {
     /// <summary>Completes when the consumer may start reading.</summary>
     Task WaitUntilReadyAsync(PythonEngine python, CancellationToken cancellationToken);
 
-    /// <summary>Returns when the jobs no longer need their Kafka records, so that the offset may advance.</summary>
-    /// <returns>Null, or the first job that still needs its record. The next consumer reads again from there.</returns>
+    /// <summary>Completes when the jobs no longer need their Kafka records, so the offset may advance.</summary>
+    /// <returns>The first job whose record must be consumed again, or null.</returns>
     Task<JobRecord?> TakeOverAsync(JobTriage requests, CancellationToken cancellationToken);
 
     /// <summary>Translates an outcome of <see cref="JobTriage"/> to its label in the metrics.</summary>

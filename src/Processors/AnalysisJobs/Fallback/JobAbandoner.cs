@@ -4,7 +4,7 @@ using Pipeline.Sinks.AnalysisJobs;
 
 namespace Pipeline.Processors.AnalysisJobs.Fallback;
 
-/// <summary>Stores the dead letters and produces the errors of jobs that won't be retried.</summary>
+/// <summary>Stores a dead letter and produces an error result for jobs that won't be retried.</summary>
 sealed class JobAbandoner(
     DeadLetterStore deadLetters,
     JobClaims claims,
@@ -22,8 +22,8 @@ sealed class JobAbandoner(
     {
         if (failed.Count == 0)
             return;
-        // 1. Store the dead letters, and the errors in the jobs' rows, in one transaction. After a crash here, the next
-        // reader of the records runs none of them and reports the stored errors.
+        // 1. In one transaction, store the dead letters and write the errors to the jobs' rows. After a crash here, the
+        // partition's next owner reports the stored errors instead of running the jobs.
         var stored = await deadLetters.WriteAsync(
             failed[0].Request.Record.Source,
             [.. failed.Select(f => ToFailedJob(f.Request, f.Cause))],
@@ -31,7 +31,7 @@ sealed class JobAbandoner(
             cancellationToken
         );
         _failpoint?.Invoke(RequestPoint.FailuresStored);
-        // 2. Produce the errors. After a crash here they are produced again, and the first one wins.
+        // 2. Produce the errors. After a crash here, they are produced again, and a job's first result wins.
         await results.ProduceAsync(
             [
                 .. stored

@@ -18,7 +18,8 @@ sealed class JobReceiver(
 ) : BackgroundService
 {
     /// <summary>
-    /// RabbitMQ requeues a message after its consumer timeout of 30 minutes, and a job may run for most of that time.
+    /// Limits the wait for a permit, because the job itself may need most of RabbitMQ's 30-minute consumer timeout,
+    /// after which the message is requeued.
     /// </summary>
     static readonly TimeSpan MaxPermitWait = TimeSpan.FromMinutes(5);
 

@@ -4,7 +4,7 @@ using Pipeline.Analysis.Python;
 namespace Pipeline.Processors.AnalysisJobs.Fallback;
 
 /// <summary>
-/// Without RabbitMQ there are no retries. A job that failed or takes long is abandoned at once, with an error that
+/// The fallback without RabbitMQ, which has no retries. A failed or long job is abandoned at once, with an error that
 /// mentions RabbitMQ. Only a job that may have crashed a process runs once more, in isolation.
 /// </summary>
 sealed class NoQueueFallback(
@@ -69,8 +69,7 @@ sealed class NoQueueFallback(
                 case Claim.LeaseExpired:
                     using (await executor.AcquireAsync(exclusive: true, cancellationToken))
                     {
-                        // 1. Record that the job runs in isolation. After a crash here it isn't tried again, because it
-                        // has crashed a second process.
+                        // 1. Record that the job runs in isolation, so that it isn't tried again after a second crash.
                         if (await claims.ClaimAsync(request, takeOver: true, cancellationToken) != Claim.Acquired)
                             continue;
                         failpoints.Of<RequestPoint>()?.Invoke(RequestPoint.SuspectClaimed);

@@ -7,8 +7,8 @@ namespace Pipeline.Processors.AnalysisJobs.Fallback;
 /// <summary>Handles jobs that are too large for RabbitMQ as if there were no RabbitMQ.</summary>
 sealed class OversizedJobs(RabbitMqPublisher publisher, NoQueueFallback withoutQueues)
 {
-    /// <summary>Removes such jobs from <paramref name="jobs"/>, and abandons them or runs them in isolation.</summary>
-    /// <returns>The job from which to read again, if any.</returns>
+    /// <summary>Removes the oversized jobs from the triage, and abandons them or runs them in isolation.</summary>
+    /// <returns>The first job whose record must be consumed again, or null.</returns>
     public async Task<JobRecord?> TakeOverAsync(JobTriage jobs, CancellationToken cancellationToken)
     {
         if (publisher.SizeLimit.Bytes is not { } limit)

@@ -33,14 +33,14 @@ sealed class RabbitMqFallback(
     public Task IsolateAsync(FailedRecord record, CancellationToken cancellationToken) =>
         retries.IsolateAsync(record, cancellationToken);
 
-    /// <summary>Puts a long job into the queue of its priority.</summary>
+    /// <summary>Publishes a long job to its priority queue.</summary>
     public Task EnqueueAsync(JobRecord request, CancellationToken cancellationToken) =>
         jobs.PublishAsync([(request.Record, request.Job.Priority)], cancellationToken);
 
     /// <summary>
     /// Handles failed first attempts. <see cref="DeadJobReporter"/> produces the error only after the dead letter is
-    /// stored. In the other order, a crash in between would leave an abandoned job without a dead letter, because the
-    /// next reader would find it finished.
+    /// stored. Otherwise, a crash in between would lose the dead letter, because the partition's next owner would skip
+    /// the job as finished.
     /// </summary>
     async Task FailAsync(
         IReadOnlyCollection<(JobRecord Request, FailureCause Cause)> failed,
@@ -57,7 +57,6 @@ sealed class RabbitMqFallback(
         );
     }
 
-    /// <summary>Updates the rows of the jobs that will be retried.</summary>
     public Task MarkRetryingAsync(
         IEnumerable<(JobRecord Request, FailureCause Cause, int Attempt)> failed,
         CancellationToken cancellationToken
