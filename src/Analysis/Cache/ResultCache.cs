@@ -108,7 +108,7 @@ sealed class ResultCache(AnalysisSettings settings, TimeProvider clock)
 /// </summary>
 readonly record struct CacheKey(UInt128 High, UInt128 Low)
 {
-    /// <param name="tenant">Without it, a cache hit would reveal that another tenant sent the request.</param>
+    /// <param name="tenant">Included so that a cache hit can't reveal another tenant's request.</param>
     /// <param name="engine">Identifies the engine that computes the result, and the version of its code.</param>
     public static CacheKey Create(
         string tenant,
@@ -163,7 +163,7 @@ readonly record struct CacheKey(UInt128 High, UInt128 Low)
 
     static void Add(IncrementalHash hash, string text) => Add(hash, Encoding.UTF8.GetBytes(text));
 
-    /// <summary>The length prefix keeps different lists of parts from having the same bytes.</summary>
+    /// <summary>Adds a length prefix, so that ("ab", "c") and ("a", "bc") hash differently.</summary>
     static void Add(IncrementalHash hash, ReadOnlySpan<byte> bytes)
     {
         hash.AppendData(BitConverter.GetBytes((long)bytes.Length));

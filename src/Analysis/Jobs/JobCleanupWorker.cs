@@ -13,8 +13,8 @@ sealed class JobCleanupWorker(
 ) : PeriodicWorker(clock, log), IUpkeep
 {
     /// <summary>
-    /// Longer than all attempts of a slow job and the delays between them. A job that hasn't finished by then was lost,
-    /// for example because a queue was deleted.
+    /// The age at which an unfinished job is considered lost, for example because a queue was deleted. It exceeds the
+    /// time for all attempts of a slow job, including retry delays.
     /// </summary>
     static readonly TimeSpan OverdueAfter = TimeSpan.FromHours(6);
 

@@ -16,9 +16,7 @@ namespace Pipeline.Analysis.Jobs;
 /// <param name="TaskId">The request's id.</param>
 sealed record JobAccepted(string TaskId, string RequestId, string Status, string Location);
 
-/// <summary>
-/// The API for asynchronous analyses. A job is accepted immediately, and the client reads its result later.
-/// </summary>
+/// <summary>The API for analysis jobs. A job is accepted immediately, and its result is read later.</summary>
 static class JobEndpoints
 {
     public static IServiceCollection AddJobApi(this IServiceCollection services) =>

@@ -6,7 +6,9 @@ namespace Pipeline.Analysis.Jobs;
 /// <summary>Drops results that were computed from the events of users who have since been erased.</summary>
 sealed class JobErasureFilter
 {
-    /// <summary>Until an erasure's PostgreSQL step is done, jobs can read the events that it will delete.</summary>
+    /// <summary>
+    /// Selects jobs submitted before the erasure finished in PostgreSQL, because they may have read erased events.
+    /// </summary>
     const string ErasedSql = """
         SELECT DISTINCT g.tenant, g.request_id FROM unnest($1, $2, $3) AS g(tenant, request_id, user_hash)
         JOIN control.tasks t USING (tenant, request_id)

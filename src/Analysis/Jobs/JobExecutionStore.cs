@@ -16,12 +16,12 @@ enum Admission
     /// <summary>Another process started the job and didn't finish it. The job may have caused a crash.</summary>
     Interrupted = 4,
 
-    /// <summary>The job was abandoned as unread before this record was read.</summary>
+    /// <summary>The record arrived after the job had timed out with the error <c>not_read</c>.</summary>
     TooLate = 5,
 
     /// <summary>
-    /// Like <see cref="Interrupted"/>, but the process ran the job in isolation. Its RabbitMQ message still exists, and
-    /// a second one would crash more processes.
+    /// Like <see cref="Interrupted"/>, but the job was running in isolation. Its RabbitMQ message still exists, and
+    /// publishing a duplicate would crash more processes.
     /// </summary>
     InterruptedInIsolation = 6,
 
@@ -131,7 +131,7 @@ sealed class JobExecutionStore(NpgsqlDataSource database, string owner, TimeSpan
         FROM seen
         """;
 
-    /// <summary>A lease is rewritten only after 30% of it has passed, so short jobs cause no writes.</summary>
+    /// <summary>Renews only leases that have used 30% of their duration, so short jobs cause no writes.</summary>
     static readonly string RenewSql = $"""
         WITH given AS (
             SELECT * FROM unnest($1, $2) AS g(tenant, request_id)
@@ -149,14 +149,14 @@ sealed class JobExecutionStore(NpgsqlDataSource database, string owner, TimeSpan
     public string Owner => owner;
 
     /// <summary>
-    /// How long a job counts as having run in isolation. With RabbitMQ, this must be longer than it takes to commit an
-    /// offset, including a few restarts. After that, a record that is read again (for example because a queue was lost)
-    /// is isolated again.
+    /// The period after an isolated run during which a reread record isn't isolated again. With RabbitMQ, it must
+    /// exceed the time to commit an offset, including a few restarts. It expires so that jobs from a lost queue can run
+    /// again.
     /// </summary>
     public TimeSpan IsolationWindow { get; init; } = TimeSpan.FromMinutes(10);
 
     /// <summary>Inserts missing rows and decides what to do with each request. The ids must be distinct.</summary>
-    /// <param name="jobs"><c>Runs</c> is true if the job runs at once, and false if it waits in a queue.</param>
+    /// <param name="jobs"><c>RunsNow</c> is false for a job that will wait in a queue.</param>
     public async Task<Admission[]> AdmitAsync(
         IReadOnlyList<(NewJob Job, bool Runs)> jobs,
         CancellationToken cancellationToken
@@ -164,8 +164,7 @@ sealed class JobExecutionStore(NpgsqlDataSource database, string owner, TimeSpan
     {
         var admissions = new Admission[jobs.Count];
         int[] pending = [.. Enumerable.Range(0, jobs.Count)];
-        // The statement misses a row that another process inserts between its read and its insert. The next
-        // attempt sees it.
+        // AdmitSql returns nothing for a job that another process inserts concurrently, so retry those jobs.
         for (var attempt = 0; pending.Length > 0; attempt++)
         {
             if (attempt == MaxAdmitAttempts)
@@ -201,7 +200,7 @@ sealed class JobExecutionStore(NpgsqlDataSource database, string owner, TimeSpan
         return admissions;
     }
 
-    /// <summary>Takes the job's lease.</summary>
+    /// <summary>Tries to acquire the job's lease.</summary>
     /// <param name="takeOver">The job will run in isolation, so an expired lease may be taken over.</param>
     public async Task<Claim> ClaimAsync(NewJob job, bool takeOver, CancellationToken cancellationToken) =>
         (Claim)

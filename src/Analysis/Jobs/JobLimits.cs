@@ -9,12 +9,12 @@ static class JobLimits
     /// <summary>Leaves room for the metadata.</summary>
     public const int MaxResultBytes = 900_000;
 
-    /// <summary>Replaces an outcome that is too large for a record with an error.</summary>
+    /// <summary>Returns an error instead of the outcome if it is too large for a Kafka record.</summary>
     public static AnalysisOutcome EnforceSizeLimit(AnalysisOutcome outcome)
     {
-        // An escaped character takes at most six bytes, as in \uFFFD. The timestamps in Rows need no escaping, so this
-        // overestimates each row by 100 bytes. That covers the row's value, and the time and date that are added for a
-        // row index in the result.
+        // An escaped character takes at most six bytes, as in \uFFFD. Row timestamps need no escaping, which leaves 100
+        // spare bytes per row. That is enough for the row's value, and for the time and date that are added when the
+        // result refers to the row by index.
         var events = outcome.Metadata?.Events;
         var bytes =
             outcome.Result.Length

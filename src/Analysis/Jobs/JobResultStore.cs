@@ -2,9 +2,7 @@ using Pipeline.Sinks.AnalysisJobs;
 
 namespace Pipeline.Analysis.Jobs;
 
-/// <summary>
-/// The only class that completes and abandons jobs. The first result wins, so every call is safe to repeat.
-/// </summary>
+/// <summary>Completes and abandons jobs; no other class does. The first result wins, so retries are safe.</summary>
 sealed class JobResultStore(NpgsqlDataSource database)
 {
     /// <summary>The error code of a job whose record no processor read.</summary>
@@ -59,7 +57,7 @@ sealed class JobResultStore(NpgsqlDataSource database)
     /// <returns>The number of jobs that this call finished.</returns>
     public async Task<int> WriteAsync(IReadOnlyCollection<JobResult> results, CancellationToken cancellationToken)
     {
-        // With two results for one job, the join would pick either, but the first must win.
+        // Keep only each job's first result, because the SQL join would pick an arbitrary one.
         var distinct = results.DistinctBy(r => r.Key).InLockOrder(r => r.Key);
         if (distinct.Count == 0)
             return 0;
@@ -99,7 +97,7 @@ sealed class JobResultStore(NpgsqlDataSource database)
     public Task<int> DeleteFinishedAsync(TimeSpan age, CancellationToken cancellationToken) =>
         database.Command(DeleteSql, age).RunAsync(cancellationToken);
 
-    /// <summary>Counts the unfinished jobs in this age range that a processor has read.</summary>
+    /// <summary>Counts the jobs in this age range that a processor has read but not finished.</summary>
     public Task<long> CountOverdueAsync(TimeSpan minAge, TimeSpan maxAge, CancellationToken cancellationToken) =>
         database.Command(OverdueSql, minAge, maxAge).SingleAsync<long>(cancellationToken);
 

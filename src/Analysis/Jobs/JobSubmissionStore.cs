@@ -27,9 +27,9 @@ sealed class JobSubmissionStore(NpgsqlDataSource database)
         """;
 
     /// <summary>
-    /// Resets the submission time of an existing unread job. The job then isn't abandoned as unread, and its row isn't
-    /// deleted if the broker rejects an earlier submission. A job that was already abandoned as unread starts over,
-    /// because it never ran.
+    /// Resets the submission time of a job that no processor has read. This restarts the <c>not_read</c> timeout, and
+    /// keeps an earlier, failed submission from deleting the row. A job that has already timed out starts over, because
+    /// it never ran.
     /// </summary>
     const string ResubmitSql = $$"""
         WITH again AS (

@@ -13,8 +13,8 @@ readonly record struct JobSubmissionResult(
 );
 
 /// <summary>
-/// Writes a request to PostgreSQL and to its topic. A repeated request is produced again until a processor has read it,
-/// because the process that received it first may have crashed before producing it.
+/// Writes a job to PostgreSQL and its request to Kafka. A duplicate request is produced again if no processor has read
+/// the job yet, because the first submission may have crashed before it reached Kafka.
 /// </summary>
 sealed class JobSubmitter(JobSubmissionStore jobs, IJobProducer producer, TimeProvider clock, ILogger<JobSubmitter> log)
 {
@@ -51,14 +51,14 @@ sealed class JobSubmitter(JobSubmissionStore jobs, IJobProducer producer, TimePr
                     await jobs.RemoveAsync(job, submittedAt, CancellationToken.None);
                 return new(submission, state, error, isTooLarge);
             }
-            // 3. If the broker was slow, the job may have been abandoned meanwhile, and then its record is not run.
+            // 3. If the broker was slow, the job may have been abandoned meanwhile. In that case, submit it again.
             if (
                 clock.GetElapsedTime(started) < MinUnreadAfter
                 || !await jobs.IsAbandonedUnreadAsync(job, CancellationToken.None)
             )
             {
-                // 4. Record where the request is, so that it can be read even if no processor gets to the job. The job
-                // is accepted even if this fails, and the processor that reads it records the position too.
+                // 4. Record the Kafka position, so that the request can be fetched even if the job never runs. A
+                // failure here doesn't reject the job, and the processor records the position too.
                 await TrySetPositionAsync(job, position);
                 return new(submission, state, null);
             }

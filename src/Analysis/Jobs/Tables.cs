@@ -17,7 +17,7 @@ static partial class AnalysisTables
                 ),
             ],
             PersonalData = ["result"],
-            // Jobs that were submitted after the request can read the events until those are deleted.
+            // Delete jobs of any age, because a job submitted during the erasure can still read the user's events.
             Erasure = ErasureRule.Delete with
             {
                 Range = ErasureRule.AnyTime,

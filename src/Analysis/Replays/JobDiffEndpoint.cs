@@ -24,7 +24,7 @@ static class JobDiffEndpoint
     /// <summary>Allows for the rounding errors from summing the same numbers in a different order.</summary>
     const double DefaultTolerance = 1e-9;
 
-    /// <summary>With <c>request_id</c>, a page has one job per tenant, and its results can be of any size.</summary>
+    /// <summary>The page limit with <c>request_id</c>, which returns one job per tenant with full results.</summary>
     const int MaxPageSizeWithId = 5;
 
     public static void MapJobDiff(this IEndpointRouteBuilder replays) =>

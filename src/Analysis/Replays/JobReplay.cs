@@ -56,9 +56,7 @@ sealed record JobReplay(
     /// <summary>Enough for one job every six seconds for a week.</summary>
     public const int DefaultJobLimit = 100_000;
 
-    /// <summary>
-    /// The upper limit for <see cref="RequestsMax"/>. Each job takes a few hundred bytes, plus any stored results.
-    /// </summary>
+    /// <summary>The limit for <see cref="RequestsMax"/>. A job takes a few hundred bytes plus its results.</summary>
     public const int MaxJobLimit = 1_000_000;
 
     /// <summary>The number of replays that can be stored at a time.</summary>

@@ -51,8 +51,8 @@ sealed class JobReplayClaims(NpgsqlDataSource database, string owner, TimeSpan l
         """;
 
     /// <summary>
-    /// A process that reclaims its own replay is alive, so the job didn't crash it and its attempt doesn't count. A
-    /// replay that was released with a delay lets the others go first.
+    /// Claims the oldest available replay, skipping those whose retry delay hasn't passed. If this process already owns
+    /// the replay, it didn't crash, so its attempt is subtracted.
     /// </summary>
     static readonly string ClaimSql = $"""
         UPDATE control.request_replays SET {Lease.Acquire("$1", "$2")},
@@ -84,9 +84,7 @@ sealed class JobReplayClaims(NpgsqlDataSource database, string owner, TimeSpan l
     public async Task<bool> RenewAsync(string name, CancellationToken cancellationToken) =>
         await UpdateOwnedAsync(name, Lease.Renew("$3"), [leaseDuration], cancellationToken) == 1;
 
-    /// <summary>
-    /// Releases a replay. This process's attempt is subtracted from the count, so that only crashes are counted.
-    /// </summary>
+    /// <summary>Releases a replay and subtracts this process's attempt, so that only crashes are counted.</summary>
     /// <param name="delay">No process claims the replay before this has passed.</param>
     /// <param name="note">Why the replay hasn't started. A running replay keeps its note.</param>
     public Task ReleaseAsync(string name, TimeSpan delay, string? note, CancellationToken cancellationToken) =>
@@ -149,7 +147,7 @@ sealed class JobReplayClaims(NpgsqlDataSource database, string owner, TimeSpan l
     public Task<List<JobReplayRange>> GetRangesAsync(string name, CancellationToken cancellationToken) =>
         database.Command(RangesSql, name).ToListAsync<JobReplayRange>(cancellationToken);
 
-    /// <summary>Records the position of the record that is about to run.</summary>
+    /// <summary>Saves the position of the record that is about to run.</summary>
     /// <returns>How many processes have started this record, including this one.</returns>
     /// <exception cref="JobReplayLostException"/>
     public async Task<int> RecordAttemptAsync(string name, string position, CancellationToken cancellationToken)

@@ -24,9 +24,7 @@ sealed class JobReplayEngine(
     static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10),
         RetryDelay = TimeSpan.FromSeconds(1);
 
-    /// <summary>
-    /// The number of times that live jobs may preempt and restart a replayed job. After that, it runs to completion.
-    /// </summary>
+    /// <summary>How often live jobs may preempt a replayed job before it is allowed to finish.</summary>
     const int MaxPreemptions = 5;
 
     /// <summary>The number of attempts, one second apart, while a dependency such as PostgreSQL is down.</summary>
@@ -82,8 +80,8 @@ sealed class JobReplayEngine(
     }
 
     /// <summary>
-    /// Checks whether the job couldn't start because live analyses used all capacity. This isn't a failure of the job.
-    /// Being cancelled while waiting for a Python worker doesn't count as a preemption either.
+    /// Checks whether live analyses kept the job from starting: the engine was overloaded, or the job was cancelled
+    /// while waiting for a Python worker. Neither counts as a failure or a preemption.
     /// </summary>
     static bool IsBusy(AnalysisOutcome outcome, bool wasPreempted) =>
         outcome.Fault?.Reason == AnalysisFaultCode.Overloaded

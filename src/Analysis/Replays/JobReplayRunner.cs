@@ -91,7 +91,7 @@ sealed class JobReplayRunner(
         var original = await store.FindAsync(replay.Name, job.Key, job.Digest, cancellationToken);
         if (original.ShouldSkip)
             return null;
-        // The producer's clock may be ahead. A later erasure must not look as if it came before the job.
+        // Cap the timestamp in case the producer's clock is ahead, so that a later erasure still covers the job.
         var loggedAt = record.Timestamp < original.ReadAt ? record.Timestamp : original.ReadAt;
         await ThrottleAsync(replay.RateMax, cancellationToken);
         // 1. Record the attempt. The job is retried after one crash, but not after two.
@@ -153,7 +153,7 @@ sealed class JobReplayRunner(
         var options = request.Options with
         {
             TimeoutMs = Math.Min(request.Options.TimeoutMs, (int)settings.JobTimeoutMax.TotalMilliseconds),
-            // The client's choice was about the original algorithm, not about the substitute.
+            // The client's AllowPython applies only to the original algorithm.
             AllowPython = request.Options.AllowPython || substitute is not null,
         };
         var started = clock.GetTimestamp();

@@ -60,15 +60,13 @@ sealed class JobReplayStore(NpgsqlDataSource database)
                     }
                 )
                 .FirstOrDefaultAsync<JobReplay>(cancellationToken);
-            // A user may have chosen the next generated name. The next attempt gets another number.
+            // If a generated name is already taken, retry with the next number.
             if (replay is not null || name is not null)
                 return replay;
         }
     }
 
-    /// <summary>
-    /// Marks the replay for deletion. Its worker stops within a second, and then its rows are deleted.
-    /// </summary>
+    /// <summary>Marks the replay for deletion. Its worker stops within a second.</summary>
     public Task DiscardAsync(string name, CancellationToken cancellationToken) =>
         database
             .Command("UPDATE control.request_replays SET state = 'discarding' WHERE name = $1", name)

@@ -5,7 +5,7 @@ namespace Pipeline.Analysis.Replays;
 
 static partial class JobReplayServices
 {
-    /// <summary>The host also registers <see cref="IJobTopics"/>.</summary>
+    /// <summary>Registers the job replay services. The host must register <see cref="IJobTopics"/>.</summary>
     /// <param name="owner">The name of this process, for its leases.</param>
     public static void AddJobReplays(this IServiceCollection services, string owner)
     {
@@ -116,7 +116,7 @@ sealed class JobReplayLeases(JobReplayClaims claims, TimeProvider clock, ILogger
     protected override string FailureMessage =>
         "The lease of a job replay could not be renewed. If it expires, another processor continues the replay.";
 
-    /// <summary>A process runs one replay at a time.</summary>
+    /// <summary>Renews at most one lease, because a process runs one replay at a time.</summary>
     protected override async Task<IReadOnlyList<string>> RenewAsync(
         IReadOnlyCollection<string> keys,
         CancellationToken cancellationToken

@@ -75,7 +75,7 @@ sealed record ReplayedJob(
     ReplayedResult Replayed
 )
 {
-    /// <summary>Identical results aren't stored again, because the job's own row has them.</summary>
+    /// <summary>False if the results are identical, because the original job's row already has the result.</summary>
     public bool StoresResults => Difference is not { Size: 0 };
 
     public long StoredBytes =>

@@ -78,10 +78,10 @@ sealed class ReplayedJobStore(NpgsqlDataSource database)
     {
         await using var session = await database.OpenConnectionAsync(cancellationToken);
         await using var transaction = await session.BeginTransactionAsync(cancellationToken);
-        // 1. Count the outcome. This fences off a process that has lost the replay.
+        // 1. Count the outcome. This fails if the process no longer owns the replay.
         if (await session.Command(CountSql, replay, owner, job.StoredBytes).RunAsync(cancellationToken) == 0)
             throw new JobReplayLostException(replay);
-        // 2. Insert it. An erasure that commits its tombstone later finds the row and deletes it.
+        // 2. Insert the outcome. An erasure that commits its tombstone later will delete this row.
         string[] users = [.. job.Replayed.Users.Concat(job.Original?.Users ?? []).Distinct()];
         if (!await IsErasedAsync(session, job, users, cancellationToken))
             await Insert(session, replay, job, users).RunAsync(cancellationToken);

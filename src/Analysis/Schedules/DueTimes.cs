@@ -11,7 +11,6 @@ sealed class DueTimes
     const int DayOfMonth = 2,
         DayOfWeek = 4;
 
-    /// <summary>The range of each field.</summary>
     static readonly (int Min, int Max)[] FieldRanges = [(0, 59), (0, 23), (1, 31), (1, 12), (0, 7)];
 
     static readonly DateTime SearchStart = new(2000, 1, 1, 0, 0, 0, DateTimeKind.Utc);
@@ -58,7 +57,7 @@ sealed class DueTimes
     }
 
     /// <summary>
-    /// Rewrites what crontab(5) allows and Cronos rejects: <c>*</c> in a list, and a step larger than the field's
+    /// Rewrites valid crontab(5) syntax that Cronos rejects: <c>*</c> in a list, and a step larger than the field's
     /// range.
     /// </summary>
     static string Normalize(string field, (int Min, int Max) range)

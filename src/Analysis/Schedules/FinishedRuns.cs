@@ -18,14 +18,10 @@ sealed record FinishedRun(JobKey Key, ScheduledRun Run, TaskState State, string?
 /// Finds finished runs whose InfluxDB points haven't been written. Only one process does this at a time. The row locks
 /// block an erasure from deleting the jobs, but don't block a processor that rereads their requests.
 /// </summary>
-/// <param name="writeTimeout">
-/// The timeout for one run's points. A process that hangs for longer loses its locks.
-/// </param>
+/// <param name="writeTimeout">The time allowed to write one run. A process that hangs loses its locks.</param>
 sealed class FinishedRuns(WorkSessions sessions, TimeSpan writeTimeout)
 {
-    /// <summary>
-    /// Small, because the rows are locked while their points are written, and an erasure waits for that.
-    /// </summary>
+    /// <summary>Kept small, because erasures wait for the row locks while the points are written.</summary>
     const int BatchSize = 5;
 
     const string MarkWrittenSql = """

@@ -17,9 +17,7 @@ enum ScheduleEach
 }
 
 /// <summary>Selects the stored events that a schedule analyzes.</summary>
-/// <param name="Window">
-/// The length of the time range, which ends with the last complete bucket before the due time.
-/// </param>
+/// <param name="Window">The length of the time range. See <see cref="Schedule.GetWindow"/>.</param>
 /// <param name="MinDays">Skips users or projects with fewer days of annotation work in the window.</param>
 /// <param name="MinUsers">Skips projects with fewer annotators.</param>
 sealed record ScheduleInput(
@@ -33,7 +31,7 @@ sealed record ScheduleInput(
     int MinUsers
 )
 {
-    /// <summary>These inputs have one value per event or one row per user.</summary>
+    /// <summary>Whether the input has one value per event or one row per user, instead of time buckets.</summary>
     public bool HasNoBuckets => Metric is StoredInputs.Durations or StoredInputs.UserFeatures;
 }
 
@@ -90,12 +88,10 @@ sealed record Schedule(
             yield return time;
     }
 
-    /// <summary>
-    /// Creates the job and its request for one due time and one project or user. Every process computes the same bytes.
-    /// </summary>
+    /// <summary>Creates the job and request for one run. Every process computes the same bytes.</summary>
     public (NewJob Job, byte[] Request) Request(DateTime due, string? projectId, string? userId)
     {
-        // Hash the ids, because they may be too long for a request id, which also must not reveal the user.
+        // Hash the ids, because a request id is limited in length and must not reveal the user.
         var subject = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{projectId}\n{userId}")))[..16];
         var id = string.Create(
             CultureInfo.InvariantCulture,

@@ -14,9 +14,7 @@ sealed record ScheduleList(IReadOnlyList<Schedule> Schedules, string File)
     public IReadOnlyList<string> Warnings { get; init; } = [];
 }
 
-/// <summary>
-/// Reads schedules from a YAML list. Unknown fields are errors, because a misspelled one could go unnoticed for months.
-/// </summary>
+/// <summary>Reads schedules from a YAML list. Unknown fields are errors, so that typos don't go unnoticed.</summary>
 static class ScheduleFile
 {
     static readonly string[] ScheduleFields =
@@ -105,7 +103,7 @@ static class ScheduleFile
             TimeoutMs = fields.GetInt32("timeout_seconds", 300, AnalysisLimits.TimeoutMsMax / 1000) * 1000,
             Lines = (fields.GetLine("algorithm"), fields.GetMapping("input", InputFields)!.GetLine("metric")),
         };
-        // A request that the engine can't parse would fail every time it is due.
+        // Validate a sample request now. Otherwise an invalid schedule would fail on every run.
         var (_, request) = schedule.Request(DateTime.UnixEpoch, schedule.Input.ProjectId, schedule.Input.UserId);
         return AnalysisRequestReader.Read(request, out _) is { } fault
             ? throw fields.Error(fault.Path.Split('/').ElementAtOrDefault(1) ?? "name", fault.Message)

@@ -5,8 +5,8 @@ using Pipeline.Analysis.Native;
 namespace Pipeline.Analysis.Schedules;
 
 /// <summary>
-/// Finds unknown algorithms and metrics in schedules, whose runs would all be abandoned. The host still starts, because
-/// an algorithm's file may be added later.
+/// Finds schedules that would fail on every run because of an unknown algorithm or metric. The host still starts,
+/// because an algorithm's file may be added later.
 /// </summary>
 static partial class ScheduleNameValidator
 {
@@ -45,7 +45,7 @@ static partial class ScheduleNameValidator
         List<string> algorithms = [.. NativeAlgorithms.ByName.Keys, .. python];
         foreach (var schedule in schedules)
         {
-            // Without the Python files, the names of their algorithms are unknown.
+            // Skip the algorithm check if no Python files were found, because the list of names is then incomplete.
             if (
                 python.Count > 0
                 && !algorithms.Contains(schedule.Algorithm)

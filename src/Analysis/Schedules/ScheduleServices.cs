@@ -8,11 +8,11 @@ static class ScheduleServices
     const string PointSessions = "scheduled-points";
 
     /// <summary>
-    /// The host also registers <see cref="IScheduledJobProducer"/> and <see cref="IScheduledPointWriter"/>.
+    /// Registers the schedule services. The host must register <see cref="IScheduledJobProducer"/> and
+    /// <see cref="IScheduledPointWriter"/>.
     /// </summary>
     /// <param name="withInflux">
-    /// Without InfluxDB, results are only in PostgreSQL. They are written to InfluxDB later if it is configured before
-    /// their jobs are deleted.
+    /// Whether to copy results to InfluxDB. If enabled later, it also copies the older results that are still stored.
     /// </param>
     /// <param name="runsAnalyses">Whether this process also has an engine.</param>
     public static void AddSchedules(this IServiceCollection services, bool withInflux, bool runsAnalyses)

@@ -42,7 +42,7 @@ sealed class ScheduledJobSubmitter(
         return (created, subjects.Count);
     }
 
-    /// <summary>Produces the requests that aren't marked as produced a minute after their submission.</summary>
+    /// <summary>Retries the requests that are still unsent a minute after their submission.</summary>
     public async Task ProducePendingAsync(Dictionary<string, Schedule> schedules, CancellationToken cancellationToken)
     {
         var pending = await postgres.RunAsync(

@@ -77,8 +77,8 @@ static class ScheduledPoint
         select (name, array.Value[index]);
 
     /// <summary>
-    /// Every number is written as a float, because an InfluxDB field has one type. Missing values, such as the score of
-    /// a day without work, are left out.
+    /// Writes one point. All numbers are floats, because an InfluxDB field has one type. Missing values, such as the
+    /// score of a day without work, are omitted.
     /// </summary>
     static void WritePoint(
         LineProtocol lines,
@@ -105,7 +105,7 @@ static class ScheduledPoint
                 BeginLine(lines, tags);
             hasFields = true;
             lines.WriteRaw(","u8);
-            // These names are taken: count is our own field for counting points, and InfluxDB reserves time.
+            // Prefix reserved names. Pipeline uses "count" to count points, and InfluxDB reserves "time".
             lines.WriteFieldKey(Encoding.UTF8.GetBytes(name is "count" or "time" ? $"result_{name}" : name));
             lines.WriteRaw("="u8);
             if (isNumber)

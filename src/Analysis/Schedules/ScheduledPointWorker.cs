@@ -27,7 +27,7 @@ sealed class ScheduledPointWorker(
         while (await finished.WriteAsync(_schedules.Keys, WriteAsync, cancellationToken) > 0) { }
     }
 
-    /// <summary>One bad result must not block the others, so permanent errors are returned and not thrown.</summary>
+    /// <summary>Returns permanent errors instead of throwing, so one bad result can't block the others.</summary>
     async Task<string?> WriteAsync(FinishedRun run, CancellationToken cancellationToken)
     {
         var lines = new LineProtocol();
@@ -52,7 +52,7 @@ sealed class ScheduledPointWorker(
         }
     }
 
-    /// <summary>The details may name a user, so they are logged but not stored.</summary>
+    /// <summary>Logs the error and returns the text to store. It omits the details, which may name a user.</summary>
     string Reject(FinishedRun run, string reason, string details)
     {
         Logger.ScheduledPointsRejected(run.Run.Schedule, run.Run.DueAt, $"{reason}: {details}");

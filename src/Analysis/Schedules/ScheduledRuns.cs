@@ -19,10 +19,7 @@ sealed class ScheduledRuns(NpgsqlDataSource database)
 {
     const int BatchSize = 500;
 
-    /// <summary>
-    /// The members' rows are locked, so either an erasure waits for this statement, or this statement finds that the
-    /// user is gone.
-    /// </summary>
+    /// <summary>Locks the member rows, so a concurrent erasure either waits or has already removed the user.</summary>
     const string SubmitSql = """
         WITH given AS (
             SELECT * FROM unnest(@tenants, @requestIds, @digests, @algorithms, @priorities, @schedules, @dueAt,
@@ -58,7 +55,7 @@ sealed class ScheduledRuns(NpgsqlDataSource database)
         FROM unnest($1, $2) AS g(tenant, request_id) WHERE r.tenant = g.tenant AND r.request_id = g.request_id
         """;
 
-    /// <summary>A process produces the runs that it has claimed within seconds, unless it has crashed.</summary>
+    /// <summary>The time allowed to produce a claimed run. It takes seconds unless the process crashes.</summary>
     static readonly TimeSpan ProduceLease = TimeSpan.FromMinutes(1);
 
     /// <summary>Reads the daily rollup, and the activity that isn't rolled up yet.</summary>

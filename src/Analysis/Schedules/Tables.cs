@@ -8,7 +8,7 @@ static partial class AnalysisTables
         new("control.scheduled_runs", TableKind.State, "The analysis jobs that schedules created")
         {
             Users = ["user_id"],
-            // Only the run says whom a job is about. Its result, a series of days, has no user id.
+            // Delete the jobs here too, because their results (daily series) don't identify the user.
             Erasure = new(
                 "Deleted with their jobs",
                 """

@@ -12,7 +12,8 @@ sealed record FailedJob(DeadLetter DeadLetter, NewJob? Job, JobError Error);
 static class FailedJobs
 {
     /// <summary>
-    /// If retention or an erasure has deleted the row, the dead letter is still stored, unless the erasure covers it.
+    /// Also returns jobs whose rows were deleted by retention or an erasure. Their dead letters are still stored,
+    /// unless the erasure covers them.
     /// </summary>
     const string RecordSql = """
         WITH given AS (

@@ -12,8 +12,8 @@ sealed record JobPosition(string Topic, int Partition, long Offset);
 sealed record NewJob(JobKey Key, byte[] Digest, string Algorithm, AnalysisPriority Priority)
 {
     /// <summary>
-    /// The broker's timestamp of the record, if known. When an erasure or retention has deleted the job's row and the
-    /// record is read again, the new row must not look like a request that came after the erasure.
+    /// The record's Kafka timestamp, if known. It becomes the submission time if a deleted job's record is read again,
+    /// so that the job doesn't appear to be newer than an erasure.
     /// </summary>
     public DateTimeOffset? LoggedAt { get; init; }
 

@@ -51,7 +51,7 @@ sealed class DeadLetterCipher
     internal byte[]? Encrypt(DeadLetterPosition position, string part, byte[]? bytes) =>
         Encrypt(KeyId, position, part, bytes);
 
-    /// <summary>Encrypts a part of an existing row with the key that its other parts use.</summary>
+    /// <summary>Encrypts a part with the specified key. All parts of a row must use the same key.</summary>
     internal byte[]? Encrypt(string? keyId, DeadLetterPosition position, string part, byte[]? bytes)
     {
         if (keyId is null || bytes is null)

@@ -27,9 +27,7 @@ sealed record DeadLetterFilter(
     bool KnownTenantOnly = false
 )
 {
-    /// <summary>
-    /// Every id under which one user's records may be stored. Evaluated by <see cref="UserDeadLetters"/>.
-    /// </summary>
+    /// <summary>All ids of one user. <see cref="UserDeadLetters"/> applies this filter.</summary>
     public IReadOnlyList<string>? UserIds { get; init; }
 
     public string? TopicId { get; init; }
@@ -37,7 +35,7 @@ sealed record DeadLetterFilter(
     public long? Offset { get; init; }
 
     /// <summary>
-    /// An SQL condition that excludes the dead letters that are stored under the topic's tenant but may belong to any
+    /// An SQL condition that excludes dead letters whose real tenant is unknown. Those are stored under the topic's
     /// tenant.
     /// </summary>
     internal const string HasKnownTenant =

@@ -3,9 +3,9 @@ using Pipeline.Sinks.Envelopes;
 namespace Pipeline.Sinks.DeadLetters;
 
 /// <summary>
-/// Finds the event ids of dead letters that can be redriven. These ids must stay in the ledger at any age, because a
-/// redrive can bring the event back at any time. The id is already in the ledger if the dead letter is a conflict, or
-/// comes from a consumer other than events-postgres.
+/// Finds the event ids of dead letters that can be redriven. Retention must keep these ids in the ledger, because a
+/// redrive can happen at any time. A dead letter's id is in the ledger if the event was a conflict, or if it failed in
+/// a consumer other than events-postgres.
 /// </summary>
 static class DeadLetterIds
 {

@@ -11,10 +11,10 @@ namespace Pipeline.Sinks.DeadLetters;
 /// </summary>
 readonly partial record struct DeadLetterUser(string? UserId, long? TimestampUs)
 {
-    /// <summary>Whether <see cref="UserId"/>, even if null, comes from the record's value and not its key.</summary>
+    /// <summary>Whether the record's value, rather than its key, determined <see cref="UserId"/>.</summary>
     public bool IsFromValue { get; private init; }
 
-    /// <summary>A record that crashed its reader, or made it throw, is never parsed again.</summary>
+    /// <summary>Records with these reasons caused a crash or an exception, so they aren't parsed again.</summary>
     static readonly string[] UnsafeReasons =
     [
         new EventFault(FaultReason.KilledProcessor).Code,

@@ -7,9 +7,9 @@ using Pipeline.Sinks.Redaction;
 namespace Pipeline.Sinks.DeadLetters;
 
 /// <summary>
-/// Stores dead letters from RabbitMQ and from the consumers that commit their offsets to Kafka, which call it before
-/// they commit. The events-postgres consumer doesn't use it. Records of erased users are skipped. The tombstone version
-/// stays locked during the write, so a concurrent erasure finds the new rows.
+/// Stores dead letters from RabbitMQ and from all consumers except events-postgres. Call it before committing offsets
+/// to Kafka. Records of erased users are skipped. The tombstone version stays locked during the write, so a concurrent
+/// erasure finds the new rows.
 /// </summary>
 sealed class DeadLetterWriter(NpgsqlDataSource database, DeadLetterCipher? cipher = null) : IDisposable
 {
@@ -32,9 +32,8 @@ sealed class DeadLetterWriter(NpgsqlDataSource database, DeadLetterCipher? ciphe
             );
 
     /// <summary>
-    /// Stores the dead letters of analysis jobs and marks the jobs as failed in the same transaction. No process runs
-    /// them again, even after a crash before their results are published, so a job can't be both completed and
-    /// dead-lettered.
+    /// Stores the dead letters of analysis jobs and marks the jobs as failed in the same transaction. A failed job
+    /// never runs again, even after a crash, so it can't be both completed and dead-lettered.
     /// </summary>
     /// <param name="owner">The process that ran the jobs. Jobs that have ended or changed owner are skipped.</param>
     /// <returns>The jobs that were not skipped.</returns>

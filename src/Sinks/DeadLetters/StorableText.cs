@@ -4,8 +4,8 @@ using Pipeline.Sinks.Postgres.Events;
 namespace Pipeline.Sinks.DeadLetters;
 
 /// <summary>
-/// Rewrites the description of a failure after PostgreSQL has rejected it, because the database's encoding lacks a
-/// character or a name is too long for an index. A record's key, value and header values are bytes, and never change.
+/// Escapes and truncates error text that PostgreSQL rejected, either for a character outside the database's encoding or
+/// for a name that is too long to index. A record's key, value and header values are bytes, and never change.
 /// </summary>
 static class StorableText
 {

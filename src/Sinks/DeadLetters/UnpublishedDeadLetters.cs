@@ -7,9 +7,9 @@ namespace Pipeline.Sinks.DeadLetters;
 sealed record UnpublishedDeadLetter(string Table, ConsumerPartition Source, DeadLetter DeadLetter);
 
 /// <summary>
-/// The outbox of dead letters, in the live revision and in <c>control</c>, that haven't been published to RabbitMQ. A
-/// session-level advisory lock limits it to one reader at a time. Rows are marked as published individually, because
-/// they don't become visible in order.
+/// The outbox of dead letters that haven't been published to RabbitMQ. It covers the live revision and <c>control</c>.
+/// A session-level advisory lock allows one reader at a time. Rows are marked as published individually, because they
+/// aren't committed in order.
 /// </summary>
 sealed class UnpublishedDeadLetters(
     [FromKeyedServices(UnpublishedDeadLetters.SessionsKey)] WorkSessions sessions,
@@ -45,7 +45,7 @@ sealed class UnpublishedDeadLetters(
 
     NpgsqlConnection? _session;
 
-    /// <summary>Tries to acquire the outbox lock, unless it is already held. Call it before each chunk.</summary>
+    /// <summary>Acquires the outbox lock, or confirms that it is still held. Call it before each read.</summary>
     public async Task<bool> TryLockAsync(CancellationToken cancellationToken)
     {
         if (_session is { State: System.Data.ConnectionState.Open })

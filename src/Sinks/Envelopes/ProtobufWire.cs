@@ -1,8 +1,6 @@
 namespace Pipeline.Sinks.Envelopes;
 
-/// <summary>
-/// Detects Protobuf by its structure, because it has no magic bytes. It is used only to report errors.
-/// </summary>
+/// <summary>Detects Protobuf for error messages. It checks the structure, as there are no magic bytes.</summary>
 static class ProtobufWire
 {
     const int MaxVarintBytes = 10;

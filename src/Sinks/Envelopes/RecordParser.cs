@@ -20,8 +20,8 @@ static class RecordParser
     ) => TryParsePlain(value, ref parsed) ? new ParsedRecord(value!) : ParseWrapped(value, headers, ref parsed);
 
     /// <summary>
-    /// The fast path. The headers of a valid plain event are ignored, so the event has the same id in every release. A
-    /// Schema Registry frame is ruled out first, because the JSON reader would throw on it, which is slow.
+    /// Parses an event without an envelope (the fast path). Headers are ignored, so the event has the same id in every
+    /// release. Schema Registry frames are ruled out first, to avoid a slow exception from the JSON reader.
     /// </summary>
     public static bool TryParsePlain(ReadOnlySpan<byte> value, ref ParsedEvent parsed) =>
         !value.IsEmpty && !SchemaRegistryFrame.HasMagicByte(value) && !EventParser.Parse(value, ref parsed).Exists;
@@ -47,6 +47,6 @@ static class RecordParser
         return new ParsedRecord(content, format?.Fault ?? fault, message);
     }
 
-    /// <summary>A dead letter's message is never encrypted, so it must not quote the label.</summary>
+    /// <summary>Removes the label's value from an error, because dead-letter messages aren't encrypted.</summary>
     static string WithoutValue(string error) => error.Split("; ", 2) is [var rule, _] ? $"{rule}." : error;
 }

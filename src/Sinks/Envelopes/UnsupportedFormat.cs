@@ -84,8 +84,8 @@ sealed record UnsupportedFormat(FaultReason Reason, string Name, string Message)
     {
         if (members.GetKind("events") == JsonTokenType.StartArray)
             return Batch;
-        // Two fields are enough. A truncate event has no before or after, and Debezium's CloudEvents converter moves op
-        // and source into attributes.
+        // Require only two of these fields. A truncate event lacks "before" and "after", and Debezium's CloudEvents
+        // converter moves "op" and "source" into attributes.
         return ((string[])["op", "source", "before", "after"]).Count(members.Has) >= 2 ? Debezium : null;
     }
 

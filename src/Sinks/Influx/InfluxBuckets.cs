@@ -167,7 +167,7 @@ sealed class InfluxBuckets(InfluxOptions options, InfluxConnection connection)
         return new(null, "The InfluxDB database has no default retention policy.");
     }
 
-    /// <summary>The v1 API returns 200 for a statement that failed.</summary>
+    /// <summary>Reads the error from the body, because the v1 API returns 200 for a failed statement.</summary>
     static string? GetError(JsonElement response) =>
         response.GetProperty("results")[0].TryGetProperty("error", out var error) ? error.GetString() : null;
 

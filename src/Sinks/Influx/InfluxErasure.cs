@@ -1,8 +1,6 @@
 namespace Pipeline.Sinks.Influx;
 
-/// <summary>
-/// Deletes and counts points in a tenant's bucket. It uses the delete API and Flux for v2, and InfluxQL for v1.
-/// </summary>
+/// <summary>Deletes and counts a tenant's points, with the delete API and Flux (v2) or InfluxQL (v1).</summary>
 sealed class InfluxErasure(InfluxOptions options) : IDisposable
 {
     /// <summary>The timeout is long because a request may scan the whole bucket.</summary>

@@ -6,14 +6,10 @@ namespace Pipeline.Sinks.Influx;
 
 enum InfluxApi
 {
-    /// <summary>
-    /// InfluxDB 2 or 3, with token authentication. InfluxDB 3 uses the bucket name as the database name.
-    /// </summary>
+    /// <summary>InfluxDB 2 or 3, with a token. InfluxDB 3 uses the bucket name as the database name.</summary>
     V2,
 
-    /// <summary>
-    /// InfluxDB 1.x, with an optional user name and password. The bucket name is used as the database name.
-    /// </summary>
+    /// <summary>InfluxDB 1.x, with an optional user and password. The bucket name is the database name.</summary>
     V1,
 }
 
@@ -61,17 +57,13 @@ sealed class InfluxOptions : IValidatableObject
     [Range(typeof(TimeSpan), "00:00:00.1", "00:10:00")]
     public TimeSpan Timeout { get; set; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>
-    /// The timeout for a performance query, after which Ingest returns 503. Default 5 s.
-    /// </summary>
+    /// <summary>The timeout for a performance query, after which Ingest returns 503. Default 5 s.</summary>
     [Range(typeof(TimeSpan), "00:00:00.1", "00:05:00")]
     public TimeSpan QueryTimeout { get; set; } = TimeSpan.FromSeconds(5);
 
     const string CaSetting = $"{Section}:{nameof(CaFile)}";
 
-    /// <summary>
-    /// Returns a callback that validates the server's certificate, or null to use the system's trust store.
-    /// </summary>
+    /// <summary>Returns a validator for the server's certificate, or null for the system's trust store.</summary>
     public RemoteCertificateValidationCallback? CreateCertificateValidator() =>
         CaFile.Length > 0 ? Authorities.Read(CaFile, CaSetting).Check : null;
 

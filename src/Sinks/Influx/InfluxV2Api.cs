@@ -19,7 +19,7 @@ sealed class InfluxV2Api : IDisposable
     public InfluxV2Api(InfluxOptions options, InfluxConnection connection)
     {
         _org = options.Org;
-        // The connection has the real timeout, which can be longer than the defaults of these two clients.
+        // InfluxConnection enforces the timeout, so the two clients below must not time out first.
         _http = new HttpClient(new ConnectionHandler(connection)) { Timeout = Timeout.InfiniteTimeSpan };
         // "." resolves the base address in the same way as HttpClient.
         _client = new InfluxDBClient(
@@ -225,8 +225,8 @@ sealed class InfluxV2Api : IDisposable
     }
 
     /// <summary>
-    /// Sends the client's requests through our connection, so that they get the same token, CA, timeout and errors as
-    /// all others. The client never sees the token, so it can't log it or send it to a redirect's target.
+    /// Sends InfluxDB.Client's requests through <see cref="InfluxConnection"/>, which adds the token, CA, timeout and
+    /// error handling. The library never sees the token, so it can't leak it to a log or a redirect's target.
     /// </summary>
     sealed class ConnectionHandler(InfluxConnection connection) : HttpMessageHandler
     {
@@ -244,8 +244,8 @@ sealed class InfluxV2Api : IDisposable
     }
 
     /// <summary>
-    /// InfluxDB includes <c>stop</c> in the range, so it must be the last nanosecond before the end. The client's
-    /// <see cref="DateTime"/> has a resolution of 100 nanoseconds.
+    /// A delete request with an exclusive end. InfluxDB's <c>stop</c> is inclusive, so it is set 1 ns before the end.
+    /// That requires a string, because <see cref="DateTime"/> has a resolution of 100 ns.
     /// </summary>
     [DataContract]
     sealed class ExclusiveDeleteRequest(DateTime from, DateTime to, string predicate)

@@ -29,8 +29,8 @@ sealed class InfluxUnavailableException(string message, Exception? inner = null)
 }
 
 /// <summary>
-/// Writes line protocol over HTTP: the v2 API, or the v1 API for InfluxDB 1.x. It doesn't use InfluxDB.Client, whose
-/// write API takes strings, because the lines are already UTF-8 bytes.
+/// Writes line protocol through the v1 or v2 HTTP API. The lines are already UTF-8 bytes, so it bypasses
+/// InfluxDB.Client, which takes strings.
 /// </summary>
 sealed partial class InfluxWriter(InfluxOptions options) : IDisposable
 {
@@ -96,7 +96,7 @@ sealed partial class InfluxWriter(InfluxOptions options) : IDisposable
 
     /// <summary>
     /// Returns the number of points that InfluxDB dropped as expired, or null if the write may have had other errors.
-    /// In the v1 API, this message can hide parse errors in other lines, so it is trusted only if it covers every line.
+    /// In the v1 API, an expiry error can hide parse errors, so the count is trusted only if it covers every line.
     /// Otherwise the caller retries with smaller batches.
     /// </summary>
     int? ParseExpiredCount(string response, ReadOnlySpan<byte> lines)

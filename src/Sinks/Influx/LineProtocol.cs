@@ -99,7 +99,7 @@ sealed class LineProtocol
         _buffer.Advance(written);
     }
 
-    /// <summary>Writes a JSON number as a float. A short one without an exponent is already valid line protocol.</summary>
+    /// <summary>Writes a JSON number as a float. Short numbers without an exponent are copied as is.</summary>
     public void WriteFloat(ReadOnlySpan<byte> jsonNumber)
     {
         if (jsonNumber.Length <= 15 && !jsonNumber.ContainsAny((byte)'e', (byte)'E'))

@@ -2,10 +2,7 @@ using System.Security.Cryptography;
 
 namespace Pipeline.Sinks.Influx;
 
-/// <summary>
-/// Encodes a tenant name for servers that restrict the length and characters of names. The result is unique for each
-/// tenant.
-/// </summary>
+/// <summary>Encodes a tenant as a unique name, for servers that limit a name's length and characters.</summary>
 static class TenantName
 {
     /// <summary>Fits InfluxDB 3's limit of 64 characters when prefixed with the default bucket name.</summary>

@@ -21,7 +21,7 @@ sealed record ClientDrops(string Tenant, Guid Batch, DateTime Bucket, long Count
 /// <summary>Stores Ingest's counts of rejected, dropped and reinterpreted input.</summary>
 sealed class IngestCountWriter(NpgsqlDataSource database)
 {
-    /// <summary>Longer than any client keeps a batch for retries.</summary>
+    /// <summary>How long batch ids are kept for deduplication. No client retries a batch for this long.</summary>
     const int DropRetentionDays = 30;
 
     const string AddCountsSql = """
@@ -32,7 +32,7 @@ sealed class IngestCountWriter(NpgsqlDataSource database)
         ON CONFLICT (tenant, bucket, kind, reason) DO UPDATE SET n = ingest_counts.n + excluded.n
         """;
 
-    /// <summary>A retried batch repeats its count, which must be added only once.</summary>
+    /// <summary>Adds each batch's drop count only once, even if the client resends the batch.</summary>
     const string AddDropsSql = $"""
         WITH given AS (SELECT * FROM unnest($1::text[], $2::uuid[], $3::timestamptz[], $4::bigint[])
                 AS d (tenant, batch, bucket, n)),
@@ -47,10 +47,7 @@ sealed class IngestCountWriter(NpgsqlDataSource database)
     static readonly string DeleteOldDropsSql =
         $"DELETE FROM control.counted_drops WHERE counted_at < now() - interval '{DropRetentionDays} days'";
 
-    /// <summary>
-    /// Adds all counts or none. Rows are locked in key order to avoid deadlocks, because all instances update the same
-    /// rows.
-    /// </summary>
+    /// <summary>Adds the counts atomically. Rows are locked in key order, so instances can't deadlock.</summary>
     /// <param name="drops">At most one per batch.</param>
     public async Task AddAsync(
         IReadOnlyCollection<KeyValuePair<IngestCount, long>> counts,

@@ -20,24 +20,21 @@ sealed record ConsumerPartition(string Consumer, string Topic, string TopicId, i
     public PartitionHistory? History { get; init; }
 
     /// <summary>
-    /// The topic's current partition count, for acquiring the partition. Null if the partition is known to have a row
-    /// in <c>offsets</c>.
+    /// The topic's current partition count. Null if the partition is known to have a row in <c>offsets</c>.
     /// </summary>
     public int? PartitionCount { get; init; }
 
     /// <summary>
-    /// Returns the start offset for a partition that has never been read. An existing topic may be adopted after its
-    /// oldest records have expired. A partition that is added later starts at 0, because all of its records were meant
-    /// for this installation.
+    /// Returns the start offset for a partition that has never been read. A topic's initial partitions start at their
+    /// oldest record, because records may have expired before Pipeline first saw the topic. Later partitions start at
+    /// 0, because all of their records were meant for this installation.
     /// </summary>
     /// <param name="initialPartitions">How many partitions the topic had when it was first seen.</param>
     public long GetFirstOffset(PartitionExtent extent, int? initialPartitions) =>
         Partition >= initialPartitions ? 0 : extent.Start;
 
-    /// <summary>
-    /// Selects the generation to acquire, given the topic id in the open <c>offsets</c> row, if any, and the
-    /// partition's first offset.
-    /// </summary>
+    /// <summary>Selects the generation to acquire.</summary>
+    /// <param name="storedId">The topic id in the open <c>offsets</c> row, if any.</param>
     /// <exception cref="FencedException">The row is in a generation that the caller doesn't know yet.</exception>
     public ConsumerPartition ResolveGeneration(string? storedId, long start)
     {
@@ -54,17 +51,13 @@ sealed record ConsumerPartition(string Consumer, string Topic, string TopicId, i
     public override string ToString() => $"{Topic}[{Partition}]";
 }
 
-/// <summary>
-/// The offsets that a partition holds now, from <paramref name="Start"/> to the exclusive <paramref name="End"/>.
-/// </summary>
+/// <summary>The range of offsets that a partition currently holds. The end is exclusive.</summary>
 readonly record struct PartitionExtent(long Start, long End);
 
-/// <summary>
-/// An owner's claim on a partition. PostgreSQL accepts only writes with this epoch that start at the next offset.
-/// </summary>
+/// <summary>An owner's claim on a partition. Each write must have this epoch and start at the next offset.</summary>
 sealed record Fence(ConsumerPartition Source, int LogId, long Epoch, string Revision)
 {
-    /// <summary>Only the owner advances it, after each commit.</summary>
+    /// <summary>The next offset to store. The owner advances it after each commit.</summary>
     public long NextOffset { get; set; }
 
     /// <summary>

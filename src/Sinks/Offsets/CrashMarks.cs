@@ -10,8 +10,8 @@ static class CrashMarks
     public const int CrashesBeforeMarking = 1;
 
     /// <summary>
-    /// After this many consecutive crashes that occurred after the marked records were read, the write is suspected
-    /// too. Records then stay marked until they are stored.
+    /// If this many consecutive owners read the marked records and then crash, the write is suspected too. Records then
+    /// stay marked until they are stored.
     /// </summary>
     public const int CrashesBeforeSuspectingWrites = 4;
 
@@ -63,10 +63,9 @@ static class CrashMarks
         );
 
     /// <summary>
-    /// Commits asynchronously, which is ten times faster. A mark only has to outlive this process, and if PostgreSQL
-    /// crashes too, one crash goes uncounted. The commit is sent separately because the update waits while an erasure
-    /// locks the table. If this process dies during that wait, the mark must roll back, because the records haven't
-    /// been read.
+    /// Writes a mark with an asynchronous commit, which is ten times faster. If PostgreSQL crashes too and loses the
+    /// mark, one crash goes uncounted. The transaction is explicit because the update may wait for an erasure's lock.
+    /// If this process dies during that wait, it hasn't read the records, so the mark must roll back.
     /// </summary>
     static async Task MarkAsync(
         NpgsqlConnection session,

@@ -36,7 +36,10 @@ interface IHistoryStore
         CancellationToken cancellationToken
     );
 
-    /// <returns>The last range with a record before the offset, or else the first range before it, or null.</returns>
+    /// <returns>
+    /// The last range with a record before the offset. If there is no such record, the first range that starts before
+    /// the offset, or null.
+    /// </returns>
     Task<ChecksumRange?> FindLastAsync(PartitionHistory history, long before, CancellationToken cancellationToken);
 
     /// <summary>Appends a possibly empty range at or after the head, and advances the head to its end.</summary>

@@ -5,7 +5,7 @@ namespace Pipeline.Sinks.Offsets;
 /// <summary>Remembers how many partitions each topic id had when events-postgres first saw it.</summary>
 static class KnownTopics
 {
-    /// <summary>Releases up to 0.3.0 didn't record their topics, but have a row for each partition that they read.</summary>
+    /// <summary>Prefers the count from <c>offsets</c>, as releases up to 0.3.0 didn't record topics.</summary>
     static readonly string Insert = $"""
         INSERT INTO control.known_topics (topic_id, partitions)
         SELECT $1, coalesce(max(partition) + 1, $2) FROM offsets WHERE {KafkaIdSql("topic_id")} = $1

@@ -8,9 +8,7 @@ namespace Pipeline.Sinks.Offsets;
 /// </summary>
 sealed class OffsetContinuity(NpgsqlConnection session, OwnershipRules rules)
 {
-    /// <summary>
-    /// <c>lost_after</c> is the time of the partition's last stored event. Later events must be resent.
-    /// </summary>
+    /// <summary><c>lost_after</c> is the time of the last stored event. Later events must be resent.</summary>
     const string InsertIncident = """
         INSERT INTO control.incidents (kind, topic, topic_id, partition, is_event_topic, from_offset, to_offset, lost_after)
         VALUES ($1, $2, $3, $4, true, $5, $6, (
@@ -133,7 +131,8 @@ sealed class OffsetContinuity(NpgsqlConnection session, OwnershipRules rules)
         var knownEnd = await session
             .Command(SelectEnd, GetKafkaId(stored.TopicId), source.Partition, stored.NextOffset)
             .SingleAsync<long>(cancellationToken);
-        // The embedded broker recreates its topics at every start, so automatic acceptance reports only a known loss.
+        // With AcceptRecreatedTopics, open an incident only if events are known to be lost, because the embedded broker
+        // recreates its topics at every start.
         if (!rules.AcceptRecreatedTopics || knownEnd > stored.NextOffset)
             await OpenIncidentAsync("recreation", source, stored, knownEnd, cancellationToken);
     }

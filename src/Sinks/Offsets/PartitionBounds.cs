@@ -1,14 +1,11 @@
 namespace Pipeline.Sinks.Offsets;
 
-/// <summary>
-/// The offsets from the first to the last event that Ingest wrote to a partition. <paramref name="Until"/> is
-/// exclusive.
-/// </summary>
+/// <summary>The range of offsets that Ingest wrote to a partition. The end is exclusive.</summary>
 readonly record struct AcceptedRange(int Partition, long From, long Until);
 
 /// <summary>
-/// Records the offsets at which Ingest started writing a partition and events-postgres started reading it. If Ingest's
-/// offset is lower, accepted events were lost. Both update the same row, and the second update opens the incident.
+/// Records a partition's first offset written by Ingest, and its first offset read by events-postgres. If Ingest's is
+/// lower, accepted events were lost. Both offsets are in one row, and whichever is recorded second opens the incident.
 /// </summary>
 static class PartitionBounds
 {
@@ -65,7 +62,7 @@ static class PartitionBounds
             )
             .RunAsync(cancellationToken);
 
-    /// <returns>By partition, the lowest offset at which Ingest is known to have accepted an event.</returns>
+    /// <returns>The lowest known offset of an accepted event in each partition.</returns>
     public static async Task<Dictionary<int, long>> ReadAcceptedAsync(
         NpgsqlDataSource database,
         string topicId,

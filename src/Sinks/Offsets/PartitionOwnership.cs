@@ -1,6 +1,6 @@
 namespace Pipeline.Sinks.Offsets;
 
-/// <summary>The settings for acquiring partitions, including those that don't match the stored offsets.</summary>
+/// <summary>The settings for acquiring partitions and for handling offset mismatches.</summary>
 sealed record OwnershipRules(string Owner, bool AcceptRecreatedTopics, string TopicTenant)
 {
     /// <summary>The revision that a replay writes to. Null to write to whichever revision is live.</summary>
@@ -44,9 +44,7 @@ sealed class PartitionOwnership(OwnershipRules rules)
         }
     }
 
-    /// <summary>
-    /// Releases the partition, so the next owner knows that this one didn't crash. Does nothing with an old epoch.
-    /// </summary>
+    /// <summary>Releases the partition, which signals a clean shutdown. Does nothing with an old epoch.</summary>
     public static async Task ReleaseAsync(NpgsqlConnection session, Fence fence, CancellationToken cancellationToken)
     {
         await using var command = session.Command(

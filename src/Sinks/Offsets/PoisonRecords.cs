@@ -1,8 +1,8 @@
 namespace Pipeline.Sinks.Offsets;
 
 /// <summary>
-/// The records that crash every process that reads them. events-postgres detects them, and the consumers that commit
-/// their offsets to Kafka use this class to skip them.
+/// Looks up poison records, which crash any process that reads them. The events-postgres consumer detects these
+/// records, and the other consumers skip them.
 /// </summary>
 sealed class PoisonRecords(NpgsqlDataSource database)
 {
@@ -21,9 +21,7 @@ sealed class PoisonRecords(NpgsqlDataSource database)
 
     static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>
-    /// Whether an owner of the partition crashed and nothing was stored since, which suggests a poison record.
-    /// </summary>
+    /// <summary>Returns whether the partition's owner crashed and nothing has been stored since.</summary>
     public async Task<bool> IsSuspectedAsync(ConsumerPartition source, CancellationToken cancellationToken) =>
         await QueryAsync<bool>(SelectSuspected, [source.TopicId, source.Partition], cancellationToken) is [true, ..];
 

@@ -3,9 +3,7 @@ using Pipeline.Hosting.Health;
 
 namespace Pipeline.Sinks.Offsets;
 
-/// <summary>
-/// Stores partition histories in the schema <c>control</c>, because all consumers and revisions share them.
-/// </summary>
+/// <summary>Stores partition histories in the schema <c>control</c>, for all consumers and revisions.</summary>
 sealed class PostgresHistoryStore(
     NpgsqlDataSource database,
     [FromKeyedServices(Dependencies.Postgres)] Breaker postgres

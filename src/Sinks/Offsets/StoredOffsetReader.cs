@@ -1,6 +1,6 @@
 namespace Pipeline.Sinks.Offsets;
 
-/// <summary>Reads how much of a topic events-postgres has stored in the live revision.</summary>
+/// <summary>Reads the offsets of the events-postgres consumer in the live revision.</summary>
 sealed class StoredOffsetReader(NpgsqlDataSource database)
 {
     static readonly string Sql = $"""

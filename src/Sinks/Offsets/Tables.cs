@@ -8,7 +8,7 @@ static partial class SinkTables
         new("revision.offsets", TableKind.State, "The next offset and the owner of each partition")
         {
             InUseFilter = null,
-            // Running processes may know epochs from after the backup. The Unix time exceeds any real count.
+            // Running processes may hold epochs newer than the backup's, so jump to the Unix time, which is higher.
             AfterRestore = new(
                 "Owners are fenced out",
                 """
@@ -23,7 +23,7 @@ static partial class SinkTables
     static TableDeclaration Acceptances =>
         new("control.acceptances", TableKind.Decision, "Permissions to continue a stopped partition")
         {
-            // They refer to Kafka offsets that no longer apply after a restore.
+            // Acceptances refer to Kafka offsets that no longer apply after a restore.
             IsBackedUp = false,
         };
 

@@ -1,12 +1,12 @@
 namespace Pipeline.Sinks.Queries;
 
-/// <summary>
-/// Reads individual durations from the stored events. No index supports this, so the cost grows with the weeks that are
-/// scanned.
-/// </summary>
+/// <summary>Reads individual durations from stored events. No index supports this, so it scans whole weeks.</summary>
 sealed class DurationReader(NpgsqlDataSource database)
 {
-    /// <summary>No event occurs more than a day after it is logged, so PostgreSQL can skip earlier weeks.</summary>
+    /// <summary>
+    /// The condition on <c>logged_at</c> lets PostgreSQL skip earlier weeks. An event's time is at most a day after its
+    /// Kafka timestamp.
+    /// </summary>
     const string Sql = $"""
         SELECT value, grown_us, occurred_at FROM pipeline.events
         WHERE tenant = $1 AND event_type = 1
@@ -39,7 +39,7 @@ sealed class DurationReader(NpgsqlDataSource database)
             .ToArrayAsync(cancellationToken);
     }
 
-    /// <summary>Uses the event parser, because the stored bytes are the sender's, who may quote a number.</summary>
+    /// <summary>Uses the event parser, because clients may send a number as a string.</summary>
     static double DurationMs(byte[] value)
     {
         var parsed = default(ParsedEvent);

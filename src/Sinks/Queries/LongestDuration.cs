@@ -2,9 +2,7 @@ using Pipeline.Sinks.Postgres.Events;
 
 namespace Pipeline.Sinks.Queries;
 
-/// <summary>
-/// The longest event duration that counts as work. All processors share it: each batch reads it in its transaction.
-/// </summary>
+/// <summary>Stores the longest event duration that counts as work. Each batch reads it in its transaction.</summary>
 sealed class LongestDuration(NpgsqlDataSource database)
 {
     public static readonly TimeSpan Default = TimeSpan.FromMilliseconds(CountingRules.DefaultLimitMs),
@@ -19,7 +17,7 @@ sealed class LongestDuration(NpgsqlDataSource database)
             await database.Command("SELECT duration_max_ms FROM control.counting").SingleAsync<int>(cancellationToken)
         );
 
-    /// <summary>Applies from the next batch of each partition. Stored events are not recounted.</summary>
+    /// <summary>Sets the limit, starting with each partition's next batch. Stored events aren't recounted.</summary>
     /// <param name="longest">From <see cref="Min"/> to <see cref="Max"/>.</param>
     public Task SetAsync(TimeSpan longest, CancellationToken cancellationToken) =>
         database

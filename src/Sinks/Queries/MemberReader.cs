@@ -4,14 +4,12 @@ namespace Pipeline.Sinks.Queries;
 sealed record Member(string ProjectId, string UserId);
 
 /// <summary>
-/// Reads members page by page, in byte order of project and user. Paging is by key, so new members do not shift later
-/// pages.
+/// Lists project members, ordered bytewise by project and user. It uses keyset pagination, so new members don't shift
+/// later pages.
 /// </summary>
 sealed class MemberReader(NpgsqlDataSource database)
 {
-    /// <summary>
-    /// Picks one spelling of the ids for a list: the normalized one if it is known, otherwise the caller's.
-    /// </summary>
+    /// <summary>Returns the query with its normalized ids if they match a member, or else its raw ids.</summary>
     public async Task<MetricsQuery> ResolveSpellingAsync(MetricsQuery query, CancellationToken cancellationToken)
     {
         if ((query.RawUserId ?? query.RawProjectId) is null)
@@ -26,7 +24,7 @@ sealed class MemberReader(NpgsqlDataSource database)
         };
     }
 
-    /// <summary>Reads the stored ids, without merges.</summary>
+    /// <summary>Lists members by their stored ids, without applying merges.</summary>
     /// <param name="projectId">Null for all.</param>
     /// <param name="userId">Null for all.</param>
     /// <param name="after">Null for the first page.</param>
@@ -39,7 +37,7 @@ sealed class MemberReader(NpgsqlDataSource database)
         CancellationToken cancellationToken
     ) => ReadAsync(new MetricsQuery(tenant, userId, projectId), after, limit, cancellationToken);
 
-    /// <summary>Lists a person once per project. It ignores the query's window and its raw spellings.</summary>
+    /// <summary>Lists each person once per project. Ignores the query's time range and raw ids.</summary>
     public async Task<IReadOnlyList<Member>> ReadAsync(
         MetricsQuery query,
         Member? after,
@@ -62,7 +60,7 @@ sealed class MemberReader(NpgsqlDataSource database)
         var person = query.HasSeveralIds ? where.Bind(query.UserId!) : query.People.PersonSql("user_id", where.Bind);
         if (after is not null)
             where.And($"(project_id, {person}) > ({where.Bind(after.ProjectId)}, {where.Bind(after.UserId)})");
-        // The index of activity starts with the user, and that of members with the project.
+        // Choose the table by its index: activity is indexed by user first, and members by project first.
         var table = query is { UserId: not null, ProjectId: null } ? "activity" : "members";
         command.CommandText = $"""
             SELECT DISTINCT project_id, {person} AS user_id FROM pipeline.{table}{where}

@@ -1,6 +1,6 @@
 namespace Pipeline.Sinks.Queries;
 
-/// <summary>How a result is split, in addition to time buckets.</summary>
+/// <summary>The dimension that a result is grouped by, in addition to time buckets.</summary>
 enum MetricsSplit
 {
     None,
@@ -16,13 +16,13 @@ enum MetricsSplit
 sealed record MetricsQuery(string Tenant, string? UserId, string? ProjectId)
 {
     /// <summary>
-    /// Creates a query from ids as the caller spelled them. It also finds rows with that spelling, which earlier
-    /// releases stored without normalizing it.
+    /// Creates a query that matches both the normalized and the raw ids, because earlier releases stored ids without
+    /// normalizing them.
     /// </summary>
     public static MetricsQuery For(string tenant, string? userId, string? projectId) =>
         new(tenant, Normal(userId), Normal(projectId)) { RawUserId = Raw(userId), RawProjectId = Raw(projectId) };
 
-    /// <summary>The caller's spelling of the user id, if it differs from the normalized one.</summary>
+    /// <summary>The user id as the caller sent it, or null if it was already normalized.</summary>
     public string? RawUserId { get; init; }
 
     /// <summary>The pseudonym under which the user's rows may also be stored.</summary>
@@ -35,15 +35,15 @@ sealed record MetricsQuery(string Tenant, string? UserId, string? ProjectId)
     /// <summary>Whether the user has a pseudonym or merged ids.</summary>
     public bool HasSeveralIds => UserId is not null && (UserPseudonym is not null || MergedIds.Length > 0);
 
-    /// <summary>The merges to apply. By default, every stored id is a person of its own.</summary>
+    /// <summary>The merged user ids. By default, each stored id is a separate person.</summary>
     public PersonMap People { get; private init; } = PersonMap.Empty;
 
-    /// <summary>What checks of current work leave out. Totals ignore it.</summary>
+    /// <summary>The people and projects to exclude from attention checks. Totals still include them.</summary>
     public Archive Archive { get; init; } = Archive.Empty;
 
     string[] MergedIds { get; init; } = [];
 
-    /// <summary>Applies merges. A merged user is then selected with all ids, and named by the kept one.</summary>
+    /// <summary>Applies merges, so that the query matches all of a user's ids and reports the primary id.</summary>
     public MetricsQuery With(PersonMap people) =>
         Array.Find(UserIds, people.IsMerged) is { } merged
             ? this with
@@ -58,10 +58,10 @@ sealed record MetricsQuery(string Tenant, string? UserId, string? ProjectId)
                 People = people,
             };
 
-    /// <summary>The id under which the result reports a row with this stored id.</summary>
+    /// <summary>Returns the user id to report for a row with this stored id.</summary>
     public string PersonOf(string storedId) => UserId ?? People.PersonOf(storedId);
 
-    /// <summary>The caller's spelling of the project id, if it differs from the normalized one.</summary>
+    /// <summary>The project id as the caller sent it, or null if it was already normalized.</summary>
     public string? RawProjectId { get; init; }
 
     /// <summary>The only project that the caller may see, if any. Users outside it are reported as unknown.</summary>
@@ -71,9 +71,7 @@ sealed record MetricsQuery(string Tenant, string? UserId, string? ProjectId)
 
     static string? Raw(string? id) => id is null || IdText.Normal(id) == id ? null : id;
 
-    /// <summary>
-    /// The start of each bucket, followed by the end of the last. All are in UTC and multiples of 15 minutes.
-    /// </summary>
+    /// <summary>The bucket boundaries, including both ends. All are in UTC and multiples of 15 minutes.</summary>
     public IReadOnlyList<DateTime> Edges { get; init; } = [TimeLimits.Beginning, TimeLimits.End];
 
     public string? Tool { get; init; }
@@ -84,19 +82,19 @@ sealed record MetricsQuery(string Tenant, string? UserId, string? ProjectId)
 
     public MetricsSplit Split { get; init; }
 
-    /// <summary>Restricts a query without a single user to these users. Null for all users.</summary>
+    /// <summary>The users to include when <see cref="UserId"/> is null. Null includes all users.</summary>
     public IReadOnlyList<string>? Users { get; init; }
 
-    /// <summary>Every id of <see cref="Users"/>.</summary>
+    /// <summary>The ids of <see cref="Users"/>, including their merged ids.</summary>
     public string[]? IdsOfUsers => Users?.SelectMany(People.IdsOf).Distinct().ToArray();
 
-    /// <summary>False leaves session time at 0. Active time alone takes less than half as long to read.</summary>
+    /// <summary>Whether to compute session time. If not, it is 0 and the read takes less than half as long.</summary>
     public bool HasSessions { get; init; } = true;
 
-    /// <summary>False reads only time and the counts of submissions and reviews. All other sums are then 0.</summary>
+    /// <summary>If false, only working time, submissions and reviews are read. All other sums are 0.</summary>
     public bool HasAllSums { get; init; } = true;
 
-    /// <summary>Whether the result has time, which is not recorded by tool or annotation type.</summary>
+    /// <summary>Whether the result includes working time, which isn't stored by tool or annotation type.</summary>
     public bool HasTime =>
         Tool is null && AnnotationType is null && Split is not (MetricsSplit.Tool or MetricsSplit.AnnotationType);
 }

@@ -5,17 +5,17 @@ using WorkByPartAndBucket = System.Collections.Generic.Dictionary<(string, int),
 
 namespace Pipeline.Sinks.Queries;
 
-/// <summary>Reads metrics from the aggregates. The cost grows with the hours worked, not with the events.</summary>
+/// <summary>Reads metrics from the aggregates. The cost depends on the hours worked, not the event count.</summary>
 sealed class MetricsReader(NpgsqlDataSource database)
 {
     const string TaskSnapshotSql = """
         SELECT complete_from, complete_to, EXISTS (SELECT FROM pipeline.all_task_states) AS has_tasks FROM pipeline.followed
         """;
 
-    /// <summary>Every query needs the status of the tasks, which changes slowly.</summary>
+    /// <summary>How long the task snapshot is cached. Every query needs it, and it changes slowly.</summary>
     static readonly TimeSpan CacheTime = TimeSpan.FromSeconds(1);
 
-    /// <param name="HasTasks">Whether any task exists. If not, queries skip the tables of tasks.</param>
+    /// <param name="HasTasks">Whether any annotation task exists. If not, queries skip the task tables.</param>
     sealed record TaskSnapshot(DateTime? CompleteFrom, DateTime? CompleteTo, bool HasTasks)
     {
         public long ReadAt { get; } = Stopwatch.GetTimestamp();
@@ -28,7 +28,7 @@ sealed class MetricsReader(NpgsqlDataSource database)
     public async Task<TaskCompleteness> ReadTaskCompletenessAsync(CancellationToken cancellationToken) =>
         (await ReadTaskSnapshotAsync(cancellationToken)).Completeness;
 
-    /// <summary>Whether any event of the query's user is stored, or of its project if it has no user.</summary>
+    /// <summary>Returns whether the query's user has stored events. With no user, checks the project.</summary>
     public async Task<bool> IsKnownAsync(MetricsQuery query, CancellationToken cancellationToken)
     {
         await using var batch = database.CreateBatch();
@@ -44,7 +44,7 @@ sealed class MetricsReader(NpgsqlDataSource database)
         return await ExecuteAsync(batch, query, cancellationToken) with { Tasks = tasks.Completeness };
     }
 
-    /// <summary>Separate from <see cref="ExecuteAsync"/>, so that the replay diff can rewrite the statements.</summary>
+    /// <summary>Adds the query's statements. The replay diff rewrites them before they are executed.</summary>
     internal static void AddStatements(NpgsqlBatch batch, MetricsQuery query, bool withTasks)
     {
         batch.BatchCommands.Add(MetricsSql.Known(query));
@@ -80,7 +80,7 @@ sealed class MetricsReader(NpgsqlDataSource database)
             ? cached
             : _taskSnapshot = await database.Command(TaskSnapshotSql).SingleAsync<TaskSnapshot>(cancellationToken);
 
-    /// <summary>Streams the slots of one user after another, and then moves to the next result set.</summary>
+    /// <summary>Computes working time from the slot rows, and then advances to the next result set.</summary>
     static async Task<Dictionary<(string, int), TimeSums>> ReadTimeAsync(
         NpgsqlDataReader reader,
         MetricsQuery query,

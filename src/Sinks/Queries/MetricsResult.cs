@@ -1,16 +1,15 @@
 namespace Pipeline.Sinks.Queries;
 
-/// <summary>
-/// The range of receipt times that the task metrics cover. An end is null if nothing is missing there.
-/// </summary>
+/// <summary>The range of receive times for which task metrics are complete. Null means unbounded.</summary>
 sealed record TaskCompleteness(DateTime? From, DateTime? To);
 
 /// <summary>
-/// Sums by part and bucket. A part is a user, project, tool or annotation type, or "" if the query has no split.
+/// A query's sums by part and time bucket. A part is the group key: a user, project, tool or annotation type, or an
+/// empty string if the query isn't grouped.
 /// </summary>
 /// <param name="Known">Whether any event of this user or project was ever stored.</param>
 /// <param name="Time">
-/// Null if the query has no time. A user's time is the union over the selected projects, and is not split by project.
+/// The working time, or null if the query excludes it. A user's time is merged across the selected projects.
 /// </param>
 sealed record MetricsResult(
     bool Known,
@@ -18,25 +17,23 @@ sealed record MetricsResult(
     IReadOnlyDictionary<(string Part, int Bucket), TimeSums>? Time
 )
 {
-    /// <summary>
-    /// The bucket for the time of the whole window, whose active users are not the sum of the buckets'.
-    /// </summary>
+    /// <summary>The bucket index for the whole window, as active users can't be summed across buckets.</summary>
     public const int WholeWindow = -1;
 
-    // A user can have any number of projects, so parts are indexed instead of searched.
+    // Lookups avoid a linear search per part, because a user can have any number of projects.
     readonly Lazy<ILookup<string, WorkSums>> _byPart = new(() => Work.ToLookup(w => w.Key.Part, w => w.Value));
     readonly Lazy<ILookup<int, WorkSums>> _byBucket = new(() => Work.ToLookup(w => w.Key.Bucket, w => w.Value));
     readonly Lazy<ILookup<int, TimeSums>?> _timeByBucket = new(() => Time?.ToLookup(t => t.Key.Bucket, t => t.Value));
 
     public TaskCompleteness Tasks { get; init; } = new(null, null);
 
-    /// <summary>Work that no person did is not a part. It counts only in the totals.</summary>
+    /// <summary>The group keys, except the placeholder for unattributed work, which counts only in totals.</summary>
     public IEnumerable<string> Parts =>
         Work.Keys.Concat(Time?.Keys ?? []).Select(k => k.Part).Distinct().Where(p => !SourceIds.IsNobody(p));
 
     public WorkSums TotalWork => Sum(Work.Values);
 
-    /// <summary>Null if the query has no time.</summary>
+    /// <summary>The total working time, or null if the query excludes it.</summary>
     public TimeSums? TotalTime => TimeOf(WholeWindow);
 
     public WorkSums OfPart(string part) => Sum(_byPart.Value[part]);

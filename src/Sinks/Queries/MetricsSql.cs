@@ -5,7 +5,7 @@ namespace Pipeline.Sinks.Queries;
 /// <summary>The statements that read the aggregates for a <see cref="MetricsQuery"/>.</summary>
 static class MetricsSql
 {
-    /// <summary>Whether any event of the user, or else of the project, was ever stored.</summary>
+    /// <summary>Selects whether the query's user has stored events. With no user, checks the project.</summary>
     public static NpgsqlBatchCommand Known(MetricsQuery query)
     {
         var sql = new QuerySql(query);
@@ -17,10 +17,10 @@ static class MetricsSql
     }
 
     /// <summary>
-    /// <see cref="RollupColumns.Sums"/> by part and bucket. Groups without events are left out: a long event also
-    /// writes rows that hold only slots.
+    /// Selects <see cref="RollupColumns.Sums"/> by group key (<c>part</c>) and bucket. Groups without events are
+    /// omitted. They occur because a long event also writes rows that hold only time slots.
     /// </summary>
-    /// <param name="bucketSums">More aggregates, which need the 15-minute rows instead of rollups.</param>
+    /// <param name="bucketSums">Additional SQL aggregates. If set, daily rollups aren't used.</param>
     public static NpgsqlBatchCommand Work(MetricsQuery query, string? bucketSums = null)
     {
         var sql = new QuerySql(query);
@@ -37,7 +37,7 @@ static class MetricsSql
         var columns = $"user_id, project_id, bucket AS at, {RollupColumns.FromActivity}";
         var sums = bucketSums is null ? RollupColumns.Sums : $"{RollupColumns.Sums}, {bucketSums}";
         string rows;
-        // Rollups have no tool and no annotation type, and a day must lie within one bucket.
+        // Use daily rollups only if the query needs no tool or annotation type, and no bucket boundary splits a day.
         if (
             bucketSums is null
             && query.HasTime
@@ -59,14 +59,14 @@ static class MetricsSql
     }
 
     /// <summary>
-    /// Occupied slots, ordered by user. A 15-minute bucket has <c>is_work</c> and <c>slots</c>, and a rolled-up day has
-    /// <c>work_slots</c> and <c>other_slots</c>. The caller merges the rows, because sorting a project's rows for that
-    /// costs PostgreSQL 50 % more than sending them. The range extends beyond the window by the longest gap, and at its
-    /// end also by the slots that a row holds from before its bucket.
+    /// Selects the time slots with activity, ordered by user. A 15-minute row has <c>is_work</c> and <c>slots</c>, and
+    /// a daily row has <c>work_slots</c> and <c>other_slots</c>. The caller merges the rows, because sorting them for a
+    /// merge costs PostgreSQL 50% more than sending them.
     /// </summary>
     public static NpgsqlBatchCommand Slots(MetricsQuery query)
     {
         var sql = new QuerySql(query);
+        // Extend the window by the longest gap. Extend its end further, as a row can hold slots before its bucket.
         var margin = TimeSpan.FromSeconds(TimeLimits.SessionGapSeconds) + TimeSpan.FromMinutes(15);
         var (from, to) = (query.Edges[0] - margin, query.Edges[^1] + margin + TimeSpan.FromMinutes(30));
         var other = query.HasSessions ? "other_slots" : "NULL::bytea";
@@ -80,7 +80,7 @@ static class MetricsSql
         return sql.InBatch($"SELECT r.* FROM {rows}{RollupSql.OrderByPerson(query)}");
     }
 
-    /// <summary>Annotation events and completions by 15-minute bucket.</summary>
+    /// <summary>Counts annotation events and completions by 15-minute bucket.</summary>
     public static NpgsqlBatchCommand AnnotationsByBucket(MetricsQuery query)
     {
         var sql = new QuerySql(query);

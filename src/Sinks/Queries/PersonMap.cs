@@ -1,7 +1,7 @@
 namespace Pipeline.Sinks.Queries;
 
-/// <summary>A tenant's merges: which stored ids belong to one person. A person is named by the id that was kept.</summary>
-/// <param name="personOfId">The kept id, by each id that is merged into it.</param>
+/// <summary>A tenant's merged user ids. Each person has a primary id, into which the others were merged.</summary>
+/// <param name="personOfId">Maps each merged id to its primary id.</param>
 sealed class PersonMap(IReadOnlyDictionary<string, string> personOfId)
 {
     readonly ILookup<string, string> _mergedIds = personOfId.ToLookup(merge => merge.Value, merge => merge.Key);
@@ -12,20 +12,20 @@ sealed class PersonMap(IReadOnlyDictionary<string, string> personOfId)
 
     public bool IsEmpty => personOfId.Count == 0;
 
-    /// <summary>Whether the person who has this id also has another one.</summary>
+    /// <summary>Returns whether the user has more than one id.</summary>
     public bool IsMerged(string userId) => _mergedIds.Contains(PersonOf(userId));
 
     public string PersonOf(string userId) => personOfId.GetValueOrDefault(userId, userId);
 
-    /// <returns>All ids of the person who has this id. The kept id is the first.</returns>
+    /// <returns>All of the user's ids, starting with the primary id.</returns>
     public string[] IdsOf(string userId) => [PersonOf(userId), .. _mergedIds[PersonOf(userId)]];
 
-    /// <summary><see cref="PersonOf"/> in SQL. Without merges it is the column itself, so indexes apply.</summary>
-    /// <param name="bind">Adds a parameter. The subquery makes PostgreSQL parse it only once.</param>
+    /// <summary>Returns SQL for the primary id. Without merges, that is the bare column, so indexes apply.</summary>
+    /// <param name="bind">Binds the map as JSON. The subquery makes PostgreSQL parse the JSON only once.</param>
     public string PersonSql(string column, Func<string, string> bind) =>
         IsEmpty ? column : $"coalesce((SELECT {bind(_json.Value)}::jsonb) ->> {column}, {column})";
 
-    /// <summary>An SQL condition that can use an index: the column has one of a person's ids.</summary>
+    /// <summary>Returns an indexable SQL condition that is true if the column holds one of a person's ids.</summary>
     public string IsIdOfSql(string column, string person, Func<string, string> bind)
     {
         if (IsEmpty)
@@ -35,7 +35,7 @@ sealed class PersonMap(IReadOnlyDictionary<string, string> personOfId)
         return $"{column} = ANY ({person} || {merged})";
     }
 
-    /// <summary>The map as it would be after one more merge.</summary>
+    /// <summary>Returns a copy with one more merge.</summary>
     public PersonMap WithMerge(string userId, string intoId)
     {
         var merged = personOfId.ToDictionary();

@@ -18,15 +18,15 @@ sealed class QuerySql(MetricsQuery query)
 
     public string Bind(DateTime time) => Bind(time, NpgsqlDbType.TimestampTz);
 
-    /// <summary>The index of the bucket that contains the time in a column.</summary>
+    /// <summary>Returns the index of the bucket that contains the column's timestamp.</summary>
     public string BucketOf(string column) =>
         $"width_bucket({column}, {Bind(query.Edges.ToArray(), NpgsqlDbType.Array | NpgsqlDbType.TimestampTz)}) - 1";
 
-    /// <summary>The condition on the tenant and the window.</summary>
+    /// <summary>Returns a condition that matches the query's tenant and time range.</summary>
     public string InWindow(string column) =>
         $"tenant = {Bind(query.Tenant)} AND {column} >= {Bind(query.Edges[0])} AND {column} < {Bind(query.Edges[^1])}";
 
-    /// <summary>Empty if the value is null, like all conditions below.</summary>
+    /// <summary>Returns an AND clause. Like the other And methods, it returns "" if the value is null.</summary>
     public string And(string column, string? value) => value is null ? "" : $" AND {column} = {Bind(value)}";
 
     public string AndProject(string column = "project_id") => AndId(column, query.ProjectId, query.RawProjectId);
@@ -36,18 +36,18 @@ sealed class QuerySql(MetricsQuery query)
 
     public string AndUsers(string column) => query.IdsOfUsers is { } ids ? AndAny(column, ids) : "";
 
-    /// <summary>The kept id of the person whose id is in a column.</summary>
+    /// <summary>Maps a user id column to the person's primary id.</summary>
     public string Person(string column) => query.People.PersonSql(column, Bind);
 
-    /// <summary>The condition on table <c>members</c>, whose alias is <c>m</c>.</summary>
+    /// <summary>Returns the query's filter for the table <c>members</c>, aliased as <c>m</c>.</summary>
     public string Members() => $"m.tenant = {Bind(query.Tenant)}{AndProject("m.project_id")}{AndUsers("m.user_id")}";
 
-    /// <summary>The rows of table <c>activity</c> in the window, for a FROM clause.</summary>
+    /// <summary>Returns a FROM clause body for the <c>activity</c> rows in the query's time range.</summary>
     public string Activity(string conditions = "") => Activity(query.Edges[0], query.Edges[^1], conditions);
 
     /// <summary>
-    /// A user's rows are adjacent in the index. A project's rows are read member by member, so that the table needs no
-    /// second index. OFFSET 0 keeps the planner from turning that into a full scan.
+    /// Returns a FROM clause body for the <c>activity</c> rows in [from, to). The table is indexed only by user, so a
+    /// project is read member by member. OFFSET 0 keeps the planner from turning that into a full scan.
     /// </summary>
     public string Activity(DateTime from, DateTime to, string conditions = "")
     {

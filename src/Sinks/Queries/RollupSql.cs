@@ -1,9 +1,9 @@
 namespace Pipeline.Sinks.Queries;
 
 /// <summary>
-/// Combines the two tables of aggregates without counting anything twice. Rolled-up days come from
-/// <c>activity_days</c>. The rest comes from <c>activity</c>: the ends of the window, unfinished days, and days that
-/// changed after their rollup. It is one statement, so one snapshot decides which table holds a day.
+/// Combines daily rollups (<c>activity_days</c>) with 15-minute rows (<c>activity</c>). The 15-minute rows cover
+/// partial days at the window's edges, days not yet rolled up, and days that changed after their rollup. One statement
+/// reads both tables from the same snapshot, so nothing is counted twice.
 /// </summary>
 static class RollupSql
 {
@@ -14,7 +14,7 @@ static class RollupSql
     /// <param name="dayColumns">The matching select list for <c>activity_days</c>, which names the columns.</param>
     /// <param name="window">The range to read from <c>activity</c>.</param>
     /// <param name="days">The range of whole days to read. It may extend beyond the window.</param>
-    /// <returns>The text after FROM. The rows are <c>r</c>. Without a single user, the members are <c>m</c>.</returns>
+    /// <returns>A FROM clause body with the alias <c>r</c>. Multi-user queries join members as <c>m</c>.</returns>
     public static string From(
         QuerySql sql,
         string activityColumns,
@@ -60,19 +60,22 @@ static class RollupSql
             : $"{Members(sql)} m CROSS JOIN LATERAL ({rows} OFFSET 0) AS r WHERE {sql.Members()}";
     }
 
-    /// <summary>Like <see cref="From"/>, for sums over exactly this window. Both tables must have the columns.</summary>
+    /// <summary>Like <see cref="From"/>, but never reads outside the range. Both tables need the columns.</summary>
     public static string Within(QuerySql sql, string columns, DateTime from, DateTime to) =>
         Ceiling(from) < to.Date
             ? From(sql, columns, columns, (from, to), (Ceiling(from), to.Date))
             : $"(SELECT {columns} FROM {sql.Activity(from, to)}) AS r";
 
-    /// <summary>Follows <see cref="From"/>, and keeps each person's rows together.</summary>
+    /// <summary>Returns an ORDER BY clause for <see cref="From"/> that keeps each person's rows together.</summary>
     public static string OrderByPerson(MetricsQuery query) =>
         query.UserId is not null ? ""
         : query.People.IsEmpty ? " ORDER BY m.user_id"
         : " ORDER BY m.person_id";
 
-    /// <summary>No index has the order of people, and sorting the members is cheaper than sorting their rows.</summary>
+    /// <summary>
+    /// Returns the members, presorted by person if there are merges. No index covers <c>person_id</c>, and sorting the
+    /// members is cheaper than sorting their activity rows.
+    /// </summary>
     static string Members(QuerySql sql) =>
         sql.Query.People.IsEmpty
             ? "pipeline.members"

@@ -1,8 +1,8 @@
 namespace Pipeline.Sinks.Queries;
 
 /// <summary>
-/// The statements that read the sums of annotation tasks, by part and bucket. Each column is named after its property
-/// of <see cref="WorkSums"/>.
+/// Builds the queries for annotation task metrics, by group key (<c>part</c>) and time bucket. Each metric column is
+/// named after a property of <see cref="WorkSums"/>.
 /// </summary>
 static class TaskMetricsSql
 {
@@ -13,7 +13,7 @@ static class TaskMetricsSql
             yield break;
         foreach (var statement in Counts(query))
             yield return statement;
-        // A task's times count at its first submission. A time of 0 means that none was measured.
+        // A task's durations belong to the bucket of its first submission. Zero means not measured.
         if (query.HasTime && query.HasAllSums)
             yield return Select(
                 query,
@@ -25,10 +25,10 @@ static class TaskMetricsSql
             );
     }
 
-    /// <summary>Submissions, skips and reviews, without the times of tasks.</summary>
+    /// <summary>Returns the statements that count submissions, skips and reviews.</summary>
     public static IEnumerable<NpgsqlBatchCommand> Counts(MetricsQuery query)
     {
-        // Submissions and skips count when they happen.
+        // Submissions and skips belong to the bucket in which they happened.
         yield return Select(
             query,
             $"""
@@ -38,7 +38,7 @@ static class TaskMetricsSql
             """,
             ("task_outcomes", "at", "user_id", "tool")
         );
-        // Reviews count at the verdict.
+        // Reviews belong to the bucket in which the reviewer decided.
         yield return Select(
             query,
             $"""

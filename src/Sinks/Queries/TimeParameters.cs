@@ -2,14 +2,14 @@ using Pipeline.Hosting.Http;
 
 namespace Pipeline.Sinks.Queries;
 
-/// <summary>Parses the times and zones of queries. Aggregates are stored in 15-minute buckets.</summary>
+/// <summary>Parses time and time zone parameters. Times must align with the 15-minute buckets.</summary>
 static class TimeParameters
 {
     public const int DaysMax = 36_600;
 
     public static readonly TimeSpan Step = TimeSpan.FromMinutes(15);
 
-    /// <summary>Parses a multiple of 15 minutes. Without a text, the result is <paramref name="open"/>.</summary>
+    /// <summary>Parses a time on a 15-minute boundary. Null yields <paramref name="open"/>.</summary>
     /// <param name="zone">The time zone of a date without a time. Null rejects such dates.</param>
     public static Problem? Read(string? text, string name, DateTime open, out DateTime time, TimeZoneInfo? zone = null)
     {
@@ -38,7 +38,7 @@ static class TimeParameters
     }
 
     /// <summary>
-    /// Converts a date to its midnight in the zone. An end date includes its day, as in everyday speech.
+    /// Converts a date to midnight in the time zone. End dates are inclusive, so they become the next midnight.
     /// </summary>
     public static string WithTime(string text, TimeZoneInfo zone, bool isEnd) =>
         IsDate(text, out var date)

@@ -3,8 +3,8 @@ using Pipeline.Sinks.Postgres.Days;
 namespace Pipeline.Sinks.Queries;
 
 /// <summary>
-/// Converts rows of slots, ordered by user, into time by part and bucket. A user's slots are merged across projects and
-/// partitions before gaps are filled.
+/// Computes active time and session time from rows of time slots, which must be ordered by user. A user's slots are
+/// merged across projects and partitions before short gaps are filled.
 /// </summary>
 sealed class UserTime(MetricsQuery query)
 {

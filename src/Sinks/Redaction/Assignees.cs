@@ -37,8 +37,8 @@ static class Assignees
     public static List<string> FindAllInRecord(byte[] value) => [.. FindAll(Unwrap(value)), .. FindAll(value)];
 
     /// <summary>
-    /// Like <see cref="Remove"/>, for a dead letter. An event that changes loses its envelope, which may have encoded
-    /// it as a string or as Base64.
+    /// Like <see cref="Remove"/>, for a dead letter. A redacted event is returned without its envelope, because the
+    /// envelope may have encoded it as a string or as Base64.
     /// </summary>
     public static byte[]? RemoveFromRecord(byte[] value, Func<string, bool> matches) =>
         Remove(Unwrap(value), matches) ?? Remove(value, matches);

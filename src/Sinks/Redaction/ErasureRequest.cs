@@ -48,7 +48,7 @@ sealed record ErasureRequest(
     internal object[] Parameters => [Tenant, UserId, ReceivedUntil, OccurredFrom, OccurredTo];
 }
 
-/// <summary>Retention dropped rows of the range, so its aggregates can't be recomputed.</summary>
+/// <summary>Retention has deleted events in the erasure's range, so the aggregates can't be recomputed.</summary>
 /// <param name="from">A range that starts at this time or later can be erased.</param>
 sealed class RowsExpiredException(DateTime from)
     : Exception(

@@ -39,8 +39,8 @@ static class RedactedEvents
             : null;
 
     /// <summary>
-    /// Scans the session's revision for events that name the user as assignee. Call it after every batch from before
-    /// the tombstone is committed: later batches redact their own events.
+    /// Scans the session's revision for events that name the user as assignee. First wait until all batches that
+    /// started before the tombstone have committed. Later batches redact their own events.
     /// </summary>
     /// <returns>One statement per event, in the order in which batches lock ids.</returns>
     public static async Task<List<NpgsqlBatchCommand>> FindAsync(

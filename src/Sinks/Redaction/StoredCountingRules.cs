@@ -10,8 +10,8 @@ namespace Pipeline.Sinks.Redaction;
 sealed class StoredCountingRules(List<(int LogId, long FromOffset, int MaxDurationMs)> changes)
 {
     /// <summary>
-    /// The session's search_path must be the revision. Call this after locking the offsets, or it can miss a change
-    /// that a batch records meanwhile.
+    /// Reads the rules of the revision in the session's search_path. Lock the offsets first, so that no batch records a
+    /// change meanwhile.
     /// </summary>
     public static async Task<StoredCountingRules> ReadAsync(
         NpgsqlConnection session,

@@ -15,9 +15,7 @@ sealed record StoredEvent(int LogId, EventRow Row, TaskReference? Task)
         : null;
 }
 
-/// <summary>
-/// Reads a revision's event rows and parses them as the consumer did. The session's search_path must be the revision.
-/// </summary>
+/// <summary>Reads and parses the event rows of the revision in the session's search_path.</summary>
 static class StoredEvents
 {
     /// <summary>The columns that <see cref="Read"/> expects first. The value follows them.</summary>
@@ -27,7 +25,7 @@ static class StoredEvents
     const string Columns = $"{MetadataColumns}, e.value";
 
     /// <summary>
-    /// Selects all events of the user. The table has no index on the user, because it would slow down every write and
+    /// Selects all of the user's events with a table scan. An index on the user would slow down every write, and
     /// erasures are rare.
     /// </summary>
     public static NpgsqlCommand SelectByUser(NpgsqlConnection session, ErasureRequest request) =>
@@ -45,9 +43,7 @@ static class StoredEvents
             projects
         );
 
-    /// <summary>
-    /// Selects the user's events and the projects' annotation and task events, starting at these offsets.
-    /// </summary>
+    /// <summary>Selects the user's events and the projects' annotation and task events from these offsets.</summary>
     public static NpgsqlCommand SelectFromOffsets(
         NpgsqlConnection session,
         ErasureRequest request,

@@ -16,7 +16,7 @@ static partial class SinkTables
         new("control.tombstone_state", TableKind.State, "The key of the hashes, and the version of the tombstones")
         {
             InUseFilter = null,
-            // Running processes may know versions from after the backup.
+            // Running processes may have cached a version newer than the backup's, which must not be reused.
             AfterRestore = new("The version is advanced", Redaction.Tombstones.IncrementVersion),
         };
 

@@ -2,9 +2,7 @@ using Pipeline.Sinks.Undo;
 
 namespace Pipeline.Sinks.Redaction;
 
-/// <summary>
-/// Reads erasures for a consumer that writes to a store other than PostgreSQL and has no ledger of its own.
-/// </summary>
+/// <summary>Reads erasures for a consumer that writes outside PostgreSQL and has no ledger of its own.</summary>
 sealed class TombstoneReader(NpgsqlDataSource database)
 {
     /// <returns>Whether the version changed, because of an erasure, an undo or a promotion.</returns>

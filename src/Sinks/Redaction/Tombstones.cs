@@ -13,9 +13,7 @@ readonly record struct Tombstone(long ReceivedUntilUs, long OccurredFromUs, long
     public bool Covers(long receivedUs, long occurredUs) =>
         receivedUs <= ReceivedUntilUs && occurredUs >= OccurredFromUs && occurredUs < OccurredToUs;
 
-    /// <param name="occurredUs">
-    /// Null for a record without a readable time, which only an unbounded tombstone covers.
-    /// </param>
+    /// <param name="occurredUs">Null if the time is unreadable. Only an unbounded tombstone then matches.</param>
     public bool Covers(long receivedUs, long? occurredUs) =>
         occurredUs is { } us ? Covers(receivedUs, us) : IsUnbounded && receivedUs <= ReceivedUntilUs;
 }
@@ -62,8 +60,8 @@ sealed class Tombstones
         HMACSHA256.HashData(key, Encoding.UTF8.GetBytes($"{tenant}\0{userId}"));
 
     /// <summary>
-    /// Reads the tombstones that were added since the last call. Call it in the batch's transaction, unless the caller
-    /// needs no fence.
+    /// Reads the tombstones that were added since the last call. To avoid a race with an erasure, call it in the
+    /// batch's transaction.
     /// </summary>
     /// <returns>Whether the version changed.</returns>
     public async Task<bool> RefreshAsync(NpgsqlConnection session, long version, CancellationToken cancellationToken)
@@ -119,7 +117,7 @@ sealed class Tombstones
 
     public bool Any => _tombstones.Count > 0;
 
-    /// <summary>Whether the copy must be looked up in <see cref="UndoneEvents"/>, which are too many to cache.</summary>
+    /// <summary>Whether the event must be looked up in <see cref="UndoneEvents"/>, which is too big to cache.</summary>
     public bool MayBeUndone(Guid eventId, long receivedUs) =>
         receivedUs <= _undoneUntilUs && EventIdentity.IsOfSource(eventId);
 
@@ -129,8 +127,8 @@ sealed class Tombstones
         == true;
 
     /// <summary>
-    /// Checks whether a dead letter belongs to an erased user or contains one of their events, as a batch or a Debezium
-    /// change record can. Only an unbounded tombstone covers a dead letter without an event time.
+    /// Checks whether a dead letter belongs to an erased user or contains one of their events (for example, in a batch
+    /// or a Debezium change record). Without an event time, only an unbounded tombstone matches.
     /// </summary>
     public bool Covers(DeadLetter deadLetter)
     {

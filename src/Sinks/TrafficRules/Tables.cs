@@ -21,7 +21,7 @@ static partial class SinkTables
             {
                 Order = 80,
             },
-            // A rule that has ended since the backup would drop events again.
+            // Otherwise, a rule that was ended after the backup would drop events again.
             AfterRestore = new(
                 "All but pauses are ended",
                 """

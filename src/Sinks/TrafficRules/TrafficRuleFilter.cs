@@ -2,7 +2,7 @@ using Pipeline.Sinks.Postgres.Events;
 
 namespace Pipeline.Sinks.TrafficRules;
 
-/// <summary>Removes the events that traffic rules drop or redirect from a batch.</summary>
+/// <summary>Applies traffic rules to a batch, and removes the dropped and redirected events.</summary>
 static class TrafficRuleFilter
 {
     /// <param name="ranges">The rules that are active in the batch. The oldest matching rule wins.</param>

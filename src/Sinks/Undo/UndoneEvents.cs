@@ -18,9 +18,7 @@ static class UndoneEvents
     /// <summary>Selects the latest receive time that any undo covers, or NULL if there is none.</summary>
     public const string ReadLatest = "SELECT max(received_until) FROM control.undos";
 
-    /// <summary>
-    /// Returns an SQL condition that is true if the copy was undone. The arguments are SQL expressions.
-    /// </summary>
+    /// <summary>Returns an SQL condition that matches undone copies. The arguments are SQL expressions.</summary>
     public static string Covers(string tenant, string eventId, string receivedAt) =>
         $"""
             EXISTS (SELECT FROM control.undone_events t WHERE t.event_id = {eventId} AND t.tenant = {tenant}

@@ -65,7 +65,7 @@ static class JobRequestEndpoints
             : await JobEndpoints.SubmitAsync(http, submitter, copy, pseudonyms: null, options.Value);
     }
 
-    /// <summary>Copies the other fields as text, so that no number is rounded and no string grows by escaping.</summary>
+    /// <summary>Replaces the id. Other fields are copied verbatim, to avoid rounding and extra escaping.</summary>
     static byte[] WithId(byte[] json, string id)
     {
         using var request = JsonDocument.Parse(json);
