@@ -116,9 +116,9 @@ public sealed class Breaker
     }
 
     /// <summary>
-    /// Runs a query that precedes each write. While the breaker is closed, only the query's failures are counted,
-    /// because its successes would mask failing writes. A success can still close an open breaker, so that a consumer
-    /// with nothing to write recovers too.
+    /// Runs a query that precedes a write. A closed breaker counts only the query's failures, because successful
+    /// queries would mask failing writes. A successful query can still close an open breaker, so that a consumer with
+    /// nothing to write recovers too.
     /// </summary>
     internal async Task<T> RunPreliminaryAsync<T>(
         Func<CancellationToken, Task<T>> call,

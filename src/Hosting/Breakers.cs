@@ -49,7 +49,7 @@ public sealed class Breakers
 
 public static class BreakerServices
 {
-    /// <param name="counts">Decides which failures indicate an unhealthy dependency.</param>
+    /// <param name="counts">Returns whether a failure indicates an unhealthy dependency.</param>
     public static void AddBreakers(this IServiceCollection services, CountsForBreaker counts)
     {
         services.AddArea<BreakerOptions>(BreakerOptions.Section);

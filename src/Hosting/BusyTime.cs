@@ -1,8 +1,8 @@
 namespace Pipeline.Hosting;
 
 /// <summary>
-/// Adds up the time of activities that may overlap. It includes those in progress, so a long one counts in every
-/// interval that it covers.
+/// Sums the durations of activities that may overlap. The sum includes activities in progress, so a long activity shows
+/// up in every measurement interval that it spans.
 /// </summary>
 sealed class BusyTime(TimeProvider clock)
 {

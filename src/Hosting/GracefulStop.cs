@@ -8,10 +8,10 @@ namespace Pipeline.Hosting;
 /// <param name="Budget">How long work in progress may take to finish after the delay. New work is rejected.</param>
 public sealed record StopTimes(TimeSpan Delay, TimeSpan Budget)
 {
-    /// <summary>The time for leaving the consumer group and closing sessions after the work has finished.</summary>
+    /// <summary>The time allowed for leaving the consumer group and closing sessions after the work ends.</summary>
     public static readonly TimeSpan Closing = TimeSpan.FromSeconds(5);
 
-    /// <summary>The time for disposing services. Only a client library can hang in that phase.</summary>
+    /// <summary>The time limit for disposing services, a phase in which only a client library can hang.</summary>
     static readonly TimeSpan DisposeTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>The shutdown timeout of the .NET host.</summary>
@@ -43,7 +43,7 @@ public sealed class GracefulStop(
     /// </summary>
     public CancellationToken Refusing => _refusing.Token;
 
-    /// <summary>Canceled when the time budget runs out.</summary>
+    /// <summary>Canceled when the time budget runs out and work in progress must be abandoned.</summary>
     public CancellationToken Abandoning => _abandoning.Token;
 
     public StopTokens Tokens => new(Refusing, Abandoning);
@@ -54,7 +54,7 @@ public sealed class GracefulStop(
     /// </summary>
     internal bool HasServiceCrashed { get; private set; }
 
-    /// <summary>Runs before the host stops any service, including the web server, which stops first.</summary>
+    /// <summary>Runs before the host stops the web server or any other service.</summary>
     public async Task StoppingAsync(CancellationToken cancellationToken)
     {
         // The readiness check reads ApplicationStopping, which isn't set yet unless a signal started the shutdown.
@@ -62,8 +62,8 @@ public sealed class GracefulStop(
         await Task.Delay(times.Delay, clock, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _budgetTimer = clock.CreateTimer(_ => _abandoning.Cancel(), null, times.Budget, Timeout.InfiniteTimeSpan);
         await _refusing.CancelAsync();
-        // Don't await these calls, because the host stops each service again and waits then. Task.Run keeps a service
-        // that blocks from delaying the others.
+        // Don't await these calls: the host later calls StopAsync again and awaits it. Task.Run prevents a blocking
+        // service from delaying the others.
         foreach (var worker in services.GetServices<IHostedService>().OfType<IUpkeep>())
             _ = Task.Run(() => worker.StopAsync(cancellationToken), CancellationToken.None);
     }

@@ -7,9 +7,7 @@ using Pipeline.Hosting.Settings;
 
 namespace Pipeline.Hosting;
 
-/// <summary>
-/// The entry point that both hosts share. Each host supplies its own services, endpoints and commands.
-/// </summary>
+/// <summary>The entry point of both hosts. Each host supplies its own services, endpoints and commands.</summary>
 /// <param name="Sections">The configuration sections that the host reads, for the help text.</param>
 public sealed record HostProgram(string Name, string Version, string[] Sections)
 {
@@ -25,17 +23,13 @@ public sealed record HostProgram(string Name, string Version, string[] Sections)
     /// <summary>Migrates the schema and returns the exit code.</summary>
     public required Func<IServiceProvider, Task<int>> Migrate { get; init; }
 
-    /// <summary>
-    /// Runs a host-specific command and returns its exit code, or null if the arguments have no such command.
-    /// </summary>
+    /// <summary>Runs a host-specific command and returns its exit code, or null if none was specified.</summary>
     public Func<IServiceProvider, string[], Task<int>?> Command { get; init; } = (_, _) => null;
 
     /// <summary>The host-specific commands, for the help text and argument parsing.</summary>
     public IReadOnlyList<HostCommand> Commands { get; init; } = [];
 
-    /// <summary>
-    /// Runs additional checks for <c>--validate</c> only. Their errors don't prevent the host from running.
-    /// </summary>
+    /// <summary>Runs extra checks for <c>--validate</c> only. Their errors don't prevent startup.</summary>
     public Func<IServiceProvider, IEnumerable<string>> LookCloser { get; init; } = _ => [];
 
     /// <summary>Whether another host runs in the same process and exports the spans of both.</summary>
@@ -44,7 +38,7 @@ public sealed record HostProgram(string Name, string Version, string[] Sections)
     /// <summary>Describes a database exception. Returns null for other exceptions.</summary>
     internal Func<Exception, string?> DescribeError { get; init; } = _ => null;
 
-    /// <summary>The settings that an error about a listening address refers to.</summary>
+    /// <summary>The setting names to show in an error about a listening address.</summary>
     internal string AddressSettings { get; init; } = "--urls or ASPNETCORE_URLS";
 
     /// <summary>The systemd notifier. Hosts in the same process share one instance.</summary>
@@ -68,7 +62,7 @@ public sealed record HostProgram(string Name, string Version, string[] Sections)
 
     internal WebApplication Build(string[] args)
     {
-        // .NET would take the argument after a command as that command's value, and so lose a setting.
+        // Remove the commands. .NET would read the next argument as a command's value, and so lose a setting.
         var builder = SettingSources.NewBuilder([
             .. args.Skip(GetCommandArgs(args).Length)
                 .Where(a => a is not (HostCommands.Validate or HostCommands.Migrate)),
@@ -110,10 +104,7 @@ public sealed record HostProgram(string Name, string Version, string[] Sections)
             : Command(app.Services, GetCommandArgs(args) is [_, ..] commandArgs ? commandArgs : args)
                 ?? ServeAsync(app, cancellationToken);
 
-    /// <summary>
-    /// Returns the host-specific command and its arguments, without the settings that follow. The result is empty if
-    /// there is no such command.
-    /// </summary>
+    /// <summary>Returns the host-specific command, if any, and its arguments, without trailing settings.</summary>
     string[] GetCommandArgs(string[] args) =>
         args is [var first, ..] && Commands.Any(c => c.Word == first)
             ?

@@ -29,9 +29,7 @@ static class KnownSettings
             ?? NearNames.Like(name, All.Select(FormatExample)).FirstOrDefault()
         select $"{name} is not a setting.{(suggestion is null ? "" : $" Did you mean {suggestion}?")}";
 
-    /// <summary>
-    /// Returns a warning for each scalar value that is ignored because a list or section is expected.
-    /// </summary>
+    /// <summary>Warns about each scalar value that is ignored because a list or section is expected.</summary>
     public static IEnumerable<string> GetWarnings(IConfiguration configuration) =>
         from name in GetConfiguredNames(configuration)
         let parts = name.Split(Separator)

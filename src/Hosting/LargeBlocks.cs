@@ -11,17 +11,13 @@ namespace Pipeline.Hosting;
 /// </summary>
 public sealed class LargeBlocks(int blockBytes) : IMemoryPoolFactory<byte>
 {
-    /// <summary>
-    /// The maximum total size of the free blocks kept for reuse. Further blocks are garbage collected.
-    /// </summary>
+    /// <summary>The maximum total size of the free blocks in the pool. The rest are garbage collected.</summary>
     public const int KeptBytesMax = 16 * 1024 * 1024;
 
     readonly ConcurrentStack<byte[]> _freeBlocks = new();
     int _freeCount;
 
-    /// <summary>
-    /// Creates a pool that uses the shared blocks. Kestrel creates one for each address and I/O queue.
-    /// </summary>
+    /// <summary>Creates a pool over the shared blocks. Kestrel calls this for each address and I/O queue.</summary>
     public MemoryPool<byte> Create(MemoryPoolOptions? options = null) => new Pool(this, blockBytes);
 
     public long KeptBytes => (long)Volatile.Read(ref _freeCount) * blockBytes;

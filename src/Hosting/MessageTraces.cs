@@ -19,9 +19,7 @@ public readonly record struct MessageSource(
 /// </summary>
 public static class MessageTraces
 {
-    /// <summary>
-    /// Starts the span for processing a batch. It joins the first sampled trace and links to the others.
-    /// </summary>
+    /// <summary>Starts a batch's processing span in the first sampled trace, with links to the others.</summary>
     /// <param name="parents">The messages' <c>traceparent</c> headers. Most messages have none.</param>
     /// <returns>Null if no message is traced.</returns>
     public static Activity? Process(MessageSource from, IEnumerable<byte[]> parents)
@@ -37,8 +35,8 @@ public static class MessageTraces
     }
 
     /// <summary>
-    /// Starts the span for one message of a batch, so that its processing appears only in its own trace. Call this from
-    /// a separate async method, because it changes <see cref="Activity.Current"/> until that method returns.
+    /// Starts the span for one message of a batch, so that the work appears only in that message's trace. This changes
+    /// <see cref="Activity.Current"/>, so call it from a separate async method, which restores the value on return.
     /// </summary>
     /// <returns>Null if the message isn't traced, or if the batch's span is already in the message's trace.</returns>
     public static Activity? ProcessOne(MessageSource from, byte[]? parent)

@@ -3,8 +3,8 @@ using System.Text.RegularExpressions;
 namespace Pipeline.Hosting;
 
 /// <summary>
-/// Hides passwords in an error that quotes its input. The input is often malformed, so this works on text, and hides
-/// too much rather than too little.
+/// Masks passwords in an error message that quotes user input. The input is often malformed, so this class matches
+/// patterns instead of parsing it, and masks too much rather than too little.
 /// </summary>
 static partial class Passwords
 {
@@ -12,9 +12,7 @@ static partial class Passwords
 
     const string SecretName = "(password|pwd|token|secret|[:_-]key|PseudonymKey)";
 
-    /// <summary>
-    /// Masks the passwords. Both patterns run on the original text, because their matches can overlap.
-    /// </summary>
+    /// <remarks>Both patterns run on the original text, because their matches can overlap.</remarks>
     public static string Hide(string text)
     {
         var (masked, end) = (new StringBuilder(), 0);
@@ -27,7 +25,7 @@ static partial class Passwords
         return masked.Append(text[end..]).ToString();
     }
 
-    /// <summary>Whether the argument after this one is a secret, as after <c>--password</c>.</summary>
+    /// <summary>Returns whether the argument is an option that takes a secret, such as <c>--password</c>.</summary>
     public static bool IsSecretOption(string argument) => SecretOption().IsMatch(argument);
 
     /// <summary>

@@ -31,7 +31,7 @@ public static class PipelineConfiguration
             .ValidateOnStart();
     }
 
-    /// <summary>Returns warnings for settings that have no effect, or probably not the intended one.</summary>
+    /// <summary>Returns warnings for settings that have no effect or probably don't work as intended.</summary>
     internal static IReadOnlyList<string> Warnings(IServiceProvider services, IConfiguration configuration) =>
         [
             .. KnownSettings.GetWarnings(configuration),
@@ -39,9 +39,7 @@ public static class PipelineConfiguration
             .. services.GetServices<SettingsSection>().SelectMany(s => s.GetWarnings(configuration)).Distinct(),
         ];
 
-    /// <summary>
-    /// Validates all sections and returns the error messages. The list is empty if the host can start.
-    /// </summary>
+    /// <summary>Validates all sections and returns the errors that prevent the host from starting.</summary>
     public static IReadOnlyList<string> Errors(IServiceProvider services, IConfiguration configuration)
     {
         List<string> errors = [.. KnownSettings.GetErrors(configuration), .. SecretFiles.GetErrors(configuration)];

@@ -42,6 +42,6 @@ class ProcessContext
 
     public virtual void Exit(int code) => Environment.Exit(code);
 
-    /// <summary>Unlike <see cref="Exit"/>, this runs no cleanup.</summary>
+    /// <summary>Terminates the process without the cleanup that <see cref="Exit"/> runs.</summary>
     public virtual void Kill() => Process.GetCurrentProcess().Kill();
 }

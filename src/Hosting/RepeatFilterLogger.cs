@@ -51,7 +51,7 @@ sealed partial class RepeatFilterLogger<T>(ILoggerFactory factory, TimeProvider 
         }
     }
 
-    /// <summary>librdkafka appends "(after 4ms in state CONNECT)" to otherwise identical errors.</summary>
+    /// <summary>Matches librdkafka's suffix "(after 4ms in state CONNECT)", which varies between repeats.</summary>
     [GeneratedRegex(@"\(after \d+ms in state .*")]
     private static partial Regex KafkaTiming();
 }

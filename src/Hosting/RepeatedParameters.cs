@@ -2,7 +2,7 @@ namespace Pipeline.Hosting;
 
 /// <summary>
 /// Rejects a query parameter that is given more than once, on every route. ASP.NET Core would join the values with a
-/// comma, and the handler would take the result for one id.
+/// comma, and the handler would treat the result as a single id.
 /// </summary>
 static class RepeatedParameters
 {
@@ -17,10 +17,7 @@ static class RepeatedParameters
         return http.Request.Query.FirstOrDefault(p => p.Value.Count > 1 && !p.Key.StartsWith('_')).Key;
     }
 
-    /// <summary>
-    /// Binary analysis requests are exempt, because the engine validates their query string and has its own error
-    /// format.
-    /// </summary>
+    /// <summary>Detects a binary analysis request. The engine checks its query, with its own error format.</summary>
     static bool IsFloat64Analysis(HttpRequest request) =>
         request.Path.Value!.EndsWith("/analyze", StringComparison.Ordinal)
         && request.ContentType?.StartsWith("application/x-float64", StringComparison.OrdinalIgnoreCase) == true;

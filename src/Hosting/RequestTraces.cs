@@ -14,9 +14,7 @@ sealed class RequestTraces : IStartupFilter
     /// <summary>The name of ASP.NET Core's activity source.</summary>
     public const string SourceName = "Microsoft.AspNetCore";
 
-    /// <summary>
-    /// Clients can send any method, so only these appear in span names. That keeps the cardinality low.
-    /// </summary>
+    /// <summary>The methods allowed in span names. Clients can send any method, so this limits cardinality.</summary>
     static readonly string[] KnownMethods =
     [
         "GET",
@@ -62,7 +60,6 @@ sealed class RequestTraces : IStartupFilter
         }
     }
 
-    /// <summary>A client disconnect doesn't count as a server error.</summary>
     static bool IsClientDisconnect(Exception e, HttpContext context) =>
         e is ConnectionResetException or ConnectionAbortedException
         || (e is OperationCanceledException && context.RequestAborted.IsCancellationRequested);

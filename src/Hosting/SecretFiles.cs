@@ -36,8 +36,8 @@ static class SecretFiles
     }
 
     /// <summary>
-    /// The systemd credential <c>setting_NAME</c> counts as <c>NAME_FILE</c>. An environment file can't name it, because
-    /// its path depends on the unit.
+    /// Adds the path of each systemd credential <c>setting_NAME</c> as <c>NAME_FILE</c>. An environment file can't
+    /// specify that path, because it depends on the unit.
     /// </summary>
     static void AddCredentials(ConfigurationManager configuration)
     {

@@ -3,8 +3,8 @@ using System.Runtime.InteropServices;
 namespace Pipeline.Hosting;
 
 /// <summary>
-/// Exits the process when a graceful shutdown takes too long, or at a second signal, which .NET's host ignores. It
-/// lives outside the service container, so that it still works when a service hangs.
+/// Exits the process if a graceful shutdown takes too long or a second signal arrives, which .NET's host would ignore.
+/// The watchdog is outside the service container, so that it still works when a service hangs.
 /// </summary>
 sealed class ShutdownWatchdog : IDisposable
 {
@@ -28,7 +28,7 @@ sealed class ShutdownWatchdog : IDisposable
         );
     }
 
-    /// <param name="number">The POSIX signal number. The values of PosixSignal are negative.</param>
+    /// <param name="number">The POSIX signal number, which differs from the negative PosixSignal value.</param>
     PosixSignalRegistration Register(PosixSignal signal, int number) => PosixSignalRegistration.Create(signal, _ =>
         {
             // .NET's host handles the first signal by starting a graceful shutdown.
@@ -36,7 +36,7 @@ sealed class ShutdownWatchdog : IDisposable
                 Exit(128 + number, $"received signal {number} a second time");
         });
 
-    /// <summary>Bypasses the logger, whose queue would never be flushed.</summary>
+    /// <summary>Writes the reason to standard error and exits. The logger's queue would never be flushed.</summary>
     static void Exit(int code, string reason)
     {
         Console.Error.WriteLine($"exiting immediately: {reason}");

@@ -38,7 +38,7 @@ public static class TelemetryServices
                 );
             });
 
-    /// <summary>Meter listeners receive every instrument in the process, including those of another host.</summary>
+    /// <summary>Detects another host's instrument. Meter listeners receive all instruments in the process.</summary>
     static bool BelongsToAnotherHost(Instrument instrument, IMeterFactory hostFactory) =>
         instrument.Meter.Scope is IMeterFactory factory && factory != hostFactory;
 
@@ -46,9 +46,7 @@ public static class TelemetryServices
     /// Exports traces, metrics and logs over OTLP if <c>OTEL_EXPORTER_OTLP_ENDPOINT</c> is set. Otherwise tracing is
     /// disabled and has no overhead.
     /// </summary>
-    /// <param name="sendsTraces">
-    /// False for the second host in a process, because spans are collected per process.
-    /// </param>
+    /// <param name="sendsTraces">False for a process's second host, because spans are collected per process.</param>
     public static void AddOtlp(this IServiceCollection services, string name, string version, bool sendsTraces = true)
     {
         if (string.IsNullOrEmpty(Environment.GetEnvironmentVariable(OtlpEndpointVariable)))

@@ -11,7 +11,7 @@ public static class Traces
 {
     public const string SourceName = "Pipeline";
 
-    /// <summary>Applies to requests that arrive without a sampling decision.</summary>
+    /// <summary>The sampling ratio for requests that arrive without a sampling decision.</summary>
     const double DefaultSampleRatio = 0.01;
 
     internal static readonly ActivitySource Source = new(SourceName);
@@ -19,17 +19,15 @@ public static class Traces
     /// <summary>Whether the current activity is part of a sampled trace.</summary>
     public static bool AreRecorded => Activity.Current is { Recorded: true };
 
-    /// <summary>
-    /// Returns the <c>traceparent</c> header for a new record, or null if the current span isn't sampled.
-    /// </summary>
+    /// <summary>Returns a new record's <c>traceparent</c> header, or null if the span isn't sampled.</summary>
     public static byte[]? Parent() =>
         Activity.Current is { Recorded: true, IdFormat: ActivityIdFormat.W3C, Id: { } id }
             ? Encoding.ASCII.GetBytes(id)
             : null;
 
     /// <summary>
-    /// Returns the <c>traceparent</c> header for a forwarded record. This is the current span if it belongs to the
-    /// record's trace, and otherwise the original header.
+    /// Returns the <c>traceparent</c> header for a forwarded record. The header refers to the current span if that span
+    /// is in the record's trace, and is otherwise unchanged.
     /// </summary>
     public static byte[]? Next(byte[]? parent) =>
         Activity.Current is { } span && ParseSampled(parent) is { } context && context.TraceId == span.TraceId

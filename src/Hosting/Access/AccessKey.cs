@@ -17,9 +17,7 @@ public sealed record AccessKey(
     DateTime? ExpiresAt
 )
 {
-    /// <summary>
-    /// The caller that this key authenticates. A role that this version doesn't know grants no scopes.
-    /// </summary>
+    /// <summary>The caller that this key authenticates. An unknown role grants no scopes.</summary>
     public Caller Caller { get; internal init; } =
         new($"{Name} ({Id})", Rights.TryRead(Role, out var scopes) ? scopes : Scope.None, Tenant, UserId, ProjectId);
 }

@@ -13,10 +13,7 @@ public static class AccessServices
 
     const string KeyOrTokenScheme = "KeyOrToken";
 
-    /// <summary>
-    /// Returns whether authentication is enabled. An invalid mode is reported later, with the other configuration
-    /// errors.
-    /// </summary>
+    /// <summary>Returns whether authentication is enabled. An invalid mode is reported later.</summary>
     public static bool AsksForKeys(IConfiguration settings) =>
         Enum.TryParse<AuthMode>(
             settings[$"{AuthOptions.Section}:{nameof(AuthOptions.Mode)}"],
@@ -52,7 +49,7 @@ public static class AccessServices
             .AddScheme<AuthenticationSchemeOptions, KeyAuthentication>(KeyAuthentication.SchemeName, null);
         if (acceptsTokens)
             authentication.AddTokens();
-        // The binder ignores a scalar value for a list. Without the map, any role named "admin" would grant access.
+        // The binder would ignore a scalar and leave the map empty, so that any role named "admin" would grant access.
         const string RoleMap = $"{AuthOptions.Section}:{nameof(AuthOptions.JwtRoleMap)}";
         services
             .AddOptions<AuthOptions>()
@@ -80,10 +77,7 @@ public static class AccessServices
         return new AuthenticationBuilder(services);
     }
 
-    /// <summary>
-    /// Adds the authentication and authorization middleware. Call it after CORS, so that web pages can read the error
-    /// responses.
-    /// </summary>
+    /// <summary>Adds authentication and authorization. Call this after CORS, so web pages can read errors.</summary>
     public static void UseAccess(this WebApplication app)
     {
         if (app.Services.GetService<KnownKeys>() is null)
@@ -108,9 +102,7 @@ public static class AccessServices
         app.UseAuthorization();
     }
 
-    /// <summary>
-    /// Applies the <c>X-Tenant</c> header. Only a caller with access to all tenants can select a tenant.
-    /// </summary>
+    /// <summary>Selects the tenant in <c>X-Tenant</c>, which requires access to all tenants.</summary>
     static Caller ApplyTenantHeader(HttpContext http, Caller caller)
     {
         if (http.Request.Headers[TenantHeader].ToString() is not { Length: > 0 } tenant || tenant == caller.Tenant)

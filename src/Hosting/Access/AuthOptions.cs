@@ -32,8 +32,9 @@ public sealed class AuthOptions : IValidatableObject
     public bool AllowAnonymous { get; set; }
 
     /// <summary>
-    /// Without keys, the names that requests for this host's port may use besides <c>localhost</c> and IP addresses,
-    /// such as <c>pipeline.example,*.internal</c>. This prevents DNS rebinding. Default none: any name is accepted.
+    /// The names allowed in the <c>Host</c> header if authentication is off, such as
+    /// <c>pipeline.example,*.internal</c>. This prevents DNS rebinding. <c>localhost</c>, IP addresses and headers with
+    /// another port than this host's are always allowed. Default none: any name is accepted.
     /// </summary>
     public string? HostNames { get; set; }
 
@@ -71,8 +72,8 @@ public sealed class AuthOptions : IValidatableObject
     public List<string> JwtRoleMap { get; set; } = [];
 
     /// <summary>
-    /// Values of the role claim, such as <c>Team Leads</c>, whose tokens aren't restricted by <c>JwtUserClaim</c> and
-    /// <c>JwtProjectClaim</c>. Default none.
+    /// Values of the role claim, such as <c>Team Leads</c>, that exempt a token from the restrictions of
+    /// <c>JwtUserClaim</c> and <c>JwtProjectClaim</c>. Default none.
     /// </summary>
     public List<string> JwtUnboundRoles { get; set; } = [];
 
@@ -97,8 +98,8 @@ public sealed class AuthOptions : IValidatableObject
     public string? JwtProjectClaim { get; set; }
 
     /// <summary>
-    /// The claim that names the caller in the audit log, in imports and as a key's creator, such as <c>oid</c>. It must
-    /// be unique, and users must not be able to edit it. Default <c>sub</c>, which also names a token that lacks it.
+    /// The claim, such as <c>oid</c>, that names the caller in the audit log, in imports and as a key's creator. It
+    /// must be unique, and not editable by users. If a token lacks the claim, <c>sub</c> is used. Default <c>sub</c>.
     /// </summary>
     [Required]
     public string JwtNameClaim { get; set; } = "sub";
@@ -110,7 +111,7 @@ public sealed class AuthOptions : IValidatableObject
     public string? ConsoleClientId { get; set; }
 
     /// <summary>
-    /// The OAuth scopes that company sign-in requests, separated by spaces. Most providers issue a refresh token only
+    /// The OAuth scopes to request for company sign-in, separated by spaces. Most providers issue a refresh token only
     /// with <c>offline_access</c>. Default <c>openid profile</c>.
     /// </summary>
     [Required]
@@ -179,7 +180,8 @@ public sealed class AuthOptions : IValidatableObject
                 "ConsoleClientId must have at most 256 characters, without control characters or surrounding spaces.",
                 [nameof(ConsoleClientId)]
             );
-        // The issuer is published in the console's page, and a Content-Security-Policy can't name an IPv6 address.
+        // The console's page would reveal a password in this URL, and its Content-Security-Policy can't list an IPv6
+        // address.
         if (
             !IssuerKeys.IsSecure(JwtIssuer)
             || !Uri.TryCreate(JwtIssuer, UriKind.Absolute, out var issuer)

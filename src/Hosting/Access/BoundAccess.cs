@@ -3,8 +3,8 @@ using Microsoft.AspNetCore.Http.Features;
 namespace Pipeline.Hosting.Access;
 
 /// <summary>
-/// Marks an endpoint whose handler limits the response to the caller's <c>user_id</c> or <c>project_id</c>, because it
-/// has no such parameter.
+/// Marks an endpoint that has no <c>user_id</c> or <c>project_id</c> parameter, and instead filters its response by the
+/// id that the caller is bound to.
 /// </summary>
 sealed record FiltersByCaller(params string[] Parameters);
 
@@ -45,10 +45,7 @@ static class BoundAccess
         };
     }
 
-    /// <summary>
-    /// Checks the request of an invited client. Unlike other callers, a client that isn't bound to any project has no
-    /// access.
-    /// </summary>
+    /// <summary>Checks an invited client's request. Unlike other callers, an unbound client has no access.</summary>
     public static AccessRefusal? CheckClient(HttpContext http, Caller client)
     {
         var requested = GetRequestedIds(http, (RouteEndpoint)http.GetEndpoint()!, "project_id");

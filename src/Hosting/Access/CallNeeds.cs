@@ -1,7 +1,7 @@
 namespace Pipeline.Hosting.Access;
 
 /// <summary>Endpoint metadata that lists the required scopes. An endpoint without it requires all scopes.</summary>
-/// <param name="ForAllTenants">Whether the endpoint covers all tenants, and so rejects a single tenant's key.</param>
+/// <param name="ForAllTenants">Whether the endpoint requires access to all tenants.</param>
 public sealed record CallNeeds(Scope Scope, bool ForAllTenants = false);
 
 /// <summary>
@@ -10,7 +10,7 @@ public sealed record CallNeeds(Scope Scope, bool ForAllTenants = false);
 /// </summary>
 public sealed record CallConfines(params string[] Parameters);
 
-/// <summary>A scope that allows a request in place of those in <see cref="CallNeeds"/>.</summary>
+/// <summary>A scope that an endpoint accepts instead of the scopes in <see cref="CallNeeds"/>.</summary>
 sealed record AlternativeScope(Scope Scope);
 
 /// <summary>Marks an endpoint that shows callers their own pay. See <see cref="Caller.HidesPay"/>.</summary>
@@ -20,9 +20,7 @@ public static class CallAccess
 {
     /// <summary>Sets the scopes that the endpoints require.</summary>
     /// <param name="scope">With <see cref="Scope.None"/>, any valid key is accepted.</param>
-    /// <param name="forAllTenants">
-    /// Whether the endpoints cover all tenants, and so reject a single tenant's key.
-    /// </param>
+    /// <param name="forAllTenants">Whether the endpoints require access to all tenants.</param>
     public static T Needs<T>(this T calls, Scope scope, bool forAllTenants = false)
         where T : IEndpointConventionBuilder => calls.WithMetadata(new CallNeeds(scope, forAllTenants));
 

@@ -31,8 +31,8 @@ public sealed record Caller(
     internal IReadOnlyList<string>? ProjectIds { get; init; }
 
     /// <summary>
-    /// Whether the key's issuer lacked the <c>pay</c> scope. Such a key can't read pay, because the issuer could
-    /// otherwise read any person's statement by creating a key for that person.
+    /// Whether the key was created by someone without the <c>pay</c> scope. Such a key can't read pay data. Otherwise
+    /// its creator could read any person's pay statement by creating a key for that person.
     /// </summary>
     internal bool HidesPay { get; init; }
 
@@ -51,7 +51,6 @@ public sealed record Caller(
         && (ProjectId is null || ProjectId == other.ProjectId);
 }
 
-/// <summary>Wraps a caller as an ASP.NET Core identity.</summary>
 sealed class CallerIdentity(Caller caller) : ClaimsIdentity("pipeline")
 {
     public Caller Caller => caller;

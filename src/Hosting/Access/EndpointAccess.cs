@@ -2,10 +2,7 @@ using Microsoft.AspNetCore.Authorization;
 
 namespace Pipeline.Hosting.Access;
 
-/// <summary>
-/// The authorization policy of all endpoints that don't allow anonymous access. It checks the caller's permissions
-/// against the endpoint's requirements.
-/// </summary>
+/// <summary>Checks the caller's permissions for every endpoint that doesn't allow anonymous access.</summary>
 sealed class EndpointAccess : AuthorizationHandler<EndpointAccess>, IAuthorizationRequirement
 {
     protected override async Task HandleRequirementAsync(

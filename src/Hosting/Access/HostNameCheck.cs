@@ -5,8 +5,8 @@ using Pipeline.Hosting.Http;
 namespace Pipeline.Hosting.Access;
 
 /// <summary>
-/// Prevents DNS rebinding, where a web page points its own name at this host's address. Such a page must use the port
-/// that this host listens on. Requests for another port come through a proxy or tunnel, whose names are unknown.
+/// Prevents DNS rebinding, in which a website points its own name at this host's address. The attack must use this
+/// host's port. Requests for another port aren't checked: they come through a proxy or tunnel whose name is unknown.
 /// </summary>
 static class HostNameCheck
 {
@@ -29,7 +29,7 @@ static class HostNameCheck
 
     static bool IsUnknown(HttpContext http, List<StringSegment> names)
     {
-        // Request.Host decodes Punycode, and throws if that is invalid.
+        // Avoid Request.Host, which throws if the name is invalid Punycode.
         var host = new HostString(http.Request.Headers.Host.ToString());
         return host.HasValue
             && (host.Port ?? 80) == http.Connection.LocalPort

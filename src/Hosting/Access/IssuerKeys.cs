@@ -41,7 +41,7 @@ sealed class IssuerKeys(AuthOptions options, TokenLog log, TimeProvider clock)
         };
     }
 
-    /// <remarks>The library calls this for each waiting request in sequence, so a failure is cached briefly.</remarks>
+    /// <remarks>A failure is cached briefly, because IdentityModel retries for each waiting request in turn.</remarks>
     public async Task<OpenIdConnectConfiguration> GetConfigurationAsync(
         string address,
         IDocumentRetriever retriever,
@@ -75,9 +75,7 @@ sealed class IssuerKeys(AuthOptions options, TokenLog log, TimeProvider clock)
         }
     }
 
-    /// <summary>
-    /// Checks the discovery document's issuer, because the library would trust any issuer that it names.
-    /// </summary>
+    /// <summary>Checks the discovery document's issuer, which IdentityModel would trust unconditionally.</summary>
     OpenIdConnectConfiguration ValidateIssuer(OpenIdConnectConfiguration discovered) =>
         discovered.Issuer == options.JwtIssuer
             ? discovered

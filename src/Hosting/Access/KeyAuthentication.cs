@@ -55,7 +55,6 @@ sealed class KeyAuthentication(
         return AuthenticateResult.Fail(rejection.Detail);
     }
 
-    /// <returns>Null if the request has no bearer token.</returns>
     public static string? GetBearerToken(HttpRequest request) =>
         request.Headers.Authorization.ToString() is var authorization
         && authorization.StartsWith(BearerPrefix, StringComparison.OrdinalIgnoreCase)

@@ -2,9 +2,7 @@ using Pipeline.Hosting.Workers;
 
 namespace Pipeline.Hosting.Access;
 
-/// <summary>
-/// The storage operations for API keys. The hosts supply them, because this project has no database code.
-/// </summary>
+/// <summary>The storage operations for API keys. The hosts supply them, because Hosting has no SQL code.</summary>
 /// <param name="Read">Reads all active keys.</param>
 /// <param name="NoteUse">Records when each key was last used.</param>
 /// <param name="EnterFailure">Writes a failed login to the audit log.</param>
@@ -65,9 +63,7 @@ public sealed class KeyWatch(KeySource source, KnownKeys keys, TimeProvider cloc
         }
     }
 
-    /// <summary>
-    /// Reloads the keys at most once a second. Concurrent requests with unknown keys share one reload.
-    /// </summary>
+    /// <summary>Reloads the keys at most once a second. Concurrent callers share one reload.</summary>
     /// <returns>False if the keys can't be read.</returns>
     public Task<bool> ReadSoonAsync(CancellationToken stop)
     {
@@ -76,8 +72,8 @@ public sealed class KeyWatch(KeySource source, KnownKeys keys, TimeProvider cloc
     }
 
     /// <summary>
-    /// Loads a key if it exists. This can take a second read, because one in progress may have started before the key
-    /// was created.
+    /// Loads a key if it exists. This can take two reads, because a read that is in progress may have started before
+    /// the key was created.
     /// </summary>
     /// <returns>False if the keys can't be read.</returns>
     internal async Task<bool> LoadAsync(string id, CancellationToken cancellationToken)

@@ -4,9 +4,7 @@ using System.Security.Cryptography;
 
 namespace Pipeline.Hosting.Access;
 
-/// <summary>
-/// An in-memory cache of the active API keys. It lets clients authenticate while PostgreSQL is unavailable.
-/// </summary>
+/// <summary>Caches the active API keys, so that clients can authenticate while PostgreSQL is unavailable.</summary>
 public sealed class KnownKeys(TimeProvider clock)
 {
     static readonly byte[] DummyHash = new byte[SHA256.HashSizeInBytes];
@@ -14,9 +12,7 @@ public sealed class KnownKeys(TimeProvider clock)
     readonly ConcurrentDictionary<string, DateTime> _lastUsed = new(StringComparer.Ordinal);
     volatile FrozenDictionary<string, AccessKey>? _keys;
 
-    /// <summary>
-    /// Whether the keys have been loaded at least once. Until then, no key can be rejected as invalid.
-    /// </summary>
+    /// <summary>Whether the keys have been loaded. Until then, no key can be rejected as invalid.</summary>
     public bool AreRead => _keys is not null;
 
     public bool Has(string id) => _keys?.ContainsKey(id) == true;

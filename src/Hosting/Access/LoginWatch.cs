@@ -25,9 +25,7 @@ public sealed class LoginWatch(KeySource source, FailedLogins logins, TimeProvid
         await EnterAsync(deadline.Token);
     }
 
-    /// <summary>
-    /// Writes the pending failed logins. After an error, the unwritten ones are kept for the next attempt.
-    /// </summary>
+    /// <summary>Writes pending failed logins to the audit log. After an error, the rest stay pending.</summary>
     public async Task EnterAsync(CancellationToken stop)
     {
         var pending = new Queue<FailedLogin>(logins.Take());

@@ -27,10 +27,10 @@ public enum Scope
     /// <summary>Changing people, projects and the calendar, managing invitations, and correcting imports.</summary>
     Team = 64,
 
-    /// <summary>Rates, statements and closing a month.</summary>
+    /// <summary>Managing pay rates and pay statements, and closing a month.</summary>
     Pay = 128,
 
-    /// <summary>The progress and forecast of the caller's own projects, and nothing about people.</summary>
+    /// <summary>Reading the progress and forecast of the caller's projects, but no data about people.</summary>
     Progress = 256,
 }
 
@@ -74,9 +74,7 @@ public static class Rights
         return scopes != Scope.None;
     }
 
-    /// <summary>
-    /// Treats a key or token that has all original scopes as an admin, and grants it the newer scopes too.
-    /// </summary>
+    /// <summary>Treats a caller with all original scopes as an admin, who gets the newer scopes too.</summary>
     internal static Scope ExpandAdminScopes(Scope scopes) => scopes.HasFlag(OriginalScopes) ? All : scopes;
 
     /// <summary>Formats scopes with the lowercase names that are used to create keys.</summary>

@@ -9,10 +9,7 @@ namespace Pipeline.Hosting.Access;
 /// <summary>Authenticates callers by a token (JWT) from the configured issuer.</summary>
 static class TokenAuthentication
 {
-    /// <summary>
-    /// Only asymmetric algorithms are allowed. With HMAC, anyone could sign a token by using the public key as the
-    /// secret.
-    /// </summary>
+    /// <summary>Asymmetric algorithms only. With HMAC, anyone could sign a token with the public key.</summary>
     static readonly string[] Algorithms =
     [
         SecurityAlgorithms.RsaSha256,

@@ -6,7 +6,8 @@ namespace Pipeline.Hosting.Access;
 sealed record TokenProblem(string Reason, string? Found = null);
 
 /// <summary>
-/// Logs each problem once a minute. The limit on values applies per reason, so that a flood can't hide other reasons.
+/// Logs each token problem once a minute. Each reason has its own limit on the number of logged values, so that a flood
+/// of tokens with one problem can't hide other problems.
 /// </summary>
 sealed class TokenLog(ILogger<TokenLog> log, TimeProvider clock)
 {

@@ -1,13 +1,11 @@
 namespace Pipeline.Hosting.Engines;
 
-/// <summary>The result of an engine's last probe, best first.</summary>
+/// <summary>The result of an engine's last probe. The values are ordered from best to worst.</summary>
 enum EngineHealth
 {
     Ready,
 
-    /// <summary>
-    /// The engine is starting, is shutting down or can't reach a dependency. It may still run analyses.
-    /// </summary>
+    /// <summary>The engine is starting, stopping or can't reach a dependency. It may still run analyses.</summary>
     NotReady,
     Unreachable,
     Hung,

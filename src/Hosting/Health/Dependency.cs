@@ -20,8 +20,8 @@ public sealed class Dependency(string name, TimeProvider clock, Func<Cancellatio
     public string Name => name;
 
     /// <summary>
-    /// The fastest of the last 10 probes, or null if they all failed. A busy process delays some probes, but a slow
-    /// network delays all of them.
+    /// The duration of the fastest of the last 10 probes, or null if they all failed. The minimum measures the network,
+    /// because a busy process delays only some probes.
     /// </summary>
     internal double? RoundTripMs => _recentMs.Min();
 
@@ -58,7 +58,5 @@ public sealed class Dependency(string name, TimeProvider clock, Func<Cancellatio
 }
 
 /// <param name="LatencyMs">The duration of the last probe.</param>
-/// <param name="LastError">
-/// The most recent failure, kept after recovery, so that an operator sees what happened.
-/// </param>
+/// <param name="LastError">The most recent failure. It is kept after recovery, for troubleshooting.</param>
 public sealed record DependencyState(bool Healthy, double LatencyMs, string? LastError, DateTimeOffset? LastErrorAt);

@@ -40,7 +40,6 @@ public static class MissingServers
         services.AddHostedService<StartupLogger>();
     }
 
-    /// <summary>Logs the missing servers when the host starts.</summary>
     sealed class StartupLogger(IEnumerable<MissingServer> servers, ILogger<MissingServer> log) : IHostedService
     {
         public Task StartAsync(CancellationToken cancellationToken)

@@ -12,5 +12,5 @@ sealed record AuditBody(string Text)
         Record(http, JsonSerializer.Serialize(change, ApiJson.Options));
 }
 
-/// <summary>The second user affected by a change. The audit log stores a hash of this id as the body.</summary>
+/// <summary>The second user affected by a change. The audit entry's body is a hash of this id.</summary>
 sealed record AuditOtherUser(string UserId);

@@ -25,11 +25,11 @@ static class CrossOriginChanges
     public static RouteGroupBuilder AcceptsAnyOrigin(this RouteGroupBuilder group) =>
         group.WithMetadata(new Rule(AcceptsForeign: true));
 
-    /// <summary>Rejects changes from an origin that isn't listed, even if a gateway has allowed it.</summary>
+    /// <summary>Rejects modifying requests from unlisted origins, even if a gateway has allowed them.</summary>
     public static RouteGroupBuilder RequiresListedOrigin(this RouteGroupBuilder group) =>
         group.WithMetadata(new Rule(AcceptsForeign: false));
 
-    /// <param name="fix">The last sentence of the error.</param>
+    /// <param name="fix">The last sentence of the error message.</param>
     public static void RejectCrossOriginChanges(this WebApplication app, IEnumerable<string> allowedOrigins, string fix)
     {
         var origins = new OriginPolicy(allowedOrigins);
@@ -47,9 +47,7 @@ static class CrossOriginChanges
     static bool AcceptsForeign(HttpContext http) =>
         http.GetEndpoint()?.Metadata.GetMetadata<Rule>()?.AcceptsForeign ?? NeedsPreflight(http.Request);
 
-    /// <summary>
-    /// Basic authentication doesn't imply a preflight, because browsers add saved credentials automatically.
-    /// </summary>
+    /// <remarks>Basic authentication doesn't count: browsers add saved credentials without a preflight.</remarks>
     static bool NeedsPreflight(HttpRequest request) =>
         !HttpMethods.IsPost(request.Method)
         || HeadersWithPreflight.Any(request.Headers.ContainsKey)

@@ -34,10 +34,7 @@ static class CsvText
         }
     }
 
-    /// <summary>
-    /// Returns whether an unclosed quote pulled the following lines into a cell. Such a row has an odd number of
-    /// quotes.
-    /// </summary>
+    /// <summary>Returns whether an unclosed quote pulled the following lines into a cell.</summary>
     public static bool HasOpenQuote(CsvParser rows) =>
         rows.Record!.Any(cell => cell.AsSpan().ContainsAny('\n', '\r')) && rows.RawRecord.Count(c => c == '"') % 2 == 1;
 
@@ -56,9 +53,7 @@ static class CsvText
         }
     }
 
-    /// <summary>
-    /// Removes the apostrophe that stops a spreadsheet program from treating text as a number or a formula.
-    /// </summary>
+    /// <summary>Removes the apostrophe that stops a spreadsheet from reading text as a number or formula.</summary>
     public static string Unescape(string cell) =>
         cell is ['\'', .. var rest] && (char.IsAsciiDigit(rest.FirstOrDefault()) || Formulas.Escape(rest) == cell)
             ? rest
@@ -84,9 +79,7 @@ static class CsvText
         );
     }
 
-    /// <summary>
-    /// Reads and removes a line such as <c>sep=;</c>, which spreadsheet programs put before the header.
-    /// </summary>
+    /// <summary>Reads and removes a line such as <c>sep=;</c>, which spreadsheets put before the header.</summary>
     static char? TakeSeparatorHint(ref string head)
     {
         var start = head.Length - head.TrimStart(' ', '\r', '\n').Length;
@@ -99,8 +92,8 @@ static class CsvText
     }
 
     /// <summary>
-    /// Picks the separator that occurs the same number of times in the most lines. Characters in titles, free text and
-    /// decimal numbers occur irregularly.
+    /// Picks the separator whose count per line is the same in the largest number of lines. Punctuation in titles, free
+    /// text and decimal numbers occurs irregularly, so it scores lower.
     /// </summary>
     static char DetectSeparator(string head)
     {

@@ -2,7 +2,7 @@ namespace Pipeline.Hosting.Http;
 
 static class IdRules
 {
-    /// <summary>An id has 1 to 128 characters and no control characters, as in the event contract.</summary>
+    /// <summary>Checks that an id has 1 to 128 characters and no control characters, as in an event.</summary>
     public static bool IsValid(string text)
     {
         var bytes = Encoding.UTF8.GetBytes(text);
@@ -20,7 +20,7 @@ static class IdRules
         return null;
     }
 
-    /// <summary>Decodes and normalizes the id of a route that has one more segment after it.</summary>
+    /// <summary>Decodes and normalizes the project id in the second-to-last path segment.</summary>
     /// <returns>Null if the id is valid.</returns>
     public static Problem? ReadProjectId(HttpContext http, ref string projectId)
     {

@@ -71,7 +71,7 @@ sealed class IngestOptions : IValidatableObject
     /// <summary>
     /// Whether to serve the <c>ops/*</c> and erasure endpoints. Default: only if API keys are required
     /// (<c>Pipeline:Auth:Mode</c>). Without keys, anyone who can reach the port could read or delete users' data, so
-    /// turn it on only where just operators have access, for example on a separate Ingest instance.
+    /// enable this only if access is restricted to operators, for example on a separate Ingest instance.
     /// </summary>
     public bool? Operations { get; set; }
 

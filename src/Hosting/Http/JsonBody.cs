@@ -19,7 +19,7 @@ static class JsonBody
 
     /// <summary>Reads the body, and rejects duplicate properties and missing properties that have no default.</summary>
     /// <param name="example">A valid body, for the error message.</param>
-    /// <returns>The value, which is valid only if there is no problem.</returns>
+    /// <returns>Either the value or the error response.</returns>
     public static Task<(T Value, Problem? Problem)> ReadAsync<T>(HttpContext http, string example, int maxBytes = 4096)
         where T : class => ReadAsync<T>(http, Strict, $"Send an object such as {example}.", maxBytes);
 

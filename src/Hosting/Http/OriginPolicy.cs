@@ -29,9 +29,7 @@ sealed class OriginPolicy(IEnumerable<string> allowed)
         && !_allowed.Contains("*")
         && !Allows(origin);
 
-    /// <summary>
-    /// X-Forwarded-Host is trusted, because a cross-origin page can't set it without a preflight request.
-    /// </summary>
+    /// <remarks>X-Forwarded-Host is trusted, because a cross-origin page can't set it without a preflight.</remarks>
     static bool IsOwnHost(string host, HttpRequest request) =>
         host == request.Host.Value || host == request.Headers["X-Forwarded-Host"];
 

@@ -12,12 +12,10 @@ sealed record Problem(int Status, string Code, string Detail) : IResult
     /// <summary>Further fields of the response that help the caller to correct the request.</summary>
     public (string Name, object Value)[] Extensions { get; init; } = [];
 
-    /// <summary>When a retry may succeed. It is sent in whole seconds, and is at least 1.</summary>
+    /// <summary>The delay after which a retry may succeed. It is sent in whole seconds, at least 1.</summary>
     public TimeSpan? RetryAfter { get; init; }
 
-    /// <param name="predicate">
-    /// The rest of a sentence that starts with the name, such as "must be true or false."
-    /// </param>
+    /// <param name="predicate">The message text after the name, such as "must be true or false."</param>
     public static Problem InvalidParameter(string name, string predicate) =>
         new(400, "invalid_parameter", $"{name} {predicate}") { Parameter = name };
 
@@ -38,10 +36,7 @@ sealed record Problem(int Status, string Code, string Detail) : IResult
         return details;
     }
 
-    /// <summary>
-    /// Creates the problem for a status that no handler produced, such as for an unknown path, a wrong method or a
-    /// malformed request.
-    /// </summary>
+    /// <summary>Creates the problem for a status that ASP.NET Core set, such as 404 for an unknown path.</summary>
     public static Problem FromStatus(int status) =>
         new(
             status,

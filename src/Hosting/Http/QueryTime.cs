@@ -11,9 +11,7 @@ static class QueryTime
         TimeForms.TryParse(Encoding.UTF8.GetBytes(RestorePlusSign(text)), out unixUs)
         && unixUs is >= CalendarStartUs and < CalendarEndUs;
 
-    /// <summary>
-    /// Restores the plus sign of an offset, which arrives as a space if the client didn't URL-encode it.
-    /// </summary>
+    /// <summary>Restores a UTC offset's plus sign, which arrives as a space if it wasn't URL-encoded.</summary>
     public static string RestorePlusSign(string text)
     {
         var space = text.LastIndexOf(' ');
@@ -43,7 +41,7 @@ static class QueryTime
             Parameter = name,
         };
 
-    /// <summary>The message shows both values, because the usual cause is that they were swapped.</summary>
+    /// <remarks>The message shows both times, because the caller has usually swapped them.</remarks>
     public static Problem ReversedRange(string code, DateTime from, DateTime to) =>
         new(400, code, $"from must be earlier than to, but from is {Format(from)} and to is {Format(to)}.")
         {

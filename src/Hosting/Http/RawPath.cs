@@ -5,8 +5,8 @@ namespace Pipeline.Hosting.Http;
 static class RawPath
 {
     /// <summary>
-    /// Reads an id that contains a slash from the raw path. Kestrel leaves %2F in a route value undecoded, where it
-    /// cannot be distinguished from %252F. Returns null if the path has no such slash.
+    /// Reads an id from the raw path, or returns null if the path has no encoded slash (%2F). The route value is
+    /// ambiguous in that case, because Kestrel passes both %2F and %252F as %2F.
     /// </summary>
     /// <param name="fromEnd">The number of path segments after the id.</param>
     public static string? GetRawSegment(this HttpContext http, int fromEnd = 0)

@@ -25,13 +25,13 @@ sealed class RequestBody(InFlightBytes budget, int maxBytes) : IDisposable
 
     public ReadOnlySpan<byte> Span => _bytes.AsSpan(0, Length);
 
-    /// <summary>For parsers that repair the body in place.</summary>
+    /// <summary>The body as a writable span, for parsers that repair it in place.</summary>
     public Span<byte> Writable => _bytes.AsSpan(0, Length);
 
     /// <summary>Warning codes for each way in which the body differed from plain UTF-8.</summary>
     public List<string> EncodingWarnings { get; } = [];
 
-    /// <summary>Copies in a body that Ingest created itself.</summary>
+    /// <summary>Fills the buffer with a body that Ingest created itself.</summary>
     /// <returns>Null on success, or a 503 problem if the in-flight budget is exhausted.</returns>
     public Problem? Fill(ReadOnlySpan<byte> body)
     {

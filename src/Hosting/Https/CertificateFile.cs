@@ -13,8 +13,8 @@ namespace Pipeline.Hosting.Https;
 sealed class CertificateFile(IConfigurationSection settings, string folder, TimeProvider clock, ILogger log)
 {
     /// <summary>
-    /// How often the files' contents are compared. Modification times are unreliable, because the symbolic links that
-    /// Kubernetes creates keep their old times.
+    /// How often the files' contents are checked for changes. Modification times are unreliable, because the symbolic
+    /// links that Kubernetes creates keep their old times.
     /// </summary>
     static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
 
@@ -51,7 +51,7 @@ sealed class CertificateFile(IConfigurationSection settings, string folder, Time
             }
             catch (Exception e) when (IsLoadError(e))
             {
-                // Keep the previous certificate. The new key file may be written a moment after the certificate.
+                // Keep the previous certificate. The new certificate's key file may not have been written yet.
                 if (_lastError != e.Message)
                     log.CertificateLoadFailed(settings.Path, _lastError = e.Message);
             }

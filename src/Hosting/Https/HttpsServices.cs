@@ -14,13 +14,11 @@ static class HttpsServices
 
     /// <summary>
     /// Disables Kestrel's own certificate reloading, which closes the listener for up to five seconds and drops
-    /// connections. It also misses a key file that is written later, and a symbolic link whose target changes.
+    /// connections. Kestrel also misses a key that is written after its certificate, and a retargeted symbolic link.
     /// </summary>
     const string DisableFileWatchingSwitch = "Microsoft.AspNetCore.Server.Kestrel.DisableCertificateFileWatching";
 
-    /// <summary>
-    /// Enables certificate reloading, and TLS 1.2 and 1.3 unless the settings specify other versions.
-    /// </summary>
+    /// <summary>Enables certificate reloading, and makes TLS 1.2 and 1.3 the default versions.</summary>
     public static void AddHttps(this WebApplicationBuilder builder)
     {
         var (settings, folder) = (builder.Configuration, builder.Environment.ContentRootPath);
@@ -41,8 +39,7 @@ static class HttpsServices
             );
             void EnableReload(HttpsConnectionAdapterOptions https, IConfigurationSection certificate)
             {
-                // Clear the default certificate's callback, so that it can't override a certificate from the system
-                // store.
+                // Clear the default certificate's callback, which could override a certificate from the system store.
                 https.OnAuthenticate = null;
                 if (usesHttp3 || !IsFile(certificate))
                     return;

@@ -15,8 +15,8 @@ public static class Acknowledgement
     /// </summary>
     /// <remarks>
     /// The idempotent producer considers a batch delivered as soon as a later batch is acknowledged. But a broker that
-    /// has no state for the producer accepts any batch as the first, even if it rejected the previous batch, which was
-    /// therefore never written. Only a record that the broker acknowledged has an offset.
+    /// has no state for the producer accepts any sequence number, so it may reject one batch and accept the next. This
+    /// method therefore checks the offset, which only acknowledged records have.
     /// </remarks>
     public static Error ErrorOf<TKey, TValue>(DeliveryReport<TKey, TValue> report) =>
         report.Error.IsError || report.Offset.Value >= 0 ? report.Error : NotAcknowledged;

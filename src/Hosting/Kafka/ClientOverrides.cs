@@ -3,8 +3,8 @@ using Confluent.Kafka;
 namespace Pipeline.Hosting.Kafka;
 
 /// <summary>
-/// Decides between a value in <c>Pipeline:Kafka:Client</c> and the value that a host sets itself. The user's value wins
-/// if it only tunes the client. Any other conflict is an error, because the delivery guarantees rest on those values.
+/// Resolves conflicts between <c>Pipeline:Kafka:Client</c> and the properties that a host sets. Users may override
+/// tuning properties. Any other conflict is an error, because the delivery guarantees depend on the host's values.
 /// </summary>
 static class ClientOverrides
 {
@@ -67,7 +67,7 @@ static class ClientOverrides
                     : "Remove it."
             );
 
-    /// <summary>librdkafka accepts several spellings of these values.</summary>
+    /// <summary>Maps the spellings that librdkafka accepts for a value to a single form.</summary>
     static string Normalize(string value) =>
         value.ToLowerInvariant() switch
         {

@@ -7,8 +7,8 @@ public static class ClientSettings
 {
     /// <summary>
     /// Converts setting names to librdkafka property names, such as <c>security_protocol</c> to
-    /// <c>security.protocol</c>. Shells can't export a variable with a dot in its name, and no librdkafka property that
-    /// can be set as text has an underscore.
+    /// <c>security.protocol</c>, because shells can't export a variable with a dot in its name. This is safe, because
+    /// no librdkafka property that can be set as text has an underscore.
     /// </summary>
     public static Dictionary<string, string> Named(IEnumerable<KeyValuePair<string, string>> given)
     {

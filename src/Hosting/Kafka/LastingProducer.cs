@@ -4,11 +4,11 @@ using Pipeline.Hosting.Kafka.Watchdog;
 namespace Pipeline.Hosting.Kafka;
 
 /// <summary>
-/// An idempotent producer that is created on first use, and replaced after a fatal error or when it is stuck. Every
-/// record that the previous client took still gets its delivery report.
+/// An idempotent producer whose client is created on first use, and replaced after a fatal error or when it is stuck.
+/// Every record that the previous client accepted still gets its delivery report.
 /// </summary>
 /// <param name="build">Configures the client, without an error handler.</param>
-/// <param name="reports">How long the last delivery reports of a replaced client may take.</param>
+/// <param name="reports">The timeout for the outstanding delivery reports of a replaced client.</param>
 /// <param name="onError">Called for every error.</param>
 public sealed class LastingProducer<TKey, TValue>(
     Func<ProducerBuilder<TKey, TValue>> build,
@@ -80,7 +80,7 @@ public sealed class LastingProducer<TKey, TValue>(
         }
     }
 
-    /// <summary>Builds a new client for later calls. The previous one stays alive while it is rented.</summary>
+    /// <summary>Makes later calls use a new client. The previous client stays alive while it is rented.</summary>
     internal void Reconfigure() => Replace(InUse);
 
     Instance Create()
@@ -113,7 +113,7 @@ public sealed class LastingProducer<TKey, TValue>(
         previous.Owner.Retire(retired => _ = Task.Run(() => Close(retired)));
     }
 
-    /// <summary>Disposing drops outstanding reports, so this waits until each record is delivered or has timed out.</summary>
+    /// <summary>Flushes and disposes a client. Disposing alone would drop outstanding delivery reports.</summary>
     void Close(IProducer<TKey, TValue> client)
     {
         for (var i = 0; i < MaxFlushes; i++)

@@ -3,8 +3,8 @@ using Confluent.Kafka;
 namespace Pipeline.Hosting.Kafka;
 
 /// <summary>
-/// Fits a producer's <c>batch.size</c> to its topics. The broker rejects a whole batch that exceeds a topic's limit,
-/// and librdkafka doesn't split it. The limit applies after compression, so only the broker can reject a record.
+/// Keeps a producer's <c>batch.size</c> within its topics' size limits, because librdkafka doesn't split a rejected
+/// batch. The limits apply after compression, so only the broker can tell whether a record is too large.
 /// </summary>
 sealed class ProducerBatchSize(ProducerConfig config, TimeProvider clock)
 {
@@ -16,7 +16,7 @@ sealed class ProducerBatchSize(ProducerConfig config, TimeProvider clock)
 
     const int LibraryDefault = 1_000_000;
 
-    /// <summary>After this time, the full size is tried again, because the limit may have been raised.</summary>
+    /// <summary>How long a reduced size applies. It expires because the topic's limit may be raised.</summary>
     static readonly TimeSpan ShrinkDuration = TimeSpan.FromHours(1);
 
     readonly Lock _sync = new();
@@ -31,7 +31,7 @@ sealed class ProducerBatchSize(ProducerConfig config, TimeProvider clock)
     public static bool IsExceeded(Error? error) =>
         error?.Code is ErrorCode.MsgSizeTooLarge or ErrorCode.RecordListTooLarge;
 
-    /// <summary>A record that fills a batch is sent alone, so a rejection is about that record.</summary>
+    /// <summary>Returns whether the record filled a batch, and so was the only cause of its rejection.</summary>
     public static bool WasSentAlone(int recordBytes, int batchBytes) => recordBytes >= Math.Max(batchBytes, MinBytes);
 
     public static int SizeOf(Message<byte[], byte[]> message) =>
@@ -44,9 +44,7 @@ sealed class ProducerBatchSize(ProducerConfig config, TimeProvider clock)
         $"the size limit of the Kafka topic {topic} ({(bytes is null ? "" : $"{bytes} bytes after compression; ")}see its max.message.bytes and segment.bytes)";
 
     /// <summary>Rents the client. If the batch size has to change, the client is replaced first.</summary>
-    /// <param name="topicLimit">
-    /// The topic's size limit, if known. Otherwise batches shrink only after a rejection.
-    /// </param>
+    /// <param name="topicLimit">The topic's size limit. If null, batches shrink only after a rejection.</param>
     public SizedClient<TKey, TValue> Rent<TKey, TValue>(LastingProducer<TKey, TValue> producer, long? topicLimit = null)
     {
         lock (_sync)
@@ -64,7 +62,7 @@ sealed class ProducerBatchSize(ProducerConfig config, TimeProvider clock)
         }
     }
 
-    /// <summary>Records that the broker rejected a batch from a client with this batch size.</summary>
+    /// <summary>Reduces the batch size after the broker rejected a batch that was built with this size.</summary>
     /// <returns>False if batches can't get any smaller.</returns>
     public bool TryShrink(int batchBytes)
     {
@@ -74,7 +72,6 @@ sealed class ProducerBatchSize(ProducerConfig config, TimeProvider clock)
     }
 }
 
-/// <summary>A rented client and its batch size.</summary>
 sealed class SizedClient<TKey, TValue>(SharedClient<IProducer<TKey, TValue>>.Rental rental, int batchBytes)
     : IDisposable
 {

@@ -14,10 +14,7 @@ public static class RdKafkaLibrary
 
     static readonly string[] Builds = [Name, "centos8-librdkafka", "alpine-librdkafka"];
 
-    /// <summary>
-    /// Registers the import resolver. Call this from the static constructor of the class that declares the P/Invoke
-    /// methods.
-    /// </summary>
+    /// <summary>Registers the import resolver. Call this from the P/Invoke class's static constructor.</summary>
     /// <param name="declaring">That class's assembly. An assembly can register only one resolver.</param>
     public static void Resolve(Assembly declaring) =>
         NativeLibrary.SetDllImportResolver(declaring, (name, assembly, search) =>

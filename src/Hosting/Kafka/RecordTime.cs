@@ -1,8 +1,8 @@
 namespace Pipeline.Hosting.Kafka;
 
 /// <summary>
-/// Converts a record's timestamp. On a CreateTime topic it can be any number, such as a time in microseconds, and the
-/// client's own conversion then throws.
+/// Converts a record's timestamp without throwing, unlike Confluent.Kafka. On a CreateTime topic, a producer can set
+/// any number as the timestamp, such as a time in microseconds.
 /// </summary>
 static class RecordTime
 {

@@ -14,8 +14,8 @@ sealed class SharedClient<TClient>(TClient client) : IDisposable
     Rental? _current = new(client);
 
     /// <summary>
-    /// Keeps the client alive until <paramref name="call"/> returns. A returned task is not awaited: an asynchronous
-    /// request needs this protection only while it is being queued. It may never complete after disposal.
+    /// Keeps the client alive until <paramref name="call"/> returns. A returned task isn't awaited, because an async
+    /// request needs protection only while it is being queued. If the client is then disposed, the task can hang.
     /// </summary>
     /// <exception cref="ObjectDisposedException">This instance was disposed before the call.</exception>
     public TResult Use<TResult>(Func<TClient, TResult> call)
@@ -57,7 +57,7 @@ sealed class SharedClient<TClient>(TClient client) : IDisposable
         last?.Retire(close);
     }
 
-    /// <summary>Does not wait for running calls, so that an unreachable broker does not delay shutdown.</summary>
+    /// <summary>Returns without waiting for calls, so that an unreachable broker can't delay shutdown.</summary>
     public void Dispose() => Retire(last => last.Dispose());
 
     /// <summary>A reference count for one client. The owner holds a reference until it retires the client.</summary>

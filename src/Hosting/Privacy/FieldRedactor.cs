@@ -6,7 +6,8 @@ namespace Pipeline.Hosting.Privacy;
 sealed class FieldRedactor(IEnumerable<string> names)
 {
     /// <summary>
-    /// <c>event_id</c> is optional in the contract, but without it a resent event would be counted twice.
+    /// The fields that can't be removed. They include the optional <c>event_id</c>, because without it a resent event
+    /// would be counted twice.
     /// </summary>
     static readonly string[] Required =
     [

@@ -1,8 +1,6 @@
 namespace Pipeline.Hosting.Privacy;
 
-/// <summary>
-/// Tracks a JSON reader's position as a dotted path of field names. Array items have the path of their array.
-/// </summary>
+/// <summary>Tracks a JSON reader's position as a dotted path of field names, without array indexes.</summary>
 sealed class JsonPath
 {
     readonly Stack<int> _levels = [];
@@ -20,14 +18,14 @@ sealed class JsonPath
         _length = _levels.Peek();
         if (_length > 0)
             Append("."u8);
-        // A name with a lone surrogate can't be decoded, so it is compared with its escapes.
+        // A name with a lone surrogate can't be decoded, so its escaped form is used.
         if (reader.ValueIsEscaped && JsonStrings.HasOnlyScalarEscapes(reader.ValueSpan))
             Append(Encoding.UTF8.GetBytes(reader.GetString()!));
         else
             Append(reader.ValueSpan);
     }
 
-    /// <summary>Whether the path is this field, at any depth.</summary>
+    /// <summary>Returns whether the reader is at the given field, at any depth.</summary>
     /// <param name="field">A name or a dotted path.</param>
     public bool EndsWith(ReadOnlySpan<byte> field)
     {
@@ -35,7 +33,7 @@ sealed class JsonPath
         return path.EndsWith(field) && (path.Length == field.Length || path[^(field.Length + 1)] == '.');
     }
 
-    /// <summary>Whether the path is this field of the root object, or inside it.</summary>
+    /// <summary>Returns whether the reader is at or inside the given field of the root object.</summary>
     public bool StartsWith(ReadOnlySpan<byte> field) =>
         _names.AsSpan(0, _length).StartsWith(field) && (_length == field.Length || _names[field.Length] == '.');
 

@@ -8,9 +8,6 @@ namespace Pipeline.Hosting.Privacy;
 /// Rewrites JSON: replaces user ids with pseudonyms, and removes user names and whatever the redaction rules match. All
 /// other bytes except whitespace are kept, so that equal events stay equal.
 /// </summary>
-/// <param name="tenant">Pseudonyms differ by tenant.</param>
-/// <param name="personFields">The fields that hold user ids and names.</param>
-/// <param name="rules">The redaction rules, or null if there are none.</param>
 sealed class JsonRedactor(Pseudonyms pseudonyms, string tenant, PersonFields personFields, RedactionRules? rules = null)
 {
     static readonly byte[][] LabelFields =
@@ -70,7 +67,7 @@ sealed class JsonRedactor(Pseudonyms pseudonyms, string tenant, PersonFields per
     {
         switch (reader.TokenType)
         {
-            // An object in place of an id may identify a person, and nothing reads it.
+            // Empty an object in an id field, because it may identify a person and Pipeline never reads it.
             case JsonTokenType.StartObject when pseudonyms.IsEnabled && PathMatchesAny(personFields.Ids):
                 WriteSeparator();
                 reader.Skip();
@@ -123,7 +120,7 @@ sealed class JsonRedactor(Pseudonyms pseudonyms, string tenant, PersonFields per
             WriteQuoted(reader.ValueSpan);
     }
 
-    /// <summary>A numeric id is read as its digits. A string that can't be decoded is read with its escapes.</summary>
+    /// <summary>Returns an id as text. Numbers and undecodable strings are returned as written.</summary>
     static string ReadIdText(ref Utf8JsonReader reader) =>
         reader.TokenType == JsonTokenType.Number || !JsonStrings.HasOnlyScalarEscapes(reader.ValueSpan)
             ? Encoding.UTF8.GetString(reader.ValueSpan)
@@ -164,23 +161,22 @@ sealed class JsonRedactor(Pseudonyms pseudonyms, string tenant, PersonFields per
 /// <summary>The dotted paths of fields that hold user ids and user names.</summary>
 sealed record PersonFields(byte[][] Ids, byte[][] Names)
 {
-    /// <summary>These match at any depth of an event.</summary>
+    /// <summary>The person fields of an event, which match at any depth.</summary>
     public static readonly PersonFields InEvents = new(
         ["user_id"u8.ToArray(), "userId"u8.ToArray(), "assignee"u8.ToArray()],
         ["user_name"u8.ToArray(), "userName"u8.ToArray(), "username"u8.ToArray()]
     );
 
-    /// <summary>The user whose stored events are analyzed. The rest of a job is the sender's own data.</summary>
+    /// <summary>The id of the user whose events a job analyzes. The rest of a job is the sender's data.</summary>
     public static readonly PersonFields InAnalysisJobs = new(["input.events.user_id"u8.ToArray()], []);
 }
 
-/// <summary>The rules that apply regardless of the user.</summary>
+/// <summary>The rules from the <c>RemoveFields</c> and <c>RemovePatterns</c> settings.</summary>
 sealed record RedactionRules(FieldRedactor Fields, PatternRedactor Patterns)
 {
     public bool HasRules => Fields.HasRules || Patterns.HasRules;
 }
 
-/// <summary>The number of removed values of each kind.</summary>
 struct RedactionCounts
 {
     public long Names,

@@ -50,7 +50,7 @@ sealed class PatternRedactor(IEnumerable<string> patterns)
         }
     }
 
-    /// <summary>Matching takes linear time for every pattern.</summary>
+    /// <summary>Compiles a pattern without backtracking, so that matching always takes linear time.</summary>
     static Regex Compile(string pattern) => new(pattern, RegexOptions.NonBacktracking | RegexOptions.CultureInvariant);
 
     public static bool IsExempt(JsonPath path)

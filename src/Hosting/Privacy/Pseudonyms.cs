@@ -2,10 +2,7 @@ using System.Security.Cryptography;
 
 namespace Pipeline.Hosting.Privacy;
 
-/// <summary>
-/// Derives pseudonyms from user ids. A user of a tenant always gets the same one, and it can't be linked to the user
-/// without the key.
-/// </summary>
+/// <summary>Derives a stable pseudonym from a tenant and user id. Linking it to the user requires the key.</summary>
 sealed class Pseudonyms
 {
     const string Prefix = "p_",
@@ -50,9 +47,7 @@ sealed class Pseudonyms
         return new string(pseudonym);
     }
 
-    /// <summary>
-    /// Pseudonymizes an id from a query, unless it is already a pseudonym, such as one copied from a list.
-    /// </summary>
+    /// <summary>Pseudonymizes an id from a query, unless the id is already a pseudonym.</summary>
     public string ForLookup(string tenant, string id) =>
         id.Length == Prefix.Length + Length
         && id.StartsWith(Prefix, StringComparison.Ordinal)
@@ -71,10 +66,8 @@ sealed class Pseudonyms
     public string[] StoredIds(string tenant, string id) =>
         [.. new[] { id, IdText.Normal(id), Pseudonymize(tenant, id) }.Distinct()];
 
-    /// <summary>Replaces the id of the user whose events the analysis jobs read.</summary>
-    /// <returns>
-    /// The same bytes if there is no such id, or if the JSON is invalid, which is reported when the job runs.
-    /// </returns>
+    /// <summary>Pseudonymizes the id of the user whose events each analysis job reads.</summary>
+    /// <returns>The input if it has no such id or is invalid JSON. Invalid JSON is reported when a job runs.</returns>
     public ReadOnlyMemory<byte> ApplyToAnalysisJobs(string tenant, ReadOnlyMemory<byte> jobs)
     {
         if (_key is null || jobs.Span.IndexOf("user_id"u8) < 0)

@@ -2,9 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Pipeline.Hosting.Settings;
 
-/// <summary>
-/// Durations in settings: numbers with units, such as <c>48h</c> or <c>1h30m</c>, or .NET's own format.
-/// </summary>
+/// <summary>Parses and formats durations in settings, such as <c>48h</c>, <c>1h30m</c> or <c>01:30:00</c>.</summary>
 static partial class Durations
 {
     public const string Expected = "a duration such as 500ms, 30s, 5m, 48h, 90d or 01:30:00";
@@ -33,16 +31,14 @@ static partial class Durations
         return ticks <= long.MaxValue ? new TimeSpan((long)ticks) : null;
     }
 
-    /// <summary>Uses the largest unit that gives a whole number.</summary>
+    /// <summary>Formats a duration in the largest unit that gives a whole number.</summary>
     public static string Format(TimeSpan duration) =>
         duration == TimeSpan.Zero ? "0s"
         : Array.Find(Units, u => duration.Ticks % u.Ticks == 0) is { Name: not null } unit
             ? $"{duration.Ticks / unit.Ticks}{unit.Name}"
         : $"{duration}";
 
-    /// <summary>
-    /// Warns about values such as <c>30</c> and <c>48:00:00</c>, whose first number .NET reads as days.
-    /// </summary>
+    /// <summary>Warns about values like <c>30</c> and <c>48:00:00</c>, which .NET reads as 30 and 48 days.</summary>
     /// <returns>Null if the text is unambiguous.</returns>
     public static string? GetWarning(string text) =>
         WithoutDayPart().Match(text) is { Success: true } match && Parse(text) is { Days: > 0 and var days } duration

@@ -11,10 +11,7 @@ static partial class NearMisses
 {
     const string Root = PipelineConfiguration.Root;
 
-    /// <summary>
-    /// One typo is allowed per this many characters. If more typos were allowed, <c>PIPELINE_INFLUX_PORT</c> would
-    /// match a setting.
-    /// </summary>
+    /// <summary>Limits the allowed typos, so that <c>PIPELINE_INFLUX_PORT</c> doesn't match a setting.</summary>
     const int CharactersPerTypo = 6;
 
     static readonly string[] Flags = ["--urls", "--roles", "--processors-urls"];
@@ -24,7 +21,7 @@ static partial class NearMisses
         where !string.IsNullOrEmpty(entry.Value)
         where !entry.Key.StartsWith($"{Root}:", StringComparison.OrdinalIgnoreCase)
         let suggestion = SuggestSetting(entry.Key)
-        // Scripts such as ./dev copy their own variables into the settings.
+        // Don't warn if the setting has the same value, because scripts such as ./dev copy their variables to settings.
         where suggestion is not null && configuration[suggestion] != entry.Value
         orderby entry.Key
         select $"{entry.Key} is not a setting and has no effect. "
@@ -71,9 +68,7 @@ static partial class NearMisses
         ).FirstOrDefault();
     }
 
-    /// <summary>
-    /// Replaces the <c>*</c> in a known name with the list index or dictionary key of the given name.
-    /// </summary>
+    /// <summary>Replaces <c>*</c> in a known name with the list index or dictionary key from the words.</summary>
     static string[] FillWildcard(string[] known, string[] words)
     {
         var item =

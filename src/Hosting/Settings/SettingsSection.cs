@@ -11,9 +11,7 @@ sealed class SettingsSection(string path, Type optionsType)
 {
     public string Path => path;
 
-    /// <summary>
-    /// Invalid values are left out, so that their defaults apply while the other settings are validated.
-    /// </summary>
+    /// <summary>Binds the valid values. Invalid settings keep their defaults, so validation can continue.</summary>
     public void Bind(IConfiguration configuration, object target) =>
         new ConfigurationBuilder()
             .AddInMemoryCollection(
@@ -28,7 +26,7 @@ sealed class SettingsSection(string path, Type optionsType)
     public IEnumerable<(string Name, string Message)> GetErrors(IConfiguration configuration) =>
         from value in GetValues(configuration)
         where value.Type is not null && !IsValid(value.Type, value.Text!)
-        // A URL may contain a password.
+        // Don't show a URL, because it may contain a password.
         let shown = value.Type == typeof(Uri) ? "The value" : $"'{Contracts.NearNames.Shown(value.Text!)}'"
         select (value.Name, $"{shown} is not valid. Expected {DescribeExpected(value.Type!)}.");
 

@@ -6,7 +6,7 @@ namespace Pipeline.Hosting.Settings;
 
 /// <summary>
 /// Reports every error of a section under the setting's full name. .NET's own validation names the options class
-/// instead, and skips the rules of an object if one of its properties is invalid.
+/// instead, and skips <see cref="IValidatableObject.Validate"/> if a property is invalid.
 /// </summary>
 sealed class SettingsValidator<T>(SettingsSection section, IConfiguration configuration) : IValidateOptions<T>
     where T : class
@@ -27,9 +27,7 @@ sealed class SettingsValidator<T>(SettingsSection section, IConfiguration config
             : ValidateOptionsResult.Fail(errors.Select(e => $"{section.Path}:{e.Name}: {e.Message}"));
     }
 
-    /// <summary>
-    /// Skips settings that already have an error, because a second error would only follow from the first.
-    /// </summary>
+    /// <summary>Adds errors only for settings that have none yet, to avoid cascading errors.</summary>
     static void AddNewErrors(List<(string Name, string)> errors, IEnumerable<(string Name, string)> candidates) =>
         errors.AddRange([
             .. candidates.Where(m => !errors.Exists(e => e.Name.Equals(m.Name, StringComparison.OrdinalIgnoreCase))),
@@ -61,7 +59,7 @@ sealed class SettingsValidator<T>(SettingsSection section, IConfiguration config
         }
         catch (OverflowException)
         {
-            // A range with int limits converts a long value to int.
+            // A RangeAttribute with int limits throws for a long value that doesn't fit in an int.
             return false;
         }
     }

@@ -13,9 +13,7 @@ abstract partial class PeriodicWorker(TimeProvider clock, ILogger log) : Backgro
     /// <summary>The time from the start of one run to the start of the next.</summary>
     protected abstract TimeSpan Interval { get; }
 
-    /// <summary>
-    /// The log message for a failed run. It states what failed and how that affects users, in full sentences.
-    /// </summary>
+    /// <summary>The log message for a failed run: full sentences on what failed and how it affects users.</summary>
     protected abstract string FailureMessage { get; }
 
     /// <summary>Runs once before the first run, for example to wait for the schema. An exception stops the host.</summary>
@@ -39,7 +37,7 @@ abstract partial class PeriodicWorker(TimeProvider clock, ILogger log) : Backgro
         }
         catch (Exception) when (stoppingToken.IsCancellationRequested)
         {
-            // Clients report a canceled call with exceptions of their own.
+            // Ignore any exception at shutdown, because client libraries report cancellation with their own types.
         }
         finally
         {

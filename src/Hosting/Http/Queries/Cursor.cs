@@ -9,7 +9,7 @@ namespace Pipeline.Hosting.Http.Queries;
 interface IPageKey<TSelf>
     where TSelf : class, IPageKey<TSelf>
 {
-    /// <summary>The largest number of parts. Only the last may contain a line break.</summary>
+    /// <summary>The maximum number of parts. Only the last part may contain a line break.</summary>
     static abstract int MaxParts { get; }
 
     /// <summary>Returns the key's strings, numbers and times. Times are encoded as microseconds since 1970.</summary>
@@ -19,9 +19,7 @@ interface IPageKey<TSelf>
     static abstract TSelf? FromParts(string[] parts);
 }
 
-/// <summary>
-/// The <c>cursor</c> parameter of a list, an opaque string that specifies where the next page starts.
-/// </summary>
+/// <summary>The <c>cursor</c> parameter, an opaque string that specifies where a list's next page starts.</summary>
 sealed record Cursor<TKey>(TKey After) : IQueryValue
     where TKey : class, IPageKey<TKey>
 {
@@ -52,9 +50,7 @@ sealed record Cursor<TKey>(TKey After) : IQueryValue
         );
 }
 
-/// <summary>
-/// Keyset paging. A query fetches <c>limit + 1</c> rows, and the extra row shows that another page follows.
-/// </summary>
+/// <summary>Keyset paging. A query fetches <c>limit + 1</c> rows to find out whether another page follows.</summary>
 static class Pager
 {
     public static (IReadOnlyList<TRow> Rows, string? NextCursor) Page<TRow, TKey>(

@@ -32,7 +32,7 @@ static class QueryFilter
             }
         );
 
-    /// <summary>Browsers add parameters such as <c>_=1700000000</c> to bypass caches.</summary>
+    /// <summary>Recognizes parameters such as <c>_=1700000000</c>, which web pages add to bypass caches.</summary>
     public static bool IsCacheBuster(string name) => name.StartsWith('_');
 
     static Problem? CheckNames(HttpRequest request, Dictionary<string, QueryRule> rules, bool alwaysAllowCacheBusters)
@@ -74,7 +74,7 @@ static class QueryFilter
 
     static Problem UnknownParameter(string name, string[] known)
     {
-        // The name comes from the caller, so keep the response and the log short.
+        // The name is untrusted, so truncate it to keep the response and the log short.
         var length = Math.Min(name.Length, MaxShownLength);
         var shown = name[..(length > 0 && char.IsHighSurrogate(name[length - 1]) ? length - 1 : length)];
         var hint =

@@ -17,7 +17,7 @@ sealed class ClusterProbe(SharedClient<IAdminClient> admin, AdminClientConfig co
     public static IAdminClient CreateAdmin(AdminClientConfig config) =>
         new AdminClientBuilder(config).SetLogHandler((_, _) => { }).Build();
 
-    /// <returns>The partitions that respond, and those of them that respond only to a new client.</returns>
+    /// <returns>The reachable partitions, and the subset that only a new admin client could reach.</returns>
     public async Task<(Dictionary<TopicPartition, PartitionStatus> Available, List<TopicPartition> Missed)> ReadAsync(
         IEnumerable<string> moreTopics,
         CancellationToken cancellationToken
@@ -41,7 +41,7 @@ sealed class ClusterProbe(SharedClient<IAdminClient> admin, AdminClientConfig co
         }
     }
 
-    /// <summary>Uses a consumer, because an admin client can crash the process if the coordinator has just moved.</summary>
+    /// <remarks>Uses a consumer, because an admin client can crash the process after a coordinator change.</remarks>
     public Task<bool> CoordinatorRespondsAsync(string group, TopicPartition partition) =>
         DedicatedThread.RunAsync(() =>
         {
@@ -90,9 +90,7 @@ sealed class ClusterProbe(SharedClient<IAdminClient> admin, AdminClientConfig co
         }
     }
 
-    /// <summary>
-    /// Returns the leaders that the broker reports, even if the client's metadata cache ignores them.
-    /// </summary>
+    /// <summary>Returns the leaders that the broker reports, even if the client's cache ignores them.</summary>
     static Dictionary<TopicPartition, int> ReadLeaders(SharedClient<IAdminClient> client, List<string> names) =>
         (
             from name in names

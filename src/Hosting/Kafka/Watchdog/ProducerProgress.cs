@@ -3,8 +3,8 @@ using Confluent.Kafka;
 namespace Pipeline.Hosting.Kafka.Watchdog;
 
 /// <summary>
-/// Finds an idempotent producer's pending operations in librdkafka's statistics, which adds no cost per record. A
-/// producer that sends to the partition's leader isn't stuck, even if that broker is slow or rejects the records.
+/// Finds an idempotent producer's pending operations. It reads librdkafka's statistics, so it adds no cost per record.
+/// A producer that sends to the partition's leader isn't stuck, even if that broker is slow or rejects the records.
 /// </summary>
 sealed class ProducerProgress
 {
@@ -52,7 +52,7 @@ sealed class ProducerProgress
         // A timeout resets the sequence to 0, which isn't progress.
         if (sequence != last.Sequence)
             _acknowledged[partition] = last = (sequence, sequence > 0 ? records : last.Records);
-        // msgq_cnt omits the records that a broker's thread has taken.
+        // Check the record count too, because msgq_cnt omits records that librdkafka's broker thread has dequeued.
         if (!isQueued && records == last.Records)
             return null;
         return new ClientWait($"write to {topic}[{partitionId}]", partition, last.Records)

@@ -8,10 +8,13 @@ sealed class StallCounter
 {
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(3);
 
-    /// <summary>These checks span 15 s. After an outage, a working client may wait 10 s before it reconnects.</summary>
+    /// <summary>
+    /// The number of checks without progress after which a client counts as stuck. They span 15 s, because a working
+    /// client may wait 10 s before it reconnects after an outage.
+    /// </summary>
     public const int MaxChecks = 6;
 
-    /// <summary>Long enough for a new client to stall again, if it is going to.</summary>
+    /// <summary>The checks that a new client must pass to count as recovered. Enough for a stall to recur.</summary>
     public const int RecoveryChecks = 4;
 
     const int MaxDoublings = 5;
@@ -27,8 +30,8 @@ sealed class StallCounter
         _waits.TryGetValue(wait.Action, out var last) && last.Progress == wait.Progress;
 
     /// <summary>
-    /// Records one check. A wait that is missing from this check keeps its count, because a request may time out and be
-    /// retried later.
+    /// Records one check. An operation that isn't pending at this check keeps its stall count, because a request may
+    /// time out and be retried later.
     /// </summary>
     /// <returns>Whether to recreate the client now.</returns>
     public bool Record(IEnumerable<ClientWait> waits, Func<ClientWait, bool> canProgress)
@@ -45,7 +48,7 @@ sealed class StallCounter
             _waits[wait.Action] = (wait.Progress, checks);
             if (checks > 1)
                 _goodChecks = 0;
-            // If recreating didn't help, the client may only be slow, so each new one gets twice as long.
+            // Double the limit after each recreation that didn't help, because the client may only be slow.
             if (checks < (MaxChecks << Math.Min(_recreations, MaxDoublings)) + (wait.Grace / Interval))
                 continue;
             FailedAction = wait.Action;
