@@ -54,7 +54,7 @@ static class IngestEndpoints
         var api = app.MapGroup("/api/v1").UseTeamZone();
         api.MapHealth();
         var events = api.MapGroup("").Needs(Scope.Events);
-        // A page that sends beacons never sees a response, so rejecting its origin would lose events unnoticed.
+        // Accept any origin. A page that uses sendBeacon never sees a rejection, so it would lose events unnoticed.
         events.MapGroup("").AcceptsAnyOrigin().MapEvents();
         api.MapGroup("").Needs(Scope.Analyses).AddEndpointFilter<KeyRateLimiter.AnalysisFilter>().MapEngines();
         var strict = api.MapGroup("").CheckQuery();

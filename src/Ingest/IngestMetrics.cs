@@ -168,7 +168,7 @@ sealed class IngestMetrics
         CountEvents("accepted", accepted);
         CountEvents("retry", retry);
         CountEvents("rejected", batch.Count - accepted - retry);
-        // If any event must be retried, the client resends the batch with the same count, so skip it here.
+        // Skip the client's drop count if any event must be retried, because the resent batch repeats the count.
         if (retry == 0 && batch.ClientDropped > 0)
             _counts.AddClientDrops(
                 tenant,

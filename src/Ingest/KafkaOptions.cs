@@ -28,7 +28,8 @@ sealed class KafkaOptions : IValidatableObject
     public TimeSpan DeliveryTimeout { get; set; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// How long the producer waits to fill a batch. Default 5 ms: more delays responses, less reduces throughput.
+    /// How long the producer waits to fill a batch. Default 5 ms. A higher value delays responses, and a lower value
+    /// reduces throughput.
     /// </summary>
     [Range(typeof(TimeSpan), "00:00:00", "00:00:01")]
     public TimeSpan Linger { get; set; } = TimeSpan.FromMilliseconds(5);
@@ -36,7 +37,7 @@ sealed class KafkaOptions : IValidatableObject
     /// <summary>
     /// The minimum number of bytes that each partition of the events topic retains. Ingest rejects events before the
     /// uncompressed backlog exceeds three quarters of this. Default: the topic's <c>retention.bytes</c>; 5 MiB on the
-    /// embedded broker. Set it if Ingest may not read the topic's configuration, or if your events compress well.
+    /// embedded broker. Set it if Ingest can't read the topic's configuration, or if your events compress well.
     /// </summary>
     [Range(1024 * 1024, long.MaxValue)]
     public long? KeptBytesMin { get; set; }
@@ -63,8 +64,8 @@ sealed class KafkaOptions : IValidatableObject
         {
             BootstrapServers = BootstrapServers,
             ClientId = "pipeline-ingest",
-            // An auto-created topic would keep the broker's defaults, such as a single replica. The processors create
-            // the topic with safe settings.
+            // Off by default, because an auto-created topic gets the broker's defaults, such as a single replica. The
+            // processors create the topic with safe settings.
             AllowAutoCreateTopics =
                 ClientSettings.Named(Client).TryGetValue("allow.auto.create.topics", out var allowed)
                 && bool.TryParse(allowed, out var isAllowed)

@@ -1,6 +1,6 @@
 namespace Pipeline.Ingest;
 
-/// <summary>The root document with its links, and the JSON Schema of an event.</summary>
+/// <summary>Serves the list of links at <c>/</c>, and the JSON Schema of an event.</summary>
 static class RootEndpoints
 {
     public static void MapRoot(this WebApplication app)

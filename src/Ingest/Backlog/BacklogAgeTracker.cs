@@ -1,8 +1,6 @@
 namespace Pipeline.Ingest.Backlog;
 
-/// <summary>
-/// Measures the age of the backlog, and the deadline for storing it before Kafka's retention time ends.
-/// </summary>
+/// <summary>Measures the backlog's age, and the deadline for storing the backlog before it expires.</summary>
 sealed class BacklogAgeTracker(TimeProvider clock)
 {
     /// <summary>A tenth of the retention time is left for the processors to catch up.</summary>

@@ -6,12 +6,12 @@ using Pipeline.Hosting.Workers;
 namespace Pipeline.Ingest.Backlog;
 
 /// <summary>
-/// Polls how much of the topic events-postgres has not stored yet. It polls often if the topic has a size limit,
-/// because <see cref="TopicCapacity"/> relies on it to track other producers and the consumer's progress.
+/// Polls the backlog of the events topic. The interval is short if the topic has a size limit, because
+/// <see cref="TopicCapacity"/> needs current offsets to track other producers and the consumer's progress.
 /// </summary>
 /// <remarks>
-/// It stops while the last HTTP requests are still draining, because a call to an unavailable broker takes seconds and
-/// would delay the shutdown.
+/// At shutdown, the monitor stops without waiting for HTTP requests to drain. A call to an unavailable broker takes
+/// seconds and would otherwise delay the exit.
 /// </remarks>
 sealed class BacklogMonitor(
     BacklogProbe probe,

@@ -16,7 +16,7 @@ sealed class BacklogProbe(
     static readonly TimeSpan RetentionRefreshInterval = TimeSpan.FromMinutes(1),
         AgeRefreshInterval = TimeSpan.FromSeconds(10);
 
-    /// <summary>While PostgreSQL doesn't respond, the probe uses the last known stored offsets.</summary>
+    /// <summary>After this timeout, the probe uses the last known stored offsets.</summary>
     static readonly TimeSpan PostgresTimeout = TimeSpan.FromSeconds(3);
 
     readonly BacklogAgeTracker _ageTracker = new(clock);
@@ -43,7 +43,7 @@ sealed class BacklogProbe(
             _stored = await _pendingRead ?? _stored;
             _pendingRead = null;
         }
-        // Wait for PostgreSQL only if the topic id is new, because there are no earlier offsets to fall back on.
+        // Wait for PostgreSQL only for a new topic id, which has no earlier offsets to fall back on.
         if (_stored.TopicId != description.Id)
             _stored = await ReadStoredOffsetsAsync(description.Id, cancellationToken)
                 ?? await ReadCommittedOffsetsAsync(topic, description);
@@ -67,7 +67,10 @@ sealed class BacklogProbe(
         _ageMeasuredAt = clock.GetTimestamp();
     }
 
-    /// <summary>A partition's last stable offset stays at the first record of its oldest open transaction.</summary>
+    /// <summary>
+    /// Finds open transactions by the last stable offset, which stays at the first record of a partition's oldest open
+    /// transaction.
+    /// </summary>
     async Task FindOpenTransactionsAsync(TopicInspector topic, Dictionary<int, OffsetRange> ranges)
     {
         var stableEnds = backlog.Unstored!.Events > 0 ? await topic.GetLastStableOffsetsAsync(ranges.Keys) : [];

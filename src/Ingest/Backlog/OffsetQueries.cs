@@ -29,8 +29,8 @@ static class OffsetQueries
 
     /// <summary>
     /// Creates a consumer that reads the committed offsets of events-postgres without joining its group. An admin
-    /// client would crash the process if the group's coordinator has just moved, as in a new cluster (librdkafka 2.16,
-    /// confluent-kafka-javascript issue 374).
+    /// client isn't used, because it crashes the process if the group's coordinator has just moved, as in a new cluster
+    /// (librdkafka 2.16, confluent-kafka-javascript issue 374).
     /// </summary>
     public static IConsumer<Ignore, Ignore> CreateGroupReader(ClientConfig client) =>
         new ConsumerBuilder<Ignore, Ignore>(

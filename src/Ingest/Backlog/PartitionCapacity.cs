@@ -16,12 +16,11 @@ enum ReservationResult
 /// process's records are counted uncompressed and with their maximum overhead, so their size is never underestimated.
 /// </summary>
 /// <param name="retentionBytes">The minimum number of bytes that the partition retains.</param>
-/// <param name="isHardLimit">Whether that is also the maximum, as on the embedded broker.</param>
+/// <param name="isHardLimit">Whether the partition never retains more than that, as on the embedded broker.</param>
 sealed class PartitionCapacity(long retentionBytes, bool isHardLimit)
 {
     /// <summary>
-    /// The minimum size assumed for another producer's record, unless the partition's record count shows that its
-    /// records are smaller.
+    /// The minimum size assumed for another producer's record. <see cref="_maxAverageBytes"/> overrides it if lower.
     /// </summary>
     const int MinForeignRecordBytes = 1024;
 
@@ -32,8 +31,8 @@ sealed class PartitionCapacity(long retentionBytes, bool isHardLimit)
     readonly long _maxBacklogBytes = retentionBytes / 4 * 3;
 
     /// <summary>
-    /// Other processes can't see this process's bytes in flight. With this limit, the free quarter is enough for four
-    /// processes.
+    /// Other processes can't see this process's bytes in flight, so the limit lets four processes share the quarter of
+    /// the partition that stays free.
     /// </summary>
     readonly long _maxInFlightBytes = retentionBytes / 16;
 
@@ -46,10 +45,7 @@ sealed class PartitionCapacity(long retentionBytes, bool isHardLimit)
     long _ownRecords,
         _ownBytes;
 
-    /// <summary>
-    /// The retention size divided by the number of records at the last update. It is used as the upper bound of the
-    /// average record size.
-    /// </summary>
+    /// <summary>An upper bound on the average record size: retention size divided by record count.</summary>
     long _maxAverageBytes = long.MaxValue;
     bool _isFull;
     bool _isClosed;
@@ -123,7 +119,7 @@ sealed class PartitionCapacity(long retentionBytes, bool isHardLimit)
     {
         lock (_sync)
         {
-            // Kafka has lost records. They will never be stored, so they must not keep the partition closed.
+            // A lower end offset means lost records. They will never be stored, so remove them from the backlog.
             if (range.End < _endAtLastUpdate)
                 (_endOffset, _ownBacklog) = (range.End, new UnstoredRecordSizes());
             _endAtLastUpdate = _endOffset = Math.Max(_endOffset, range.End);
@@ -149,7 +145,5 @@ sealed class PartitionCapacity(long retentionBytes, bool isHardLimit)
             : Math.Min(_maxAverageBytes, Math.Max(MinForeignRecordBytes, _ownBytes / Math.Max(1, _ownRecords)));
 }
 
-/// <summary>
-/// The offsets that a partition holds: from <paramref name="Start"/> up to, not including, <paramref name="End"/>.
-/// </summary>
+/// <summary>A range of offsets in a partition. <paramref name="End"/> is exclusive.</summary>
 readonly record struct OffsetRange(long Start, long End);

@@ -3,8 +3,8 @@ using System.Diagnostics.Metrics;
 namespace Pipeline.Ingest.Backlog;
 
 /// <summary>
-/// The latest measurements of the events topic's retention and of its backlog, the events that are not in PostgreSQL
-/// yet. They decide whether new events can be accepted safely. Only <see cref="BacklogMonitor"/> updates them.
+/// The latest measurements of the events topic's retention and backlog (the events that are not in PostgreSQL yet).
+/// Ingest uses these values for back-pressure. Only <see cref="BacklogMonitor"/> updates them.
 /// </summary>
 sealed class TopicBacklog
 {
@@ -66,9 +66,7 @@ sealed class TopicBacklog
     /// <summary>The topic's retention settings. Null until a broker has responded.</summary>
     public RetentionLimits? Retention { get; set; }
 
-    /// <summary>
-    /// The capacity that producers must reserve for each record. Null if the topic has no size limit.
-    /// </summary>
+    /// <summary>The capacity from which producers reserve bytes. Null if the topic has no size limit.</summary>
     public TopicCapacity? Capacity
     {
         get => _capacity;
@@ -100,10 +98,7 @@ sealed class TopicBacklog
 
     public void MarkProbed() => _firstProbe.TrySetResult();
 
-    /// <summary>
-    /// Waits for the first probe, before which <see cref="Capacity"/> is unknown. Only the first requests after startup
-    /// have to wait.
-    /// </summary>
+    /// <summary>Waits for the first probe after startup. Until then, <see cref="Capacity"/> is unknown.</summary>
     /// <returns>False if the wait timed out.</returns>
     public ValueTask<bool> WaitForFirstProbeAsync(TimeSpan timeout) =>
         _firstProbe.Task.IsCompleted ? new(true) : WaitAsync(timeout);
@@ -129,7 +124,7 @@ sealed record SeenLogs(string Topic, DateTimeOffset At, IReadOnlyList<SeenLog> P
 /// <param name="Lag">The number of offsets that are not stored yet.</param>
 sealed record SeenLog(int Partition, long Start, long? Stored, long End, long Lag);
 
-/// <param name="Oldest">The time of the oldest unstored event. Null if none predates the previous measurement.</param>
+/// <param name="Oldest">The time of the oldest unstored event. Null if all arrived since the last measurement.</param>
 sealed record UnstoredSummary(long Events, DateTimeOffset? Oldest);
 
 /// <param name="KeptBytes">The retention size of a partition, or null without a size limit.</param>

@@ -1,14 +1,10 @@
 namespace Pipeline.Ingest.Backlog;
 
-/// <summary>
-/// Tracks the free capacity of each partition of a topic with a size limit. An instance applies to one topic id.
-/// </summary>
+/// <summary>Tracks the free capacity of each partition of a size-limited topic, for one topic id.</summary>
 /// <param name="isHardLimit">See <see cref="PartitionCapacity"/>.</param>
 sealed class TopicCapacity(string topicId, int partitions, long retentionBytes, bool isHardLimit, TimeProvider clock)
 {
-    /// <summary>
-    /// Covers a whole record batch header (61 bytes), the record's own fields and the names of its headers.
-    /// </summary>
+    /// <summary>Covers a record batch header (61 bytes), the record's own fields and its header names.</summary>
     const int RecordOverheadBytes = 192;
 
     /// <summary>The delay is short because the broker usually acknowledges records within milliseconds.</summary>

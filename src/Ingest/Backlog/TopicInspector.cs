@@ -104,9 +104,8 @@ sealed class TopicInspector(KafkaOptions options, TimeProvider clock, SharedClie
     }
 
     /// <summary>
-    /// Recovers from a failed request. The next request refreshes the metadata, because the client would otherwise keep
-    /// contacting a partition's previous leader. A crashed client is replaced without being disposed, because its
-    /// resources are already freed.
+    /// Recovers from a failed request. Expires the cached metadata, so that the client stops contacting a partition's
+    /// previous leader. A crashed client is replaced but not disposed, because its resources are already freed.
     /// </summary>
     public void Recover(Exception failure)
     {

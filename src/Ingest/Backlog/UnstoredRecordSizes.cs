@@ -31,7 +31,7 @@ sealed class UnstoredRecordSizes
             MergePairs();
     }
 
-    /// <summary>Removes the ranges that end before the given offset, because they are stored.</summary>
+    /// <summary>Removes the stored ranges, which are those that end before the given offset.</summary>
     public void RemoveBefore(long nextOffset)
     {
         var removed = 0;

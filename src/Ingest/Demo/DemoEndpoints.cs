@@ -1,9 +1,6 @@
 namespace Pipeline.Ingest.Demo;
 
-/// <summary>
-/// Serves the tracker for pages that have no build step, and <c>/demo</c>, a page that uses it. Their sources are in
-/// src/Tracker.
-/// </summary>
+/// <summary>Serves the browser tracker (src/Tracker) for pages without a build step, and its demo page.</summary>
 static class DemoEndpoints
 {
     public static void MapTracker(this WebApplication app) =>

@@ -5,14 +5,14 @@ using Pipeline.Hosting.Http.Queries;
 
 namespace Pipeline.Ingest.Docs;
 
-/// <summary>The OpenAPI document, and Swagger UI at <c>/docs</c>. The page loads nothing from other hosts.</summary>
+/// <summary>Serves the OpenAPI document, and Swagger UI at <c>/docs</c> without external resources.</summary>
 static class ApiDocs
 {
     const string ContentSecurityPolicy = "default-src 'self'; img-src 'self' data:; form-action 'none'";
 
     public static void AddApiDocs(this IServiceCollection services) => services.AddOpenApi("v1", api =>
         {
-            // A cursor or a time is parsed from one string, so its C# properties aren't part of the API.
+            // Query values such as cursors and times are sent as strings, so their C# properties aren't in the API.
             api.CreateSchemaReferenceId = type =>
                 IsQueryValue(type) ? null : OpenApiOptions.CreateDefaultSchemaReferenceId(type);
             api.AddSchemaTransformer(DescribeQueryValueAsync)
@@ -36,7 +36,7 @@ static class ApiDocs
         docs.MapGet("/docs.js", () => TypedResults.Text(script, "text/javascript; charset=utf-8"));
         docs.MapGet("/redoc", (HttpContext http) => TypedResults.Redirect($"{PathToRoot(http.Request)}docs"));
 
-        // Only two of Swashbuckle's files are exposed. Its own page would need a redirect from /docs.
+        // Serve only Swashbuckle's script and style sheet. Its HTML page would need a redirect from /docs.
         var assets = app.CreateApplicationBuilder().UseSwaggerUI(ui => ui.RoutePrefix = "docs").Build();
         foreach (var file in (string[])["swagger-ui-bundle.js", "swagger-ui.css"])
             docs.MapGet($"/docs/{file}", assets);
@@ -56,7 +56,7 @@ static class ApiDocs
         return Task.CompletedTask;
     }
 
-    /// <summary>A relative path, so that links also work behind a proxy that adds a path prefix.</summary>
+    /// <summary>Returns a relative path, so that links also work behind a proxy that adds a path prefix.</summary>
     static string PathToRoot(HttpRequest request) => request.Path.Value?.EndsWith('/') == true ? "../" : "./";
 
     static string ReadResource(string name)

@@ -3,7 +3,7 @@ using Microsoft.OpenApi;
 
 namespace Pipeline.Ingest.Docs;
 
-/// <summary>Gives the OpenAPI document its title, and groups and orders its operations by user task.</summary>
+/// <summary>Sets the OpenAPI document's title, and groups its operations into sections by use case.</summary>
 static class ApiSections
 {
     /// <summary>In display order. A path belongs to the section with the longest matching prefix.</summary>

@@ -6,8 +6,8 @@ using Pipeline.Ingest.Events;
 namespace Pipeline.Ingest.Docs;
 
 /// <summary>
-/// Puts the contract's event schema into the OpenAPI document. The schema generated from the C# record lacks the
-/// allowed values and doesn't know which fields are optional.
+/// Replaces the generated event schema in the OpenAPI document with <see cref="EventSchema"/>, which also specifies the
+/// allowed values and the optional fields.
 /// </summary>
 static class EventDescription
 {

@@ -6,8 +6,8 @@ using Pipeline.Operations.DeadLetters.Redrive;
 namespace Pipeline.Ingest.Docs;
 
 /// <summary>
-/// Describes the bodies that endpoints parse themselves, each with a working example. It doesn't use
-/// <c>Accepts</c>, because the router would then reject every other content type without an explanation.
+/// Adds manually parsed request bodies to the OpenAPI document, each with a working example. <c>Accepts</c> isn't used,
+/// because the router would then reject all other content types without an explanation.
 /// </summary>
 static class RequestDescription
 {
@@ -68,9 +68,7 @@ static class RequestDescription
         $"{EventSchema.Example(EventType.Annotation).ToJsonString()}\n{EventSchema.Example(EventType.TaskStatus).ToJsonString()}\n";
 }
 
-/// <summary>
-/// The shape of an analysis request, used only for the OpenAPI document.
-/// </summary>
+/// <summary>The shape of an analysis request, used only for the OpenAPI document.</summary>
 sealed record AnalyzeRequest(
     [property: Description("The name of an algorithm from GET algorithms.")] string Algorithm,
     [property: Description("The input data. Omit it if the algorithm needs only parameters.")]

@@ -9,12 +9,12 @@ using Pipeline.Sinks.Postgres.Schema;
 
 namespace Pipeline.Ingest.Events;
 
-/// <summary>The first and last offsets at which this process has accepted events, in each partition of one topic id.</summary>
+/// <summary>The offset range of this process's accepted events in each partition of one topic id.</summary>
 sealed class TopicOffsets(string? topicId)
 {
     readonly ConcurrentDictionary<int, Bounds> _partitions = new();
 
-    /// <summary>Null until the topic has been described. Events can be accepted before that.</summary>
+    /// <summary>Null until the topic's metadata has been read. Events can be accepted before that.</summary>
     public string? TopicId { get; set; } = topicId;
 
     /// <summary>
@@ -37,7 +37,7 @@ sealed class TopicOffsets(string? topicId)
 
 /// <summary>
 /// Saves the offsets of accepted events to PostgreSQL in the background. If Kafka deletes records before the processors
-/// first read a partition, these offsets show whether accepted events were among them.
+/// first read a partition, these offsets show whether accepted events were lost.
 /// </summary>
 sealed class AcceptedOffsets(
     TopicBacklog backlog,

@@ -23,7 +23,7 @@ sealed record EventVerdict(
 );
 
 /// <summary>The response body for a batch. <c>results</c> lists only the events that were not accepted.</summary>
-/// <param name="Warnings">The values that were converted or ignored during parsing.</param>
+/// <param name="Warnings">Warnings about values that were converted or ignored during parsing.</param>
 sealed record BatchAnswer(
     string Status,
     string Message,

@@ -12,9 +12,7 @@ static class BatchFields
     public const string InvalidBatchIdDetail =
         "batch_id must be an integer or a string of 1 to 128 characters without control characters. If you omit it, a hash of the body is used.";
 
-    /// <summary>
-    /// Consumes the current JSON value and returns it as a string. An integer is converted to its digits.
-    /// </summary>
+    /// <summary>Consumes the current JSON string or integer, and returns it as a string.</summary>
     /// <returns>Null if the value is not a valid identifier.</returns>
     public static string? ReadIdentifier(ref Utf8JsonReader reader, ReadOnlySpan<byte> body)
     {
@@ -40,10 +38,7 @@ static class BatchFields
         return JsonStrings.CheckKey(token, body, "").Exists ? null : JsonStrings.GetString(token, body);
     }
 
-    /// <summary>
-    /// Reads an informational field like <see cref="ReadIdentifier"/>, and adds a warning if its value is invalid or had to be
-    /// converted.
-    /// </summary>
+    /// <summary>Reads an optional identifier, and adds a warning if it is invalid or a number.</summary>
     public static string? ReadOptional(ref Utf8JsonReader reader, EventBatch batch, string field)
     {
         var valueStart = reader;

@@ -169,10 +169,7 @@ static class BatchReader
         }
     }
 
-    /// <summary>
-    /// Checks whether the event at the reader's position is valid UTF-8, which the parser requires. Checking each event
-    /// separately rejects only those that contain invalid bytes.
-    /// </summary>
+    /// <summary>Returns whether the current event is valid UTF-8, which the parser requires.</summary>
     static bool IsEventUtf8(Utf8JsonReader reader, ReadOnlySpan<byte> body)
     {
         var start = (int)reader.TokenStartIndex;

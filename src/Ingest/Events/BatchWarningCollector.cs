@@ -1,14 +1,14 @@
 namespace Pipeline.Ingest.Events;
 
 /// <summary>A warning that values in a batch were converted or ignored during parsing.</summary>
-/// <param name="Sent">The first such value as the client sent it, truncated if it is long.</param>
+/// <param name="Sent">The first affected value as the client sent it, truncated if it is long.</param>
 /// <param name="ReadAs">The converted value, or null if the value was ignored.</param>
 sealed record BatchWarning(string Code, string Field, string Sent, string? ReadAs, int Count);
 
 /// <summary>Collects a batch's warnings, and merges those of the same kind to keep the response short.</summary>
 sealed class BatchWarningCollector
 {
-    /// <summary>Further kinds of warning are left out of the response, but still count in the statistics.</summary>
+    /// <summary>Kinds beyond this limit are left out of the response, but still count in the statistics.</summary>
     const int MaxWarningKinds = 50;
 
     readonly Dictionary<(string Code, string Field, string Word), BatchWarning> _warnings = [];

@@ -30,8 +30,8 @@ struct EventSlot
     public Token UserId;
 
     /// <summary>
-    /// The event's normalized JSON, or null if the parser converted nothing. If it is set, <see cref="UserId"/> points
-    /// into it instead of the body.
+    /// The event's normalized JSON, or null if the parser converted nothing. When set, <see cref="UserId"/> points into
+    /// this array instead of the body.
     /// </summary>
     public byte[]? Normalized;
 
@@ -44,7 +44,7 @@ struct EventSlot
     public EventFault Fault;
     public Verdict Verdict;
 
-    /// <summary>Whether the broker rejected the Kafka record batch that held this event as too large.</summary>
+    /// <summary>Whether this event was in a Kafka record batch that the broker rejected as too large.</summary>
     public bool ExceededTopicLimit;
     public CapacityReservation Reservation;
 }
@@ -63,7 +63,7 @@ sealed class EventBatch(RequestBody body) : IDisposable
     public int Count { get; private set; }
     public string? BatchId { get; set; }
 
-    /// <summary>Whether the client sent no batch id, so that the id is a hash of the body.</summary>
+    /// <summary>Whether the batch id is a hash of the body, because the client sent no id.</summary>
     public bool IsIdDerived { get; private set; }
     public string? Tool { get; set; }
     public string? Version { get; set; }
@@ -71,15 +71,12 @@ sealed class EventBatch(RequestBody body) : IDisposable
     /// <summary>The number of events that the client reports having dropped since its previous batch.</summary>
     public long ClientDropped { get; set; }
 
-    /// <summary>The time at which the client created or sent the batch, by its clock, in Unix microseconds.</summary>
+    /// <summary>When the batch was created or sent, in Unix microseconds on the client's clock.</summary>
     public long? SentAtUs { get; set; }
 
-    /// <summary>
-    /// The time at which the client sent this attempt. Unlike <see cref="SentAtUs"/>, it changes with each retry.
-    /// </summary>
+    /// <summary>When the client sent this attempt. Unlike <see cref="SentAtUs"/>, it changes on a retry.</summary>
     public long? AttemptSentAtUs { get; set; }
 
-    /// <summary>The warnings about values that were converted or ignored during parsing.</summary>
     public BatchWarningCollector Warnings { get; private set; } = new();
 
     /// <summary>A description of the topic's message size limit. Set only if an event exceeded it.</summary>
@@ -104,15 +101,10 @@ sealed class EventBatch(RequestBody body) : IDisposable
 
     public ReadOnlySpan<byte> GetOriginalBytes(int index) => body.Span.Slice(_slots[index].Start, _slots[index].Length);
 
-    /// <summary>
-    /// Returns the value of the event's Kafka record: the redacted bytes if any, or else the original.
-    /// </summary>
+    /// <summary>Returns the Kafka record's value: the redacted bytes if any, or else the original bytes.</summary>
     public ReadOnlySpan<byte> GetRecordValue(int index) => _slots[index].RedactedValue ?? GetOriginalBytes(index);
 
-    /// <summary>
-    /// A Kafka key for all records of the batch, if their order matters across users. If it is null, each record is
-    /// keyed by its user.
-    /// </summary>
+    /// <summary>One Kafka key for the whole batch, if order matters across users. Null to key by user.</summary>
     public byte[]? CommonKey { get; set; }
 
     /// <summary>Returns the key of the event's Kafka record, which is normally the user id or its pseudonym.</summary>
@@ -135,8 +127,8 @@ sealed class EventBatch(RequestBody body) : IDisposable
     public byte[]? RedactedDigest { get; private set; }
 
     /// <summary>
-    /// Hashes the redacted body and, if the batch id is derived, replaces it with that hash. A hash of the original
-    /// body would let someone recover the redacted values by brute force.
+    /// Hashes the redacted body. A derived batch id is replaced with this hash, because a hash of the original body
+    /// would let someone recover the redacted values by brute force.
     /// </summary>
     public void ComputeRedactedDigest()
     {
@@ -154,7 +146,7 @@ sealed class EventBatch(RequestBody body) : IDisposable
             BatchId = BatchFields.FormatBatchId(RedactedDigest);
     }
 
-    /// <param name="offset">The position in the body of the span that the event was parsed from.</param>
+    /// <param name="offset">The start of the parser's input within the body.</param>
     public void Add(in ParsedEvent parsed, EventFault fault, int offset = 0)
     {
         Add(
@@ -252,7 +244,7 @@ sealed class EventBatch(RequestBody body) : IDisposable
             Traces.Parent()
         );
 
-    /// <summary>Returns the slots to the pool, after clearing them so that it keeps no event bytes alive.</summary>
+    /// <summary>Clears the slots first, so that the pool keeps no event bytes alive.</summary>
     void ReturnSlotsToPool()
     {
         Array.Clear(_slots, 0, Count);

@@ -19,8 +19,8 @@ static class EventEndpoints
             .Accepts<BatchRequest>("application/json", "text/plain", "application/x-ndjson")
             .Produces<BatchAnswer>()
             .ProducesProblems(400, 401, 403, 408, 413, 415, 422, 429, 503);
-        // The router rejects content types that Accepts doesn't list with an empty 415. This second route sends them to
-        // the same handler, which explains the error and counts it.
+        // The router returns an empty 415 for content types that Accepts doesn't list. This second route passes such
+        // requests to the same handler, which explains and counts the error.
         MapBatch(api).ExcludeFromDescription();
     }
 
@@ -145,10 +145,7 @@ static class EventEndpoints
             RetryAfter = options.RetryAfter,
         };
 
-    /// <summary>
-    /// Writes an error response with the same per-event results as a successful response, so that clients can handle
-    /// both alike.
-    /// </summary>
+    /// <summary>Writes an error with per-event results, so that clients can parse it like a success.</summary>
     static Task WriteProblemAsync(HttpContext http, Problem problem, BatchAnswer response)
     {
         var details = problem.ToDetails();

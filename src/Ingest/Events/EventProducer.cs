@@ -110,7 +110,7 @@ sealed class EventProducer : IDisposable
             : delivery;
     }
 
-    /// <summary>Rejects the events that are too large for the topic, and resets those that failed along with them.</summary>
+    /// <summary>Rejects events that are too large for the topic, and resets other failed events to pending.</summary>
     /// <returns>Whether to produce again. Each round either rejects an event or uses smaller batches.</returns>
     bool HandleSizeErrors(EventBatch batch, int batchBytes)
     {

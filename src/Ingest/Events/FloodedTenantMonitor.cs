@@ -5,8 +5,8 @@ using Pipeline.Sinks.Postgres.Schema;
 namespace Pipeline.Ingest.Events;
 
 /// <summary>
-/// Tracks the tenants that exceed their dead-letter quota (a flood), for <c>/health</c> and the metrics. While
-/// PostgreSQL is unavailable, it keeps the last known floods until they expire.
+/// Tracks floods (tenants that exceed their dead-letter quota) for <c>/health</c> and the metrics. While PostgreSQL is
+/// unavailable, the last known floods are reported until they expire.
 /// </summary>
 sealed class FloodedTenantMonitor(
     FloodReader reader,
@@ -19,7 +19,6 @@ sealed class FloodedTenantMonitor(
 
     volatile FloodSnapshot _snapshot = new([], 0);
 
-    /// <summary>The floods that are not over yet.</summary>
     public IEnumerable<StoredFlood> Floods
     {
         get

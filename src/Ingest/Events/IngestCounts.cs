@@ -4,16 +4,16 @@ using Pipeline.Sinks.IngestCounts;
 namespace Pipeline.Ingest.Events;
 
 /// <summary>
-/// Counts rejections, batch warnings and the events that clients report as dropped. The counts are saved to PostgreSQL
-/// every 10 seconds and at shutdown, so no request waits for them. They are approximate: a crash loses the unsaved
-/// counts, and a connection failure during a save can add them twice.
+/// Counts rejections, batch warnings and the events that clients report as dropped. The counts are saved every 10
+/// seconds and at shutdown, so no request waits for PostgreSQL. The totals are approximate: a crash loses unsaved
+/// counts, and a connection failure during a save can add counts twice.
 /// </summary>
 sealed class IngestCounts(IngestCountWriter writer, TimeProvider clock, ILogger<IngestCounts> log)
     : PeriodicWorker(clock, log)
 {
     /// <summary>
-    /// Limits memory use while PostgreSQL is unavailable. It is enough for one day of buckets for every reason. Further
-    /// counts are discarded, and their total is logged.
+    /// Limits memory use while PostgreSQL is unavailable. The limit allows a day of 15-minute buckets for each reason
+    /// code. Further counts are discarded, and their total is logged.
     /// </summary>
     public const int MaxPendingEntries = 10_000;
 
@@ -25,7 +25,6 @@ sealed class IngestCounts(IngestCountWriter writer, TimeProvider clock, ILogger<
     Dictionary<(string Tenant, Guid Batch), ClientDrops> _clientDrops = [];
     long _discarded;
 
-    /// <summary>The number of entries that have not been saved yet.</summary>
     public int PendingEntries
     {
         get

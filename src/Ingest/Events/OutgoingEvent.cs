@@ -32,10 +32,7 @@ sealed class OutgoingEventSerializer : ISerializer<OutgoingEvent>
 
 sealed class ExactSizeArrayCache
 {
-    /// <summary>
-    /// The reusable arrays, indexed by length. They take at most 2 MiB in total. Longer events are rare and get a new
-    /// array.
-    /// </summary>
+    /// <summary>Reusable arrays by length, at most 2 MiB in total. Longer events are rare and not cached.</summary>
     readonly byte[]?[] _arrays = new byte[]?[2048];
 
     public byte[] Copy(ReadOnlySpan<byte> bytes)

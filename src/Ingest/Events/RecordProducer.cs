@@ -4,10 +4,7 @@ using Pipeline.Hosting.Kafka;
 
 namespace Pipeline.Ingest.Events;
 
-/// <summary>
-/// Produces individual records through the Kafka client of <see cref="EventProducer"/>, sharing its connections and
-/// <c>acks=all</c>.
-/// </summary>
+/// <summary>Produces single records with <c>acks=all</c> through the <see cref="EventProducer"/>'s client.</summary>
 sealed class RecordProducer(EventProducer eventProducer, IOptions<KafkaOptions> kafka, TimeProvider clock)
 {
     /// <summary>

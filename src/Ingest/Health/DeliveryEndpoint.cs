@@ -11,9 +11,9 @@ using Pipeline.Sinks.Postgres;
 namespace Pipeline.Ingest.Health;
 
 /// <summary>
-/// Reports why accepted events may be missing from queries even though every server responds. It is separate from
-/// <c>/health</c> because it runs queries. It reveals no users or projects, because it doesn't require the operations
-/// scope.
+/// Reports why accepted events may be missing from results even though every server responds. Unlike <c>/health</c>,
+/// this endpoint queries the databases. Callers don't need the operations scope, so the response names no users or
+/// projects.
 /// </summary>
 static class DeliveryEndpoint
 {
@@ -71,7 +71,7 @@ sealed class DeliveryReader(
         };
     }
 
-    /// <summary>InfluxDB responds to a ping without checking the token, so this runs an empty query.</summary>
+    /// <summary>Checks InfluxDB with a query that matches nothing, because a ping doesn't check the token.</summary>
     static async Task<string?> CheckInfluxAsync(PerformanceReader? reader, CancellationToken cancellationToken)
     {
         if (reader is null)

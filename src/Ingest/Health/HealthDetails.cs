@@ -8,7 +8,7 @@ using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Ingest.Health;
 
-/// <summary>Builds the response of <c>/health</c> from memory.</summary>
+/// <summary>Builds the response of <c>/health</c> from in-memory state.</summary>
 sealed class HealthDetails(
     DependencyWatch monitor,
     FloodedTenantMonitor floods,

@@ -25,8 +25,8 @@ static class IngestHealthServices
     }
 
     /// <summary>
-    /// Uses the producer's own connections, so that the result applies to the path that events take. It requests plain
-    /// metadata: describing the topic never completes while one partition has no in-sync replica, although the other
+    /// Probes Kafka over the producer's own connections, which are the ones that events use. It calls GetMetadata,
+    /// because DescribeTopics never completes while a partition has no in-sync replica, even though the other
     /// partitions can still accept events.
     /// </summary>
     sealed class KafkaProbe(EventProducer producer, KafkaOptions options, KafkaState state)

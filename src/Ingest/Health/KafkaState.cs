@@ -24,10 +24,8 @@ sealed class KafkaState
         );
     }
 
-    /// <summary>The Kafka client's most recent error, or null.</summary>
     public ClientError? LastError { get; private set; }
 
-    /// <summary>The number of partitions that have replicas out of sync.</summary>
     public int UnderReplicated { get; set; }
 
     /// <summary>Publishes 0 for each connection error code, so that <c>increase()</c> sees the first error.</summary>

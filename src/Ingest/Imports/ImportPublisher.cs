@@ -5,7 +5,7 @@ using Pipeline.Ingest.Privacy;
 
 namespace Pipeline.Ingest.Imports;
 
-/// <summary>Sends imported batches down the same path as the batches of clients.</summary>
+/// <summary>Validates and produces imported batches in the same way as batches from clients.</summary>
 sealed class ImportPublisher(
     EventProducer producer,
     KeyRateLimiter rateLimiter,

@@ -9,7 +9,7 @@ namespace Pipeline.Ingest.Kafka;
 /// <summary>Reads the Kafka record of an analysis job, using a short-lived consumer.</summary>
 sealed class KafkaJobRecordReader(KafkaOptions options) : IJobRecordReader, IDisposable
 {
-    /// <summary>Each consumer has its own threads and connections.</summary>
+    /// <summary>Limits concurrent reads, because each consumer has its own threads and connections.</summary>
     const int MaxConsumers = 4;
 
     static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);

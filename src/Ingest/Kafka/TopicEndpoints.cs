@@ -51,7 +51,7 @@ static class TopicEndpoints
         ];
         try
         {
-            // Use a separate client, because a partition without an in-sync replica can crash it.
+            // Don't use the shared admin client, because a partition without an in-sync replica can crash a client.
             using var admin = new AdminClientBuilder(kafka.Value.CreateAdminConfig())
                 .SetLogHandler((_, _) => { })
                 .Build();
@@ -87,9 +87,7 @@ static class TopicEndpoints
         );
     }
 
-    /// <summary>
-    /// Returns the topic's configuration. It is empty if access is denied, and on the embedded broker.
-    /// </summary>
+    /// <summary>Returns the topic's settings, or none if access is denied or the broker is embedded.</summary>
     static async Task<IReadOnlyDictionary<string, ConfigEntryResult>> ReadSettingsAsync(IAdminClient admin, string name)
     {
         try

@@ -82,10 +82,7 @@ sealed class WaitingEventCounter(KafkaOptions options, StoredOffsetReader offset
         return entry.Count == 0 ? entry with { Detail = "" } : entry;
     }
 
-    /// <summary>
-    /// Matches a record by its key, which must be the user id. The value is not parsed, because it may be a poison
-    /// record.
-    /// </summary>
+    /// <summary>Matches the record's key to the user id. Parsing the value of a poison record could crash.</summary>
     static bool BelongsToUser(Message<byte[], Ignore> message, UserTrailQuery query) =>
         query.UserIds.Contains(IdText.Normal(Encoding.UTF8.GetString(message.Key)))
         && ReadTenant(message) == query.Tenant;

@@ -8,7 +8,7 @@ namespace Pipeline.Ingest.Limits;
 /// <param name="capacity">The maximum burst size.</param>
 sealed class FairTokenBucket(double perSecond, double capacity, TimeProvider clock)
 {
-    /// <summary>Caps total use at this multiple of the capacity, because each new user gets another share.</summary>
+    /// <summary>Caps total usage at this multiple of the capacity. Otherwise each new user would raise it.</summary>
     const int MaxOverdraftFactor = 2;
 
     static readonly TimeSpan RefillInterval = TimeSpan.FromMilliseconds(100);
@@ -61,7 +61,6 @@ sealed class FairTokenBucket(double perSecond, double capacity, TimeProvider clo
         }
     }
 
-    /// <summary>Puts unused tokens back into the bucket.</summary>
     public void Refund(string user, double amount)
     {
         lock (_sync)

@@ -75,10 +75,7 @@ sealed class KeyRateLimiter(LimitOptions options, TimeProvider clock)
         await ThrottleAsync(GetBucket(_bytes, key, options.BytesPerSecond, BurstSeconds), bytes, cancellationToken);
     }
 
-    /// <summary>
-    /// Takes the amount in small steps, because a whole chunk would never fit while other clients keep draining the
-    /// bucket.
-    /// </summary>
+    /// <summary>Takes tokens in small steps, because a busy bucket never has enough for a whole chunk.</summary>
     async Task ThrottleAsync(FairTokenBucket? bucket, double amount, CancellationToken cancellationToken)
     {
         if (bucket is null)
@@ -123,7 +120,7 @@ sealed class KeyRateLimiter(LimitOptions options, TimeProvider clock)
             };
     }
 
-    /// <summary>Applies the limit of analyses to every POST of a route group.</summary>
+    /// <summary>Applies the analysis rate limit to every POST in a route group.</summary>
     public sealed class AnalysisFilter(KeyRateLimiter rateLimiter) : IEndpointFilter
     {
         public ValueTask<object?> InvokeAsync(EndpointFilterInvocationContext context, EndpointFilterDelegate next) =>

@@ -35,10 +35,7 @@ sealed class TenantByteLimiter(InFlightBytes total, IOptions<IngestOptions> opti
 
     public InFlightBytes GetBudget(string tenant) => _shares.GetOrAdd(tenant, _ => new Share(this));
 
-    /// <summary>
-    /// Marks performance samples for retry while three quarters of the limit are in use, to leave capacity for other
-    /// events.
-    /// </summary>
+    /// <summary>Marks performance samples for retry at 75% of the limit, to leave room for other events.</summary>
     public void ShedPerformanceSamples(EventBatch batch)
     {
         // Exclude the batch's own bytes. Otherwise a large batch would never be accepted.
@@ -76,8 +73,8 @@ sealed class TenantByteLimiter(InFlightBytes total, IOptions<IngestOptions> opti
         {
             Volatile.Write(ref _lastUsedAt, limiter.Now);
             base.TryReserve(bytes);
-            // Let the limit recover while nothing is in flight. Otherwise a body that needs more than the current limit
-            // would be rejected forever, because no batch would complete and raise it.
+            // Let the limit recover while nothing is in flight. Otherwise a body that exceeds the current limit would
+            // be rejected forever, because only completed batches would raise the limit.
             if (limiter.Total.Bytes == 0)
                 limiter.RecordLatency(TimeSpan.Zero);
             var (newTotal, limit) = (limiter.Total.Bytes + bytes, limiter.Limit);

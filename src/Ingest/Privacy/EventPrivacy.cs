@@ -6,8 +6,8 @@ using Pipeline.Ingest.Events;
 namespace Pipeline.Ingest.Privacy;
 
 /// <summary>
-/// Applies the privacy rules before events leave this process. They are applied only once: pending batches and redriven
-/// dead letters are already redacted.
+/// Applies the privacy rules before events leave this process. Each event is redacted only once, so the rules aren't
+/// applied again to pending batches or redriven dead letters.
 /// </summary>
 sealed class EventPrivacy(Pseudonyms pseudonyms, PrivacyOptions options, IngestMetrics metrics) : INameFilter
 {
@@ -25,10 +25,8 @@ sealed class EventPrivacy(Pseudonyms pseudonyms, PrivacyOptions options, IngestM
     /// Sets the redacted key and value of each event. This includes events that the client must retry, because the
     /// batch's digest must not depend on how many of its events are accepted.
     /// </summary>
-    /// <param name="recordMetrics">
-    /// False if the rules will be applied to the same events again before they are produced.
-    /// </param>
-    /// <param name="keepsPseudonyms">True only for an importer's batch with user ids that it read from storage.</param>
+    /// <param name="recordMetrics">False for a validation pass, so that redactions aren't counted twice.</param>
+    /// <param name="keepsPseudonyms">True only for an imported batch whose user ids were read from storage.</param>
     public void Apply(EventBatch batch, string tenant, bool recordMetrics = true, bool keepsPseudonyms = false)
     {
         if (!IsOn)
@@ -84,7 +82,7 @@ sealed class EventPrivacy(Pseudonyms pseudonyms, PrivacyOptions options, IngestM
     {
         List<NamedId> all = [.. names];
         if (pseudonyms.IsEnabled)
-            // A null name deletes the stored name, so it passes the filter.
+            // Keep entries with a null name, because they only delete the stored name.
             metrics.RecordRedactions(
                 new RedactionCounts { Names = all.RemoveAll(n => n is { Kind: NamedKind.User, Name: not null }) }
             );

@@ -7,14 +7,14 @@ using Pipeline.Sinks.Envelopes;
 namespace Pipeline.Ingest.Status;
 
 /// <summary>
-/// Searches both ends of each partition's backlog for <see cref="OldWork"/>. The size and age of a backlog don't
-/// reveal it: last month's reviews can be a few events that arrived a second ago.
+/// Samples both ends of each partition's backlog for events with old timestamps (<see cref="OldWork"/>). Even a small,
+/// recent backlog can contain such events, for example a few of last month's reviews that arrived a second ago.
 /// </summary>
 sealed class BacklogSampler(KafkaOptions kafka, TimeProvider clock) : IDisposable
 {
     static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
 
-    /// <summary>Each search needs a thread and a Kafka consumer.</summary>
+    /// <summary>Limits concurrent searches, because each needs a thread and a Kafka consumer.</summary>
     readonly SemaphoreSlim _permits = new(2);
 
     /// <returns>True if a sample may contain old work, or if the backlog can't be read.</returns>
@@ -26,7 +26,7 @@ sealed class BacklogSampler(KafkaOptions kafka, TimeProvider clock) : IDisposabl
     {
         var (status, topic, _) = reading;
         var cutoff = status.At - OldWork.Age;
-        // Ingest can sample only its own topic. A backlog that is older than the cutoff needs no sampling.
+        // Assume old work if the backlog predates the cutoff, or includes other topics, which Ingest can't sample.
         if (topic is null || status.EventsBehind != topic.Unstored?.Events || status.BehindSince < cutoff)
             return true;
         if (!await _permits.WaitAsync(Timeout, cancellationToken))
@@ -72,7 +72,7 @@ sealed class BacklogSampler(KafkaOptions kafka, TimeProvider clock) : IDisposabl
 
     static bool MayBeOldWork(Message<byte[], byte[]> message, string? tenant, DateTimeOffset cutoff, bool ignoresLabels)
     {
-        // Only the processors know the tenant of a record without a header.
+        // Skip other tenants' records. A record without a header may belong to any tenant, so it is checked.
         if (EventRangeReader.ReadTenant(message) is { } recordTenant && recordTenant != tenant)
             return false;
         // This may be a poison record, so use only the parser that Ingest already runs on every request.

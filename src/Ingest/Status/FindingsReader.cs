@@ -17,8 +17,8 @@ sealed record FindingList(IReadOnlyList<FindingResponse> Findings, bool IsComple
 sealed record FindingResponse(string Host, string? Processor, string Finding, string Fix);
 
 /// <param name="Processors">The names of the registered processors.</param>
-/// <param name="Addresses">Their addresses.</param>
-/// <param name="DeadAddresses">The addresses of those that are reported as not responding.</param>
+/// <param name="Addresses">The addresses of the registered processors.</param>
+/// <param name="DeadAddresses">The addresses of the processors without a recent heartbeat.</param>
 sealed record InstanceHealth(
     IReadOnlyList<string> Processors,
     IReadOnlyList<string> Addresses,
@@ -54,7 +54,7 @@ sealed class FindingsReader(
         }
         catch (TimeoutException)
         {
-            // PostgreSQL or InfluxDB may be the cause. The probes report which one.
+            // Return incomplete findings. The health probes report whether PostgreSQL or InfluxDB is the cause.
         }
         catch (Exception e) when (StoreFilter.IsUnavailable(e))
         {

@@ -12,8 +12,8 @@ sealed class IngestHeartbeat(
 ) : HeartbeatWorker(store, registration, schema, clock, log)
 {
     /// <summary>
-    /// Builds the heartbeat. It includes an empty <c>roads</c> object (the consumers), because older Ingest versions
-    /// report a heartbeat without it as a faulty processor.
+    /// Builds the heartbeat. Older Ingest versions report a faulty processor if the <c>roads</c> field (the consumers)
+    /// is missing, so the heartbeat includes an empty one.
     /// </summary>
     protected override Heartbeat Describe() =>
         new(

@@ -21,7 +21,10 @@ sealed class PendingWork(
     const string QueuedSql =
         "SELECT EXISTS (SELECT FROM control.waiting_batches WHERE (tenant = $1::text) IS NOT FALSE)";
 
-    /// <summary>A producer can set a record's timestamp, so even a record that looks old may have just arrived.</summary>
+    /// <summary>
+    /// The minimum time to wait for the backlog to be stored. Producers can set timestamps, so even a record that looks
+    /// old may have just arrived.
+    /// </summary>
     static readonly TimeSpan MinWait = TimeSpan.FromSeconds(2);
 
     static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
@@ -55,7 +58,7 @@ sealed class PendingWork(
             reasons.Add(IncompleteReason.EventsWaiting with { MayHideOldWork = mayHideOldWork });
         }
 
-        // While the period is in progress, no sync can be later than its end.
+        // No sync can cover a period that hasn't ended. Until it ends, a connector that syncs normally isn't behind.
         var hasPeriodEnded = scope.Until <= clock.GetUtcNow().UtcDateTime;
         bool IsBehind(ConnectorRow row) =>
             row.LastSyncAt is null
@@ -70,7 +73,7 @@ sealed class PendingWork(
     }
 
     /// <summary>
-    /// Returns a reading that starts after this call. Concurrent requests share it, to limit the load on Kafka.
+    /// Measures the status after this call begins. Concurrent callers share the result, to limit the load on Kafka.
     /// </summary>
     async Task<StatusReading> ReadSharedAsync()
     {
@@ -85,9 +88,9 @@ sealed class PendingWork(
     }
 
     /// <summary>
-    /// Waits for the current backlog to be stored, and returns true if it is overdue. A busy topic always holds a few
-    /// new events. Ignoring them would miss a file that was just imported, and reporting them would make the result
-    /// flicker.
+    /// Waits for the current backlog to be stored, and returns true if that takes too long. The wait is needed because
+    /// a busy topic always holds a few new events. Ignoring these events would miss a file that was just imported, and
+    /// reporting them would make the result flap.
     /// </summary>
     async Task<bool> AreEventsWaitingAsync(StatusReading reading, CancellationToken cancellationToken)
     {

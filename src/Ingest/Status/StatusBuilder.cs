@@ -22,10 +22,10 @@ sealed class StatusBuilder(
         Running = "running",
         Unknown = "unknown";
 
-    /// <summary>A busy pipeline always has some events in flight, so younger ones don't count as behind.</summary>
+    /// <summary>Events up to this age don't count as behind, because a busy pipeline always has some.</summary>
     public static readonly TimeSpan MaxInFlightAge = TimeSpan.FromSeconds(10);
 
-    /// <summary>Records without a usable timestamp have no age, so this many of them count as in flight.</summary>
+    /// <summary>The largest lag that counts as in flight if the records have no usable timestamp.</summary>
     const int MaxUndatedLag = 1000;
 
     static readonly string[] StatesWorstFirst = ["stopped", "paused", "waiting", "acquiring", Running],
@@ -39,7 +39,7 @@ sealed class StatusBuilder(
 
     IEnumerable<Heartbeat> LiveHeartbeats => Instances.Where(i => i.IsLive).Select(i => i.Heartbeat);
 
-    /// <summary>After a rebalance, two heartbeats may list a partition. The newer one comes first.</summary>
+    /// <summary>The progress of each partition. If two heartbeats list it after a rebalance, the newer wins.</summary>
     List<PartitionProgress> Partitions =>
         field ??= [.. LiveHeartbeats.SelectMany(h => h.Partitions).DistinctBy(p => (p.Consumer, p.Topic, p.Partition))];
 
@@ -97,13 +97,11 @@ sealed class StatusBuilder(
         );
     }
 
-    /// <summary>The partitions of events topics that only the processors know.</summary>
+    /// <summary>The partitions that events-postgres reads from topics other than Ingest's own.</summary>
     List<PartitionProgress> OtherEventPartitions =>
         Partitions.FindAll(p => p.Consumer == EventsPostgres && p.Topic != eventsTopic);
 
-    /// <returns>
-    /// The number of unstored events, or null if unknown. Zero only if the backlog is certainly empty.
-    /// </returns>
+    /// <returns>Null if the count is unknown. Zero only if the backlog is certainly empty.</returns>
     long? CountUnstored(string state)
     {
         var events = topic?.Unstored?.Events + OtherEventPartitions.Sum(GetLag);

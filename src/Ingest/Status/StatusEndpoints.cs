@@ -5,12 +5,10 @@ using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Ingest.Status;
 
-/// <summary>The operator routes return 200 during an outage, because that is when operators need them.</summary>
+/// <summary>Serves the status and findings. Both return 200 during an outage, when operators need them most.</summary>
 static class StatusEndpoints
 {
-    /// <summary>
-    /// This must exceed the time that the completeness check waits for events in flight and their tasks.
-    /// </summary>
+    /// <summary>Must exceed the completeness check's wait for events in flight and their annotation tasks.</summary>
     static readonly TimeSpan CheckTimeout = TimeSpan.FromSeconds(15);
 
     public static void AddStatus(this IServiceCollection services)
@@ -19,9 +17,7 @@ static class StatusEndpoints
         services.AddSingleton<BacklogSampler>().AddSingleton<IPendingWork, PendingWork>();
     }
 
-    /// <summary>
-    /// Maps the route that <c>pipeline doctor</c> uses. It needs neither the operations API nor its scope.
-    /// </summary>
+    /// <summary>Maps a route for <c>pipeline doctor</c> that needs neither the operations API nor its scope.</summary>
     public static void MapInstanceHealth(this IEndpointRouteBuilder app) =>
         app.MapGet("health/instances", async (FindingsReader reader, CancellationToken cancellationToken) =>
                 TypedResults.Json(await reader.CheckInstancesAsync(cancellationToken), ApiJson.Options)

@@ -12,8 +12,8 @@ namespace Pipeline.Ingest.Status;
 /// <param name="HasOtherTopics">Whether events-postgres has also read topics that Ingest doesn't write to.</param>
 sealed record DatabaseSnapshot(IReadOnlyList<Instance> Instances, long OpenDeadLetters, bool HasOtherTopics);
 
-/// <summary>The events topic.</summary>
-/// <param name="Ends">The end of each partition.</param>
+/// <summary>The measured state of the events topic.</summary>
+/// <param name="Ends">The end offset of each partition.</param>
 /// <param name="Unstored">Null if PostgreSQL is unavailable.</param>
 sealed record TopicSnapshot(IReadOnlyDictionary<int, long> Ends, double? RatePerS, UnstoredSummary? Unstored)
 {
@@ -24,7 +24,7 @@ sealed record TopicSnapshot(IReadOnlyDictionary<int, long> Ends, double? RatePer
     /// <summary>Whether a partition ends before its stored offset, as after Kafka was restored.</summary>
     public bool IsTruncated { get; init; }
 
-    /// <summary>Whether unstored events wait for another producer's transaction to end.</summary>
+    /// <summary>Whether another producer's open transaction blocks unstored events.</summary>
     public bool IsHeldByTransaction { get; init; }
 }
 
@@ -129,7 +129,7 @@ sealed class StatusReader(
             .ToDictionary();
     }
 
-    /// <summary>Records that Kafka deleted before they were stored count until the loss is accepted.</summary>
+    /// <summary>Counts unstored events. Those that Kafka deleted count until an operator accepts the loss.</summary>
     async Task<UnstoredSummary> CountUnstoredAsync(
         TopicInspector topic,
         Dictionary<int, OffsetRange> ranges,

@@ -5,7 +5,7 @@ using Microsoft.Net.Http.Headers;
 
 namespace Pipeline.Ingest.Web;
 
-/// <summary>Serves the console, whose source is in src/Console. Its files hold no data, so they need no key.</summary>
+/// <summary>Serves the console (src/Console). Its files contain no user data, so no API key is required.</summary>
 static class ConsoleEndpoints
 {
     const string ResourcePrefix = "Pipeline.Ingest.Console.",
@@ -16,7 +16,7 @@ static class ConsoleEndpoints
         + (signIn is null ? "connect-src 'self'; " : $"connect-src 'self' {signIn.ToPolicySource()}; ")
         + "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'";
 
-    /// <summary>Call this before authentication, because a browser that opens an address sends no key.</summary>
+    /// <summary>Call this before authentication, because a browser sends no API key when it navigates.</summary>
     public static void RedirectBrowsersToConsole(this WebApplication app) =>
         app.Use(
             (http, next) =>
@@ -36,7 +36,7 @@ static class ConsoleEndpoints
     {
         var policy = ContentSecurityPolicy(signIn);
         var files = new Lazy<Dictionary<string, StaticFile>>(() => LoadFiles(signIn));
-        // The page's links are relative, and "/console" without a slash is not a folder.
+        // Rewrite the page's relative links for "/console" without a trailing slash, where they'd resolve against "/".
         var pageAtRoot = new Lazy<StaticFile>(() =>
             StaticFile.Create(
                 Page,
@@ -58,7 +58,10 @@ static class ConsoleEndpoints
             .ExcludeFromDescription();
     }
 
-    /// <summary>Java's HttpURLConnection also asks for HTML first, and a request with a key comes from a program.</summary>
+    /// <summary>
+    /// Returns whether the request prefers HTML and has no API key. Java's HttpURLConnection also prefers HTML, so it
+    /// is excluded.
+    /// </summary>
     static bool IsBrowser(HttpRequest request) =>
         request.GetTypedHeaders().Accept is [{ MediaType.Value: "text/html", Quality: null or 1 }, ..] accepted
         && !accepted.Any(type => type.MediaType == "application/json")

@@ -12,7 +12,7 @@ namespace Pipeline.Ingest.Web;
 /// <param name="RequiresKey">Whether the installation requires a key or a token.</param>
 /// <param name="OperationsApi">Whether the operator endpoints are served.</param>
 /// <param name="TimeZone">The time zone of the team's calendar, or null.</param>
-/// <param name="HasStatements">Whether the caller is bound to a user, and the team stores rates.</param>
+/// <param name="HasStatements">Whether the caller has pay statements, which requires a user id and pay rates.</param>
 sealed record Identity(
     string? Name,
     IReadOnlyList<string> Scopes,
@@ -27,7 +27,7 @@ sealed record Identity(
     bool HasStatements = false
 );
 
-/// <summary>Lets a client show only what its key or token allows.</summary>
+/// <summary>Returns the caller's identity and permissions, so that a client can hide unavailable features.</summary>
 static class IdentityEndpoint
 {
     public static void MapIdentity(this IEndpointRouteBuilder api, AuthOptions auth, bool hasOperations) =>

@@ -98,9 +98,7 @@ static class DeadLetterMessageReader
         return Convert.ToHexStringLower(digest.GetHashAndReset());
     }
 
-    /// <summary>
-    /// Returns whether RabbitMQ dead-lettered the message because it was repeatedly delivered and never acknowledged.
-    /// </summary>
+    /// <summary>Returns whether RabbitMQ dead-lettered the message after too many unacknowledged deliveries.</summary>
     static bool ReachedDeliveryLimit(IReadOnlyBasicProperties properties) =>
         properties.Headers?.TryGetValue("x-death", out var deaths) == true
         && deaths is IEnumerable<object?> list

@@ -19,8 +19,8 @@ sealed class DeadLetterOutbox(
 ) : PeriodicWorker(clock, log), IUpkeep
 {
     /// <summary>
-    /// The header that marks a message as a copy of a stored dead letter. The receiver only acknowledges such a
-    /// message, because any follow-up work was done when the dead letter was stored.
+    /// The header that marks a message as a copy of a stored dead letter. The receiver acknowledges such a message
+    /// without processing it, because any follow-up work was done when the dead letter was stored.
     /// </summary>
     public const string AlreadyStoredHeader = "pipeline-announced";
 
@@ -67,7 +67,7 @@ sealed class DeadLetterOutbox(
             _isIdle = !_hasLock || await PublishNextAsync(cancellationToken) == 0;
             _chunkSize = Math.Min(MaxChunkSize, _chunkSize * 2);
             supervisor.MarkRunning(FailureWorkerSupervisor.Outbox);
-            // PostgreSQL would end the idle session during a long pause.
+            // Close the session before a long pause, or PostgreSQL would terminate it as idle.
             if (_isIdle && _hasLock && options.OutboxInterval > MaxSessionIdleTime)
                 await unpublished.CloseAsync();
         }
@@ -98,9 +98,7 @@ sealed class DeadLetterOutbox(
         return chunk.Count;
     }
 
-    /// <summary>
-    /// Updates the backlog metric. A long backlog is counted only periodically, because that scans it.
-    /// </summary>
+    /// <summary>Updates the metric. A large backlog is counted only periodically, because that needs a scan.</summary>
     async Task UpdateBacklogMetricAsync(int fetchedCount, CancellationToken cancellationToken)
     {
         if (fetchedCount < _chunkSize)

@@ -72,8 +72,7 @@ sealed class DeadLetterReceiver(
         }
         catch (Exception e) when (PostgresFaults.Classify(e) == StoreFault.Rejected)
         {
-            // The message has the right format, but PostgreSQL rejects its values. Store it as unreadable to keep its
-            // bytes.
+            // PostgreSQL rejects a value in this well-formed message. Store it as unreadable to keep its bytes.
             var unreadable = DeadLetterMessageReader.CreateUnreadable(
                 message.Queue,
                 message.Properties,

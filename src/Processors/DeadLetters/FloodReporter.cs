@@ -5,9 +5,9 @@ using Pipeline.Sinks.Postgres.Events;
 namespace Pipeline.Processors.DeadLetters;
 
 /// <summary>
-/// Reports the tenants that exceed their dead-letter quota to Ingest, through <c>control.floods</c>. Only events that
-/// came through Ingest count, not those that a back end produced directly to the topic. Redrives and traffic rules
-/// don't count either, because operators cause them.
+/// Writes the tenants that exceed their dead-letter quota to <c>control.floods</c>, which Ingest reads. The quota
+/// ignores events that a back end produced directly to the topic. It also ignores redrives and dead letters from
+/// traffic rules, because operators cause those.
 /// </summary>
 sealed class FloodReporter(
     DeadLetterQuota quota,
@@ -21,7 +21,6 @@ sealed class FloodReporter(
 
     public IReadOnlyList<Flood> Flooding => quota.Flooding();
 
-    /// <summary>Counts a batch after it was committed.</summary>
     public void Count(EventBatch batch)
     {
         Dictionary<string, (long Records, long DeadLetters)>? tenants = null;

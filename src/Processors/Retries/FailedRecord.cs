@@ -55,9 +55,7 @@ sealed record FailedRecord
         init;
     }
 
-    /// <summary>
-    /// Returns a copy whose trace parent is the current span, if that span belongs to the record's trace.
-    /// </summary>
+    /// <summary>Returns a copy with the current span as its trace parent, if both are in the same trace.</summary>
     public FailedRecord WithCurrentSpan() =>
         Activity.Current is null ? this : this with { TraceParent = Traces.Next(TraceParent) };
 
@@ -105,7 +103,6 @@ sealed record FailedRecord
             LastFailedAt = now,
         };
 
-    /// <summary>Creates a failed record from a stored dead letter.</summary>
     public static FailedRecord FromDeadLetter(ConsumerPartition source, DeadLetter deadLetter) =>
         new()
         {

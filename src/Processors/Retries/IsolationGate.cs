@@ -1,18 +1,21 @@
 namespace Pipeline.Processors.Retries;
 
 /// <summary>
-/// Holds back an isolated record while redelivered messages are still moving to the isolation queue. If the record
-/// crashed the process before they were acknowledged, the crash would count against them again, and they would reach
-/// the delivery limit together with it.
+/// Delays an isolated record until other redelivered messages have moved to the isolation queue. Otherwise a poison
+/// record could crash the process before those messages are acknowledged. Each crash would raise their delivery counts,
+/// until harmless messages reached the delivery limit too.
 /// </summary>
 sealed class IsolationGate(TimeProvider clock)
 {
     /// <summary>
-    /// Time for further redeliveries to arrive and for acknowledgements to reach RabbitMQ, which doesn't confirm them.
+    /// The time allowed for more redeliveries to arrive and for acks to reach RabbitMQ. RabbitMQ doesn't confirm acks.
     /// </summary>
     public static readonly TimeSpan QuietPeriod = TimeSpan.FromSeconds(1);
 
-    /// <summary>A move can't finish while the isolation queue is full, so that queue must keep draining.</summary>
+    /// <summary>
+    /// The longest that a record waits at the gate. Without this limit, a full isolation queue would never drain,
+    /// because the moves that keep the gate closed couldn't finish.
+    /// </summary>
     public static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(10);
 
     readonly Lock _lock = new();

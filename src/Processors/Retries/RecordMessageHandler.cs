@@ -14,7 +14,7 @@ sealed class RecordMessageHandler(
 )
 {
     /// <summary>
-    /// This is well below RabbitMQ's 30-minute consumer timeout, after which it requeues the message.
+    /// How long a record may wait for an attempt. RabbitMQ's consumer timeout would requeue it after 30 minutes.
     /// </summary>
     static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(5);
 
@@ -93,8 +93,7 @@ sealed class RecordMessageHandler(
             catch (NotTriedException e)
             {
                 // A circuit breaker is open or another process owns the record, so this doesn't count as an attempt.
-                // Defer the record before a shutdown or a consumer timeout requeues it, which would count as a
-                // delivery.
+                // Defer the record before a shutdown or consumer timeout requeues it and raises its delivery count.
                 if (message.Stopping.IsCancellationRequested || supervisor.Clock.GetElapsedTime(started) > MaxWait)
                     return new AttemptResult(true, null);
                 await Task.Delay(e.RetryAfter + Backoff.After(0), supervisor.Clock, message.Stopping)
@@ -124,8 +123,8 @@ sealed class RecordMessageHandler(
     }
 
     /// <summary>
-    /// Retries a publish until RabbitMQ confirms it, even during a graceful shutdown, because requeuing the message can
-    /// count towards its delivery limit. It gives up if this process loses the message or the shutdown times out.
+    /// Retries a publish until RabbitMQ confirms it, even during a graceful shutdown, because a requeue can count
+    /// towards the delivery limit. Gives up if this process no longer owns the message or the shutdown times out.
     /// </summary>
     public async Task ForwardAsync(
         Func<CancellationToken, Task> publish,

@@ -37,9 +37,7 @@ sealed class RetryQueues(RabbitMqPublisher publisher, RetrySchedule schedule, Re
             metrics.RecordRetry(record.Source.Consumer, record.Attempt);
     }
 
-    /// <summary>
-    /// Publishes a record to its consumer's isolation queue, which is processed one record at a time.
-    /// </summary>
+    /// <summary>Publishes a record to its consumer's isolation queue, where records run one at a time.</summary>
     public async Task IsolateAsync(FailedRecord record, CancellationToken cancellationToken)
     {
         await publisher.PublishAsync(
@@ -68,7 +66,7 @@ sealed class RetryQueues(RabbitMqPublisher publisher, RetrySchedule schedule, Re
                 isDeadLetter: false,
                 publisher.FrameBytes
             );
-        // Keep the last error's message and fingerprint. Only the reason changes, if the retries are exhausted.
+        // Keep the last error's message and fingerprint, even if the reason changes to retries_exhausted.
         var deadLetter = record with
         {
             Cause = record.Cause with { Reason = step.DeadLetterReason, Fingerprint = record.Fingerprint },

@@ -55,9 +55,9 @@ sealed class RetryReceiver(
         );
 
     /// <summary>
-    /// Moves a redelivered message to the isolation queue, and handles any other. A crash raises the delivery count of
-    /// every message that the process held. Retrying them one at a time finds the poison message without dead-lettering
-    /// the others.
+    /// Moves the message to the isolation queue if it was redelivered, and otherwise handles it. A crash raises the
+    /// delivery count of every message that the process held. Retrying those messages one at a time finds the poison
+    /// message without dead-lettering the others.
     /// </summary>
     Task HandleOrIsolateAsync(Delivery message, CancellationToken ownershipLost)
     {

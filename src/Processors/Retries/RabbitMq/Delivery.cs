@@ -2,9 +2,7 @@ using RabbitMQ.Client;
 
 namespace Pipeline.Processors.Retries.RabbitMq;
 
-/// <summary>
-/// A received message. It is acknowledged when its handler returns, and requeued if the handler throws.
-/// </summary>
+/// <summary>A received message. It is acknowledged if its handler returns, and requeued on an exception.</summary>
 /// <param name="Stopping">
 /// Cancelled when the process shuts down or the connection is lost. A handler should then stop waiting, but may finish
 /// work in progress.

@@ -29,23 +29,23 @@ namespace Pipeline.Processors.Retries.RabbitMq;
 /// </summary>
 static class FailureMessage
 {
-    /// <summary>RabbitMQ's default <c>frame_max</c>. Messages make no use of a larger one.</summary>
+    /// <summary>RabbitMQ's default <c>frame_max</c>, and the largest frame size that this format uses.</summary>
     public const int DefaultFrameBytes = 128 * 1024;
 
     const int MaxMessageLength = 2000;
 
     /// <summary>
-    /// The limits for the message id and for other strings except the error message. Pipeline's own records stay below
-    /// them, and together they fit into the header frame.
+    /// The length limits for the AMQP message id and for string headers other than the error text. They keep the
+    /// headers within one frame. Pipeline's own records never reach these limits.
     /// </summary>
     const int MaxIdentityBytes = 255,
         MaxTextLength = 1024;
     const string Prefix = "pipeline-";
 
     /// <param name="frameBytes">
-    /// The connection's frame size. Each header gets a fixed share of it, so a longer error on a later attempt can't
-    /// change the size of the body. Even the smallest frame, 4 KiB, has room for any tenant in an <c>ingest</c> header,
-    /// the record's position and the headers that RabbitMQ adds, such as <c>x-death</c>.
+    /// The connection's frame size. Each header gets a fixed share of the frame, so a longer error on a later attempt
+    /// can't change the size of the body. Even the smallest frame (4 KiB) fits the longest valid tenant name, the
+    /// record's position and the headers that RabbitMQ adds, such as <c>x-death</c>.
     /// </param>
     public static OutgoingMessage Write(
         FailedRecord record,
@@ -194,7 +194,7 @@ static class FailureMessage
         );
     }
 
-    /// <summary>Rejects a record that couldn't be republished, because that publish would be retried forever.</summary>
+    /// <summary>Throws if the record can't be republished, because the publish would be retried forever.</summary>
     static FailedRecord EnsurePublishable(FailedRecord record)
     {
         string?[] texts = [record.Source.Topic, record.Tenant, record.Algorithm, record.AlgorithmVersion];

@@ -3,12 +3,12 @@ using System.Text.RegularExpressions;
 namespace Pipeline.Processors.Retries.RabbitMq;
 
 /// <summary>
-/// RabbitMQ's <c>max_message_size</c>. The server reveals it only when it closes a channel because of a larger message.
-/// That publish fails, and its caller checks <see cref="RabbitMqPublisher.Fits"/> when it retries.
+/// Caches RabbitMQ's <c>max_message_size</c>. The server reports this limit only when it closes a channel because of an
+/// oversized message. That publish fails, and the caller checks <see cref="RabbitMqPublisher.Fits"/> on its retry.
 /// </summary>
 sealed partial class MessageSizeLimit(TimeProvider clock)
 {
-    /// <summary>The limit is forgotten after this time, because it may have been raised.</summary>
+    /// <summary>The cached limit expires, because an operator may raise the server's limit.</summary>
     static readonly TimeSpan CacheDuration = TimeSpan.FromMinutes(10);
 
     volatile ObservedLimit? _observed;

@@ -26,7 +26,7 @@ sealed class RabbitMqConnector(RabbitMqOptions options, TimeProvider clock)
         }
         catch (Exception e)
         {
-            // The abandoned attempt may still succeed. Its connection would then leak, because heartbeats keep it open.
+            // Close the connection if the abandoned attempt still succeeds, or heartbeats would keep it open forever.
             _ = DropWhenOpenedAsync(opening);
             if (e is OperationCanceledException && cancellationToken.IsCancellationRequested)
                 throw;

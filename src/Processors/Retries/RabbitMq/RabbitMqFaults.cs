@@ -1,8 +1,8 @@
 namespace Pipeline.Processors.Retries.RabbitMq;
 
 /// <summary>
-/// Thrown if RabbitMQ is unreachable, times out or rejects a publish. The messages may not be queued, and the publish
-/// can be retried.
+/// Thrown if RabbitMQ is unreachable, times out or rejects a publish. The messages might not have been queued, and the
+/// publish can be retried.
 /// </summary>
 public class RabbitMqUnavailableException(string message, Exception? inner = null) : Exception(message, inner);
 
@@ -10,7 +10,5 @@ public class RabbitMqUnavailableException(string message, Exception? inner = nul
 public sealed class MessageReturnedException(string exchange, string routingKey)
     : RabbitMqUnavailableException($"no queue is bound to exchange {exchange} with routing key {routingKey}");
 
-/// <summary>
-/// Thrown if an exchange or queue already exists with incompatible settings. An operator must fix it.
-/// </summary>
+/// <summary>Thrown if an exchange or queue exists with incompatible settings, which an operator must fix.</summary>
 public sealed class TopologyMismatchException(string message, Exception? inner = null) : Exception(message, inner);

@@ -18,16 +18,13 @@ sealed class RabbitMqNames(string prefix)
 
     public string WorkQueue(string consumer) => $"{WorkExchange}.{consumer}";
 
-    /// <summary>
-    /// Returns the name of the queue whose records are retried one at a time, because a process crashed while it held
-    /// them.
-    /// </summary>
+    /// <summary>Returns the name of the queue in which records are retried one at a time after a crash.</summary>
     public string IsolationQueue(string consumer) => $"{WorkExchange}.{IsolationRoutingKey(consumer)}";
 
     public static string IsolationRoutingKey(string consumer) => consumer + ".alone";
 
     /// <summary>
-    /// Returns the name of a retry queue and its exchange. It is a fanout exchange, so that the routing key can remain
+    /// Returns the name of a retry queue and its exchange. The exchange type is fanout, so the routing key can remain
     /// the consumer's name.
     /// </summary>
     public string RetryQueue(TimeSpan delay) =>

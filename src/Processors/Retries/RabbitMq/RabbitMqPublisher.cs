@@ -5,17 +5,13 @@ using RabbitMQ.Client.Exceptions;
 
 namespace Pipeline.Processors.Retries.RabbitMq;
 
-/// <summary>
-/// The failpoints in a publish to RabbitMQ: after the messages are sent, and after they are confirmed but before the
-/// call returns.
-/// </summary>
+/// <summary>The failpoints between sending messages to RabbitMQ and returning to the caller.</summary>
 public enum HandOverPoint
 {
     BeforeConfirm,
     AfterConfirm,
 }
 
-/// <summary>A message to publish.</summary>
 readonly record struct OutgoingMessage(
     string Exchange,
     string RoutingKey,
@@ -60,8 +56,8 @@ sealed class RabbitMqPublisher(
     public MessageSizeLimit SizeLimit { get; } = new(connector.Clock);
 
     /// <summary>
-    /// The last connection's <c>frame_max</c>, up to the default. A message that was written before the first connection
-    /// may exceed it. That publish fails, and its caller writes the message again.
+    /// The last connection's <c>frame_max</c>, capped at RabbitMQ's default. A message serialized before the first
+    /// connection may exceed this size. The publish then fails, and the caller serializes the message again.
     /// </summary>
     public int FrameBytes { get; private set; } = FailureMessage.DefaultFrameBytes;
 

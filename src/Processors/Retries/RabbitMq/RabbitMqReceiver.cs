@@ -7,8 +7,8 @@ using MassTransit.RabbitMqTransport;
 namespace Pipeline.Processors.Retries.RabbitMq;
 
 /// <param name="ExchangeType">
-/// The type of the exchange that MassTransit declares with the queue's name. It must match if that exchange is part of
-/// the topology. Otherwise the exchange is unused.
+/// The type of the exchange that MassTransit declares with the queue's name. If <see cref="RabbitMqTopology"/> declares
+/// the same exchange, both must use the same type. If not, the exchange is unused.
 /// </param>
 /// <param name="Prefetch">The number of messages to handle concurrently, or null for the configured value.</param>
 /// <param name="RepublishesRedeliveries">
@@ -46,9 +46,7 @@ sealed class RabbitMqReceiver(
 
     public RabbitMqNames Names => topology.Names;
 
-    /// <summary>
-    /// Receives messages until shutdown. Messages in progress may finish until the shutdown times out.
-    /// </summary>
+    /// <summary>Receives messages until shutdown. Running handlers may finish until the shutdown times out.</summary>
     /// <param name="handle">
     /// The message handler, which runs concurrently up to the prefetch count. Its token is cancelled when this process
     /// no longer owns the message.
@@ -89,9 +87,9 @@ sealed class RabbitMqReceiver(
     }
 
     /// <summary>
-    /// Republishes a redelivered message, and handles any other. It uses the default exchange, so that other
-    /// subscribers get no duplicate. If the publish fails, for example without write permission, the message is handled
-    /// directly.
+    /// Republishes the message if it was redelivered, and otherwise handles it. The copy goes through the default
+    /// exchange, so that other subscribers get no duplicate. If the publish fails, for example without write
+    /// permission, the message is handled directly.
     /// </summary>
     async Task RepublishOrHandleAsync(
         Delivery message,
@@ -99,7 +97,7 @@ sealed class RabbitMqReceiver(
         CancellationToken ownershipLost
     )
     {
-        // A shutdown waits for the confirmation. Otherwise both the copy and the original would stay in the queue.
+        // Wait for the confirm even during a shutdown. Otherwise both the copy and the original would stay queued.
         if (!message.IsRedelivered || !await TryRepublishAsync(message, ownershipLost))
             await handle(message, ownershipLost);
     }
@@ -300,8 +298,9 @@ sealed class RabbitMqReceiver(
             }
             catch when (stopping.IsCancellationRequested)
             {
-                // MassTransit is about to cancel the subscription, and doesn't report when it has. Until then, a
-                // returned message would come straight back, and every round would count towards its delivery limit.
+                // Delay the requeue until MassTransit has cancelled the subscription, which it doesn't signal.
+                // Otherwise the message would come straight back, and each round would count towards its delivery
+                // limit.
                 await Task.Delay(RetryDelay, context.CancellationToken);
                 throw;
             }

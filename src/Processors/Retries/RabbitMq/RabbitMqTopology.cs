@@ -5,8 +5,8 @@ namespace Pipeline.Processors.Retries.RabbitMq;
 
 /// <summary>
 /// Declares the exchanges and quorum queues for retries, long jobs and dead letters. A full queue rejects publishes
-/// instead of dropping messages, and dead-lettering is at-least-once. In a test with RabbitMQ's default (at-most-once)
-/// and a missing target, 100 of 100 confirmed messages were lost.
+/// instead of dropping messages. Dead-lettering is at-least-once, because RabbitMQ's default (at-most-once) lost 100 of
+/// 100 confirmed messages in a test with a missing dead-letter target.
 /// </summary>
 sealed class RabbitMqTopology(
     RabbitMqOptions options,
@@ -80,8 +80,8 @@ sealed class RabbitMqTopology(
             await DeclareExchangeAsync(channel, Names.JobsExchange, ExchangeType.Direct, null, cancellationToken);
         foreach (var (queue, consumer) in _jobs)
         {
-            // Crashes are tracked in the job's PostgreSQL row. The delivery count would be misleading, because a
-            // process also holds jobs that it hasn't started.
+            // Job queues have no delivery limit, because a crash also raises the delivery count of prefetched jobs that
+            // haven't started. Crashes are tracked in the job's PostgreSQL row instead.
             var arguments = CreateDeadLetterArguments(Names.DeadLetters);
             arguments["x-delivery-limit"] = NoDeliveryLimit;
             arguments["x-dead-letter-routing-key"] = consumer;
