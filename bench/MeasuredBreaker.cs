@@ -14,7 +14,7 @@ static class MeasuredBreaker
         new(
             dependency,
             new BreakerOptions(),
-            FailureClassifier.CountsForBreaker,
+            FailureClassifier.IsDependencyFailure,
             TimeProvider.System,
             new BreakerReport(Openings, NullLogger.Instance)
         );

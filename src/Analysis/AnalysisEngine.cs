@@ -36,7 +36,7 @@ sealed class AnalysisEngine(
         {
             var algorithm = registry.Choose(request).Description;
             if (LabelAlgorithms.MayTakeLong(request.Input))
-                return LabelAlgorithms.LongCost;
+                return LabelAlgorithms.LongRunningEstimate;
             return algorithm.Cost.Estimate(
                     request.Input is EventsInput events
                         ? StoredInputs.EstimateValueCount(events)
@@ -76,19 +76,13 @@ sealed class AnalysisEngine(
             // 2. Look for a cached result.
             var cacheSlot = cache.GetSlot(chosen, request, valueCount);
             if (await cacheSlot.FindAsync(cancellationToken) is { } cached)
-                return StoredOutcomes.Complete(
+                return StoredOutcomes.Enrich(
                     new AnalysisOutcome(cached, null, metadata with { Duration = timer.Elapsed, IsCached = true }),
                     chosen.Description
                 );
             // 3. If there is capacity, run the algorithm within the request's timeout.
             if (!runner.TryReserveSlot())
-                return StoredOutcomes.Complete(
-                    runner.OverloadedOutcome with
-                    {
-                        Metadata = metadata,
-                    },
-                    chosen.Description
-                );
+                return StoredOutcomes.Enrich(runner.OverloadedOutcome with { Metadata = metadata }, chosen.Description);
             var outcome = await runner.RunTracedAsync(chosen, request, metadata, timer.Remaining, cancellationToken);
             // 4. Cache the result. Faults aren't cached, because a retry may succeed.
             var elapsed = timer.Elapsed;
@@ -98,7 +92,7 @@ sealed class AnalysisEngine(
             // takes far longer than analyzing them.
             if (request.Input is not LabelSet && outcome.Fault is null or { Reason: AnalysisFaultCode.Timeout })
                 _costCorrections.Record(request.Algorithm, chosen.Description.Cost.Estimate(valueCount), elapsed);
-            return StoredOutcomes.Complete(
+            return StoredOutcomes.Enrich(
                 outcome with
                 {
                     Metadata = outcome.Metadata! with { Duration = elapsed },
@@ -139,7 +133,7 @@ sealed class AnalysisEngine(
             var loaded = await storedEvents.ReadAsync(request.Tenant, eventsInput, deadline.Token);
             // Schedules skip this check. Otherwise, each run for a project without events would be a dead letter.
             if (request.RequestId?.StartsWith(Topics.ScheduledRequests, StringComparison.Ordinal) != true)
-                await storedEvents.RequireKnownAsync(request.Tenant, eventsInput, deadline.Token);
+                await storedEvents.RequireKnownIdsAsync(request.Tenant, eventsInput, deadline.Token);
             return (request with { Input = loaded.Input }, loaded.Events);
         }
         catch (OperationCanceledException)

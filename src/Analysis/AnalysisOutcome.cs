@@ -56,11 +56,11 @@ sealed record AnalysedEvents(IReadOnlyList<string>? Rows, IReadOnlyList<string>?
     public IEnumerable<string> Texts => [.. Rows ?? [], .. Users ?? [], UserId ?? ""];
 
     /// <summary>The JSON size of the local dates and forecast times, which need no escaping.</summary>
-    public int DateBytes => JsonBytes(Dates, ForecastRows, ForecastDates);
+    public int DateBytes => CountJsonBytes(Dates, ForecastRows, ForecastDates);
 
-    public int IndexBytes => JsonBytes(IndexRows, IndexDates);
+    public int IndexBytes => CountJsonBytes(IndexRows, IndexDates);
 
-    static int JsonBytes(params IReadOnlyList<string>?[] lists) =>
+    static int CountJsonBytes(params IReadOnlyList<string>?[] lists) =>
         lists.Sum(texts => texts?.Sum(t => t.Length + 3) ?? 0);
 }
 
@@ -73,10 +73,10 @@ sealed record AnalysisOutcome(ReadOnlyMemory<byte> Result, AnalysisFault? Fault,
         new(default, new AnalysisFault(code, message, path), null);
 
     /// <summary>The JSON size of the timestamps of outliers among durations. It can exceed the result size.</summary>
-    public int DurationTimeBytes => Metadata?.Events is { Rows: null } events ? events.IndexBytes : 0;
+    public int OutlierTimestampBytes => Metadata?.Events is { Rows: null } events ? events.IndexBytes : 0;
 
     /// <summary>Removes the outliers' timestamps, so that a request at a size limit doesn't have to fail.</summary>
-    public AnalysisOutcome WithoutDurationTimes() =>
+    public AnalysisOutcome WithoutOutlierTimestamps() =>
         Metadata?.Events is { Rows: null } events
             ? this with
             {

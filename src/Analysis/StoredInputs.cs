@@ -37,7 +37,7 @@ sealed class StoredInputs(
         StringComparer.Ordinal
     );
 
-    public static IEnumerable<string> Metrics => MetricSelectors.Keys.Append(Durations).Append(UserFeatures);
+    public static IEnumerable<string> MetricNames => MetricSelectors.Keys.Append(Durations).Append(UserFeatures);
 
     /// <summary>The columns of the feature matrix, in order. These metrics distinguish working styles.</summary>
     static readonly string[] Features =
@@ -60,7 +60,7 @@ sealed class StoredInputs(
         {
             Durations => 10_000,
             UserFeatures => 100 * Features.Length,
-            _ => (long)Math.Min(BucketsMax, LengthOf(input) / LengthOf(ParseBucketUnit(input.Bucket))),
+            _ => (long)Math.Min(BucketsMax, EstimateLength(input) / EstimateLength(ParseBucketUnit(input.Bucket))),
         };
 
     /// <exception cref="AnalysisException">The input is invalid or too large, or PostgreSQL is unavailable.</exception>
@@ -104,7 +104,7 @@ sealed class StoredInputs(
     }
 
     /// <summary>Rejects unknown ids. A misspelled id would otherwise be analyzed as a series of zeros.</summary>
-    public async Task RequireKnownAsync(string tenant, EventsInput input, CancellationToken cancellationToken)
+    public async Task RequireKnownIdsAsync(string tenant, EventsInput input, CancellationToken cancellationToken)
     {
         if (input.ProjectId is { } project && !await IsKnownAsync(null, project))
             throw Invalid(
@@ -166,7 +166,7 @@ sealed class StoredInputs(
         if (!MetricSelectors.TryGetValue(input.Metric, out var selectMetric))
             throw Invalid(
                 "metric",
-                $"There is no metric {NearNames.Shown(input.Metric)}. Similar names: {string.Join(", ", NearNames.Like(input.Metric, Metrics).DefaultIfEmpty("none"))}. GET metrics/definitions lists them."
+                $"There is no metric {NearNames.Shown(input.Metric)}. Similar names: {string.Join(", ", NearNames.Like(input.Metric, MetricNames).DefaultIfEmpty("none"))}. GET metrics/definitions lists them."
             );
         var edges = GetBucketEdges(window.From, window.To, window.Unit!.Value, window.Zone);
         var result = await QueryAsync(
@@ -313,7 +313,7 @@ sealed class StoredInputs(
         : ZoneNames.TryFind(name, out var zone) ? zone
         : throw Invalid("tz", "tz must be an IANA time zone, such as Europe/Berlin.");
 
-    static TimeSpan LengthOf(BucketUnit unit) =>
+    static TimeSpan EstimateLength(BucketUnit unit) =>
         unit switch
         {
             BucketUnit.Hour => TimeSpan.FromHours(1),
@@ -322,7 +322,7 @@ sealed class StoredInputs(
             _ => TimeSpan.FromDays(1),
         };
 
-    static TimeSpan LengthOf(EventsInput input) =>
+    static TimeSpan EstimateLength(EventsInput input) =>
         input switch
         {
             { From: { } from, To: { } to } => to - from,

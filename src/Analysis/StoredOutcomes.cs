@@ -15,7 +15,7 @@ static class StoredOutcomes
     /// <summary>The result fields that hold indexes into the input.</summary>
     static readonly string[] IndexFields = ["indexes", "anomalies"];
 
-    public static AnalysisOutcome Complete(AnalysisOutcome outcome, AlgorithmDescription algorithm)
+    public static AnalysisOutcome Enrich(AnalysisOutcome outcome, AlgorithmDescription algorithm)
     {
         if (outcome.Metadata?.Events is not { } events)
             return outcome;

@@ -89,7 +89,7 @@ static class CommandLine
         root.Subcommands.Add(AnalysisJobCommands.CreateWorkers());
         root.Subcommands.Add(ConnectCommands.Create());
         root.Subcommands.Add(ImportCommand.Create());
-        root.Subcommands.Add(UploadCommands.Create());
+        root.Subcommands.Add(ImportHistoryCommands.Create());
         root.Subcommands.Add(LabelCommands.Create());
         root.Subcommands.Add(ExportCommand.Create());
         root.Subcommands.Add(BackupCommands.CreateBackup(settings));

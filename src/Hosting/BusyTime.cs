@@ -9,7 +9,7 @@ sealed class BusyTime(TimeProvider clock)
     readonly Lock _sync = new();
     long _updatedAt;
     double _seconds;
-    int _active;
+    int _activeCount;
 
     public double Seconds => Update(0);
 
@@ -20,13 +20,13 @@ sealed class BusyTime(TimeProvider clock)
         return new Activity(this);
     }
 
-    double Update(int change)
+    double Update(int activeDelta)
     {
         lock (_sync)
         {
             var now = clock.GetTimestamp();
-            _seconds += _active * clock.GetElapsedTime(_updatedAt, now).TotalSeconds;
-            (_updatedAt, _active) = (now, _active + change);
+            _seconds += _activeCount * clock.GetElapsedTime(_updatedAt, now).TotalSeconds;
+            (_updatedAt, _activeCount) = (now, _activeCount + activeDelta);
             return _seconds;
         }
     }

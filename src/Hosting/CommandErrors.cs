@@ -9,8 +9,8 @@ namespace Pipeline.Hosting;
 /// </summary>
 static class CommandErrors
 {
-    const int Failed = 1,
-        Unreachable = 3;
+    const int FailedExitCode = 1,
+        UnreachableExitCode = 3;
 
     const string DebugVariable = "PIPELINE_DEBUG";
 
@@ -40,7 +40,7 @@ static class CommandErrors
                 // Standard error is closed or full, so only the exit code reports the failure.
             }
             // A database error without a SQLSTATE comes from the client, and means that the server didn't respond.
-            return e is DbException { SqlState: null } || kafkaError is not null ? Unreachable : Failed;
+            return e is DbException { SqlState: null } || kafkaError is not null ? UnreachableExitCode : FailedExitCode;
         }
     }
 

@@ -33,18 +33,18 @@ public sealed class GracefulStop(
     IServiceProvider services
 ) : IHostedLifecycleService, IDisposable
 {
-    readonly CancellationTokenSource _refusing = new(),
-        _abandoning = new();
+    readonly CancellationTokenSource _rejectNewWork = new(),
+        _abandonWork = new();
     ITimer? _budgetTimer;
 
     /// <summary>
     /// Canceled after the delay, when the host stops accepting work. All consumers use this token to stop concurrently.
     /// If they stopped in sequence, each could take the full time budget.
     /// </summary>
-    public CancellationToken Refusing => _refusing.Token;
+    public CancellationToken Refusing => _rejectNewWork.Token;
 
     /// <summary>Canceled when the time budget runs out and work in progress must be abandoned.</summary>
-    public CancellationToken Abandoning => _abandoning.Token;
+    public CancellationToken Abandoning => _abandonWork.Token;
 
     public StopTokens Tokens => new(Refusing, Abandoning);
 
@@ -60,8 +60,8 @@ public sealed class GracefulStop(
         // The readiness check reads ApplicationStopping, which isn't set yet unless a signal started the shutdown.
         lifetime.StopApplication();
         await Task.Delay(times.Delay, clock, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        _budgetTimer = clock.CreateTimer(_ => _abandoning.Cancel(), null, times.Budget, Timeout.InfiniteTimeSpan);
-        await _refusing.CancelAsync();
+        _budgetTimer = clock.CreateTimer(_ => _abandonWork.Cancel(), null, times.Budget, Timeout.InfiniteTimeSpan);
+        await _rejectNewWork.CancelAsync();
         // Don't await these calls: the host later calls StopAsync again and awaits it. Task.Run prevents a blocking
         // service from delaying the others.
         foreach (var worker in services.GetServices<IHostedService>().OfType<IUpkeep>())
@@ -93,8 +93,8 @@ public sealed class GracefulStop(
     public void Dispose()
     {
         _budgetTimer?.Dispose();
-        _refusing.Dispose();
-        _abandoning.Dispose();
+        _rejectNewWork.Dispose();
+        _abandonWork.Dispose();
     }
 }
 

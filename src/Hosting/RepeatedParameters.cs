@@ -7,9 +7,9 @@ namespace Pipeline.Hosting;
 static class RepeatedParameters
 {
     public static void RejectRepeatedParameters(this WebApplication app) =>
-        app.Use((http, next) => FirstRepeated(http) is { } name ? RejectAsync(http, name) : next(http));
+        app.Use((http, next) => FindRepeatedName(http) is { } name ? RejectAsync(http, name) : next(http));
 
-    static string? FirstRepeated(HttpContext http)
+    static string? FindRepeatedName(HttpContext http)
     {
         if (!http.Request.QueryString.HasValue || http.GetEndpoint() is null || IsFloat64Analysis(http.Request))
             return null;

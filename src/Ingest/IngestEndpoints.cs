@@ -57,16 +57,16 @@ static class IngestEndpoints
         // Accept any origin. A page that uses sendBeacon never sees a rejection, so it would lose events unnoticed.
         events.MapGroup("").AcceptsAnyOrigin().MapEvents();
         api.MapGroup("").Needs(Scope.Analyses).AddEndpointFilter<KeyRateLimiter.AnalysisFilter>().MapEngines();
-        var strict = api.MapGroup("").CheckQuery();
-        strict.MapGroup("").Needs(Scope.Analyses).AddEndpointFilter<KeyRateLimiter.AnalysisFilter>().MapJobs();
+        var strictQueryApi = api.MapGroup("").CheckQuery();
+        strictQueryApi.MapGroup("").Needs(Scope.Analyses).AddEndpointFilter<KeyRateLimiter.AnalysisFilter>().MapJobs();
         var hasOperations = options.Operations ?? auth.IsOn;
         api.MapFeatures(hasOperations);
-        strict.MapIdentity(auth, hasOperations);
+        strictQueryApi.MapIdentity(auth, hasOperations);
         if (hasOperations)
-            MapOperations(api, strict, auth);
+            MapOperations(api, strictQueryApi, auth);
     }
 
-    static void MapOperations(RouteGroupBuilder api, RouteGroupBuilder strict, AuthOptions auth)
+    static void MapOperations(RouteGroupBuilder api, RouteGroupBuilder strictQueryApi, AuthOptions auth)
     {
         var (anyTenant, allTenants) = api.MapOperations(auth);
         anyTenant.MapJobMonitor();
@@ -75,6 +75,6 @@ static class IngestEndpoints
         allTenants.MapTopics();
         allTenants.MapStatus();
         // Not audited, so the result cache can be cleared while PostgreSQL is unavailable.
-        strict.MapGroup("ops").Needs(Scope.Operations, forAllTenants: true).MapCache();
+        strictQueryApi.MapGroup("ops").Needs(Scope.Operations, forAllTenants: true).MapCache();
     }
 }

@@ -71,7 +71,7 @@ static class IngestHost
         var services = builder.Services;
         services.AddIngestOptions();
         services.AddSingleton(TimeProvider.System);
-        services.AddPostgres("pipeline-ingest", needsSessions: false);
+        services.AddPostgres("pipeline-ingest", needsSessionState: false);
         services.AddQueryPool();
         builder.AddAccess(KeySources.Of);
         services.AddLimits();
@@ -85,7 +85,7 @@ static class IngestHost
         services.AddSingleton<IJobProducer, KafkaJobProducer>().AddSingleton<IJobRecordReader, KafkaJobRecordReader>();
         services.AddSingleton(AllFeatures.Catalog).AddFeatures(builder.Configuration);
         services.AddSingleton<IImportPublisher, ImportPublisher>();
-        services.AddSingleton<IEventsTopic, EventsTopicEnds>();
+        services.AddSingleton<IEventsTopic, EventsTopicEndOffsetReader>();
         services.AddHealth();
         services.AddStatus();
         services.AddAdvisor(IngestSnapshots.Describe);

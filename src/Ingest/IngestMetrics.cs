@@ -107,7 +107,7 @@ sealed class IngestMetrics
         CreateInFlightGauges(meter, budget, byteLimiter);
         meter.CreateObservableGauge(
             "pipeline_ingest_flooding_tenants",
-            () => floods.Floods.Count(),
+            () => floods.ActiveFloods.Count(),
             description: "Tenants whose events become dead letters faster than their quota allows."
         );
     }
@@ -169,14 +169,14 @@ sealed class IngestMetrics
         CountEvents("retry", retry);
         CountEvents("rejected", batch.Count - accepted - retry);
         // Skip the client's drop count if any event must be retried, because the resent batch repeats the count.
-        if (retry == 0 && batch.ClientDropped > 0)
+        if (retry == 0 && batch.ClientDropCount > 0)
             _counts.AddClientDrops(
                 tenant,
                 // Some clients use the same id for every batch, so only a UUID is trusted to be unique.
                 Guid.TryParse(batch.BatchId, out var id)
                     ? id
                     : EventIdentity.FromBatch(batch.BatchId!, 0, batch.RedactedDigest ?? batch.Body),
-                batch.ClientDropped
+                batch.ClientDropCount
             );
         foreach (var code in batch.Warnings.BatchLevelCodes)
             _counts.Add(tenant, IngestCount.Reinterpreted, code, 1);

@@ -50,7 +50,7 @@ public static class LinearRegression
         ReadOnlySpan<double> y,
         bool intercept,
         NanPolicy nan,
-        Span<double> rented,
+        Span<double> matrix,
         Span<double> coefficients,
         Span<double> errors,
         CancellationToken cancellationToken
@@ -60,29 +60,29 @@ public static class LinearRegression
             parameters = coefficients.Length,
             firstPredictor = intercept ? 1 : 0;
         if (intercept)
-            rented[..length].Fill(1);
+            matrix[..length].Fill(1);
         for (var i = 0; i < columns.Length; i++)
-            columns[i].Span.CopyTo(rented[((firstPredictor + i) * length)..]);
-        y.CopyTo(rented[(parameters * length)..]);
-        var error = Rows.Keep(rented, length, parameters + 1, nan, out var rows);
+            columns[i].Span.CopyTo(matrix[((firstPredictor + i) * length)..]);
+        y.CopyTo(matrix[(parameters * length)..]);
+        var error = Rows.Keep(matrix, length, parameters + 1, nan, out var rows);
         if (error.Fault != KernelFault.None)
             return error;
         if (rows < parameters)
             return KernelError.TooFew(parameters, rows);
         // Close the gaps between the columns before the check, because they may hold NaNs from omitted rows.
         for (var i = 1; i <= parameters; i++)
-            rented.Slice(i * length, rows).CopyTo(rented[(i * rows)..]);
-        if (!NotFinite.AllFinite(rented[..(rows * (parameters + 1))]))
+            matrix.Slice(i * length, rows).CopyTo(matrix[(i * rows)..]);
+        if (!NotFinite.AllFinite(matrix[..(rows * (parameters + 1))]))
         {
             coefficients.Fill(double.NaN);
             errors.Fill(double.NaN);
             return new RegressionFigures(rows, parameters, double.NaN, double.NaN);
         }
-        return Fit(rented, rows, intercept, coefficients, errors, cancellationToken);
+        return Fit(matrix, rows, intercept, coefficients, errors, cancellationToken);
     }
 
     static Outcome<RegressionFigures> Fit(
-        Span<double> rented,
+        Span<double> matrix,
         int rows,
         bool intercept,
         Span<double> coefficients,
@@ -91,11 +91,11 @@ public static class LinearRegression
     )
     {
         var parameters = coefficients.Length;
-        Span<double> a = rented[..(rows * parameters)],
-            y = rented.Slice(rows * parameters, rows);
+        Span<double> a = matrix[..(rows * parameters)],
+            y = matrix.Slice(rows * parameters, rows);
         var exponents = ArrayPool<int>.Shared.Rent(parameters + 1);
         for (var i = 0; i <= parameters; i++)
-            exponents[i] = Scale(rented.Slice(i * rows, rows));
+            exponents[i] = Scale(matrix.Slice(i * rows, rows));
         var residuals = ArrayPool<double>.Shared.Rent(rows);
         var r = residuals.AsSpan(0, rows);
         var dependentColumn = LeastSquares.Solve(a, y, rows, coefficients, r, errors, cancellationToken);

@@ -100,7 +100,7 @@ public sealed class KafkaOptions : IValidatableObject
     /// Returns the topics that a process with these roles creates and monitors. The names are distinct, because
     /// librdkafka crashes the process if a request creates the same topic twice.
     /// </summary>
-    public IReadOnlyList<string> NamesFor(IReadOnlySet<string> roles) =>
+    public IReadOnlyList<string> GetRequiredTopics(IReadOnlySet<string> roles) =>
         [
             .. Events
                 .Select(t => t.Name)
@@ -114,7 +114,7 @@ public sealed class KafkaOptions : IValidatableObject
         ];
 
     /// <summary>Returns the admin client's configuration. Its metadata requests must not auto-create topics.</summary>
-    public AdminClientConfig Admin() =>
+    public AdminClientConfig CreateAdminConfig() =>
         new AdminClientConfig(ClientSettings.Asking(Client))
         {
             BootstrapServers = BootstrapServers,
@@ -131,7 +131,7 @@ public sealed class KafkaOptions : IValidatableObject
     /// for 128 KiB per fetch. Otherwise it responds as soon as it has one record. At 10,000 events per second, such
     /// small fetches were a quarter of the broker's work and a seventh of the processor's.
     /// </param>
-    public ConsumerConfig Consumer(string consumer, TimeSpan linger) =>
+    public ConsumerConfig CreateConsumerConfig(string consumer, TimeSpan linger) =>
         new ConsumerConfig(ClientSettings.Named(Client))
         {
             BootstrapServers = BootstrapServers,
@@ -170,10 +170,10 @@ public sealed class KafkaOptions : IValidatableObject
     {
         if (Client.Count == 0)
             yield break;
-        var consumer = Consumer(Roles.EventsPostgres, TimeSpan.Zero);
+        var consumer = CreateConsumerConfig(Roles.EventsPostgres, TimeSpan.Zero);
         foreach (var conflict in ClientOverrides.GetErrors(Client, consumer, TopicProducer.CreateConfig(this)))
             yield return new ValidationResult(conflict, [nameof(Client)]);
-        if ((ClientSettings.Error(Admin()) ?? ClientSettings.Error(consumer)) is { } error)
+        if ((ClientSettings.Error(CreateAdminConfig()) ?? ClientSettings.Error(consumer)) is { } error)
             yield return new ValidationResult($"The Kafka client rejects these settings: {error}", [nameof(Client)]);
     }
 }

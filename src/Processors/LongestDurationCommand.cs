@@ -17,7 +17,7 @@ static class LongestDurationCommand
 
     public static async Task<int> RunAsync(NpgsqlDataSource database, string[] arguments)
     {
-        var limit = new LongestDuration(database);
+        var limit = new MaxDurationStore(database);
         if (arguments.Length == 0)
         {
             Console.WriteLine($"longest counted duration: {await limit.ReadAsync(CancellationToken.None)}");
@@ -28,12 +28,12 @@ static class LongestDurationCommand
             // 05:00 could be meant as minutes or as hours.
             || arguments[0].Count(':') == 1
             || Durations.Parse(arguments[0]) is not { } longest
-            || longest < LongestDuration.Min
-            || longest > LongestDuration.Max
+            || longest < MaxDurationStore.Min
+            || longest > MaxDurationStore.Max
         )
         {
             Console.Error.WriteLine(
-                $"usage: --longest-duration [DURATION], such as 2h or 02:00:00, from {LongestDuration.Min} to {LongestDuration.Max}"
+                $"usage: --longest-duration [DURATION], such as 2h or 02:00:00, from {MaxDurationStore.Min} to {MaxDurationStore.Max}"
             );
             return 2;
         }

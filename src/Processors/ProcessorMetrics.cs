@@ -300,7 +300,7 @@ sealed class ProcessorMetrics
     public void Observe(FloodReporter floods) =>
         _meter.CreateObservableGauge(
             "pipeline_process_flooding_tenants",
-            () => floods.Flooding.Count,
+            () => floods.Floods.Count,
             description: "Tenants whose events become dead letters faster than their quota allows."
         );
 

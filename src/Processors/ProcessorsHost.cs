@@ -105,8 +105,8 @@ static class ProcessorsHost
         services.AddRetentionStatus();
         services.AddSingleton(TimeProvider.System).TryAddSingleton<Failpoints>();
         services.AddSingleton<ProcessorMetrics>().AddSingleton<JobMetrics>().AddSingleton<RetryMetrics>();
-        services.AddBreakers(FailureClassifier.CountsForBreaker);
-        services.AddPostgres("pipeline-processors", needsSessions: true);
+        services.AddBreakers(FailureClassifier.IsDependencyFailure);
+        services.AddPostgres("pipeline-processors", needsSessionState: true);
         services.AddArea<AuditOptions>(AuditOptions.Section);
         services.AddSingleton<KeyStore>().AddSingleton<AuditKeys>().AddSingleton<AuditLog>();
         builder.AddAccess(KeySources.Of);

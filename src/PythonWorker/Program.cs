@@ -20,7 +20,7 @@ using var file = new FileStream(
     FileAccess.ReadWrite,
     FileShare.ReadWrite | FileShare.Delete
 );
-using var mapped = MemoryMappedFile.CreateFromFile(
+using var mappedFile = MemoryMappedFile.CreateFromFile(
     file,
     null,
     0,
@@ -28,7 +28,7 @@ using var mapped = MemoryMappedFile.CreateFromFile(
     HandleInheritability.None,
     leaveOpen: false
 );
-using var view = mapped.CreateViewAccessor();
+using var view = mappedFile.CreateViewAccessor();
 
 // The interpreter's path determines which virtual environment and packages Python uses.
 Runtime.PythonDLL = options["--library"];

@@ -34,7 +34,7 @@ public sealed class ConfigurationTests
             RequestTopics = [new() { Name = "a" }, new() { Name = "b" }],
             ResultsTopic = "b",
         };
-        Assert.Equal(["a", "b"], options.NamesFor(new HashSet<string> { Roles.Analysis }));
+        Assert.Equal(["a", "b"], options.GetRequiredTopics(new HashSet<string> { Roles.Analysis }));
     }
 
     [Fact]
@@ -196,7 +196,7 @@ public sealed class ConfigurationTests
                 ["security.protocol"] = "ssl",
             },
         };
-        var consumer = options.Consumer("events-postgres", TimeSpan.FromMilliseconds(50));
+        var consumer = options.CreateConsumerConfig("events-postgres", TimeSpan.FromMilliseconds(50));
         Assert.Equal(
             (
                 false,
@@ -236,7 +236,7 @@ public sealed class ConfigurationTests
             },
         };
         Assert.Empty(options.Validate(new ValidationContext(options)));
-        Assert.Equal(7, options.Consumer("any", TimeSpan.Zero).FetchMinBytes);
+        Assert.Equal(7, options.CreateConsumerConfig("any", TimeSpan.Zero).FetchMinBytes);
         Assert.Equal("none", Processors.AnalysisJobs.TopicProducer.CreateConfig(options).Get("compression.type"));
     }
 
@@ -263,7 +263,10 @@ public sealed class ConfigurationTests
     ]
     public void The_broker_waits_for_company_where_batches_do_and_no_longer(int lingerMs, int minBytes, int waitMs)
     {
-        var consumer = new KafkaOptions { BootstrapServers = "b" }.Consumer("any", TimeSpan.FromMilliseconds(lingerMs));
+        var consumer = new KafkaOptions { BootstrapServers = "b" }.CreateConsumerConfig(
+            "any",
+            TimeSpan.FromMilliseconds(lingerMs)
+        );
         Assert.Equal((minBytes, waitMs), (consumer.FetchMinBytes, consumer.FetchWaitMaxMs));
     }
 

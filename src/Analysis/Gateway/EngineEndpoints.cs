@@ -12,7 +12,7 @@ namespace Pipeline.Analysis.Gateway;
 static class EngineEndpoints
 {
     /// <summary>The memory reserved for the buffers of a streamed body, including Kestrel's.</summary>
-    const long StreamBytes = 1024 * 1024;
+    const long StreamBufferBytes = 1024 * 1024;
 
     static Problem NotConfigured =>
         new(
@@ -119,7 +119,7 @@ static class EngineEndpoints
             ).WriteAsync(http);
         else if (http.Request.ContentLength > options.Float64BytesMax)
             await body.TooLarge.WriteAsync(http);
-        else if (!engines.Budget.TryReserve(StreamBytes))
+        else if (!engines.Budget.TryReserve(StreamBufferBytes))
             await new Problem(503, "overloaded", "Ingest is handling too much analysis data. Retry the request later.")
             {
                 RetryAfter = TimeSpan.FromSeconds(1),
@@ -131,7 +131,7 @@ static class EngineEndpoints
             }
             finally
             {
-                engines.Budget.Release(StreamBytes);
+                engines.Budget.Release(StreamBufferBytes);
             }
     }
 

@@ -66,22 +66,22 @@ sealed class IncomingMessage(PipeReader body, int bytesMax, InFlightBytes budget
     /// <summary>Reserves memory for the total number of bytes that have been decompressed so far.</summary>
     public void ReserveDecompressed(long bytes) => Reserve(bytes, _wireBytes + bytes);
 
-    /// <param name="length">The size of the message, either as sent or after decompression.</param>
-    /// <param name="bytes">The total memory that the message uses.</param>
-    void Reserve(long length, long bytes)
+    /// <param name="messageBytes">The size of the message, either as sent or after decompression.</param>
+    /// <param name="memoryBytes">The total memory that the message uses.</param>
+    void Reserve(long messageBytes, long memoryBytes)
     {
-        if (length > bytesMax)
+        if (messageBytes > bytesMax)
             throw new RpcException(
                 new Status(StatusCode.ResourceExhausted, $"The message is larger than the limit of {bytesMax} bytes.")
             );
-        if (bytes <= Math.Max(_reservedBytes, ReservationThresholdBytes))
+        if (memoryBytes <= Math.Max(_reservedBytes, ReservationThresholdBytes))
             return;
-        if (!budget.TryReserve(bytes - _reservedBytes))
+        if (!budget.TryReserve(memoryBytes - _reservedBytes))
             throw RetryableStatus.CreateException(
                 StatusCode.ResourceExhausted,
                 $"The engine is already processing its limit of {budget.Max} bytes. Retry later."
             );
-        _reservedBytes = bytes;
+        _reservedBytes = memoryBytes;
     }
 
     public override bool TryRead(out ReadResult result) => body.TryRead(out result);

@@ -129,10 +129,10 @@ static class AnalysisEndpoints
                     {
                         responses[i] = await ExecuteAsync(engine, tenant, body[requests[i]], cancellationToken);
                         if (
-                            Interlocked.Add(ref timestampBytes, responses[i].Item2.DurationTimeBytes)
+                            Interlocked.Add(ref timestampBytes, responses[i].Item2.OutlierTimestampBytes)
                             > MaxBatchTimestampBytes
                         )
-                            responses[i].Item2 = responses[i].Item2.WithoutDurationTimes();
+                            responses[i].Item2 = responses[i].Item2.WithoutOutlierTimestamps();
                         // Limit the total, because even small requests can have large results.
                         if (Interlocked.Add(ref resultBytes, responses[i].Item2.Result.Length) > MaxBatchResultBytes)
                             responses[i].Item2 = AnalysisOutcome.Failed(

@@ -11,7 +11,7 @@ sealed record Float64Request(AnalysisRequest Request, IReadOnlyList<string>? Col
 {
     public const string ContentType = "application/x-float64";
 
-    static readonly string[] Known = ["algorithm", "parameters", "columns", "options", "request_id"];
+    static readonly string[] KnownParameters = ["algorithm", "parameters", "columns", "options", "request_id"];
 
     public int ColumnCount => Columns?.Count ?? 1;
 
@@ -22,12 +22,12 @@ sealed record Float64Request(AnalysisRequest Request, IReadOnlyList<string>? Col
     public static Float64Request Read(IQueryCollection query)
     {
         foreach (var (name, values) in query)
-            if (!Known.Contains(name) || values.Count != 1)
+            if (!KnownParameters.Contains(name) || values.Count != 1)
                 throw Invalid(
                     name,
-                    Known.Contains(name)
+                    KnownParameters.Contains(name)
                         ? "This parameter is given twice."
-                        : $"Unknown parameter. Valid parameters: {string.Join(", ", Known)}."
+                        : $"Unknown parameter. Valid parameters: {string.Join(", ", KnownParameters)}."
                 );
         // Reuse the JSON reader, so that errors have the same codes and paths.
         return AnalysisRequestReader.Read(ToJson(query), out var request) is { } fault

@@ -15,9 +15,10 @@ readonly record struct JsonBodyLimit(int BytesMax, long InFlightBytesMax)
         + $"A single valid request with input.labels may have {BytesMaxWithLabels} bytes.";
 
     /// <param name="body">At most <see cref="BytesMaxWithLabels"/> bytes.</param>
-    public bool Allows(ReadOnlySpan<byte> body) => body.Length <= BytesMax || HasLabels(body, body.Length - BytesMax);
+    public bool Allows(ReadOnlySpan<byte> body) =>
+        body.Length <= BytesMax || HasLabelsOfAtLeast(body, body.Length - BytesMax);
 
-    static bool HasLabels(ReadOnlySpan<byte> body, int bytesMin)
+    static bool HasLabelsOfAtLeast(ReadOnlySpan<byte> body, int minBytes)
     {
         var reader = new Utf8JsonReader(body);
         try
@@ -28,7 +29,7 @@ readonly record struct JsonBodyLimit(int BytesMax, long InFlightBytesMax)
                 || !TryMoveToProperty(ref reader, "labels"u8)
             )
                 return false;
-            var (end, depth) = (reader.BytesConsumed + bytesMin, reader.CurrentDepth);
+            var (end, depth) = (reader.BytesConsumed + minBytes, reader.CurrentDepth);
             while (reader.Read() && reader.CurrentDepth > depth)
                 if (reader.BytesConsumed >= end)
                     return true;

@@ -18,7 +18,7 @@ sealed class JobCleanupWorker(
     /// </summary>
     static readonly TimeSpan OverdueAfter = TimeSpan.FromHours(6);
 
-    public long Overdue { get; private set; }
+    public long OverdueCount { get; private set; }
 
     protected override TimeSpan Interval => settings.KeepingInterval;
 
@@ -35,6 +35,6 @@ sealed class JobCleanupWorker(
             Logger.UnreadJobsAbandoned(lost);
         while (await results.DeleteFinishedAsync(settings.TasksFor, cancellationToken) is > 0 and var deleted)
             Logger.OldJobsDeleted(deleted);
-        Overdue = await results.CountOverdueAsync(OverdueAfter, settings.TasksFor, cancellationToken);
+        OverdueCount = await results.CountOverdueAsync(OverdueAfter, settings.TasksFor, cancellationToken);
     }
 }

@@ -158,7 +158,7 @@ sealed class JobExecutionStore(NpgsqlDataSource database, string owner, TimeSpan
     /// <summary>Inserts missing rows and decides what to do with each request. The ids must be distinct.</summary>
     /// <param name="jobs"><c>RunsNow</c> is false for a job that will wait in a queue.</param>
     public async Task<Admission[]> AdmitAsync(
-        IReadOnlyList<(NewJob Job, bool Runs)> jobs,
+        IReadOnlyList<(NewJob Job, bool RunsNow)> jobs,
         CancellationToken cancellationToken
     )
     {
@@ -181,7 +181,7 @@ sealed class JobExecutionStore(NpgsqlDataSource database, string owner, TimeSpan
                         digests = batch.Column(j => j.Job.Digest),
                         algorithms = batch.Column(j => j.Job.Algorithm),
                         priorities = batch.Column(j => (short)j.Job.Priority),
-                        runs = batch.Column(j => j.Runs),
+                        runs = batch.Column(j => j.RunsNow),
                         owner,
                         leaseDuration,
                         loggedAt = batch.Column(j => j.Job.LoggedAt?.ToUniversalTime()),

@@ -19,8 +19,8 @@ static class JobLimits
         var bytes =
             outcome.Result.Length
             + (events is null ? 0 : events.Texts.Sum(t => (6L * t.Length) + 3) + events.DateBytes);
-        if (bytes + outcome.DurationTimeBytes > MaxResultBytes)
-            outcome = outcome.WithoutDurationTimes();
+        if (bytes + outcome.OutlierTimestampBytes > MaxResultBytes)
+            outcome = outcome.WithoutOutlierTimestamps();
         return bytes <= MaxResultBytes
             ? outcome
             : AnalysisOutcome.Failed(

@@ -69,7 +69,7 @@ static class LabelAlgorithms
         ),
     ];
 
-    public static readonly TimeSpan LongCost = TimeSpan.FromSeconds(5);
+    public static readonly TimeSpan LongRunningEstimate = TimeSpan.FromSeconds(5);
 
     /// <summary>
     /// Returns true for stored labels, whose number is unknown until they are read, and for many regions, because the

@@ -22,10 +22,10 @@ sealed record LabelSet(
     {
         var choices = new ChoiceClasses();
         var regionSets = asRegions ? input.Answers.Select(answer => RegionSet.Create(answer.Regions)).ToList() : [];
-        int[] numbers = asRegions
+        int[] answerNumbers = asRegions
             ? [.. regionSets.Select((set, number) => set.IsComparable ? number : NoAnswer)]
             : [.. input.Answers.Select(answer => choices.Add(answer.Choices))];
-        var classes = asRegions ? [] : choices.Renumber(numbers);
+        var classes = asRegions ? [] : choices.Renumber(answerNumbers);
 
         var (workers, answers) = (new int[input.Rows.Length], new int[input.Rows.Length]);
         var (starts, tasks) = (new List<int>(input.Tasks.Count + 1), new List<string>(input.Tasks.Count));
@@ -34,18 +34,18 @@ sealed record LabelSet(
         foreach (var (task, worker, answer) in SortByTaskLatestFirst(input))
         {
             // An empty list of choices doesn't count as a label, so it doesn't replace an earlier one.
-            if (lastTaskOfWorker[worker] == task || (!asRegions && numbers[answer] == NoAnswer))
+            if (lastTaskOfWorker[worker] == task || (!asRegions && answerNumbers[answer] == NoAnswer))
                 continue;
             lastTaskOfWorker[worker] = task;
             notCompared += asRegions ? regionSets[answer].NotCompared : 0;
-            if (numbers[answer] == NoAnswer)
+            if (answerNumbers[answer] == NoAnswer)
                 continue;
             if (task != lastTask)
             {
                 starts.Add(count);
                 tasks.Add(input.Tasks[lastTask = task]);
             }
-            (workers[count], answers[count]) = (worker, numbers[answer]);
+            (workers[count], answers[count]) = (worker, answerNumbers[answer]);
             count++;
         }
         Array.Resize(ref workers, count);

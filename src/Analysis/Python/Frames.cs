@@ -147,7 +147,7 @@ sealed record Reply
 sealed record ReplyArray(int[] Shape, long At);
 
 /// <summary>The zygote's report that a worker was forked or has exited. An exit has a code or a signal.</summary>
-sealed record ZygoteNews(int Worker, int? Code, int? Signal, string? Output);
+sealed record ZygoteNotification(int Worker, int? Code, int? Signal, string? Output);
 
 /// <summary>The handshake message of the zygote or an embedded worker.</summary>
 sealed record PythonHello(
@@ -162,6 +162,6 @@ sealed record PythonHello(
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower)]
 [JsonSerializable(typeof(Reply))]
-[JsonSerializable(typeof(ZygoteNews))]
+[JsonSerializable(typeof(ZygoteNotification))]
 [JsonSerializable(typeof(PythonHello))]
 sealed partial class FrameJson : JsonSerializerContext;

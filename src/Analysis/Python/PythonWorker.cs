@@ -19,13 +19,13 @@ sealed class PythonWorker(int id, Socket socket, SharedMemory memory, IWorkerPro
     readonly long _startTimestamp = clock.GetTimestamp();
     byte[] _buffer = new byte[80 * 1024];
     int _bufferedBytes;
-    long _calls;
+    long _callCount;
 
     public int Id => id;
 
     public int? ProcessId => process.ProcessId;
 
-    public long Calls => _calls;
+    public long CallCount => _callCount;
 
     public TimeSpan Age => clock.GetElapsedTime(_startTimestamp);
 
@@ -149,7 +149,7 @@ sealed class PythonWorker(int id, Socket socket, SharedMemory memory, IWorkerPro
         Action<Reply>? onReply = null
     )
     {
-        var id = ++_calls;
+        var id = ++_callCount;
         RetireReason = "call";
         using var deadline = new CancellationTokenSource(timeout, clock);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
@@ -320,7 +320,7 @@ sealed class PythonWorker(int id, Socket socket, SharedMemory memory, IWorkerPro
     }
 
     /// <summary>Whether the worker started its latest call. If it didn't, another worker can run the call.</summary>
-    public bool HasStartedLastCall => memory.LastStartedCall == _calls;
+    public bool HasStartedLastCall => memory.LastStartedCall == _callCount;
 
     PythonOutcome Failed(PythonErrorCode code, string message) =>
         PythonOutcome.Failed(code, message) with

@@ -146,7 +146,7 @@ sealed class WorkerPool(PythonOptions options, TimeProvider clock, ILogger log)
         var reason = worker.RetireReason
             ?? (
                 worker.Generation != Volatile.Read(ref _generation) ? "renewed"
-                : worker.Calls >= options.PythonWorkerCallsMax ? "calls"
+                : worker.CallCount >= options.PythonWorkerCallsMax ? "calls"
                 : worker.Age >= options.PythonWorkerAgeMax ? "age"
                 : worker.ResidentBytes >= options.PythonWorkerResidentBytesMax ? "memory"
                 : null

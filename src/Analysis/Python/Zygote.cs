@@ -193,7 +193,7 @@ sealed class Zygote : IWorkerSource
             hello.TrySetResult(JsonSerializer.Deserialize(json, FrameJson.Default.PythonHello)!);
             return;
         }
-        var notification = JsonSerializer.Deserialize(json, FrameJson.Default.ZygoteNews)!;
+        var notification = JsonSerializer.Deserialize(json, FrameJson.Default.ZygoteNotification)!;
         if (type == FrameType.Forked)
             OnWorkerForked(notification.Worker);
         else if (type == FrameType.Exited && _workerExits.TryRemove(notification.Worker, out var exit))

@@ -11,7 +11,7 @@ namespace Pipeline.Analysis.Replays;
 /// </summary>
 sealed class JobReplayEngine(
     AlgorithmRegistry registry,
-    AlgorithmRunner runs,
+    AlgorithmRunner runner,
     PythonEngine python,
     StoredInputs stored,
     TimeProvider clock,
@@ -32,7 +32,7 @@ sealed class JobReplayEngine(
 
     readonly AnalysisEngine _engine = new(
         registry,
-        runs,
+        runner,
         new TieredResultCache(new ResultCache(new AnalysisSettings { CacheBytesMax = 0 }, clock)),
         stored,
         labels: labels
@@ -90,7 +90,7 @@ sealed class JobReplayEngine(
     async Task WaitForIdleAsync(CancellationToken cancellationToken)
     {
         var started = clock.GetTimestamp();
-        while (runs.Running > 0 && clock.GetElapsedTime(started) < IdleTimeout)
+        while (runner.Running > 0 && clock.GetElapsedTime(started) < IdleTimeout)
             await Task.Delay(PollInterval, clock, cancellationToken);
     }
 
@@ -107,7 +107,7 @@ sealed class JobReplayEngine(
             && !preemption.IsCancellationRequested
             && await Task.WhenAny(run, Task.Delay(PollInterval, clock, cancellationToken)) != run
         )
-            if (python.Pool.Waiting > 0 || runs.Running > Environment.ProcessorCount)
+            if (python.Pool.Waiting > 0 || runner.Running > Environment.ProcessorCount)
                 await preemption.CancelAsync();
         try
         {

@@ -17,7 +17,7 @@ sealed class ReplayedJobStore(NpgsqlDataSource database)
         LEFT JOIN control.scheduled_runs s USING (tenant, request_id)
         """;
 
-    const string CountSql = """
+    const string IncrementCountsSql = """
         UPDATE control.request_replays SET executed = executed + 1, kept_bytes = kept_bytes + $3
         WHERE name = $1 AND owner = $2 AND state = 'running'
         """;
@@ -79,7 +79,7 @@ sealed class ReplayedJobStore(NpgsqlDataSource database)
         await using var session = await database.OpenConnectionAsync(cancellationToken);
         await using var transaction = await session.BeginTransactionAsync(cancellationToken);
         // 1. Count the outcome. This fails if the process no longer owns the replay.
-        if (await session.Command(CountSql, replay, owner, job.StoredBytes).RunAsync(cancellationToken) == 0)
+        if (await session.Command(IncrementCountsSql, replay, owner, job.StoredBytes).RunAsync(cancellationToken) == 0)
             throw new JobReplayLostException(replay);
         // 2. Insert the outcome. An erasure that commits its tombstone later will delete this row.
         string[] users = [.. job.Replayed.Users.Concat(job.Original?.Users ?? []).Distinct()];

@@ -4,13 +4,12 @@ namespace Pipeline.Analysis;
 
 static partial class AnalysisTables
 {
-    static TableDeclaration RequestReplays =>
-        new("control.request_replays", TableKind.State, "Replays of analysis jobs");
+    static TableDeclaration JobReplays => new("control.request_replays", TableKind.State, "Replays of analysis jobs");
 
-    static TableDeclaration RequestReplayLogs =>
+    static TableDeclaration JobReplayRanges =>
         new("control.request_replay_logs", TableKind.State, "A job replay's progress in each partition");
 
-    static TableDeclaration ReplayedRequests =>
+    static TableDeclaration ReplayedJobs =>
         new("control.replayed_requests", TableKind.Derived, "The old and new result of each replayed job")
         {
             Users = [UserColumn.InArray("users")],

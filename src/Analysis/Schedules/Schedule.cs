@@ -6,7 +6,7 @@ using Pipeline.Sinks.AnalysisJobs;
 namespace Pipeline.Analysis.Schedules;
 
 /// <summary>Whether a schedule runs once, or once for each project or user.</summary>
-enum ScheduleEach
+enum ScheduleFanOut
 {
     /// <summary>Once, for the named project or user.</summary>
     None,
@@ -24,7 +24,7 @@ sealed record ScheduleInput(
     string Metric,
     string? Bucket,
     TimeSpan Window,
-    ScheduleEach Each,
+    ScheduleFanOut Each,
     string? ProjectId,
     string? UserId,
     int MinDays,

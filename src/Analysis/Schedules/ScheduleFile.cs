@@ -119,15 +119,15 @@ static class ScheduleFile
             ReadEach(input),
             input.GetString("bucket")
         );
-        if (each == ScheduleEach.None && project is null && user is null)
+        if (each == ScheduleFanOut.None && project is null && user is null)
             throw input.Error("each", "one of each, project_id and user_id is required.");
-        if (each != ScheduleEach.None && user is not null)
+        if (each != ScheduleFanOut.None && user is not null)
             throw input.Error("user_id", "user_id can't be combined with each.");
         if (bucket is not (null or "hour" or "day" or "week"))
             throw input.Error("bucket", "bucket must be hour, day or week.");
         foreach (
             var (field, isAllowed) in ((string, bool)[])
-                [("least_days", each != ScheduleEach.None), ("least_users", each == ScheduleEach.Project)]
+                [("least_days", each != ScheduleFanOut.None), ("least_users", each == ScheduleFanOut.Project)]
         )
             if (!isAllowed && input.GetString(field) is not null)
                 throw input.Error(
@@ -137,7 +137,7 @@ static class ScheduleFile
         var (metric, window) = (input.GetRequiredString("metric"), ReadWindow(input));
         if (
             metric == StoredInputs.UserFeatures
-            && (project is null && each != ScheduleEach.Project || user is not null || each == ScheduleEach.User)
+            && (project is null && each != ScheduleFanOut.Project || user is not null || each == ScheduleFanOut.User)
         )
             throw input.Error(
                 "metric",
@@ -195,12 +195,12 @@ static class ScheduleFile
             );
     }
 
-    static ScheduleEach ReadEach(Mapping input) =>
+    static ScheduleFanOut ReadEach(Mapping input) =>
         input.GetString("each") switch
         {
-            null => ScheduleEach.None,
-            "project" => ScheduleEach.Project,
-            "user" => ScheduleEach.User,
+            null => ScheduleFanOut.None,
+            "project" => ScheduleFanOut.Project,
+            "user" => ScheduleFanOut.User,
             _ => throw input.Error("each", "each must be project or user."),
         };
 

@@ -52,9 +52,9 @@ static partial class ScheduleNameValidator
                 && (runsAnalyses || NearNames.Like(schedule.Algorithm, algorithms).Count > 0)
             )
                 warnings.Add(FormatWarning(schedule.Lines.Algorithm, "algorithm", schedule.Algorithm, algorithms));
-            if (!StoredInputs.Metrics.Contains(schedule.Input.Metric))
+            if (!StoredInputs.MetricNames.Contains(schedule.Input.Metric))
                 warnings.Add(
-                    FormatWarning(schedule.Lines.Metric, "metric", schedule.Input.Metric, StoredInputs.Metrics)
+                    FormatWarning(schedule.Lines.Metric, "metric", schedule.Input.Metric, StoredInputs.MetricNames)
                 );
 
             string FormatWarning(long line, string kind, string name, IEnumerable<string> known) =>

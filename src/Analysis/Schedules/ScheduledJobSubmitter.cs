@@ -68,10 +68,10 @@ sealed class ScheduledJobSubmitter(
     )
     {
         var input = schedule.Input;
-        if (input.Each == ScheduleEach.None)
+        if (input.Each == ScheduleFanOut.None)
             return [await runs.ResolveIdsAsync(schedule.Tenant, input.ProjectId, input.UserId, cancellationToken)];
         var (from, to) = schedule.GetWindow(due);
-        var eachUser = input.Each == ScheduleEach.User;
+        var eachUser = input.Each == ScheduleFanOut.User;
         var filter = new ScheduleSubjectFilter(
             schedule.Tenant,
             input.ProjectId,

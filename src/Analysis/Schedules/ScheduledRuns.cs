@@ -74,7 +74,7 @@ sealed class ScheduledRuns(NpgsqlDataSource database)
                 WHERE (a.tenant, a.user_id, a.project_id) = (c.tenant, c.user_id, c.project_id) AND event_type = 1
                     AND bucket >= greatest(day, $3::timestamptz) AND bucket < least(day + interval '24 hours', $4))
         )
-        SELECT project_id, CASE WHEN $7 THEN user_id END FROM worked WHERE {PeopleSql.Only("user_id")}
+        SELECT project_id, CASE WHEN $7 THEN user_id END FROM worked WHERE {PeopleSql.IsPerson("user_id")}
         GROUP BY 1, 2 HAVING count(DISTINCT day) >= $5 AND count(DISTINCT user_id) >= $6 ORDER BY 1, 2
         """;
 

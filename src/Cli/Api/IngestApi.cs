@@ -43,7 +43,7 @@ sealed class IngestApi(Uri address, string? key, string urlOption) : IDisposable
         {
             BaseAddress = address,
             Timeout = Timeout.InfiniteTimeSpan,
-            DefaultRequestHeaders = { { AuditFilter.OperatorHeader, Operator } },
+            DefaultRequestHeaders = { { AuditFilter.OperatorHeader, OperatorName } },
         };
         if (key is { Length: > 0 })
             http.DefaultRequestHeaders.Add(KeyHeader, key);
@@ -74,7 +74,7 @@ sealed class IngestApi(Uri address, string? key, string urlOption) : IDisposable
     }
 
     /// <summary>The operator's name for the audit log. It is sent in a header, so it must be ASCII.</summary>
-    public static string Operator =>
+    public static string OperatorName =>
         new([.. $"{Environment.UserName}@{Environment.MachineName}".Select(c => c is > ' ' and <= '~' ? c : '?')]);
 
     public static string GetAddress(ParseResult parsed) =>
@@ -246,11 +246,11 @@ sealed class IngestApi(Uri address, string? key, string urlOption) : IDisposable
     /// </summary>
     async Task<string?> FindDisabledFeatureAsync(string path, CancellationToken cancellationToken)
     {
-        const string KeysOff =
+        const string KeysDisabledMessage =
             "API keys are disabled in this Ingest. Set Pipeline:Auth:Mode=Keys (see docs/guides/access.md)";
         var isKeysRoute = path.Contains(KeysPath, StringComparison.Ordinal);
         if (await HasRouteAsync("api/v1/ops/logs", cancellationToken))
-            return isKeysRoute && !await HasRouteAsync(KeysPath, cancellationToken) ? KeysOff : null;
+            return isKeysRoute && !await HasRouteAsync(KeysPath, cancellationToken) ? KeysDisabledMessage : null;
         return isKeysRoute
             ? "this Ingest doesn't manage keys. Set Pipeline:Auth:Mode=Keys, and don't set Pipeline:Ingest:Operations=false"
             : "the operations API is disabled in this Ingest. Set Pipeline:Ingest:Operations=true on an instance that only operators can reach";

@@ -13,7 +13,7 @@ static class DoctorCommand
 
     static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
 
-    static readonly Option<string> Processors = new("--processors-url")
+    static readonly Option<string> ProcessorsUrl = new("--processors-url")
     {
         Description = $"The address of a processors host. Default: ${UrlVariable}, or {DefaultUrl} if that is not set",
     };
@@ -35,7 +35,7 @@ static class DoctorCommand
             "Checks the hosts and their servers and suggests a fix for each problem. Exits with code 1 if it finds any"
         )
         {
-            Options = { Servers, Python, IngestApi.Url, Processors, Listing.Json },
+            Options = { Servers, Python, IngestApi.Url, ProcessorsUrl, Listing.Json },
         };
         doctor.Validators.Add(result =>
         {
@@ -49,22 +49,22 @@ static class DoctorCommand
                     return await PythonDoctor.RunAsync(settings, parsed.GetValue(Listing.Json), cancellationToken);
                 if (!IngestApi.TryReadKey(out var key))
                     return CommandLine.UsageError;
-                var givenUrl = parsed.GetValue(Processors)
+                var givenUrl = parsed.GetValue(ProcessorsUrl)
                     ?? ProcessContext.Current.GetEnvironmentVariable(UrlVariable);
-                var processors = givenUrl ?? DefaultUrl;
+                var processorsUrl = givenUrl ?? DefaultUrl;
                 // health/servers is slow if a server hangs, so run it concurrently with the other requests.
-                var servers = TryGetAsync(processors, "health/servers", key, cancellationToken);
+                var servers = TryGetAsync(processorsUrl, "health/servers", key, cancellationToken);
                 if (parsed.GetValue(Servers))
-                    return ListServers(parsed, processors, await servers);
+                    return ListServers(parsed, processorsUrl, await servers);
                 var findings = new List<Finding>();
                 var delivery = TryGetAsync(IngestApi.GetAddress(parsed), "health/delivery", key, cancellationToken);
                 var instances = TryGetAsync(IngestApi.GetAddress(parsed), "health/instances", key, cancellationToken);
                 var ingestHealth = TryGetAsync(IngestApi.GetAddress(parsed), "health", key, cancellationToken);
-                var processorsHealth = TryGetAsync(processors, "health", key, cancellationToken);
-                var dead = GetStrings(await instances, "dead_addresses");
+                var processorsHealth = TryGetAsync(processorsUrl, "health", key, cancellationToken);
+                var deadAddresses = GetStrings(await instances, "dead_addresses");
                 if (await processorsHealth is null && MustRespond(givenUrl, await instances))
-                    dead.Add(processors);
-                InstanceFindings.RemoveEngines(await ingestHealth, dead);
+                    deadAddresses.Add(processorsUrl);
+                InstanceFindings.RemoveEngines(await ingestHealth, deadAddresses);
                 findings.AddRange(
                     Findings.OfIngest(await ingestHealth, await delivery, ConnectorFindings.Of(await delivery))
                 );
@@ -100,17 +100,17 @@ static class DoctorCommand
     )
     {
         var names = GetStrings(instances, "processors");
-        var registered = (instances?["findings"] as JsonArray ?? []).Select(f => new Finding(
+        var heartbeatFindings = (instances?["findings"] as JsonArray ?? []).Select(f => new Finding(
             JsonFields.Text(f, "host"),
             JsonFields.Text(f, "finding"),
             JsonFields.Text(f, "fix"),
             (string?)f!["processor"]
         ));
         if (!MustRespond(givenUrl, instances) && health?["roads"] is null)
-            return registered;
+            return heartbeatFindings;
         if (health is null && IsReportedAsDead(givenUrl ?? DefaultUrl, instances))
-            return registered;
-        List<Finding> direct =
+            return heartbeatFindings;
+        List<Finding> directFindings =
         [
             .. Findings.OfProcessors(health, servers),
             .. ServerFindings.Of(servers?["servers"] as JsonArray),
@@ -124,10 +124,10 @@ static class DoctorCommand
         var checkedServers = (servers?["servers"] as JsonArray ?? [])
             .Where(server => names.All(other => other == name) && JsonFields.Text(server, "address").Length > 0)
             .Select(server => JsonFields.Text(server, "server"))
-            .Concat(direct.Select(finding => finding.Host))
+            .Concat(directFindings.Select(finding => finding.Host))
             .ToHashSet();
-        return direct.Concat(
-            registered.Where(f =>
+        return directFindings.Concat(
+            heartbeatFindings.Where(f =>
                 f switch
                 {
                     { Processor: not null } => f.Processor != name,
@@ -168,14 +168,14 @@ static class DoctorCommand
             ["processor"] = finding.Processor,
         };
 
-    static int ListServers(ParseResult parsed, string processors, JsonObject? response)
+    static int ListServers(ParseResult parsed, string processorsUrl, JsonObject? response)
     {
         if (response?["servers"] is not JsonArray servers)
         {
             Console.Error.WriteLine(
                 response?["detail"] is { } detail
                     ? $"pipeline: {TerminalText.Escape($"{detail}")}"
-                    : $"pipeline: no response from the processors at {TerminalText.RedactUrl(processors)}. Check that they are running, or set their address with --processors-url or {UrlVariable}."
+                    : $"pipeline: no response from the processors at {TerminalText.RedactUrl(processorsUrl)}. Check that they are running, or set their address with --processors-url or {UrlVariable}."
             );
             return CommandLine.NoResponse;
         }

@@ -34,13 +34,13 @@ static class ErasureCommands
         };
         show.SetAction((parsed, cancellationToken) => IngestApi.RunAsync(parsed, async api =>
                 {
-                    var receipt = await api.GetAsync(PathOf($"{parsed.GetValue(Id)}"), [], cancellationToken);
+                    var receipt = await api.GetAsync(GetPath($"{parsed.GetValue(Id)}"), [], cancellationToken);
                     return await ShowAsync(parsed, api, receipt, cancellationToken);
                 }));
         return new Command("erasure", "Erases a user from every store") { Subcommands = { start, show } };
     }
 
-    static string PathOf(string id) => $"api/v1/erasures/{id}";
+    static string GetPath(string id) => $"api/v1/erasures/{id}";
 
     static async Task<int> StartAsync(ParseResult parsed, CancellationToken cancellationToken)
     {
@@ -70,7 +70,7 @@ static class ErasureCommands
 
     static async Task<bool> ConfirmAsync(IngestApi api, string user, CancellationToken cancellationToken)
     {
-        var path = PathOf($"preview/{Uri.EscapeDataString(user)}");
+        var path = GetPath($"preview/{Uri.EscapeDataString(user)}");
         // Earlier releases have no preview, and erase only the given id.
         var ids = await api.HasRouteAsync(path, cancellationToken)
             ? FormatUserIds(await api.GetAsync(path, [], cancellationToken))
@@ -99,7 +99,7 @@ static class ErasureCommands
             foreach (var progress in errors.Prepend("waiting for the processors").Where(reported.Add))
                 Console.Error.WriteLine(TerminalText.Escape($"Erasure {id}: {progress}"));
             await Task.Delay(PollInterval, cancellationToken);
-            receipt = await api.GetWithRetryAsync(PathOf(id), cancellationToken);
+            receipt = await api.GetWithRetryAsync(GetPath(id), cancellationToken);
         }
         // Use the user ids from the first response, because the server no longer has them after the erasure.
         if (userIds is not null)

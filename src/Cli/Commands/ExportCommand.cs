@@ -6,20 +6,20 @@ namespace Pipeline.Cli.Commands;
 /// <summary><c>pipeline export</c>: writes a table from the statistics API to standard output.</summary>
 static class ExportCommand
 {
-    static readonly Dictionary<string, string> Tables = new()
+    static readonly Dictionary<string, string> RoutesByTable = new()
     {
         ["metrics"] = "api/v1/stats/export",
         ["people"] = "api/v1/stats/people",
         ["timesheet"] = "api/v1/stats/timesheet",
     };
 
-    static readonly Argument<string> Table = new("TABLE") { Description = string.Join(", ", Tables.Keys) };
+    static readonly Argument<string> Table = new("TABLE") { Description = string.Join(", ", RoutesByTable.Keys) };
 
     static readonly Option<string[]> Set = SetOption.Create("project_id=streets, days=30 or format=xlsx");
 
     public static Command Create()
     {
-        Table.AcceptOnlyFromAmong([.. Tables.Keys]);
+        Table.AcceptOnlyFromAmong([.. RoutesByTable.Keys]);
         var export = new Command(
             "export",
             "Exports statistics as a table. The default format is CSV. Example: pipeline export metrics --set days=30 > month.csv"
@@ -42,7 +42,7 @@ static class ExportCommand
                 {
                     await using var output = ProcessContext.Current.OpenStandardOutput();
                     var headers = await api.DownloadAsync(
-                        Tables[parsed.GetValue(Table)!],
+                        RoutesByTable[parsed.GetValue(Table)!],
                         query,
                         output,
                         cancellationToken

@@ -11,8 +11,8 @@ static class DemoCommand
 {
     public const string Name = "demo";
 
-    const string Setting = $"{PostgresOptions.Section}:{nameof(PostgresOptions.ConnectionString)}",
-        Example = "postgres://user:password@127.0.0.1:5432/postgres";
+    const string ConnectionSetting = $"{PostgresOptions.Section}:{nameof(PostgresOptions.ConnectionString)}",
+        ExampleAddress = "postgres://user:password@127.0.0.1:5432/postgres";
 
     /// <summary>The exit code that a shell reports after Ctrl-C.</summary>
     const int Interrupted = 130;
@@ -22,7 +22,7 @@ static class DemoCommand
         HelpName = "ADDRESS",
         Description =
             "PostgreSQL's address, such as postgres://ada@127.0.0.1/postgres, with the password in PGPASSWORD. "
-            + $"Default: the setting {Setting}",
+            + $"Default: the setting {ConnectionSetting}",
     };
 
     static readonly Option<int> Port = new("--port") { Description = "The console's port. Default: a free port" };
@@ -45,10 +45,10 @@ static class DemoCommand
     static async Task<int> StartAsync(ParseResult parsed, HostSettings settings)
     {
         var (address, port) = (parsed.GetValue(Postgres), parsed.GetValue(Port));
-        var source = address is null ? Setting : Postgres.Name;
+        var source = address is null ? ConnectionSetting : Postgres.Name;
         var postgres = new PostgresOptions
         {
-            ConnectionString = address ?? settings.ReadOne(Setting) ?? "",
+            ConnectionString = address ?? settings.ReadSetting(ConnectionSetting) ?? "",
             // Allow extra time for a busy machine. Unlike a host, the demo doesn't retry the connection.
             ConnectTimeout = TimeSpan.FromSeconds(30),
         };
@@ -65,7 +65,7 @@ static class DemoCommand
             hangUp = StopOn(PosixSignal.SIGHUP);
         return await CommandErrors.RunAsync(
             "pipeline demo",
-            e => PostgresErrors.Describe(e)?.Replace(Setting, source, StringComparison.Ordinal),
+            e => PostgresErrors.Describe(e)?.Replace(ConnectionSetting, source, StringComparison.Ordinal),
             () => RunAsync(postgres, port, parsed.GetValue(Exit), stopping.Token)
         );
 
@@ -81,9 +81,9 @@ static class DemoCommand
         if (port is < 0 or > ushort.MaxValue)
             return $"--port must be from 0 to {ushort.MaxValue}, not {port}.";
         if (string.IsNullOrWhiteSpace(postgres.ConnectionString))
-            return $"PostgreSQL's address is missing. Pass --postgres or set Pipeline__Postgres__ConnectionString, for example to {Example}";
+            return $"PostgreSQL's address is missing. Pass --postgres or set Pipeline__Postgres__ConnectionString, for example to {ExampleAddress}";
         return postgres.Validate(new(postgres)).FirstOrDefault()?.ErrorMessage is { } error
-            ? $"{error.Replace(nameof(postgres.ConnectionString), source, StringComparison.Ordinal).TrimEnd('.')}. Expected an address like {Example}"
+            ? $"{error.Replace(nameof(postgres.ConnectionString), source, StringComparison.Ordinal).TrimEnd('.')}. Expected an address like {ExampleAddress}"
             : null;
     }
 

@@ -29,13 +29,13 @@ static class DeployCommands
                 _ = new PortPlan(deployment, new Dictionary<int, string>(), problems);
             if (parsed.GetValue(Listing.Json))
                 Listing.Write(ToJson(path, deployment, problems));
-            else if (deployment is not null && problems.IsEmpty)
+            else if (deployment is not null && problems.IsValid)
                 Console.WriteLine($"{path} is valid: {Summarize(deployment)}");
             else
                 Print(path, problems, Console.Out);
             if (!parsed.GetValue(Listing.Json))
                 PrintWarnings(path, problems);
-            return problems.IsEmpty ? CommandLine.Success : CommandLine.Failure;
+            return problems.IsValid ? CommandLine.Success : CommandLine.Failure;
         });
         return command;
     }
@@ -76,7 +76,7 @@ static class DeployCommands
             ({ } deployment, _) => new() { [""] = new ComposeOverride(deployment, problems).Render() },
         };
         PrintWarnings(path, problems);
-        if (!problems.IsEmpty)
+        if (!problems.IsValid)
         {
             Print(path, problems, Console.Error);
             return CommandLine.Failure;
@@ -118,7 +118,7 @@ static class DeployCommands
 
     static void Print(string path, Problems problems, TextWriter writer)
     {
-        foreach (var problem in problems.ByLine)
+        foreach (var problem in problems.Errors)
             writer.WriteLine($"{path}:{problem.Line}: {problem.Message}");
     }
 
@@ -139,10 +139,10 @@ static class DeployCommands
         new()
         {
             ["file"] = path,
-            ["valid"] = problems.IsEmpty,
+            ["valid"] = problems.IsValid,
             ["memory_mib"] = deployment is null ? null : CapacityChecks.SumMemory(deployment),
             ["connections"] = deployment is null ? null : CapacityChecks.SumConnections(deployment),
-            ["problems"] = ToJson(problems.ByLine),
+            ["problems"] = ToJson(problems.Errors),
             ["warnings"] = ToJson(problems.Warnings),
         };
 

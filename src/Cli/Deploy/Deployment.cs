@@ -29,7 +29,7 @@ sealed record Deployment(
     public int Partitions => Find(Server.Kafka)?.Partitions ?? Server.DefaultPartitions;
 
     /// <summary>Returns the servers that must start before the service.</summary>
-    public IEnumerable<Server> ServersOf(Service service) =>
+    public IEnumerable<Server> GetDependencies(Service service) =>
         Servers.Where(s => service.DependsOn?.Contains(s.Name) ?? service.Uses(s.Name));
 }
 
@@ -59,10 +59,10 @@ sealed record Service(
 
     public bool RunsEngine => Roles.Contains(Processors.Roles.Analysis) || Roles.Contains(Processors.Roles.Engine);
 
-    public Setting? Find(string setting) => Settings.FirstOrDefault(s => s.Is(setting));
+    public Setting? Find(string setting) => Settings.FirstOrDefault(s => s.HasName(setting));
 
     public bool Uses(string server) =>
-        server is Server.Postgres or Server.Kafka || Roles.Any(role => Server.OptionalFor(role) == server);
+        server is Server.Postgres or Server.Kafka || Roles.Any(role => Server.GetOptionalServer(role) == server);
 }
 
 /// <param name="IsExternal">Whether the server runs outside this deployment.</param>
@@ -76,7 +76,7 @@ sealed record Server(string Name, string? Address, string? Secret, bool IsExtern
 
     public const int DefaultPartitions = 12,
         DefaultConnections = 100,
-        DefaultPool = 20;
+        DefaultPoolSize = 20;
 
     public static readonly Dictionary<string, int> Ports = new()
     {
@@ -90,10 +90,10 @@ sealed record Server(string Name, string? Address, string? Secret, bool IsExtern
 
     public int? Connections { get; init; }
 
-    public int? Pool { get; init; }
+    public int? PoolSize { get; init; }
 
     /// <summary>Returns the optional server that a role can use, or null if there is none.</summary>
-    public static string? OptionalFor(string role) =>
+    public static string? GetOptionalServer(string role) =>
         role switch
         {
             Roles.EventsInflux => Influx,
@@ -111,12 +111,12 @@ sealed record Resources(decimal? Cpu, long? Memory, Lines Lines)
 /// <param name="Name">The colon-separated name, as in docs/configuration.md.</param>
 sealed record Setting(string Name, string Value, int Line, bool IsShared)
 {
-    public string Variable => Name.Replace(":", "__", StringComparison.Ordinal);
+    public string VariableName => Name.Replace(":", "__", StringComparison.Ordinal);
 
-    public bool Is(string name) => Name.Equals(name, StringComparison.OrdinalIgnoreCase);
+    public bool HasName(string name) => Name.Equals(name, StringComparison.OrdinalIgnoreCase);
 
-    public bool IsIn(string section) =>
-        Is(section) || Name.StartsWith($"{section}:", StringComparison.OrdinalIgnoreCase);
+    public bool IsInSection(string section) =>
+        HasName(section) || Name.StartsWith($"{section}:", StringComparison.OrdinalIgnoreCase);
 }
 
 /// <summary>The line numbers of a mapping and its fields. A missing field gets the mapping's line.</summary>

@@ -10,10 +10,10 @@ sealed class Problems
     readonly List<FileProblem> _errors = [],
         _warnings = [];
 
-    public bool IsEmpty => _errors.Count == 0;
+    public bool IsValid => _errors.Count == 0;
 
     /// <summary>The errors in line order, without duplicates from shared settings and YAML aliases.</summary>
-    public IEnumerable<FileProblem> ByLine => _errors.Distinct().OrderBy(p => p.Line);
+    public IEnumerable<FileProblem> Errors => _errors.Distinct().OrderBy(p => p.Line);
 
     public void Add(int line, string code, string message) =>
         _errors.Add(new(line, code, TerminalText.Escape(message)));
@@ -28,7 +28,7 @@ sealed class Problems
     /// Returns the name if it is known. Otherwise, reports an error and returns the closest known name, if any, so that
     /// a typo doesn't cause follow-up errors.
     /// </summary>
-    public string? Match(int line, string kind, string name, IReadOnlyCollection<string> known)
+    public string? ResolveName(int line, string kind, string name, IReadOnlyCollection<string> known)
     {
         if (known.Contains(name))
             return name;
@@ -41,7 +41,7 @@ sealed class Problems
         return suggestion;
     }
 
-    public void AddSecret(int line, string name) =>
+    public void AddSecretError(int line, string name) =>
         Add(
             line,
             "secret",

@@ -13,7 +13,7 @@ namespace Pipeline.Cli.Hosts;
 /// </summary>
 static class AllHosts
 {
-    const string ProcessorsUrls = "--processors-urls",
+    const string ProcessorsUrlsOption = "--processors-urls",
         DefaultProcessorsUrls = "http://127.0.0.1:8081",
         RolesSetting = "Pipeline:Processors:Roles",
         DefaultRoles = "events-postgres,events-influx,failures,analysis,results-postgres,schedules";
@@ -45,7 +45,7 @@ static class AllHosts
         {
             SharesProcess = true,
             Notifier = notifier,
-            AddressSettings = $"{ProcessorsUrls} and Pipeline:Analysis:GrpcAddress",
+            AddressSettings = $"{ProcessorsUrlsOption} and Pipeline:Analysis:GrpcAddress",
         };
         if (ingest.HandleUsageCommands(hostArgs) is { } infoExitCode)
             return infoExitCode == 0 ? processors.HandleUsageCommands(hostArgs) ?? 0 : infoExitCode;
@@ -68,12 +68,12 @@ static class AllHosts
     static (string[] Others, string Urls) ExtractProcessorsUrls(string[] args)
     {
         var index = Array.FindIndex(args, a =>
-            a == ProcessorsUrls || a.StartsWith(ProcessorsUrls + "=", StringComparison.Ordinal)
+            a == ProcessorsUrlsOption || a.StartsWith(ProcessorsUrlsOption + "=", StringComparison.Ordinal)
         );
         if (index < 0)
             return (args, DefaultProcessorsUrls);
-        return args[index].Length > ProcessorsUrls.Length
-            ? ([.. args[..index], .. args[(index + 1)..]], args[index][(ProcessorsUrls.Length + 1)..])
+        return args[index].Length > ProcessorsUrlsOption.Length
+            ? ([.. args[..index], .. args[(index + 1)..]], args[index][(ProcessorsUrlsOption.Length + 1)..])
             : (
                 [.. args[..index], .. args[Math.Min(index + 2, args.Length)..]],
                 args.ElementAtOrDefault(index + 1) ?? DefaultProcessorsUrls

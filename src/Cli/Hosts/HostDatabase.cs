@@ -19,7 +19,7 @@ sealed record HostDatabase(
     /// <param name="command">The command line, without options.</param>
     public static NewAuditEntry CreateAuditEntry(string command, string? file = null) =>
         new(
-            IngestApi.Operator,
+            IngestApi.OperatorName,
             NewAuditEntry.Command,
             command,
             file is null ? "" : QueryString.Create("file", file).ToString()

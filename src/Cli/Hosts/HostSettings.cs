@@ -57,7 +57,7 @@ sealed class HostSettings(string[] settingArgs)
 
     /// <summary>Reads one setting, and ignores errors in all others.</summary>
     /// <exception cref="IOException">The setting's file can't be read.</exception>
-    public string? ReadOne(string name)
+    public string? ReadSetting(string name)
     {
         var configuration = SettingSources.NewBuilder(settingArgs).Configuration;
         var error = SecretFiles.GetErrors(configuration.GetSection(name + "_FILE")).FirstOrDefault();

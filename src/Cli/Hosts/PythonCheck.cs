@@ -40,14 +40,14 @@ static class PythonCheck
         if (report.Problems.Count > 0)
             return report;
         options.PythonWorkersMax = 1;
-        var usesOwnFolder = options.PythonAlgorithms.Length > 0;
+        var usesCustomFolder = options.PythonAlgorithms.Length > 0;
         await WithEngineAsync(async engine =>
         {
-            Describe(engine, options, report);
-            if (!usesOwnFolder)
+            FillReport(engine, options, report);
+            if (!usesCustomFolder)
                 await CallAsync(engine);
         });
-        if (usesOwnFolder && report.Interpreter is not null)
+        if (usesCustomFolder && report.Interpreter is not null)
         {
             // Only a built-in algorithm is known to accept the test input.
             options.PythonAlgorithms = "";
@@ -85,7 +85,7 @@ static class PythonCheck
         }
     }
 
-    static void Describe(PythonEngine engine, PythonOptions options, PythonReport report)
+    static void FillReport(PythonEngine engine, PythonOptions options, PythonReport report)
     {
         var state = engine.State;
         (report.Interpreter, report.Version) = (state.Interpreter, state.Version);

@@ -6,7 +6,7 @@ namespace Pipeline.Cli.Hosts;
 /// <summary>Explains what <see cref="PythonCheck"/> finds, and how to fix it.</summary>
 static class PythonFixes
 {
-    const string Setting = $"{AnalysisSettings.Section}:Python",
+    const string SettingPrefix = $"{AnalysisSettings.Section}:Python",
         Guide = "docs/python-workers.md",
         Packages = "numpy scipy scikit-learn statsmodels";
 
@@ -19,15 +19,18 @@ static class PythonFixes
     public static IEnumerable<PythonFinding> CheckFolders(PythonOptions options)
     {
         if (options.FindFolder() is not { } folder)
-            return [new("worker.py was not found.", $"Set {Setting}Folder to the release's folder \"python\".")];
+            return [new("worker.py was not found.", $"Set {SettingPrefix}Folder to the release's folder \"python\".")];
         var algorithms = options.AlgorithmsIn(folder);
         if ((FindUnreadable(folder, depth: 1) ?? FindUnreadable(algorithms, depth: 0)) is { } unreadable)
             return [unreadable];
         if (!File.Exists(Path.Combine(folder, "worker.py")))
-            return [new($"{folder} does not contain worker.py.", $"Correct {Setting}Folder, or remove that setting.")];
+            return
+            [
+                new($"{folder} does not contain worker.py.", $"Correct {SettingPrefix}Folder, or remove that setting."),
+            ];
         return Directory.Exists(algorithms)
             ? []
-            : [new($"The folder {algorithms} does not exist.", $"Create it, or correct {Setting}Algorithms.")];
+            : [new($"The folder {algorithms} does not exist.", $"Create it, or correct {SettingPrefix}Algorithms.")];
     }
 
     public static PythonFinding StartFailed(PythonState state, PythonOptions options)
@@ -40,15 +43,15 @@ static class PythonFixes
             if (!File.Exists(interpreter))
                 return new(
                     $"The interpreter {interpreter} does not exist, or is not a file.",
-                    $"Set {Setting}Interpreter to a Python program, such as /opt/pipeline-python/bin/python."
+                    $"Set {SettingPrefix}Interpreter to a Python program, such as /opt/pipeline-python/bin/python."
                 );
         }
         var fix =
             state.Status != PythonStatus.Unavailable
-                ? $"Check that the interpreter can import the libraries without PYTHONPATH and LD_LIBRARY_PATH, which workers don't get. On a slow machine, raise {Setting}StartTimeout."
+                ? $"Check that the interpreter can import the libraries without PYTHONPATH and LD_LIBRARY_PATH, which workers don't get. On a slow machine, raise {SettingPrefix}StartTimeout."
             : interpreter.Length > 0 && state.Reason.Contains("missing: ", StringComparison.Ordinal)
                 ? $"Install the packages for {interpreter}. In a virtual environment, run its pip: pip install {Packages}"
-            : $"Install Python 3.10 or later with the packages {Packages}, and set {Setting}Interpreter if it isn't on PATH. To run without Python algorithms, set {Setting}=off.";
+            : $"Install Python 3.10 or later with the packages {Packages}, and set {SettingPrefix}Interpreter if it isn't on PATH. To run without Python algorithms, set {SettingPrefix}=off.";
         return new($"Python can't be used: {state.Reason}", fix);
     }
 
@@ -61,19 +64,19 @@ static class PythonFixes
         );
 
     public static PythonFinding NoAlgorithms(string folder) =>
-        new($"{folder} contains no algorithms.", $"Add algorithm files, or correct {Setting}Algorithms.");
+        new($"{folder} contains no algorithms.", $"Add algorithm files, or correct {SettingPrefix}Algorithms.");
 
     public static PythonFinding CallFailed(string algorithm, PythonError error) =>
         new(
             $"The test call of {algorithm} failed: {error.Message} {error.Output}".TrimEnd(),
-            $"Check that the built-in algorithms are unchanged, and that the memory limits ({Setting}MemoryBytesMax and the service's own) leave room for a worker."
+            $"Check that the built-in algorithms are unchanged, and that the memory limits ({SettingPrefix}MemoryBytesMax and the service's own) leave room for a worker."
         );
 
     public static IEnumerable<PythonFinding> CheckIsolation(PythonState state, PythonOptions options)
     {
         if (options.Python == PythonUse.Embedded)
         {
-            yield return new("Embedded workers are not isolated.", $"On Linux, set {Setting}=on.");
+            yield return new("Embedded workers are not isolated.", $"On Linux, set {SettingPrefix}=on.");
             yield break;
         }
         if (state.Isolation!["processes"] != "pid_namespace")

@@ -1,7 +1,7 @@
 import { reword } from '../src/imports/wording.ts';
 import { createTenant, dryRun, expect, test } from './support.js';
 
-/** Messages of src/Importers. The console shows [this → as that]. */
+/** Messages of src/Features/Imports. The console shows [this → as that]. */
 const MESSAGES = `
 No column was recognized as [user_id → “Person”]. [Add the parameter user_id=COLUMN to choose one → Choose “Person” above its column].
 To use one value for all rows, [add default_user_id=NAME instead → set “Person for all rows”].

@@ -79,16 +79,16 @@ sealed class LabelsInputReader
         {
             if (_rowIndex == MaxRows)
                 throw TooLarge($"{MaxRows} labels");
-            RequireRow(reader.TokenType == JsonTokenType.StartArray && MoveNext(ref reader));
+            EnsureValidRow(reader.TokenType == JsonTokenType.StartArray && MoveNext(ref reader));
             var task = ReadText(ref reader, _tasks, Column.Task);
-            RequireRow(MoveNext(ref reader));
+            EnsureValidRow(MoveNext(ref reader));
             var worker = ReadText(ref reader, _workers, Column.Worker);
-            RequireRow(MoveNext(ref reader));
+            EnsureValidRow(MoveNext(ref reader));
             var labelStart = (int)reader.TokenStartIndex;
             reader.Skip();
             if (ReadLabel(json[labelStart..(int)reader.BytesConsumed]) is not NoLabel and var answer)
                 _rows.Add(new(task, worker, answer));
-            RequireRow(!MoveNext(ref reader));
+            EnsureValidRow(!MoveNext(ref reader));
         }
         var digest = SHA256.HashData(json[start..(int)reader.BytesConsumed]);
         return new(_kind, _rows.ToArray(), _tasks.Texts, _workers.Texts, _answers, digest);
@@ -196,7 +196,7 @@ sealed class LabelsInputReader
 
     static bool MoveNext(ref Utf8JsonReader reader) => reader.Read() && reader.TokenType != JsonTokenType.EndArray;
 
-    void RequireRow(bool isValid)
+    void EnsureValidRow(bool isValid)
     {
         if (!isValid)
             throw JsonFields.Invalid(Path + "/" + _rowIndex, InvalidRowMessage);

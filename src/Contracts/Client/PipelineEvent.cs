@@ -43,7 +43,7 @@ public sealed class PipelineEvent
     public JsonObject? Metadata { get; init; }
 
     /// <summary>Serializes the event as one line of NDJSON, including the line feed.</summary>
-    internal byte[] ToLine()
+    internal byte[] ToNdjsonLine()
     {
         var line = new ArrayBufferWriter<byte>();
         using (var json = new Utf8JsonWriter(line, WriterOptions))

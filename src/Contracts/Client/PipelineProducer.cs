@@ -127,7 +127,7 @@ public sealed class PipelineProducer
         foreach (var e in events)
             try
             {
-                var line = e.ToLine();
+                var line = e.ToNdjsonLine();
                 // Check the size here. Ingest may disconnect during a huge upload, which would look like an outage.
                 if (line.Length - 1 > EventLimits.EventBytesMax)
                     result.RejectedList.Add(
@@ -162,9 +162,9 @@ public sealed class PipelineProducer
     /// <summary>Adds the accepted and rejected events to the result, and returns the events to retry.</summary>
     static List<PendingEvent> ApplyResponse(List<PendingEvent> batch, BatchResponse response, SendResult result)
     {
-        if (response.Status == 413 && batch is [var only])
+        if (response.Status == 413 && batch is [var onlyEvent])
         {
-            result.RejectedList.Add(new(only.Event, "too_large", response.Message));
+            result.RejectedList.Add(new(onlyEvent.Event, "too_large", response.Message));
             return [];
         }
         if (response.Results is null)

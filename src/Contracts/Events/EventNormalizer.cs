@@ -278,10 +278,10 @@ static class EventNormalizer
             _edits.Sort((a, b) => a.Start.CompareTo(b.Start));
             using var output = new MemoryStream(length + 64);
             var position = start;
-            foreach (var (from, to, edit) in _edits)
+            foreach (var (from, to, replacement) in _edits)
             {
                 output.Write(_body[position..from]);
-                output.Write(edit);
+                output.Write(replacement);
                 position = to;
             }
             output.Write(_body[position..(start + length)]);

@@ -113,7 +113,7 @@ public static class EventParser
             return new EventFault(FaultReason.TooLarge);
         if (!JsonStrings.HasOnlyScalarEscapes(bytes))
             return new EventFault(FaultReason.InvalidString);
-        return Check(ref parsed, body, allowUnknownValues);
+        return CheckFields(ref parsed, body, allowUnknownValues);
     }
 
     static EventFault ReadFields(ref Utf8JsonReader reader, ref ParsedEvent parsed)
@@ -285,7 +285,7 @@ public static class EventParser
             fault = newFault;
     }
 
-    static EventFault Check(ref ParsedEvent parsed, ReadOnlySpan<byte> body, bool allowUnknownValues)
+    static EventFault CheckFields(ref ParsedEvent parsed, ReadOnlySpan<byte> body, bool allowUnknownValues)
     {
         var fault = CheckKey(parsed.EventTypeToken, body, "event_type", required: true);
         if (fault.Exists)
@@ -358,12 +358,12 @@ public static class EventParser
             return EventFault.None;
         if (token.Kind != JsonTokenType.String)
             return new EventFault(FaultReason.WrongType, "event_id");
-        var valid =
+        var isValid =
             JsonStrings.TryDecodeKey(token, body, scratch, out var text)
             && text.Length == 36
             && System.Buffers.Text.Utf8Parser.TryParse(text, out parsed.EventId, out var bytesConsumed, 'D')
             && bytesConsumed == 36
             && parsed.EventId != Guid.Empty;
-        return valid ? EventFault.None : new EventFault(FaultReason.InvalidEventId);
+        return isValid ? EventFault.None : new EventFault(FaultReason.InvalidEventId);
     }
 }

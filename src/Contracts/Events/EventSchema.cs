@@ -58,16 +58,16 @@ public static class EventSchema
 
     static JsonObject BuildObjectSchema(IEnumerable<EventField> fields)
     {
-        var all = fields.ToList();
+        var fieldList = fields.ToList();
         var schema = new JsonObject
         {
             ["type"] = "object",
             ["properties"] = new JsonObject(
-                all.Select(f => KeyValuePair.Create(f.Name, (JsonNode?)BuildFieldSchema(f)))
+                fieldList.Select(f => KeyValuePair.Create(f.Name, (JsonNode?)BuildFieldSchema(f)))
             ),
         };
-        if (all.Exists(f => f.Required))
-            schema["required"] = new JsonArray([.. all.Where(f => f.Required).Select(f => (JsonNode)f.Name)]);
+        if (fieldList.Exists(f => f.Required))
+            schema["required"] = new JsonArray([.. fieldList.Where(f => f.Required).Select(f => (JsonNode)f.Name)]);
         return schema;
     }
 

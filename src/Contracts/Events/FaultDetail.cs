@@ -28,16 +28,16 @@ public static class FaultDetail
             return fault.Detail;
         using (json)
         {
-            var sent = Find(json.RootElement, field);
+            var sentValue = Find(json.RootElement, field);
             if (fault.Reason == FaultReason.InvalidLabel)
-                return LabelReader.Check(Encoding.UTF8.GetBytes($"{sent}")) ?? fault.Detail;
+                return LabelReader.Check(Encoding.UTF8.GetBytes($"{sentValue}")) ?? fault.Detail;
             if (fault.Reason == FaultReason.TimestampOutOfRange)
-                return $"timestamp must be between the year 2000 and 24 hours after the event is received; {FormatValue(sent)} was sent. "
+                return $"timestamp must be between the year 2000 and 24 hours after the event is received; {FormatValue(sentValue)} was sent. "
                     + "If the client's clock may be wrong, send its current time in the X-Sent-At header.";
-            var text = sent is { ValueKind: JsonValueKind.String } element ? element.GetString()! : "";
+            var text = sentValue is { ValueKind: JsonValueKind.String } element ? element.GetString()! : "";
             return fault.Reason == FaultReason.MissingField
                 ? $"{field} is required: {DescribeExpected(json.RootElement, field, "")}.{SuggestRename(json.RootElement, field)}"
-                : $"{field} must be {DescribeExpected(json.RootElement, field, text)}; {FormatValue(sent)} was sent.";
+                : $"{field} must be {DescribeExpected(json.RootElement, field, text)}; {FormatValue(sentValue)} was sent.";
         }
     }
 
@@ -66,7 +66,7 @@ public static class FaultDetail
     }
 
     /// <summary>Describes a field's valid values. Enum values similar to the input are listed first.</summary>
-    static string DescribeExpected(JsonElement root, string field, string sent)
+    static string DescribeExpected(JsonElement root, string field, string sentValue)
     {
         if (field is "timestamp")
             return TimeForms.Wanted;
@@ -75,7 +75,7 @@ public static class FaultDetail
         if (field is "data" or "metadata")
             return "a JSON object";
         if (field is "event_type")
-            return ListAllowedValues(EventWords.Types, sent);
+            return ListAllowedValues(EventWords.Types, sentValue);
         var type = Find(root, "event_type") is { ValueKind: JsonValueKind.String } text
             ? EventWords.Types.Find(text.GetString()!)
             : null;
@@ -85,7 +85,7 @@ public static class FaultDetail
                 .GetRules(EventTypes.Parse(Encoding.ASCII.GetBytes(type)))
                 .FirstOrDefault(r => r.Field.Path() == field);
         return rule?.AllowedValues is { } allowedValues
-            ? ListAllowedValues(allowedValues, sent)
+            ? ListAllowedValues(allowedValues, sentValue)
             : rule?.Kind switch
             {
                 FieldKind.Number => "a number",
@@ -97,10 +97,11 @@ public static class FaultDetail
             };
     }
 
-    static string ListAllowedValues(WordList allowedValues, string sent)
+    static string ListAllowedValues(WordList allowedValues, string sentValue)
     {
         var names = allowedValues.Names.ToList();
-        var nearest = sent.Length == 0 ? [] : NearNames.Of(NearNames.Shown(sent).ToLowerInvariant(), names).ToList();
+        var nearest =
+            sentValue.Length == 0 ? [] : NearNames.Of(NearNames.Shown(sentValue).ToLowerInvariant(), names).ToList();
         return "one of " + string.Join(", ", nearest.Concat(names.Except(nearest)));
     }
 
@@ -116,5 +117,6 @@ public static class FaultDetail
         return similarName is null ? "" : $" Did you mean to rename the field {NearNames.Shown(similarName)}?";
     }
 
-    static string FormatValue(JsonElement? sent) => sent is null ? "nothing" : NearNames.Shown(sent.Value.GetRawText());
+    static string FormatValue(JsonElement? sentValue) =>
+        sentValue is null ? "nothing" : NearNames.Shown(sentValue.Value.GetRawText());
 }

@@ -24,9 +24,9 @@ public static class OccurredAt
     /// <param name="receivedAtUs">The arrival time of the request's first byte.</param>
     public static long SkewUs(long? sentAtUs, long? attemptSentAtUs, long receivedAtUs)
     {
-        if ((attemptSentAtUs ?? sentAtUs) is not { } sent)
+        if ((attemptSentAtUs ?? sentAtUs) is not { } sendTimeUs)
             return 0;
-        var skewUs = sent - receivedAtUs;
+        var skewUs = sendTimeUs - receivedAtUs;
         return skewUs > ClockAheadToleranceUs || (attemptSentAtUs is not null && skewUs < -ClockBehindToleranceUs)
             ? skewUs
             : 0;

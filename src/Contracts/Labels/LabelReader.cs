@@ -110,22 +110,28 @@ public static class LabelReader
             Math.Abs(number) <= LabelLimits.CoordinateMax
                 ? number
                 : throw Invalid(path, $"{expected}, with numbers from -1e12 to 1e12", json);
-        var name =
+        var className =
             json.GetArrayLength() > coordinateCount
                 ? ReadClass(json[coordinateCount], $"{path}[{coordinateCount}]")
                 : "";
         if (kind != AnswerKind.Spans)
-            return new LabelRegion(ReadCoordinate(0), ReadCoordinate(1), ReadCoordinate(2), ReadCoordinate(3), name);
-        var span = LabelRegion.Span(ReadCoordinate(0), ReadCoordinate(1), name);
+            return new LabelRegion(
+                ReadCoordinate(0),
+                ReadCoordinate(1),
+                ReadCoordinate(2),
+                ReadCoordinate(3),
+                className
+            );
+        var span = LabelRegion.Span(ReadCoordinate(0), ReadCoordinate(1), className);
         // The span's end is stored as X + Width, which rounding can push out of range.
         EnsureInRange(span.X + span.Width);
         return span;
     }
 
-    static T[] ReadList<T>(JsonElement json, string path, int max, Func<JsonElement, string, T> readItem) =>
+    static T[] ReadList<T>(JsonElement json, string path, int maxCount, Func<JsonElement, string, T> readItem) =>
         json.ValueKind != JsonValueKind.Array ? throw Invalid(path, "a list", json)
-        : json.GetArrayLength() > max
-            ? throw new FormatException($"{path} has {json.GetArrayLength()} items, but the limit is {max}.")
+        : json.GetArrayLength() > maxCount
+            ? throw new FormatException($"{path} has {json.GetArrayLength()} items, but the limit is {maxCount}.")
         : [.. json.EnumerateArray().Select((item, i) => readItem(item, $"{path}[{i}]"))];
 
     static int ReadCount(JsonElement json, string path) =>
@@ -138,7 +144,7 @@ public static class LabelReader
     static string ReadClass(JsonElement json, string path) =>
         ReadText(json, path, 0, LabelLimits.ClassCharactersMax, normalize: true);
 
-    static string ReadText(JsonElement json, string path, int min, int max, bool normalize = false)
+    static string ReadText(JsonElement json, string path, int minLength, int maxLength, bool normalize = false)
     {
         var text = json.ValueKind switch
         {
@@ -151,13 +157,13 @@ public static class LabelReader
             _ => null,
         };
         return
-            text?.Length >= min
-            && (text.Length <= max || text.EnumerateRunes().Count() <= max)
+            text?.Length >= minLength
+            && (text.Length <= maxLength || text.EnumerateRunes().Count() <= maxLength)
             && !text.Any(char.IsControl)
             ? text
             : throw Invalid(
                 path,
-                $"a number, or a string of {min} to {max} characters without control characters",
+                $"a number, or a string of {minLength} to {maxLength} characters without control characters",
                 json
             );
     }
@@ -173,8 +179,8 @@ public static class LabelReader
 
     static bool IsAbsent(JsonElement json) => json.ValueKind is JsonValueKind.Undefined or JsonValueKind.Null;
 
-    static FormatException Invalid(string path, string expected, JsonElement sent) =>
+    static FormatException Invalid(string path, string expected, JsonElement sentValue) =>
         new(
-            $"{path} must be {expected}; {(IsAbsent(sent) ? "nothing" : NearNames.Shown(sent.GetRawText()))} was sent."
+            $"{path} must be {expected}; {(IsAbsent(sentValue) ? "nothing" : NearNames.Shown(sentValue.GetRawText()))} was sent."
         );
 }

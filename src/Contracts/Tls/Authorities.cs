@@ -12,10 +12,10 @@ namespace Pipeline.Contracts.Tls;
 public sealed class Authorities
 {
     readonly X509Certificate2Collection _certificates;
-    readonly string _setting;
+    readonly string _settingName;
 
     Authorities(X509Certificate2Collection certificates, string setting) =>
-        (_certificates, _setting) = (certificates, setting);
+        (_certificates, _settingName) = (certificates, setting);
 
     /// <param name="file">The path of a PEM file with the CA certificates.</param>
     /// <param name="setting">The name of the setting that specifies the file, for error messages.</param>
@@ -67,7 +67,7 @@ public sealed class Authorities
         return chain.Build(serverCertificate)
             ? true
             : throw new AuthenticationException(
-                $"The server's certificate cannot be verified with {_setting}: {string.Join(", ", chain.ChainStatus.Select(s => s.Status).Distinct())}."
+                $"The server's certificate cannot be verified with {_settingName}: {string.Join(", ", chain.ChainStatus.Select(s => s.Status).Distinct())}."
             );
     }
 }

@@ -22,7 +22,7 @@ static class StatisticsFeature
             .AddReader<EfficiencyReader>()
             .AddReader<MemberReader>()
             .AddReader<RawCountsReader>()
-            .AddOnQueryPool<LongestDuration>()
+            .AddOnQueryPool<MaxDurationStore>()
             .AddReader<MemberMetricsReader>();
         services
             .AddReader<DirectoryReader>()

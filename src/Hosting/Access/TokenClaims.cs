@@ -14,23 +14,23 @@ sealed class TokenClaims(AuthOptions options)
     {
         var tenant = options.JwtTenant is { Length: > 0 } fixedTenant
             ? fixedTenant
-            : ReadId(Find(payload, options.JwtTenantClaim));
+            : ReadId(FindClaim(payload, options.JwtTenantClaim));
         if (tenant is null)
         {
-            problem = InvalidIdProblem(options.JwtTenantClaim, "JwtTenantClaim, or set JwtTenant");
+            problem = CreateInvalidIdProblem(options.JwtTenantClaim, "JwtTenantClaim, or set JwtTenant");
             return null;
         }
-        var roles = Find(payload, options.JwtRoleClaim);
+        var roles = FindClaim(payload, options.JwtRoleClaim);
         var isUnbound = _roles.IsUnbound(roles);
         // Reject a token that lacks a configured user or project claim, because it would be unrestricted.
         if (!TryReadBoundId(payload, isUnbound ? null : options.JwtUserClaim, out var user))
         {
-            problem = InvalidIdProblem(options.JwtUserClaim, "JwtUserClaim");
+            problem = CreateInvalidIdProblem(options.JwtUserClaim, "JwtUserClaim");
             return null;
         }
         if (!TryReadBoundId(payload, isUnbound ? null : options.JwtProjectClaim, out var project))
         {
-            problem = InvalidIdProblem(options.JwtProjectClaim, "JwtProjectClaim");
+            problem = CreateInvalidIdProblem(options.JwtProjectClaim, "JwtProjectClaim");
             return null;
         }
         var scopes = _roles.GetScopes(roles);
@@ -42,8 +42,8 @@ sealed class TokenClaims(AuthOptions options)
                 $"Its claim '{options.JwtRoleClaim}' grants no role. Check Pipeline:Auth:JwtRoleMap.",
                 roles.GetRawText()
             );
-        var name = ReadId(Find(payload, options.JwtNameClaim))
-            ?? ReadId(Find(payload, "sub"))
+        var name = ReadId(FindClaim(payload, options.JwtNameClaim))
+            ?? ReadId(FindClaim(payload, "sub"))
             ?? "a token without a subject";
         return new Caller(name, scopes, tenant == "*" ? null : tenant, user, project);
     }
@@ -55,12 +55,12 @@ sealed class TokenClaims(AuthOptions options)
     public static bool IsValidId(string text) =>
         text.Length is > 0 and <= 256 && text == text.Trim() && !text.Any(char.IsControl);
 
-    static TokenProblem InvalidIdProblem(string? claim, string setting) =>
+    static TokenProblem CreateInvalidIdProblem(string? claim, string setting) =>
         new($"Its claim '{claim}' is missing or doesn't hold exactly one valid id. Check Pipeline:Auth:{setting}.");
 
     static bool TryReadBoundId(JsonElement payload, string? claim, out string? id)
     {
-        id = claim is not null && ReadId(Find(payload, claim)) is { } text ? IdText.Normal(text) : null;
+        id = claim is not null && ReadId(FindClaim(payload, claim)) is { } text ? IdText.Normal(text) : null;
         return claim is null || id is not null;
     }
 
@@ -77,7 +77,7 @@ sealed class TokenClaims(AuthOptions options)
     /// Follows a path such as <c>realm_access.roles</c>. Names can contain dots too (URLs, client ids), so the longest
     /// name is tried first.
     /// </summary>
-    static JsonElement Find(JsonElement parent, string path)
+    static JsonElement FindClaim(JsonElement parent, string path)
     {
         if (parent.ValueKind != JsonValueKind.Object)
             return default;
@@ -86,7 +86,7 @@ sealed class TokenClaims(AuthOptions options)
         for (var dot = path.LastIndexOf('.'); dot > 0; dot = path.LastIndexOf('.', dot - 1))
             if (
                 parent.TryGetProperty(path[..dot], out var child)
-                && Find(child, path[(dot + 1)..]) is { ValueKind: not JsonValueKind.Undefined } nested
+                && FindClaim(child, path[(dot + 1)..]) is { ValueKind: not JsonValueKind.Undefined } nested
             )
                 return nested;
         return default;

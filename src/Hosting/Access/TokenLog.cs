@@ -2,8 +2,8 @@ namespace Pipeline.Hosting.Access;
 
 /// <summary>Why a token is rejected.</summary>
 /// <param name="Reason">One of a fixed set of messages.</param>
-/// <param name="Found">The offending value. It is untrusted, and never the token or a user id.</param>
-sealed record TokenProblem(string Reason, string? Found = null);
+/// <param name="ActualValue">The offending value. It is untrusted, and never the token or a user id.</param>
+sealed record TokenProblem(string Reason, string? ActualValue = null);
 
 /// <summary>
 /// Logs each token problem once a minute. Each reason has its own limit on the number of logged values, so that a flood
@@ -31,7 +31,9 @@ sealed class TokenLog(ILogger<TokenLog> log, TimeProvider clock)
             if (_logged.Count(p => p.Reason == problem.Reason) >= MaxValuesPerReason || !_logged.Add(problem))
                 return;
         }
-        var found = string.Concat((problem.Found ?? "").Take(MaxValueLength).Select(c => char.IsControl(c) ? ' ' : c));
-        log.TokenRejected(found.Length == 0 ? problem.Reason : $"{problem.Reason} Found: {found}");
+        var actualValue = string.Concat(
+            (problem.ActualValue ?? "").Take(MaxValueLength).Select(c => char.IsControl(c) ? ' ' : c)
+        );
+        log.TokenRejected(actualValue.Length == 0 ? problem.Reason : $"{problem.Reason} Found: {actualValue}");
     }
 }

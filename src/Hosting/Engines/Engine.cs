@@ -22,7 +22,7 @@ sealed class Engine(Uri address, string? host, TimeProvider clock)
     CancellationTokenSource _abandon = new();
     int _pending;
     long _responses,
-        _respondedAt = clock.GetTimestamp();
+        _lastAliveAt = clock.GetTimestamp();
     Failure? _failure;
 
     sealed record Failure(string Error, DateTimeOffset AvoidUntil);
@@ -41,7 +41,7 @@ sealed class Engine(Uri address, string? host, TimeProvider clock)
     /// <summary>The number of requests that the engine has responded to, excluding probes.</summary>
     public long Responses => Volatile.Read(ref _responses);
 
-    public TimeSpan SilentFor => clock.GetElapsedTime(Volatile.Read(ref _respondedAt));
+    public TimeSpan TimeSinceAlive => clock.GetElapsedTime(Volatile.Read(ref _lastAliveAt));
 
     /// <summary>The error of the last probe or of a recent request, or null.</summary>
     public string? LastError =>
@@ -60,10 +60,10 @@ sealed class Engine(Uri address, string? host, TimeProvider clock)
     public void RecordResponse()
     {
         Interlocked.Increment(ref _responses);
-        RecordSignOfLife();
+        MarkAlive();
     }
 
-    public void RecordSignOfLife() => Volatile.Write(ref _respondedAt, clock.GetTimestamp());
+    public void MarkAlive() => Volatile.Write(ref _lastAliveAt, clock.GetTimestamp());
 
     public void RecordFailure(string error, TimeSpan avoidFor) => _failure = new(error, clock.GetUtcNow() + avoidFor);
 

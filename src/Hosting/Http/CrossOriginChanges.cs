@@ -20,14 +20,14 @@ static class CrossOriginChanges
         "application/csp-report",
     ];
 
-    sealed record Rule(bool AcceptsForeign);
+    sealed record OriginRule(bool AcceptsForeignOrigin);
 
     public static RouteGroupBuilder AcceptsAnyOrigin(this RouteGroupBuilder group) =>
-        group.WithMetadata(new Rule(AcceptsForeign: true));
+        group.WithMetadata(new OriginRule(AcceptsForeignOrigin: true));
 
     /// <summary>Rejects modifying requests from unlisted origins, even if a gateway has allowed them.</summary>
     public static RouteGroupBuilder RequiresListedOrigin(this RouteGroupBuilder group) =>
-        group.WithMetadata(new Rule(AcceptsForeign: false));
+        group.WithMetadata(new OriginRule(AcceptsForeignOrigin: false));
 
     /// <param name="fix">The last sentence of the error message.</param>
     public static void RejectCrossOriginChanges(this WebApplication app, IEnumerable<string> allowedOrigins, string fix)
@@ -37,15 +37,15 @@ static class CrossOriginChanges
         app.Use(
             (http, next) =>
                 http.Request.Method is not ("GET" or "HEAD" or "OPTIONS")
-                && !AcceptsForeign(http)
+                && !AcceptsForeignOrigin(http)
                 && origins.IsForeign(http.Request)
                     ? problem.WriteAsync(http)
                     : next(http)
         );
     }
 
-    static bool AcceptsForeign(HttpContext http) =>
-        http.GetEndpoint()?.Metadata.GetMetadata<Rule>()?.AcceptsForeign ?? NeedsPreflight(http.Request);
+    static bool AcceptsForeignOrigin(HttpContext http) =>
+        http.GetEndpoint()?.Metadata.GetMetadata<OriginRule>()?.AcceptsForeignOrigin ?? NeedsPreflight(http.Request);
 
     /// <remarks>Basic authentication doesn't count: browsers add saved credentials without a preflight.</remarks>
     static bool NeedsPreflight(HttpRequest request) =>

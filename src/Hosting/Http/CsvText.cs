@@ -12,8 +12,8 @@ static class CsvText
     /// <summary>The maximum length of a cell in spreadsheet programs.</summary>
     public const int MaxCellLength = 32_767;
 
-    const int HeadCharacters = 64 * 1024,
-        HeadLines = 30;
+    const int SampleCharacters = 64 * 1024,
+        SampleLines = 30;
 
     static readonly char[] Separators = [',', ';', '\t', '|'];
 
@@ -63,7 +63,7 @@ static class CsvText
     /// <param name="maxCellLength">A longer cell causes an exception. 0 means no limit.</param>
     public static CsvParser Read(TextReader text, int maxCellLength = 0)
     {
-        var buffer = new char[HeadCharacters];
+        var buffer = new char[SampleCharacters];
         var head = new string(buffer, 0, text.ReadBlock(buffer, 0, buffer.Length)).TrimStart('\uFEFF');
         // A sep= line is left empty instead of removed, so that row numbers don't change.
         var separator = TakeSeparatorHint(ref head) ?? DetectSeparator(head);
@@ -97,7 +97,7 @@ static class CsvText
     /// </summary>
     static char DetectSeparator(string head)
     {
-        var lines = CountSeparators(head).Where(l => l.Any(n => n > 0)).Take(HeadLines).ToList();
+        var lines = CountSeparators(head).Where(l => l.Any(n => n > 0)).Take(SampleLines).ToList();
         return Separators
             .Select(
                 (s, i) =>

@@ -5,12 +5,12 @@ namespace Pipeline.Hosting.Http;
 /// <summary>Reads a small JSON object. An unknown property is an error, because it may be a misspelled filter.</summary>
 static class JsonBody
 {
-    static readonly JsonSerializerOptions Partial = new(ApiJson.Options)
+    static readonly JsonSerializerOptions PartialOptions = new(ApiJson.Options)
     {
         UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
     };
 
-    static readonly JsonSerializerOptions Strict = new(Partial)
+    static readonly JsonSerializerOptions StrictOptions = new(PartialOptions)
     {
         AllowDuplicateProperties = false,
         RespectNullableAnnotations = true,
@@ -21,12 +21,12 @@ static class JsonBody
     /// <param name="example">A valid body, for the error message.</param>
     /// <returns>Either the value or the error response.</returns>
     public static Task<(T Value, Problem? Problem)> ReadAsync<T>(HttpContext http, string example, int maxBytes = 4096)
-        where T : class => ReadAsync<T>(http, Strict, $"Send an object such as {example}.", maxBytes);
+        where T : class => ReadAsync<T>(http, StrictOptions, $"Send an object such as {example}.", maxBytes);
 
     /// <summary>Reads the body for a handler that reports missing properties itself.</summary>
     /// <param name="fields">The expected properties, for the error message.</param>
     public static async Task<(T? Value, Problem? Problem)> ReadPartialAsync<T>(HttpContext http, string fields)
-        where T : class => await ReadAsync<T>(http, Partial, $"Send a JSON object with {fields}.", 64 * 1024);
+        where T : class => await ReadAsync<T>(http, PartialOptions, $"Send a JSON object with {fields}.", 64 * 1024);
 
     static async Task<(T, Problem?)> ReadAsync<T>(
         HttpContext http,

@@ -15,9 +15,9 @@ sealed record Problem(int Status, string Code, string Detail) : IResult
     /// <summary>The delay after which a retry may succeed. It is sent in whole seconds, at least 1.</summary>
     public TimeSpan? RetryAfter { get; init; }
 
-    /// <param name="predicate">The message text after the name, such as "must be true or false."</param>
-    public static Problem InvalidParameter(string name, string predicate) =>
-        new(400, "invalid_parameter", $"{name} {predicate}") { Parameter = name };
+    /// <param name="requirement">The message text after the name, such as "must be true or false."</param>
+    public static Problem InvalidParameter(string name, string requirement) =>
+        new(400, "invalid_parameter", $"{name} {requirement}") { Parameter = name };
 
     public ProblemDetails ToDetails()
     {

@@ -8,7 +8,7 @@ namespace Pipeline.Hosting.Kafka;
 /// </summary>
 static class ClientOverrides
 {
-    static readonly HashSet<string> Tunable =
+    static readonly HashSet<string> TuningProperties =
     [
         "auto.commit.interval.ms",
         "batch.size",
@@ -51,7 +51,7 @@ static class ClientOverrides
     public static T WithOverrides<T>(this T config, Dictionary<string, string> overrides)
         where T : ClientConfig
     {
-        foreach (var (name, value) in ResolveAliases(overrides).Where(s => Tunable.Contains(s.Name)))
+        foreach (var (name, value) in ResolveAliases(overrides).Where(s => TuningProperties.Contains(s.Name)))
             config.Set(name, value);
         return config;
     }

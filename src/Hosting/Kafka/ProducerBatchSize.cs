@@ -14,21 +14,21 @@ sealed class ProducerBatchSize(ProducerConfig config, TimeProvider clock)
     /// </summary>
     public const int MinBytes = 1024;
 
-    const int LibraryDefault = 1_000_000;
+    const int LibraryDefaultBytes = 1_000_000;
 
     /// <summary>How long a reduced size applies. It expires because the topic's limit may be raised.</summary>
     static readonly TimeSpan ShrinkDuration = TimeSpan.FromHours(1);
 
     readonly Lock _sync = new();
-    readonly int _configuredBytes = config.BatchSize ?? LibraryDefault;
-    volatile int _currentBytes = config.BatchSize ?? LibraryDefault;
+    readonly int _configuredBytes = config.BatchSize ?? LibraryDefaultBytes;
+    volatile int _currentBytes = config.BatchSize ?? LibraryDefaultBytes;
     int _shrunkBytes = int.MaxValue;
     long _shrunkAt;
 
     /// <summary>The settings for the next client.</summary>
     public ProducerConfig Config => new(config.ToDictionary()) { BatchSize = _currentBytes };
 
-    public static bool IsExceeded(Error? error) =>
+    public static bool IsSizeError(Error? error) =>
         error?.Code is ErrorCode.MsgSizeTooLarge or ErrorCode.RecordListTooLarge;
 
     /// <summary>Returns whether the record filled a batch, and so was the only cause of its rejection.</summary>
@@ -45,7 +45,10 @@ sealed class ProducerBatchSize(ProducerConfig config, TimeProvider clock)
 
     /// <summary>Rents the client. If the batch size has to change, the client is replaced first.</summary>
     /// <param name="topicLimit">The topic's size limit. If null, batches shrink only after a rejection.</param>
-    public SizedClient<TKey, TValue> Rent<TKey, TValue>(LastingProducer<TKey, TValue> producer, long? topicLimit = null)
+    public RentedProducer<TKey, TValue> Rent<TKey, TValue>(
+        LastingProducer<TKey, TValue> producer,
+        long? topicLimit = null
+    )
     {
         lock (_sync)
         {
@@ -72,7 +75,7 @@ sealed class ProducerBatchSize(ProducerConfig config, TimeProvider clock)
     }
 }
 
-sealed class SizedClient<TKey, TValue>(SharedClient<IProducer<TKey, TValue>>.Rental rental, int batchBytes)
+sealed class RentedProducer<TKey, TValue>(SharedClient<IProducer<TKey, TValue>>.Rental rental, int batchBytes)
     : IDisposable
 {
     public IProducer<TKey, TValue> Client => rental.Client;

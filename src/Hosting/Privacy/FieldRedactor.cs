@@ -9,7 +9,7 @@ sealed class FieldRedactor(IEnumerable<string> names)
     /// The fields that can't be removed. They include the optional <c>event_id</c>, because without it a resent event
     /// would be counted twice.
     /// </summary>
-    static readonly string[] Required =
+    static readonly string[] RequiredFields =
     [
         .. EventFields.Own.Where(f => f.Required).Select(f => f.Name),
         "event_id",
@@ -28,7 +28,7 @@ sealed class FieldRedactor(IEnumerable<string> names)
     public static string? Validate(string name) =>
         name.Split('.').Any(string.IsNullOrWhiteSpace)
             ? $"\"{name}\" is not a valid field name. Use a dotted path, such as metadata.email."
-        : Required.FirstOrDefault(n => n == name || n.EndsWith($".{name}", StringComparison.Ordinal))
+        : RequiredFields.FirstOrDefault(n => n == name || n.EndsWith($".{name}", StringComparison.Ordinal))
             is { } requiredField
             ? $"\"{name}\" can't be removed, because events require {requiredField}."
         : null;

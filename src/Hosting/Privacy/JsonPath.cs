@@ -8,12 +8,12 @@ sealed class JsonPath
     int _length;
 
     /// <summary>Call at the start of an object or array.</summary>
-    public void Open() => _levels.Push(_length);
+    public void EnterContainer() => _levels.Push(_length);
 
-    public void Close() => _length = _levels.Pop();
+    public void ExitContainer() => _length = _levels.Pop();
 
     /// <summary>Call when the reader is at a property name.</summary>
-    public void Enter(ref Utf8JsonReader reader)
+    public void EnterProperty(ref Utf8JsonReader reader)
     {
         _length = _levels.Peek();
         if (_length > 0)

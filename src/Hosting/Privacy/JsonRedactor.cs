@@ -45,14 +45,14 @@ sealed class JsonRedactor(Pseudonyms pseudonyms, string tenant, PersonFields per
 
     void WriteField(ref Utf8JsonReader reader)
     {
-        _path.Enter(ref reader);
+        _path.EnterProperty(ref reader);
         var name = reader.ValueSpan;
-        var isName = pseudonyms.IsEnabled && PathMatchesAny(personFields.Names);
-        if (isName || (rules?.Fields.Matches(_path) == true && !IsInLabel()))
+        var isUserName = pseudonyms.IsEnabled && PathMatchesAny(personFields.Names);
+        if (isUserName || (rules?.Fields.Matches(_path) == true && !IsInLabel()))
         {
             reader.Read();
             reader.Skip();
-            (isName ? ref Removed.Names : ref Removed.Fields)++;
+            (isUserName ? ref Removed.Names : ref Removed.Fields)++;
             return;
         }
         WriteSeparator();
@@ -77,12 +77,12 @@ sealed class JsonRedactor(Pseudonyms pseudonyms, string tenant, PersonFields per
             case JsonTokenType.StartObject or JsonTokenType.StartArray:
                 WriteSeparator();
                 _output.Write(reader.ValueSpan);
-                _path.Open();
+                _path.EnterContainer();
                 _needsComma = false;
                 return;
             case JsonTokenType.EndObject or JsonTokenType.EndArray:
                 _output.Write(reader.ValueSpan);
-                _path.Close();
+                _path.ExitContainer();
                 break;
             case JsonTokenType.String
             or JsonTokenType.Number when pseudonyms.IsEnabled && PathMatchesAny(personFields.Ids):

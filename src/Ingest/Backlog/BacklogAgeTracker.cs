@@ -48,7 +48,7 @@ sealed class BacklogAgeTracker(TimeProvider clock)
     }
 
     static DateTimeOffset? GetDeadline(DateTimeOffset oldest, long? retentionMs) =>
-        retentionMs * UsableFraction is { } usable && usable < (DateTimeOffset.MaxValue - oldest).TotalMilliseconds
-            ? oldest.AddMilliseconds(usable)
+        retentionMs * UsableFraction is { } usableMs && usableMs < (DateTimeOffset.MaxValue - oldest).TotalMilliseconds
+            ? oldest.AddMilliseconds(usableMs)
             : null;
 }

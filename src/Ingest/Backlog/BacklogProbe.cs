@@ -20,8 +20,8 @@ sealed class BacklogProbe(
     static readonly TimeSpan PostgresTimeout = TimeSpan.FromSeconds(3);
 
     readonly BacklogAgeTracker _ageTracker = new(clock);
-    StoredPositions _stored = StoredPositions.Unknown("");
-    Task<StoredPositions?>? _pendingRead;
+    StoredOffsets _stored = StoredOffsets.Unknown("");
+    Task<StoredOffsets?>? _pendingRead;
     List<OpenTransaction> _previouslyOpen = [];
     long? _retentionReadAt,
         _ageMeasuredAt;
@@ -134,13 +134,13 @@ sealed class BacklogProbe(
     }
 
     /// <returns>Null if the query fails or times out.</returns>
-    async Task<StoredPositions?> ReadStoredOffsetsAsync(string topicId, CancellationToken cancellationToken)
+    async Task<StoredOffsets?> ReadStoredOffsetsAsync(string topicId, CancellationToken cancellationToken)
     {
         try
         {
             using var deadline = new CancellationTokenSource(PostgresTimeout, clock);
             using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline.Token);
-            return new StoredPositions(topicId, await offsetReader.ReadAsync(topicId, linked.Token));
+            return new StoredOffsets(topicId, await offsetReader.ReadAsync(topicId, linked.Token));
         }
         catch (Exception) when (!cancellationToken.IsCancellationRequested)
         {
@@ -152,23 +152,23 @@ sealed class BacklogProbe(
     /// Reads the consumer group's committed offsets from Kafka, as a fallback for a host that starts while PostgreSQL
     /// is unavailable. Without committed offsets, the whole topic counts as backlog.
     /// </summary>
-    static async Task<StoredPositions> ReadCommittedOffsetsAsync(TopicInspector topic, DescribedTopic description)
+    static async Task<StoredOffsets> ReadCommittedOffsetsAsync(TopicInspector topic, DescribedTopic description)
     {
         try
         {
-            return new StoredPositions(description.Id, await topic.GetCommittedOffsetsAsync(description.Partitions));
+            return new StoredOffsets(description.Id, await topic.GetCommittedOffsetsAsync(description.Partitions));
         }
         catch (KafkaException)
         {
-            return StoredPositions.Unknown(description.Id);
+            return StoredOffsets.Unknown(description.Id);
         }
     }
 
-    bool IsDue(long? last, TimeSpan interval) => last is not { } at || clock.GetElapsedTime(at) >= interval;
+    bool IsDue(long? lastRunAt, TimeSpan interval) => lastRunAt is not { } at || clock.GetElapsedTime(at) >= interval;
 
     /// <param name="NextOffsets">The first offset that is not stored, by partition.</param>
-    sealed record StoredPositions(string TopicId, IReadOnlyDictionary<int, long> NextOffsets)
+    sealed record StoredOffsets(string TopicId, IReadOnlyDictionary<int, long> NextOffsets)
     {
-        public static StoredPositions Unknown(string topicId) => new(topicId, new Dictionary<int, long>());
+        public static StoredOffsets Unknown(string topicId) => new(topicId, new Dictionary<int, long>());
     }
 }

@@ -47,7 +47,7 @@ sealed class PartitionCapacity(long retentionBytes, bool isHardLimit)
 
     /// <summary>An upper bound on the average record size: retention size divided by record count.</summary>
     long _maxAverageBytes = long.MaxValue;
-    bool _isFull;
+    bool _isAtHardLimit;
     bool _isClosed;
 
     /// <summary>Whether new records are rejected until the backlog has shrunk.</summary>
@@ -65,7 +65,7 @@ sealed class PartitionCapacity(long retentionBytes, bool isHardLimit)
         get
         {
             lock (_sync)
-                return EstimatedBacklog;
+                return EstimatedBacklogBytes;
         }
     }
 
@@ -74,7 +74,7 @@ sealed class PartitionCapacity(long retentionBytes, bool isHardLimit)
     {
         lock (_sync)
         {
-            var used = EstimatedBacklog + _inFlightBytes;
+            var used = EstimatedBacklogBytes + _inFlightBytes;
             // An empty backlog accepts any record. Otherwise a record that exceeds the limit could never be sent.
             _isClosed |= used > 0 && used + bytes > _maxBacklogBytes;
             if (_isClosed)
@@ -125,14 +125,14 @@ sealed class PartitionCapacity(long retentionBytes, bool isHardLimit)
             _endAtLastUpdate = _endOffset = Math.Max(_endOffset, range.End);
             _maxAverageBytes = retentionBytes / Math.Max(1, range.End - range.Start);
             // With a hard limit, a partition that has deleted records must be full.
-            _isFull = isHardLimit && range.Start > 0;
+            _isAtHardLimit = isHardLimit && range.Start > 0;
             _nextOffset = Math.Max(range.Start, nextOffset ?? 0);
             _ownBacklog.RemoveBefore(_nextOffset);
-            _isClosed &= EstimatedBacklog > _maxBacklogBytes / 2;
+            _isClosed &= EstimatedBacklogBytes > _maxBacklogBytes / 2;
         }
     }
 
-    long EstimatedBacklog =>
+    long EstimatedBacklogBytes =>
         _ownBacklog.Bytes + (Math.Max(0, _endOffset - _nextOffset - _ownBacklog.Records) * ForeignRecordBytes);
 
     /// <summary>
@@ -140,7 +140,7 @@ sealed class PartitionCapacity(long retentionBytes, bool isHardLimit)
     /// capped so that the partition's records fit into its retention size.
     /// </summary>
     long ForeignRecordBytes =>
-        _isFull
+        _isAtHardLimit
             ? _maxAverageBytes
             : Math.Min(_maxAverageBytes, Math.Max(MinForeignRecordBytes, _ownBytes / Math.Max(1, _ownRecords)));
 }

@@ -19,14 +19,14 @@ sealed class TopicInspector(KafkaOptions options, TimeProvider clock, SharedClie
     static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3),
         CacheDuration = TimeSpan.FromSeconds(1);
 
-    SharedClient<IAdminClient>? _admin;
+    SharedClient<IAdminClient>? _ownAdmin;
     DescribedTopic? _description;
     long? _describedAt;
 
     public string Topic => options.EventsTopic;
 
     SharedClient<IAdminClient> Admin =>
-        sharedAdmin ?? (_admin ??= new(ClusterProbe.CreateAdmin(options.CreateAdminConfig())));
+        sharedAdmin ?? (_ownAdmin ??= new(ClusterProbe.CreateAdmin(options.CreateAdminConfig())));
 
     /// <summary>Returns the topic's id and partition count. The result is cached for one second.</summary>
     /// <exception cref="KafkaException">The cluster doesn't respond, or the topic doesn't exist.</exception>
@@ -115,5 +115,5 @@ sealed class TopicInspector(KafkaOptions options, TimeProvider clock, SharedClie
             Admin.Replace(ClusterProbe.CreateAdmin(options.CreateAdminConfig()), close: _ => { });
     }
 
-    public void Dispose() => _admin?.Dispose();
+    public void Dispose() => _ownAdmin?.Dispose();
 }

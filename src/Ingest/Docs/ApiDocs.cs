@@ -16,10 +16,10 @@ static class ApiDocs
             api.CreateSchemaReferenceId = type =>
                 IsQueryValue(type) ? null : OpenApiOptions.CreateDefaultSchemaReferenceId(type);
             api.AddSchemaTransformer(DescribeQueryValueAsync)
-                .AddOperationTransformer(RequestDescription.WriteAsync)
-                .AddDocumentTransformer(EventDescription.WriteAsync)
-                .AddDocumentTransformer(KeyDescription.WriteAsync)
-                .AddDocumentTransformer(ApiSections.WriteAsync);
+                .AddOperationTransformer(RequestBodyTransformer.TransformAsync)
+                .AddDocumentTransformer(EventSchemaTransformer.TransformAsync)
+                .AddDocumentTransformer(ApiKeyTransformer.TransformAsync)
+                .AddDocumentTransformer(ApiSections.TransformAsync);
         });
 
     public static void MapApiDocs(this IEndpointRouteBuilder app)
@@ -31,10 +31,10 @@ static class ApiDocs
         docs.MapGet("/docs", (HttpContext http) =>
         {
             http.Response.Headers.ContentSecurityPolicy = ContentSecurityPolicy;
-            return TypedResults.Text(page.Replace("{root}", PathToRoot(http.Request)), "text/html; charset=utf-8");
+            return TypedResults.Text(page.Replace("{root}", GetPathToRoot(http.Request)), "text/html; charset=utf-8");
         });
         docs.MapGet("/docs.js", () => TypedResults.Text(script, "text/javascript; charset=utf-8"));
-        docs.MapGet("/redoc", (HttpContext http) => TypedResults.Redirect($"{PathToRoot(http.Request)}docs"));
+        docs.MapGet("/redoc", (HttpContext http) => TypedResults.Redirect($"{GetPathToRoot(http.Request)}docs"));
 
         // Serve only Swashbuckle's script and style sheet. Its HTML page would need a redirect from /docs.
         var assets = app.CreateApplicationBuilder().UseSwaggerUI(ui => ui.RoutePrefix = "docs").Build();
@@ -57,7 +57,7 @@ static class ApiDocs
     }
 
     /// <summary>Returns a relative path, so that links also work behind a proxy that adds a path prefix.</summary>
-    static string PathToRoot(HttpRequest request) => request.Path.Value?.EndsWith('/') == true ? "../" : "./";
+    static string GetPathToRoot(HttpRequest request) => request.Path.Value?.EndsWith('/') == true ? "../" : "./";
 
     static string ReadResource(string name)
     {

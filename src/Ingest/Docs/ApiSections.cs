@@ -45,7 +45,7 @@ static class ApiSections
         new("Other", "Everything else.", [""]),
     ];
 
-    public static Task WriteAsync(
+    public static Task TransformAsync(
         OpenApiDocument document,
         OpenApiDocumentTransformerContext context,
         CancellationToken cancellationToken

@@ -71,7 +71,7 @@ sealed class BatchDelivery(
         reservations?.Complete(index, partition, offset);
         batch[index].Verdict = error.IsError ? Verdict.Retry : Verdict.Accepted;
         if (error.IsError)
-            (LastError, batch[index].ExceededTopicLimit) = (error.Reason, ProducerBatchSize.IsExceeded(error));
+            (LastError, batch[index].ExceededTopicLimit) = (error.Reason, ProducerBatchSize.IsSizeError(error));
         else if (offset >= 0)
             acceptedOffsets.Add(partition, offset);
         CountDown();

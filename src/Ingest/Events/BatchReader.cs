@@ -154,10 +154,10 @@ static class BatchReader
             var isDropped = JsonStrings.IsNamed(ref reader, "dropped"u8);
             reader.Read();
             if (isDropped)
-                batch.ClientDropped =
+                batch.ClientDropCount =
                     reader.TokenType == JsonTokenType.Number
                     && reader.TryGetInt64(out var count)
-                    && count is >= 0 and <= EventBatch.MaxClientDropped
+                    && count is >= 0 and <= EventBatch.MaxClientDropCount
                         ? count
                         : 0;
             if (isTool)

@@ -33,7 +33,7 @@ struct EventSlot
     /// The event's normalized JSON, or null if the parser converted nothing. When set, <see cref="UserId"/> points into
     /// this array instead of the body.
     /// </summary>
-    public byte[]? Normalized;
+    public byte[]? NormalizedJson;
 
     /// <summary>The record's value and key after privacy rules. Null if the original bytes are produced.</summary>
     public byte[]? RedactedValue,
@@ -56,7 +56,7 @@ struct EventSlot
 sealed class EventBatch(RequestBody body) : IDisposable
 {
     /// <summary>Larger counts are ignored as implausible, because a few of them could overflow the totals.</summary>
-    public const long MaxClientDropped = 1_000_000_000;
+    public const long MaxClientDropCount = 1_000_000_000;
 
     EventSlot[] _slots = ArrayPool<EventSlot>.Shared.Rent(128);
 
@@ -69,7 +69,7 @@ sealed class EventBatch(RequestBody body) : IDisposable
     public string? Version { get; set; }
 
     /// <summary>The number of events that the client reports having dropped since its previous batch.</summary>
-    public long ClientDropped { get; set; }
+    public long ClientDropCount { get; set; }
 
     /// <summary>When the batch was created or sent, in Unix microseconds on the client's clock.</summary>
     public long? SentAtUs { get; set; }
@@ -116,7 +116,7 @@ sealed class EventBatch(RequestBody body) : IDisposable
     /// <param name="scratch">A buffer of at least <see cref="JsonStrings.DecodedKeyBytesMax"/> bytes.</param>
     public ReadOnlySpan<byte> GetUserId(int index, Span<byte> scratch)
     {
-        JsonStrings.TryDecodeKey(_slots[index].UserId, _slots[index].Normalized ?? Body, scratch, out var key);
+        JsonStrings.TryDecodeKey(_slots[index].UserId, _slots[index].NormalizedJson ?? Body, scratch, out var key);
         return key;
     }
 
@@ -160,7 +160,7 @@ sealed class EventBatch(RequestBody body) : IDisposable
                         Start = offset + parsed.UserId.Start,
                     }
                     : parsed.UserId,
-                Normalized = parsed.Rewritten,
+                NormalizedJson = parsed.Rewritten,
                 EventId = parsed.EventId,
                 TimestampUs = parsed.TimestampUs,
                 Type = parsed.Type,
@@ -212,7 +212,7 @@ sealed class EventBatch(RequestBody body) : IDisposable
     /// </summary>
     public void ValidateTimestamps(long receivedAtUs)
     {
-        var (skewUs, corrected) = (OccurredAt.SkewUs(SentAtUs, AttemptSentAtUs, receivedAtUs), 0);
+        var (skewUs, correctedCount) = (OccurredAt.SkewUs(SentAtUs, AttemptSentAtUs, receivedAtUs), 0);
         for (var i = 0; i < Count; i++)
         {
             ref var slot = ref _slots[i];
@@ -223,9 +223,9 @@ sealed class EventBatch(RequestBody body) : IDisposable
             )
                 slot.Fault = new EventFault(FaultReason.TimestampOutOfRange, "timestamp");
             slot.Verdict = slot.Fault.Exists ? Verdict.Rejected : Verdict.Pending;
-            corrected += isCorrected && !slot.Fault.Exists ? 1 : 0;
+            correctedCount += isCorrected && !slot.Fault.Exists ? 1 : 0;
         }
-        if (corrected > 0)
+        if (correctedCount > 0)
             Warnings.Add(
                 new ReadingNote(
                     NoteCodes.Clock,
@@ -233,7 +233,7 @@ sealed class EventBatch(RequestBody body) : IDisposable
                     $"a clock that is {Math.Abs(skewUs / 1000)} ms {(skewUs > 0 ? "ahead" : "behind")}",
                     "corrected by that amount"
                 ),
-                corrected
+                correctedCount
             );
     }
 

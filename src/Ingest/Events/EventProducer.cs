@@ -69,7 +69,7 @@ sealed class EventProducer : IDisposable
     /// Returns the current Kafka client, and keeps it alive until the result is disposed. Dependent producers of other
     /// record types can share its handle.
     /// </summary>
-    public SizedClient<OutgoingEvent, OutgoingEvent> RentClient() =>
+    public RentedProducer<OutgoingEvent, OutgoingEvent> RentClient() =>
         BatchSize.Rent(_producer, _backlog.Retention?.MaxBatchBytes);
 
     /// <summary>Requests a topic's metadata over the producer's connections, and blocks until it arrives.</summary>

@@ -19,7 +19,7 @@ sealed class FloodedTenantMonitor(
 
     volatile FloodSnapshot _snapshot = new([], 0);
 
-    public IEnumerable<StoredFlood> Floods
+    public IEnumerable<StoredFlood> ActiveFloods
     {
         get
         {

@@ -19,7 +19,7 @@ sealed class RecordProducer(EventProducer eventProducer, IOptions<KafkaOptions> 
         {
             using var rented = eventProducer.RentClient();
             var delivery = await ProduceOnceAsync(rented.Client, new TopicPartition(topic, partition), message);
-            if (!ProducerBatchSize.IsExceeded(delivery.Error))
+            if (!ProducerBatchSize.IsSizeError(delivery.Error))
                 return delivery;
             if (ProducerBatchSize.WasSentAlone(ProducerBatchSize.SizeOf(message), rented.BatchBytes))
                 return delivery with { IsTooLarge = true };

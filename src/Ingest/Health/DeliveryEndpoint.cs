@@ -18,7 +18,7 @@ namespace Pipeline.Ingest.Health;
 static class DeliveryEndpoint
 {
     public static void MapDeliveryHealth(this IEndpointRouteBuilder app) =>
-        app.MapGet("health/delivery", async (DeliveryReader reader, CancellationToken cancellationToken) =>
+        app.MapGet("health/delivery", async (DeliveryHealthReader reader, CancellationToken cancellationToken) =>
                 TypedResults.Json(await reader.ReadAsync(cancellationToken), ApiJson.Options)
             )
             .AddEndpointFilter<StoreFilter>()
@@ -26,7 +26,7 @@ static class DeliveryEndpoint
             .ExcludeFromDescription();
 }
 
-sealed class DeliveryReader(
+sealed class DeliveryHealthReader(
     TrafficRuleStore rules,
     DeadLetterReader deadLetters,
     ConnectorStore connectors,
@@ -39,11 +39,11 @@ sealed class DeliveryReader(
     public async Task<object> ReadAsync(CancellationToken cancellationToken)
     {
         var influxError = CheckInfluxAsync(influx, cancellationToken);
-        var active = await rules.ListAsync(all: false, cancellationToken);
+        var activeRules = await rules.ListAsync(all: false, cancellationToken);
         var (groups, _) = await deadLetters.GroupAsync(new DeadLetterFilter(), MaxGroups, cancellationToken);
         return new
         {
-            traffic_rules = active
+            traffic_rules = activeRules
                 .Where(r => r.Kind != "pause")
                 .Select(r => new
                 {

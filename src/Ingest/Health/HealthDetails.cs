@@ -28,7 +28,7 @@ sealed class HealthDetails(
         readiness.Reason is not null ? "unhealthy"
         : monitor.Dependencies.All(d => d.State is { Healthy: true })
         && watchdog.Stuck.Count == 0
-        && !floods.Floods.Any()
+        && !floods.ActiveFloods.Any()
         && backlog.State is not { ClosedPartitions: > 0 }
         && backlog.Retention is not { IsCompacted: true }
             ? "healthy"
@@ -41,7 +41,7 @@ sealed class HealthDetails(
             open_to_all = exposure.IsOpenToAll,
             dependencies = monitor.Dependencies.ToDictionary(d => d.Name, d => d.State),
             not_configured = missingServers,
-            floods = floods.Floods.Select(f => new
+            floods = floods.ActiveFloods.Select(f => new
             {
                 f.Tenant,
                 f.DeadLetters,
@@ -51,7 +51,7 @@ sealed class HealthDetails(
             backlog = backlog.State,
             kafka_client = kafka.LastError,
             stuck_kafka_clients = watchdog.Stuck,
-            under_replicated_partitions = kafka.UnderReplicated,
+            under_replicated_partitions = kafka.UnderReplicatedPartitions,
             clock_skew_s = skew.Seconds,
             engines = engines.States,
             waiting_batches = pendingBatches.Count,

@@ -12,7 +12,7 @@ static class IngestHealthServices
     public static void AddHealth(this IServiceCollection services)
     {
         services.AddSingleton<Readiness>().AddSingleton<KafkaState>().AddSingleton<KafkaProbe>();
-        services.AddSingleton<HealthDetails>().AddSingleton<DeliveryReader>();
+        services.AddSingleton<HealthDetails>().AddSingleton<DeliveryHealthReader>();
         services.AddDependency(Dependencies.Kafka, p => _ => p.GetRequiredService<KafkaProbe>().ProbeAsync());
         services.AddSingleton(p =>
         {
@@ -50,7 +50,7 @@ static class IngestHealthServices
                 );
             if (topic.Error.IsError)
                 throw new InvalidOperationException(topic.Error.Reason);
-            state.UnderReplicated = topic.Partitions.Count(p => p.InSyncReplicas.Length < p.Replicas.Length);
+            state.UnderReplicatedPartitions = topic.Partitions.Count(p => p.InSyncReplicas.Length < p.Replicas.Length);
         }
     }
 }

@@ -19,14 +19,14 @@ sealed class KafkaState
         );
         meter.CreateObservableGauge(
             "pipeline_ingest_under_replicated_partitions",
-            () => UnderReplicated,
+            () => UnderReplicatedPartitions,
             description: "Partitions of the events topic that have replicas out of sync."
         );
     }
 
     public ClientError? LastError { get; private set; }
 
-    public int UnderReplicated { get; set; }
+    public int UnderReplicatedPartitions { get; set; }
 
     /// <summary>Publishes 0 for each connection error code, so that <c>increase()</c> sees the first error.</summary>
     public void InitializeCounters()

@@ -14,11 +14,11 @@ sealed class KafkaJobRecordReader(KafkaOptions options) : IJobRecordReader, IDis
 
     static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
-    readonly SemaphoreSlim _consumers = new(MaxConsumers);
+    readonly SemaphoreSlim _consumerPermits = new(MaxConsumers);
 
     public async Task<byte[]?> ReadAsync(JobPosition position, CancellationToken cancellationToken)
     {
-        if (!await _consumers.WaitAsync(Timeout, cancellationToken))
+        if (!await _consumerPermits.WaitAsync(Timeout, cancellationToken))
             throw new TopicUnavailableException("too many requests are being read at once");
         try
         {
@@ -34,7 +34,7 @@ sealed class KafkaJobRecordReader(KafkaOptions options) : IJobRecordReader, IDis
         }
         finally
         {
-            _consumers.Release();
+            _consumerPermits.Release();
         }
     }
 
@@ -49,5 +49,5 @@ sealed class KafkaJobRecordReader(KafkaOptions options) : IJobRecordReader, IDis
         return record.IsPartitionEOF || record.Offset.Value != position.Offset ? null : record.Message.Value ?? [];
     }
 
-    public void Dispose() => _consumers.Dispose();
+    public void Dispose() => _consumerPermits.Dispose();
 }

@@ -51,14 +51,14 @@ sealed class WaitingEventCounter(KafkaOptions options, StoredOffsetReader offset
     )
     {
         var entry = new UserTrailEntry(State, 0, "user", Detail: "in Kafka; see pipeline lag and pipeline doctor");
-        var hasKeyless = false;
+        var hasRecordWithoutKey = false;
         try
         {
             foreach (
                 var message in EventRangeReader.Read<Ignore>(options, unstored, ScanTimeout, clock, cancellationToken)
             )
                 if (message.Key is null)
-                    hasKeyless = hasKeyless || ReadTenant(message) == query.Tenant;
+                    hasRecordWithoutKey = hasRecordWithoutKey || ReadTenant(message) == query.Tenant;
                 else if (BelongsToUser(message, query))
                 {
                     var time = RecordTime.FromUnixMs(message.Timestamp.UnixTimestampMs);
@@ -77,7 +77,7 @@ sealed class WaitingEventCounter(KafkaOptions options, StoredOffsetReader offset
                 Detail = "the count may be too low, because reading the backlog timed out; see pipeline lag",
             };
         }
-        if (hasKeyless)
+        if (hasRecordWithoutKey)
             return entry with { Detail = "the count may be too low, because some waiting records have no key" };
         return entry.Count == 0 ? entry with { Detail = "" } : entry;
     }

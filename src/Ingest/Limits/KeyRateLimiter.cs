@@ -14,9 +14,9 @@ sealed class KeyRateLimiter(LimitOptions options, TimeProvider clock)
 
     static readonly TimeSpan ThrottleDelay = TimeSpan.FromMilliseconds(100);
 
-    readonly ConcurrentDictionary<string, FairTokenBucket> _events = new(StringComparer.Ordinal),
-        _bytes = new(StringComparer.Ordinal),
-        _analyses = new(StringComparer.Ordinal);
+    readonly ConcurrentDictionary<string, FairTokenBucket> _eventBuckets = new(StringComparer.Ordinal),
+        _byteBuckets = new(StringComparer.Ordinal),
+        _analysisBuckets = new(StringComparer.Ordinal);
 
     /// <summary>Charges each valid event to the API key, and marks the events over its limit for retry.</summary>
     /// <returns>The <c>Retry-After</c> delay if every event exceeded the limit, otherwise null.</returns>
@@ -25,8 +25,8 @@ sealed class KeyRateLimiter(LimitOptions options, TimeProvider clock)
         if ((options.EventsPerSecond ?? options.BytesPerSecond) is null || http.Caller().Name.Length == 0)
             return null;
         var name = http.Caller().Name;
-        var events = GetBucket(_events, name, options.EventsPerSecond, BurstSeconds);
-        var bytes = GetBucket(_bytes, name, options.BytesPerSecond, BurstSeconds);
+        var events = GetBucket(_eventBuckets, name, options.EventsPerSecond, BurstSeconds);
+        var bytes = GetBucket(_byteBuckets, name, options.BytesPerSecond, BurstSeconds);
         var (limitedCount, retryAfter) = (0, TimeSpan.Zero);
         Span<byte> scratch = stackalloc byte[JsonStrings.DecodedKeyBytesMax];
         for (var i = 0; i < batch.Count; i++)
@@ -50,7 +50,7 @@ sealed class KeyRateLimiter(LimitOptions options, TimeProvider clock)
     public void Refund(HttpContext http, EventBatch batch)
     {
         var name = http.Caller().Name;
-        var (events, bytes) = (_events.GetValueOrDefault(name), _bytes.GetValueOrDefault(name));
+        var (events, bytes) = (_eventBuckets.GetValueOrDefault(name), _byteBuckets.GetValueOrDefault(name));
         if ((events ?? bytes) is null)
             return;
         Span<byte> scratch = stackalloc byte[JsonStrings.DecodedKeyBytesMax];
@@ -71,8 +71,16 @@ sealed class KeyRateLimiter(LimitOptions options, TimeProvider clock)
     {
         if (key.Length == 0)
             return;
-        await ThrottleAsync(GetBucket(_events, key, options.EventsPerSecond, BurstSeconds), events, cancellationToken);
-        await ThrottleAsync(GetBucket(_bytes, key, options.BytesPerSecond, BurstSeconds), bytes, cancellationToken);
+        await ThrottleAsync(
+            GetBucket(_eventBuckets, key, options.EventsPerSecond, BurstSeconds),
+            events,
+            cancellationToken
+        );
+        await ThrottleAsync(
+            GetBucket(_byteBuckets, key, options.BytesPerSecond, BurstSeconds),
+            bytes,
+            cancellationToken
+        );
     }
 
     /// <summary>Takes tokens in small steps, because a busy bucket never has enough for a whole chunk.</summary>
@@ -107,7 +115,7 @@ sealed class KeyRateLimiter(LimitOptions options, TimeProvider clock)
         if (
             !HttpMethods.IsPost(http.Request.Method)
             || http.Caller().Name is not { Length: > 0 } name
-            || GetBucket(_analyses, name, options.AnalysesPerMinute / 60.0, 60) is not { } bucket
+            || GetBucket(_analysisBuckets, name, options.AnalysesPerMinute / 60.0, 60) is not { } bucket
         )
             return null;
         var isAllowed = bucket.TryTake("", 1);

@@ -18,7 +18,7 @@ sealed class TenantByteLimiter(InFlightBytes total, IOptions<IngestOptions> opti
     static readonly TimeSpan ActivePeriod = TimeSpan.FromSeconds(5),
         RecountInterval = TimeSpan.FromMilliseconds(100);
 
-    readonly ConcurrentDictionary<string, Share> _shares = new(StringComparer.Ordinal);
+    readonly ConcurrentDictionary<string, TenantBudget> _budgets = new(StringComparer.Ordinal);
     readonly AdaptiveLimit _limit = new(
         total.Max,
         Math.Clamp(options.Value.BodyBytesMax + 1L, total.Max / 4, total.Max),
@@ -33,7 +33,7 @@ sealed class TenantByteLimiter(InFlightBytes total, IOptions<IngestOptions> opti
     /// <inheritdoc cref="AdaptiveLimit.RecordLatency"/>
     public void RecordLatency(TimeSpan latency) => _limit.RecordLatency(latency);
 
-    public InFlightBytes GetBudget(string tenant) => _shares.GetOrAdd(tenant, _ => new Share(this));
+    public InFlightBytes GetBudget(string tenant) => _budgets.GetOrAdd(tenant, _ => new TenantBudget(this));
 
     /// <summary>Marks performance samples for retry at 75% of the limit, to leave room for other events.</summary>
     public void ShedPerformanceSamples(EventBatch batch)
@@ -53,17 +53,17 @@ sealed class TenantByteLimiter(InFlightBytes total, IOptions<IngestOptions> opti
             return Volatile.Read(ref _tenantLimit);
         Volatile.Write(ref _countedAt, clock.GetTimestamp());
         var activeTenants = 0;
-        foreach (var (tenant, share) in _shares)
-            if (clock.GetElapsedTime(share.LastUsedAt) < ActivePeriod)
+        foreach (var (tenant, budget) in _budgets)
+            if (clock.GetElapsedTime(budget.LastUsedAt) < ActivePeriod)
                 activeTenants++;
-            else if (share.Bytes == 0)
-                _shares.TryRemove(tenant, out _);
+            else if (budget.Bytes == 0)
+                _budgets.TryRemove(tenant, out _);
         var tenantLimit = Math.Max(_limit.Current / Math.Max(1, activeTenants), options.Value.BodyBytesMax + 1L);
         Volatile.Write(ref _tenantLimit, tenantLimit);
         return tenantLimit;
     }
 
-    sealed class Share(TenantByteLimiter limiter) : InFlightBytes(long.MaxValue)
+    sealed class TenantBudget(TenantByteLimiter limiter) : InFlightBytes(long.MaxValue)
     {
         long _lastUsedAt;
 

@@ -14,12 +14,12 @@ sealed class EventPrivacy(Pseudonyms pseudonyms, PrivacyOptions options, IngestM
     /// <summary>Events are items of an array in the batch object.</summary>
     const int EventDepth = 2;
 
-    readonly RedactionRules _removals = new(
+    readonly RedactionRules _rules = new(
         new FieldRedactor(options.RemoveFields),
         new PatternRedactor(options.RemovePatterns)
     );
 
-    public bool IsOn => pseudonyms.IsEnabled || _removals.HasRules;
+    public bool IsEnabled => pseudonyms.IsEnabled || _rules.HasRules;
 
     /// <summary>
     /// Sets the redacted key and value of each event. This includes events that the client must retry, because the
@@ -29,9 +29,9 @@ sealed class EventPrivacy(Pseudonyms pseudonyms, PrivacyOptions options, IngestM
     /// <param name="keepsPseudonyms">True only for an imported batch whose user ids were read from storage.</param>
     public void Apply(EventBatch batch, string tenant, bool recordMetrics = true, bool keepsPseudonyms = false)
     {
-        if (!IsOn)
+        if (!IsEnabled)
             return;
-        var redactor = new JsonRedactor(pseudonyms, tenant, PersonFields.InEvents, _removals)
+        var redactor = new JsonRedactor(pseudonyms, tenant, PersonFields.InEvents, _rules)
         {
             KeepsPseudonyms = keepsPseudonyms,
         };
@@ -57,9 +57,9 @@ sealed class EventPrivacy(Pseudonyms pseudonyms, PrivacyOptions options, IngestM
     /// <summary>Applies the rules to the JSON of an imported batch.</summary>
     public ReadOnlyMemory<byte> Redact(string tenant, ReadOnlyMemory<byte> batch)
     {
-        if (!IsOn)
+        if (!IsEnabled)
             return batch;
-        var redactor = new JsonRedactor(pseudonyms, tenant, PersonFields.InEvents, _removals);
+        var redactor = new JsonRedactor(pseudonyms, tenant, PersonFields.InEvents, _rules);
         var output = new ArrayBufferWriter<byte>(batch.Length);
         var text = batch.Span;
         var end = 0;

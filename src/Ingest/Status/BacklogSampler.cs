@@ -33,7 +33,7 @@ sealed class BacklogSampler(KafkaOptions kafka, TimeProvider clock) : IDisposabl
             return true;
         try
         {
-            return await DedicatedThread.RunAsync(() => Search(Head) || Search(Tail));
+            return await DedicatedThread.RunAsync(() => SampleHasOldWork(GetHead) || SampleHasOldWork(GetTail));
         }
         catch (Exception e) when (e is KafkaException or TimeoutException)
         {
@@ -44,12 +44,12 @@ sealed class BacklogSampler(KafkaOptions kafka, TimeProvider clock) : IDisposabl
             _permits.Release();
         }
 
-        bool Search(Func<OffsetRange, OffsetRange> selectSample)
+        bool SampleHasOldWork(Func<OffsetRange, OffsetRange> selectSample)
         {
             var ranges = topic.UnstoredRanges.ToDictionary(p => p.Key, p => selectSample(p.Value));
             // Old label events don't count as work. Ignore them only if the samples cover the whole backlog, because
             // work from the same import may lie between the samples.
-            var ignoresLabels = topic.UnstoredRanges.All(p => Head(p.Value).End == Tail(p.Value).Start);
+            var ignoresLabels = topic.UnstoredRanges.All(p => GetHead(p.Value).End == GetTail(p.Value).Start);
             return EventRangeReader
                 .Read<byte[]>(kafka, ranges, Timeout, clock, cancellationToken)
                 .Any(message => MayBeOldWork(message, tenant, cutoff, ignoresLabels));
@@ -58,16 +58,16 @@ sealed class BacklogSampler(KafkaOptions kafka, TimeProvider clock) : IDisposabl
 
     public void Dispose() => _permits.Dispose();
 
-    static OffsetRange Head(OffsetRange range) =>
+    static OffsetRange GetHead(OffsetRange range) =>
         range with
         {
             End = Math.Min(range.End, range.Start + OldWork.SampleSize),
         };
 
-    static OffsetRange Tail(OffsetRange range) =>
+    static OffsetRange GetTail(OffsetRange range) =>
         range with
         {
-            Start = Math.Max(Head(range).End, range.End - OldWork.SampleSize),
+            Start = Math.Max(GetHead(range).End, range.End - OldWork.SampleSize),
         };
 
     static bool MayBeOldWork(Message<byte[], byte[]> message, string? tenant, DateTimeOffset cutoff, bool ignoresLabels)

@@ -29,7 +29,7 @@ sealed record InstanceHealth(
 /// <summary>Runs the checks of <c>pipeline doctor</c> on this Ingest and on the processors' heartbeats.</summary>
 sealed class FindingsReader(
     HealthDetails health,
-    DeliveryReader deliveries,
+    DeliveryHealthReader deliveryHealth,
     InstanceStore store,
     EngineDirectory engines,
     DependencyWatch monitor,
@@ -48,7 +48,7 @@ sealed class FindingsReader(
             {
                 instances = await CheckInstancesAsync(cancellationToken).WaitAsync(Timeout, clock, cancellationToken);
                 delivery = ToJson(
-                    await deliveries.ReadAsync(cancellationToken).WaitAsync(Timeout, clock, cancellationToken)
+                    await deliveryHealth.ReadAsync(cancellationToken).WaitAsync(Timeout, clock, cancellationToken)
                 );
             }
         }

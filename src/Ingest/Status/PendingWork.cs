@@ -11,14 +11,14 @@ namespace Pipeline.Ingest.Status;
 sealed class PendingWork(
     StatusReader reader,
     BacklogSampler sampler,
-    TopicBacklog lastKnown,
+    TopicBacklog lastKnownBacklog,
     StoredOffsetReader offsets,
     NpgsqlDataSource database,
     ConnectorStore connectors,
     TimeProvider clock
 ) : IPendingWork
 {
-    const string QueuedSql =
+    const string HasQueuedBatchesSql =
         "SELECT EXISTS (SELECT FROM control.waiting_batches WHERE (tenant = $1::text) IS NOT FALSE)";
 
     /// <summary>
@@ -30,13 +30,15 @@ sealed class PendingWork(
     static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
     readonly Lock _lock = new();
-    Task<StatusReading>? _reading;
+    Task<StatusReading>? _latestRead;
 
     public async Task<List<IncompleteReason>> FindAsync(CompletenessScope scope, CancellationToken cancellationToken)
     {
         // Read connectors and queued batches before Kafka, so that the backlog includes everything they have published.
         var rows = await connectors.ListAsync(scope.Tenant, cancellationToken);
-        var isQueued = await database.Command(QueuedSql, scope.Tenant).SingleAsync<bool>(cancellationToken);
+        var hasQueuedBatches = await database
+            .Command(HasQueuedBatchesSql, scope.Tenant)
+            .SingleAsync<bool>(cancellationToken);
         var reading = await ReadSharedAsync().WaitAsync(cancellationToken);
 
         List<IncompleteReason> reasons = [];
@@ -46,13 +48,13 @@ sealed class PendingWork(
         {
             var wasBehindBeforeOutage =
                 reading.Status.Cause is "kafka_unavailable" or "topic_missing" or "postgres_unavailable"
-                && lastKnown.Unstored?.Oldest is not null;
+                && lastKnownBacklog.Unstored?.Oldest is not null;
             reasons.Add(IncompleteReason.BacklogUnknown with { MayHideOldWork = wasBehindBeforeOutage });
         }
-        if (isQueued || await AreEventsWaitingAsync(reading, cancellationToken))
+        if (hasQueuedBatches || await AreEventsWaitingAsync(reading, cancellationToken))
         {
             var mayHideOldWork =
-                isQueued
+                hasQueuedBatches
                 || !scope.SamplesBacklog
                 || await sampler.MayHoldOldWorkAsync(scope.Tenant, reading, cancellationToken);
             reasons.Add(IncompleteReason.EventsWaiting with { MayHideOldWork = mayHideOldWork });
@@ -77,12 +79,12 @@ sealed class PendingWork(
     /// </summary>
     async Task<StatusReading> ReadSharedAsync()
     {
-        if (_reading is Task earlier)
+        if (_latestRead is Task earlier)
             await earlier.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Task<StatusReading> reading;
         lock (_lock)
-            reading = _reading = _reading is { IsCompleted: false }
-                ? _reading
+            reading = _latestRead = _latestRead is { IsCompleted: false }
+                ? _latestRead
                 : Task.Run(() => reader.ReadAsync(CancellationToken.None), CancellationToken.None);
         return await reading;
     }

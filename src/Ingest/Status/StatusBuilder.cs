@@ -26,7 +26,7 @@ sealed class StatusBuilder(
     public static readonly TimeSpan MaxInFlightAge = TimeSpan.FromSeconds(10);
 
     /// <summary>The largest lag that counts as in flight if the records have no usable timestamp.</summary>
-    const int MaxUndatedLag = 1000;
+    const int MaxLagWithoutTimestamps = 1000;
 
     static readonly string[] StatesWorstFirst = ["stopped", "paused", "waiting", "acquiring", Running],
         BreakersWorstFirst = ["open", "half_open", "closed"];
@@ -47,26 +47,26 @@ sealed class StatusBuilder(
     {
         var names = Instances.SelectMany(i => i.Heartbeat.Consumers).Order(StringComparer.Ordinal);
         var consumers = names.Prepend(EventsPostgres).Distinct().Select(DescribeConsumer).ToList();
-        var (behind, since) = (consumers[0].Lag, FindOldestUnstored());
+        var (eventsBehind, behindSince) = (consumers[0].Lag, FindOldestUnstored());
         var cause =
             database is null || topic is { Unstored: null } ? "postgres_unavailable"
             : topic is null ? (IsTopicMissing ? "topic_missing" : "kafka_unavailable")
             : consumers[0].State != Running ? consumers[0].State
-            : topic.IsHeldByTransaction ? "open_transaction"
+            : topic.IsBlockedByTransaction ? "open_transaction"
             : null;
-        var state = behind switch
+        var state = eventsBehind switch
         {
             null => Unknown,
             0 => "stored",
-            _ => cause is null && now - (since ?? now) <= MaxInFlightAge ? "storing" : "behind",
+            _ => cause is null && now - (behindSince ?? now) <= MaxInFlightAge ? "storing" : "behind",
         };
         var topics = Partitions.Select(p => p.Topic).Order(StringComparer.Ordinal).Prepend(eventsTopic).Distinct();
         return new PipelineStatus(
             now,
             state,
             cause,
-            behind,
-            behind > 0 ? since : null,
+            eventsBehind,
+            eventsBehind > 0 ? behindSince : null,
             database?.OpenDeadLetters,
             [.. topics.Select(DescribeTopic)],
             consumers,
@@ -82,7 +82,10 @@ sealed class StatusBuilder(
         var partitions = Partitions.FindAll(p => p.Consumer == name);
         var states = partitions.Select(p => p.State).ToHashSet();
         var readsEvents = partitions.Exists(p => p.Topic == eventsTopic);
-        if (partitions.Count == 0 || readsEvents && partitions.Count(p => p.Topic == eventsTopic) < topic?.Ends.Count)
+        if (
+            partitions.Count == 0
+            || readsEvents && partitions.Count(p => p.Topic == eventsTopic) < topic?.EndOffsets.Count
+        )
             states.Add("acquiring");
         var state = LiveHeartbeats.Any(h => h.Consumers.Contains(name))
             ? StatesWorstFirst.FirstOrDefault(states.Contains, Unknown)
@@ -122,7 +125,7 @@ sealed class StatusBuilder(
     public bool IsBacklogUnknown(PipelineStatus status) =>
         status.EventsBehind is null
         || MayUndercount(status.Consumers[0].State)
-        || OtherEventPartitions.Exists(p => p.OldestAt is null && GetLag(p) > MaxUndatedLag)
+        || OtherEventPartitions.Exists(p => p.OldestAt is null && GetLag(p) > MaxLagWithoutTimestamps)
         || LiveHeartbeats.Any(h => h.IsEventTopicMissing && h.Consumers.Contains(EventsPostgres));
 
     DateTimeOffset? FindOldestUnstored() =>
@@ -141,7 +144,7 @@ sealed class StatusBuilder(
             partition.State != Running
             && partition.Topic == eventsTopic
             && topic is not null
-            && topic.Ends.TryGetValue(partition.Partition, out var current)
+            && topic.EndOffsets.TryGetValue(partition.Partition, out var current)
                 ? current
                 : partition.End;
         return end - partition.Next is { } lag ? Math.Max(0, lag) : null;
@@ -164,7 +167,7 @@ sealed class StatusBuilder(
         var lags = consumers.Where(c => c.Name != EventsPostgres).Select(c => GetLag(c.Assigned));
         return new TopicStatus(
             name,
-            topic?.Ends.Count,
+            topic?.EndOffsets.Count,
             SumRates([topic?.RatePerS]),
             topic?.Unstored is { } unstored ? lags.Append(unstored.Events).Max() : null
         );

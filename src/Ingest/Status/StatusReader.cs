@@ -13,9 +13,9 @@ namespace Pipeline.Ingest.Status;
 sealed record DatabaseSnapshot(IReadOnlyList<Instance> Instances, long OpenDeadLetters, bool HasOtherTopics);
 
 /// <summary>The measured state of the events topic.</summary>
-/// <param name="Ends">The end offset of each partition.</param>
+/// <param name="EndOffsets">The end offset of each partition.</param>
 /// <param name="Unstored">Null if PostgreSQL is unavailable.</param>
-sealed record TopicSnapshot(IReadOnlyDictionary<int, long> Ends, double? RatePerS, UnstoredSummary? Unstored)
+sealed record TopicSnapshot(IReadOnlyDictionary<int, long> EndOffsets, double? RatePerS, UnstoredSummary? Unstored)
 {
     public string Id { get; init; } = "";
 
@@ -25,7 +25,7 @@ sealed record TopicSnapshot(IReadOnlyDictionary<int, long> Ends, double? RatePer
     public bool IsTruncated { get; init; }
 
     /// <summary>Whether another producer's open transaction blocks unstored events.</summary>
-    public bool IsHeldByTransaction { get; init; }
+    public bool IsBlockedByTransaction { get; init; }
 }
 
 /// <param name="Status">The status before the completeness check.</param>
@@ -59,10 +59,15 @@ sealed class StatusReader(
     public async Task<StatusReading> ReadAsync(CancellationToken cancellationToken)
     {
         var now = clock.GetUtcNow();
-        var topic = TryAsync(Dependencies.Kafka, KafkaTimeout, ReadTopicAsync, cancellationToken);
-        var stored = await TryAsync(Dependencies.Postgres, PostgresTimeout, ReadDatabaseAsync, cancellationToken);
+        var topic = TryReadAsync(Dependencies.Kafka, KafkaTimeout, ReadTopicAsync, cancellationToken);
+        var databaseSnapshot = await TryReadAsync(
+            Dependencies.Postgres,
+            PostgresTimeout,
+            ReadDatabaseAsync,
+            cancellationToken
+        );
         var probes = monitor.Dependencies.Where(d => d.State is not null).ToDictionary(d => d.Name, d => d.State!);
-        var builder = new StatusBuilder(kafka.EventsTopic, await topic, stored, probes);
+        var builder = new StatusBuilder(kafka.EventsTopic, await topic, databaseSnapshot, probes);
         var status = builder.Build(now);
         return new(status, await topic, builder.IsBacklogUnknown(status));
     }
@@ -85,16 +90,16 @@ sealed class StatusReader(
         if (ranges.Count < description.Partitions)
             throw new KafkaException(ErrorCode.LeaderNotAvailable);
         // Read the stored offsets after the end offsets, so that events that arrive in between don't count as behind.
-        var stored = await TryAsync(
+        var stored = await TryReadAsync(
             Dependencies.Postgres,
             PostgresTimeout,
-            token => ReadStoredAsync(description.Id, ranges, token),
+            token => ReadStoredOffsetsAsync(description.Id, ranges, token),
             cancellationToken
         );
         var ends = ranges.ToDictionary(r => r.Key, r => r.Value.End);
         if (stored is null)
             return new TopicSnapshot(ends, backlog.RecordsPerSecond, null);
-        bool EndsEarly(KeyValuePair<int, OffsetRange> r) => r.Value.End < stored.GetValueOrDefault(r.Key);
+        bool EndsBeforeStoredOffset(KeyValuePair<int, OffsetRange> r) => r.Value.End < stored.GetValueOrDefault(r.Key);
         return new TopicSnapshot(ends, backlog.RecordsPerSecond, await CountUnstoredAsync(topic, ranges, stored))
         {
             Id = description.Id,
@@ -102,10 +107,13 @@ sealed class StatusReader(
                 .Select(r => (r.Key, Range: r.Value with { Start = stored.GetValueOrDefault(r.Key, r.Value.Start) }))
                 .Where(p => p.Range.Start < p.Range.End)
                 .ToDictionary(),
-            IsHeldByTransaction = backlog.OpenTransactions.Any(t => stored.GetValueOrDefault(t.Partition) <= t.Offset),
+            IsBlockedByTransaction = backlog.OpenTransactions.Any(t =>
+                stored.GetValueOrDefault(t.Partition) <= t.Offset
+            ),
             // Confirm with fresh end offsets, because a busy consumer may have passed the ones that were read earlier.
             IsTruncated =
-                ranges.Any(EndsEarly) && (await topic.GetOffsetRangesAsync(description.Partitions)).Any(EndsEarly),
+                ranges.Any(EndsBeforeStoredOffset)
+                && (await topic.GetOffsetRangesAsync(description.Partitions)).Any(EndsBeforeStoredOffset),
         };
     }
 
@@ -113,7 +121,7 @@ sealed class StatusReader(
     /// Reads the stored offsets. For a partition that has never been consumed, uses the offset of the first accepted
     /// event if Kafka has already deleted that event.
     /// </summary>
-    async Task<IReadOnlyDictionary<int, long>> ReadStoredAsync(
+    async Task<IReadOnlyDictionary<int, long>> ReadStoredOffsetsAsync(
         string topicId,
         Dictionary<int, OffsetRange> ranges,
         CancellationToken cancellationToken
@@ -148,7 +156,7 @@ sealed class StatusReader(
     }
 
     /// <returns>Null if the server is unavailable or too slow.</returns>
-    async Task<T?> TryAsync<T>(
+    async Task<T?> TryReadAsync<T>(
         string server,
         TimeSpan timeout,
         Func<CancellationToken, Task<T>> read,

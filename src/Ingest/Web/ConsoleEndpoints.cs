@@ -9,9 +9,9 @@ namespace Pipeline.Ingest.Web;
 static class ConsoleEndpoints
 {
     const string ResourcePrefix = "Pipeline.Ingest.Console.",
-        Page = "index.html";
+        IndexPage = "index.html";
 
-    static string ContentSecurityPolicy(CompanySignIn? signIn) =>
+    static string BuildContentSecurityPolicy(CompanySignIn? signIn) =>
         "default-src 'none'; script-src 'self'; style-src 'self'; font-src 'self'; img-src 'self'; "
         + (signIn is null ? "connect-src 'self'; " : $"connect-src 'self' {signIn.ToPolicySource()}; ")
         + "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'";
@@ -34,24 +34,26 @@ static class ConsoleEndpoints
 
     public static void MapConsole(this IEndpointRouteBuilder app, CompanySignIn? signIn)
     {
-        var policy = ContentSecurityPolicy(signIn);
+        var policy = BuildContentSecurityPolicy(signIn);
         var files = new Lazy<Dictionary<string, StaticFile>>(() => LoadFiles(signIn));
         // Rewrite the page's relative links for "/console" without a trailing slash, where they'd resolve against "/".
-        var pageAtRoot = new Lazy<StaticFile>(() =>
+        var pageWithoutTrailingSlash = new Lazy<StaticFile>(() =>
             StaticFile.Create(
-                Page,
-                Encoding.UTF8.GetBytes(Encoding.UTF8.GetString(files.Value[Page].Bytes).Replace("\"./", "\"./console/"))
+                IndexPage,
+                Encoding.UTF8.GetBytes(
+                    Encoding.UTF8.GetString(files.Value[IndexPage].Bytes).Replace("\"./", "\"./console/")
+                )
             )
         );
         app.MapMethods("/console/{name?}", [HttpMethods.Get, HttpMethods.Head], (string? name, HttpContext http) =>
                 (name, http.Request.Path.Value!.EndsWith('/')) switch
                 {
-                    (null, false) => Serve(http, policy, pageAtRoot.Value),
-                    (null, true) => Serve(http, policy, files.Value[Page]),
+                    (null, false) => Serve(http, policy, pageWithoutTrailingSlash.Value),
+                    (null, true) => Serve(http, policy, files.Value[IndexPage]),
                     (_, true) => Results.Redirect($"../{Uri.EscapeDataString(name)}{http.Request.QueryString}"),
                     _ when files.Value.TryGetValue(name, out var file) => Serve(http, policy, file),
                     // Any other name without an extension is a client-side route.
-                    _ => name.Contains('.') ? Results.NotFound() : Serve(http, policy, files.Value[Page]),
+                    _ => name.Contains('.') ? Results.NotFound() : Serve(http, policy, files.Value[IndexPage]),
                 }
             )
             .AllowAnonymous()
@@ -79,7 +81,7 @@ static class ConsoleEndpoints
         var useGzip = http.Request.GetTypedHeaders().AcceptEncoding.Any(e => e.Value == "gzip" && e.Quality != 0);
         if (useGzip)
             headers.ContentEncoding = "gzip";
-        return Results.Bytes(useGzip ? file.Gzipped : file.Bytes, file.ContentType, entityTag: file.Tag);
+        return Results.Bytes(useGzip ? file.Gzipped : file.Bytes, file.ContentType, entityTag: file.ETag);
     }
 
     static Dictionary<string, StaticFile> LoadFiles(CompanySignIn? signIn)
@@ -94,14 +96,14 @@ static class ConsoleEndpoints
             var bytes = new byte[stream.Length];
             stream.ReadExactly(bytes);
             var name = resource[ResourcePrefix.Length..];
-            if (name == Page && signIn is not null)
+            if (name == IndexPage && signIn is not null)
                 bytes = Encoding.UTF8.GetBytes(signIn.AddTo(Encoding.UTF8.GetString(bytes)));
             files[name] = StaticFile.Create(name, bytes);
         }
         return files;
     }
 
-    sealed record StaticFile(byte[] Bytes, byte[] Gzipped, string ContentType, EntityTagHeaderValue Tag)
+    sealed record StaticFile(byte[] Bytes, byte[] Gzipped, string ContentType, EntityTagHeaderValue ETag)
     {
         public static StaticFile Create(string name, byte[] bytes)
         {

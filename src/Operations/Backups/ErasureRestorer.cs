@@ -68,7 +68,7 @@ sealed class ErasureRestorer(NpgsqlConnection session, DataCatalog catalog, stri
         foreach (var table in catalog.Tables)
         foreach (var column in table.Users)
         {
-            var ids = $"SELECT {column.Ids} AS id FROM {table.NameIn(revision)} WHERE {table.TenantFilter}";
+            var ids = $"SELECT {column.IdsSql} AS id FROM {table.NameIn(revision)} WHERE {table.TenantFilter}";
             var select = session.Command($"SELECT DISTINCT id FROM ({ids}) AS ids WHERE id <> ''", tenant);
             select.CommandTimeout = 0;
             users.UnionWith(await select.ToListAsync<string>(cancellationToken));

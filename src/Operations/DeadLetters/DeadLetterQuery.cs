@@ -56,7 +56,7 @@ sealed class DeadLetterQuery
     [Description("Only records that first failed before this RFC 3339 time.")]
     public Instant? To { get; init; }
 
-    [FromQuery(Name = "days"), Range(1, TimeParameters.DaysMax)]
+    [FromQuery(Name = "days"), Range(1, TimeParameters.MaxDays)]
     [Description("Only records that first failed within this many days. Use it instead of from and to.")]
     public int? Days { get; init; }
 

@@ -54,7 +54,7 @@ sealed partial class EngineProbeWorker(
         {
             using var request = engine.NewRequest(HttpMethod.Get, "health/ready");
             using var response = await _http.SendAsync(request, cancellationToken);
-            engine.RecordSignOfLife();
+            engine.MarkAlive();
             engine.Weight =
                 response.Headers.TryGetValues(Engine.WeightHeader, out var values)
                 && int.TryParse(values.First(), out var weight)
@@ -69,9 +69,9 @@ sealed partial class EngineProbeWorker(
         {
             // An engine that shuts down rejects connections, but it finishes its requests.
             if (e.GetBaseException() is SocketException { SocketErrorCode: SocketError.ConnectionRefused })
-                engine.RecordSignOfLife();
+                engine.MarkAlive();
             return (
-                engine.SilentFor >= options.ProbeTimeout ? EngineHealth.Hung : EngineHealth.Unreachable,
+                engine.TimeSinceAlive >= options.ProbeTimeout ? EngineHealth.Hung : EngineHealth.Unreachable,
                 e is OperationCanceledException
                     ? $"No response to a probe within {options.ProbeTimeout.TotalSeconds} s."
                     : Reason.Of(e)

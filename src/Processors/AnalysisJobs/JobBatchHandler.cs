@@ -7,7 +7,7 @@ using Pipeline.Sinks.AnalysisJobs;
 namespace Pipeline.Processors.AnalysisJobs;
 
 /// <summary>The fault injection points in the handling of a job.</summary>
-public enum RequestPoint
+public enum JobFailpoint
 {
     RequestsAdmitted,
     ResultsProduced,
@@ -29,7 +29,7 @@ sealed class JobBatchHandler(
     Failpoints failpoints
 )
 {
-    readonly Action<RequestPoint>? _failpoint = failpoints.Of<RequestPoint>();
+    readonly Action<JobFailpoint>? _failpoint = failpoints.Of<JobFailpoint>();
 
     /// <summary>Concurrent jobs per partition: enough to use all cores while some jobs wait for a worker.</summary>
     static readonly int Parallelism = 2 * Environment.ProcessorCount;
@@ -57,14 +57,14 @@ sealed class JobBatchHandler(
                 countOutcome(
                     admission is null ? "invalid" : fallback.ToMetricLabel(triage.Add(request, admission.Value))
                 );
-            _failpoint?.Invoke(RequestPoint.RequestsAdmitted);
+            _failpoint?.Invoke(JobFailpoint.RequestsAdmitted);
             // 2. Run the short jobs, a few at a time.
             _completed.Remove(triage.Runnable.Select(r => r.Job.Key));
             await RunAsync(triage, cancellationToken);
             // 3. Produce the results. After a crash here, results-postgres stores them, and the jobs are skipped.
             await results.ProduceAsync(triage.Results, cancellationToken);
             _completed.Add(triage.Results.Select(a => a.Key));
-            _failpoint?.Invoke(RequestPoint.ResultsProduced);
+            _failpoint?.Invoke(JobFailpoint.ResultsProduced);
             // 4. Produce the errors of jobs whose dead letters were stored before a crash.
             await ReportErrorsAsync(triage.Unreported, cancellationToken);
             // 5. Hand the rest over to RabbitMQ or the dead letters before the caller advances its offset.

@@ -16,7 +16,7 @@ sealed class JobExecutor(
 {
     public static readonly TimeSpan EngineFullDelay = TimeSpan.FromMilliseconds(20);
 
-    readonly ConcurrencyLimiter _isolation = new(int.MaxValue);
+    readonly ConcurrencyLimiter _isolationLimiter = new(int.MaxValue);
 
     /// <summary>How long a job that was estimated to be short may block its partition.</summary>
     public TimeSpan InlineTimeout =>
@@ -41,7 +41,7 @@ sealed class JobExecutor(
     /// in this process, so that a crash can be attributed to one job.
     /// </summary>
     public Task<ConcurrencyLimiter.Permit> AcquireAsync(bool exclusive, CancellationToken cancellationToken) =>
-        _isolation.AcquireAsync(exclusive, cancellationToken);
+        _isolationLimiter.AcquireAsync(exclusive, cancellationToken);
 
     /// <param name="maxTimeout">Caps the request's own timeout.</param>
     /// <param name="waitForCapacity">

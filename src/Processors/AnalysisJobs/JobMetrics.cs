@@ -26,7 +26,7 @@ sealed class JobMetrics
     public void Observe(JobCleanupWorker cleanup) =>
         _meter.CreateObservableGauge(
             "pipeline_analysis_overdue_tasks",
-            () => cleanup.Overdue,
+            () => cleanup.OverdueCount,
             description: "Unfinished analysis jobs that were submitted more than six hours ago and have been read from Kafka. List them with GET ops/tasks, using state and older_than_s."
         );
 

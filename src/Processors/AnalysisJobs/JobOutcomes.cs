@@ -105,7 +105,7 @@ static class JobOutcomes
 
     const string NoQueueFingerprint = "analysis:rabbitmq_not_configured";
 
-    const string Remedy =
+    const string RabbitMqAdvice =
         "Set Pipeline__RabbitMq__Uri for the processors and submit the job again with a new request_id";
 
     /// <summary>Makes a transient failure final, because there are no retry queues.</summary>
@@ -115,7 +115,8 @@ static class JobOutcomes
             : cause with
             {
                 Reason = FaultReason.RetriesExhausted,
-                Message = $"{cause.Message} The job was not retried because RabbitMQ is not configured. {Remedy}.",
+                Message =
+                    $"{cause.Message} The job was not retried because RabbitMQ is not configured. {RabbitMqAdvice}.",
             };
 
     /// <summary>Returns the cause for a long job that can't be queued because RabbitMQ isn't configured.</summary>
@@ -124,7 +125,7 @@ static class JobOutcomes
             "processing",
             FailureCause.Transient,
             FaultReason.AnalysisRefused,
-            $"Jobs that take longer than {longJobThreshold.TotalMilliseconds} ms need RabbitMQ, which is not configured. {Remedy}, or use POST analyze.",
+            $"Jobs that take longer than {longJobThreshold.TotalMilliseconds} ms need RabbitMQ, which is not configured. {RabbitMqAdvice}, or use POST analyze.",
             NoQueueFingerprint
         );
 

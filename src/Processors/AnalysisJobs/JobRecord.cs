@@ -16,7 +16,7 @@ sealed record JobRecord(FailedRecord Record, NewJob Job, AnalysisRequest? Reques
     public bool IsLong { get; init; }
 
     /// <summary>The placeholder cause of a message that hasn't failed yet.</summary>
-    public static readonly FailureCause Pending = new(
+    public static readonly FailureCause PendingCause = new(
         "processing",
         FailureCause.Transient,
         FaultReason.ProcessorFailed,

@@ -69,7 +69,7 @@ sealed class RequestsPartition(
 
     public PartitionCounts Counts { get; private set; } = PartitionCounts.None;
 
-    public PartitionVerifier Verifier { get; } = createVerifier(partition, BeyondHead.MoveHead);
+    public PartitionVerifier Verifier { get; } = createVerifier(partition, PastHeadAction.MoveHead);
 
     public async Task<long> AcquireAsync(CancellationToken cancellationToken)
     {
@@ -111,7 +111,7 @@ sealed class RequestsPartition(
         var isHeaderValid = JobRecord.TryGetTenant(topic, record.Message.Headers, out var tenant);
         var job = JobRecord.Read(
             (
-                FailedRecord.FromKafka(record, _partition!, tenant, JobRecord.Pending, clock.GetUtcNow()) with
+                FailedRecord.FromKafka(record, _partition!, tenant, JobRecord.PendingCause, clock.GetUtcNow()) with
                 {
                     Attempt = 0,
                 }

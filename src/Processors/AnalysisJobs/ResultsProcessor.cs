@@ -52,7 +52,7 @@ sealed class ResultsPartition(
 
     public PartitionCounts Counts { get; private set; } = PartitionCounts.None;
 
-    public PartitionVerifier Verifier { get; } = createVerifier(partition, BeyondHead.MoveHead);
+    public PartitionVerifier Verifier { get; } = createVerifier(partition, PastHeadAction.MoveHead);
 
     public async Task<long> AcquireAsync(CancellationToken cancellationToken)
     {

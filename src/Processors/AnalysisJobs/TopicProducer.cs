@@ -93,7 +93,7 @@ sealed class TopicProducer : IDisposable
         foreach (var message in messages)
             Produce(client, topic, message, error =>
             {
-                if (ProducerBatchSize.IsExceeded(error))
+                if (ProducerBatchSize.IsSizeError(error))
                     rejected.Enqueue(message);
                 else if (error.IsError)
                     done.TrySetException(new KafkaException(error));
@@ -123,13 +123,13 @@ sealed class TopicProducer : IDisposable
         {
             producer.Produce(topic, message, report => onDelivery(Acknowledgement.ErrorOf(report)));
         }
-        catch (KafkaException e) when (ProducerBatchSize.IsExceeded(e.Error))
+        catch (KafkaException e) when (ProducerBatchSize.IsSizeError(e.Error))
         {
             onDelivery(e.Error);
         }
     }
 
-    SizedClient<byte[], byte[]> Rent()
+    RentedProducer<byte[], byte[]> Rent()
     {
         try
         {

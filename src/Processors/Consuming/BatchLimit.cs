@@ -9,25 +9,25 @@ sealed class BatchLimit
     const int SuccessesBeforeGrowth = 20;
 
     int _limit = int.MaxValue,
-        _inProgress,
+        _recordsInProgress,
         _successes;
 
     public int Apply(int maxRecords) => Math.Min(maxRecords, _limit);
 
-    public void OnStarted(int records) => _inProgress = records;
+    public void OnStarted(int records) => _recordsInProgress = records;
 
     public void OnSucceeded()
     {
-        _inProgress = 0;
+        _recordsInProgress = 0;
         if (++_successes == SuccessesBeforeGrowth)
             (_limit, _successes) = ((int)Math.Min(2L * _limit, int.MaxValue), 0);
     }
 
     public void OnFailed(Exception exception)
     {
-        if (_inProgress > 0 && (IsTimeout(exception) || PostgresFaults.IsBrokenStatement(exception)))
-            (_limit, _successes) = (Math.Max(1, _inProgress / 2), 0);
-        _inProgress = 0;
+        if (_recordsInProgress > 0 && (IsTimeout(exception) || PostgresFaults.IsBrokenStatement(exception)))
+            (_limit, _successes) = (Math.Max(1, _recordsInProgress / 2), 0);
+        _recordsInProgress = 0;
     }
 
     /// <summary>25P04 is <c>transaction_timeout</c>. A <see cref="TimeoutException"/> is the client's own limit.</summary>

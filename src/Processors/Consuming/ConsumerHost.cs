@@ -59,7 +59,7 @@ sealed class ConsumerHost(
             metrics,
             log,
             stopTokens.Abandoning,
-            processor.OnFatalError ?? fatalErrors.ForConsumer(Name)
+            processor.OnFatalError ?? fatalErrors.CreateHandler(Name)
         );
         settings = settings with
         {
@@ -73,7 +73,7 @@ sealed class ConsumerHost(
         if (processor.OnFatalError is null)
             metrics.Observe(this);
         log.Consuming(Name, string.Join(", ", processor.TopicNames));
-        using var watchdogRegistration = watchdog.Watch(Name, GetWaits, () => _recreateClient.Cancel());
+        using var watchdogRegistration = watchdog.Watch(Name, GetPendingOperations, () => _recreateClient.Cancel());
         while (await ConsumeAsync(settings, stopping.Token) && !stopping.IsCancellationRequested)
             _recreateClient = new();
     }
@@ -82,8 +82,11 @@ sealed class ConsumerHost(
     /// Lists pending operations for the watchdog. A client that is being replaced counts as joining its group, so it
     /// isn't reported as recovered.
     /// </summary>
-    IEnumerable<ClientWait> GetWaits() =>
-        _poller?.Progress.GetWaits(_recreateClient.IsCancellationRequested ? GroupState.Unknown : Group, Workers) ?? [];
+    IEnumerable<ClientWait> GetPendingOperations() =>
+        _poller?.Progress.GetPendingOperations(
+            _recreateClient.IsCancellationRequested ? GroupState.Unknown : Group,
+            Workers
+        ) ?? [];
 
     /// <summary>Runs one Kafka client until the host stops or the watchdog replaces the client.</summary>
     /// <returns>False if the client failed.</returns>
@@ -92,7 +95,7 @@ sealed class ConsumerHost(
         using var stopping = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _recreateClient.Token);
         var poller = new RecordPoller(
             processor,
-            kafka.Consumer(processor.Group, settings.Linger),
+            kafka.CreateConsumerConfig(processor.Group, settings.Linger),
             (p, source) => new PartitionWorker(p, processor.Open(p, source), source, settings),
             metrics,
             log

@@ -18,11 +18,11 @@ static class ConsumingServices
                 IsHeaderTrustExplicit,
                 $"{KafkaOptions.Section}: with Pipeline:Auth:Mode=Keys, list every topic in EventTopics and RequestTopics and set its TrustHeaders. A producer whose headers are trusted can write as any tenant."
             );
-        services.AddSingleton(p => p.GetRequiredService<KafkaOptions>().Admin());
-        services.AddKafkaWatchdog(p => p.GetRequiredService<NeededTopics>().Names);
-        services.AddSingleton(p => new NeededTopics(
+        services.AddSingleton(p => p.GetRequiredService<KafkaOptions>().CreateAdminConfig());
+        services.AddKafkaWatchdog(p => p.GetRequiredService<RequiredTopics>().Names);
+        services.AddSingleton(p => new RequiredTopics(
             p.GetRequiredService<KafkaOptions>(),
-            p.GetRequiredService<KafkaOptions>().NamesFor(roles)
+            p.GetRequiredService<KafkaOptions>().GetRequiredTopics(roles)
         ));
         services
             .AddSingleton<TopicDescriber>()

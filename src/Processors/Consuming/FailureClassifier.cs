@@ -28,8 +28,8 @@ public enum FailureKind
 }
 
 /// <param name="Dependency">The dependency that failed (one of <see cref="Dependencies"/>), or null.</param>
-/// <param name="Classified">False for an unrecognized exception, which is treated as a bug.</param>
-public readonly record struct Failure(FailureKind Kind, string? Dependency = null, bool Classified = true);
+/// <param name="IsRecognized">False for an unrecognized exception, which is treated as a bug.</param>
+public readonly record struct Failure(FailureKind Kind, string? Dependency = null, bool IsRecognized = true);
 
 /// <summary>
 /// Classifies the exceptions of a partition's processor. Analysis jobs have their own rules, in
@@ -52,7 +52,7 @@ public static class FailureClassifier
                 ClassifyPostgres(exception),
             _ when PostgresFaults.IsBrokenStatement(exception) => ClassifyPostgres(exception),
             ProcessorFaultyException => new Failure(FailureKind.Fatal),
-            _ => new Failure(FailureKind.Fatal, Classified: false),
+            _ => new Failure(FailureKind.Fatal, IsRecognized: false),
         };
 
     /// <summary>
@@ -60,7 +60,7 @@ public static class FailureClassifier
     /// a fenced write, an unknown topic and a partition without a leader don't count, because the dependency did
     /// respond. The client reports a missing leader as the local error <c>Local_NoEnt</c>.
     /// </summary>
-    public static bool CountsForBreaker(Exception exception) =>
+    public static bool IsDependencyFailure(Exception exception) =>
         exception switch
         {
             OperationCanceledException => false,
@@ -68,7 +68,7 @@ public static class FailureClassifier
             {
                 InnerException: KafkaException { Error: { IsLocalError: false } or { Code: ErrorCode.Local_NoEnt } }
             } => false,
-            _ => Classify(exception) is { Kind: FailureKind.Transient } or { Classified: false },
+            _ => Classify(exception) is { Kind: FailureKind.Transient } or { IsRecognized: false },
         };
 
     static Failure ClassifyPostgres(Exception exception) =>

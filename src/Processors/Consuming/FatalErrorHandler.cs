@@ -5,7 +5,7 @@ namespace Pipeline.Processors.Consuming;
 /// <summary>Stops the process after an error that retrying can't fix.</summary>
 sealed class FatalErrorHandler(IHostApplicationLifetime lifetime, ILogger<FatalErrorHandler> log)
 {
-    public Action<Exception> ForConsumer(string consumer) =>
+    public Action<Exception> CreateHandler(string consumer) =>
         e =>
         {
             // Crash, because a graceful shutdown wouldn't start the search for a poison record. The record that used up
@@ -20,7 +20,7 @@ sealed class FatalErrorHandler(IHostApplicationLifetime lifetime, ILogger<FatalE
             lifetime.StopApplication();
         };
 
-    public void RejectBroker(string reason)
+    public void StopForUnsupportedBroker(string reason)
     {
         if (lifetime.ApplicationStopping.IsCancellationRequested)
             return;

@@ -8,7 +8,7 @@ sealed class FetchProgress
 {
     volatile bool _isFetching;
     long _position,
-        _received;
+        _receivedCount;
 
     /// <summary>The offset that the client returns next.</summary>
     public long Position => _position;
@@ -20,9 +20,9 @@ sealed class FetchProgress
     public void Receive(ConsumeResult<byte[], byte[]> record)
     {
         _position = record.Offset.Value + (record.IsPartitionEOF ? 0 : 1);
-        _received++;
+        _receivedCount++;
     }
 
-    public ClientWait? GetWait(TopicPartition partition) =>
-        _isFetching ? ClientWait.ForRecords(partition, _position, _received) : null;
+    public ClientWait? GetPendingFetch(TopicPartition partition) =>
+        _isFetching ? ClientWait.ForRecords(partition, _position, _receivedCount) : null;
 }

@@ -8,25 +8,25 @@ namespace Pipeline.Processors.Consuming;
 sealed class GroupProgress(ConsumerConfig config, string topic)
 {
     long _steadyChecks,
-        _commitsRead;
-    int _commitReaders;
+        _completedOffsetFetches;
+    int _pendingOffsetFetches;
 
-    public T ReadCommits<T>(Func<T> read)
+    public T TrackOffsetFetch<T>(Func<T> read)
     {
-        Interlocked.Increment(ref _commitReaders);
+        Interlocked.Increment(ref _pendingOffsetFetches);
         try
         {
             var commits = read();
-            Interlocked.Increment(ref _commitsRead);
+            Interlocked.Increment(ref _completedOffsetFetches);
             return commits;
         }
         finally
         {
-            Interlocked.Decrement(ref _commitReaders);
+            Interlocked.Decrement(ref _pendingOffsetFetches);
         }
     }
 
-    public IEnumerable<ClientWait> GetWaits(GroupState group, IEnumerable<PartitionWorker> workers)
+    public IEnumerable<ClientWait> GetPendingOperations(GroupState group, IEnumerable<PartitionWorker> workers)
     {
         // Allow extra time, because a dead member delays a rebalance until its session expires.
         if (group.IsJoining)
@@ -35,16 +35,18 @@ sealed class GroupProgress(ConsumerConfig config, string topic)
                 new ClientWait("join its consumer group", new(topic, 0), _steadyChecks + group.Rebalances)
                 {
                     Group = config.GroupId,
-                    Grace = TimeSpan.FromMilliseconds(config.SessionTimeoutMs ?? 0),
+                    GracePeriod = TimeSpan.FromMilliseconds(config.SessionTimeoutMs ?? 0),
                 },
             ];
         _steadyChecks++;
         // A partition with queued records is waiting for its store or for an operator, not for Kafka.
         return workers
             .Where(w => w.State is PartitionState.Running or PartitionState.Acquiring && w.Queue.Count == 0)
-            .Select(w => w.Fetch.GetWait(w.Partition))
+            .Select(w => w.Fetch.GetPendingFetch(w.Partition))
             .Append(
-                _commitReaders > 0 ? new ClientWait("read its committed offsets", new(topic, 0), _commitsRead) : null
+                _pendingOffsetFetches > 0
+                    ? new ClientWait("read its committed offsets", new(topic, 0), _completedOffsetFetches)
+                    : null
             )
             .OfType<ClientWait>()
             .Select(wait => wait with { Group = config.GroupId });

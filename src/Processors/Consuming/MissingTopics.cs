@@ -9,7 +9,7 @@ static class MissingTopics
     /// <exception cref="KafkaException">Kafka is unavailable.</exception>
     public static async Task<IReadOnlyList<MissingTopic>> FindAsync(
         TopicDescriber describer,
-        NeededTopics topics,
+        RequiredTopics topics,
         TimeSpan timeout,
         CancellationToken cancellationToken
     )

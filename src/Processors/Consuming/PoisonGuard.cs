@@ -4,7 +4,7 @@ namespace Pipeline.Processors.Consuming;
 /// The mode in which a partition's next records are parsed. Each crash narrows the search for a poison record by moving
 /// to a later mode.
 /// </summary>
-public enum Reading
+public enum ParseMode
 {
     /// <summary>Records are parsed in normal batches.</summary>
     Together,
@@ -54,7 +54,7 @@ sealed class PoisonGuard(int maxBatchRecords)
     int _recordsLeftToMark;
     long _markingEnd;
     long _suspectedEnd;
-    Reading _suspectedMode;
+    ParseMode _suspectedMode;
     long _foundPoisonOffset = -1;
     IReadOnlySet<long> _knownPoisonOffsets = new HashSet<long>();
 
@@ -77,37 +77,37 @@ sealed class PoisonGuard(int maxBatchRecords)
         // because any number of offsets can be empty.
         (_recordsLeftToMark, _markingEnd) = (isSuspected ? maxBatchRecords : 0, end);
         _suspectedMode =
-            fence.MarkedOffset is not null || fence.CrashCount >= CrashMarks.CrashesBeforeIsolation ? Reading.Alone
-            : fence.CrashCount >= CrashMarks.CrashesBeforeSplitting ? Reading.InParts
-            : Reading.Marked;
+            fence.MarkedOffset is not null || fence.CrashCount >= CrashMarks.CrashesBeforeIsolation ? ParseMode.Alone
+            : fence.CrashCount >= CrashMarks.CrashesBeforeSplitting ? ParseMode.InParts
+            : ParseMode.Marked;
         _suspectedEnd = isSuspected ? Math.Max(fence.MarkedRangeEnd, fence.MarkedOffset + 1 ?? 0) : 0;
         _foundPoisonOffset = fence.CrashCount >= MaxCrashes ? fence.MarkedOffset ?? -1 : -1;
     }
 
-    public Reading GetMode(long offset) =>
-        offset == _foundPoisonOffset || _knownPoisonOffsets.Contains(offset) ? Reading.Never
+    public ParseMode GetMode(long offset) =>
+        offset == _foundPoisonOffset || _knownPoisonOffsets.Contains(offset) ? ParseMode.Never
         : offset < _suspectedEnd ? _suspectedMode
-        : _recordsLeftToMark > 0 && offset < _markingEnd ? Reading.Marked
-        : Reading.Together;
+        : _recordsLeftToMark > 0 && offset < _markingEnd ? ParseMode.Marked
+        : ParseMode.Together;
 
     /// <summary>Returns whether the search for a poison record is still active at this offset.</summary>
-    public bool IsSearching(long offset) => GetMode(offset) != Reading.Together;
+    public bool IsSearching(long offset) => GetMode(offset) != ParseMode.Together;
 
     /// <summary>Returns the mode for the batch's first record, and how many records to parse in that mode.</summary>
-    public (Reading Reading, int Count) PlanNextPart(RecordBatch batch)
+    public (ParseMode Reading, int Count) PlanNextPart(RecordBatch batch)
     {
         if (batch.Records.Count == 0)
-            return (Reading.Together, 0);
+            return (ParseMode.Together, 0);
         var mode = GetMode(batch.Records[0].Offset);
         var maxCount = mode switch
         {
-            Reading.Never => 1,
-            Reading.InParts => _maxPartRecords,
-            Reading.Marked when _crashes > 0 => _maxFirstBatchRecords,
+            ParseMode.Never => 1,
+            ParseMode.InParts => _maxPartRecords,
+            ParseMode.Marked when _crashes > 0 => _maxFirstBatchRecords,
             _ => int.MaxValue,
         };
         // Suspected records always come first, so the rest of the batch is parsed normally too.
-        if (mode == Reading.Together && _knownPoisonOffsets.Count == 0)
+        if (mode == ParseMode.Together && _knownPoisonOffsets.Count == 0)
             return (mode, batch.Records.Count);
         var count = 1;
         while (count < maxCount && count < batch.Records.Count && GetMode(batch.Records[count].Offset) == mode)

@@ -149,7 +149,9 @@ sealed class RecordPoller : IRecordSource, IDisposable
         Task.Run<long?>(
             () =>
             {
-                var committed = Progress.ReadCommits(() => _consumer.Committed([partition], TimeSpan.FromSeconds(10)));
+                var committed = Progress.TrackOffsetFetch(() =>
+                    _consumer.Committed([partition], TimeSpan.FromSeconds(10))
+                );
                 return committed.Count == 1 && committed[0].Offset.Value >= 0 ? committed[0].Offset.Value : null;
             },
             cancellationToken

@@ -32,7 +32,7 @@ sealed class TimestampLookup(SharedClient<IAdminClient> admin, KafkaOptions kafk
         if (!await admin.Use(client => client.IsEmbeddedBrokerAsync(Timeout)))
             return null;
         // Offset.Beginning would delay the first fetch. If offset 0 is gone, the scan starts at the earliest one.
-        var scanned = await MockCluster.ScanAsync(kafka.Admin(), [new(partition, 0)], time);
+        var scanned = await MockCluster.ScanAsync(kafka.CreateAdminConfig(), [new(partition, 0)], time);
         return scanned is [var first] ? first : null;
     }
 }

@@ -12,7 +12,7 @@ namespace Pipeline.Processors.Consuming;
 sealed class TopicSetup(
     SharedClient<IAdminClient> admin,
     TopicDescriber describer,
-    NeededTopics topics,
+    RequiredTopics topics,
     TimeProvider clock,
     ILogger<TopicSetup> log
 )
@@ -178,4 +178,4 @@ sealed class TopicSetup(
 }
 
 /// <param name="Names">The topics that this process consumes or produces to.</param>
-sealed record NeededTopics(KafkaOptions Options, IReadOnlyList<string> Names);
+sealed record RequiredTopics(KafkaOptions Options, IReadOnlyList<string> Names);

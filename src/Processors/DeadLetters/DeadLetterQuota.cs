@@ -21,7 +21,7 @@ public sealed class DeadLetterQuota(DeadLetterQuotaOptions options, TimeProvider
     readonly long _bucketTicks = Math.Max(1, options.Window.Ticks / BucketCount);
 
     /// <param name="records">The number of the tenant's records in one batch, including dead letters.</param>
-    public void Count(string tenant, long records, long deadLetters)
+    public void RecordBatch(string tenant, long records, long deadLetters)
     {
         lock (_sync)
         {
@@ -45,7 +45,7 @@ public sealed class DeadLetterQuota(DeadLetterQuotaOptions options, TimeProvider
     }
 
     /// <returns>The tenants that are over their quota now or were within the last window.</returns>
-    public IReadOnlyList<Flood> Flooding()
+    public IReadOnlyList<Flood> GetFloods()
     {
         lock (_sync)
         {

@@ -19,9 +19,9 @@ sealed class FloodReporter(
 {
     readonly HashSet<string> _loggedTenants = [];
 
-    public IReadOnlyList<Flood> Flooding => quota.Flooding();
+    public IReadOnlyList<Flood> Floods => quota.GetFloods();
 
-    public void Count(EventBatch batch)
+    public void RecordCommittedBatch(EventBatch batch)
     {
         Dictionary<string, (long Records, long DeadLetters)>? tenants = null;
         foreach (var row in batch.Events)
@@ -37,14 +37,14 @@ sealed class FloodReporter(
             )
                 Add(ref tenants, deadLetter.Tenant, 1, 1);
         foreach (var (tenant, (records, deadLetters)) in tenants ?? [])
-            quota.Count(tenant, records, deadLetters);
+            quota.RecordBatch(tenant, records, deadLetters);
     }
 
     protected override TimeSpan Interval => TimeSpan.FromSeconds(2);
 
     protected override string FailureMessage =>
         "A dead-letter flood could not be recorded in PostgreSQL. "
-        + "Ingest won't limit the tenant until a retry succeeds.";
+        + "Ingest won't report the flood until a retry succeeds.";
 
     protected override Task PrepareAsync(CancellationToken cancellationToken)
     {
@@ -54,12 +54,12 @@ sealed class FloodReporter(
 
     protected override async Task RunOnceAsync(CancellationToken cancellationToken)
     {
-        var flooding = quota.Flooding();
-        foreach (var flood in flooding.Where(f => !_loggedTenants.Contains(f.Tenant)))
+        var floods = quota.GetFloods();
+        foreach (var flood in floods.Where(f => !_loggedTenants.Contains(f.Tenant)))
             Logger.DeadLetterQuotaExceeded(flood.Tenant, flood.DeadLetters, flood.Records);
         _loggedTenants.Clear();
-        _loggedTenants.UnionWith(flooding.Select(f => f.Tenant));
-        foreach (var (tenant, deadLetters, records, until) in flooding)
+        _loggedTenants.UnionWith(floods.Select(f => f.Tenant));
+        foreach (var (tenant, deadLetters, records, until) in floods)
             await writer.WriteAsync(tenant, deadLetters, records, until - Clock.GetUtcNow(), cancellationToken);
     }
 

@@ -34,7 +34,7 @@ sealed class EventsInfluxProcessor(
             kafka.Events.First(t => t.Name == partition.Topic),
             source,
             offsets,
-            createVerifier(partition, BeyondHead.Continue),
+            createVerifier(partition, PastHeadAction.Continue),
             points,
             _idleBatches,
             postgres,

@@ -38,10 +38,10 @@ sealed class EventsPostgresProcessor(
     public LiveOutcomes? Live { get; init; }
 
     /// <summary>Creates a processor that stores the same events in a replay's revision.</summary>
-    public EventsPostgresProcessor ForReplay(EventStoreFactory replayStore, LiveOutcomes live) =>
+    public EventsPostgresProcessor ForReplay(EventStoreFactory replayStore, LiveOutcomes liveOutcomes) =>
         new(kafka, metadata, replayStore, postgres, parseGuard.ForReplay(clock), options, clock, logger)
         {
-            Live = live,
+            Live = liveOutcomes,
         };
 
     public IPartitionProcessor Open(TopicPartition partition, IRecordSource source) => OpenWith(metadata, partition);
@@ -65,7 +65,7 @@ sealed class EventsPostgresProcessor(
             reporter,
             rules,
             Live,
-            createVerifier?.Invoke(partition, BeyondHead.Reacquire),
+            createVerifier?.Invoke(partition, PastHeadAction.Reacquire),
             compaction
         );
     }

@@ -10,7 +10,7 @@ using Pipeline.Sinks.TrafficRules;
 namespace Pipeline.Processors.Events;
 
 /// <summary>Writes the events of one partition to PostgreSQL.</summary>
-/// <param name="live">The outcomes of the same records in the live revision. Null unless this is a replay.</param>
+/// <param name="liveOutcomes">The outcomes of the same records in the live revision. Null unless this is a replay.</param>
 sealed class PostgresPartition(
     TopicPartition partition,
     TopicOptions topic,
@@ -23,7 +23,7 @@ sealed class PostgresPartition(
     ILogger logger,
     StoredBatchReporter? reporter,
     TrafficRuleMonitor? rules,
-    LiveOutcomes? live,
+    LiveOutcomes? liveOutcomes,
     PartitionVerifier? verifier,
     CompactionGaps? compaction
 ) : IPartitionProcessor
@@ -33,8 +33,8 @@ sealed class PostgresPartition(
     ConsumerPartition? _consumerPartition;
 
     /// <summary>The offset of an unconfirmed gap. If a second read finds it too, all later gaps are trusted.</summary>
-    long? _firstGap;
-    bool _hasGaps;
+    long? _unconfirmedGap;
+    bool _hasConfirmedGap;
 
     public PartitionCounts Counts { get; private set; } = PartitionCounts.None;
 
@@ -76,8 +76,8 @@ sealed class PostgresPartition(
         _poisonGuard.OnAcquired(
             fence,
             extent.End,
-            live is not null
-                ? await live.ReadPoisonOffsetsAsync(_consumerPartition, fence.NextOffset, cancellationToken)
+            liveOutcomes is not null
+                ? await liveOutcomes.ReadPoisonOffsetsAsync(_consumerPartition, fence.NextOffset, cancellationToken)
                 : null
         );
         parseGuard.SetSuspected(partition, _poisonGuard.IsSearching(fence.NextOffset));
@@ -148,10 +148,10 @@ sealed class PostgresPartition(
         return records.Next;
     }
 
-    /// <summary>Parses and stores records that all have the same <see cref="Reading"/> mode.</summary>
-    async Task ProcessPartAsync(RecordBatch records, Reading mode, CancellationToken cancellationToken)
+    /// <summary>Parses and stores records that all have the same <see cref="ParseMode"/> mode.</summary>
+    async Task ProcessPartAsync(RecordBatch records, ParseMode mode, CancellationToken cancellationToken)
     {
-        if (mode == Reading.Never)
+        if (mode == ParseMode.Never)
         {
             await WriteAsync(
                 _builder!.BuildForPoisonRecord(
@@ -166,10 +166,10 @@ sealed class PostgresPartition(
         {
             // Hold the permit until the records are stored, because writing them can also crash the process. One permit
             // covers the whole loop, so an exclusive worker waits for the other workers only once.
-            using var permit = await parseGuard.AcquireAsync(exclusive: mode == Reading.Alone, cancellationToken);
+            using var permit = await parseGuard.AcquireAsync(exclusive: mode == ParseMode.Alone, cancellationToken);
             for (var rest = records; rest.From < rest.Next; )
             {
-                (var next, rest) = rest.Split(mode == Reading.Alone ? 1 : rest.Records.Count);
+                (var next, rest) = rest.Split(mode == ParseMode.Alone ? 1 : rest.Records.Count);
                 await WriteAsync(await BuildBatchAsync(next, mode, cancellationToken), cancellationToken);
             }
         }
@@ -179,20 +179,20 @@ sealed class PostgresPartition(
     /// Builds the batch, after marking its records if they are suspected. The caller must already hold a permit, or the
     /// marked records could be blamed for another partition's crash during the wait.
     /// </summary>
-    async Task<EventBatch> BuildBatchAsync(RecordBatch records, Reading mode, CancellationToken cancellationToken)
+    async Task<EventBatch> BuildBatchAsync(RecordBatch records, ParseMode mode, CancellationToken cancellationToken)
     {
         // 1. Mark the records. A crash counts against them until the mark is cleared, in step 3 or at the commit.
-        if (mode == Reading.Alone)
+        if (mode == ParseMode.Alone)
             await postgres.RunAsync(
-                token => writer.MarkTryingAsync(records.Records[0].Offset, token),
+                token => writer.MarkRecordAttemptAsync(records.Records[0].Offset, token),
                 cancellationToken
             );
-        else if (mode != Reading.Together)
+        else if (mode != ParseMode.Together)
             await postgres.RunAsync(
                 token =>
-                    writer.MarkTryingBeforeAsync(
+                    writer.MarkRangeAttemptAsync(
                         records.Next,
-                        mode == Reading.InParts ? CrashMarks.CrashesBeforeSplitting : CrashMarks.CrashesBeforeMarking,
+                        mode == ParseMode.InParts ? CrashMarks.CrashesBeforeSplitting : CrashMarks.CrashesBeforeMarking,
                         token
                     ),
                 cancellationToken
@@ -200,12 +200,12 @@ sealed class PostgresPartition(
         // 2. Parse the records and apply the traffic rules.
         var batch = parseGuard.RunWithDeadline($"{_consumerPartition}@{records.From}", () => _builder!.Build(records));
         TrafficRuleFilter.Apply(batch, await GetTrafficRulesAsync(batch, cancellationToken));
-        if (live is not null)
-            await live.ApplyAsync(_consumerPartition!, batch, cancellationToken);
+        if (liveOutcomes is not null)
+            await liveOutcomes.ApplyAsync(_consumerPartition!, batch, cancellationToken);
         // 3. Clear the mark, so that a crash during the write isn't blamed on records that were parsed successfully.
-        if (mode == Reading.Marked && _poisonGuard.CrashCountAfterParsing is { } crashCount)
+        if (mode == ParseMode.Marked && _poisonGuard.CrashCountAfterParsing is { } crashCount)
             await postgres.RunAsync(
-                token => writer.MarkTryingBeforeAsync(records.From, crashCount, token),
+                token => writer.MarkRangeAttemptAsync(records.From, crashCount, token),
                 cancellationToken
             );
         return batch;
@@ -216,8 +216,8 @@ sealed class PostgresPartition(
         EventBatch batch,
         CancellationToken cancellationToken
     ) =>
-        live is not null
-            ? await live.ReadTrafficRulesAsync(_consumerPartition!, batch, cancellationToken)
+        liveOutcomes is not null
+            ? await liveOutcomes.ReadTrafficRulesAsync(_consumerPartition!, batch, cancellationToken)
             : [.. rules?.Events.Select(rule => new TrafficRuleRange(rule, batch.FirstOffset, batch.NextOffset)) ?? []];
 
     /// <summary>
@@ -290,12 +290,12 @@ sealed class PostgresPartition(
         var gap = records.From + contiguousCount;
         var extent = await metadata.ReadExtentAsync(partition);
         var isExpired = extent.Start > gap;
-        if (!isExpired && (_hasGaps || _firstGap == gap))
+        if (!isExpired && (_hasConfirmedGap || _unconfirmedGap == gap))
         {
-            _hasGaps = true;
+            _hasConfirmedGap = true;
             return records;
         }
-        _firstGap = gap;
+        _unconfirmedGap = gap;
         if (contiguousCount > 0)
             return new RecordBatch([.. records.Records.Take(contiguousCount)], records.From, gap);
         throw new TopicUnavailableException(

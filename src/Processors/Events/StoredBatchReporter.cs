@@ -12,16 +12,16 @@ sealed class StoredBatchReporter(
     ProcessorsOptions options,
     TimeProvider clock,
     FloodReporter? floods = null,
-    LiveLoad? work = null,
+    LiveLoad? liveLoad = null,
     TenantCounter? tenants = null
 )
 {
     public void Report(string topic, EventBatch batch, BatchOutcome outcome, int untrustedHeaders)
     {
-        floods?.Count(batch);
+        floods?.RecordCommittedBatch(batch);
         foreach (var (tenant, events) in batch.Events.CountBy(e => e.Tenant))
             tenants?.Add(tenant, events);
-        work?.RecordBatch(batch.NextOffset - batch.FirstOffset, IsFull(batch, options));
+        liveLoad?.RecordBatch(batch.NextOffset - batch.FirstOffset, IsFull(batch, options));
         metrics.RecordCommit(Roles.EventsPostgres, outcome, clock.GetUtcNow(), batch);
         metrics.CountUntrustedHeaders(Roles.EventsPostgres, topic, untrustedHeaders);
     }

@@ -20,7 +20,7 @@ sealed class HealthDetails(
     Breakers breakers,
     ClientWatchdog watchdog,
     ClockSkew skew,
-    IEnumerable<MissingServer> missing,
+    IEnumerable<MissingServer> missingServers,
     IServiceProvider services
 )
 {
@@ -30,7 +30,7 @@ sealed class HealthDetails(
         Converters = { new JsonStringEnumConverter(JsonNamingPolicy.SnakeCaseLower) },
     };
 
-    public bool IsProbed => dependencyMonitor.Dependencies.All(d => d.State is not null);
+    public bool HasProbeResults => dependencyMonitor.Dependencies.All(d => d.State is not null);
 
     public List<ConsumerHost> Consumers => [.. services.GetServices<IHostedService>().OfType<ConsumerHost>()];
 
@@ -52,8 +52,8 @@ sealed class HealthDetails(
             instance = Heartbeat.OwnName,
             open_to_all = services.GetRequiredService<Exposure>().IsOpenToAll,
             dependencies = dependencyMonitor.Dependencies.ToDictionary(d => d.Name, d => d.State),
-            not_configured = missing,
-            missing_topics = services.GetRequiredService<KafkaProbe>().Missing,
+            not_configured = missingServers,
+            missing_topics = services.GetRequiredService<KafkaProbe>().MissingTopicMessages,
             clock_skew_s = skew.Seconds,
             breakers = breakers.All.ToDictionary(
                 b => b.Dependency,
@@ -67,7 +67,7 @@ sealed class HealthDetails(
             ),
             stuck_kafka_clients = stuck,
             groups = consumers.ToDictionary(c => c.Name, c => c.Group),
-            shared_groups = services.GetRequiredService<SharedGroupMonitor>().Groups,
+            shared_groups = services.GetRequiredService<SharedGroupMonitor>().SharedGroups,
             // The partitions of each consumer. The field's name is part of the released API.
             roads = partitions,
             failures = services.GetService<FailureWorkerSupervisor>()?.States,

@@ -6,10 +6,10 @@ namespace Pipeline.Processors.Health;
 /// <summary>
 /// Checks that Kafka responds and has the required topics. It stops the process if the broker has no topic ids.
 /// </summary>
-sealed class KafkaProbe(TopicDescriber describer, NeededTopics topics, FatalErrorHandler fatalErrors)
+sealed class KafkaProbe(TopicDescriber describer, RequiredTopics topics, FatalErrorHandler fatalErrors)
 {
     /// <summary>Describes the missing topics that the process can work without.</summary>
-    public IReadOnlyList<string> Missing { get; private set; } = [];
+    public IReadOnlyList<string> MissingTopicMessages { get; private set; } = [];
 
     public bool IsEventTopicMissing { get; private set; }
 
@@ -19,14 +19,14 @@ sealed class KafkaProbe(TopicDescriber describer, NeededTopics topics, FatalErro
         {
             var missing = await MissingTopics.FindAsync(describer, topics, Dependency.AnswerWithin, cancellationToken);
             var canWork = MissingTopics.CanWorkWithout(missing, topics.Options);
-            Missing = canWork ? [.. missing.Select(m => m.Message)] : [];
+            MissingTopicMessages = canWork ? [.. missing.Select(m => m.Message)] : [];
             IsEventTopicMissing = missing.Any(m => m.Setting == nameof(KafkaOptions.EventTopics));
             if (!canWork)
                 throw new InvalidOperationException(string.Join("; ", missing.Select(m => m.Message)));
         }
         catch (NoTopicIdsException e)
         {
-            fatalErrors.RejectBroker(e.Message);
+            fatalErrors.StopForUnsupportedBroker(e.Message);
             throw;
         }
     }

@@ -25,7 +25,7 @@ sealed class ProcessorHeartbeat(
     protected override Heartbeat? Describe()
     {
         // Send no heartbeat before the first probes have finished, because the process would look unhealthy.
-        if (!health.IsProbed)
+        if (!health.HasProbeResults)
             return null;
         var consumers = health.Consumers;
         return new Heartbeat(

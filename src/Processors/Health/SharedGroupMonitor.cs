@@ -20,12 +20,12 @@ sealed class SharedGroupMonitor(
 ) : PeriodicWorker(clock, log)
 {
     /// <summary>Ignores crashes, rebalances and new partitions, which briefly look like a shared group.</summary>
-    const int MinConsecutiveChecks = 4;
+    const int MinConsecutiveDetections = 4;
 
-    Dictionary<string, int> _checks = [];
+    Dictionary<string, int> _consecutiveDetections = [];
 
-    public List<string> Groups =>
-        [.. _checks.Where(group => group.Value >= MinConsecutiveChecks).Select(group => group.Key)];
+    public List<string> SharedGroups =>
+        [.. _consecutiveDetections.Where(group => group.Value >= MinConsecutiveDetections).Select(group => group.Key)];
 
     protected override TimeSpan Interval => kafka.SessionTimeout;
 
@@ -36,7 +36,7 @@ sealed class SharedGroupMonitor(
     protected override async Task RunOnceAsync(CancellationToken cancellationToken)
     {
         var live = (await instances.ListAsync(cancellationToken)).FindAll(instance => instance.IsLive);
-        var checks = new Dictionary<string, int>();
+        var detections = new Dictionary<string, int>();
         foreach (var consumer in services.GetServices<IHostedService>().OfType<ConsumerHost>())
         {
             var members = live.Select(i => i.Heartbeat.Health["roads"]?[consumer.Name]).OfType<JsonArray>().ToList();
@@ -48,9 +48,9 @@ sealed class SharedGroupMonitor(
                     members.Sum(owned => owned.Count(p => (string?)p!["topic"] == topic))
                     < await CountPartitionsAsync(topic)
                 )
-                    checks[group] = _checks.GetValueOrDefault(group) + 1;
+                    detections[group] = _consecutiveDetections.GetValueOrDefault(group) + 1;
         }
-        _checks = checks;
+        _consecutiveDetections = detections;
     }
 
     /// <returns>0 if the topic is missing or Kafka is unavailable. Other checks report those problems.</returns>

@@ -82,7 +82,7 @@ sealed class ReplayConsumers(
         Action<Exception> onFatalError = e =>
         {
             if (e is OutOfMemoryException)
-                fatalErrors.ForConsumer("replay")(e);
+                fatalErrors.CreateHandler("replay")(e);
             running!.Failure ??= e;
         };
         var store = EventServices.CreateStoreFactory(services, replay.Revision);

@@ -37,11 +37,11 @@ sealed class ReplayPartition(
     /// <summary>How often to check for new rows from topics that are no longer configured.</summary>
     public static readonly TimeSpan OrphanCheckInterval = TimeSpan.FromMinutes(1);
 
-    readonly IPartitionProcessor _events = openProcessor(partition);
+    readonly IPartitionProcessor _processor = openProcessor(partition);
     string _topicId = "";
     long _startOffset;
 
-    public PartitionCounts Counts => _events.Counts;
+    public PartitionCounts Counts => _processor.Counts;
 
     public bool IsUrgent => throttle.IsUrgent;
 
@@ -59,7 +59,7 @@ sealed class ReplayPartition(
         // Register the partition before reading anything, so that retention keeps its rows in the live revision.
         var bounds = generation is null ? default : await positions.ReadAsync(replay, generation, cancellationToken);
         await ReplayGenerationsAsync(
-            _events,
+            _processor,
             partition.Topic,
             generations.TakeWhile(p => p != generation),
             cancellationToken
@@ -71,7 +71,7 @@ sealed class ReplayPartition(
             );
         (_topicId, _startOffset) = (generation.TopicId, bounds.StartsAt ?? generation.FirstOffset);
         metadata.UseCurrentGeneration(_topicId, _startOffset);
-        var next = await _events.AcquireAsync(cancellationToken);
+        var next = await _processor.AcquireAsync(cancellationToken);
         next = await ReplayExpiredAsync(generation, next, bounds.EndsAt ?? long.MaxValue, cancellationToken);
         await WaitForMoreRecordsAsync(generation, next, cancellationToken);
         var (history, _) = await verifier.OpenAsync(kafkaId, cancellationToken);
@@ -106,7 +106,7 @@ sealed class ReplayPartition(
             await Task.Delay(next >= bounds.EndsAt ? IdlePollInterval : PollInterval, clock, cancellationToken);
             if (clock.GetElapsedTime(lastCheck) < OrphanCheckInterval)
                 continue;
-            await _events.CheckAsync(next, cancellationToken);
+            await _processor.CheckAsync(next, cancellationToken);
             await RecheckOrphanedAsync(cancellationToken);
             lastCheck = clock.GetTimestamp();
         }
@@ -195,7 +195,7 @@ sealed class ReplayPartition(
                 );
             }
             next = await ReplayRowsAsync(
-                _events,
+                _processor,
                 partition.Topic,
                 generation,
                 next,
@@ -262,7 +262,7 @@ sealed class ReplayPartition(
     public async Task<long> ProcessAsync(RecordBatch batch, CancellationToken cancellationToken)
     {
         await verifier.VerifyAsync(batch, cancellationToken);
-        return await StoreAsync(_events, batch, cancellationToken);
+        return await StoreAsync(_processor, batch, cancellationToken);
     }
 
     /// <summary>
@@ -271,7 +271,7 @@ sealed class ReplayPartition(
     public async Task CheckAsync(long nextOffset, CancellationToken cancellationToken)
     {
         await verifier.CheckPositionAsync(nextOffset, cancellationToken);
-        await _events.CheckAsync(nextOffset, cancellationToken);
+        await _processor.CheckAsync(nextOffset, cancellationToken);
     }
 
     /// <summary>Stores a batch through the throttle, which may split it into parts.</summary>
@@ -314,7 +314,7 @@ sealed class ReplayPartition(
     public async Task MaintainAsync(CancellationToken cancellationToken)
     {
         await RecheckOrphanedAsync(cancellationToken);
-        await _events.MaintainAsync(cancellationToken);
+        await _processor.MaintainAsync(cancellationToken);
     }
 
     /// <summary>
@@ -329,7 +329,7 @@ sealed class ReplayPartition(
         metadata.UseCurrentGeneration(_topicId, _startOffset);
     }
 
-    public Task ReleaseAsync(CancellationToken cancellationToken) => _events.ReleaseAsync(cancellationToken);
+    public Task ReleaseAsync(CancellationToken cancellationToken) => _processor.ReleaseAsync(cancellationToken);
 
-    public ValueTask DisposeAsync() => _events.DisposeAsync();
+    public ValueTask DisposeAsync() => _processor.DisposeAsync();
 }

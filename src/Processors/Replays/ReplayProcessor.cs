@@ -12,14 +12,14 @@ namespace Pipeline.Processors.Replays;
 /// Stores the event topics again in a replay's revision, with the same code as for live events. Each replay has its own
 /// consumer group, so any number of processes can share the work and take over from each other.
 /// </summary>
-/// <param name="live">The processor that stores live events.</param>
+/// <param name="liveProcessor">The processor that stores live events.</param>
 sealed class ReplayProcessor(
     Replay replay,
     EventStoreFactory createStore,
     Action<Exception> onFatalError,
-    EventsPostgresProcessor live,
+    EventsPostgresProcessor liveProcessor,
     LiveOutcomes liveOutcomes,
-    LiveLoad liveWork,
+    LiveLoad liveLoad,
     ITopicCatalog catalog,
     PartitionVerifierFactory createVerifier,
     StoredRecords records,
@@ -28,15 +28,15 @@ sealed class ReplayProcessor(
     TimeProvider clock
 ) : IProcessor
 {
-    readonly EventsPostgresProcessor _events = live.ForReplay(createStore, liveOutcomes);
-    readonly ReplayThrottle _throttle = new(clock, liveWork);
+    readonly EventsPostgresProcessor _processor = liveProcessor.ForReplay(createStore, liveOutcomes);
+    readonly ReplayThrottle _throttle = new(clock, liveLoad);
     readonly ConcurrencyLimiter _rowBatchLimiter = new(1);
 
     public string Name => "replay";
 
     public string Group => $"replay-{replay.Revision}";
 
-    public IReadOnlyList<string> TopicNames { get; } = live.TopicNames;
+    public IReadOnlyList<string> TopicNames { get; } = liveProcessor.TopicNames;
 
     /// <summary>Twice the live consumer's linger, because that consumer must store the same records first.</summary>
     public TimeSpan? Linger => 2 * options.BatchLinger;
@@ -70,7 +70,7 @@ sealed class ReplayProcessor(
         return new ReplayPartition(
             partition,
             metadata,
-            p => _events.OpenWith(metadata, p),
+            p => _processor.OpenWith(metadata, p),
             replay,
             TopicNames,
             records,
@@ -78,7 +78,7 @@ sealed class ReplayProcessor(
             _throttle,
             _rowBatchLimiter,
             clock,
-            createVerifier(partition, BeyondHead.Continue)
+            createVerifier(partition, PastHeadAction.Continue)
         );
     }
 }

@@ -7,8 +7,8 @@ namespace Pipeline.Processors.Replays;
 /// Otherwise it runs at full speed, but yields while live events arrive, by storing each batch in small parts with
 /// pauses in between.
 /// </summary>
-/// <param name="live">The live consumer's load, or null to never yield.</param>
-sealed class ReplayThrottle(TimeProvider clock, LiveLoad? live = null)
+/// <param name="liveLoad">The live consumer's load, or null to never yield.</param>
+sealed class ReplayThrottle(TimeProvider clock, LiveLoad? liveLoad = null)
 {
     /// <summary>
     /// The minimum size of a part while the replay yields. Parts are small to leave PostgreSQL and the CPU to live
@@ -39,7 +39,7 @@ sealed class ReplayThrottle(TimeProvider clock, LiveLoad? live = null)
     /// <summary>Whether throttling is off because the live consumer is or will soon be waiting.</summary>
     public bool IsUrgent { get; set; }
 
-    bool ShouldYield => Rate is null && !IsUrgent && live?.IsActive == true && !_stopped.Task.IsCompleted;
+    bool ShouldYield => Rate is null && !IsUrgent && liveLoad?.IsActive == true && !_stopped.Task.IsCompleted;
 
     /// <summary>Ends all waits, so that the current batches can finish before the replay stops.</summary>
     public void Stop() => _stopped.TrySetResult();
@@ -56,7 +56,7 @@ sealed class ReplayThrottle(TimeProvider clock, LiveLoad? live = null)
         }
         using var permit = await _limiter.AcquireAsync(exclusive: false, cancellationToken);
         var started = clock.GetTimestamp();
-        var liveRate = live!.HasBacklog ? 0 : live.RecordsPerSecond;
+        var liveRate = liveLoad!.HasBacklog ? 0 : liveLoad.RecordsPerSecond;
         var partSize = Math.Min(records, Math.Max(MinPartRecords, (int)(liveRate * PartWindow.TotalSeconds)));
         await store(partSize);
         var elapsed = clock.GetElapsedTime(started);

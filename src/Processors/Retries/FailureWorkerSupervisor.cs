@@ -6,7 +6,7 @@ namespace Pipeline.Processors.Retries;
 /// <param name="Running">False while the worker waits to retry after a failure.</param>
 /// <param name="Since">The time at which <paramref name="Running"/> last changed.</param>
 /// <param name="Restarts">The number of times that the worker has failed and restarted.</param>
-public sealed record FailureWorkState(bool Running, DateTimeOffset Since, long Restarts, string? LastError);
+public sealed record FailureWorkerState(bool Running, DateTimeOffset Since, long Restarts, string? LastError);
 
 /// <summary>
 /// Supervises the workers that handle failed records: the RabbitMQ receivers and the dead-letter outbox. It retries
@@ -21,10 +21,10 @@ sealed class FailureWorkerSupervisor(
 {
     public const string Outbox = "outbox";
 
-    readonly ConcurrentDictionary<string, FailureWorkState> _states = new(StringComparer.Ordinal);
+    readonly ConcurrentDictionary<string, FailureWorkerState> _states = new(StringComparer.Ordinal);
 
     /// <summary>The state of each worker, keyed by its queue name or by <see cref="Outbox"/>.</summary>
-    public IReadOnlyDictionary<string, FailureWorkState> States => _states;
+    public IReadOnlyDictionary<string, FailureWorkerState> States => _states;
 
     public StopTokens Shutdown => shutdown;
 
@@ -35,7 +35,7 @@ sealed class FailureWorkerSupervisor(
     public void MarkRunning(string name) =>
         _states.AddOrUpdate(
             name,
-            _ => new FailureWorkState(true, clock.GetUtcNow(), 0, null),
+            _ => new FailureWorkerState(true, clock.GetUtcNow(), 0, null),
             (_, state) => state.Running ? state : state with { Running = true, Since = clock.GetUtcNow() }
         );
 
@@ -44,9 +44,14 @@ sealed class FailureWorkerSupervisor(
         metrics.RecordWorkerRestart(name);
         _states.AddOrUpdate(
             name,
-            _ => new FailureWorkState(false, clock.GetUtcNow(), 1, error),
+            _ => new FailureWorkerState(false, clock.GetUtcNow(), 1, error),
             (_, state) =>
-                new FailureWorkState(false, state.Running ? clock.GetUtcNow() : state.Since, state.Restarts + 1, error)
+                new FailureWorkerState(
+                    false,
+                    state.Running ? clock.GetUtcNow() : state.Since,
+                    state.Restarts + 1,
+                    error
+                )
         );
     }
 

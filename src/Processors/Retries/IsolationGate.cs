@@ -23,19 +23,19 @@ sealed class IsolationGate(TimeProvider clock)
     long? _quietSince;
 
     /// <summary>Closes the gate for the quiet period.</summary>
-    public void Close() => RestartQuietPeriod(moves: 0);
+    public void Close() => RestartQuietPeriod(movesDelta: 0);
 
     /// <summary>Closes the gate until the move has ended and the quiet period has passed.</summary>
     public async Task CloseDuringAsync(Func<Task> move)
     {
-        RestartQuietPeriod(moves: +1);
+        RestartQuietPeriod(movesDelta: +1);
         try
         {
             await move();
         }
         finally
         {
-            RestartQuietPeriod(moves: -1);
+            RestartQuietPeriod(movesDelta: -1);
         }
     }
 
@@ -47,11 +47,11 @@ sealed class IsolationGate(TimeProvider clock)
             await Task.Delay(QuietPeriod / 10, clock, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    void RestartQuietPeriod(int moves)
+    void RestartQuietPeriod(int movesDelta)
     {
         lock (_lock)
         {
-            _movesInProgress += moves;
+            _movesInProgress += movesDelta;
             _quietSince = clock.GetTimestamp();
         }
     }

@@ -17,7 +17,10 @@ sealed class RabbitMqStateReader(RabbitMqOptions options, RabbitMqPublisher? pub
 
     readonly HttpClient _http = new(
         new ConnectErrors(
-            new SocketsHttpHandler { SslOptions = { RemoteCertificateValidationCallback = options.CertificateCheck() } }
+            new SocketsHttpHandler
+            {
+                SslOptions = { RemoteCertificateValidationCallback = options.CreateCertificateValidator() },
+            }
         )
     );
 

@@ -5,7 +5,7 @@ using Pipeline.Processors.Consuming;
 namespace Pipeline.Processors.Servers;
 
 /// <summary>Checks the settings of every topic that this process uses.</summary>
-sealed class TopicSettingChecks(TopicConfigReader configs, NeededTopics topics)
+sealed class TopicSettingChecks(TopicConfigReader configs, RequiredTopics topics)
 {
     const long MinuteMs = 60_000,
         HourMs = 60 * MinuteMs,

@@ -41,15 +41,15 @@ sealed partial class LossDetector(
     {
         var extent = await metadata.ReadExtentAsync(new(history.Topic, history.Partition));
         // Confirm the end offset with a second client, because a former leader may report a stale value.
-        var isLost = extent.End < history.ReadTo && await scanner.ReadStableEndAsync() < history.ReadTo;
-        ScannedRecord? survivor = null;
+        var hasLoss = extent.End < history.ReadTo && await scanner.ReadStableEndAsync() < history.ReadTo;
+        ScannedRecord? lastSurvivingRecord = null;
         DateTime? rereadFrom = null;
-        for (var next = isLost ? Math.Min(before, extent.End) : before; next > extent.Start; next -= PageSize)
+        for (var next = hasLoss ? Math.Min(before, extent.End) : before; next > extent.Start; next -= PageSize)
         {
             var from = Math.Max(extent.Start, next - PageSize);
             var records = await scanner.ReadAsync(from, next, cancellationToken);
             var matches = await CompareAsync(history, records, cancellationToken);
-            if (!isLost && before < history.Head && matches.Contains(RecordMatch.InGap))
+            if (!hasLoss && before < history.Head && matches.Contains(RecordMatch.InGap))
             {
                 // A record has appeared where the history has a gap. Only later records show whether this is a loss.
                 if (await CheckAsync(scanner, history, history.Head, cancellationToken) is null)
@@ -59,21 +59,21 @@ sealed partial class LossDetector(
             var hasMismatch = false;
             foreach (var (record, match) in records.Zip(matches).Reverse())
                 if (match == RecordMatch.Same)
-                    survivor ??= record;
-                else if (match == RecordMatch.Different || (match == RecordMatch.InGap && survivor is null))
-                    (isLost, hasMismatch, survivor) = (true, true, null);
-                else if (survivor is null && !(rereadFrom < record.Time))
+                    lastSurvivingRecord ??= record;
+                else if (match == RecordMatch.Different || (match == RecordMatch.InGap && lastSurvivingRecord is null))
+                    (hasLoss, hasMismatch, lastSurvivingRecord) = (true, true, null);
+                else if (lastSurvivingRecord is null && !(rereadFrom < record.Time))
                     rereadFrom = record.Time;
-            if (!isLost && records.Count > 0)
+            if (!hasLoss && records.Count > 0)
                 return new(from, before, [.. records.Select(r => r.Offset)], [.. records.Select(r => r.Checksum)]);
-            if (survivor is not null && !hasMismatch)
+            if (lastSurvivingRecord is not null && !hasMismatch)
                 break;
         }
-        if (!isLost)
+        if (!hasLoss)
             return new(Math.Min(extent.Start, before), before, [], []);
         await RecordLossAsync(
             history,
-            new(survivor?.Offset + 1 ?? extent.Start, survivor?.Time, rereadFrom),
+            new(lastSurvivingRecord?.Offset + 1 ?? extent.Start, lastSurvivingRecord?.Time, rereadFrom),
             cancellationToken
         );
         return null;

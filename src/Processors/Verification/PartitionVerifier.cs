@@ -6,7 +6,7 @@ namespace Pipeline.Processors.Verification;
 /// <summary>
 /// Specifies what a consumer does if its position is past the head (the end) of the partition's checksum history.
 /// </summary>
-enum BeyondHead
+enum PastHeadAction
 {
     /// <summary>Reacquire the partition, which realigns the position and the head. Used by events-postgres.</summary>
     Reacquire,
@@ -18,7 +18,7 @@ enum BeyondHead
     MoveHead,
 }
 
-delegate PartitionVerifier PartitionVerifierFactory(TopicPartition partition, BeyondHead beyondHead);
+delegate PartitionVerifier PartitionVerifierFactory(TopicPartition partition, PastHeadAction pastHeadAction);
 
 /// <summary>
 /// Verifies the records that one consumer reads against the partition's checksum history (see docs/architecture.md).
@@ -27,7 +27,7 @@ delegate PartitionVerifier PartitionVerifierFactory(TopicPartition partition, Be
 /// </summary>
 sealed class PartitionVerifier(
     TopicPartition partition,
-    BeyondHead beyondHead,
+    PastHeadAction pastHeadAction,
     IHistoryStore store,
     ITopicMetadata metadata,
     LossDetector detector
@@ -78,7 +78,7 @@ sealed class PartitionVerifier(
         GenerationEnd = _history.GetEndOffset(_history.GetGenerationId(position));
         var needsScan =
             _isAnchorInvalid
-            || (beyondHead == BeyondHead.MoveHead && position > Math.Max(_history.Head, _extent.Start));
+            || (pastHeadAction == PastHeadAction.MoveHead && position > Math.Max(_history.Head, _extent.Start));
         var last = needsScan
             ? await detector.CheckAsync(_history, position, cancellationToken)
             : await store.FindLastAsync(_history, position, cancellationToken);
@@ -89,7 +89,7 @@ sealed class PartitionVerifier(
         {
             if (!needsScan)
                 last = null;
-            if (beyondHead == BeyondHead.MoveHead || position <= _extent.Start)
+            if (pastHeadAction == PastHeadAction.MoveHead || position <= _extent.Start)
                 await TryAppendAsync(
                     last?.StartingAt(_history.Head) ?? new(position, position, [], []),
                     cancellationToken
@@ -120,7 +120,7 @@ sealed class PartitionVerifier(
         while (rest.From != _history.Head || !await TryAppendAsync(rest, cancellationToken))
         {
             await CompareAsync(rest, cancellationToken);
-            if (_history.Head >= rest.Next || (_history.Head < rest.From && beyondHead == BeyondHead.Continue))
+            if (_history.Head >= rest.Next || (_history.Head < rest.From && pastHeadAction == PastHeadAction.Continue))
                 return;
             EnsureRecorded(rest.From);
             rest = rest.StartingAt(_history.Head);
@@ -131,7 +131,7 @@ sealed class PartitionVerifier(
     public async Task CheckPositionAsync(long position, CancellationToken cancellationToken)
     {
         await ReadAsync(position, position, cancellationToken);
-        if (beyondHead != BeyondHead.Continue)
+        if (pastHeadAction != PastHeadAction.Continue)
             EnsureRecorded(position);
     }
 

@@ -15,7 +15,7 @@ sealed class ChecksumCleanupWorker(
 ) : PeriodicWorker(clock, log)
 {
     /// <summary>The oldest rows have the lowest offsets, so the primary key finds them.</summary>
-    internal const string Delete = """
+    internal const string DeleteSql = """
         DELETE FROM control.record_checksums WHERE ctid = ANY (ARRAY(
             SELECT oldest.ctid FROM control.partition_heads h, LATERAL (
                 SELECT ctid, read_at FROM control.record_checksums
@@ -35,6 +35,6 @@ sealed class ChecksumCleanupWorker(
 
     protected override async Task RunOnceAsync(CancellationToken cancellationToken)
     {
-        while (await database.Command(Delete).RunAsync(cancellationToken) > 0) { }
+        while (await database.Command(DeleteSql).RunAsync(cancellationToken) > 0) { }
     }
 }

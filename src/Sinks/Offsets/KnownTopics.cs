@@ -6,7 +6,7 @@ namespace Pipeline.Sinks.Offsets;
 static class KnownTopics
 {
     /// <summary>Prefers the count from <c>offsets</c>, as releases up to 0.3.0 didn't record topics.</summary>
-    static readonly string Insert = $"""
+    static readonly string InsertSql = $"""
         INSERT INTO control.known_topics (topic_id, partitions)
         SELECT $1, coalesce(max(partition) + 1, $2) FROM offsets WHERE {KafkaIdSql("topic_id")} = $1
         ON CONFLICT DO NOTHING
@@ -17,7 +17,7 @@ static class KnownTopics
     /// that no owner will report, because they were never read or don't exist in the new topic. $3 is the new partition
     /// count.
     /// </summary>
-    static readonly string ReportUnread = $"""
+    static readonly string ReportUnreadSql = $"""
         INSERT INTO control.incidents (kind, topic, topic_id, partition, is_event_topic, from_offset, to_offset)
         SELECT 'recreation', topic, topic_id, partition, true, coalesce(stored_until, accepted_from), accepted_until
         FROM control.partition_bounds b, LATERAL (SELECT max(next_offset) AS stored_until FROM offsets o
@@ -42,8 +42,8 @@ static class KnownTopics
         {
             // The count may come from a broker with older metadata than the assignment.
             count = Math.Max(count, source.Partition + 1);
-            if (await session.Command(Insert, topicId, count).RunAsync(cancellationToken) > 0)
-                await session.Command(ReportUnread, topicId, source.Topic, count).RunAsync(cancellationToken);
+            if (await session.Command(InsertSql, topicId, count).RunAsync(cancellationToken) > 0)
+                await session.Command(ReportUnreadSql, topicId, source.Topic, count).RunAsync(cancellationToken);
         }
         return await session
             .Command("SELECT partitions FROM control.known_topics WHERE topic_id = $1", topicId)

@@ -29,10 +29,10 @@ sealed record PartitionHistory(string Topic, string TopicId, int Partition, IRea
     /// <summary>Returns SQL that extracts Kafka's topic id from a column that holds a generation id.</summary>
     public static string KafkaIdSql(string column) => $"split_part({column}, '~', 1)";
 
-    public static string GetKafkaId(string id) => id.Split('~')[0];
+    public static string GetKafkaId(string generationId) => generationId.Split('~')[0];
 
-    public static int ParseGeneration(string id) =>
-        id.Split('~') is [_, var number] ? int.Parse(number, CultureInfo.InvariantCulture) : 0;
+    public static int ParseGeneration(string generationId) =>
+        generationId.Split('~') is [_, var number] ? int.Parse(number, CultureInfo.InvariantCulture) : 0;
 
     /// <summary>Returns the generation id of the record that is currently at this offset.</summary>
     public string GetGenerationId(long offset)
@@ -48,27 +48,32 @@ sealed record PartitionHistory(string Topic, string TopicId, int Partition, IRea
         Losses.Skip(generation).Min(loss => (long?)loss.FromOffset) ?? long.MaxValue;
 
     /// <inheritdoc cref="GetEndOffset(int)"/>
-    public long GetEndOffset(string id) => GetEndOffset(ParseGeneration(id));
+    public long GetEndOffset(string generationId) => GetEndOffset(ParseGeneration(generationId));
 
     /// <summary>Returns the resume position of a consumer that has read a generation up to an offset.</summary>
-    public (string Id, long Offset) GetResumePosition(string id, long nextOffset) =>
-        GetEndOffset(id) is var end && nextOffset >= end ? (GetGenerationId(end), end) : (id, nextOffset);
+    public (string Id, long Offset) GetResumePosition(string generationId, long nextOffset) =>
+        GetEndOffset(generationId) is var end && nextOffset >= end
+            ? (GetGenerationId(end), end)
+            : (generationId, nextOffset);
 
     /// <summary>
     /// Returns the resume offset of a consumer group. The offset committed to Kafka has no generation and may refer to
     /// lost records, so within a lost range only the offset saved in PostgreSQL is trusted.
     /// </summary>
-    /// <param name="finishedId">
+    /// <param name="finishedGenerationId">
     /// A generation that this consumer has read to its end, which neither offset may reflect yet. It is ignored if the
     /// topic was recreated or PostgreSQL was restored to an earlier state.
     /// </param>
-    public long GetGroupResumeOffset(long committed, SavedOffset? saved, string? finishedId = null)
+    public long GetGroupResumeOffset(long committed, SavedOffset? saved, string? finishedGenerationId = null)
     {
         var offset = Math.Min(committed, GetEndOffset(saved?.Generation ?? 0));
         foreach (var loss in Losses.Where(loss => committed <= loss.ToOffset))
             offset = Math.Min(offset, Math.Max(loss.FromOffset, saved?.NextOffset ?? 0));
-        return finishedId is not null && GetKafkaId(finishedId) == TopicId && GetEndOffset(finishedId) <= Head
-            ? Math.Max(offset, GetEndOffset(finishedId))
+        return
+            finishedGenerationId is not null
+            && GetKafkaId(finishedGenerationId) == TopicId
+            && GetEndOffset(finishedGenerationId) <= Head
+            ? Math.Max(offset, GetEndOffset(finishedGenerationId))
             : offset;
     }
 

@@ -27,7 +27,7 @@ static partial class SinkTables
             IsBackedUp = false,
         };
 
-    static TableDeclaration Places =>
+    static TableDeclaration GroupOffsets =>
         new("control.places", TableKind.State, "Copies of consumer groups' offsets, in case Kafka expires them")
         {
             InUseFilter = null,

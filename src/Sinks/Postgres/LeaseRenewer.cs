@@ -24,12 +24,12 @@ abstract class LeaseRenewer<TKey>(TimeProvider clock, ILogger log) : PeriodicWor
         CancellationToken cancellationToken
     )
     {
-        using var leased = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         // After a rebalance, a job can be delivered again while it is still running. Tracking one run is enough.
-        var isTracked = _running.TryAdd(key, leased);
+        var isTracked = _running.TryAdd(key, cancellation);
         try
         {
-            return await work(leased.Token);
+            return await work(cancellation.Token);
         }
         finally
         {

@@ -12,7 +12,7 @@ namespace Pipeline.Sinks.Postgres;
 static partial class NamedSqlCommands
 {
     [GeneratedRegex(@"\B@\w+")]
-    private static partial Regex Placeholder { get; }
+    private static partial Regex Placeholder();
 
     public static NpgsqlCommand NamedCommand(this NpgsqlConnection session, string sql, object values)
     {
@@ -47,7 +47,7 @@ static partial class NamedSqlCommands
         }
 
         // Reject unknown names. Npgsql ignores them, and PostgreSQL would read @id as the absolute value of id.
-        foreach (var match in Placeholder.EnumerateMatches(sql))
+        foreach (var match in Placeholder().EnumerateMatches(sql))
         {
             var name = sql.Substring(match.Index + 1, match.Length - 1);
             if (!parameters.Contains(name))

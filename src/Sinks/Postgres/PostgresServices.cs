@@ -10,8 +10,8 @@ static class PostgresServices
     /// register <see cref="PostgresOptions"/>.
     /// </summary>
     /// <param name="application">The application name that <c>pg_stat_activity</c> shows.</param>
-    /// <param name="needsSessions">Whether the host uses session locks, settings or temporary tables.</param>
-    public static void AddPostgres(this IServiceCollection services, string application, bool needsSessions)
+    /// <param name="needsSessionState">Whether the host uses session locks, settings or temporary tables.</param>
+    public static void AddPostgres(this IServiceCollection services, string application, bool needsSessionState)
     {
         services.AddSingleton(p =>
             SessionSettings.CreateDataSource(p.GetRequiredService<PostgresOptions>().Build(application))
@@ -19,7 +19,7 @@ static class PostgresServices
         services
             .AddSingleton<DeadLetterCipher>()
             .AddSingleton<SchemaReady>()
-            .AddSingleton(new SchemaRequirements(needsSessions))
+            .AddSingleton(new SchemaRequirements(needsSessionState))
             .AddSingleton<SchemaUpdate>()
             .AddHostedService<SchemaInitializer>();
     }

@@ -97,12 +97,12 @@ sealed class ReadReplica(
         var standby = await replica.Command(ReplicaSql).SingleAsync<ReplicaState>(cancellationToken);
         if (!standby.IsStandby)
             throw new InvalidOperationException("The server is not a standby. It accepts writes.");
-        var source = await ReadPrimaryAsync(standby.Role, cancellationToken);
-        if (standby.Identity != source.Identity || standby.Position > source.Position)
+        var primaryState = await ReadPrimaryAsync(standby.Role, cancellationToken);
+        if (standby.Identity != primaryState.Identity || standby.Position > primaryState.Position)
             throw new InvalidOperationException("The replica is not a copy of the primary's database.");
-        if (source.IsTenantRole)
+        if (primaryState.IsTenantRole)
             throw new InvalidOperationException($"The user {standby.Role} can read only one tenant's rows.");
-        await WaitForAsync(source.Position, cancellationToken);
+        await WaitForAsync(primaryState.Position, cancellationToken);
     }
 
     async Task<PrimaryState> ReadPrimaryAsync(string role, CancellationToken cancellationToken)

@@ -12,7 +12,7 @@ static class SessionSettings
     /// The settings that can't be overridden. <c>default_tablespace</c> is cleared if it names the database's default
     /// tablespace, because PostgreSQL rejects that value for partitioned tables.
     /// </summary>
-    const string Required = """
+    const string RequiredSql = """
         SET DateStyle = 'ISO, MDY'; SET TimeZone = 'UTC'; SET IntervalStyle = postgres; SET extra_float_digits = 1;
         SET bytea_output = hex; SET standard_conforming_strings = on; SET array_nulls = on;
         SET transform_null_equals = off; SET quote_all_identifiers = off; SET exit_on_error = off;
@@ -32,10 +32,10 @@ static class SessionSettings
         Disable("statement_timeout"),
         Disable("lock_timeout"),
         Disable("idle_in_transaction_session_timeout"),
-        Replace("idle_session_timeout", "<> '0'", "0"),
-        Replace("transaction_timeout", "<> '0'", "0"),
+        SetIf("idle_session_timeout", "<> '0'", "0"),
+        SetIf("transaction_timeout", "<> '0'", "0"),
         // Rows must be durable before their offsets are committed to Kafka. Unlike "on", "local" ignores standbys.
-        Replace("synchronous_commit", "= 'off'", "local"),
+        SetIf("synchronous_commit", "= 'off'", "local"),
         // PostgreSQL would spend longer compiling the statements of a large report than running them.
         Disable("jit"),
     ];
@@ -74,13 +74,13 @@ static class SessionSettings
             Overridable
                 .Where(s => !Regex.IsMatch(userOptions, $@"(\b|-c){s.Name}="))
                 .Select(s => s.Sql)
-                .Append(Required)
+                .Append(RequiredSql)
         );
     }
 
     static (string, string) Disable(string name) => (name, $"SET {name} = 0");
 
     /// <summary>Builds SQL that changes a setting if the server has it and its value meets the condition.</summary>
-    static (string, string) Replace(string name, string condition, string value) =>
+    static (string, string) SetIf(string name, string condition, string value) =>
         (name, $"SELECT set_config('{name}', '{value}', false) WHERE current_setting('{name}', true) {condition}");
 }

@@ -35,12 +35,12 @@ sealed class DurationReader(NpgsqlDataSource database)
         command.CommandTimeout = 0;
         return await command
             .StreamAsync<Row>(cancellationToken)
-            .Select(row => (row.OccurredAt, row.GrownUs / 1000.0 ?? DurationMs(row.Value)))
+            .Select(row => (row.OccurredAt, row.GrownUs / 1000.0 ?? ParseDurationMs(row.Value)))
             .ToArrayAsync(cancellationToken);
     }
 
     /// <summary>Uses the event parser, because clients may send a number as a string.</summary>
-    static double DurationMs(byte[] value)
+    static double ParseDurationMs(byte[] value)
     {
         var parsed = default(ParsedEvent);
         var fault = EventParser.Parse(value, ref parsed);

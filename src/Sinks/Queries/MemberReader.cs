@@ -54,7 +54,7 @@ sealed class MemberReader(NpgsqlDataSource database)
         else
             where.Compare("user_id =", query.UserId);
         if (query.UserId is null)
-            where.And(PeopleSql.Only("user_id"));
+            where.And(PeopleSql.IsPerson("user_id"));
         if (query.IdsOfUsers is { } ids)
             where.And($"user_id = ANY({where.Bind(ids)})");
         var person = query.HasSeveralIds ? where.Bind(query.UserId!) : query.People.PersonSql("user_id", where.Bind);

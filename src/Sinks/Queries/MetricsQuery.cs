@@ -20,7 +20,11 @@ sealed record MetricsQuery(string Tenant, string? UserId, string? ProjectId)
     /// normalizing them.
     /// </summary>
     public static MetricsQuery For(string tenant, string? userId, string? projectId) =>
-        new(tenant, Normal(userId), Normal(projectId)) { RawUserId = Raw(userId), RawProjectId = Raw(projectId) };
+        new(tenant, Normalize(userId), Normalize(projectId))
+        {
+            RawUserId = RawIfDifferent(userId),
+            RawProjectId = RawIfDifferent(projectId),
+        };
 
     /// <summary>The user id as the caller sent it, or null if it was already normalized.</summary>
     public string? RawUserId { get; init; }
@@ -44,7 +48,7 @@ sealed record MetricsQuery(string Tenant, string? UserId, string? ProjectId)
     string[] MergedIds { get; init; } = [];
 
     /// <summary>Applies merges, so that the query matches all of a user's ids and reports the primary id.</summary>
-    public MetricsQuery With(PersonMap people) =>
+    public MetricsQuery WithMerges(PersonMap people) =>
         Array.Find(UserIds, people.IsMerged) is { } merged
             ? this with
             {
@@ -67,9 +71,9 @@ sealed record MetricsQuery(string Tenant, string? UserId, string? ProjectId)
     /// <summary>The only project that the caller may see, if any. Users outside it are reported as unknown.</summary>
     public string? BoundProjectId { get; init; }
 
-    static string? Normal(string? id) => id is null ? null : IdText.Normal(id);
+    static string? Normalize(string? id) => id is null ? null : IdText.Normal(id);
 
-    static string? Raw(string? id) => id is null || IdText.Normal(id) == id ? null : id;
+    static string? RawIfDifferent(string? id) => id is null || IdText.Normal(id) == id ? null : id;
 
     /// <summary>The bucket boundaries, including both ends. All are in UTC and multiples of 15 minutes.</summary>
     public IReadOnlyList<DateTime> Edges { get; init; } = [TimeLimits.Beginning, TimeLimits.End];
@@ -89,12 +93,12 @@ sealed record MetricsQuery(string Tenant, string? UserId, string? ProjectId)
     public string[]? IdsOfUsers => Users?.SelectMany(People.IdsOf).Distinct().ToArray();
 
     /// <summary>Whether to compute session time. If not, it is 0 and the read takes less than half as long.</summary>
-    public bool HasSessions { get; init; } = true;
+    public bool IncludesSessions { get; init; } = true;
 
     /// <summary>If false, only working time, submissions and reviews are read. All other sums are 0.</summary>
-    public bool HasAllSums { get; init; } = true;
+    public bool IncludesAllSums { get; init; } = true;
 
     /// <summary>Whether the result includes working time, which isn't stored by tool or annotation type.</summary>
-    public bool HasTime =>
+    public bool IncludesTime =>
         Tool is null && AnnotationType is null && Split is not (MetricsSplit.Tool or MetricsSplit.AnnotationType);
 }

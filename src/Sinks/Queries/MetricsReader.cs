@@ -13,7 +13,7 @@ sealed class MetricsReader(NpgsqlDataSource database)
         """;
 
     /// <summary>How long the task snapshot is cached. Every query needs it, and it changes slowly.</summary>
-    static readonly TimeSpan CacheTime = TimeSpan.FromSeconds(1);
+    static readonly TimeSpan CacheDuration = TimeSpan.FromSeconds(1);
 
     /// <param name="HasTasks">Whether any annotation task exists. If not, queries skip the task tables.</param>
     sealed record TaskSnapshot(DateTime? CompleteFrom, DateTime? CompleteTo, bool HasTasks)
@@ -32,7 +32,7 @@ sealed class MetricsReader(NpgsqlDataSource database)
     public async Task<bool> IsKnownAsync(MetricsQuery query, CancellationToken cancellationToken)
     {
         await using var batch = database.CreateBatch();
-        batch.BatchCommands.Add(MetricsSql.Known(query));
+        batch.BatchCommands.Add(MetricsSql.SelectIsKnown(query));
         return (bool)(await batch.ExecuteScalarAsync(cancellationToken))!;
     }
 
@@ -40,18 +40,18 @@ sealed class MetricsReader(NpgsqlDataSource database)
     {
         var tasks = await ReadTaskSnapshotAsync(cancellationToken);
         await using var batch = database.CreateBatch();
-        AddStatements(batch, query, withTasks: tasks.HasTasks || !query.HasAllSums);
+        AddStatements(batch, query, withTasks: tasks.HasTasks || !query.IncludesAllSums);
         return await ExecuteAsync(batch, query, cancellationToken) with { Tasks = tasks.Completeness };
     }
 
     /// <summary>Adds the query's statements. The replay diff rewrites them before they are executed.</summary>
     internal static void AddStatements(NpgsqlBatch batch, MetricsQuery query, bool withTasks)
     {
-        batch.BatchCommands.Add(MetricsSql.Known(query));
-        if (query.HasTime)
-            batch.BatchCommands.Add(MetricsSql.Slots(query));
-        if (query.HasAllSums)
-            batch.BatchCommands.Add(MetricsSql.Work(query));
+        batch.BatchCommands.Add(MetricsSql.SelectIsKnown(query));
+        if (query.IncludesTime)
+            batch.BatchCommands.Add(MetricsSql.SelectSlots(query));
+        if (query.IncludesAllSums)
+            batch.BatchCommands.Add(MetricsSql.SelectWork(query));
         foreach (var statement in withTasks ? TaskMetricsSql.Statements(query) : [])
             batch.BatchCommands.Add(statement);
     }
@@ -63,20 +63,20 @@ sealed class MetricsReader(NpgsqlDataSource database)
     )
     {
         await using var reader = await batch.ExecuteReaderAsync(cancellationToken);
-        var known = (await reader.ToListAsync<bool>(cancellationToken)).Single();
-        var time = query.HasTime ? await ReadTimeAsync(reader, query, cancellationToken) : null;
+        var isKnown = (await reader.ToListAsync<bool>(cancellationToken)).Single();
+        var time = query.IncludesTime ? await ReadTimeAsync(reader, query, cancellationToken) : null;
         var work = new WorkByPartAndBucket();
         do await AddWorkAsync(reader, work, cancellationToken);
         while (await reader.NextResultAsync(cancellationToken));
-        return new MetricsResult(known, work, time);
+        return new MetricsResult(isKnown, work, time);
     }
 
     /// <returns>An empty array for NULL.</returns>
-    internal static byte[] Bytes(NpgsqlDataReader reader, int column) =>
+    internal static byte[] GetBytes(NpgsqlDataReader reader, int column) =>
         reader.IsDBNull(column) ? [] : reader.GetFieldValue<byte[]>(column);
 
     async Task<TaskSnapshot> ReadTaskSnapshotAsync(CancellationToken cancellationToken) =>
-        _taskSnapshot is { } cached && Stopwatch.GetElapsedTime(cached.ReadAt) < CacheTime
+        _taskSnapshot is { } cached && Stopwatch.GetElapsedTime(cached.ReadAt) < CacheDuration
             ? cached
             : _taskSnapshot = await database.Command(TaskSnapshotSql).SingleAsync<TaskSnapshot>(cancellationToken);
 
@@ -87,7 +87,7 @@ sealed class MetricsReader(NpgsqlDataSource database)
         CancellationToken cancellationToken
     )
     {
-        var time = new UserTime(query);
+        var time = new UserTimeAccumulator(query);
         var (user, start, isWork) = (
             reader.GetOrdinal("user_id"),
             reader.GetOrdinal("start"),
@@ -103,18 +103,18 @@ sealed class MetricsReader(NpgsqlDataSource database)
                 time.AddDay(
                     reader.GetString(user),
                     reader.GetDateTime(start),
-                    Bytes(reader, work),
-                    Bytes(reader, other)
+                    GetBytes(reader, work),
+                    GetBytes(reader, other)
                 );
             else
                 time.Add(
                     reader.GetString(user),
                     reader.GetDateTime(start),
                     reader.GetBoolean(isWork),
-                    Bytes(reader, slots)
+                    GetBytes(reader, slots)
                 );
         await reader.NextResultAsync(cancellationToken);
-        return time.End();
+        return time.Finish();
     }
 
     /// <summary>Adds each column after <c>part</c> and <c>bucket</c> to the sum with the same name.</summary>
@@ -124,7 +124,7 @@ sealed class MetricsReader(NpgsqlDataSource database)
         CancellationToken cancellationToken
     )
     {
-        var columns = Enumerable.Range(2, reader.FieldCount - 2).Select(i => ColumnReader(reader, i)).ToArray();
+        var columns = Enumerable.Range(2, reader.FieldCount - 2).Select(i => CreateColumnReader(reader, i)).ToArray();
         while (await reader.ReadAsync(cancellationToken))
         {
             var key = (reader.GetString("part"), reader.GetInt32("bucket"));
@@ -135,21 +135,21 @@ sealed class MetricsReader(NpgsqlDataSource database)
         }
     }
 
-    static Action<WorkSums> ColumnReader(NpgsqlDataReader reader, int column)
+    static Action<WorkSums> CreateColumnReader(NpgsqlDataReader reader, int column)
     {
         var name = reader.GetName(column);
         if (Array.Find(SumColumn.Work, c => c.Name == name) is { } sum)
             return sums => sum.Add(sums, reader.GetInt64(column));
         if (Array.Find(SumColumn.Histograms, h => h.Name == name).Get is { } histogram)
-            return sums => histogram(sums).Add(Bytes(reader, column));
-        int[] Seconds() => reader.IsDBNull(column) ? [] : reader.GetFieldValue<int[]>(column);
+            return sums => histogram(sums).Add(GetBytes(reader, column));
+        int[] GetSeconds() => reader.IsDBNull(column) ? [] : reader.GetFieldValue<int[]>(column);
         return name switch
         {
-            "task_times" => sums => Array.ForEach(Seconds(), sums.TaskTimes.Add),
-            "review_times" => sums => Array.ForEach(Seconds(), sums.ReviewTimes.Add),
-            "measured_times" => sums => sums.ObjectTimes.Measured.Add(Bytes(reader, column)),
-            "assisted_times" => sums => sums.ObjectTimes.Assisted.Add(Bytes(reader, column)),
-            "manual_times" => sums => sums.ObjectTimes.Manual.Add(Bytes(reader, column)),
+            "task_times" => sums => Array.ForEach(GetSeconds(), sums.TaskTimes.Add),
+            "review_times" => sums => Array.ForEach(GetSeconds(), sums.ReviewTimes.Add),
+            "measured_times" => sums => sums.ObjectTimes.Measured.Add(GetBytes(reader, column)),
+            "assisted_times" => sums => sums.ObjectTimes.Assisted.Add(GetBytes(reader, column)),
+            "manual_times" => sums => sums.ObjectTimes.Manual.Add(GetBytes(reader, column)),
             "untimed_objects" => sums => sums.ObjectTimes.Untimed += reader.GetInt64(column),
             RollupColumns.LastAnnotation => sums => sums.LastAnnotation = reader.GetFieldValue<DateTime?>(column),
             _ => throw new InvalidOperationException($"{nameof(WorkSums)} has no property for the column {name}."),

@@ -34,26 +34,26 @@ sealed record MetricsResult(
     public WorkSums TotalWork => Sum(Work.Values);
 
     /// <summary>The total working time, or null if the query excludes it.</summary>
-    public TimeSums? TotalTime => TimeOf(WholeWindow);
+    public TimeSums? TotalTime => SumTime(WholeWindow);
 
-    public WorkSums OfPart(string part) => Sum(_byPart.Value[part]);
+    public WorkSums SumByPart(string part) => Sum(_byPart.Value[part]);
 
-    public WorkSums OfBucket(int bucket) => Sum(_byBucket.Value[bucket]);
+    public WorkSums SumByBucket(int bucket) => Sum(_byBucket.Value[bucket]);
 
     /// <summary>The metrics of all parts and buckets.</summary>
     public MetricValues Values() => new(TotalWork, TotalTime);
 
     /// <summary>The metrics of one part in all buckets.</summary>
-    public MetricValues Values(string part) => new(OfPart(part), Time?.GetValueOrDefault((part, WholeWindow)));
+    public MetricValues Values(string part) => new(SumByPart(part), Time?.GetValueOrDefault((part, WholeWindow)));
 
     /// <summary>The metrics of all parts in one bucket.</summary>
-    public MetricValues Values(int bucket) => new(OfBucket(bucket), TimeOf(bucket));
+    public MetricValues Values(int bucket) => new(SumByBucket(bucket), SumTime(bucket));
 
     /// <summary>The metrics of one part in one bucket.</summary>
     public MetricValues ValuesAt(string part, int bucket) =>
         new(Work.GetValueOrDefault((part, bucket)) ?? new WorkSums(), Time?.GetValueOrDefault((part, bucket)));
 
-    public TimeSums? TimeOf(int bucket) =>
+    public TimeSums? SumTime(int bucket) =>
         _timeByBucket.Value?[bucket].Aggregate(default(TimeSums), (sum, t) => sum + t);
 
     static WorkSums Sum(IEnumerable<WorkSums> all)

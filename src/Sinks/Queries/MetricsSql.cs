@@ -6,25 +6,25 @@ namespace Pipeline.Sinks.Queries;
 static class MetricsSql
 {
     /// <summary>Selects whether the query's user has stored events. With no user, checks the project.</summary>
-    public static NpgsqlBatchCommand Known(MetricsQuery query)
+    public static NpgsqlBatchCommand SelectIsKnown(MetricsQuery query)
     {
         var sql = new QuerySql(query);
         var tenant = $"tenant = {sql.Bind(query.Tenant)}";
         var rows = query.UserId is null
             ? $"pipeline.members WHERE {tenant}{sql.AndProject()}"
             : $"pipeline.activity WHERE {tenant}{sql.AndUser()}{sql.And("project_id", query.BoundProjectId)}";
-        return sql.InBatch($"SELECT EXISTS (SELECT FROM {rows})");
+        return sql.BatchCommand($"SELECT EXISTS (SELECT FROM {rows})");
     }
 
     /// <summary>
     /// Selects <see cref="RollupColumns.Sums"/> by group key (<c>part</c>) and bucket. Groups without events are
     /// omitted. They occur because a long event also writes rows that hold only time slots.
     /// </summary>
-    /// <param name="bucketSums">Additional SQL aggregates. If set, daily rollups aren't used.</param>
-    public static NpgsqlBatchCommand Work(MetricsQuery query, string? bucketSums = null)
+    /// <param name="extraSums">Additional SQL aggregates. If set, daily rollups aren't used.</param>
+    public static NpgsqlBatchCommand SelectWork(MetricsQuery query, string? extraSums = null)
     {
         var sql = new QuerySql(query);
-        var part = query.Split switch
+        var groupKey = query.Split switch
         {
             MetricsSplit.User => sql.Person("r.user_id"),
             MetricsSplit.Project => "r.project_id",
@@ -33,14 +33,14 @@ static class MetricsSql
             _ => "''",
         };
         var window = (From: query.Edges[0], To: query.Edges[^1]);
-        var days = (From: RollupSql.Ceiling(window.From), To: window.To.Date);
+        var days = (From: RollupSql.RoundUpToDay(window.From), To: window.To.Date);
         var columns = $"user_id, project_id, bucket AS at, {RollupColumns.FromActivity}";
-        var sums = bucketSums is null ? RollupColumns.Sums : $"{RollupColumns.Sums}, {bucketSums}";
+        var sums = extraSums is null ? RollupColumns.Sums : $"{RollupColumns.Sums}, {extraSums}";
         string rows;
         // Use daily rollups only if the query needs no tool or annotation type, and no bucket boundary splits a day.
         if (
-            bucketSums is null
-            && query.HasTime
+            extraSums is null
+            && query.IncludesTime
             && days.From < days.To
             && query.Edges.Skip(1).SkipLast(1).All(e => e == e.Date)
         )
@@ -50,9 +50,9 @@ static class MetricsSql
             var filters = sql.And("tool", query.Tool) + sql.And("annotation_type", query.AnnotationType);
             rows = $"(SELECT tool, annotation_type, time_kind, {columns} FROM {sql.Activity(filters)}) AS r";
         }
-        return sql.InBatch(
+        return sql.BatchCommand(
             $"""
-            SELECT {part} AS part, {sql.BucketOf("at")} AS bucket, {sums} FROM {rows}
+            SELECT {groupKey} AS part, {sql.BucketOf("at")} AS bucket, {sums} FROM {rows}
             GROUP BY 1, 2 HAVING sum(r.events) > 0
             """
         );
@@ -63,28 +63,28 @@ static class MetricsSql
     /// a daily row has <c>work_slots</c> and <c>other_slots</c>. The caller merges the rows, because sorting them for a
     /// merge costs PostgreSQL 50% more than sending them.
     /// </summary>
-    public static NpgsqlBatchCommand Slots(MetricsQuery query)
+    public static NpgsqlBatchCommand SelectSlots(MetricsQuery query)
     {
         var sql = new QuerySql(query);
         // Extend the window by the longest gap. Extend its end further, as a row can hold slots before its bucket.
         var margin = TimeSpan.FromSeconds(TimeLimits.SessionGapSeconds) + TimeSpan.FromMinutes(15);
         var (from, to) = (query.Edges[0] - margin, query.Edges[^1] + margin + TimeSpan.FromMinutes(30));
-        var other = query.HasSessions ? "other_slots" : "NULL::bytea";
+        var otherSlots = query.IncludesSessions ? "other_slots" : "NULL::bytea";
         var rows = RollupSql.From(
             sql,
             "user_id, bucket, event_type <= 4, substring(bit_send(slots) FROM 5), NULL, NULL",
-            $"user_id, day AS start, NULL::boolean AS is_work, NULL::bytea AS slots, work_slots, {other} AS other_slots",
+            $"user_id, day AS start, NULL::boolean AS is_work, NULL::bytea AS slots, work_slots, {otherSlots} AS other_slots",
             (from, to),
-            (from.Date, RollupSql.Ceiling(to))
+            (from.Date, RollupSql.RoundUpToDay(to))
         );
-        return sql.InBatch($"SELECT r.* FROM {rows}{RollupSql.OrderByPerson(query)}");
+        return sql.BatchCommand($"SELECT r.* FROM {rows}{RollupSql.OrderByPerson(query)}");
     }
 
     /// <summary>Counts annotation events and completions by 15-minute bucket.</summary>
     public static NpgsqlBatchCommand AnnotationsByBucket(MetricsQuery query)
     {
         var sql = new QuerySql(query);
-        return sql.InBatch(
+        return sql.BatchCommand(
             $"""
             SELECT bucket, coalesce(sum(events) FILTER (WHERE event_type = 1), 0)::bigint AS annotations,
                 coalesce(sum(completed), 0) AS completed

@@ -1,21 +1,21 @@
 namespace Pipeline.Sinks.Queries;
 
 /// <summary>A tenant's merged user ids. Each person has a primary id, into which the others were merged.</summary>
-/// <param name="personOfId">Maps each merged id to its primary id.</param>
-sealed class PersonMap(IReadOnlyDictionary<string, string> personOfId)
+/// <param name="primaryIds">Maps each merged id to its primary id.</param>
+sealed class PersonMap(IReadOnlyDictionary<string, string> primaryIds)
 {
-    readonly ILookup<string, string> _mergedIds = personOfId.ToLookup(merge => merge.Value, merge => merge.Key);
+    readonly ILookup<string, string> _mergedIds = primaryIds.ToLookup(merge => merge.Value, merge => merge.Key);
 
-    readonly Lazy<string> _json = new(() => JsonSerializer.Serialize(personOfId));
+    readonly Lazy<string> _json = new(() => JsonSerializer.Serialize(primaryIds));
 
     public static PersonMap Empty { get; } = new(new Dictionary<string, string>());
 
-    public bool IsEmpty => personOfId.Count == 0;
+    public bool IsEmpty => primaryIds.Count == 0;
 
     /// <summary>Returns whether the user has more than one id.</summary>
     public bool IsMerged(string userId) => _mergedIds.Contains(PersonOf(userId));
 
-    public string PersonOf(string userId) => personOfId.GetValueOrDefault(userId, userId);
+    public string PersonOf(string userId) => primaryIds.GetValueOrDefault(userId, userId);
 
     /// <returns>All of the user's ids, starting with the primary id.</returns>
     public string[] IdsOf(string userId) => [PersonOf(userId), .. _mergedIds[PersonOf(userId)]];
@@ -38,7 +38,7 @@ sealed class PersonMap(IReadOnlyDictionary<string, string> personOfId)
     /// <summary>Returns a copy with one more merge.</summary>
     public PersonMap WithMerge(string userId, string intoId)
     {
-        var merged = personOfId.ToDictionary();
+        var merged = primaryIds.ToDictionary();
         foreach (var id in IdsOf(userId).Where(id => id != PersonOf(intoId)))
             merged[id] = PersonOf(intoId);
         return new(merged);

@@ -40,7 +40,8 @@ sealed class QuerySql(MetricsQuery query)
     public string Person(string column) => query.People.PersonSql(column, Bind);
 
     /// <summary>Returns the query's filter for the table <c>members</c>, aliased as <c>m</c>.</summary>
-    public string Members() => $"m.tenant = {Bind(query.Tenant)}{AndProject("m.project_id")}{AndUsers("m.user_id")}";
+    public string MemberFilter() =>
+        $"m.tenant = {Bind(query.Tenant)}{AndProject("m.project_id")}{AndUsers("m.user_id")}";
 
     /// <summary>Returns a FROM clause body for the <c>activity</c> rows in the query's time range.</summary>
     public string Activity(string conditions = "") => Activity(query.Edges[0], query.Edges[^1], conditions);
@@ -58,29 +59,29 @@ sealed class QuerySql(MetricsQuery query)
             (SELECT r.* FROM pipeline.members m CROSS JOIN LATERAL (SELECT * FROM pipeline.activity a
                 WHERE a.tenant = m.tenant AND a.user_id = m.user_id AND a.project_id = m.project_id AND {window}
                 OFFSET 0) AS r
-            WHERE {Members()}) AS rows
+            WHERE {MemberFilter()}) AS rows
             """;
     }
 
-    public NpgsqlBatchCommand InBatch(string text)
+    public NpgsqlBatchCommand BatchCommand(string text)
     {
         var command = new NpgsqlBatchCommand(text);
         command.Parameters.AddRange(_parameters.ToArray());
         return command;
     }
 
-    public NpgsqlCommand Command(NpgsqlDataSource database, string text) => WithValues(database.CreateCommand(text));
+    public NpgsqlCommand Command(NpgsqlDataSource database, string text) => AddParameters(database.CreateCommand(text));
 
-    public NpgsqlCommand Command(NpgsqlConnection session, string text) => WithValues(session.Command(text));
+    public NpgsqlCommand Command(NpgsqlConnection session, string text) => AddParameters(session.Command(text));
 
-    NpgsqlCommand WithValues(NpgsqlCommand command)
+    NpgsqlCommand AddParameters(NpgsqlCommand command)
     {
         command.Parameters.AddRange(_parameters.ToArray());
         return command;
     }
 
-    string AndId(string column, string? id, string? otherSpelling) =>
-        id is null || otherSpelling is null ? And(column, id) : $" AND {column} IN ({Bind(id)}, {Bind(otherSpelling)})";
+    string AndId(string column, string? id, string? rawId) =>
+        id is null || rawId is null ? And(column, id) : $" AND {column} IN ({Bind(id)}, {Bind(rawId)})";
 
     string AndAny(string column, string[] ids) => $" AND {column} = ANY({Bind(ids)})";
 

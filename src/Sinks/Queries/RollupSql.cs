@@ -8,7 +8,7 @@ namespace Pipeline.Sinks.Queries;
 static class RollupSql
 {
     /// <summary>Rounds up to midnight UTC.</summary>
-    public static DateTime Ceiling(DateTime time) => time == time.Date ? time : time.Date.AddDays(1);
+    public static DateTime RoundUpToDay(DateTime time) => time == time.Date ? time : time.Date.AddDays(1);
 
     /// <param name="activityColumns">The select list for <c>activity</c>.</param>
     /// <param name="dayColumns">The matching select list for <c>activity_days</c>, which names the columns.</param>
@@ -24,46 +24,46 @@ static class RollupSql
     )
     {
         var isOneUser = sql.Query.UserId is not null;
-        string Owner(string t) =>
+        string MemberFilter(string alias) =>
             isOneUser
-                ? $"{t}.tenant = {sql.Bind(sql.Query.Tenant)}"
-                    + sql.AndUser($"{t}.user_id")
-                    + sql.AndProject($"{t}.project_id")
-                : $"{t}.tenant = m.tenant AND {t}.user_id = m.user_id AND {t}.project_id = m.project_id";
-        var (ofDay, ofChange, ofBucket) = (Owner("d"), Owner("c"), Owner("a"));
+                ? $"{alias}.tenant = {sql.Bind(sql.Query.Tenant)}"
+                    + sql.AndUser($"{alias}.user_id")
+                    + sql.AndProject($"{alias}.project_id")
+                : $"{alias}.tenant = m.tenant AND {alias}.user_id = m.user_id AND {alias}.project_id = m.project_id";
+        var (dayFilter, changeFilter, bucketFilter) = (MemberFilter("d"), MemberFilter("c"), MemberFilter("a"));
         var firstDay = sql.Bind(days.From);
-        var lastDay = $"least({sql.Bind(days.To)}, (SELECT added_up_before FROM pipeline.days_state))";
+        var endDay = $"least({sql.Bind(days.To)}, (SELECT added_up_before FROM pipeline.days_state))";
         var start = window.From > days.From ? sql.Bind(window.From) : firstDay;
         var rows = $"""
             SELECT {dayColumns} FROM pipeline.activity_days d
-            WHERE {ofDay} AND d.day >= {firstDay} AND d.day < {lastDay} AND NOT EXISTS (
+            WHERE {dayFilter} AND d.day >= {firstDay} AND d.day < {endDay} AND NOT EXISTS (
                 SELECT FROM pipeline.changed_days c
                 WHERE c.tenant = d.tenant AND c.user_id = d.user_id AND c.project_id = d.project_id AND c.day = d.day)
             UNION ALL
             SELECT {activityColumns} FROM (
                 SELECT DISTINCT c.tenant, c.user_id, c.project_id, c.day FROM pipeline.changed_days c
-                WHERE {ofChange} AND c.day >= {firstDay} AND c.day < {lastDay}) AS changed (t, u, p, d)
+                WHERE {changeFilter} AND c.day >= {firstDay} AND c.day < {endDay}) AS changed (t, u, p, d)
             JOIN pipeline.activity a ON a.tenant = t AND a.user_id = u AND a.project_id = p
                 AND a.bucket >= d AND a.bucket < d + interval '24 hours'
             UNION ALL
             SELECT {activityColumns} FROM pipeline.activity a
-            WHERE {ofBucket} AND a.bucket >= greatest({start}, {lastDay}) AND a.bucket < {sql.Bind(window.To)}
+            WHERE {bucketFilter} AND a.bucket >= greatest({start}, {endDay}) AND a.bucket < {sql.Bind(window.To)}
             """;
         if (window.From < days.From)
             rows += $"""
                  UNION ALL SELECT {activityColumns} FROM pipeline.activity a
-                WHERE {ofBucket} AND a.bucket >= {sql.Bind(window.From)} AND a.bucket < {firstDay}
+                WHERE {bucketFilter} AND a.bucket >= {sql.Bind(window.From)} AND a.bucket < {firstDay}
                 """;
         // OFFSET 0 keeps the planner from turning this into a full scan.
         return isOneUser
             ? $"({rows}) AS r"
-            : $"{Members(sql)} m CROSS JOIN LATERAL ({rows} OFFSET 0) AS r WHERE {sql.Members()}";
+            : $"{MembersTable(sql)} m CROSS JOIN LATERAL ({rows} OFFSET 0) AS r WHERE {sql.MemberFilter()}";
     }
 
     /// <summary>Like <see cref="From"/>, but never reads outside the range. Both tables need the columns.</summary>
     public static string Within(QuerySql sql, string columns, DateTime from, DateTime to) =>
-        Ceiling(from) < to.Date
-            ? From(sql, columns, columns, (from, to), (Ceiling(from), to.Date))
+        RoundUpToDay(from) < to.Date
+            ? From(sql, columns, columns, (from, to), (RoundUpToDay(from), to.Date))
             : $"(SELECT {columns} FROM {sql.Activity(from, to)}) AS r";
 
     /// <summary>Returns an ORDER BY clause for <see cref="From"/> that keeps each person's rows together.</summary>
@@ -76,7 +76,7 @@ static class RollupSql
     /// Returns the members, presorted by person if there are merges. No index covers <c>person_id</c>, and sorting the
     /// members is cheaper than sorting their activity rows.
     /// </summary>
-    static string Members(QuerySql sql) =>
+    static string MembersTable(QuerySql sql) =>
         sql.Query.People.IsEmpty
             ? "pipeline.members"
             : $"(SELECT *, {sql.Person("user_id")} AS person_id FROM pipeline.members ORDER BY person_id)";

@@ -11,10 +11,10 @@ static class TaskMetricsSql
         // Tasks have no annotation type.
         if (query.AnnotationType is not null)
             yield break;
-        foreach (var statement in Counts(query))
+        foreach (var statement in CountStatements(query))
             yield return statement;
         // A task's durations belong to the bucket of its first submission. Zero means not measured.
-        if (query.HasTime && query.HasAllSums)
+        if (query.IncludesTime && query.IncludesAllSums)
             yield return Select(
                 query,
                 """
@@ -26,7 +26,7 @@ static class TaskMetricsSql
     }
 
     /// <summary>Returns the statements that count submissions, skips and reviews.</summary>
-    public static IEnumerable<NpgsqlBatchCommand> Counts(MetricsQuery query)
+    public static IEnumerable<NpgsqlBatchCommand> CountStatements(MetricsQuery query)
     {
         // Submissions and skips belong to the bucket in which they happened.
         yield return Select(
@@ -57,7 +57,7 @@ static class TaskMetricsSql
     {
         var sql = new QuerySql(query);
         var (table, time, user, tool) = source;
-        var part = query.Split switch
+        var groupKey = query.Split switch
         {
             MetricsSplit.User => sql.Person(user),
             MetricsSplit.Project => "project_id",
@@ -65,9 +65,9 @@ static class TaskMetricsSql
             _ => "''",
         };
         var filters = sql.AndUser(user) + sql.AndProject() + sql.And(tool, query.Tool) + sql.AndUsers(user);
-        return sql.InBatch(
+        return sql.BatchCommand(
             $"""
-            SELECT {part} AS part, {sql.BucketOf(time)} AS bucket, {columns} FROM pipeline.{table}
+            SELECT {groupKey} AS part, {sql.BucketOf(time)} AS bucket, {columns} FROM pipeline.{table}
             WHERE {sql.InWindow(time)} AND {user} IS NOT NULL{filters} GROUP BY 1, 2
             """
         );

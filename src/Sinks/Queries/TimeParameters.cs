@@ -5,18 +5,24 @@ namespace Pipeline.Sinks.Queries;
 /// <summary>Parses time and time zone parameters. Times must align with the 15-minute buckets.</summary>
 static class TimeParameters
 {
-    public const int DaysMax = 36_600;
+    public const int MaxDays = 36_600;
 
     public static readonly TimeSpan Step = TimeSpan.FromMinutes(15);
 
-    /// <summary>Parses a time on a 15-minute boundary. Null yields <paramref name="open"/>.</summary>
+    /// <summary>Parses a time on a 15-minute boundary. Null yields <paramref name="defaultTime"/>.</summary>
     /// <param name="zone">The time zone of a date without a time. Null rejects such dates.</param>
-    public static Problem? Read(string? text, string name, DateTime open, out DateTime time, TimeZoneInfo? zone = null)
+    public static Problem? Read(
+        string? text,
+        string name,
+        DateTime defaultTime,
+        out DateTime time,
+        TimeZoneInfo? zone = null
+    )
     {
-        time = open;
+        time = defaultTime;
         if (text is null)
             return null;
-        if (!QueryTime.TryRead(zone is null ? text : WithTime(text, zone, isEnd: name == "to"), out var us))
+        if (!QueryTime.TryRead(zone is null ? text : ExpandDate(text, zone, isEnd: name == "to"), out var us))
             return QueryTime.Invalid(name, acceptsDate: zone is not null);
         var stepUs = (long)Step.TotalMicroseconds;
         var nearest = Math.Min((long)Math.Round(us / (double)stepUs) * stepUs, QueryTime.CalendarEndUs - stepUs);
@@ -40,12 +46,12 @@ static class TimeParameters
     /// <summary>
     /// Converts a date to midnight in the time zone. End dates are inclusive, so they become the next midnight.
     /// </summary>
-    public static string WithTime(string text, TimeZoneInfo zone, bool isEnd) =>
-        IsDate(text, out var date)
+    public static string ExpandDate(string text, TimeZoneInfo zone, bool isEnd) =>
+        TryParseDate(text, out var date)
             ? QueryTime.Format(TimeBuckets.Begin(isEnd && date < DateOnly.MaxValue ? date.AddDays(1) : date, zone))
             : text;
 
-    public static bool IsDate(string? text, out DateOnly date) =>
+    public static bool TryParseDate(string? text, out DateOnly date) =>
         DateOnly.TryParseExact(text, "yyyy-MM-dd", CultureInfo.InvariantCulture, DateTimeStyles.None, out date);
 
     public static Problem? ReadZone(string? name, out TimeZoneInfo zone)

@@ -4,7 +4,7 @@ namespace Pipeline.Sinks;
 
 static partial class SinkTables
 {
-    static TableDeclaration Switches =>
+    static TableDeclaration TrafficRuleTable =>
         new("control.switches", TableKind.Decision, "Traffic rules")
         {
             Users = ["user_id"],
@@ -31,7 +31,7 @@ static partial class SinkTables
             ),
         };
 
-    static TableDeclaration Switched =>
+    static TableDeclaration TrafficRuleRanges =>
         new("revision.switched", TableKind.State, "The offsets at which each traffic rule applied")
         {
             Replay = ReplayRule.Rebuild,

@@ -87,7 +87,7 @@ static partial class MessageTemplates
     )]
     private static partial Regex InternalName();
 
-    [GeneratedRegex(@"\b(SELECT|INSERT|UPDATE|FROM|WHERE|AND|AS|SET|ORDER)\b|\$\d|\n|[a-z]\(|^interval '")]
+    [GeneratedRegex(@"\b(SELECT|INSERT|UPDATE|FROM|WHERE|AND|AS|SET|ORDER|ANALYZE)\b|\$\d|\n|[a-z]\(|^interval '")]
     private static partial Regex Sql();
 
     /// <summary>Text that is appended, such as " and {0} more", or "must be true." after a parameter's name.</summary>

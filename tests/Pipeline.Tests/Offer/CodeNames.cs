@@ -113,7 +113,9 @@ static class CodeNames
                 .Field<IDictionary>("TableMapping", "Parameters")
                 .Keys.Cast<string>()
                 .Select(name => $"table import ?{name}"),
-            .. ProductAssemblies.Field<string[]>("Float64Request", "Known").Select(name => $"float64 analysis ?{name}"),
+            .. ProductAssemblies
+                .Field<string[]>("Float64Request", "KnownParameters")
+                .Select(name => $"float64 analysis ?{name}"),
             .. from call in Calls(
                 "WriteString",
                 "WriteNumber",

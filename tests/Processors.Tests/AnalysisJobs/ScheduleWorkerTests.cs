@@ -39,7 +39,7 @@ public sealed class ScheduleWorkerTests
             Topics.DefaultTenant,
             "sum",
             DueTimes.Parse(string.Create(CultureInfo.InvariantCulture, $"{due.Minute} {due.Hour} * * *")),
-            new ScheduleInput("items", "day", TimeSpan.FromDays(7), ScheduleEach.None, "p", null, 1, 1),
+            new ScheduleInput("items", "day", TimeSpan.FromDays(7), ScheduleFanOut.None, "p", null, 1, 1),
             new SchedulePoints([], [])
         )
         {

@@ -26,7 +26,7 @@ public sealed class KafkaTopicMetadataTests
         relay.Hold();
         var servers = new Uri(address).Authority;
         using var admin = Admin(servers);
-        using var describer = new TopicDescriber(new KafkaOptions { BootstrapServers = servers }.Admin());
+        using var describer = new TopicDescriber(new KafkaOptions { BootstrapServers = servers }.CreateAdminConfig());
         var logs = new KafkaTopicMetadata(
             new(admin),
             describer,
@@ -51,7 +51,7 @@ public sealed class KafkaTopicMetadataTests
         await using var topic = await TestTopic.CreateAsync($"logs-again-{Environment.ProcessId}", 1);
         await using var relay = new Relay("127.0.0.1", 1);
         using var describer = new TopicDescriber(
-            new KafkaOptions { BootstrapServers = $"127.0.0.1:{relay.Port}" }.Admin()
+            new KafkaOptions { BootstrapServers = $"127.0.0.1:{relay.Port}" }.CreateAdminConfig()
         );
         Task<IReadOnlyDictionary<string, string>> ReadAsync(int timeoutMs) =>
             describer.ReadIdsAsync([topic.Name], TimeSpan.FromMilliseconds(timeoutMs), CancellationToken.None);
@@ -70,7 +70,9 @@ public sealed class KafkaTopicMetadataTests
         TestServers.NeedsRealKafka("deleting a topic");
         await using var topic = await TestTopic.CreateAsync($"logs-anew-{Environment.ProcessId}", 2);
         using var admin = Admin(TestServers.Kafka);
-        using var describer = new TopicDescriber(new KafkaOptions { BootstrapServers = TestServers.Kafka }.Admin());
+        using var describer = new TopicDescriber(
+            new KafkaOptions { BootstrapServers = TestServers.Kafka }.CreateAdminConfig()
+        );
         var logs = new KafkaTopicMetadata(
             new(admin),
             describer,
@@ -88,7 +90,9 @@ public sealed class KafkaTopicMetadataTests
         TestServers.NeedsRealKafka("removing records");
         await using var topic = await TestTopic.CreateAsync($"logs-extent-{Environment.ProcessId}", 2);
         using var admin = Admin(TestServers.Kafka);
-        using var describer = new TopicDescriber(new KafkaOptions { BootstrapServers = TestServers.Kafka }.Admin());
+        using var describer = new TopicDescriber(
+            new KafkaOptions { BootstrapServers = TestServers.Kafka }.CreateAdminConfig()
+        );
         var logs = new KafkaTopicMetadata(
             new(admin),
             describer,
@@ -113,7 +117,7 @@ public sealed class KafkaTopicMetadataTests
             {
                 BootstrapServers = TestServers.Kafka,
                 Client = { ["dotnet.cancellation.delay.max.ms"] = "50" },
-            }.Admin()
+            }.CreateAdminConfig()
         );
         var described = (await admin.DescribeTopicsAsync(TopicCollection.OfTopicNames([topic.Name]))).TopicDescriptions[
             0
@@ -141,7 +145,11 @@ public sealed class KafkaTopicMetadataTests
     public async Task A_topic_or_a_broker_that_is_missing_is_unavailable_and_asked_again_later()
     {
         using (var admin = Admin(TestServers.Kafka))
-        using (var describer = new TopicDescriber(new KafkaOptions { BootstrapServers = TestServers.Kafka }.Admin()))
+        using (
+            var describer = new TopicDescriber(
+                new KafkaOptions { BootstrapServers = TestServers.Kafka }.CreateAdminConfig()
+            )
+        )
         {
             var logs = new KafkaTopicMetadata(
                 new(admin),
@@ -160,7 +168,7 @@ public sealed class KafkaTopicMetadataTests
         using var away = Admin("127.0.0.1:1");
         var none = new KafkaTopicMetadata(
             new(away),
-            new TopicDescriber(new KafkaOptions { BootstrapServers = "127.0.0.1:1" }.Admin()),
+            new TopicDescriber(new KafkaOptions { BootstrapServers = "127.0.0.1:1" }.CreateAdminConfig()),
             Breaker.NeverOpen(Dependencies.Kafka),
             TimeProvider.System
         );

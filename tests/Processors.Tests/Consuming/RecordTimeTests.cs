@@ -23,7 +23,7 @@ public sealed class RecordTimeTests
             TestContext.Current.CancellationToken
         );
         var kafka = new KafkaOptions { BootstrapServers = topic.Servers };
-        using var admin = new SharedClient<IAdminClient>(new AdminClientBuilder(kafka.Admin()).Build());
+        using var admin = new SharedClient<IAdminClient>(new AdminClientBuilder(kafka.CreateAdminConfig()).Build());
 
         var found = await new TimestampLookup(admin, kafka).FindAsync(new(topic.Name, 0), now.UtcDateTime);
 

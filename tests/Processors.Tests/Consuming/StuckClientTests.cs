@@ -121,7 +121,11 @@ public sealed class StuckClientTests : IAsyncLifetime
     public async Task A_consumer_that_cannot_join_an_available_group_is_reported_by_doctor()
     {
         var progress = new GroupProgress(new ConsumerConfig { GroupId = _topic.Name }, _topic.Name);
-        using var watch = Watchdog.Watch("consumer", () => progress.GetWaits(GroupState.Unknown, []), () => { });
+        using var watch = Watchdog.Watch(
+            "consumer",
+            () => progress.GetPendingOperations(GroupState.Unknown, []),
+            () => { }
+        );
 
         await CheckUntilStuckAsync("consumer");
 

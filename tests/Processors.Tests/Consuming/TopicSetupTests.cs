@@ -16,8 +16,8 @@ public sealed class TopicSetupTests : IDisposable
 
     public TopicSetupTests()
     {
-        _admin = new AdminClientBuilder(_options.Admin()).SetLogHandler((_, _) => { }).Build();
-        _describer = new TopicDescriber(_options.Admin());
+        _admin = new AdminClientBuilder(_options.CreateAdminConfig()).SetLogHandler((_, _) => { }).Build();
+        _describer = new TopicDescriber(_options.CreateAdminConfig());
     }
 
     static CancellationToken Stop => TestContext.Current.CancellationToken;
@@ -80,7 +80,7 @@ public sealed class TopicSetupTests : IDisposable
         new TopicSetup(
             new(_admin),
             _describer,
-            new NeededTopics(_options, [topic]),
+            new RequiredTopics(_options, [topic]),
             TimeProvider.System,
             _log
         ).EnsureAsync(stop);

@@ -143,7 +143,7 @@ public sealed class DeadLetterOutboxTests
         var crashes = 2;
         var publisher = failures.Rabbit.Publisher(armed: point =>
         {
-            if (point == HandOverPoint.AfterConfirm && Interlocked.Decrement(ref crashes) >= 0)
+            if (point == PublishFailpoint.AfterConfirm && Interlocked.Decrement(ref crashes) >= 0)
                 throw new IOException("as if the process had died");
         });
         await failures.WriteDeadLettersAsync(20);

@@ -38,7 +38,7 @@ public sealed class FloodReporterTests
         );
         await reporter.StartAsync(Stop);
         await Until.TrueAsync("the first run is over", TimeSpan.FromSeconds(10), () => clock.Waiting == 1);
-        quota.Count("t", 1000, 1000);
+        quota.RecordBatch("t", 1000, 1000);
         clock.Advance(TimeSpan.FromSeconds(2));
         var floods = await Until.TrueAsync(
             "the flood is recorded",

@@ -68,7 +68,7 @@ public sealed class SlowOwnerTests
                 store.Sessions,
                 new PartitionOwnership(new OwnershipRules("slow", AcceptRecreatedTopics: true, "tenant"))
             ),
-            TestBreaker.New(Dependencies.Postgres, new BreakerOptions(), FailureClassifier.CountsForBreaker),
+            TestBreaker.New(Dependencies.Postgres, new BreakerOptions(), FailureClassifier.IsDependencyFailure),
             Records.Reading(),
             options,
             TimeProvider.System,

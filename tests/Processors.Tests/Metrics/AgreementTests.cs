@@ -277,7 +277,7 @@ public sealed class AgreementTests
             .DifferencesTo(JsonSerializer.SerializeToElement(result.Values(), Json))
             .ToList();
         Assert.True(differences.Count == 0, $"{question}\n{string.Join('\n', differences)}");
-        if (question.User is null && question.Projects is not null && query.HasTime)
+        if (question.User is null && question.Projects is not null && query.IncludesTime)
             await CompareUsersAsync(reader, oracle, question, query);
     }
 

@@ -30,11 +30,12 @@ public sealed class LongDurationsTests
     public async Task A_long_annotation_counts_if_the_limit_allows_it(string at, int ms)
     {
         foreach (
-            var (longest, counts) in ((TimeSpan, bool)[])[(LongestDuration.Max, true), (LongestDuration.Default, false)]
+            var (longest, counts) in ((TimeSpan, bool)[])
+                [(MaxDurationStore.Max, true), (MaxDurationStore.Default, false)]
         )
         {
             await using var store = await MetricsStore.CreateAsync();
-            await new LongestDuration(store.Pool).SetAsync(longest, Stop);
+            await new MaxDurationStore(store.Pool).SetAsync(longest, Stop);
             var mask = Annotation(at, ms) with { DurationMsMax = longest.TotalMilliseconds };
             await store.WriteAsync([mask], _ => 0, () => 1);
             var metrics = (await store.Reader.ReadAsync(new MetricsQuery("default", "u", null), Stop)).Values();
@@ -82,7 +83,7 @@ public sealed class LongDurationsTests
         foreach (var part in sent.Chunk((sent.Length / 6) + 1))
         {
             var longest = Limits[random.Next(Limits.Length)];
-            await new LongestDuration(store.Pool).SetAsync(longest, Stop);
+            await new MaxDurationStore(store.Pool).SetAsync(longest, Stop);
             var events = part.Select(e => e with { DurationMsMax = longest.TotalMilliseconds }).ToList();
             await store.WriteAsync(events, _ => random.Next(Partitions), () => random.Next(1, 60));
             trace.AddRange(events);

@@ -144,7 +144,7 @@ sealed class MetricsStore : IAsyncDisposable
     }
 
     /// <summary>Brings states, verdicts and times of tasks up to what is stored, as a processor does.</summary>
-    public async Task<FollowPass> FollowAsync(Action<FollowPoint>? armed = null, int rangeOffsets = 5000)
+    public async Task<FollowerPass> FollowAsync(Action<FollowerFailpoint>? armed = null, int rangeOffsets = 5000)
     {
         await using var session = await TaskFollower.TryOpenSessionAsync(_store.Work, Stop);
         await session!.Command(AllowPauses).RunAsync(Stop);

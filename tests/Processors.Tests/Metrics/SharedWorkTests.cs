@@ -73,8 +73,8 @@ public sealed class SharedWorkTests
         var trace = Projects(days: 3, "a", "b");
         await using var store = await MetricsStore.CreateAsync();
         await store.WriteAsync(trace, i => IsOf(trace[i], "a") ? 0 : 1, () => 400, follows: false);
-        FollowPass other = default;
-        await CrashAsync(store, FollowPoint.InsideEvents, async () => other = await store.FollowAsync());
+        FollowerPass other = default;
+        await CrashAsync(store, FollowerFailpoint.InsideEvents, async () => other = await store.FollowAsync());
 
         Assert.True(other is { Offsets: > 0, Tasks: > 0, Days: > 0 } && other.Offsets < trace.Count);
         Assert.Equal(trace.Count - other.Offsets, await store.Database.ValueAsync<long>(Unpublished));
@@ -87,7 +87,7 @@ public sealed class SharedWorkTests
     {
         var trace = Projects(days: 14, "a", "b");
         await using var store = await StoreAsync(trace);
-        await CrashAsync(store, FollowPoint.InsideTimes, () => store.FollowAsync());
+        await CrashAsync(store, FollowerFailpoint.InsideTimes, () => store.FollowAsync());
 
         const string Timed = "SELECT string_agg(DISTINCT project_id, ' ') FROM rev_1.task_times";
         Assert.Equal("b", await store.Database.ValueAsync<string>(Timed));
@@ -120,11 +120,11 @@ public sealed class SharedWorkTests
     {
         var trace = Projects(days: 2, "a");
         await using var store = await StoreAsync([.. trace.Where((_, i) => i % 2 == 0)]);
-        await CrashAsync(store, FollowPoint.InsideTimes);
+        await CrashAsync(store, FollowerFailpoint.InsideTimes);
         var queued = await CountAsync(store, "changed_task_days");
         await store.WriteAsync([.. trace.Where((_, i) => i % 2 == 1)], _ => 0, () => 400, follows: false);
-        FollowPass other = default;
-        await CrashAsync(store, FollowPoint.InsideEvents, async () => other = await store.FollowAsync());
+        FollowerPass other = default;
+        await CrashAsync(store, FollowerFailpoint.InsideEvents, async () => other = await store.FollowAsync());
 
         Assert.True(other.Days < queued);
         await store.FollowAsync();
@@ -136,7 +136,7 @@ public sealed class SharedWorkTests
     {
         var trace = Projects(days: 2, "a");
         await using var store = await StoreAsync(trace);
-        await CrashAsync(store, FollowPoint.InsideTasks);
+        await CrashAsync(store, FollowerFailpoint.InsideTasks);
         await using var session = await store.Work.OpenAsync(Stop);
         await using (var use = new Npgsql.NpgsqlCommand("SET search_path = rev_1", session))
             await use.ExecuteNonQueryAsync(Stop);
@@ -152,7 +152,7 @@ public sealed class SharedWorkTests
     {
         var trace = Projects(days: 2, "a");
         await using var store = await StoreAsync(trace);
-        await CrashAsync(store, FollowPoint.InsideTasks);
+        await CrashAsync(store, FollowerFailpoint.InsideTasks);
         await store.Database.RowsAsync(
             "WITH s AS (DELETE FROM rev_1.task_steps) UPDATE rev_1.followed_logs SET next_offset = least(next_offset, 9)",
             _ => 0
@@ -358,7 +358,7 @@ public sealed class SharedWorkTests
     }
 
     /// <summary>Runs a pass up to the point, where it keeps its claims until <paramref name="meanwhile"/> is done.</summary>
-    static Task<CrashException> CrashAsync(MetricsStore store, FollowPoint point, Func<Task>? meanwhile = null) =>
+    static Task<CrashException> CrashAsync(MetricsStore store, FollowerFailpoint point, Func<Task>? meanwhile = null) =>
         Assert.ThrowsAsync<CrashException>(() => store.FollowAsync(p => CrashIf(p == point, meanwhile)));
 
     static void CrashIf(bool isDue, Func<Task>? meanwhile = null)

@@ -134,9 +134,9 @@ public sealed class TaskTests
 
     /// <summary>Wherever the process crashes, each step is either complete or still pending.</summary>
     [Theory]
-    [InlineData(FollowPoint.InsideEvents)]
-    [InlineData(FollowPoint.InsideTimes)]
-    internal async Task After_a_crash_the_next_pass_does_the_rest(FollowPoint point)
+    [InlineData(FollowerFailpoint.InsideEvents)]
+    [InlineData(FollowerFailpoint.InsideTimes)]
+    internal async Task After_a_crash_the_next_pass_does_the_rest(FollowerFailpoint point)
     {
         var random = new Random(AgreementTests.Seed);
         var trace = TeamQuarter.Of(AgreementTests.Seed + 1, days: 12);

@@ -212,7 +212,7 @@ public sealed class AbandonedTopicTests
                 store.Sessions,
                 new PartitionOwnership(new OwnershipRules("one", true, topic.Tenant) { Replay = replay.Revision })
             ),
-            TestBreaker.New(Dependencies.Postgres, new BreakerOptions(), FailureClassifier.CountsForBreaker),
+            TestBreaker.New(Dependencies.Postgres, new BreakerOptions(), FailureClassifier.IsDependencyFailure),
             Records.Reading(),
             new ProcessorsOptions(),
             TimeProvider.System,
@@ -240,7 +240,7 @@ public sealed class AbandonedTopicTests
             // The topic is empty, so nothing is scanned.
             new PartitionVerifier(
                 Quiet,
-                BeyondHead.Continue,
+                PastHeadAction.Continue,
                 new PostgresHistoryStore(store.Pool, Breaker.NeverOpen(Dependencies.Postgres)),
                 logs,
                 null!

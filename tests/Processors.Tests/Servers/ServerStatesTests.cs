@@ -17,7 +17,7 @@ public sealed class ServerStatesTests
     {
         TestServers.NeedsRealKafka("log directories");
         var kafka = new KafkaOptions { BootstrapServers = TestServers.Kafka };
-        using var admin = new AdminClientBuilder(kafka.Admin()).Build();
+        using var admin = new AdminClientBuilder(kafka.CreateAdminConfig()).Build();
         var states = await new KafkaStateReader(kafka, new(admin)).ReadAsync(Stop);
         Assert.NotEmpty(states);
         Assert.All(states, s =>

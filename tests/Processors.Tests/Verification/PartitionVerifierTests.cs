@@ -43,7 +43,7 @@ public sealed class PartitionVerifierTests
     {
         await using var database = await Store.MigratedAsync();
         var kafka = new Letters("abcd");
-        var verifier = await OpenAsync(database, "", kafka, BeyondHead.MoveHead);
+        var verifier = await OpenAsync(database, "", kafka, PastHeadAction.MoveHead);
         Assert.Equal(new Anchor(3, 'd'), await verifier.StartAsync(4, Token));
 
         kafka.Text = "abXYZ";
@@ -63,7 +63,7 @@ public sealed class PartitionVerifierTests
         Store database,
         string recorded,
         Letters kafka,
-        BeyondHead beyondHead = BeyondHead.Reacquire
+        PastHeadAction beyondHead = PastHeadAction.Reacquire
     )
     {
         var store = new PostgresHistoryStore(database.Pool, Breaker.NeverOpen("postgres"));

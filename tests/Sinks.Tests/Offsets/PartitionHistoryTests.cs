@@ -58,10 +58,10 @@ public sealed class PartitionHistoryTests
     {
         await using var store = await Store.MigratedAsync();
         var (histories, history) = await FillAsync(store);
-        await store.ExecuteAsync(ChecksumCleanupWorker.Delete);
+        await store.ExecuteAsync(ChecksumCleanupWorker.DeleteSql);
         Assert.Equal(3, await store.CountAsync("control.record_checksums"));
         await store.ExecuteAsync("UPDATE control.record_checksums SET read_at = now() - interval '15 days'");
-        await store.ExecuteAsync(ChecksumCleanupWorker.Delete);
+        await store.ExecuteAsync(ChecksumCleanupWorker.DeleteSql);
         Assert.Equal([3, 6], (await histories.ReadAsync(history, 0, 8, Token))!.Ranges.Select(range => range.From));
     }
 

@@ -20,7 +20,7 @@ public sealed class PartitionOwnershipTests
             await using var writer = store.Writer(owner);
             var fence = await writer.AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Stop);
             if (trying is { } offset)
-                await writer.MarkTryingAsync(offset, Stop);
+                await writer.MarkRecordAttemptAsync(offset, Stop);
             return (fence.CrashCount, fence.MarkedOffset);
         }
         Assert.Equal((0, null), await CrashAsync("a", null));
@@ -46,7 +46,7 @@ public sealed class PartitionOwnershipTests
             await using var writer = store.Writer(owner);
             var fence = await writer.AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Stop);
             if (tries > 0)
-                await writer.MarkTryingBeforeAsync(before, tries, Stop);
+                await writer.MarkRangeAttemptAsync(before, tries, Stop);
             return (fence.CrashCount, fence.MarkedRangeEnd);
         }
         Assert.Equal((0, 0), await CrashAsync("a"));
@@ -91,7 +91,7 @@ public sealed class PartitionOwnershipTests
         {
             await using var newer = store.Writer($"newer-{i}");
             var fence = await newer.AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Stop);
-            await newer.MarkTryingBeforeAsync(8, (i % 2) + 1, Stop);
+            await newer.MarkRangeAttemptAsync(8, (i % 2) + 1, Stop);
             // The statement with which the previous release acquires a partition.
             var (tries, trying) = (
                 await store.Database.RowsAsync(
@@ -115,7 +115,7 @@ public sealed class PartitionOwnershipTests
         var one = await store.OwnerAsync();
         Assert.Equal(0, (await one.AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Stop)).CrashCount);
         var two = await store.OwnerAsync(owner: "two");
-        await two.MarkTryingAsync(0, Stop);
+        await two.MarkRecordAttemptAsync(0, Stop);
         await two.WriteAsync(Batch(0, 1, Row(0)), Stop);
         Assert.Equal((1, null), await TriesAsync("three"));
         var four = await store.OwnerAsync(owner: "four");
@@ -146,7 +146,7 @@ public sealed class PartitionOwnershipTests
         await using var store = await Store.MigratedAsync();
         var zombie = await store.OwnerAsync();
         await store.OwnerAsync(owner: "two");
-        await Assert.ThrowsAsync<FencedException>(() => zombie.MarkTryingAsync(0, Stop));
+        await Assert.ThrowsAsync<FencedException>(() => zombie.MarkRecordAttemptAsync(0, Stop));
         Assert.Equal(0, await store.CountAsync("rev_1.offsets WHERE trying IS NOT NULL"));
     }
 

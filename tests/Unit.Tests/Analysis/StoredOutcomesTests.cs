@@ -53,7 +53,7 @@ public sealed class StoredOutcomesTests
     }
 
     static AnalysisOutcome Complete(AnalysedEvents events, string result) =>
-        StoredOutcomes.Complete(
+        StoredOutcomes.Enrich(
             new(Encoding.UTF8.GetBytes(result), null, new("native", "1.0", TimeSpan.Zero, 2) { Events = events }),
             NativeAlgorithms.ByName["anomalies"].Description
         );

@@ -41,19 +41,19 @@ sealed class ConfusionModel : IWorkerModel
         (_votes, _blocksPerRow) = (votes, (votes.AnswerCount + Block.Count - 1) / Block.Count);
         _priors = new double[_blocksPerRow * Block.Count];
         var rows = votes.WorkerCount * votes.AnswerCount;
-        _confusion = NewRows(rows);
+        _confusion = AllocateRows(rows);
         // If the matrices exceed the CPU cache, use large batches, so that a pass uses each row several times.
-        var batchSize = _confusion.Count <= CachedCellsMax ? TaskBatch.SmallSize : LargeBatchSize;
+        var batchSize = _confusion.Count <= CachedCellsMax ? TaskBatch.DefaultSize : LargeBatchSize;
         _parts = new Part[votes.Answers.Length < ParallelVotesMin ? 1 : 2];
         ForEachPart(i =>
         {
-            var batches = NewBatches(
+            var batches = CreateBatches(
                 i * votes.TaskCount / _parts.Length,
                 (i + 1) * votes.TaskCount / _parts.Length,
                 batchSize
             );
-            _parts[i] = new(batches, NewRows(batchSize), NewRows(rows), NewRows(1));
-            batches.ForEach(batch => CountShares(_parts[i], batch));
+            _parts[i] = new(batches, AllocateRows(batchSize), AllocateRows(rows), AllocateRows(1));
+            batches.ForEach(batch => AccumulateVoteShares(_parts[i], batch));
         });
         Maximize();
     }
@@ -80,7 +80,7 @@ sealed class ConfusionModel : IWorkerModel
             foreach (var batch in _parts[i].Batches)
             {
                 batch.Estimate(AsBlocks(_priors), AsBlocks(_confusion), AsBlocks(_parts[i].Posteriors));
-                Count(_parts[i], batch);
+                AccumulateCounts(_parts[i], batch);
             }
         });
         return Maximize();
@@ -125,7 +125,7 @@ sealed class ConfusionModel : IWorkerModel
     static Span<Block> AsBlocks(Span<double> rows) => MemoryMarshal.Cast<double, Block>(rows);
 
     /// <summary>Allocates rows aligned to a cache line, because a block that spans two lines is slower.</summary>
-    ArraySegment<double> NewRows(int count)
+    ArraySegment<double> AllocateRows(int count)
     {
         const int LineBytes = 64;
         var numbers = GC.AllocateArray<double>((count * _priors.Length) + (LineBytes / sizeof(double)), pinned: true);
@@ -134,12 +134,12 @@ sealed class ConfusionModel : IWorkerModel
     }
 
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
-    List<TaskBatch> NewBatches(int firstTask, int endTask, int size)
+    List<TaskBatch> CreateBatches(int firstTask, int endTask, int size)
     {
-        var (batches, openByVotes) = (new List<TaskBatch>(), new TaskBatch?[_votes.WorkerCount + 1]);
+        var (batches, openBatchByVoteCount) = (new List<TaskBatch>(), new TaskBatch?[_votes.WorkerCount + 1]);
         for (var task = firstTask; task < endTask; task++)
         {
-            ref var batch = ref openByVotes[_votes.CountOf(task)];
+            ref var batch = ref openBatchByVoteCount[_votes.CountOf(task)];
             if (batch is null || batch.Tasks.Count == size)
                 batches.Add(batch = new(_votes.CountOf(task)));
             var rows = batch.Add(task);
@@ -150,7 +150,7 @@ sealed class ConfusionModel : IWorkerModel
     }
 
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
-    void CountShares(Part part, TaskBatch batch)
+    void AccumulateVoteShares(Part part, TaskBatch batch)
     {
         var shares = part.Posteriors.AsSpan(0, batch.Tasks.Count * _priors.Length);
         shares.Clear();
@@ -161,16 +161,16 @@ sealed class ConfusionModel : IWorkerModel
                 var (block, lane) = Math.DivRem(answer, Block.Count);
                 shares[(((block * batch.Tasks.Count) + i) * Block.Count) + lane] += share;
             }
-        Count(part, batch);
+        AccumulateCounts(part, batch);
     }
 
-    void Count(Part part, TaskBatch batch)
+    void AccumulateCounts(Part part, TaskBatch batch)
     {
         Span<Block> posteriors = AsBlocks(part.Posteriors),
             counts = AsBlocks(part.Counts),
             classCounts = AsBlocks(part.ClassCounts);
         for (var block = 0; block < _blocksPerRow; block++)
-            classCounts[block] += batch.CountBlock(
+            classCounts[block] += batch.AccumulateBlock(
                 posteriors[(block * batch.Tasks.Count)..],
                 counts[(block * counts.Length / _blocksPerRow)..]
             );
@@ -184,8 +184,8 @@ sealed class ConfusionModel : IWorkerModel
         Span<double> classCounts = part.ClassCounts;
         if (_parts is [_, var second])
         {
-            MoveTo(part.Counts, second.Counts);
-            MoveTo(classCounts, second.ClassCounts);
+            AddAndClear(part.Counts, second.Counts);
+            AddAndClear(classCounts, second.ClassCounts);
         }
         for (var c = 0; c < _votes.AnswerCount; c++)
             (_priors[c], classCounts[c]) = ((classCounts[c] + CountMin) / _votes.TaskCount, 0);
@@ -207,7 +207,7 @@ sealed class ConfusionModel : IWorkerModel
         return Math.Max(Math.Max(change[0], change[1]), Math.Max(change[2], change[3]));
     }
 
-    static void MoveTo(Span<double> sums, Span<double> counts)
+    static void AddAndClear(Span<double> sums, Span<double> counts)
     {
         TensorPrimitives.Add(sums, counts, sums);
         counts.Clear();

@@ -43,21 +43,21 @@ sealed record RegionSet(LabelRegion[] Regions, int NotCompared)
             weights[i++] = Iou(a, b) is > 0 and var iou && a.Class == b.Class ? iou : 0;
         var total = Assignment.MaxTotal(weights, rows, columns);
         ArrayPool<double>.Shared.Return(weights);
-        return total / Math.Max(1, Math.Max(CountAgainst(other), other.CountAgainst(this)));
+        return total / Math.Max(1, Math.Max(CountScoredRegions(other), other.CountScoredRegions(this)));
     }
 
     /// <summary>
     /// Returns true if no region can be scored, because each region's counterpart may be one of the other answer's
     /// non-comparable regions.
     /// </summary>
-    public bool SharesNothingWith(RegionSet other) =>
-        NotCompared > 0 && CountAgainst(other) + other.CountAgainst(this) == 0;
+    public bool HasNothingToCompareWith(RegionSet other) =>
+        NotCompared > 0 && CountScoredRegions(other) + other.CountScoredRegions(this) == 0;
 
     /// <summary>
     /// Counts the regions that go into the score. An unmatched region is left out if its match may be one of the other
     /// answer's non-comparable regions.
     /// </summary>
-    int CountAgainst(RegionSet other) =>
+    int CountScoredRegions(RegionSet other) =>
         other.NotCompared == 0
             ? Regions.Length
             : Math.Max(

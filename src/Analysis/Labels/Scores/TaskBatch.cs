@@ -12,15 +12,15 @@ namespace Pipeline.Analysis.Labels.Scores;
 /// </summary>
 sealed class TaskBatch(int votesPerTask)
 {
-    public const int SmallSize = 64;
+    public const int DefaultSize = 64;
 
     /// <summary>A prior times this many probabilities can't underflow, because each factor is above 1e-17.</summary>
     const int FactorsMax = 16;
 
     /// <summary>Each vote's row in the matrices.</summary>
-    readonly List<int> _rows = new(SmallSize * Math.Min(votesPerTask, FactorsMax));
+    readonly List<int> _rows = new(DefaultSize * Math.Min(votesPerTask, FactorsMax));
 
-    public List<int> Tasks { get; } = new(SmallSize);
+    public List<int> Tasks { get; } = new(DefaultSize);
 
     /// <returns>The rows of the task's votes, for the caller to set.</returns>
     public Span<int> Add(int task)
@@ -41,7 +41,7 @@ sealed class TaskBatch(int votesPerTask)
                 MultiplyBlock(priors[block], confusion[(block * rows)..], posteriors[(block * tasks)..]);
         else
             for (var task = 0; task < tasks; task++)
-                MultiplyByLogarithms(priors, confusion, task, posteriors);
+                MultiplyInLogSpace(priors, confusion, task, posteriors);
         for (var task = 0; task < tasks; task++)
         {
             var sum = Block.Zero;
@@ -56,7 +56,7 @@ sealed class TaskBatch(int votesPerTask)
     /// <summary>Adds one block of each task's posterior to the rows of its votes. Both spans start at that block.</summary>
     /// <returns>The sum of those blocks.</returns>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
-    public Block CountBlock(ReadOnlySpan<Block> posteriors, Span<Block> counts)
+    public Block AccumulateBlock(ReadOnlySpan<Block> posteriors, Span<Block> counts)
     {
         var rows = CollectionsMarshal.AsSpan(_rows);
         var sum = Block.Zero;
@@ -79,12 +79,7 @@ sealed class TaskBatch(int votesPerTask)
     }
 
     /// <summary>Multiplies in log space, and scales the products so that the largest is 1.</summary>
-    void MultiplyByLogarithms(
-        ReadOnlySpan<Block> priors,
-        ReadOnlySpan<Block> confusion,
-        int task,
-        Span<Block> posteriors
-    )
+    void MultiplyInLogSpace(ReadOnlySpan<Block> priors, ReadOnlySpan<Block> confusion, int task, Span<Block> posteriors)
     {
         Span<Block> products = stackalloc Block[priors.Length];
         var rows = CollectionsMarshal.AsSpan(_rows).Slice(task * votesPerTask, votesPerTask);

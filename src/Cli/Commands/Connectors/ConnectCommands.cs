@@ -50,7 +50,7 @@ static class ConnectCommands
         return connect;
     }
 
-    public static string PathOf(string name) => $"{Route}/{Uri.EscapeDataString(name)}";
+    public static string GetPath(string name) => $"{Route}/{Uri.EscapeDataString(name)}";
 
     static Command WithHandler(Command command, Func<ParseResult, IngestApi, CancellationToken, Task<int>> handler)
     {
@@ -102,13 +102,13 @@ static class ConnectCommands
         {
             using var body = new StringContent("");
             var full = parsed.GetValue(Full) ? "true" : "false";
-            connectors.Add(await api.PostAsync($"{PathOf(name)}/sync", [new("full", full)], body, cancellationToken));
+            connectors.Add(await api.PostAsync($"{GetPath(name)}/sync", [new("full", full)], body, cancellationToken));
         }
         var exitCode = CommandLine.Success;
         for (var i = 0; i < connectors.Count; i++)
         {
             connectors[i] = await SyncDisplay.FollowAsync(parsed, api, connectors[i], cancellationToken);
-            exitCode = Math.Max(exitCode, SyncDisplay.ExitCodeOf(connectors[i]));
+            exitCode = Math.Max(exitCode, SyncDisplay.GetExitCode(connectors[i]));
         }
         if (parsed.GetValue(Listing.Json))
             Listing.Write(selectedName is null ? new JsonArray([.. connectors]) : connectors[0]);
@@ -117,7 +117,7 @@ static class ConnectCommands
 
     static async Task<int> RemoveAsync(ParseResult parsed, IngestApi api, CancellationToken cancellationToken)
     {
-        var removed = await api.DeleteAsync(PathOf(parsed.GetValue(Name)!), cancellationToken);
+        var removed = await api.DeleteAsync(GetPath(parsed.GetValue(Name)!), cancellationToken);
         if (parsed.GetValue(Listing.Json))
             Listing.Write(removed);
         else

@@ -110,17 +110,17 @@ static class ConnectToolCommand
         {
             await api.SelectTenantAsync(parsed, cancellationToken);
             using var body = JsonContent.Create(request, options: ApiJson.Options);
-            var path = ConnectCommands.PathOf(name) + (parsed.GetValue(DryRun) ? "?dry_run=true" : "");
-            var check = await api.PutAsync(path, body, cancellationToken);
+            var path = ConnectCommands.GetPath(name) + (parsed.GetValue(DryRun) ? "?dry_run=true" : "");
+            var checkResult = await api.PutAsync(path, body, cancellationToken);
             if (!parsed.GetValue(Listing.Json))
-                WriteCheck(tool, check);
-            if (check["connector"] is { } connector)
-                check["connector"] = (
+                WriteCheckResult(tool, checkResult);
+            if (checkResult["connector"] is { } connector)
+                checkResult["connector"] = (
                     await SyncDisplay.FollowAsync(parsed, api, connector, cancellationToken)
                 ).DeepClone();
             if (parsed.GetValue(Listing.Json))
-                Listing.Write(check);
-            return check["connector"] is { } status ? SyncDisplay.ExitCodeOf(status) : CommandLine.Success;
+                Listing.Write(checkResult);
+            return checkResult["connector"] is { } status ? SyncDisplay.GetExitCode(status) : CommandLine.Success;
         });
     }
 
@@ -142,13 +142,13 @@ static class ConnectToolCommand
         return new string(text, 0, await file.ReadBlockAsync(text, cancellationToken));
     }
 
-    static void WriteCheck(ToolKind tool, JsonNode check)
+    static void WriteCheckResult(ToolKind tool, JsonNode checkResult)
     {
-        var projects = check["projects"]!.AsArray();
-        var title = $"{tool.Title} {Listing.Text(check, "account.version")}".TrimEnd();
+        var projects = checkResult["projects"]!.AsArray();
+        var title = $"{tool.Title} {Listing.Text(checkResult, "account.version")}".TrimEnd();
         Console.WriteLine(
             TerminalText.Escape(
-                $"Signed in to {title} as {Listing.Text(check, "account.name")}. "
+                $"Signed in to {title} as {Listing.Text(checkResult, "account.name")}. "
                     + $"Found {SyncDisplay.FormatCount(projects.Count, "project")}{(projects.Count > 0 ? ":" : ".")}"
             )
         );
@@ -162,7 +162,7 @@ static class ConnectToolCommand
         }
         if (projects.Count > MaxProjectsShown)
             Console.WriteLine($"  and {projects.Count - MaxProjectsShown} more");
-        foreach (var warning in check["warnings"]!.AsArray())
+        foreach (var warning in checkResult["warnings"]!.AsArray())
             Console.Error.WriteLine($"warning: {TerminalText.Escape(Listing.Text(warning, "detail"))}");
     }
 

@@ -46,7 +46,7 @@ static class SyncDisplay
     }
 
     /// <summary>Returns success while a sync is pending, because any error is from an earlier sync.</summary>
-    public static int ExitCodeOf(JsonNode connector) =>
+    public static int GetExitCode(JsonNode connector) =>
         connector["error"] is null || (bool)connector["is_sync_pending"]! ? CommandLine.Success : CommandLine.Failure;
 
     /// <summary>Writes the progress, the warnings and the error to standard error.</summary>
@@ -122,7 +122,7 @@ static class SyncDisplay
     {
         while (true)
         {
-            var connector = await api.GetWithRetryAsync(ConnectCommands.PathOf(name), cancellationToken);
+            var connector = await api.GetWithRetryAsync(ConnectCommands.GetPath(name), cancellationToken);
             if (!(bool)connector["is_sync_pending"]!)
                 return connector;
             if (connector["progress"] is { } progress)

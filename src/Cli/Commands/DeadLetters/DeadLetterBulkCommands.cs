@@ -8,9 +8,9 @@ static class DeadLetterBulkCommands
     /// <summary>The API's limit on dead letters per request.</summary>
     const int MaxPageSize = 500;
 
-    const int MaxAttempts = 60;
+    const int MaxAttemptsPerPage = 60;
 
-    static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(2);
+    static readonly TimeSpan ConnectionRetryDelay = TimeSpan.FromSeconds(2);
 
     static readonly Option<bool> All = new("--all")
     {
@@ -57,12 +57,12 @@ static class DeadLetterBulkCommands
         DeadLetterCommands.AddFilters(command);
         foreach (var option in (Option[])[All, Limit, .. extraOptions, DryRun, Yes])
             command.Options.Add(option);
-        foreach (var number in (Option<int?>[])[Limit, Rate])
-            if (command.Options.Contains(number))
+        foreach (var numberOption in (Option<int?>[])[Limit, Rate])
+            if (command.Options.Contains(numberOption))
                 command.Validators.Add(result =>
                 {
-                    if (result.GetValue(number) < 1)
-                        result.AddError($"{number.Name} must be at least 1");
+                    if (result.GetValue(numberOption) < 1)
+                        result.AddError($"{numberOption.Name} must be at least 1");
                 });
         command.SetAction((parsed, cancellationToken) => RunAsync(name, parsed, cancellationToken));
         return command;
@@ -193,14 +193,14 @@ static class DeadLetterBulkCommands
             {
                 return await api.PostAsync(path, query, JsonContent.Create(body), cancellationToken);
             }
-            catch (CommandFailedException e) when (e.RetryAfter is not null && attempt < MaxAttempts)
+            catch (CommandFailedException e) when (e.RetryAfter is not null && attempt < MaxAttemptsPerPage)
             {
                 await Task.Delay(e.RetryAfter.Value, cancellationToken);
             }
             // After the first page, retry connection errors too. Redriving a dead letter twice stores no duplicate.
-            catch (HttpRequestException) when (query.Exists(p => p.Key == "cursor") && attempt < MaxAttempts)
+            catch (HttpRequestException) when (query.Exists(p => p.Key == "cursor") && attempt < MaxAttemptsPerPage)
             {
-                await Task.Delay(RetryDelay, cancellationToken);
+                await Task.Delay(ConnectionRetryDelay, cancellationToken);
             }
     }
 

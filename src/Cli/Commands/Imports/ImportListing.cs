@@ -11,26 +11,26 @@ static class ImportListing
         MaxNameWidth = 24;
 
     /// <summary>Writes the first line. Scripts read it, so it is never wrapped.</summary>
-    public static void WriteSummary(JsonNode report) => Console.WriteLine(Field(report, "message"));
+    public static void WriteSummary(JsonNode report) => Console.WriteLine(GetText(report, "message"));
 
     public static void WriteDetails(JsonNode report)
     {
-        if (Field(report, "format") is { Length: > 0 } format)
+        if (GetText(report, "format") is { Length: > 0 } format)
             Write(Console.Out, null, new Text($"Recognized as: {format}"));
-        WriteColumns(Items(report, "columns"));
+        WriteColumns(GetArray(report, "columns"));
         if (report["ignored"] is JsonObject { Count: > 0 } ignored)
             WriteList("Ignored", ignored.Select(kind => TerminalText.Escape($"{kind.Key} ({kind.Value})")));
-        if (Items(report, "totals") is { Count: > 0 } totals)
+        if (GetArray(report, "totals") is { Count: > 0 } totals)
             Write(Console.Out, "Totals per person", BuildTotals(totals));
         if (
             report["reconciliation"] is { } reconciliation
-            && !Field(report, "format").StartsWith(LabelTableImport.Format, StringComparison.Ordinal)
+            && !GetText(report, "format").StartsWith(LabelTableImport.Format, StringComparison.Ordinal)
         )
             Write(Console.Out, "What counts", Bullets(DescribeReconciliation(reconciliation)));
         if (report["changes"] is { } changes)
             WriteChanges(changes);
-        if (Items(report, "warnings") is { Count: > 0 } warnings)
-            Write(Console.Out, "Warnings", Bullets(warnings.Select(w => Field(w, "detail"))));
+        if (GetArray(report, "warnings") is { Count: > 0 } warnings)
+            Write(Console.Out, "Warnings", Bullets(warnings.Select(w => GetText(w, "detail"))));
     }
 
     /// <summary>Writes the rejections to standard error, as text for people or as NDJSON for scripts.</summary>
@@ -44,51 +44,51 @@ static class ImportListing
             Write(
                 Console.Error,
                 (int)report["refused"]! > rejections.Count ? $"Rejected (the first {rejections.Count})" : "Rejected",
-                Bullets(rejections.Select(r => $"{Field(r, "where")}: {Field(r, "detail")}"))
+                Bullets(rejections.Select(r => $"{GetText(r, "where")}: {GetText(r, "detail")}"))
             );
     }
 
     static IEnumerable<string> DescribeReconciliation(JsonNode reconciliation)
     {
-        static string Amount(JsonNode? work) =>
+        static string FormatAmounts(JsonNode? work) =>
             $"{FormatSum([work], "rows")} rows, {FormatSum([work], "hours")} hours, {FormatSum([work], "objects")} objects";
-        yield return $"In the file: {Amount(reconciliation["in_file"])}";
-        yield return $"Counted: {Amount(reconciliation["counted"])}";
-        foreach (var part in Items(reconciliation, "left_out"))
-            yield return $"Left out: {Amount(part)}"
-                + (Field(part, "where") is { Length: > 0 } where ? $" ({where})" : "")
-                + $". {Field(part, "detail")}";
+        yield return $"In the file: {FormatAmounts(reconciliation["in_file"])}";
+        yield return $"Counted: {FormatAmounts(reconciliation["counted"])}";
+        foreach (var part in GetArray(reconciliation, "left_out"))
+            yield return $"Left out: {FormatAmounts(part)}"
+                + (GetText(part, "where") is { Length: > 0 } where ? $" ({where})" : "")
+                + $". {GetText(part, "detail")}";
     }
 
     static void WriteChanges(JsonNode changes)
     {
-        string Count(string kind) => $"{(int)changes[$"{kind}_rows"]!} {kind}";
-        static string Work(JsonNode row, string suffix) =>
+        string FormatCount(string kind) => $"{(int)changes[$"{kind}_rows"]!} {kind}";
+        static string FormatWork(JsonNode row, string suffix) =>
             row[$"hours{suffix}"] is { } hours
                 ? $"{(double)hours:0.##} h, {(int)row[$"objects{suffix}"]!} objects"
                 : "-";
-        var rows = Items(changes, "rows")
-            .Where(row => Field(row, "change") != "new")
+        var rows = GetArray(changes, "rows")
+            .Where(row => GetText(row, "change") != "new")
             .Select(row =>
-                $"{Field(row, "change")}: {Field(row, "where")} ({Field(row, "user_id")}, {Field(row, "project_id")}, "
-                + $"{Field(row, "date")}): {Work(row!, "_before")} -> {Work(row!, "")}"
+                $"{GetText(row, "change")}: {GetText(row, "where")} ({GetText(row, "user_id")}, {GetText(row, "project_id")}, "
+                + $"{GetText(row, "date")}): {FormatWork(row!, "_before")} -> {FormatWork(row!, "")}"
             );
         if ((int)changes["changed_rows"]! + (int)changes["missing_rows"]! > 0)
             Write(
                 Console.Out,
                 "Changes",
                 Bullets([
-                    $"Rows: {Count("new")}, {Count("unchanged")}, {Count("changed")}, {Count("missing")}",
+                    $"Rows: {FormatCount("new")}, {FormatCount("unchanged")}, {FormatCount("changed")}, {FormatCount("missing")}",
                     .. rows,
                 ])
             );
-        if (Items(changes, "replaces") is { Count: > 0 } uploads)
+        if (GetArray(changes, "replaces") is { Count: > 0 } uploads)
             Write(
                 Console.Out,
-                changes["missing_events"] is { } lost
-                    ? $"Replaces (the file lacks {(int)lost} of their events)"
+                changes["missing_events"] is { } missingEvents
+                    ? $"Replaces (the file lacks {(int)missingEvents} of their events)"
                     : "To correct the earlier work, name these imports with --replace",
-                Bullets(uploads.Select(upload => $"{Field(upload, "id")} {Field(upload, "file")}"))
+                Bullets(uploads.Select(upload => $"{GetText(upload, "id")} {GetText(upload, "file")}"))
             );
     }
 
@@ -97,34 +97,34 @@ static class ImportListing
         var used = columns.Where(c => c!["read_as"] is not null || c["column"] is null).ToList();
         if (used.Count > 0)
         {
-            string NameOf(JsonNode? column) => column!["column"] is null ? "(all rows)" : Field(column, "column");
+            string NameOf(JsonNode? column) => column!["column"] is null ? "(all rows)" : GetText(column, "column");
             var grid = new Grid()
                 .AddColumn(new GridColumn { Width = WidthOf(used.Select(NameOf)) })
-                .AddColumn(new GridColumn { Width = WidthOf(used.Select(c => Field(c, "read_as"))) })
+                .AddColumn(new GridColumn { Width = WidthOf(used.Select(c => GetText(c, "read_as"))) })
                 .AddColumn();
             foreach (var column in used)
                 grid.AddRow(
                     new Text(NameOf(column)),
-                    new Text(Field(column, "read_as")),
+                    new Text(GetText(column, "read_as")),
                     new Text(DescribeColumn(column))
                 );
             Write(Console.Out, "Columns", grid);
         }
-        if (columns.Except(used).Select(c => Field(c, "column")).ToList() is { Count: > 0 } unused)
+        if (columns.Except(used).Select(c => GetText(c, "column")).ToList() is { Count: > 0 } unused)
             WriteList("Columns not used", unused.Select(name => name.Length > 0 ? name : "(no name)"));
     }
 
     /// <summary>Formats a column's example value and how it was interpreted.</summary>
     static string DescribeColumn(JsonNode? column) =>
-        Field(column, "example") is { Length: > 0 } example
-            ? $"{example} -> {Field(column, "how")}"
-            : Field(column, "how");
+        GetText(column, "example") is { Length: > 0 } example
+            ? $"{example} -> {GetText(column, "how")}"
+            : GetText(column, "how");
 
     static Grid BuildTotals(JsonArray totals)
     {
         // Show the "new" columns only if they differ from the totals.
         var hasKnownEvents = totals.Any(t => t!["new"] is { } part && (int)part["events"]! != (int)t["events"]!);
-        (string Head, string Field)[] numbers =
+        (string Head, string Field)[] numberColumns =
         [
             ("hours", "hours"),
             ("objects", "objects"),
@@ -132,18 +132,18 @@ static class ImportListing
             ("events", "events"),
             .. hasKnownEvents ? new[] { ("new hours", "new.hours"), ("new events", "new.events") } : [],
         ];
-        string PersonOf(JsonNode? total) =>
+        string FormatPerson(JsonNode? total) =>
             total!["user_id"] is null ? "(all others)"
-            : Field(total, "name") is { Length: > 0 } name ? $"{name} ({Field(total, "user_id")})"
-            : Field(total, "user_id");
+            : GetText(total, "name") is { Length: > 0 } name ? $"{name} ({GetText(total, "user_id")})"
+            : GetText(total, "user_id");
         var grid = new Grid().AddColumn();
-        foreach (var _ in numbers)
+        foreach (var _ in numberColumns)
             grid.AddColumn(new GridColumn { NoWrap = true, Alignment = Justify.Right });
         void AddRow(string person, Func<(string Head, string Field), string> cell) =>
-            grid.AddRow([new Text(person), .. numbers.Select(n => new Text(cell(n)))]);
+            grid.AddRow([new Text(person), .. numberColumns.Select(n => new Text(cell(n)))]);
         AddRow("person", n => n.Head);
         foreach (var total in totals)
-            AddRow(PersonOf(total), n => FormatSum([total], n.Field));
+            AddRow(FormatPerson(total), n => FormatSum([total], n.Field));
         if (totals.Count > 1)
             AddRow("(total)", n => FormatSum(totals, n.Field));
         return grid;
@@ -190,8 +190,8 @@ static class ImportListing
 
     static int WidthOf(IEnumerable<string> texts) => Math.Clamp(texts.Max(t => t.GetCellWidth()), 2, MaxNameWidth);
 
-    static JsonArray Items(JsonNode report, string field) => report[field] as JsonArray ?? [];
+    static JsonArray GetArray(JsonNode report, string field) => report[field] as JsonArray ?? [];
 
     /// <summary>Returns a field's text, escaped for the terminal because it may come from the imported file.</summary>
-    static string Field(JsonNode? item, string field) => TerminalText.Escape((string?)item![field] ?? "");
+    static string GetText(JsonNode? item, string field) => TerminalText.Escape((string?)item![field] ?? "");
 }

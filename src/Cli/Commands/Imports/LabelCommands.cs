@@ -13,9 +13,15 @@ static class LabelCommands
     public static Command Create() =>
         new("labels", "Turns the import of labels on and off")
         {
-            UploadCommands.WithHandler(new("list", "Lists the sources, and whether their labels are on"), ListAsync),
-            UploadCommands.WithHandler(new("on", "Imports the labels of a source from now on") { Source }, ChangeAsync),
-            UploadCommands.WithHandler(
+            ImportHistoryCommands.WithHandler(
+                new("list", "Lists the sources, and whether their labels are on"),
+                ListAsync
+            ),
+            ImportHistoryCommands.WithHandler(
+                new("on", "Imports the labels of a source from now on") { Source },
+                ChangeAsync
+            ),
+            ImportHistoryCommands.WithHandler(
                 new("off", "Stops importing labels. Stored labels stay") { Source },
                 ChangeAsync
             ),

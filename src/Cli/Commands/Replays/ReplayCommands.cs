@@ -85,7 +85,7 @@ static class ReplayCommands
                 ReplayLifecycleCommands.CreatePromote(),
                 ReplayLifecycleCommands.CreateRollback(),
                 ReplayLifecycleCommands.CreateDiscard(),
-                RequestReplayCommands.Create(),
+                JobReplayCommands.Create(),
             },
         };
 
@@ -189,7 +189,7 @@ static class ReplayCommands
                         cancellationToken
                     );
                     if (parsed.GetValue(Html) is { } file)
-                        await File.WriteAllTextAsync(file, DiffPage.ToHtml(response), cancellationToken);
+                        await File.WriteAllTextAsync(file, DiffFormatter.ToHtml(response), cancellationToken);
                     else if (parsed.GetValue(Listing.Json))
                         Listing.Write(response);
                     else
@@ -201,11 +201,11 @@ static class ReplayCommands
 
     static void Write(ParseResult parsed, JsonNode diff)
     {
-        Console.WriteLine(DiffPage.Summarize(diff));
-        foreach (var (rows, fields) in DiffPage.GetTables(diff))
+        Console.WriteLine(DiffFormatter.Summarize(diff));
+        foreach (var (rows, fields) in DiffFormatter.GetTables(diff))
         {
             Console.WriteLine();
-            Listing.Write(parsed, rows, [.. fields.Select(field => (DiffPage.Heading(field), field))]);
+            Listing.Write(parsed, rows, [.. fields.Select(field => (DiffFormatter.ToHeading(field), field))]);
         }
     }
 }

@@ -12,8 +12,8 @@ sealed class DemoLabels(int seed)
     /// <summary>The team's fastest annotator, who is given a high error rate.</summary>
     const int HastyUser = 0;
 
-    const int OverlapEvery = 3,
-        GoldEvery = 2 * OverlapEvery;
+    const int OverlapEveryNTasks = 3,
+        GoldEveryNTasks = 2 * OverlapEveryNTasks;
 
     /// <summary>How long a user counts as a project's member after last submitting a task in it.</summary>
     const long MembershipMs = 10 * TimeSpan.MillisecondsPerDay;
@@ -22,8 +22,8 @@ sealed class DemoLabels(int seed)
     const string GoldAuthor = "sim:nobody";
 
     /// <summary>In each list, the first two classes are the most frequent ones, and are easily confused.</summary>
-    static readonly string[] Weather = ["Cloudy", "Fog", "Sunny", "Rain"],
-        Objects = ["Car", "Van", "Person", "Bicycle"];
+    static readonly string[] WeatherClasses = ["Cloudy", "Fog", "Sunny", "Rain"],
+        ObjectClasses = ["Car", "Van", "Person", "Bicycle"];
 
     readonly Dictionary<(string Project, int User), long> _lastSubmittedMs = [];
     readonly HashSet<string> _tasks = [];
@@ -40,18 +40,22 @@ sealed class DemoLabels(int seed)
         if ((string?)json["data"]!["type"] != "submit" || !_tasks.Add(task))
             yield break;
         _lastSubmittedMs[(project, status.User)] = status.OccurredAtMs;
-        var weather = PickClass(Weather);
+        var weather = PickClass(WeatherClasses);
         var boxes = Enumerable.Range(0, 2 + _rng.NextInt(3)).Select(GenerateBox).ToArray();
-        if (_tasks.Count % GoldEvery == 0)
+        if (_tasks.Count % GoldEveryNTasks == 0)
             yield return ToEvent(status, project, ToLabel(task, weather, boxes) with { Role = LabelRole.Gold });
         var members =
             from last in _lastSubmittedMs
             where last.Key.Project == project && last.Value > status.OccurredAtMs - MembershipMs
             select last.Key.User;
-        foreach (var user in _tasks.Count % OverlapEvery == 0 ? members : [status.User])
+        foreach (var user in _tasks.Count % OverlapEveryNTasks == 0 ? members : [status.User])
         {
             var errorRate = user == HastyUser ? 0.45 : 0.03;
-            var label = ToLabel(task, AddNoise(Weather, weather, errorRate), boxes.Select(b => AddNoise(b, errorRate)));
+            var label = ToLabel(
+                task,
+                AddNoise(WeatherClasses, weather, errorRate),
+                boxes.Select(b => AddNoise(b, errorRate))
+            );
             yield return ToEvent(status with { User = user }, project, label);
         }
     }
@@ -65,7 +69,7 @@ sealed class DemoLabels(int seed)
             20 + _rng.NextInt(400),
             80 + _rng.NextInt(180),
             80 + _rng.NextInt(180),
-            PickClass(Objects)
+            PickClass(ObjectClasses)
         );
 
     string AddNoise(string[] classes, string correct, double errorRate) =>
@@ -76,7 +80,7 @@ sealed class DemoLabels(int seed)
         {
             X = correct.X + Math.Round(2 * _rng.Normal()),
             Y = correct.Y + Math.Round(2 * _rng.Normal()),
-            Class = AddNoise(Objects, correct.Class, errorRate / 2),
+            Class = AddNoise(ObjectClasses, correct.Class, errorRate / 2),
         };
 
     static Label ToLabel(string task, string weather, IEnumerable<LabelRegion> boxes) =>

@@ -11,7 +11,7 @@ static class DemoSetup
     const string Prefix = "sim-";
 
     /// <summary>Five weeks, the same as the length of the simulated history.</summary>
-    const int DaysLeft = 35;
+    const int DaysUntilDeadline = 35;
 
     /// <summary>
     /// The upper bound of the search for a plan's task count, as a multiple of the finished tasks. No project can
@@ -90,9 +90,9 @@ static class DemoSetup
 
         var names = People
             .Select((name, user) => new NameRow("user", Encoding.UTF8.GetString(SimulatedWork.UserId(user)), name))
-            .Concat(projects.Select(p => new NameRow("project", p.Id, NameOf(p.Id))));
+            .Concat(projects.Select(p => new NameRow("project", p.Id, ToDisplayName(p.Id))));
         await PutAsync("names", names);
-        var due = DateOnly.FromDateTime(TimeProvider.System.GetUtcNow().UtcDateTime).AddDays(DaysLeft);
+        var due = DateOnly.FromDateTime(TimeProvider.System.GetUtcNow().UtcDateTime).AddDays(DaysUntilDeadline);
         foreach (var ((id, done), chance) in projects.Zip(OnTimeChances))
         {
             // Find the largest task count with this on-time chance by binary search. Varying the deadline instead would
@@ -106,7 +106,7 @@ static class DemoSetup
             }
             var project = await PlanAsync(id, total);
             Console.WriteLine(
-                $"{NameOf(id)} is {project["status"]!.ToString().Replace('_', ' ')}: "
+                $"{ToDisplayName(id)} is {project["status"]!.ToString().Replace('_', ' ')}: "
                     + $"expected {project["forecast"]!["finish_p50"]}, due {project["plan"]!["due_date"]}"
             );
         }
@@ -143,7 +143,7 @@ static class DemoSetup
     }
 
     /// <summary>Turns sim-street-pilot-001 into "Street pilot".</summary>
-    static string NameOf(string projectId)
+    static string ToDisplayName(string projectId)
     {
         var words = projectId[Prefix.Length..projectId.LastIndexOf('-')].Replace('-', ' ');
         return char.ToUpperInvariant(words[0]) + words[1..];

@@ -6,8 +6,8 @@ namespace Pipeline.Cli.Demo.Shared;
 /// <summary>The embedded broker: librdkafka's mock cluster, on a free loopback port, with its data in memory.</summary>
 sealed partial class InProcessBroker : IDisposable
 {
-    const int Producer = 0;
-    const int FirstBroker = 1;
+    const int ProducerClientType = 0;
+    const int FirstBrokerId = 1;
 
     readonly nint _cluster;
 
@@ -21,14 +21,14 @@ sealed partial class InProcessBroker : IDisposable
         if (isQuiet)
             _ = rd_kafka_conf_set(configuration, "log_level", "2", error, (nuint)error.Length);
         // The client only hosts the cluster's thread; it connects to nothing itself.
-        var client = rd_kafka_new(Producer, configuration, error, (nuint)error.Length);
+        var client = rd_kafka_new(ProducerClientType, configuration, error, (nuint)error.Length);
         if (client == 0)
             throw new FailureException($"librdkafka: {System.Text.Encoding.UTF8.GetString(error).TrimEnd('\0')}");
         _cluster = rd_kafka_mock_cluster_new(client, brokers: 1);
         if (_cluster == 0)
             throw new FailureException("librdkafka could not open the embedded broker's sockets");
         // Admin requests, such as a topic id lookup, go to the controller. A mock cluster has none by default.
-        rd_kafka_mock_set_controller_id(_cluster, FirstBroker);
+        rd_kafka_mock_set_controller_id(_cluster, FirstBrokerId);
         foreach (var (name, partitions) in topics)
             if (CreateTopic(name, partitions) is not 0 and var code)
                 throw new FailureException($"the embedded broker could not create topic {name} (code {code})");

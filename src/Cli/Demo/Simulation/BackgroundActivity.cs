@@ -4,17 +4,17 @@ namespace Pipeline.Cli.Demo.Simulation;
 sealed class BackgroundActivity(Workday workday)
 {
     /// <summary>The fraction of the simulation after which a new release of the tool makes loading faster.</summary>
-    const double ReleasedAt = 0.6;
+    const double NewReleaseProgress = 0.6;
 
     ref SeededRandom Rng => ref workday.Rng;
 
-    bool IsReleased => workday.Progress > ReleasedAt;
+    bool HasNewRelease => workday.Progress > NewReleaseProgress;
 
     /// <summary>Simulates loading a task's item.</summary>
     public void Load(SimulatedTask task)
     {
         var median =
-            task.Tool.LoadMs * (IsReleased ? 0.65 : 1) * (workday.HasIncident ? 2.2 : 1) / workday.User.MachineSpeed;
+            task.Tool.LoadMs * (HasNewRelease ? 0.65 : 1) * (workday.HasIncident ? 2.2 : 1) / workday.User.MachineSpeed;
         var duration = workday.NextDuration(median, 0.7);
         workday.End(
             workday
@@ -54,7 +54,7 @@ sealed class BackgroundActivity(Workday workday)
             Interact();
         if (Rng.NextBool(0.22))
             SamplePerformance(task);
-        if (Rng.NextBool(0.012 * (IsReleased ? 0.6 : 1) * (workday.HasIncident ? 6 : 1)))
+        if (Rng.NextBool(0.012 * (HasNewRelease ? 0.6 : 1) * (workday.HasIncident ? 6 : 1)))
             WriteError();
     }
 
@@ -95,7 +95,7 @@ sealed class BackgroundActivity(Workday workday)
                 .Text("message"u8, error.Message)
                 .Text("severity"u8, error.Severity)
                 .Text("fingerprint"u8, error.Fingerprint),
-            IsReleased ? """{"version":"2.5.0"}"""u8 : """{"version":"2.4.1"}"""u8
+            HasNewRelease ? """{"version":"2.5.0"}"""u8 : """{"version":"2.4.1"}"""u8
         );
     }
 }

@@ -57,7 +57,7 @@ sealed record AnnotationTool(string Text, byte[][] EditingTools, AnnotationKind[
 sealed class Project
 {
     /// <summary>If the review queue is full, its oldest task is removed without a review.</summary>
-    const int MaxSubmitted = 500;
+    const int MaxReviewQueueLength = 500;
 
     static readonly string[] Subjects =
     [
@@ -76,7 +76,7 @@ sealed class Project
     ];
     static readonly string[] Stages = ["pilot", "training", "validation", "relabel", "night", "rain", "edge-cases"];
 
-    readonly List<SimulatedTask> _submitted = [];
+    readonly List<SimulatedTask> _reviewQueue = [];
 
     public Project(int seed, int number)
     {
@@ -113,18 +113,18 @@ sealed class Project
 
     public void Submit(SimulatedTask task)
     {
-        if (_submitted.Count == MaxSubmitted)
-            _submitted.RemoveAt(0);
-        _submitted.Add(task);
+        if (_reviewQueue.Count == MaxReviewQueueLength)
+            _reviewQueue.RemoveAt(0);
+        _reviewQueue.Add(task);
     }
 
     /// <summary>Removes and returns the first matching task in the review queue, or returns null.</summary>
     public SimulatedTask? TakeForReview(Predicate<SimulatedTask> match)
     {
-        if (_submitted.FindIndex(match) is not (>= 0 and var index))
+        if (_reviewQueue.FindIndex(match) is not (>= 0 and var index))
             return null;
-        var task = _submitted[index];
-        _submitted.RemoveAt(index);
+        var task = _reviewQueue[index];
+        _reviewQueue.RemoveAt(index);
         return task;
     }
 }

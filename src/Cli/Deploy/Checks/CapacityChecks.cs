@@ -9,7 +9,7 @@ static class CapacityChecks
 {
     const string WorkersSetting = "Pipeline:Analysis:PythonWorkersMax";
 
-    const int HostMemory = 256;
+    const int MemoryPerHost = 256;
 
     /// <summary>Memory for Python's libraries, the engine's cache and request bodies, as in the Helm chart.</summary>
     const int PythonBaseMemory = 512;
@@ -58,10 +58,10 @@ static class CapacityChecks
     /// regardless of its memory limit.
     /// </summary>
     /// <returns>Null if the service runs no Python, has no memory limit, or sets the worker count itself.</returns>
-    public static int? PythonWorkers(Deployment deployment, Service service)
+    public static int? GetPythonWorkerLimit(Deployment deployment, Service service)
     {
         if (
-            WorkerMemory(service) is not { } perWorker
+            GetWorkerMemory(service) is not { } perWorker
             || service.Resources.Memory is not { } limit
             || service.Find(WorkersSetting) is not null
         )
@@ -69,21 +69,23 @@ static class CapacityChecks
         var cores = service.Resources.Cpu
             ?? (deployment.IsCluster ? null : deployment.Capacity.Cpu)
             ?? decimal.MaxValue;
-        return (int)Math.Clamp(Math.Min((limit - BaseMemory(service)) / perWorker, Math.Ceiling(cores)), 1, 256);
+        return (int)Math.Clamp(Math.Min((limit - GetBaseMemory(service)) / perWorker, Math.Ceiling(cores)), 1, 256);
     }
 
     /// <summary>
     /// Returns the memory limit to render, or null for the target's default. If the service sets a Python worker count
     /// but no limit, the limit is computed, because the default may be too low.
     /// </summary>
-    public static long? MemoryLimit(Service service) =>
+    public static long? GetMemoryLimit(Service service) =>
         service.Resources.Memory
-        ?? (WorkerMemory(service) is null || service.Find(WorkersSetting) is null ? null : MemoryNeeded(service));
+        ?? (
+            GetWorkerMemory(service) is null || service.Find(WorkersSetting) is null ? null : GetRequiredMemory(service)
+        );
 
     static IEnumerable<(string Name, int Count, long Memory, decimal Cpu)> ListResources(Deployment deployment) =>
         [
             .. deployment.Services.Select(s =>
-                (s.Name, s.Replicas, s.Resources.Memory ?? MemoryNeeded(s), s.Resources.Cpu ?? 0)
+                (s.Name, s.Replicas, s.Resources.Memory ?? GetRequiredMemory(s), s.Resources.Cpu ?? 0)
             ),
             .. deployment.Servers.Select(s => (s.Name, 1, s.Resources.Memory ?? 0, s.Resources.Cpu ?? 0)),
         ];
@@ -113,7 +115,7 @@ static class CapacityChecks
     /// </summary>
     static IEnumerable<(string Name, int Count, int Each)> ListConnections(Deployment deployment)
     {
-        var pool = deployment.Find(Server.Postgres)?.Pool ?? Server.DefaultPool;
+        var pool = deployment.Find(Server.Postgres)?.PoolSize ?? Server.DefaultPoolSize;
         foreach (var s in deployment.Services)
             yield return (
                 s.Name,
@@ -130,36 +132,36 @@ static class CapacityChecks
 
     static void CheckMemoryLimit(Service service, Problems problems)
     {
-        var needed = MemoryNeeded(service);
+        var needed = GetRequiredMemory(service);
         if (service.Resources.Memory is not { } limit || limit >= needed)
             return;
         var message = $"{service.Name} needs {Format(needed)} of memory, but its limit is {Format(limit)}";
-        if (WorkerMemory(service) is { } perWorker)
+        if (GetWorkerMemory(service) is { } perWorker)
         {
-            var maxWorkers = (limit - BaseMemory(service)) / perWorker;
+            var maxWorkers = (limit - GetBaseMemory(service)) / perWorker;
             var alternative = maxWorkers > 0 ? $"{WorkersSetting}: {maxWorkers}" : "Pipeline:Analysis:Python: off";
             message +=
-                $": {Format(BaseMemory(service))}, and {CountWorkers(service)} x {Format(perWorker)} for Python workers. Set memory: {Format(needed)}";
-            message += limit >= HostsMemory(service) ? $", or the setting {alternative}." : ".";
+                $": {Format(GetBaseMemory(service))}, and {CountWorkers(service)} x {Format(perWorker)} for Python workers. Set memory: {Format(needed)}";
+            message += limit >= GetHostMemory(service) ? $", or the setting {alternative}." : ".";
         }
         else
             message += $". Set memory: {Format(needed)}.";
         problems.Add(service.Resources.Lines["memory"], "memory", message);
     }
 
-    static long MemoryNeeded(Service service) =>
-        BaseMemory(service) + CountWorkers(service) * (WorkerMemory(service) ?? 0);
+    static long GetRequiredMemory(Service service) =>
+        GetBaseMemory(service) + CountWorkers(service) * (GetWorkerMemory(service) ?? 0);
 
-    static long HostsMemory(Service service) => HostMemory * (service.Host == HostKind.All ? 2 : 1);
+    static long GetHostMemory(Service service) => MemoryPerHost * (service.Host == HostKind.All ? 2 : 1);
 
-    static long BaseMemory(Service service) =>
-        HostsMemory(service) + (WorkerMemory(service) is null ? 0 : PythonBaseMemory);
+    static long GetBaseMemory(Service service) =>
+        GetHostMemory(service) + (GetWorkerMemory(service) is null ? 0 : PythonBaseMemory);
 
     static long CountWorkers(Service service) => ReadNumber(service, WorkersSetting, 256) ?? 1;
 
     /// <summary>Returns a Python worker's memory limit plus the shared memory for its input and result.</summary>
     /// <returns>Null if the service runs no Python.</returns>
-    static long? WorkerMemory(Service service)
+    static long? GetWorkerMemory(Service service)
     {
         if (
             !service.RunsEngine

@@ -80,14 +80,14 @@ static class ConsistencyChecks
     static void CheckSharedNames(IReadOnlyList<Service> services, Problems problems)
     {
         void Require(
-            Func<Service, bool> uses,
+            Func<Service, bool> usesSetting,
             string name,
             string defaultValue,
             string consequence,
             bool mayBeIntended = false
         ) =>
             RequireSame(
-                services.Where(uses),
+                services.Where(usesSetting),
                 name,
                 settings => settings.FirstOrDefault()?.Value ?? defaultValue,
                 consequence,
@@ -160,7 +160,9 @@ static class ConsistencyChecks
             .Services.Where(s => s.Roles.Contains(role))
             .Select(service =>
                 service
-                    .Settings.Where(s => s.IsIn(listSetting) && s.Name.EndsWith(":Name", StringComparison.Ordinal))
+                    .Settings.Where(s =>
+                        s.IsInSection(listSetting) && s.Name.EndsWith(":Name", StringComparison.Ordinal)
+                    )
                     .ToList()
             )
             .ToList();

@@ -24,7 +24,7 @@ sealed class PortPlan
     {
         _owners = new(reserved);
         foreach (var server in deployment.Servers)
-        foreach (var port in server.IsExternal ? LoopbackPorts(server) : [Server.Ports[server.Name]])
+        foreach (var port in server.IsExternal ? GetLoopbackPorts(server) : [Server.Ports[server.Name]])
             _owners[port] = $"the server {server.Name}";
         if (deployment.Services.Any(s => s.RunsEngine))
             _owners[GrpcPort] = Grpc;
@@ -53,7 +53,7 @@ sealed class PortPlan
     public IReadOnlyList<Replica> Replicas => _replicas;
 
     /// <summary>Reserves the given port or, if it is taken, the next free port.</summary>
-    public int ReserveNext(int port)
+    public int ReserveGrpcPort(int port)
     {
         while (port < ushort.MaxValue && _owners.GetValueOrDefault(port, Grpc) != Grpc)
             port++;
@@ -62,7 +62,7 @@ sealed class PortPlan
     }
 
     /// <summary>Returns the ports in a server's address that are on this machine.</summary>
-    public static IEnumerable<int> LoopbackPorts(Server server) =>
+    public static IEnumerable<int> GetLoopbackPorts(Server server) =>
         from address in server.Address?.Split(',', StringSplitOptions.TrimEntries) ?? []
         let url = Uri.TryCreate(
             server.Name == Server.Kafka ? $"tcp://{address}" : address,

@@ -73,19 +73,21 @@ static class RoleChecks
                         service.Lines["depends_on"],
                         $"{service.Name} depends on {server}, which is missing. {add}, or remove it here."
                     );
-                else if (service.Roles is [not Roles.Analysis and var role] && Server.OptionalFor(role) == server)
+                else if (service.Roles is [not Roles.Analysis and var role] && Server.GetOptionalServer(role) == server)
                     ReportMissing(
                         service.Lines["roles"],
                         $"{service.Name} has nothing to do without {server}. {add}, or remove the service."
                     );
-                foreach (var setting in service.Settings.Where(s => s.IsIn($"Pipeline:{server}")))
+                foreach (var setting in service.Settings.Where(s => s.IsInSection($"Pipeline:{server}")))
                     ReportMissing(
                         setting.Line,
                         $"{setting.Name} is for {server}, which is missing. {add}, or remove the setting."
                     );
             }
             foreach (
-                var server in deployment.Servers.Except(deployment.ServersOf(service)).Where(s => service.Uses(s.Name))
+                var server in deployment
+                    .Servers.Except(deployment.GetDependencies(service))
+                    .Where(s => service.Uses(s.Name))
             )
                 ReportMissing(
                     service.Lines["depends_on"],
@@ -126,7 +128,7 @@ static class RoleChecks
             from service in deployment.Services
             where service.Roles.Contains(role) && role != Roles.ResultsPostgres
             from setting in service.Settings
-            where setting.IsIn(list) && setting.Name.EndsWith(":Name", StringComparison.OrdinalIgnoreCase)
+            where setting.IsInSection(list) && setting.Name.EndsWith(":Name", StringComparison.OrdinalIgnoreCase)
             select setting.Value;
         return Math.Max(1, names.Distinct().Count());
     }

@@ -23,8 +23,10 @@ static partial class SettingChecks
                 hosts.Add(IngestHost.Program(service.Name));
             if (service.RunsProcessors)
                 hosts.Add(ProcessorsHost.Program(service.Name));
-            foreach (var setting in service.Settings.Where(s => !s.IsShared && s.IsIn(PipelineConfiguration.Root)))
-                if (!hosts.SelectMany(h => h.Sections).Any(setting.IsIn))
+            foreach (
+                var setting in service.Settings.Where(s => !s.IsShared && s.IsInSection(PipelineConfiguration.Root))
+            )
+                if (!hosts.SelectMany(h => h.Sections).Any(setting.IsInSection))
                     problems.Add(
                         setting.Line,
                         "invalid_setting",
@@ -67,9 +69,9 @@ static partial class SettingChecks
         settings["Pipeline:Kafka:BootstrapServers"] = "127.0.0.1:9092";
         settings["Pipeline:Postgres:ConnectionString"] = "Host=127.0.0.1";
         settings["Pipeline:Processors:Roles"] = string.Join(',', service.Roles.DefaultIfEmpty(Roles.EventsPostgres));
-        if (service.Settings.Any(s => s.IsIn("Pipeline:RabbitMq")))
+        if (service.Settings.Any(s => s.IsInSection("Pipeline:RabbitMq")))
             settings["Pipeline:RabbitMq:Uri"] = "amqp://127.0.0.1";
-        if (service.Settings.Any(s => s.IsIn("Pipeline:Influx")))
+        if (service.Settings.Any(s => s.IsInSection("Pipeline:Influx")))
             settings["Pipeline:Influx:Url"] = deployment.Find(Server.Influx)?.Address ?? "http://127.0.0.1";
         return settings;
     }
@@ -81,10 +83,10 @@ static partial class SettingChecks
         var candidates = service
             .Settings.OrderByDescending(s => error.Contains(s.Value, StringComparison.Ordinal) ? s.Value.Length : 0)
             .ToList();
-        var setting = candidates.Find(s => s.Is(subject))
+        var setting = candidates.Find(s => s.HasName(subject))
             ?? candidates.Find(s => error.Contains(s.Name, StringComparison.Ordinal));
         for (var parts = subject.Split(':'); setting is null && parts.Length > 1; parts = parts[..^1])
-            setting = candidates.Find(s => s.IsIn(string.Join(':', parts)));
+            setting = candidates.Find(s => s.IsInSection(string.Join(':', parts)));
         return setting?.Line ?? service.Lines["settings"];
     }
 

@@ -67,7 +67,7 @@ sealed partial class DeploymentReader(Problems problems)
             );
         var fields = new Fields(name, node, ServiceFields, problems);
         var hostName = fields.ReadText("host", "ingest, processors or all", _ => true) is { } text
-            ? problems.Match(fields.Lines["host"], "host", text, ["ingest", "processors", "all"])
+            ? problems.ResolveName(fields.Lines["host"], "host", text, ["ingest", "processors", "all"])
             : null;
         var host = (hostName ?? name) switch
         {
@@ -126,7 +126,7 @@ sealed partial class DeploymentReader(Problems problems)
         {
             Partitions = fields.ReadNumber("partitions", 1000),
             Connections = fields.ReadNumber("connections", 262_143),
-            Pool = fields.ReadNumber("pool", 1000),
+            PoolSize = fields.ReadNumber("pool", 1000),
         };
     }
 
@@ -134,7 +134,7 @@ sealed partial class DeploymentReader(Problems problems)
     {
         if (fields["address"].Text is { } address && (address.Contains('@') || address.Contains('?')))
         {
-            problems.AddSecret(fields.Lines["address"], "address");
+            problems.AddSecretError(fields.Lines["address"], "address");
             return null;
         }
         return server == Server.Kafka

@@ -19,9 +19,9 @@ sealed partial class Fields
             );
         foreach (var (field, value) in node.Fields ?? [])
             if (field is "password" or "token")
-                problems.AddSecret(value.Line, field);
+                problems.AddSecretError(value.Line, field);
             else if (
-                problems.Match(value.Line, kind, field, known) is { } knownField
+                problems.ResolveName(value.Line, kind, field, known) is { } knownField
                 && (knownField == field || !node.Fields!.ContainsKey(knownField))
             )
                 _values[knownField] = value;
@@ -62,7 +62,7 @@ sealed partial class Fields
         [
             .. from item in items
             from name in (item.Text ?? "").Split(',', StringSplitOptions.TrimEntries)
-            select name.Length == 0 ? "" : _problems.Match(item.Line, kind, name, known),
+            select name.Length == 0 ? "" : _problems.ResolveName(item.Line, kind, name, known),
         ];
         if (names.Count > 0 && !names.Contains(""))
             return [.. names.OfType<string>().Distinct()];

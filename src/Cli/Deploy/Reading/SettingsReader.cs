@@ -15,7 +15,7 @@ static partial class SettingsReader
     /// Settings that are generated from the file's fields. They can't be set directly, because the deployment checks
     /// read only the fields.
     /// </summary>
-    static readonly (string Setting, string Field)[] Derived =
+    static readonly (string Setting, string Field)[] DerivedSettings =
     [
         ("Pipeline:Processors:Roles", "roles of the service"),
         ("Pipeline:Analysis:Engines", "the role analysis or engine"),
@@ -47,7 +47,7 @@ static partial class SettingsReader
         foreach (var (rawName, value) in (node.Fields ?? []).SelectMany(f => Flatten(f.Key, f.Value)))
         {
             var setting = new Setting(Normalize(rawName), value.Text ?? "", value.Line, isShared);
-            if (settings.Find(s => s.Is(setting.Name)) is { } first)
+            if (settings.Find(s => s.HasName(setting.Name)) is { } first)
                 problems.Add(
                     value.Line,
                     "duplicate",
@@ -97,10 +97,10 @@ static partial class SettingsReader
                 "unknown_setting",
                 error.EndsWith('?') ? error : $"{error} Remove it, or see docs/configuration.md."
             );
-        else if (Array.Find(Derived, d => setting.IsIn(d.Setting)).Field is { } field)
+        else if (Array.Find(DerivedSettings, d => setting.IsInSection(d.Setting)).Field is { } field)
             problems.Add(line, "invalid_setting", $"{name} is derived from this file. Remove it, and use {field}.");
         else if (SecretName().IsMatch(name) || UrlWithPassword().IsMatch(setting.Value))
-            problems.AddSecret(line, name);
+            problems.AddSecretError(line, name);
         else if (value.IsEmpty)
             problems.Add(line, "invalid_setting", $"{name} has no value. Remove it, or write \"\" for an empty one.");
         else if (setting.Value.Any(c => char.IsControl(c) && c is not ('\n' or '\t')))
@@ -122,7 +122,7 @@ static partial class SettingsReader
                 .FirstOrDefault();
         return NearMisses.SuggestSetting(name) is { } suggestion
                 ? $"{name} is not a setting. Did you mean {suggestion}?"
-            : OtherName().IsMatch(name) ? null
+            : AllowedExternalName().IsMatch(name) ? null
             : $"{name} is not a setting.";
     }
 
@@ -131,7 +131,7 @@ static partial class SettingsReader
 
     /// <summary>Matches ASP.NET Core settings, and variables such as <c>OTEL_SERVICE_NAME</c> or <c>TZ</c>.</summary>
     [GeneratedRegex("^(Logging:|Kestrel:|AllowedHosts$|urls$|DOTNET_|(?!PIPELINE)[A-Z][A-Z0-9_]+$)")]
-    private static partial Regex OtherName();
+    private static partial Regex AllowedExternalName();
 
     [GeneratedRegex(
         "([:_]key|PseudonymKey|token|password|passphrase|secret|ConnectionString|RabbitMq:Uri|key_pem|oauthbearer_config|^OTEL_.*_HEADERS)$",

@@ -23,8 +23,8 @@ sealed record Node(
 /// </summary>
 sealed class YamlTree(Parser parser, Problems problems)
 {
-    const int MaxBytes = 64 * 1024,
-        MaxSize = 4 * MaxBytes,
+    const int MaxFileBytes = 64 * 1024,
+        MaxExpandedSize = 4 * MaxFileBytes,
         MaxDepth = 16;
 
     readonly Dictionary<AnchorName, Node> _anchors = [];
@@ -70,15 +70,15 @@ sealed class YamlTree(Parser parser, Problems problems)
 
     static string? ReadText(string path, Problems problems)
     {
-        var bytes = new byte[MaxBytes + 1];
+        var bytes = new byte[MaxFileBytes + 1];
         using var file = File.OpenRead(path);
         var length = file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
-        if (length > MaxBytes)
+        if (length > MaxFileBytes)
         {
             problems.Add(
                 1,
                 "too_large",
-                $"The file is larger than {MaxBytes / 1024} KiB. Check that it is the right file."
+                $"The file is larger than {MaxFileBytes / 1024} KiB. Check that it is the right file."
             );
             return null;
         }
@@ -129,8 +129,11 @@ sealed class YamlTree(Parser parser, Problems problems)
             SequenceStart => ReadList(line, depth),
             _ => ReadMapping(line, depth),
         };
-        if (node.Size > MaxSize)
-            throw new LimitException(line, $"The aliases expand to more than {MaxSize / 1024} KiB. Use fewer of them.");
+        if (node.Size > MaxExpandedSize)
+            throw new LimitException(
+                line,
+                $"The aliases expand to more than {MaxExpandedSize / 1024} KiB. Use fewer of them."
+            );
         if (start is NodeEvent { Anchor.IsEmpty: false } anchored)
             _anchors[anchored.Anchor] = node;
         return node;

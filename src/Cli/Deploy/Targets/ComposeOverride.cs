@@ -12,7 +12,7 @@ sealed class ComposeOverride(Deployment deployment, Problems problems)
         Processors = "processors";
 
     /// <summary>Hosts that bypass the HTTP proxy, in addition to the replicas. See compose/pipeline.sh.</summary>
-    const string DirectServers = "localhost,127.0.0.1,influx,rabbitmq,alertmanager";
+    const string NoProxyHosts = "localhost,127.0.0.1,influx,rabbitmq,alertmanager";
 
     /// <summary>Disables a service by assigning it to an inactive profile.</summary>
     const string Disabled = "    profiles: [unused]";
@@ -25,7 +25,7 @@ sealed class ComposeOverride(Deployment deployment, Problems problems)
     };
 
     /// <summary>The one-shot setup service of each server.</summary>
-    static readonly Dictionary<string, string> Helpers = new()
+    static readonly Dictionary<string, string> SetupServices = new()
     {
         [Server.Postgres] = "grafana-role",
         [Server.RabbitMq] = "rabbitmq-upgrade",
@@ -61,13 +61,13 @@ sealed class ComposeOverride(Deployment deployment, Problems problems)
         {
             Write("  grafana:", "    depends_on:");
             foreach (var server in ((string[])[Server.Postgres, Server.Influx]).Where(s => !IsBundled(s)))
-                Write($"      {Helpers[server]}: !reset null");
+                Write($"      {SetupServices[server]}: !reset null");
         }
         Write(
             "  prometheus:",
             "    environment:",
-            $"      INGEST_HOSTS: {Quote(string.Join(' ', _replicas.Where(r => r.Service.RunsIngest).Select(Name)))}",
-            $"      PROCESSORS_HOSTS: {Quote(string.Join(' ', _replicas.Where(r => r.Service.RunsProcessors).Select(Name)))}"
+            $"      INGEST_HOSTS: {Quote(string.Join(' ', _replicas.Where(r => r.Service.RunsIngest).Select(GetName)))}",
+            $"      PROCESSORS_HOSTS: {Quote(string.Join(' ', _replicas.Where(r => r.Service.RunsProcessors).Select(GetName)))}"
         );
         return _text.ToString();
     }
@@ -76,11 +76,11 @@ sealed class ComposeOverride(Deployment deployment, Problems problems)
     {
         Rendering.RejectHostAll(deployment, "Compose", problems);
         ConsistencyChecks.CheckReplication(deployment, problems);
-        HashSet<string> names = [.. Server.Ports.Keys, .. Helpers.Values, .. OtherServices];
-        foreach (var replica in _replicas.OrderByDescending(r => IsMain(r.Service)).Where(r => !names.Add(Name(r))))
+        HashSet<string> names = [.. Server.Ports.Keys, .. SetupServices.Values, .. OtherServices];
+        foreach (var replica in _replicas.OrderByDescending(r => IsMain(r.Service)).Where(r => !names.Add(GetName(r))))
             problems.AddUnsupported(
                 replica.Service.Lines.Start,
-                $"Compose already has a service {Name(replica)}. Rename {replica.Service.Name}."
+                $"Compose already has a service {GetName(replica)}. Rename {replica.Service.Name}."
             );
         foreach (var server in deployment.Servers)
             if (server is { IsExternal: true, Address: null, Name: Server.Kafka or Server.Influx })
@@ -88,12 +88,12 @@ sealed class ComposeOverride(Deployment deployment, Problems problems)
                     server.Lines.Start,
                     $"The external server {server.Name} has no address. Add address."
                 );
-            else if (server is { IsExternal: false, Pool: not (null or Server.DefaultPool) })
+            else if (server is { IsExternal: false, PoolSize: not (null or Server.DefaultPoolSize) })
                 problems.AddUnsupported(
                     server.Lines["pool"],
-                    $"With Compose's own PostgreSQL, the pool size is {Server.DefaultPool}. Remove pool."
+                    $"With Compose's own PostgreSQL, the pool size is {Server.DefaultPoolSize}. Remove pool."
                 );
-            else if (PortPlan.LoopbackPorts(server).Any())
+            else if (PortPlan.GetLoopbackPorts(server).Any())
                 problems.AddUnsupported(
                     server.Lines["address"],
                     "In a container, a loopback address is the container itself. Use the machine's name, or remove address to use Compose's own server."
@@ -102,7 +102,7 @@ sealed class ComposeOverride(Deployment deployment, Problems problems)
 
     void WriteHost(Replica replica)
     {
-        var (service, name) = (replica.Service, Name(replica));
+        var (service, name) = (replica.Service, GetName(replica));
         var host = service.RunsIngest ? Ingest : Processors;
         Write($"  {name}:");
         if (name != host)
@@ -124,10 +124,10 @@ sealed class ComposeOverride(Deployment deployment, Problems problems)
 
     void WriteEnvironment(Service service)
     {
-        var engines = _replicas.Where(r => r.Service.RunsEngine).Select(r => $"http://{Name(r)}:8080").ToList();
+        var engines = _replicas.Where(r => r.Service.RunsEngine).Select(r => $"http://{GetName(r)}:8080").ToList();
         var variables = new OrderedDictionary<string, string>
         {
-            { "DIRECT_HOSTS", Quote(string.Join(',', _replicas.Select(Name).Prepend(DirectServers))) },
+            { "DIRECT_HOSTS", Quote(string.Join(',', _replicas.Select(GetName).Prepend(NoProxyHosts))) },
         };
         if (service.RunsIngest && engines.Count == 0)
             variables["Pipeline__Analysis__Engines__0"] = "!reset null";
@@ -138,7 +138,7 @@ sealed class ComposeOverride(Deployment deployment, Problems problems)
             if (server == Server.RabbitMq && service.RunsIngest)
                 continue;
             variables[$"{setting}_FILE"] = "!reset null";
-            if (deployment.Find(server) is not null && service.Settings.All(s => s.Variable != $"{setting}_FILE"))
+            if (deployment.Find(server) is not null && service.Settings.All(s => s.VariableName != $"{setting}_FILE"))
                 variables[setting] = $"\"${{{variable}?Set it in compose/.env}}\"";
         }
         foreach (var (variable, value) in Rendering.BuildEnvironment(deployment, service, engines))
@@ -152,13 +152,13 @@ sealed class ComposeOverride(Deployment deployment, Problems problems)
         const string Healthy = "{ condition: service_healthy }",
             Completed = "{ condition: service_completed_successfully }";
         Write("    depends_on: !override", $"      secrets: {Completed}");
-        foreach (var server in deployment.ServersOf(service).Where(s => !s.IsExternal))
+        foreach (var server in deployment.GetDependencies(service).Where(s => !s.IsExternal))
             Write($"      {server.Name}: {Healthy}");
         if (name == Processors && IsBundled(Server.Postgres))
-            Write($"      {Helpers[Server.Postgres]}: {Completed}");
-        foreach (var earlier in _replicas.Where(r => r.Service.RunsProcessors).Select(Name))
-            if (service.RunsIngest || (earlier == Processors && name != Processors))
-                Write($"      {earlier}: {Healthy}");
+            Write($"      {SetupServices[Server.Postgres]}: {Completed}");
+        foreach (var processor in _replicas.Where(r => r.Service.RunsProcessors).Select(GetName))
+            if (service.RunsIngest || (processor == Processors && name != Processors))
+                Write($"      {processor}: {Healthy}");
     }
 
     void WriteServer(string name)
@@ -166,8 +166,8 @@ sealed class ComposeOverride(Deployment deployment, Problems problems)
         if (deployment.Find(name) is not { IsExternal: false } server)
         {
             Write($"  {name}:", Disabled);
-            if (Helpers.TryGetValue(name, out var helper))
-                Write($"  {helper}:", Disabled);
+            if (SetupServices.TryGetValue(name, out var setupService))
+                Write($"  {setupService}:", Disabled);
             return;
         }
         if (server is { Connections: null, Resources: { Cpu: null, Memory: null } })
@@ -195,7 +195,7 @@ sealed class ComposeOverride(Deployment deployment, Problems problems)
 
     bool IsMain(Service service) => service == deployment.MainProcessors || service == deployment.MainIngest;
 
-    string Name(Replica replica)
+    string GetName(Replica replica)
     {
         var name =
             !IsMain(replica.Service) ? replica.Service.Name

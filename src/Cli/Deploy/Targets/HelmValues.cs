@@ -33,7 +33,7 @@ static class HelmValues
                 .Services.SelectMany(s => s.Settings)
                 .Where(s => s.IsShared)
                 .Distinct()
-                .Select(s => $"  {s.Variable}: {Quote(s.Value)}"),
+                .Select(s => $"  {s.VariableName}: {Quote(s.Value)}"),
             "ingest:",
             .. RenderWorkload(deployment, ingest),
             "processors:",
@@ -76,7 +76,7 @@ static class HelmValues
         )
             if (
                 service.Settings.FirstOrDefault(s =>
-                    s.IsIn("Pipeline:Kafka:EventTopics") || s.IsIn("Pipeline:Kafka:RequestTopics")
+                    s.IsInSection("Pipeline:Kafka:EventTopics") || s.IsInSection("Pipeline:Kafka:RequestTopics")
                 ) is
                 { } topic
             )
@@ -87,14 +87,14 @@ static class HelmValues
         foreach (
             var setting in deployment
                 .Services.SelectMany(s => s.Settings)
-                .Where(s => ServerSecrets.Any(x => s.Variable == $"{x.Setting}_FILE"))
+                .Where(s => ServerSecrets.Any(x => s.VariableName == $"{x.Setting}_FILE"))
         )
             problems.AddUnsupported(
                 setting.Line,
                 $"The chart sets {setting.Name} itself. Remove it, and use secret of the server."
             );
         foreach (var server in deployment.Servers.Where(s => s.Name is Server.Kafka or Server.Influx))
-            if (server.Address is null || PortPlan.LoopbackPorts(server).Any())
+            if (server.Address is null || PortPlan.GetLoopbackPorts(server).Any())
                 problems.AddUnsupported(
                     server.Lines["address"],
                     $"The chart doesn't install {server.Name}. Set address to where the pods can reach it."
@@ -111,7 +111,7 @@ static class HelmValues
         List<string> amounts = [];
         if (service.Resources.Cpu is { } cores)
             amounts.Add($"cpu: {cores * 1000:0}m");
-        if (CapacityChecks.MemoryLimit(service) is { } memory)
+        if (CapacityChecks.GetMemoryLimit(service) is { } memory)
             amounts.Add($"memory: {Resources.Format(memory)}");
         if (amounts.Count > 0)
         {
@@ -119,8 +119,8 @@ static class HelmValues
             yield return $"    requests: {{ {string.Join(", ", amounts)} }}";
             yield return $"    limits: {{ {string.Join(", ", amounts)} }}";
         }
-        var variables = service.Settings.Where(s => !s.IsShared).Select(s => (s.Variable, s.Value)).ToList();
-        if (CapacityChecks.PythonWorkers(deployment, service) is { } workers)
+        var variables = service.Settings.Where(s => !s.IsShared).Select(s => (s.VariableName, s.Value)).ToList();
+        if (CapacityChecks.GetPythonWorkerLimit(deployment, service) is { } workers)
             variables.Add((WorkersVariable, $"{workers}"));
         if (variables.Count > 0)
             yield return "  settings:";

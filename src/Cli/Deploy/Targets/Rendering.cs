@@ -54,7 +54,7 @@ static class Rendering
             variables["Pipeline__Processors__Roles"] = string.Join(',', service.Roles);
             variables[PartitionsVariable] = $"{deployment.Partitions}";
         }
-        if (CapacityChecks.PythonWorkers(deployment, service) is { } workers)
+        if (CapacityChecks.GetPythonWorkerLimit(deployment, service) is { } workers)
             variables[WorkersVariable] = $"{workers}";
         if (deployment.Find(Server.Kafka)?.Address is { } brokers)
             variables["Pipeline__Kafka__BootstrapServers"] = brokers;
@@ -63,7 +63,7 @@ static class Rendering
         foreach (var (index, engine) in engines.Where(_ => service.RunsIngest).Index())
             variables[$"Pipeline__Analysis__Engines__{index}"] = engine;
         foreach (var setting in service.Settings)
-            variables[setting.Variable] = setting.Value;
+            variables[setting.VariableName] = setting.Value;
         return variables;
     }
 

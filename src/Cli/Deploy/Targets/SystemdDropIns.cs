@@ -33,13 +33,13 @@ sealed class SystemdDropIns(Deployment deployment, Problems problems)
     public static void Save(Dictionary<string, string> files, string folder)
     {
         Directory.CreateDirectory(folder);
-        var earlier = Directory
+        var existingFolders = Directory
             .GetDirectories(folder, "pipeline*.service.d")
             .Where(d => File.Exists(Path.Combine(d, FileName)))
             .ToList();
-        foreach (var unit in earlier)
+        foreach (var unit in existingFolders)
             Rendering.EnsureReplaceable(Path.Combine(unit, FileName));
-        foreach (var unit in earlier)
+        foreach (var unit in existingFolders)
         {
             File.Delete(Path.Combine(unit, FileName));
             if (!Directory.EnumerateFileSystemEntries(unit).Any())
@@ -103,14 +103,14 @@ sealed class SystemdDropIns(Deployment deployment, Problems problems)
 
         List<string> after =
         [
-            .. deployment.ServersOf(service).Where(s => !s.IsExternal).Select(s => ServerUnits[s.Name]),
+            .. deployment.GetDependencies(service).Where(s => !s.IsExternal).Select(s => ServerUnits[s.Name]),
             .. _ports.Replicas.Where(r => service.Host == HostKind.Ingest && r.Service.RunsProcessors).Select(UnitName),
         ];
         List<string> lines = [Rendering.Header, $"# Replica {replica.Number} of the service {service.Name}."];
         if (after.Count > 0)
             lines.AddRange(["[Unit]", $"After={string.Join(' ', after)}", ""]);
         lines.Add("[Service]");
-        if (CapacityChecks.MemoryLimit(service) is { } memory)
+        if (CapacityChecks.GetMemoryLimit(service) is { } memory)
             lines.Add($"MemoryMax={memory}M");
         if (service.Resources.Cpu is { } cores)
             lines.Add($"CPUQuota={cores * 100:0}%");
@@ -125,7 +125,7 @@ sealed class SystemdDropIns(Deployment deployment, Problems problems)
         var configured = replica.Service.Find(GrpcSetting)?.Value ?? $"127.0.0.1:{PortPlan.GrpcPort}";
         if (!IPEndPoint.TryParse(configured, out var address) || address.Port == 0)
             return configured;
-        address.Port = _ports.ReserveNext(address.Port);
+        address.Port = _ports.ReserveGrpcPort(address.Port);
         return address.ToString();
     }
 

@@ -89,7 +89,9 @@ sealed class Reconciler(Sync sync, IToolClient client, StoredTasks stored, Stora
 
     async Task<bool> WaitAndCountAsync(CancellationToken cancellationToken)
     {
-        if (await storage.WaitAsync(progress => sync.SaveAsync(progress, cancellationToken), cancellationToken))
+        Task ReportAsync(long done, long total) =>
+            sync.SaveAsync(new SyncProgress("storing", done, total, "events"), cancellationToken);
+        if (await storage.WaitAsync(ReportAsync, cancellationToken))
         {
             await CountAsync(cancellationToken);
             return true;

@@ -1,9 +1,8 @@
-using Pipeline.Features.Connectors;
 using Pipeline.Sinks.Offsets;
 
 namespace Pipeline.Features.Imports.Publishing;
 
-/// <summary>What connectors need to know about the topic that the host publishes to.</summary>
+/// <summary>What imports and connectors need to know about the topic that the host publishes to.</summary>
 interface IEventsTopic
 {
     /// <returns>The end offset of each partition that has records. Null if Kafka doesn't report them all.</returns>
@@ -20,9 +19,9 @@ sealed class StorageWait(IEventsTopic topic, NpgsqlDataSource database, TimeProv
     /// </summary>
     static readonly TimeSpan StallTimeout = TimeSpan.FromSeconds(90);
 
-    /// <param name="report">Receives the progress when it changes.</param>
+    /// <param name="report">Receives the number of finished events and their total, when those change.</param>
     /// <returns>False if the processors have stopped making progress.</returns>
-    public async Task<bool> WaitAsync(Func<SyncProgress, Task> report, CancellationToken cancellationToken)
+    public async Task<bool> WaitAsync(Func<long, long, Task> report, CancellationToken cancellationToken)
     {
         if (await topic.ReadEndsAsync() is not var (topicId, ends))
             return false;
@@ -39,7 +38,7 @@ sealed class StorageWait(IEventsTopic topic, NpgsqlDataSource database, TimeProv
                     unstored + unread + unfollowed,
                     clock.GetTimestamp()
                 );
-                await report(new SyncProgress("storing", total - unfollowed, total, "events"));
+                await report(total - unfollowed, total);
             }
             await Task.Delay(PollInterval, clock, cancellationToken);
         }

@@ -96,7 +96,7 @@ sealed class QuestionBuilder(ProjectLabels project, string name, AnswerKind kind
     /// <summary>Every pair of a task's votes must have a score.</summary>
     bool LacksPartner(int answer) =>
         kind != AnswerKind.Choices
-        && _answers.Skip(_starts[^1]).Any(other => _regionSets[answer].SharesNothingWith(_regionSets[other]));
+        && _answers.Skip(_starts[^1]).Any(other => _regionSets[answer].HasNothingToCompareWith(_regionSets[other]));
 
     static bool AreIndependent(CountedLabel a, CountedLabel b) =>
         a.Author != b.Author && (a.Submission == 0 || a.Submission != b.Submission);

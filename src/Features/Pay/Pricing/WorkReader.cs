@@ -113,7 +113,7 @@ sealed class WorkReader(NpgsqlConnection session, MetricsQuery query)
             "bucket, false, CASE WHEN event_type <= 4 THEN substring(bit_send(slots) FROM 5) END",
             "day, true AS is_day, work_slots",
             (from, to),
-            (from.Date, RollupSql.Ceiling(to))
+            (from.Date, RollupSql.RoundUpToDay(to))
         );
         return $"""
             SELECT m.user_id, m.project_id, r.* FROM {rows}
@@ -145,7 +145,7 @@ sealed class WorkReader(NpgsqlConnection session, MetricsQuery query)
             WHERE {sql.InWindow(time)} AND {user} IS NOT NULL{sql.AndUsers(
                 user
             )} AND outcome {condition}
-                AND project_id = ANY (ARRAY(SELECT DISTINCT project_id FROM pipeline.members m WHERE {sql.Members()}))
+                AND project_id = ANY (ARRAY(SELECT DISTINCT project_id FROM pipeline.members m WHERE {sql.MemberFilter()}))
             GROUP BY 1, 2, 3
             """;
 }

@@ -42,7 +42,7 @@ sealed class StatementReader(PayDatabase database, CompletenessCheck completenes
         var terms = await database.ReadTermsAsync(http.Tenant(), http.RequestAborted);
         if (terms.Month(firstDay) is not { ClosedAt: null } month)
             return [];
-        var query = http.PersonQuery(userIds?[0], http.Caller().ProjectId).With(terms.People) with
+        var query = http.PersonQuery(userIds?[0], http.Caller().ProjectId).WithMerges(terms.People) with
         {
             Edges = [month.StartsAt, month.EndsAt],
         };

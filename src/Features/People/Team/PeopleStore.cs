@@ -18,7 +18,7 @@ sealed class PeopleStore(NpgsqlDataSource database)
         WITH ids AS (
             SELECT user_id, coalesce(person_id, user_id) AS person_id, merged_into, team, archived IS TRUE AS archived
             FROM (SELECT DISTINCT user_id FROM {LabelMembers.AllUsers} AS u
-                WHERE tenant = $1 AND {PeopleSql.Only("user_id")}) AS m
+                WHERE tenant = $1 AND {PeopleSql.IsPerson("user_id")}) AS m
             FULL JOIN (SELECT * FROM control.people WHERE tenant = $1) AS p USING (user_id)
         )
         SELECT ids.*, n.name FROM ids

@@ -20,7 +20,7 @@ static class RosterOfRequest
     {
         var pseudonym = http.RequestServices.GetRequiredService<Pseudonyms>().AlternateId(http.Tenant(), userId);
         var query = MetricsQuery.For(http.Tenant(), userId, projectId) with { UserPseudonym = pseudonym };
-        return query.With(http.People());
+        return query.WithMerges(http.People());
     }
 
     /// <summary>For rows that keep their stored ids. A merged id gets its person's name, or else the kept id.</summary>

@@ -86,7 +86,7 @@ sealed class TeamHistoryReader(NpgsqlDataSource database, WorkDayReader workDays
         foreach (var statement in statements)
         {
             var sql = new QuerySql(query);
-            batch.BatchCommands.Add(sql.InBatch(statement(sql)));
+            batch.BatchCommands.Add(sql.BatchCommand(statement(sql)));
         }
         await using var reader = await batch.ExecuteReaderAsync(cancellationToken);
         return (
@@ -197,6 +197,6 @@ sealed class TeamHistoryReader(NpgsqlDataSource database, WorkDayReader workDays
                 WHERE at >= {sql.Bind(now.AddDays(-7 * AcceptanceChecks.Weeks))} AND judged_at < {sql.Bind(now)}
                     AND tenant = {sql.Bind(sql.Query.Tenant)}{sql.AndProject()}
                 GROUP BY 1, 2, 3 OFFSET 0) AS weeks
-            WHERE {PeopleSql.Only("user_id")}
+            WHERE {PeopleSql.IsPerson("user_id")}
             """;
 }

@@ -181,7 +181,7 @@ static class ForecastEndpoints
         var query = http.PersonQuery(userId: null, project.ProjectId) with
         {
             Edges = [TimeLimits.Beginning, moment.Until],
-            HasSessions = false,
+            IncludesSessions = false,
             Split = MetricsSplit.User,
         };
         var people = await metrics.ReadAsync(query, http.RequestAborted);

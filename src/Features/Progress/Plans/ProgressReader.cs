@@ -74,7 +74,7 @@ sealed class ProgressReader(NpgsqlDataSource database)
     static readonly string PrefilledSql = $"""
         SELECT project_id, width_bucket(at, $3) - 1 AS day, count(*) FROM pipeline.task_moves
         WHERE tenant = $1 AND project_id = ANY ($2) AND at >= $3[1] AND at < $4 AND state = {Submitted}
-            AND coalesce(before, 0) NOT IN ({Submitted}, {Closed}) AND NOT {PeopleSql.Only("user_id")}
+            AND coalesce(before, 0) NOT IN ({Submitted}, {Closed}) AND NOT {PeopleSql.IsPerson("user_id")}
         GROUP BY 1, 2
         """;
 

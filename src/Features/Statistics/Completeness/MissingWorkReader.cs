@@ -115,7 +115,7 @@ sealed class MissingWorkReader(NpgsqlDataSource database, DeadLetterCipher? ciph
         var text = $"""
             SELECT count(*) FROM pipeline.task_outcomes o
             WHERE {sql.InWindow("at")}{sql.AndUser()}{sql.AndUsers("user_id")}{sql.AndProject()}
-                AND outcome IS NULL AND {PeopleSql.Only("user_id")}
+                AND outcome IS NULL AND {PeopleSql.IsPerson("user_id")}
                 AND EXISTS (SELECT FROM pipeline.task_states s
                     WHERE (s.tenant, s.project_id, s.task_id) = (o.tenant, o.project_id, o.task_id)
                         AND s.state IN ({(int)TaskPhase.Submitted}, {(int)TaskPhase.Returned}))

@@ -78,7 +78,7 @@ static class EfficiencyEndpoint
         var all = current
             .Work.Keys.Select(key => key.Part)
             .Distinct()
-            .Select(name => (Name: name, Work: current.OfPart(name)))
+            .Select(name => (Name: name, Work: current.SumByPart(name)))
             .Where(group => split == MetricsSplit.Tool || group.Work.Annotations > 0)
             .ToList();
         var groups = all.OrderByDescending(group => group.Work.Events)
@@ -87,7 +87,7 @@ static class EfficiencyEndpoint
             .Select(group => new EfficiencyGroup(
                 group.Name,
                 EfficiencyValues.Of(group.Work),
-                previous is null ? null : EfficiencyValues.Of(previous.OfPart(group.Name))
+                previous is null ? null : EfficiencyValues.Of(previous.SumByPart(group.Name))
             ))
             .ToList();
         return (groups, all.Count - groups.Count);

@@ -10,7 +10,7 @@ sealed record EfficiencySums(MetricsResult Groups, MetricsResult? People)
     {
         var ids = People?.Parts.ToList();
         EfficiencyValues At(int i) =>
-            EfficiencyValues.Of(Groups.OfBucket(i), Groups.TimeOf(i), ids?.Select(id => People!.ValuesAt(id, i)));
+            EfficiencyValues.Of(Groups.SumByBucket(i), Groups.SumTime(i), ids?.Select(id => People!.ValuesAt(id, i)));
         return [.. Enumerable.Range(0, buckets).Select(At)];
     }
 }
@@ -37,13 +37,14 @@ sealed class EfficiencyReader(NpgsqlDataSource database, MetricsReader metrics)
         CancellationToken cancellationToken
     )
     {
-        query = query with { HasSessions = false };
+        query = query with { IncludesSessions = false };
         await using var batch = database.CreateBatch();
-        MetricsReader.AddStatements(batch, query with { HasAllSums = false }, withTasks: false);
-        batch.BatchCommands.Add(MetricsSql.Work(query with { Split = split }, ObjectTimeSums));
+        MetricsReader.AddStatements(batch, query with { IncludesAllSums = false }, withTasks: false);
+        batch.BatchCommands.Add(MetricsSql.SelectWork(query with { Split = split }, ObjectTimeSums));
         var groups = await MetricsReader.ExecuteAsync(batch, query, cancellationToken);
         var people =
-            query is { UserId: null, HasTime: true } && groups.Work.Values.Any(work => work.ObjectTimes.Untimed > 0)
+            query is { UserId: null, IncludesTime: true }
+            && groups.Work.Values.Any(work => work.ObjectTimes.Untimed > 0)
                 ? await metrics.ReadAsync(query with { Split = MetricsSplit.User }, cancellationToken)
                 : null;
         return new(groups, people);
@@ -59,7 +60,7 @@ sealed class EfficiencyReader(NpgsqlDataSource database, MetricsReader metrics)
                 WHERE a.tenant = m.tenant AND a.user_id = m.user_id AND a.project_id = m.project_id
                     AND bucket < {sql.Bind(query.Edges[0])} AND event_type <= 4 AND position(B'1' IN slots) > 0
                 ORDER BY bucket DESC LIMIT 1) AS latest
-            WHERE {sql.Members()}{sql.AndUser("m.user_id")} AND {PeopleSql.Only("m.user_id")}
+            WHERE {sql.MemberFilter()}{sql.AndUser("m.user_id")} AND {PeopleSql.IsPerson("m.user_id")}
             """;
         return sql.Command(database, text).SingleAsync<DateTime?>(cancellationToken);
     }

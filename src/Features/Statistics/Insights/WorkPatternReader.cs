@@ -33,13 +33,13 @@ sealed class WorkPatternReader(NpgsqlDataSource database)
         var pattern = Empty(query, zone);
         await using var batch = database.CreateBatch();
         batch.BatchCommands.Add(MetricsSql.AnnotationsByBucket(query));
-        batch.BatchCommands.Add(MetricsSql.Slots(query));
+        batch.BatchCommands.Add(MetricsSql.SelectSlots(query));
         await using var reader = await batch.ExecuteReaderAsync(cancellationToken);
         while (await reader.ReadAsync(cancellationToken))
             pattern.AddWork(reader.GetDateTime("bucket"), reader.GetInt64("annotations"), reader.GetInt64("completed"));
         await reader.NextResultAsync(cancellationToken);
         var active = new SlotUnion();
-        byte[] Bytes(string column) => MetricsReader.Bytes(reader, reader.GetOrdinal(column));
+        byte[] Bytes(string column) => MetricsReader.GetBytes(reader, reader.GetOrdinal(column));
         while (await reader.ReadAsync(cancellationToken))
             // Rows of the daily rollup have no is_work.
             if (reader.IsDBNull("is_work"))

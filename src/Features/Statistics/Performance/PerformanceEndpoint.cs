@@ -70,8 +70,8 @@ static partial class PerformanceEndpoint
         if (days is not null && (range ?? from ?? to) is not null)
             return Problem.InvalidParameter("days", "can't be combined with range, from or to.");
         range = days is null ? range : $"{days}d";
-        from = from is null ? null : TimeParameters.WithTime(from, zone, isEnd: false);
-        to = to is null ? null : TimeParameters.WithTime(to, zone, isEnd: true);
+        from = from is null ? null : TimeParameters.ExpandDate(from, zone, isEnd: false);
+        to = to is null ? null : TimeParameters.ExpandDate(to, zone, isEnd: true);
         if (SeriesWindow.Read(range, from, to, clock.GetUtcNow().UtcDateTime, out var window) is { } invalidWindow)
             return invalidWindow;
         if (reader is null)

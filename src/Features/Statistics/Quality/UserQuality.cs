@@ -58,7 +58,7 @@ sealed class UserQuality(
 
     async Task AddEventsAsync(CancellationToken cancellationToken)
     {
-        var longest = await new LongestDuration(database).ReadAsync(cancellationToken);
+        var longest = await new MaxDurationStore(database).ReadAsync(cancellationToken);
         var rules = new CountingRules(longest.TotalMilliseconds);
         var command = database.Command(
             Sql,

@@ -26,7 +26,7 @@ static class DefinitionsEndpoint
             .WithSummary("List every metric with its meaning, formula and unit, and the current thresholds");
 
     static async Task<JsonHttpResult<MetricDefinitions>> GetAsync(
-        LongestDuration longest,
+        MaxDurationStore longest,
         CancellationToken cancellationToken
     )
     {
@@ -47,7 +47,7 @@ static class DefinitionsEndpoint
             ["gap_s_max"] = TimeLimits.GapSecondsMax,
             ["session_gap_s"] = TimeLimits.SessionGapSeconds,
             ["slot_s"] = ActiveTime.SlotSeconds,
-            ["duration_ms_max"] = longest.Last.TotalMilliseconds,
+            ["duration_ms_max"] = longest.LastValue.TotalMilliseconds,
             ["late_s"] = 300,
             ["clock_skew_tolerated_s"] = 5,
             ["percentile_relative_error_max"] = 0.01,

@@ -65,7 +65,7 @@ static class LeaderboardEndpoint
             {
                 Parameter = "metric",
             };
-        if (definition.NeedsTime && !query.HasTime)
+        if (definition.NeedsTime && !query.IncludesTime)
             return Problem.InvalidParameter(
                 "metric",
                 $"{metric} needs time, which is not recorded by tool or annotation type. Remove these filters."

@@ -89,7 +89,7 @@ sealed record UserStatistics(
         List<ProjectOfUser> projects =
         [
             .. from id in result.Parts.Where(p => p.Length > 0).Order(StringComparer.Ordinal)
-            let work = result.OfPart(id)
+            let work = result.SumByPart(id)
             where work.Annotations > 0
             let values = new MetricValues(work, null)
             select new ProjectOfUser(

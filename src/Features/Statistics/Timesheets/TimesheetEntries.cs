@@ -26,7 +26,7 @@ sealed class TimesheetEntries(
     {
         query = await members.ResolveSpellingAsync(query, cancellationToken);
         string[] StoredIds(PersonRow row) => query.UserId is null ? query.People.IdsOf(row.UserId) : query.UserIds;
-        var timeAndTasks = query with { HasSessions = false, HasAllSums = false };
+        var timeAndTasks = query with { IncludesSessions = false, IncludesAllSums = false };
         await foreach (var page in people.PagesAsync(timeAndTasks, cancellationToken))
         {
             var ofPage = query with { Users = [.. page.Rows.SelectMany(StoredIds).Distinct()] };

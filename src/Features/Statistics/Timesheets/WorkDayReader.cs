@@ -82,7 +82,7 @@ sealed class WorkDayReader(NpgsqlDataSource database)
                 WHERE {ofMember} AND day <> ALL (ARRAY({changedDays}))
                 UNION ALL SELECT {computedDay} FROM ({changedDays}) AS d
                 UNION ALL SELECT {Computed($"greatest({from}, {rolledUpBefore})", to)}) AS parts) AS tool_sums
-            FROM pipeline.members m WHERE {sql.Members()}{sql.AndUser("m.user_id")} ORDER BY 1, 2
+            FROM pipeline.members m WHERE {sql.MemberFilter()}{sql.AndUser("m.user_id")} ORDER BY 1, 2
             """;
         if (sql.Query.People.IsEmpty)
             return members;

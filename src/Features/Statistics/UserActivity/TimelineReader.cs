@@ -13,7 +13,7 @@ sealed class TimelineReader(NpgsqlDataSource database)
     )
     {
         await using var batch = database.CreateBatch();
-        batch.BatchCommands.Add(MetricsSql.Slots(query));
+        batch.BatchCommands.Add(MetricsSql.SelectSlots(query));
         await using var reader = await batch.ExecuteReaderAsync(cancellationToken);
         var slots = new SlotUnion();
         foreach (var row in await reader.ToListAsync<SlotsRow>(cancellationToken))
@@ -63,7 +63,7 @@ sealed class TimelineReader(NpgsqlDataSource database)
 
     static DateTime StartOf(long slot) => DateTime.UnixEpoch + TimeSpan.FromSeconds(slot * ActiveTime.SlotSeconds);
 
-    /// <summary>A row of <see cref="MetricsSql.Slots"/>: a 15-minute bucket, or a rolled-up day.</summary>
+    /// <summary>A row of <see cref="MetricsSql.SelectSlots"/>: a 15-minute bucket, or a rolled-up day.</summary>
     sealed record SlotsRow(
         string UserId,
         DateTime Start,

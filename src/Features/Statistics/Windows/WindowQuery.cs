@@ -21,7 +21,7 @@ class WindowQuery
     )]
     public string? To { get; init; }
 
-    [FromQuery(Name = "days"), Range(1, TimeParameters.DaysMax)]
+    [FromQuery(Name = "days"), Range(1, TimeParameters.MaxDays)]
     [Description("The number of days up to now. Use it instead of from and to.")]
     public int? Days { get; init; }
 
@@ -84,7 +84,7 @@ class WindowQuery
             BoundProjectId = Http.Caller().ProjectId,
             Edges = [window.From, window.To],
         };
-        query = query.With(Http.People());
+        query = query.WithMerges(Http.People());
         return null;
     }
 

@@ -34,8 +34,8 @@ static class WindowTimes
         }
         // An end date includes its whole day, so compare the starts of two dates to find out whether they are swapped.
         if (
-            TimeParameters.IsDate(parameters.From, out _)
-            && TimeParameters.IsDate(parameters.To, out var last)
+            TimeParameters.TryParseDate(parameters.From, out _)
+            && TimeParameters.TryParseDate(parameters.To, out var last)
             && from > TimeBuckets.Begin(last, zone)
         )
             return QueryTime.ReversedRange("invalid_range", from, TimeBuckets.Begin(last, zone));

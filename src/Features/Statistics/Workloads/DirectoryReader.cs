@@ -32,7 +32,7 @@ sealed class DirectoryReader(NpgsqlDataSource database)
         var storedKind = NameStore.Format(kind);
         var (id, other, onlyPeople) =
             kind == NamedKind.User
-                ? ("user_id", "project_id", $" AND {PeopleSql.Only("m.user_id")}")
+                ? ("user_id", "project_id", $" AND {PeopleSql.IsPerson("m.user_id")}")
                 : ("project_id", "user_id", "");
         var command = database.Command("", tenant, search, within, after, limit, searchedId, onlyId);
         Func<string, string> bind = new WhereClause(command.Parameters).Bind;
@@ -47,7 +47,7 @@ sealed class DirectoryReader(NpgsqlDataSource database)
         command.CommandText = $"""
             SELECT e.id, e.name, latest.last_activity, latest.time_unknown, (
                 SELECT count({others}) FROM pipeline.members o
-                WHERE o.tenant = $1 AND {isOfEntry} AND {PeopleSql.Only("o.user_id")}) AS others
+                WHERE o.tenant = $1 AND {isOfEntry} AND {PeopleSql.IsPerson("o.user_id")}) AS others
             FROM (
                 SELECT {entry} AS id, n.name FROM pipeline.members m
                 LEFT JOIN control.names n ON n.tenant = m.tenant AND n.kind = '{storedKind}' AND n.id = {entry}
@@ -88,7 +88,7 @@ sealed class DirectoryReader(NpgsqlDataSource database)
             where.And($"user_id = ANY({where.Bind(ids)})");
         var person = query.People.PersonSql("user_id", where.Bind);
         where.Compare($"{person} >", after);
-        where.And(PeopleSql.Only("user_id"));
+        where.And(PeopleSql.IsPerson("user_id"));
         command.CommandText =
             $"SELECT DISTINCT {person} FROM pipeline.members{where} ORDER BY 1 LIMIT {where.Bind(limit)}";
         return await command.ToListAsync<string>(cancellationToken);

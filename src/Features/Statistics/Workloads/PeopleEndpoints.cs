@@ -95,7 +95,7 @@ static class PeopleEndpoints
         if ((parameters.Read(null, projectId, out var query) ?? team.Check(query)) is { } problem)
             return problem;
         query = await team.ApplyAsync(query);
-        sort ??= query.HasTime ? "active_time_s" : "annotations_completed";
+        sort ??= query.IncludesTime ? "active_time_s" : "annotations_completed";
         if (ReadSort(query, sort, out var sortMetric) is { } invalidSort)
             return invalidSort;
         order ??= sortMetric is null ? "asc" : "desc";
@@ -150,7 +150,7 @@ static class PeopleEndpoints
         if (metrics.Count != 1)
             return Problem.InvalidParameter("sort", "must name exactly one column.");
         metric = metrics[0];
-        return metric.NeedsTime && !query.HasTime
+        return metric.NeedsTime && !query.IncludesTime
             ? Problem.InvalidParameter(
                 "sort",
                 $"can't be {metric.Name}: time-based metrics aren't available with tool or annotation_type."
@@ -166,7 +166,7 @@ static class PeopleEndpoints
     {
         var rows = new List<PersonRow>();
         var work = new WorkSums();
-        TimeSums? time = query.HasTime ? default(TimeSums) : null;
+        TimeSums? time = query.IncludesTime ? default(TimeSums) : null;
         var tasks = new TaskCompleteness(null, null);
         await foreach (var page in people.PagesAsync(query, cancellationToken))
         {

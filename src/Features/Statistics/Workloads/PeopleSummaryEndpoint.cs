@@ -108,10 +108,10 @@ static class PeopleSummaryEndpoint
         MetricsQuery? previousQuery = null;
         if (compare is not null)
         {
-            if ((query.Edges[^1] - query.Edges[0]).TotalDays > TimeParameters.DaysMax)
+            if ((query.Edges[^1] - query.Edges[0]).TotalDays > TimeParameters.MaxDays)
                 return Problem.InvalidParameter(
                     "compare",
-                    $"requires a window of at most {TimeParameters.DaysMax} days."
+                    $"requires a window of at most {TimeParameters.MaxDays} days."
                 );
             var before = Periods.Previous((query.Edges[0], query.Edges[^1]), parameters.Period, zone);
             previousQuery = query with { Edges = [before.From, before.To] };

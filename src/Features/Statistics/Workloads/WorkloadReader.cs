@@ -25,7 +25,7 @@ sealed class WorkloadReader(NpgsqlDataSource database, MemberReader members, Nam
         query = query with
         {
             Split = query.UserId is null ? MetricsSplit.User : MetricsSplit.None,
-            HasSessions = false,
+            IncludesSessions = false,
         };
         var result = await ExecuteAsync(query, cancellationToken);
         var people = (
@@ -58,10 +58,10 @@ sealed class WorkloadReader(NpgsqlDataSource database, MemberReader members, Nam
     async Task<MetricsResult> ExecuteAsync(MetricsQuery query, CancellationToken cancellationToken)
     {
         await using var batch = database.CreateBatch();
-        batch.BatchCommands.Add(MetricsSql.Known(query));
-        batch.BatchCommands.Add(MetricsSql.Slots(query));
+        batch.BatchCommands.Add(MetricsSql.SelectIsKnown(query));
+        batch.BatchCommands.Add(MetricsSql.SelectSlots(query));
         var wholeWindow = query with { Edges = [query.Edges[0], query.Edges[^1]] };
-        foreach (var statement in TaskMetricsSql.Counts(wholeWindow))
+        foreach (var statement in TaskMetricsSql.CountStatements(wholeWindow))
             batch.BatchCommands.Add(statement);
         batch.BatchCommands.Add(Completions(wholeWindow));
         return await MetricsReader.ExecuteAsync(batch, query, cancellationToken);
@@ -73,7 +73,7 @@ sealed class WorkloadReader(NpgsqlDataSource database, MemberReader members, Nam
         var sql = new QuerySql(query);
         var rows = RollupSql.Within(sql, columns, query.Edges[0], query.Edges[^1]);
         var part = query.Split == MetricsSplit.User ? sql.Person("r.user_id") : "''";
-        return sql.InBatch(
+        return sql.BatchCommand(
             $"""
             SELECT {part} AS part, 0 AS bucket, coalesce(sum(r.completed), 0)::bigint AS completed,
                 coalesce(sum(r.timed_completions), 0)::bigint AS timed_completions,

@@ -15,7 +15,7 @@ sealed record ClientWait(string Action, TopicPartition Partition, long Progress)
     public string? Group { get; init; }
 
     /// <summary>The extra time that the operation may take before the client counts as stuck.</summary>
-    public TimeSpan Grace { get; init; }
+    public TimeSpan GracePeriod { get; init; }
 
     /// <summary>
     /// Describes a pending fetch. A consumer should get records if its position is below the last stable offset, and an

@@ -18,7 +18,7 @@ sealed partial class ClientWatchdog : PeriodicWorker, IUpkeep
 {
     readonly ConcurrentDictionary<Registration, StallCounter> _clients = new();
     readonly ClusterProbe _probe;
-    readonly Counter<long> _recreated;
+    readonly Counter<long> _recreatedCounter;
     readonly Registration _admin;
     long _adminSuccesses;
 
@@ -26,7 +26,7 @@ sealed partial class ClientWatchdog : PeriodicWorker, IUpkeep
         : base(clock, log)
     {
         _probe = probe;
-        _recreated = meters
+        _recreatedCounter = meters
             .Create(DependencyWatch.MeterName)
             .CreateCounter<long>(
                 "pipeline_kafka_clients_recreated",
@@ -64,11 +64,11 @@ sealed partial class ClientWatchdog : PeriodicWorker, IUpkeep
     internal async Task CheckAsync(CancellationToken cancellationToken)
     {
         // Publish 0, so that increase() in Prometheus detects the first increment.
-        _recreated.Add(0);
+        _recreatedCounter.Add(0);
         var waits = _clients.Keys.ToDictionary(c => c, c => c.GetWaits().ToList());
         var topics = waits.Values.SelectMany(all => all).Select(w => w.Partition.Topic);
-        var (available, missed) = await _probe.ReadAsync(topics, cancellationToken);
-        if (missed is [var first, ..])
+        var (available, missedByAdmin) = await _probe.ReadAsync(topics, cancellationToken);
+        if (missedByAdmin is [var first, ..])
             waits[_admin].Add(new ClientWait("read the offsets of all partitions", first, _adminSuccesses));
         else
             _adminSuccesses++;
@@ -93,7 +93,7 @@ sealed partial class ClientWatchdog : PeriodicWorker, IUpkeep
         if (!stalls.Record(waits, w => hasCoordinator && CanProgress(w)))
             return;
         LogStuck(Logger, client.Name, stalls.FailedAction);
-        _recreated.Add(1);
+        _recreatedCounter.Add(1);
         client.Recreate();
     }
 

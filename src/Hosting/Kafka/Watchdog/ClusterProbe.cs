@@ -23,21 +23,21 @@ sealed class ClusterProbe(SharedClient<IAdminClient> admin, AdminClientConfig co
         CancellationToken cancellationToken
     )
     {
-        var names = topics.Union(moreTopics).ToList();
+        var topicNames = topics.Union(moreTopics).ToList();
         var available = new Dictionary<TopicPartition, PartitionStatus>();
-        if (await TryReadAsync(admin, names, available).WaitAsync(cancellationToken))
+        if (await TryReadAsync(admin, topicNames, available).WaitAsync(cancellationToken))
             return (available, []);
         var reached = available.Keys.ToList();
-        var fresh = new SharedClient<IAdminClient>(CreateAdmin(config));
+        var newAdmin = new SharedClient<IAdminClient>(CreateAdmin(config));
         try
         {
-            await TryReadAsync(fresh, names, available).WaitAsync(cancellationToken);
+            await TryReadAsync(newAdmin, topicNames, available).WaitAsync(cancellationToken);
             return (available, [.. available.Keys.Except(reached)]);
         }
         finally
         {
             // Closing a connection to a broker that hangs takes seconds.
-            _ = Task.Run(fresh.Dispose, CancellationToken.None);
+            _ = Task.Run(newAdmin.Dispose, CancellationToken.None);
         }
     }
 
@@ -66,13 +66,13 @@ sealed class ClusterProbe(SharedClient<IAdminClient> admin, AdminClientConfig co
     /// <returns>Whether every partition that has a leader responded.</returns>
     static async Task<bool> TryReadAsync(
         SharedClient<IAdminClient> client,
-        List<string> names,
+        List<string> topicNames,
         Dictionary<TopicPartition, PartitionStatus> available
     )
     {
         try
         {
-            var leaders = await DedicatedThread.RunAsync(() => ReadLeaders(client, names));
+            var leaders = await DedicatedThread.RunAsync(() => ReadLeaders(client, topicNames));
             if (leaders.Count == 0)
                 return true;
             var offsets = await Task.WhenAll(
@@ -91,9 +91,9 @@ sealed class ClusterProbe(SharedClient<IAdminClient> admin, AdminClientConfig co
     }
 
     /// <summary>Returns the leaders that the broker reports, even if the client's cache ignores them.</summary>
-    static Dictionary<TopicPartition, int> ReadLeaders(SharedClient<IAdminClient> client, List<string> names) =>
+    static Dictionary<TopicPartition, int> ReadLeaders(SharedClient<IAdminClient> client, List<string> topicNames) =>
         (
-            from name in names
+            from name in topicNames
             from topic in client.Use(c => c.GetMetadata(name, Timeout)).Topics
             from partition in topic.Partitions
             where partition.Leader >= 0

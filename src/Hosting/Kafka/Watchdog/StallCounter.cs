@@ -21,7 +21,7 @@ sealed class StallCounter
 
     readonly Dictionary<string, (long Progress, int Checks)> _waits = [];
     int _recreations,
-        _goodChecks;
+        _checksWithoutStall;
 
     /// <summary>The action that the client was stuck on, or null once it has recovered.</summary>
     public string? FailedAction { get; private set; }
@@ -36,7 +36,7 @@ sealed class StallCounter
     /// <returns>Whether to recreate the client now.</returns>
     public bool Record(IEnumerable<ClientWait> waits, Func<ClientWait, bool> canProgress)
     {
-        _goodChecks++;
+        _checksWithoutStall++;
         foreach (var wait in waits)
         {
             if (!canProgress(wait))
@@ -47,16 +47,16 @@ sealed class StallCounter
             var checks = IsStalled(wait) ? _waits[wait.Action].Checks + 1 : 1;
             _waits[wait.Action] = (wait.Progress, checks);
             if (checks > 1)
-                _goodChecks = 0;
+                _checksWithoutStall = 0;
             // Double the limit after each recreation that didn't help, because the client may only be slow.
-            if (checks < (MaxChecks << Math.Min(_recreations, MaxDoublings)) + (wait.Grace / Interval))
+            if (checks < (MaxChecks << Math.Min(_recreations, MaxDoublings)) + (wait.GracePeriod / Interval))
                 continue;
             FailedAction = wait.Action;
             _recreations++;
             _waits.Clear();
             return true;
         }
-        if (_goodChecks >= RecoveryChecks)
+        if (_checksWithoutStall >= RecoveryChecks)
             (FailedAction, _recreations) = (null, 0);
         return false;
     }

@@ -36,7 +36,7 @@ sealed class DeclaredErasure(NpgsqlConnection session, string schema, IEnumerabl
                 counts[field] = counts.GetValueOrDefault(field) + erased;
             if (!CoversMentions(table, request))
                 continue;
-            var cleaned = string.Join(", ", table.Mentions.Select(column => $"{column.Name} = {column.Cleaned}"));
+            var cleaned = string.Join(", ", table.Mentions.Select(column => $"{column.Name} = {column.RedactedSql}"));
             var mentions = Mentions(table, await NotNewerAsync(table, cancellationToken));
             await session
                 .Command($"UPDATE {table.NameIn(schema)} SET {cleaned} WHERE {mentions}", MentionParametersOf(request))
@@ -80,7 +80,7 @@ sealed class DeclaredErasure(NpgsqlConnection session, string schema, IEnumerabl
 
     string Rows(TableDeclaration table, string covered)
     {
-        var namesUser = string.Join(" OR ", table.Users.Select(column => column.Matches.In($"{schema}.")));
+        var namesUser = string.Join(" OR ", table.Users.Select(column => column.MatchSql.In($"{schema}.")));
         return $"({table.TenantFilter}) AND ({namesUser}) AND {covered}";
     }
 
@@ -92,7 +92,7 @@ sealed class DeclaredErasure(NpgsqlConnection session, string schema, IEnumerabl
 
     static string Mentions(TableDeclaration table, string covered)
     {
-        var hasId = table.Mentions.Select(column => $"{column.Name} IS DISTINCT FROM {column.Cleaned}");
+        var hasId = table.Mentions.Select(column => $"{column.Name} IS DISTINCT FROM {column.RedactedSql}");
         return $"({table.TenantFilter}) AND ({string.Join(" OR ", hasId)}) AND {covered}";
     }
 

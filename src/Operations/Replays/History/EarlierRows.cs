@@ -138,7 +138,7 @@ sealed class EarlierRows(NpgsqlConnection session, DataCatalog catalog, string r
     {
         if (table.Replay?.SqlFor(table.NameIn(revision)) is not { } sql)
             return;
-        var columns = await ColumnsAsync(table.Name, table.Replay.Except, cancellationToken);
+        var columns = await ColumnsAsync(table.Name, table.Replay.ExcludedColumns, cancellationToken);
         await RunAsync(
             sql.Replace("{live}", table.NameIn(live), StringComparison.Ordinal)
                 .Replace("{columns}", columns, StringComparison.Ordinal)

@@ -42,8 +42,8 @@ sealed class KafkaJobRangeReader : IJobRangeReader
     readonly Dictionary<TopicPartition, FetchProgress> _fetches;
     readonly IDisposable? _watchdogRegistration;
     IConsumer<byte[], byte[]> _consumer;
-    int _unfinished;
-    long _received;
+    int _unfinishedRanges;
+    long _receivedCount;
     volatile bool _isWaiting,
         _isStuck;
 
@@ -56,9 +56,9 @@ sealed class KafkaJobRangeReader : IJobRangeReader
         _kafka = kafka;
         _positions = ranges.ToDictionary(r => new TopicPartition(r.Topic, r.Partition));
         _fetches = _positions.Keys.ToDictionary(p => p, _ => new FetchProgress());
-        _unfinished = ranges.Count(r => r.Next < r.End);
+        _unfinishedRanges = ranges.Count(r => r.Next < r.End);
         _consumer = Connect();
-        _watchdogRegistration = watchdog?.Watch(Name, GetWaits, () => _isStuck = true);
+        _watchdogRegistration = watchdog?.Watch(Name, GetPendingFetches, () => _isStuck = true);
     }
 
     /// <summary>The partitions' histories, which supply the generation for offset-based job ids.</summary>
@@ -68,7 +68,7 @@ sealed class KafkaJobRangeReader : IJobRangeReader
 
     public async Task<JobReplayRecord?> ReadAsync(CancellationToken cancellationToken)
     {
-        while (_unfinished > 0)
+        while (_unfinishedRanges > 0)
         {
             var record = await Task.Run(() => Consume(cancellationToken), cancellationToken);
             var range = _positions[record.TopicPartition];
@@ -80,7 +80,7 @@ sealed class KafkaJobRangeReader : IJobRangeReader
             _positions[record.TopicPartition] = range with { Next = next };
             if (next == range.End)
             {
-                _unfinished--;
+                _unfinishedRanges--;
                 _fetches[record.TopicPartition].Stop();
                 _consumer.Pause([record.TopicPartition]);
             }
@@ -121,7 +121,7 @@ sealed class KafkaJobRangeReader : IJobRangeReader
             if (_consumer.Consume(PollTimeout) is not { } record)
                 continue;
             _fetches[record.TopicPartition].Receive(record);
-            _received++;
+            _receivedCount++;
             _isWaiting = false;
             return record;
         }
@@ -131,12 +131,12 @@ sealed class KafkaJobRangeReader : IJobRangeReader
     /// Lists pending fetches for the watchdog. Jobs run one at a time, so any record counts as progress for all
     /// partitions.
     /// </summary>
-    IEnumerable<ClientWait> GetWaits() =>
+    IEnumerable<ClientWait> GetPendingFetches() =>
         _isWaiting
             ? _fetches
-                .Select(f => f.Value.GetWait(f.Key))
+                .Select(f => f.Value.GetPendingFetch(f.Key))
                 .OfType<ClientWait>()
-                .Select(w => w with { Progress = _received })
+                .Select(w => w with { Progress = _receivedCount })
             : [];
 
     JobReplayRecord Parse(ConsumeResult<byte[], byte[]> record, JobReplayRange position)
@@ -148,7 +148,7 @@ sealed class KafkaJobRangeReader : IJobRangeReader
         var parsed =
             _kafka.Requests.FirstOrDefault(t => t.Name == position.Topic) is { } topic
             && JobRecord.TryGetTenant(topic, record.Message.Headers, out var tenant)
-                ? JobRecord.Read(FailedRecord.FromKafka(record, partition, tenant, JobRecord.Pending, timestamp))
+                ? JobRecord.Read(FailedRecord.FromKafka(record, partition, tenant, JobRecord.PendingCause, timestamp))
                 : null;
         return new JobReplayRecord(position, timestamp, record.Message.Value, parsed?.Job, parsed?.Request);
     }

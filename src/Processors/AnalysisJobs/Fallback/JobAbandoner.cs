@@ -13,7 +13,7 @@ sealed class JobAbandoner(
     TimeProvider clock
 )
 {
-    readonly Action<RequestPoint>? _failpoint = failpoints.Of<RequestPoint>();
+    readonly Action<JobFailpoint>? _failpoint = failpoints.Of<JobFailpoint>();
 
     public async Task AbandonAsync(
         IReadOnlyList<(JobRecord Request, FailureCause Cause)> failed,
@@ -30,7 +30,7 @@ sealed class JobAbandoner(
             claims.Owner,
             cancellationToken
         );
-        _failpoint?.Invoke(RequestPoint.FailuresStored);
+        _failpoint?.Invoke(JobFailpoint.FailuresStored);
         // 2. Produce the errors. After a crash here, they are produced again, and a job's first result wins.
         await results.ProduceAsync(
             [
@@ -44,7 +44,7 @@ sealed class JobAbandoner(
             ],
             cancellationToken
         );
-        _failpoint?.Invoke(RequestPoint.FailuresAnswered);
+        _failpoint?.Invoke(JobFailpoint.FailuresAnswered);
         // 3. The caller advances its offset.
     }
 

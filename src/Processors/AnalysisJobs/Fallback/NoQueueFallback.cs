@@ -72,7 +72,7 @@ sealed class NoQueueFallback(
                         // 1. Record that the job runs in isolation, so that it isn't tried again after a second crash.
                         if (await claims.ClaimAsync(request, takeOver: true, cancellationToken) != Claim.Acquired)
                             continue;
-                        failpoints.Of<RequestPoint>()?.Invoke(RequestPoint.SuspectClaimed);
+                        failpoints.Of<JobFailpoint>()?.Invoke(JobFailpoint.SuspectClaimed);
                         // 2. Run it, or abandon it if it is known to crash processes.
                         await (
                             wasIsolated

@@ -32,13 +32,13 @@ static class FailureMessage
     /// <summary>RabbitMQ's default <c>frame_max</c>, and the largest frame size that this format uses.</summary>
     public const int DefaultFrameBytes = 128 * 1024;
 
-    const int MaxMessageLength = 2000;
+    const int MaxErrorLength = 2000;
 
     /// <summary>
     /// The length limits for the AMQP message id and for string headers other than the error text. They keep the
     /// headers within one frame. Pipeline's own records never reach these limits.
     /// </summary>
-    const int MaxIdentityBytes = 255,
+    const int MaxMessageIdBytes = 255,
         MaxTextLength = 1024;
     const string Prefix = "pipeline-";
 
@@ -76,7 +76,7 @@ static class FailureMessage
             [Prefix + "stage"] = record.Cause.Stage,
             [Prefix + "kind"] = record.Cause.Kind,
             [Prefix + "reason"] = new EventFault(record.Cause.Reason).Code,
-            [Prefix + "message"] = Truncate(record.Cause.Message, frameBytes / 8, MaxMessageLength),
+            [Prefix + "message"] = Truncate(record.Cause.Message, frameBytes / 8, MaxErrorLength),
             [Prefix + "fingerprint"] = Truncate(record.Fingerprint, frameBytes / 32),
             [Prefix + "failed-first"] = ToUnixMicroseconds(record.FirstFailedAt),
             [Prefix + "failed-last"] = ToUnixMicroseconds(record.LastFailedAt),
@@ -199,7 +199,7 @@ static class FailureMessage
     {
         string?[] texts = [record.Source.Topic, record.Tenant, record.Algorithm, record.AlgorithmVersion];
         return
-            Encoding.UTF8.GetByteCount(record.Identity) <= MaxIdentityBytes
+            Encoding.UTF8.GetByteCount(record.Identity) <= MaxMessageIdBytes
             && texts.All(t => t is null or { Length: <= MaxTextLength })
             && record is { Attempt: >= 0 and < int.MaxValue, Offset: >= 0, Source.Partition: >= 0 }
             ? record

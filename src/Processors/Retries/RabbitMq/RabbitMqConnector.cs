@@ -6,7 +6,7 @@ namespace Pipeline.Processors.Retries.RabbitMq;
 /// <summary>Opens RabbitMQ connections, and closes them without waiting for an unresponsive server.</summary>
 sealed class RabbitMqConnector(RabbitMqOptions options, TimeProvider clock)
 {
-    static readonly TimeSpan Heartbeat = TimeSpan.FromSeconds(10),
+    static readonly TimeSpan HeartbeatInterval = TimeSpan.FromSeconds(10),
         AbortTimeout = TimeSpan.FromSeconds(5);
 
     public RabbitMqOptions Options => options;
@@ -44,11 +44,11 @@ sealed class RabbitMqConnector(RabbitMqOptions options, TimeProvider clock)
             // publisher confirms were lost.
             AutomaticRecoveryEnabled = false,
             TopologyRecoveryEnabled = false,
-            RequestedHeartbeat = Heartbeat,
+            RequestedHeartbeat = HeartbeatInterval,
             RequestedConnectionTimeout = options.PublishTimeout,
             ContinuationTimeout = options.PublishTimeout,
         };
-        factory.Ssl.CertificateValidationCallback = options.CertificateCheck();
+        factory.Ssl.CertificateValidationCallback = options.CreateCertificateValidator();
         return await factory.CreateConnectionAsync(CancellationToken.None);
     }
 

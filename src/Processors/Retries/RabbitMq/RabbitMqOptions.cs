@@ -92,7 +92,7 @@ public sealed class RabbitMqOptions : IValidatableObject
     /// Returns a callback that validates the server's certificate against <see cref="CaFile"/>, or null to use the
     /// system's trust store. Each call rereads the file.
     /// </summary>
-    public RemoteCertificateValidationCallback? CertificateCheck() =>
+    public RemoteCertificateValidationCallback? CreateCertificateValidator() =>
         CaFile.Length > 0 ? Authorities.Read(CaFile, CaSetting).Check : null;
 
     /// <summary>Validates the URI, including the client's own rules, such as at most one path segment.</summary>

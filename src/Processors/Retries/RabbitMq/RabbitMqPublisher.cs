@@ -6,7 +6,7 @@ using RabbitMQ.Client.Exceptions;
 namespace Pipeline.Processors.Retries.RabbitMq;
 
 /// <summary>The failpoints between sending messages to RabbitMQ and returning to the caller.</summary>
-public enum HandOverPoint
+public enum PublishFailpoint
 {
     BeforeConfirm,
     AfterConfirm,
@@ -33,7 +33,7 @@ sealed class RabbitMqPublisher(
     Failpoints failpoints
 ) : IAsyncDisposable
 {
-    readonly Action<HandOverPoint>? _failpoint = failpoints.Of<HandOverPoint>();
+    readonly Action<PublishFailpoint>? _failpoint = failpoints.Of<PublishFailpoint>();
 
     /// <summary>
     /// Enables publisher confirms without the client's rate limiter, which would only slow publishing down. Callers
@@ -88,11 +88,11 @@ sealed class RabbitMqPublisher(
         var session = await GetSessionAsync(cancellationToken);
         var confirms = messages.Select(m => PublishAsync(session, m)).ToList();
         var allConfirms = Task.WhenAll(confirms);
-        _failpoint?.Invoke(HandOverPoint.BeforeConfirm);
+        _failpoint?.Invoke(PublishFailpoint.BeforeConfirm);
         try
         {
             await allConfirms.WaitAsync(connector.Timeout, connector.Clock, cancellationToken);
-            _failpoint?.Invoke(HandOverPoint.AfterConfirm);
+            _failpoint?.Invoke(PublishFailpoint.AfterConfirm);
             metrics.RecordPublished(messages.Count);
             _lastTimeout = null;
         }

@@ -195,7 +195,7 @@ sealed class RabbitMqReceiver(
     {
         var options = connector.Options;
         var uri = new Uri(options.Uri);
-        var user = uri.UserInfo.Split(':', 2);
+        var credentials = uri.UserInfo.Split(':', 2);
         var virtualHost = uri.AbsolutePath.Length > 1 ? Uri.UnescapeDataString(uri.AbsolutePath[1..]) : "/";
         bus.Host(
             uri.Host,
@@ -208,8 +208,8 @@ sealed class RabbitMqReceiver(
             $"pipeline-processors {subscription.Name}",
             host =>
             {
-                host.Username(Uri.UnescapeDataString(user[0]));
-                host.Password(user.Length > 1 ? Uri.UnescapeDataString(user[1]) : "");
+                host.Username(Uri.UnescapeDataString(credentials[0]));
+                host.Password(credentials.Length > 1 ? Uri.UnescapeDataString(credentials[1]) : "");
                 host.Heartbeat(TimeSpan.FromSeconds(10));
                 host.RequestedConnectionTimeout(options.PublishTimeout);
                 host.ContinuationTimeout(options.PublishTimeout);
@@ -220,7 +220,7 @@ sealed class RabbitMqReceiver(
                         // By default, MassTransit uses TLS 1.0 and accepts certificates from any issuer.
                         ssl.Protocol = SslProtocols.None;
                         ssl.EnforcePolicyErrors(SslPolicyErrors.RemoteCertificateChainErrors);
-                        ssl.CertificateValidationCallback = options.CertificateCheck();
+                        ssl.CertificateValidationCallback = options.CreateCertificateValidator();
                     });
             }
         );

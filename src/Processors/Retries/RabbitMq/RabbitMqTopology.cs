@@ -11,12 +11,12 @@ namespace Pipeline.Processors.Retries.RabbitMq;
 sealed class RabbitMqTopology(
     RabbitMqOptions options,
     IEnumerable<RetryQueueRegistration> consumers,
-    IEnumerable<JobQueue> jobs
+    IEnumerable<JobQueue> jobQueues
 )
 {
     readonly TaskCompletionSource _declared = new(TaskCreationOptions.RunContinuationsAsynchronously);
     readonly IReadOnlyList<string> _consumers = [.. consumers.Select(c => c.Consumer)];
-    readonly IReadOnlyList<JobQueue> _jobs = [.. jobs];
+    readonly IReadOnlyList<JobQueue> _jobQueues = [.. jobQueues];
 
     /// <summary>
     /// Effectively disables the delivery limit, which RabbitMQ 4 sets by default and which would drop messages from the
@@ -76,9 +76,9 @@ sealed class RabbitMqTopology(
                 cancellationToken: cancellationToken
             );
         }
-        if (_jobs.Count > 0)
+        if (_jobQueues.Count > 0)
             await DeclareExchangeAsync(channel, Names.JobsExchange, ExchangeType.Direct, null, cancellationToken);
-        foreach (var (queue, consumer) in _jobs)
+        foreach (var (queue, consumer) in _jobQueues)
         {
             // Job queues have no delivery limit, because a crash also raises the delivery count of prefetched jobs that
             // haven't started. Crashes are tracked in the job's PostgreSQL row instead.
@@ -118,7 +118,7 @@ sealed class RabbitMqTopology(
                 [
                     Names.DeadLetters,
                     .. _consumers.SelectMany(c => new[] { Names.WorkQueue(c), Names.IsolationQueue(c) }),
-                    .. _jobs.Select(j => Names.JobQueue(j.Name)),
+                    .. _jobQueues.Select(j => Names.JobQueue(j.Name)),
                     .. options.Delays.Distinct().Select(Names.RetryQueue),
                 ]
         )

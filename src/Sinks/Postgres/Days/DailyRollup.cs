@@ -135,13 +135,13 @@ sealed class DailyRollup(
     async Task<DateTime?> CloseAsync(DateTime now, CancellationToken cancellationToken)
     {
         var state = await session.Command(ReadState, now).SingleAsync<State>(cancellationToken);
-        var (closedBefore, finished) = (state.NotedBefore, (state.Now - GracePeriod).Date);
+        var (closedBefore, finishedBefore) = (state.NotedBefore, (state.Now - GracePeriod).Date);
         // Days that were closed before a crash are queued first.
         if (state.AddedUpBefore == closedBefore)
         {
-            if (closedBefore >= finished || !await TryCloseAsync(finished, cancellationToken))
+            if (closedBefore >= finishedBefore || !await TryCloseAsync(finishedBefore, cancellationToken))
                 return null;
-            closedBefore = finished;
+            closedBefore = finishedBefore;
         }
         for (PersonKey? last = new("", "", ""); last is { } after; )
             last = await BackgroundTransaction.RunAsync(

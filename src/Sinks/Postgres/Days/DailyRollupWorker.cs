@@ -12,7 +12,7 @@ sealed partial class DailyRollupWorker(
     TimeSpan interval,
     [FromKeyedServices(DailyRollupWorker.SessionsKey)] WorkSessions sessions,
     ReadReplayRevisions readReplays,
-    LiveLoad live,
+    LiveLoad liveLoad,
     Failpoints failpoints,
     TimeProvider clock,
     ILogger<DailyRollupWorker> log
@@ -40,7 +40,7 @@ sealed partial class DailyRollupWorker(
 
     protected override async Task RunOnceAsync(CancellationToken cancellationToken)
     {
-        await live.YieldToBacklogAsync((_lastPassDuration * PauseFactor) - Interval, cancellationToken);
+        await liveLoad.YieldToBacklogAsync((_lastPassDuration * PauseFactor) - Interval, cancellationToken);
         var started = Clock.GetTimestamp();
         await using var session = await DailyRollup.TryOpenSessionAsync(sessions, cancellationToken);
         if (session is null)

@@ -27,11 +27,11 @@ interface IEventSession : IAsyncDisposable
     /// process then crashes, the next owner knows which record to suspect.
     /// </summary>
     /// <exception cref="FencedException">The partition has another owner.</exception>
-    Task MarkTryingAsync(Fence fence, long offset, CancellationToken cancellationToken);
+    Task MarkRecordAttemptAsync(Fence fence, long offset, CancellationToken cancellationToken);
 
     /// <summary>Commits a marker that the records before an offset are about to be processed together.</summary>
     /// <inheritdoc cref="CrashMarks.MarkRangeAsync"/>
-    Task MarkTryingBeforeAsync(Fence fence, long endOffset, int tries, CancellationToken cancellationToken);
+    Task MarkRangeAttemptAsync(Fence fence, long endOffset, int tries, CancellationToken cancellationToken);
 
     /// <summary>
     /// Creates any missing weekly partitions of table <c>events</c> for these Kafka timestamps (Unix microseconds).

@@ -33,13 +33,13 @@ sealed class EventWriter(IEventStore store) : IAsyncDisposable
         return _fence = await _session.AcquireAsync(partition, extent, cancellationToken);
     }
 
-    /// <inheritdoc cref="IEventSession.MarkTryingAsync"/>
-    public Task MarkTryingAsync(long offset, CancellationToken cancellationToken) =>
-        _session!.MarkTryingAsync(CurrentFence, offset, cancellationToken);
+    /// <inheritdoc cref="IEventSession.MarkRecordAttemptAsync"/>
+    public Task MarkRecordAttemptAsync(long offset, CancellationToken cancellationToken) =>
+        _session!.MarkRecordAttemptAsync(CurrentFence, offset, cancellationToken);
 
-    /// <inheritdoc cref="IEventSession.MarkTryingBeforeAsync"/>
-    public Task MarkTryingBeforeAsync(long endOffset, int tries, CancellationToken cancellationToken) =>
-        _session!.MarkTryingBeforeAsync(CurrentFence, endOffset, tries, cancellationToken);
+    /// <inheritdoc cref="IEventSession.MarkRangeAttemptAsync"/>
+    public Task MarkRangeAttemptAsync(long endOffset, int tries, CancellationToken cancellationToken) =>
+        _session!.MarkRangeAttemptAsync(CurrentFence, endOffset, tries, cancellationToken);
 
     /// <summary>
     /// Stores the batch exactly once. If this method throws, nothing was stored, unless the connection was lost during

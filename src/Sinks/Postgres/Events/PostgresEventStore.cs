@@ -92,10 +92,10 @@ sealed class PostgresEventStore(
             CancellationToken cancellationToken
         ) => ownership.AcquireAsync(connection, partition, extent, cancellationToken);
 
-        public Task MarkTryingAsync(Fence fence, long offset, CancellationToken cancellationToken) =>
+        public Task MarkRecordAttemptAsync(Fence fence, long offset, CancellationToken cancellationToken) =>
             FenceIfRevisionDroppedAsync(CrashMarks.MarkRecordAsync(connection, fence, offset, cancellationToken));
 
-        public Task MarkTryingBeforeAsync(
+        public Task MarkRangeAttemptAsync(
             Fence fence,
             long endOffset,
             int tries,

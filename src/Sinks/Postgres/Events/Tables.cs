@@ -46,7 +46,7 @@ static partial class SinkTables
             Users = ["user_id"],
             Erasure = ErasureRule.InCode("Recomputed"),
             // Column "since" marks the rows that a partition's owner may update, so it isn't copied.
-            Replay = ReplayRule.CopyBefore("bucket") with { Except = ["since"] },
+            Replay = ReplayRule.CopyBefore("bucket") with { ExcludedColumns = ["since"] },
         };
 
     static TableDeclaration Members =>

@@ -17,7 +17,7 @@ sealed record WorkQueue<T>(
 )
 {
     /// <summary>Each group takes an entry in PostgreSQL's lock table, which has a fixed size.</summary>
-    const int MaxOwnersPerPage = 32;
+    const int MaxGroupsPerPage = 32;
 
     public string[] ValueColumns { get; init; } = [];
 
@@ -90,20 +90,20 @@ sealed record WorkQueue<T>(
     /// <summary>A locked row stays in the queue, because its writer is about to commit another change.</summary>
     string PageSql(string[] afterColumns)
     {
-        var (key, owner) = (string.Join(", ", KeyColumns), $"{KeyColumns[0]}, {KeyColumns[1]}");
+        var (key, groupColumns) = (string.Join(", ", KeyColumns), $"{KeyColumns[0]}, {KeyColumns[1]}");
         var columns = string.Join(", ", [.. KeyColumns, .. ValueColumns]);
         var parameters = string.Join(", ", afterColumns.Select((_, i) => $"${i + 1}"));
         var after = afterColumns is [] ? "true" : $"({string.Join(", ", afterColumns)}) > ({parameters})";
-        var work = $"'{ClaimName}', {owner}";
-        var claim = WaitsForClaims ? BackgroundTransaction.Claim(work) : BackgroundTransaction.TryClaim(work);
+        var workKey = $"'{ClaimName}', {groupColumns}";
+        var claim = WaitsForClaims ? BackgroundTransaction.Claim(workKey) : BackgroundTransaction.TryClaim(workKey);
         return $"""
             WITH next AS MATERIALIZED (
                 SELECT ctid AS row_id, {columns} FROM {Table} WHERE {after} AND {Filter}
                 ORDER BY {key} FETCH FIRST {PageRows} ROWS WITH TIES),
             page AS MATERIALIZED (
                 SELECT *, {claim} AS is_claimed
-                FROM (SELECT *, dense_rank() OVER (ORDER BY {owner}) AS owners FROM next) AS ranked
-                WHERE owners <= {MaxOwnersPerPage}),
+                FROM (SELECT *, dense_rank() OVER (ORDER BY {groupColumns}) AS owners FROM next) AS ranked
+                WHERE owners <= {MaxGroupsPerPage}),
             deleted AS (
                 DELETE FROM {Table} WHERE ctid = ANY (ARRAY(
                     SELECT ctid FROM {Table} WHERE ctid = ANY (ARRAY(SELECT row_id FROM page WHERE is_claimed))

@@ -16,7 +16,7 @@ sealed class SchemaUpdate(
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         if (requirements.NeedsSessionState)
-            await ServerCheck.AssertSessionsAsync(database, cancellationToken);
+            await ServerCheck.AssertStableSessionsAsync(database, cancellationToken);
         if (!options.MigrateAtStart)
             return;
         var applied = await new Migrations(database, log.MigrationBlocked).ApplyAsync(cancellationToken);

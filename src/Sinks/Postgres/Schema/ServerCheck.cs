@@ -29,7 +29,7 @@ static class ServerCheck
     /// <exception cref="InvalidOperationException">
     /// A connection doesn't keep its session, or the server is too old.
     /// </exception>
-    public static async Task AssertSessionsAsync(NpgsqlDataSource database, CancellationToken cancellationToken)
+    public static async Task AssertStableSessionsAsync(NpgsqlDataSource database, CancellationToken cancellationToken)
     {
         await using var first = await database.OpenConnectionAsync(cancellationToken);
         AssertVersion(first.PostgreSqlVersion);

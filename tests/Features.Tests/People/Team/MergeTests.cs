@@ -128,7 +128,7 @@ public sealed class MergeTests(TeamHost host)
         var query = new MetricsQuery("hidden", "ada", null) { UserPseudonym = ada };
         Assert.Equivalent(
             new[] { "ada", ada, "old" },
-            query.With(PersonMap.Empty.WithMerge(ada, "old")).UserIds,
+            query.WithMerges(PersonMap.Empty.WithMerge(ada, "old")).UserIds,
             strict: true
         );
 

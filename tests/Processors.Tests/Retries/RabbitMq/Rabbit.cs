@@ -51,14 +51,14 @@ sealed class Rabbit : IAsyncDisposable
         return new Rabbit(options, connection, consumers);
     }
 
-    public RabbitMqPublisher Publisher(RabbitMqConnector? connector = null, Action<HandOverPoint>? armed = null)
+    public RabbitMqPublisher Publisher(RabbitMqConnector? connector = null, Action<PublishFailpoint>? armed = null)
     {
         var publisher = new RabbitMqPublisher(
             connector ?? Connector,
             Topology,
             TestBreaker.New(Dependencies.RabbitMq),
             Metrics,
-            new PassedPoints<HandOverPoint>(armed)
+            new PassedPoints<PublishFailpoint>(armed)
         );
         _publishers.Add(publisher);
         return publisher;

@@ -14,7 +14,7 @@ public sealed class ServerCheckTests
     public async Task A_direct_connection_passes_the_session_check()
     {
         await using var store = await Store.EmptyAsync();
-        await ServerCheck.AssertSessionsAsync(store.Pool, Stop);
+        await ServerCheck.AssertStableSessionsAsync(store.Pool, Stop);
     }
 
     [Fact]
@@ -23,7 +23,7 @@ public sealed class ServerCheckTests
         await using var server = await OwnPostgres.StartAsync();
         await using var pooler = await OwnPgBouncer.StartAsync(server, "session");
         await using var store = await Store.MigratedAsync(pooler.Uri());
-        await ServerCheck.AssertSessionsAsync(store.Pool, Stop);
+        await ServerCheck.AssertStableSessionsAsync(store.Pool, Stop);
         var writer = await store.OwnerAsync();
         for (var i = 0; i < 3; i++)
             await writer.WriteAsync(Batch(i, i + 1, Row(i, objectId: "o")), Stop);
@@ -38,7 +38,7 @@ public sealed class ServerCheckTests
         var settings = new PostgresOptions { ConnectionString = pooler.Uri() }.Build("app");
         (settings.MaxPoolSize, settings.Timeout) = (2, 10);
         await using var database = NpgsqlDataSource.Create(settings);
-        await ServerCheck.AssertSessionsAsync(database, Stop);
+        await ServerCheck.AssertStableSessionsAsync(database, Stop);
     }
 
     [Fact]
@@ -50,7 +50,7 @@ public sealed class ServerCheckTests
             new PostgresOptions { ConnectionString = pooler.Uri() }.Build("app")
         );
         var error = await Assert.ThrowsAsync<InvalidOperationException>(() =>
-            ServerCheck.AssertSessionsAsync(database, Stop)
+            ServerCheck.AssertStableSessionsAsync(database, Stop)
         );
         Assert.Contains("pool_mode = session", error.Message, StringComparison.Ordinal);
         Assert.Equal(StoreFault.Fatal, PostgresFaults.Classify(error));
@@ -93,7 +93,10 @@ public sealed class ServerCheckTests
         );
         foreach (
             var check in (Func<Task>[])
-                [() => new Migrations(database).ApplyAsync(Stop), () => ServerCheck.AssertSessionsAsync(database, Stop)]
+                [
+                    () => new Migrations(database).ApplyAsync(Stop),
+                    () => ServerCheck.AssertStableSessionsAsync(database, Stop),
+                ]
         )
         {
             var error = await Assert.ThrowsAsync<InvalidOperationException>(check);

@@ -25,7 +25,7 @@ public sealed class ScheduledPointTests
             "default",
             "arima",
             DueTimes.Parse("* * * * *"),
-            new ScheduleInput(metric, bucket, TimeSpan.FromDays(2), ScheduleEach.Project, null, null, 1, 1),
+            new ScheduleInput(metric, bucket, TimeSpan.FromDays(2), ScheduleFanOut.Project, null, null, 1, 1),
             new SchedulePoints(["scores"], ["forecast", "low"])
         );
         var lines = new LineProtocol();

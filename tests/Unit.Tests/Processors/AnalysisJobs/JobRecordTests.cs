@@ -21,7 +21,7 @@ public sealed class JobRecordTests
                 Key = key,
                 Value = value is null ? null : Encoding.UTF8.GetBytes(value),
                 AppendedAt = DateTimeOffset.UnixEpoch,
-                Cause = JobRecord.Pending,
+                Cause = JobRecord.PendingCause,
                 FirstFailedAt = DateTimeOffset.UnixEpoch,
                 LastFailedAt = DateTimeOffset.UnixEpoch,
                 Attempt = 0,

@@ -24,7 +24,7 @@ public sealed class BreakerTests
 
     static CancellationToken Stop => TestContext.Current.CancellationToken;
 
-    Breaker New() => TestBreaker.New(Dependencies.Influx, Options, FailureClassifier.CountsForBreaker, _clock);
+    Breaker New() => TestBreaker.New(Dependencies.Influx, Options, FailureClassifier.IsDependencyFailure, _clock);
 
     static Task Fail(Breaker breaker, Exception? e = null) =>
         Assert.ThrowsAnyAsync<Exception>(() =>

@@ -60,7 +60,7 @@ public sealed class FailureClassifierTests
             [typeof(InvalidOperationException)],
             Cases
                 .Select(c => c.Data.Item1)
-                .Where(e => !FailureClassifier.Classify(e).Classified)
+                .Where(e => !FailureClassifier.Classify(e).IsRecognized)
                 .Select(e => e.GetType())
         );
 }

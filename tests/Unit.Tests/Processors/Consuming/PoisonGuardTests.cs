@@ -27,7 +27,7 @@ public sealed class PoisonGuardTests
     /// <summary>How the next 300 records are read: equal pieces in a row as <c>times x records way</c>.</summary>
     static string Pieces(PoisonGuard guard, long from)
     {
-        var pieces = new List<(int Count, Reading Reading)>();
+        var pieces = new List<(int Count, ParseMode Reading)>();
         for (
             var rest = new RecordBatch(
                 [.. Enumerable.Range(0, 300).Select(i => Records.Record(from + i))],
@@ -94,7 +94,7 @@ public sealed class PoisonGuardTests
     {
         var guard = Guard(Fence(40, 6, 42, before: 50));
         Assert.Equal(
-            (Reading.Alone, Reading.Never, Reading.Alone),
+            (ParseMode.Alone, ParseMode.Never, ParseMode.Alone),
             (guard.GetMode(41), guard.GetMode(42), guard.GetMode(43))
         );
     }
@@ -131,7 +131,7 @@ public sealed class PoisonGuardTests
         var guard = Guard(Fence(40, 3, before: 50));
         guard.Advance(5);
         guard.OnAcquired(Fence(45, before: 50), LogEnd);
-        Assert.Equal((Reading.Alone, Reading.Marked), (guard.GetMode(49), guard.GetMode(50)));
+        Assert.Equal((ParseMode.Alone, ParseMode.Marked), (guard.GetMode(49), guard.GetMode(50)));
     }
 
     [Fact]
@@ -139,13 +139,13 @@ public sealed class PoisonGuardTests
     {
         var guard = Guard(Fence(1_000_000, 3, before: 1_000_100));
         guard.OnAcquired(Fence(0, log: 2), LogEnd);
-        Assert.Equal((Reading.Together, false), (guard.GetMode(0), guard.IsSearching(0)));
+        Assert.Equal((ParseMode.Together, false), (guard.GetMode(0), guard.IsSearching(0)));
     }
 
     [Fact]
     public void What_came_into_the_log_later_was_in_no_batch_that_a_process_died_of()
     {
         var guard = Guard(Fence(40, 1), end: 50);
-        Assert.Equal((Reading.Marked, Reading.Together), (guard.GetMode(49), guard.GetMode(50)));
+        Assert.Equal((ParseMode.Marked, ParseMode.Together), (guard.GetMode(49), guard.GetMode(50)));
     }
 }

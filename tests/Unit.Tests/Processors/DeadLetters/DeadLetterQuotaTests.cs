@@ -9,7 +9,7 @@ public sealed class DeadLetterQuotaTests
     readonly ManualClock _clock = new(Start);
 
     [Fact]
-    public void A_tenant_that_nobody_counted_floods_nothing() => Assert.Empty(Quota().Flooding());
+    public void A_tenant_that_nobody_counted_floods_nothing() => Assert.Empty(Quota().GetFloods());
 
     [Theory]
     [InlineData(1998, 999, false)]
@@ -20,45 +20,45 @@ public sealed class DeadLetterQuotaTests
     public void It_takes_both_the_number_and_the_share(long records, long deadLetters, bool floods)
     {
         var quota = Quota();
-        quota.Count("t", records, deadLetters);
-        Assert.Equal(floods, quota.Flooding().Count == 1);
+        quota.RecordBatch("t", records, deadLetters);
+        Assert.Equal(floods, quota.GetFloods().Count == 1);
     }
 
     [Fact]
     public void A_flood_is_told_with_its_figures_and_until_one_window_after_it_was_last_seen()
     {
         var quota = Quota();
-        quota.Count("t", 700, 700);
+        quota.RecordBatch("t", 700, 700);
         _clock.Advance(TimeSpan.FromSeconds(10));
-        quota.Count("t", 500, 300);
-        Assert.Equal([new Flood("t", 1000, 1200, Start.AddSeconds(70))], quota.Flooding());
+        quota.RecordBatch("t", 500, 300);
+        Assert.Equal([new Flood("t", 1000, 1200, Start.AddSeconds(70))], quota.GetFloods());
         _clock.Advance(TimeSpan.FromSeconds(20));
-        Assert.Equal([new Flood("t", 1000, 1200, Start.AddSeconds(70))], quota.Flooding());
-        quota.Count("t", 1, 1);
-        Assert.Equal([new Flood("t", 1001, 1201, Start.AddSeconds(90))], quota.Flooding());
+        Assert.Equal([new Flood("t", 1000, 1200, Start.AddSeconds(70))], quota.GetFloods());
+        quota.RecordBatch("t", 1, 1);
+        Assert.Equal([new Flood("t", 1001, 1201, Start.AddSeconds(90))], quota.GetFloods());
     }
 
     [Fact]
     public void It_ends_by_itself()
     {
         var quota = Quota();
-        quota.Count("t", 1000, 1000);
+        quota.RecordBatch("t", 1000, 1000);
         _clock.Advance(TimeSpan.FromSeconds(60) - TimeSpan.FromTicks(1));
-        Assert.Single(quota.Flooding());
+        Assert.Single(quota.GetFloods());
         _clock.Advance(TimeSpan.FromTicks(1));
-        Assert.Empty(quota.Flooding());
-        quota.Count("t", 1, 1);
-        Assert.Empty(quota.Flooding());
+        Assert.Empty(quota.GetFloods());
+        quota.RecordBatch("t", 1, 1);
+        Assert.Empty(quota.GetFloods());
     }
 
     [Fact]
     public void Good_records_do_not_draw_it_out()
     {
         var quota = Quota();
-        quota.Count("t", 5000, 5000);
+        quota.RecordBatch("t", 5000, 5000);
         _clock.Advance(TimeSpan.FromSeconds(30));
-        quota.Count("t", 100, 0);
-        Assert.Equal(Start.AddSeconds(60), Assert.Single(quota.Flooding()).Until);
+        quota.RecordBatch("t", 100, 0);
+        Assert.Equal(Start.AddSeconds(60), Assert.Single(quota.GetFloods()).Until);
     }
 
     [Fact]
@@ -67,8 +67,8 @@ public sealed class DeadLetterQuotaTests
         var quota = Quota();
         for (var i = 0; i < 1000; i++)
         {
-            quota.Count("t", 80, 80);
-            Assert.Empty(quota.Flooding());
+            quota.RecordBatch("t", 80, 80);
+            Assert.Empty(quota.GetFloods());
             _clock.Advance(TimeSpan.FromSeconds(5));
         }
     }
@@ -77,12 +77,12 @@ public sealed class DeadLetterQuotaTests
     public void Tenants_do_not_answer_for_each_other()
     {
         var quota = Quota();
-        quota.Count("b", 2000, 2000);
-        quota.Count("a", 5000, 1000);
-        quota.Count("B", 1500, 1500);
-        Assert.Equal(["B", "b"], quota.Flooding().Select(f => f.Tenant).Order(StringComparer.Ordinal));
+        quota.RecordBatch("b", 2000, 2000);
+        quota.RecordBatch("a", 5000, 1000);
+        quota.RecordBatch("B", 1500, 1500);
+        Assert.Equal(["B", "b"], quota.GetFloods().Select(f => f.Tenant).Order(StringComparer.Ordinal));
         // The good records of one would have made the other's share small.
-        Assert.Equal([2000, 1500], quota.Flooding().Select(f => f.DeadLetters).OrderDescending());
+        Assert.Equal([2000, 1500], quota.GetFloods().Select(f => f.DeadLetters).OrderDescending());
     }
 
     [Fact]
@@ -91,13 +91,13 @@ public sealed class DeadLetterQuotaTests
         var quota = Quota(new DeadLetterQuotaOptions { TenantsMax = 3 });
         foreach (var (tenant, deadLetters) in ((string, long)[])[("flood", 1000), ("silent", 999), ("loud", 999)])
         {
-            quota.Count(tenant, deadLetters, deadLetters);
+            quota.RecordBatch(tenant, deadLetters, deadLetters);
             _clock.Advance(TimeSpan.FromSeconds(1));
         }
-        quota.Count("new", 1, 1);
-        quota.Count("loud", 1, 1);
-        quota.Count("silent", 1, 1);
-        Assert.Equal(["flood", "loud"], quota.Flooding().Select(f => f.Tenant));
+        quota.RecordBatch("new", 1, 1);
+        quota.RecordBatch("loud", 1, 1);
+        quota.RecordBatch("silent", 1, 1);
+        Assert.Equal(["flood", "loud"], quota.GetFloods().Select(f => f.Tenant));
     }
 
     [Fact]
@@ -118,7 +118,7 @@ public sealed class DeadLetterQuotaTests
         {
             var (tenant, records) = ($"t{random.Next(3)}", random.Next(8));
             var deadLetters = random.Next(records + 1);
-            quota.Count(tenant, records, deadLetters);
+            quota.RecordBatch(tenant, records, deadLetters);
             all.Add((second, tenant, records, deadLetters));
             // Parts of one second: the present one and the eleven before it.
             var seen = all.Where(c => c.Tenant == tenant && c.Second > second - 12).ToList();
@@ -133,7 +133,7 @@ public sealed class DeadLetterQuotaTests
                 .Select(t => (t.Key, Start.AddSeconds(t.Value + 12)))
                 .Order()
                 .ToList();
-            Assert.Equal(expected, quota.Flooding().Select(f => (f.Tenant, f.Until)));
+            Assert.Equal(expected, quota.GetFloods().Select(f => (f.Tenant, f.Until)));
             floods += expected.Count;
             var pause = random.Next(4) == 0 ? random.Next(30) : random.Next(2);
             second += pause;
@@ -147,8 +147,8 @@ public sealed class DeadLetterQuotaTests
     public void Counting_from_many_threads_loses_nothing()
     {
         var quota = Quota();
-        Parallel.For(0, 1000, _ => quota.Count("t", 2, 1));
-        Assert.Equal((1000, 2000), quota.Flooding() is [{ } flood] ? (flood.DeadLetters, flood.Records) : default);
+        Parallel.For(0, 1000, _ => quota.RecordBatch("t", 2, 1));
+        Assert.Equal((1000, 2000), quota.GetFloods() is [{ } flood] ? (flood.DeadLetters, flood.Records) : default);
     }
 
     [Fact]

@@ -272,7 +272,7 @@ sealed partial class SimulatedSession
         return Task.FromResult(true);
     }
 
-    public Task MarkTryingAsync(Fence fence, long offset, CancellationToken cancellationToken) =>
+    public Task MarkRecordAttemptAsync(Fence fence, long offset, CancellationToken cancellationToken) =>
         AskAsync(
             async () =>
             {
@@ -298,7 +298,7 @@ sealed partial class SimulatedSession
             cancellationToken
         );
 
-    public Task MarkTryingBeforeAsync(Fence fence, long endOffset, int tries, CancellationToken cancellationToken) =>
+    public Task MarkRangeAttemptAsync(Fence fence, long endOffset, int tries, CancellationToken cancellationToken) =>
         AskAsync(
             async () =>
             {

@@ -12,7 +12,7 @@ sealed class EventRange(NpgsqlConnection session, int logId, long from, long to)
     const string InRange = """log_id = $1 AND "offset" >= $2 AND "offset" < $3 AND event_type <= 4""";
 
     /// <summary>Reads the marks of packed rows from their columns, grouped by person, task and day.</summary>
-    const string GroupsSql = $"""
+    const string PackedMarksSql = $"""
         SELECT tenant, project_id, task_id, user_id, min(occurred_at), max(occurred_at),
             array_agg(begun_at) FILTER (WHERE begun_at IS NOT NULL), array_agg(occurred_at) FILTER (WHERE is_change)
         FROM events WHERE {InRange}
@@ -20,7 +20,7 @@ sealed class EventRange(NpgsqlConnection session, int logId, long from, long to)
         """;
 
     /// <summary>Selects task_status events, and unpacked rows that may have a task id.</summary>
-    const string UnparsedSql = $"""
+    const string EventsToParseSql = $"""
         SELECT {StoredEvents.MetadataColumns}, value FROM unpacked_events e
         WHERE {InRange} AND CASE WHEN event_type = 2 THEN true WHEN is_packed THEN false
             ELSE position('task'::bytea IN value) > 0 OR position('\\u'::bytea IN value) > 0 END
@@ -34,7 +34,7 @@ sealed class EventRange(NpgsqlConnection session, int logId, long from, long to)
     /// <summary>Stores the steps and marks, and queues their tasks and days, in the caller's transaction.</summary>
     public async Task ExtractAsync(Tombstones tombstones, CancellationToken cancellationToken)
     {
-        await ReadGroupsAsync(cancellationToken);
+        await ReadPackedMarksAsync(cancellationToken);
         await ParseAsync(tombstones, cancellationToken);
         await TaskStepRows.AddAsync(session, _steps, cancellationToken);
         await _marks.WriteAsync(session, cancellationToken);
@@ -42,9 +42,9 @@ sealed class EventRange(NpgsqlConnection session, int logId, long from, long to)
         await ChangedTaskDays.AddAsync(session, _days, cancellationToken);
     }
 
-    async Task ReadGroupsAsync(CancellationToken cancellationToken)
+    async Task ReadPackedMarksAsync(CancellationToken cancellationToken)
     {
-        await using var command = session.Command(GroupsSql, logId, from, to);
+        await using var command = session.Command(PackedMarksSql, logId, from, to);
         await using var row = await command.ExecuteReaderAsync(cancellationToken);
         while (await row.ReadAsync(cancellationToken))
         {
@@ -71,7 +71,7 @@ sealed class EventRange(NpgsqlConnection session, int logId, long from, long to)
         var version = await session.Command(Tombstones.ReadVersion).SingleAsync<long>(cancellationToken);
         await tombstones.RefreshAsync(session, version, cancellationToken);
         var rules = await StoredCountingRules.ReadAsync(session, cancellationToken);
-        await using var command = session.Command(UnparsedSql, logId, from, to);
+        await using var command = session.Command(EventsToParseSql, logId, from, to);
         await using var reader = await command.ExecuteReaderAsync(cancellationToken);
         while (await reader.ReadAsync(cancellationToken))
         {

@@ -5,7 +5,7 @@ using Pipeline.Sinks.Redaction;
 namespace Pipeline.Sinks.Postgres.AnnotationTasks.Following;
 
 /// <summary>The points in a pass at which a test can crash or pause the process. Each is just before a commit.</summary>
-enum FollowPoint
+enum FollowerFailpoint
 {
     InsideEvents,
     InsideTasks,
@@ -14,7 +14,7 @@ enum FollowPoint
 
 /// <summary>How many offsets a pass read, how many tasks it rebuilt, and how many days it recomputed.</summary>
 /// <param name="IsCaughtUp">False if the pass stopped at one of its limits.</param>
-readonly record struct FollowPass(long Offsets, int Tasks, int Days, bool IsCaughtUp);
+readonly record struct FollowerPass(long Offsets, int Tasks, int Days, bool IsCaughtUp);
 
 /// <summary>
 /// Derives the states, verdicts and times of annotation tasks from stored events. Any number of followers can run at the
@@ -25,7 +25,11 @@ readonly record struct FollowPass(long Offsets, int Tasks, int Days, bool IsCaug
 /// <param name="offsetsPerRange">
 /// The number of offsets per transaction. An erasure waits for that transaction, and blocks batches while it waits.
 /// </param>
-sealed class TaskFollower(NpgsqlConnection session, Action<FollowPoint>? onFailpoint = null, int offsetsPerRange = 5000)
+sealed class TaskFollower(
+    NpgsqlConnection session,
+    Action<FollowerFailpoint>? onFailpoint = null,
+    int offsetsPerRange = 5000
+)
 {
     /// <summary>
     /// The maximum number of full offset ranges per pass, and also of pages of task times. With longer passes, tasks
@@ -40,7 +44,7 @@ sealed class TaskFollower(NpgsqlConnection session, Action<FollowPoint>? onFailp
         """;
 
     readonly FollowerProgress _progress = new(session);
-    readonly TaskTimeSweep _liveTimes = new(session, onFailpoint);
+    readonly TaskTimeSweep _liveSweep = new(session, onFailpoint);
     readonly Tombstones _tombstones = new();
 
     /// <summary>Opens a session, or returns null while a follower of an earlier release is running.</summary>
@@ -55,10 +59,10 @@ sealed class TaskFollower(NpgsqlConnection session, Action<FollowPoint>? onFailp
             cancellationToken
         );
 
-    /// <param name="timesDelay">How long to defer recomputing a day's task times while events keep arriving.</param>
+    /// <param name="recomputeDelay">How long to defer recomputing a day's task times while events keep arriving.</param>
     /// <param name="replay">A revision that is about to be promoted, or null for the live revision.</param>
-    public async Task<FollowPass> RunPassAsync(
-        TimeSpan timesDelay,
+    public async Task<FollowerPass> RunPassAsync(
+        TimeSpan recomputeDelay,
         CancellationToken cancellationToken,
         string? replay = null
     )
@@ -78,9 +82,9 @@ sealed class TaskFollower(NpgsqlConnection session, Action<FollowPoint>? onFailp
             await _progress.PublishOffsetsAsync(cancellationToken);
         await _progress.PublishTimeAsync(pending, isBehind, cancellationToken);
         // 4. Recompute task times. After a crash, the days are still queued.
-        var times = replay is null ? _liveTimes : new TaskTimeSweep(session, onFailpoint);
-        var (days, hasMoreDays) = await times.RunAsync(timesDelay, limit, cancellationToken);
-        return new FollowPass(offsets, tasks, days, IsCaughtUp: !isBehind && !hasMoreDays);
+        var sweep = replay is null ? _liveSweep : new TaskTimeSweep(session, onFailpoint);
+        var (days, hasMoreDays) = await sweep.RunAsync(recomputeDelay, limit, cancellationToken);
+        return new FollowerPass(offsets, tasks, days, IsCaughtUp: !isBehind && !hasMoreDays);
     }
 
     /// <summary>Reads the partitions round-robin, because the events of one task can be in several of them.</summary>
@@ -115,7 +119,7 @@ sealed class TaskFollower(NpgsqlConnection session, Action<FollowPoint>? onFailp
         var to = Math.Min(from + offsetsPerRange, partition.End);
         await new EventRange(session, partition.LogId, from, to).ExtractAsync(_tombstones, cancellationToken);
         await _progress.RecordReadAsync(partition.LogId, from, to, cancellationToken);
-        onFailpoint?.Invoke(FollowPoint.InsideEvents);
+        onFailpoint?.Invoke(FollowerFailpoint.InsideEvents);
         return to - from;
     }
 
@@ -135,7 +139,7 @@ sealed class TaskFollower(NpgsqlConnection session, Action<FollowPoint>? onFailp
             page.ForEach(row => tasks.Add(row.Task, row.RolesChangedUs));
             await tasks.RebuildAsync(session, cancellationToken);
             count += tasks.Count;
-            onFailpoint?.Invoke(FollowPoint.InsideTasks);
+            onFailpoint?.Invoke(FollowerFailpoint.InsideTasks);
         }
     }
 }

@@ -7,12 +7,12 @@ namespace Pipeline.Sinks.Postgres.AnnotationTasks.Following;
 /// <summary>
 /// Runs the <see cref="TaskFollower"/> in every process that stores events. Task states usually lag by 1 to 2 seconds.
 /// </summary>
-/// <param name="timesInterval">How long to defer recomputing the time spent on tasks.</param>
+/// <param name="recomputeDelay">How long to defer recomputing the time spent on tasks.</param>
 sealed partial class TaskFollowerWorker(
-    TimeSpan timesInterval,
+    TimeSpan recomputeDelay,
     [FromKeyedServices(TaskFollowerWorker.SessionsKey)] WorkSessions sessions,
     ReadReplayRevisions readReplays,
-    LiveLoad live,
+    LiveLoad liveLoad,
     Failpoints failpoints,
     TimeProvider clock,
     ILogger<TaskFollowerWorker> log
@@ -37,21 +37,21 @@ sealed partial class TaskFollowerWorker(
 
     protected override TimeSpan NextDelay(TimeSpan elapsed, int failures) =>
         _session is null ? LockRetryInterval
-        : !_isCaughtUp || (_isReplayBehind && !live.IsActive) ? TimeSpan.Zero
+        : !_isCaughtUp || (_isReplayBehind && !liveLoad.IsActive) ? TimeSpan.Zero
         : Interval;
 
     protected override async Task RunOnceAsync(CancellationToken cancellationToken)
     {
         if (_isCaughtUp)
-            await live.YieldToBacklogAsync(MaxPause, cancellationToken);
+            await liveLoad.YieldToBacklogAsync(MaxPause, cancellationToken);
         _session ??= await TaskFollower.TryOpenSessionAsync(sessions, cancellationToken);
         if (_session is null)
             return;
         try
         {
-            _follower ??= new TaskFollower(_session, failpoints.Of<FollowPoint>());
+            _follower ??= new TaskFollower(_session, failpoints.Of<FollowerFailpoint>());
             var passes = await Task.WhenAll(
-                _follower.RunPassAsync(timesInterval, cancellationToken),
+                _follower.RunPassAsync(recomputeDelay, cancellationToken),
                 RunSecondFollowerAsync(cancellationToken)
             );
             var isCaughtUp = passes.All(pass => pass.IsCaughtUp);
@@ -75,7 +75,7 @@ sealed partial class TaskFollowerWorker(
     {
         try
         {
-            return !(await follower.RunPassAsync(timesInterval, cancellationToken, replay)).IsCaughtUp;
+            return !(await follower.RunPassAsync(recomputeDelay, cancellationToken, replay)).IsCaughtUp;
         }
         catch (PostgresException e) when (e.SqlState is PostgresErrorCodes.LockNotAvailable)
         {
@@ -88,14 +88,14 @@ sealed partial class TaskFollowerWorker(
     /// Runs a second follower while the first is behind. A single follower can't keep up with a process that stores
     /// several batches concurrently.
     /// </summary>
-    async Task<FollowPass> RunSecondFollowerAsync(CancellationToken cancellationToken)
+    async Task<FollowerPass> RunSecondFollowerAsync(CancellationToken cancellationToken)
     {
         await using var session = _isCaughtUp
             ? null
             : await TaskFollower.TryOpenSessionAsync(sessions, cancellationToken);
         return session is null
-            ? new FollowPass { IsCaughtUp = true }
-            : await new TaskFollower(session).RunPassAsync(timesInterval, cancellationToken);
+            ? new FollowerPass { IsCaughtUp = true }
+            : await new TaskFollower(session).RunPassAsync(recomputeDelay, cancellationToken);
     }
 
     /// <summary>Closes the session, which releases its advisory lock.</summary>
@@ -114,9 +114,12 @@ sealed partial class TaskFollowerWorker(
 
 static class TaskFollowerServices
 {
-    public static void AddTaskFollower(this IServiceCollection services, Func<IServiceProvider, TimeSpan> timesInterval)
+    public static void AddTaskFollower(
+        this IServiceCollection services,
+        Func<IServiceProvider, TimeSpan> recomputeDelay
+    )
     {
         services.AddSessions(TaskFollowerWorker.SessionsKey, commandTimeout: 300);
-        services.AddHostedService(p => ActivatorUtilities.CreateInstance<TaskFollowerWorker>(p, timesInterval(p)));
+        services.AddHostedService(p => ActivatorUtilities.CreateInstance<TaskFollowerWorker>(p, recomputeDelay(p)));
     }
 }

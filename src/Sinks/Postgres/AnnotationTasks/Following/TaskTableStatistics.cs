@@ -9,7 +9,7 @@ namespace Pipeline.Sinks.Postgres.AnnotationTasks.Following;
 static class TaskTableStatistics
 {
     /// <summary>The tables that have grown fourfold since they were last analyzed.</summary>
-    const string Outdated = """
+    const string SelectOutdated = """
         SELECT relname::text FROM pg_class
         WHERE relnamespace = current_schema()::text::regnamespace
             AND relname::text = ANY ($1)
@@ -28,7 +28,9 @@ static class TaskTableStatistics
     public static async Task RefreshAsync(NpgsqlConnection session, CancellationToken cancellationToken)
     {
         foreach (
-            var table in await session.Command(Outdated, (object)TaskTables).ToListAsync<string>(cancellationToken)
+            var table in await session
+                .Command(SelectOutdated, (object)TaskTables)
+                .ToListAsync<string>(cancellationToken)
         )
             await session.Command($"ANALYZE (SKIP_LOCKED) {table}").RunAsync(cancellationToken);
     }

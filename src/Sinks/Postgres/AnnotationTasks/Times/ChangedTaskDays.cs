@@ -36,9 +36,13 @@ static class ChangedTaskDays
     /// task's history is read only once.
     /// </summary>
     /// <param name="delay">How long a day waits, so that current work isn't recomputed after each event.</param>
-    public static WorkQueue<PersonDay> Queue(TimeSpan delay, int pageDays) =>
-        new("changed_task_days", ["tenant", "project_id", "day", "user_id"], TaskStateRows.ClaimName, pageDays, row =>
-            new(new(row.GetString(0), row.GetString(3), row.GetString(1)), row.GetDateTime(2))
+    public static WorkQueue<PersonDay> Queue(TimeSpan delay, int daysPerPage) =>
+        new(
+            "changed_task_days",
+            ["tenant", "project_id", "day", "user_id"],
+            TaskStateRows.ClaimName,
+            daysPerPage,
+            row => new(new(row.GetString(0), row.GetString(3), row.GetString(1)), row.GetDateTime(2))
         )
         {
             Filter = $"noted_at <= clock_timestamp() - interval '{(long)delay.TotalMilliseconds} ms'",

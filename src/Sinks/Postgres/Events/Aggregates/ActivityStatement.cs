@@ -80,7 +80,7 @@ static class ActivityStatement
     )
     {
         var rows = buckets.ToSortedList();
-        List<(ActivityBuckets.Key Key, ActivityBuckets.Sums Sums, long? Since)> existingRows = [],
+        List<(ActivityBuckets.Key Key, ActivityBuckets.Sums Sums, long? CreatedAtOffset)> existingRows = [],
             newRows = new(rows.Count);
         ActivityBuckets.Key newest = default;
         for (var i = rows.Count - 1; i >= 0; i--)
@@ -127,7 +127,7 @@ static class ActivityStatement
         CopyBuffer buffer,
         string copySql,
         int logId,
-        List<(ActivityBuckets.Key Key, ActivityBuckets.Sums Sums, long? Since)> rows,
+        List<(ActivityBuckets.Key Key, ActivityBuckets.Sums Sums, long? CreatedAtOffset)> rows,
         CancellationToken cancellationToken
     )
     {

@@ -26,8 +26,8 @@ ref struct EventPacker
     readonly Span<byte> _packed;
     ReadOnlySpan<byte> _remaining;
     int _length,
-        _part,
-        _lastUsedPart;
+        _partNumber,
+        _lastUsedNumber;
 
     EventPacker(ReadOnlySpan<byte> value, Span<byte> packed)
     {
@@ -88,21 +88,21 @@ ref struct EventPacker
     /// <param name="part">Empty if it didn't fit into its buffer.</param>
     void Replace(scoped ReadOnlySpan<byte> part)
     {
-        _part++;
+        _partNumber++;
         if (part.IsEmpty || _remaining.IndexOf(part) is not (>= 0 and var index))
             return;
         Escape(_remaining[..index]);
         _remaining = _remaining[(index + part.Length)..];
         _packed[_length++] = (byte)'%';
         // A placeholder without a position takes the argument after the last one that was used.
-        if (_part != _lastUsedPart + 1)
+        if (_partNumber != _lastUsedNumber + 1)
         {
-            Utf8Formatter.TryFormat(_part, _packed[_length..], out var digits);
+            Utf8Formatter.TryFormat(_partNumber, _packed[_length..], out var digits);
             _length += digits;
             _packed[_length++] = (byte)'$';
         }
         _packed[_length++] = (byte)'s';
-        _lastUsedPart = _part;
+        _lastUsedNumber = _partNumber;
     }
 
     void Escape(ReadOnlySpan<byte> text)

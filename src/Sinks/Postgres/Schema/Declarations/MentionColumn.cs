@@ -1,8 +1,8 @@
 namespace Pipeline.Sinks.Postgres.Schema.Declarations;
 
 /// <summary>A column that may have a user's id in a row about someone else.</summary>
-/// <param name="Cleaned">SQL for the value without the id. <c>$2</c> is a regex that matches the id.</param>
-sealed record MentionColumn(string Name, string Cleaned)
+/// <param name="RedactedSql">SQL for the value without the id. <c>$2</c> is a regex that matches the id.</param>
+sealed record MentionColumn(string Name, string RedactedSql)
 {
     /// <summary>Declares a text column in which the id is replaced with an ellipsis.</summary>
     public static MentionColumn InText(string name) => new(name, $"regexp_replace({name}, $2, '…', 'gi')");

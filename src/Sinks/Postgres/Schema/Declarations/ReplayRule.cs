@@ -8,7 +8,7 @@ namespace Pipeline.Sinks.Postgres.Schema.Declarations;
 sealed record ReplayRule(string Description, string? Sql = null) : TableRule(Description, Sql)
 {
     /// <summary>Columns that <c>{columns}</c> leaves out.</summary>
-    public string[] Except { get; init; } = [];
+    public string[] ExcludedColumns { get; init; } = [];
 
     /// <summary>The table needs nothing from the live revision.</summary>
     public static ReplayRule Rebuild { get; } = new("Rebuilt");

@@ -45,7 +45,7 @@ static partial class DeclarationCheck
     static IEnumerable<string> ColumnProblems(TableDeclaration table, List<Column> columns)
     {
         string[] classified = [.. table.Users.Select(c => c.Name), .. table.PersonalData, .. table.NotPersonal];
-        string?[] named = [.. classified, .. table.Replay?.Except ?? [], table.RevisionColumn];
+        string?[] named = [.. classified, .. table.Replay?.ExcludedColumns ?? [], table.RevisionColumn];
         foreach (var name in named.OfType<string>().Except(columns.Select(c => c.Name)))
             yield return $"has no column {name}.";
         foreach (var name in columns.Where(c => c.LooksPersonal).Select(c => c.Name).Except(classified))

@@ -84,7 +84,7 @@ public sealed partial class DeclaredTablesTests
             if (table.InUseFilter is { } filter)
                 Assert.True(await store.CountAsync($"{name} WHERE {filter}") == 0, $"{name} would block a restore.");
             foreach (var column in table.Users)
-                await store.ExecuteAsync($"SELECT {column.Ids} FROM {name} WHERE {table.TenantFilter}", "t");
+                await store.ExecuteAsync($"SELECT {column.IdsSql} FROM {name} WHERE {table.TenantFilter}", "t");
             if (table.AfterRestore?.SqlFor(name) is { } correct)
                 await store.ExecuteAsync(correct);
             if (table.Retention?.SqlFor(name) is { } expire)
