@@ -148,12 +148,14 @@ public sealed record IngestHeader(
         return true;
     }
 
-    /// <summary>The year 9000, so that a timestamp one day after the arrival is still a valid date.</summary>
+    /// <summary>
+    /// The year 9000. An event's timestamp may be up to a day after its arrival, and must still be a valid date.
+    /// </summary>
     const long MaxReceivedAtMs = 221_845_392_000_000;
 
     /// <summary>
-    /// Later than any RFC 3339 time, so a send time that Ingest accepted is never rejected here. The limit still fits
-    /// in a long when converted to microseconds.
+    /// This limit is later than any RFC 3339 time, so the parser never rejects a send time that Ingest accepted. The
+    /// limit still fits in a long when converted to microseconds.
     /// </summary>
     internal const long MaxSentAtMs = 1_000_000_000_000_000;
 

@@ -57,7 +57,7 @@ public sealed class GracefulStop(
     /// <summary>Runs before the host stops the web server or any other service.</summary>
     public async Task StoppingAsync(CancellationToken cancellationToken)
     {
-        // The readiness check reads ApplicationStopping, which isn't set yet unless a signal started the shutdown.
+        // Trigger ApplicationStopping so that the readiness check fails. Only a signal would have done so already.
         lifetime.StopApplication();
         await Task.Delay(times.Delay, clock, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _budgetTimer = clock.CreateTimer(_ => _abandonWork.Cancel(), null, times.Budget, Timeout.InfiniteTimeSpan);

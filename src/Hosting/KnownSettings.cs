@@ -3,8 +3,8 @@ using Pipeline.Hosting.Settings;
 namespace Pipeline.Hosting;
 
 /// <summary>
-/// The setting names of both hosts, from <c>Settings.txt</c>, which a test compares with the options classes. The hosts
-/// can share a configuration file, so a name is an error only if neither host has it.
+/// The setting names of both hosts, read from <c>Settings.txt</c>. A test compares that file with the options classes.
+/// The hosts can share a configuration file, so a name is an error only if neither host has it.
 /// </summary>
 static class KnownSettings
 {

@@ -74,6 +74,7 @@ public readonly struct Greatest : IExtreme
 
 /// <param name="Value">The minimum or maximum. It is valid only if all values are finite.</param>
 /// <param name="Signs">
-/// NaN if a value isn't finite. Otherwise +0 if any value has the sign of <see cref="IExtreme.OuterZero"/>, or else −0.
+/// NaN if any value isn't finite. For finite input, it is +0 if at least one value has the same sign as
+/// <see cref="IExtreme.OuterZero"/>, and −0 if none does.
 /// </param>
 public readonly record struct Extreme(double Value, double Signs);

@@ -75,7 +75,8 @@ public static class LeastSquares
                 g[j] = -CompensatedDot(a.Slice(j * f.Length, f.Length), r);
             qr.Reflect(f, transposed: true);
             qr.SolveTransposed(g);
-            // Here f = (c₁, c₂) and g = h. The correction for x is R⁻¹(c₁ − h), and the correction for r is Q (h, c₂).
+            // Split f into f₁ (the first g.Length elements) and f₂ (the rest). The correction for x is R⁻¹(f₁ − g), and
+            // the correction for r is Q (g, f₂).
             for (var j = 0; j < g.Length; j++)
                 (f[j], g[j]) = (g[j], f[j] - g[j]);
             qr.SolveUpper(g);

@@ -69,7 +69,7 @@ public static class LinearRegression
             return error;
         if (rows < parameters)
             return KernelError.TooFew(parameters, rows);
-        // Close the gaps between the columns before the check, because they may hold NaNs from omitted rows.
+        // Omitted rows leave a gap after each column. Close the gaps, so that AllFinite doesn't see leftover NaNs.
         for (var i = 1; i <= parameters; i++)
             matrix.Slice(i * length, rows).CopyTo(matrix[(i * rows)..]);
         if (!NotFinite.AllFinite(matrix[..(rows * (parameters + 1))]))

@@ -6,7 +6,7 @@ namespace Pipeline.Numerics;
 /// </summary>
 /// <remarks>
 /// The moments of adjacent ranges can be merged (Chan, Golub and LeVeque 1983; Pébay 2008). Double-double precision
-/// preserves differences between means far below 1 ulp, and keeps thousands of merges from losing accuracy.
+/// distinguishes means that differ by far less than 1 ulp, and keeps thousands of merges from losing accuracy.
 /// </remarks>
 public readonly record struct Moments(
     long Count,

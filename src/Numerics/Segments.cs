@@ -25,7 +25,7 @@ public static unsafe class Segments
 {
     public const int Length = 1 << 15;
 
-    /// <summary>The minimum size for parallel work. Less work takes no longer than waking a thread.</summary>
+    /// <summary>The minimum size for parallel work. Smaller inputs finish before another thread wakes up.</summary>
     public const int ParallelFrom = 1 << 17;
 
     /// <summary>Returns the number of segments for <paramref name="count"/> values.</summary>

@@ -91,7 +91,8 @@ static class BackupCommands
                 UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute
             );
         var database = hostDb.Source;
-        // Write the erasure list before the dump too, to fail early if the folder belongs to another database.
+        // Write the erasure list first, to fail early if the folder belongs to another database. The list is written
+        // again after the dump.
         var erasures = await ErasureList.WriteAsync(database, folder, cancellationToken);
         var result = new JsonObject { ["file"] = Path.Combine(folder, ErasureList.FileName), ["erasures"] = erasures };
         if (!parsed.GetValue(ErasuresOnly))

@@ -67,7 +67,7 @@ sealed class JsonRedactor(Pseudonyms pseudonyms, string tenant, PersonFields per
     {
         switch (reader.TokenType)
         {
-            // Empty an object in an id field, because it may identify a person and Pipeline never reads it.
+            // If an id field holds an object, write {}. The object may identify a person, and Pipeline never reads it.
             case JsonTokenType.StartObject when pseudonyms.IsEnabled && PathMatchesAny(personFields.Ids):
                 WriteSeparator();
                 reader.Skip();
@@ -167,7 +167,7 @@ sealed record PersonFields(byte[][] Ids, byte[][] Names)
         ["user_name"u8.ToArray(), "userName"u8.ToArray(), "username"u8.ToArray()]
     );
 
-    /// <summary>The id of the user whose events a job analyzes. The rest of a job is the sender's data.</summary>
+    /// <summary>The user id in a job's event query. Other fields are the sender's data and stay unchanged.</summary>
     public static readonly PersonFields InAnalysisJobs = new(["input.events.user_id"u8.ToArray()], []);
 }
 

@@ -56,8 +56,8 @@ sealed class Pseudonyms
             : Pseudonymize(tenant, id);
 
     /// <summary>
-    /// Returns the pseudonym under which a user is also stored, or null if it equals the id. Only events from before
-    /// pseudonyms were enabled have the original id.
+    /// Returns the user's pseudonym, or null if it equals the id. Events from before pseudonyms were enabled are stored
+    /// under the original id, and later events under the pseudonym.
     /// </summary>
     public string? AlternateId(string tenant, string? id) =>
         id is not null && Pseudonymize(tenant, id) is var pseudonym && pseudonym != id ? pseudonym : null;
@@ -66,7 +66,7 @@ sealed class Pseudonyms
     public string[] StoredIds(string tenant, string id) =>
         [.. new[] { id, IdText.Normal(id), Pseudonymize(tenant, id) }.Distinct()];
 
-    /// <summary>Pseudonymizes the id of the user whose events each analysis job reads.</summary>
+    /// <summary>Pseudonymizes <c>input.events.user_id</c> in each analysis job.</summary>
     /// <returns>The input if it has no such id or is invalid JSON. Invalid JSON is reported when a job runs.</returns>
     public ReadOnlyMemory<byte> ApplyToAnalysisJobs(string tenant, ReadOnlyMemory<byte> jobs)
     {

@@ -11,7 +11,10 @@ static class Rendering
     public const string PartitionsVariable = "Pipeline__Kafka__Partitions",
         WorkersVariable = "Pipeline__Analysis__PythonWorkersMax";
 
-    /// <summary>Each server's secret setting, and the Compose variable that sets it for an external server.</summary>
+    /// <summary>
+    /// The setting that holds each server's credentials, and the Compose variable that supplies them if the server is
+    /// external.
+    /// </summary>
     public static readonly (string Server, string Setting, string Variable)[] ServerSecrets =
     [
         (Server.Postgres, "Pipeline__Postgres__ConnectionString", "POSTGRES_URL"),
