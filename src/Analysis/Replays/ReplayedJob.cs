@@ -15,7 +15,7 @@ sealed record ReplayedResult(string? Result, string? Error, string? Version, dou
 
 /// <summary>A job as it was stored before the replay.</summary>
 /// <param name="ShouldSkip">
-/// This replay already has an outcome for the job, or its id belongs to a different request.
+/// True if this replay already has an outcome for the job, or if the job's id belongs to a different request.
 /// </param>
 /// <param name="Result">Null if the job was deleted, was cancelled or hasn't finished.</param>
 /// <param name="ReadAt">When this was read, by PostgreSQL's clock.</param>

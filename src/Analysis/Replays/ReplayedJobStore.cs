@@ -66,7 +66,7 @@ sealed class ReplayedJobStore(NpgsqlDataSource database)
     /// Stores an outcome and advances the replay past its record, in one transaction. Nothing is stored for erased
     /// users, whose jobs have been deleted too.
     /// </summary>
-    /// <param name="position">The record's range, with <c>Next</c> set to the record's offset.</param>
+    /// <param name="position">The offset range being replayed, with <c>Next</c> set to this record's offset.</param>
     /// <exception cref="JobReplayLostException"/>
     public async Task WriteAsync(
         string replay,

@@ -52,7 +52,7 @@ sealed class ScheduledPointWorker(
         }
     }
 
-    /// <summary>Logs the error and returns the text to store. It omits the details, which may name a user.</summary>
+    /// <summary>Logs the error and returns only the reason for storage, because the details may name a user.</summary>
     string Reject(FinishedRun run, string reason, string details)
     {
         Logger.ScheduledPointsRejected(run.Run.Schedule, run.Run.DueAt, $"{reason}: {details}");

@@ -66,7 +66,7 @@ sealed class TopicBacklog
     /// <summary>The topic's retention settings. Null until a broker has responded.</summary>
     public RetentionLimits? Retention { get; set; }
 
-    /// <summary>The capacity from which producers reserve bytes. Null if the topic has no size limit.</summary>
+    /// <summary>Each partition's free space, which producers reserve. Null if the topic has no size limit.</summary>
     public TopicCapacity? Capacity
     {
         get => _capacity;

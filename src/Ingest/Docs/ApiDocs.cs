@@ -5,7 +5,7 @@ using Pipeline.Hosting.Http.Queries;
 
 namespace Pipeline.Ingest.Docs;
 
-/// <summary>Serves the OpenAPI document, and Swagger UI at <c>/docs</c> without external resources.</summary>
+/// <summary>Serves the OpenAPI document and Swagger UI (<c>/docs</c>). The UI loads no external resources.</summary>
 static class ApiDocs
 {
     const string ContentSecurityPolicy = "default-src 'self'; img-src 'self' data:; form-action 'none'";

@@ -37,8 +37,8 @@ sealed class JobExecutor(
         request is not null && engine.EstimateCost(request) > settings.LongFrom;
 
     /// <summary>
-    /// Acquires the permit that is held while jobs from the topic run. An exclusive permit blocks all other such jobs
-    /// in this process, so that a crash can be attributed to one job.
+    /// Acquires a permit to run jobs that were read from Kafka. An exclusive permit blocks all other such jobs in this
+    /// process, so that a crash can be attributed to one job.
     /// </summary>
     public Task<ConcurrencyLimiter.Permit> AcquireAsync(bool exclusive, CancellationToken cancellationToken) =>
         _isolationLimiter.AcquireAsync(exclusive, cancellationToken);

@@ -143,7 +143,9 @@ sealed class PartitionQueue(int maxRecords, long maxBytes, TimeProvider clock)
         }
     }
 
-    /// <summary>Waits for offsets to process, then up to <paramref name="linger"/> for a full batch.</summary>
+    /// <summary>
+    /// Waits until there are unprocessed offsets, then waits up to <paramref name="linger"/> for a full batch.
+    /// </summary>
     /// <exception cref="TopicUnavailableException">The partition has to be acquired again.</exception>
     public async Task WaitForBatchAsync(
         int maxBatchRecords,

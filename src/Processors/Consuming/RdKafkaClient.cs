@@ -59,7 +59,7 @@ sealed partial class RdKafkaClient : SafeHandleZeroOrMinusOneIsInvalid
             _ = rd_kafka_poll(this, 0);
             RefreshBrokers(timeout);
             SendDescribeTopics(topics, timeout, queue);
-            // Wait longer than the request timeout, within which the client always returns a result.
+            // The client always returns a result within the request timeout, so wait longer than that.
             var response = rd_kafka_queue_poll(queue, (int)timeout.TotalMilliseconds * 2);
             try
             {

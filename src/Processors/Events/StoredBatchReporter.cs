@@ -26,7 +26,10 @@ sealed class StoredBatchReporter(
         metrics.CountUntrustedHeaders(Roles.EventsPostgres, topic, untrustedHeaders);
     }
 
-    /// <summary>Whether the batch reached a limit. The 10% margin allows for envelopes and dead letters.</summary>
+    /// <summary>
+    /// Whether the batch reached the record limit or 90% of the byte limit. The margin is needed because the sum omits
+    /// the bytes of envelopes and dead letters.
+    /// </summary>
     internal static bool IsFull(EventBatch batch, ProcessorsOptions options) =>
         batch.NextOffset - batch.FirstOffset >= Math.Min(options.BatchEventsMax, options.QueueRecordsMax)
         || batch.Events.Sum(e => (long)e.Value.Count + PartitionQueue.RecordOverheadBytes)

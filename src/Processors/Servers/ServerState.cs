@@ -21,7 +21,7 @@ sealed record ServerState(
 );
 
 /// <summary>A problem with a server's settings or data that only an operator can fix.</summary>
-/// <param name="IsNote">Whether this may be deliberate, so <c>pipeline doctor</c> shows it without failing.</param>
+/// <param name="IsNote">True if it may be deliberate. <c>pipeline doctor</c> then shows it but doesn't fail.</param>
 sealed record SettingProblem(string Problem, string Fix, bool IsNote = false);
 
 /// <summary>Reads the state of all servers of one dependency, such as Kafka's brokers.</summary>

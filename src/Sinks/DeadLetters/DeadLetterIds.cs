@@ -107,7 +107,7 @@ static class DeadLetterIds
         // An event that was redriven and failed again keeps the id of its first record.
         if (RedriveHeader.TryParse(GetHeader(Topics.RedriveHeaderName), out var redriven))
             yield return redriven.DerivedId;
-        // If only events-influx failed, events-postgres parsed the record, so it is safe to parse.
+        // A record that failed only in events-influx is safe to parse, because events-postgres has parsed it.
         var effectiveReason = (position.Consumer, reason) is ("events-influx", "processor_failed") ? "" : reason;
         foreach (
             var id in GetCandidateIds(

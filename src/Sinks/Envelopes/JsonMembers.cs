@@ -5,8 +5,8 @@ using System.Text.Unicode;
 namespace Pipeline.Sinks.Envelopes;
 
 /// <summary>
-/// The top-level members of a JSON object, as ranges of its bytes. Unlike <see cref="JsonDocument"/>, it reads any
-/// depth in linear time, so the limits of an event apply to the event and not to its envelope.
+/// The top-level members of a JSON object, as ranges of its bytes. Unlike <see cref="JsonDocument"/>, it reads deeply
+/// nested JSON in linear time. The event limits therefore needn't be applied to the envelope.
 /// </summary>
 sealed class JsonMembers
 {

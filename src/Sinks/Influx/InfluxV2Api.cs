@@ -21,7 +21,7 @@ sealed class InfluxV2Api : IDisposable
         _org = options.Org;
         // InfluxConnection enforces the timeout, so the two clients below must not time out first.
         _http = new HttpClient(new ConnectionHandler(connection)) { Timeout = Timeout.InfiniteTimeSpan };
-        // "." resolves the base address in the same way as HttpClient.
+        // Combining the URL with "." drops everything after its last slash, as HttpClient does with a base address.
         _client = new InfluxDBClient(
             new InfluxDBClientOptions(new Uri(options.Url!, ".").AbsoluteUri)
             {

@@ -61,8 +61,8 @@ sealed record PartitionHistory(string Topic, string TopicId, int Partition, IRea
     /// lost records, so within a lost range only the offset saved in PostgreSQL is trusted.
     /// </summary>
     /// <param name="finishedGenerationId">
-    /// A generation that this consumer has read to its end, which neither offset may reflect yet. It is ignored if the
-    /// topic was recreated or PostgreSQL was restored to an earlier state.
+    /// A generation that this consumer has read to its end, even if the committed and saved offsets are still behind.
+    /// It is ignored if the topic was recreated or PostgreSQL was restored to an earlier state.
     /// </param>
     public long GetGroupResumeOffset(long committed, SavedOffset? saved, string? finishedGenerationId = null)
     {

@@ -22,10 +22,10 @@ static class Lease
 
     public static string Renew(string duration) => $"lease_until = {ExpiresAt(duration)}";
 
-    /// <summary>SET clauses that free the row, which no process may take until the delay has passed.</summary>
+    /// <summary>Returns SET clauses that clear the owner now, but block a new lease until after the delay.</summary>
     public static string ReleaseAfter(string delay) => Acquire("NULL", delay);
 
-    /// <summary>Returns a SET clause for the start time of a lease without an owner or renewals.</summary>
+    /// <summary>Returns a SET clause that starts a lease. This kind of lease has no owner and isn't renewed.</summary>
     public static string Start(string column) => $"{column} = clock_timestamp()";
 
     /// <summary>Returns the condition that a lease from <see cref="Start"/> has expired.</summary>

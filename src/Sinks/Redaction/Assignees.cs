@@ -43,7 +43,9 @@ static class Assignees
     public static byte[]? RemoveFromRecord(byte[] value, Func<string, bool> matches) =>
         Remove(Unwrap(value), matches) ?? Remove(value, matches);
 
-    /// <summary>Ignores the headers. They stay in the dead letter, so they needn't be copied into the event.</summary>
+    /// <summary>
+    /// Removes the envelope. Kafka headers aren't copied into the event, because the dead letter keeps them.
+    /// </summary>
     static byte[] Unwrap(byte[] value) => Envelope.Open(value, []).ToEvent();
 
     public static bool MayBePresent(ReadOnlySpan<byte> value) =>

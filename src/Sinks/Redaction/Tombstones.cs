@@ -42,8 +42,8 @@ sealed class Tombstones
     readonly Dictionary<(string Tenant, string Hash), List<Tombstone>> _tombstones = [];
 
     /// <summary>
-    /// Every erasure, including those whose tombstones have expired. Earlier releases left assignees in stored records,
-    /// so a replay or a redrive can encounter them at any time.
+    /// Every erasure, including those whose tombstones have expired. Earlier releases didn't remove erased users from
+    /// <c>data.assignee</c> in stored records, so a replay or a redrive can encounter those users at any time.
     /// </summary>
     readonly Dictionary<(string Tenant, string Hash), List<Tombstone>> _erasures = [];
     readonly Dictionary<(string Tenant, string UserId), string> _hashes = [];

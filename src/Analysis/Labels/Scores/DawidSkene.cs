@@ -1,6 +1,9 @@
 namespace Pipeline.Analysis.Labels.Scores;
 
-/// <summary>Models the errors of each worker. The constructor runs the first round, using the vote shares.</summary>
+/// <summary>
+/// Models the errors of each worker. An implementation runs the first round in its constructor, using each class's
+/// share of a task's votes as the probability of that class.
+/// </summary>
 interface IWorkerModel
 {
     /// <summary>Estimates the tasks' classes (E step), and then updates the model from them (M step).</summary>

@@ -5,7 +5,7 @@ namespace Pipeline.Analysis.Labels.Scores;
 /// and a worker has at most one for each task.
 /// </summary>
 /// <param name="Starts">The index of each task's first vote. An extra last element holds the total vote count.</param>
-/// <param name="Answers">Each vote's answer. For choices, this is the class, numbered in byte order.</param>
+/// <param name="Answers">Each vote's answer. For choices, the class number. Classes are sorted by UTF-8 text.</param>
 sealed record Votes(int[] Starts, int[] Workers, int[] Answers, int WorkerCount, int AnswerCount)
 {
     public int TaskCount => Starts.Length - 1;
