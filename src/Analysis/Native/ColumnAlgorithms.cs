@@ -101,14 +101,14 @@ static class ColumnAlgorithms
         }
         else if (columns.Count == 2)
         {
-            CheckLengths(call, names, columns);
+            CheckLengths(names, columns);
             var r = call.Check(Correlation.Of(columns[0].Span, columns[1].Span, call.Nan));
             call.Write("value", r);
             Write(call, Inference.ForCorrelation(r, call.CountUsed(columns), call.Arguments.GetNumber("confidence")));
         }
         else
         {
-            CheckLengths(call, names, columns);
+            CheckLengths(names, columns);
             if (columns.Count > MaxCorrelationColumns)
                 throw NativeCall.Fault(
                     AnalysisFaultCode.TooLarge,
@@ -132,11 +132,7 @@ static class ColumnAlgorithms
         call.Write("high", inference.High);
     }
 
-    static void CheckLengths(
-        NativeCall call,
-        IReadOnlyList<string> names,
-        IReadOnlyList<ReadOnlyMemory<double>> columns
-    )
+    static void CheckLengths(IReadOnlyList<string> names, IReadOnlyList<ReadOnlyMemory<double>> columns)
     {
         if (columns.Any(c => c.Length != columns[0].Length))
             throw NativeCall.Fault(
@@ -157,7 +153,7 @@ static class ColumnAlgorithms
     static void RunLinearRegression(NativeCall call)
     {
         var (names, columns) = call.Columns();
-        CheckLengths(call, names, columns);
+        CheckLengths(names, columns);
         var target = FindTargetColumn(call, names);
         var (y, x) =
             columns.Count == 1

@@ -158,6 +158,12 @@ sealed class IngestApi(Uri address, string? key, string urlOption) : IDisposable
     public Task<JsonNode> PostAsync(
         string path,
         IEnumerable<KeyValuePair<string, string?>> query,
+        CancellationToken cancellationToken
+    ) => PostAsync(path, query, new ByteArrayContent([]), cancellationToken);
+
+    public Task<JsonNode> PostAsync(
+        string path,
+        IEnumerable<KeyValuePair<string, string?>> query,
         HttpContent body,
         CancellationToken cancellationToken
     ) =>

@@ -37,16 +37,13 @@ static class AdviseCommand
             )
                 result.AddError("Use only one of --at, --save-baseline and --delete-baseline.");
         });
-        advise.SetAction(
-            (parsed, cancellationToken) => IngestApi.RunAsync(parsed, api => RunAsync(parsed, api, cancellationToken))
-        );
-        return advise;
+        return advise.WithApiAction(RunAsync);
     }
 
     static async Task<int> RunAsync(ParseResult parsed, IngestApi api, CancellationToken cancellationToken)
     {
         if (parsed.GetValue(SaveBaseline))
-            await api.PostAsync($"{Path}/baseline", [], new ByteArrayContent([]), cancellationToken);
+            await api.PostAsync($"{Path}/baseline", [], cancellationToken);
         if (parsed.GetValue(DeleteBaseline))
             await api.DeleteAsync($"{Path}/baseline", cancellationToken);
         var advice = await api.GetAsync(Path, [new("at", parsed.GetValue(At))], cancellationToken);

@@ -16,29 +16,27 @@ static class AnalysisJobCommands
         {
             Options = { State, Algorithm, Priority, OlderThan, Limit, IngestApi.Url, Listing.Json },
         };
-        tasks.SetAction((parsed, cancellationToken) => IngestApi.RunAsync(parsed, async api =>
-                {
-                    var response = await api.GetAsync(
-                        "api/v1/ops/tasks",
-                        ((Option<string>[])[State, Algorithm, Priority, OlderThan, Limit]).Select(o => new KeyValuePair<
-                            string,
-                            string?
-                        >(o.Name.TrimStart('-').Replace('-', '_'), parsed.GetValue(o))),
-                        cancellationToken
-                    );
-                    Listing.Write(
-                        parsed,
-                        response["tasks"]!.AsArray(),
-                        ("submitted", "submitted_at"),
-                        ("status", "status"),
-                        ("algorithm", "algorithm"),
-                        ("attempts", "attempts"),
-                        ("error", "error_code"),
-                        ("task", "task_id")
-                    );
-                    return CommandLine.Success;
-                }));
-        return tasks;
+        return tasks.WithApiAction(
+            async (parsed, api, cancellationToken) =>
+            {
+                var response = await api.GetAsync(
+                    "api/v1/ops/tasks",
+                    parsed.ToQuery(State, Algorithm, Priority, OlderThan, Limit),
+                    cancellationToken
+                );
+                Listing.Write(
+                    parsed,
+                    response["tasks"]!.AsArray(),
+                    ("submitted", "submitted_at"),
+                    ("status", "status"),
+                    ("algorithm", "algorithm"),
+                    ("attempts", "attempts"),
+                    ("error", "error_code"),
+                    ("task", "task_id")
+                );
+                return CommandLine.Success;
+            }
+        );
     }
 
     public static Command CreateWorkers()
@@ -50,11 +48,12 @@ static class AnalysisJobCommands
         {
             Options = { IngestApi.Url, Listing.Json },
         };
-        workers.SetAction((parsed, cancellationToken) => IngestApi.RunAsync(parsed, async api =>
-                {
-                    Listing.Write(await api.GetAsync("api/v1/ops/workers", [], cancellationToken));
-                    return CommandLine.Success;
-                }));
-        return workers;
+        return workers.WithApiAction(
+            async (parsed, api, cancellationToken) =>
+            {
+                Listing.Write(await api.GetAsync("api/v1/ops/workers", [], cancellationToken));
+                return CommandLine.Success;
+            }
+        );
     }
 }

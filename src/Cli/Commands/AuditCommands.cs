@@ -36,32 +36,28 @@ static class AuditCommands
         {
             Options = { Limit, Before, User, Tenant, IngestApi.Url, Listing.Json },
         };
-        list.SetAction((parsed, cancellationToken) => IngestApi.RunAsync(parsed, async api =>
-                {
-                    var page = await api.GetAsync(
-                        "api/v1/ops/audit",
-                        [
-                            new("limit", parsed.GetValue(Limit)),
-                            new("before", parsed.GetValue(Before)),
-                            new("user_id", parsed.GetValue(User)),
-                            new("tenant", parsed.GetValue(Tenant)),
-                        ],
-                        cancellationToken
-                    );
-                    Listing.Write(
-                        parsed,
-                        page["entries"]!.AsArray(),
-                        ("at", "at"),
-                        ("by", "made_by"),
-                        ("method", "method"),
-                        ("path", "path"),
-                        ("parameters", "query"),
-                        ("body", "body"),
-                        ("status", "status")
-                    );
-                    return CommandLine.Success;
-                }));
-        return list;
+        return list.WithApiAction(
+            async (parsed, api, cancellationToken) =>
+            {
+                var page = await api.GetAsync(
+                    "api/v1/ops/audit",
+                    parsed.ToQuery(Limit, Before, User, Tenant),
+                    cancellationToken
+                );
+                Listing.Write(
+                    parsed,
+                    page["entries"]!.AsArray(),
+                    ("at", "at"),
+                    ("by", "made_by"),
+                    ("method", "method"),
+                    ("path", "path"),
+                    ("parameters", "query"),
+                    ("body", "body"),
+                    ("status", "status")
+                );
+                return CommandLine.Success;
+            }
+        );
     }
 
     static Command CreateVerify(HostSettings settings)

@@ -18,13 +18,10 @@ static class IncidentCommands
         {
             Options = { all, IngestApi.Url, Listing.Json },
         };
-        command.SetAction(
-            (parsed, cancellationToken) =>
-                IngestApi.RunAsync(parsed, async api =>
-                    Print(parsed, await ListAsync(api, parsed.GetValue(all), cancellationToken))
-                )
+        return command.WithApiAction(
+            async (parsed, api, cancellationToken) =>
+                Print(parsed, await ListAsync(api, parsed.GetValue(all), cancellationToken))
         );
-        return command;
     }
 
     static Command CreateAcknowledge()
@@ -49,13 +46,10 @@ static class IncidentCommands
             if (hasIds == result.GetValue(all))
                 result.AddError("Specify either incident ids or --all.");
         });
-        command.SetAction(
-            (parsed, cancellationToken) =>
-                IngestApi.RunAsync(parsed, api =>
-                    AcknowledgeAsync(parsed, api, parsed.GetValue(ids) ?? [], cancellationToken)
-                )
+        return command.WithApiAction(
+            (parsed, api, cancellationToken) =>
+                AcknowledgeAsync(parsed, api, parsed.GetValue(ids) ?? [], cancellationToken)
         );
-        return command;
     }
 
     /// <param name="ids">The incidents to acknowledge, or empty for all unacknowledged incidents.</param>
@@ -78,9 +72,7 @@ static class IncidentCommands
         }
         List<JsonNode?> acknowledged = [];
         foreach (var id in ids.Length > 0 ? ids.Distinct() : known)
-            acknowledged.Add(
-                await api.PostAsync($"{Path}/{id}/acknowledge", [], new ByteArrayContent([]), cancellationToken)
-            );
+            acknowledged.Add(await api.PostAsync($"{Path}/{id}/acknowledge", [], cancellationToken));
         return Print(parsed, acknowledged);
     }
 

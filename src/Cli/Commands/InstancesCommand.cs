@@ -9,19 +9,20 @@ static class InstancesCommand
         {
             Options = { IngestApi.Url, Listing.Json },
         };
-        command.SetAction((parsed, cancellationToken) => IngestApi.RunAsync(parsed, async api =>
-                {
-                    var list = await api.GetAsync("api/v1/ops/instances", [], cancellationToken);
-                    if (parsed.GetValue(Listing.Json))
-                        Listing.Write(list);
-                    else
-                        Print(parsed, list);
-                    if (list["instances"] is not null)
-                        return CommandLine.Success;
-                    Console.Error.WriteLine("pipeline: cannot list the processes, because PostgreSQL is unavailable");
-                    return CommandLine.Failure;
-                }));
-        return command;
+        return command.WithApiAction(
+            async (parsed, api, cancellationToken) =>
+            {
+                var list = await api.GetAsync("api/v1/ops/instances", [], cancellationToken);
+                if (parsed.GetValue(Listing.Json))
+                    Listing.Write(list);
+                else
+                    Print(parsed, list);
+                if (list["instances"] is not null)
+                    return CommandLine.Success;
+                Console.Error.WriteLine("pipeline: cannot list the processes, because PostgreSQL is unavailable");
+                return CommandLine.Failure;
+            }
+        );
     }
 
     static void Print(ParseResult parsed, JsonNode list)

@@ -111,28 +111,16 @@ static class KeyCommands
         };
         foreach (var restriction in Restrictions)
             add.Options.Add(restriction);
-        add.SetAction(
-            (parsed, cancellationToken) =>
-                IngestApi.RunAsync(parsed, async api =>
-                    PrintNewKey(
-                        parsed,
-                        await api.PostAsync(
-                            Path,
-                            Restrictions
-                                .Append(Role)
-                                .Select(o => new KeyValuePair<string, string?>(
-                                    o.Name.TrimStart('-').Replace('-', '_'),
-                                    parsed.GetValue(o)
-                                ))
-                                .Where(p => p.Value is not null)
-                                .Prepend(new("name", parsed.GetValue(Name))),
-                            new ByteArrayContent([]),
-                            cancellationToken
-                        )
-                    )
-                )
+        return add.WithApiAction(
+            async (parsed, api, cancellationToken) =>
+            {
+                var query = parsed
+                    .ToQuery([.. Restrictions, Role])
+                    .Where(p => p.Value is not null)
+                    .Prepend(new("name", parsed.GetValue(Name)));
+                return PrintNewKey(parsed, await api.PostAsync(Path, query, cancellationToken));
+            }
         );
-        return add;
     }
 
     static Command CreateList()
@@ -141,13 +129,10 @@ static class KeyCommands
         {
             Options = { IngestApi.Url, Listing.Json },
         };
-        list.SetAction(
-            (parsed, cancellationToken) =>
-                IngestApi.RunAsync(parsed, async api =>
-                    Show(parsed, [.. (await api.GetAsync(Path, [], cancellationToken))["keys"]!.AsArray()])
-                )
+        return list.WithApiAction(
+            async (parsed, api, cancellationToken) =>
+                Show(parsed, [.. (await api.GetAsync(Path, [], cancellationToken))["keys"]!.AsArray()])
         );
-        return list;
     }
 
     static Command CreateRotate()
@@ -160,21 +145,17 @@ static class KeyCommands
             Arguments = { Id },
             Options = { Overlap, IngestApi.Url, Listing.Json },
         };
-        rotate.SetAction(
-            (parsed, cancellationToken) =>
-                IngestApi.RunAsync(parsed, async api =>
-                    PrintNewKey(
-                        parsed,
-                        await api.PostAsync(
-                            $"{Path}/{Uri.EscapeDataString(parsed.GetValue(Id)!)}/rotation",
-                            parsed.GetValue(Overlap) is { } hours ? [new("overlap_hours", hours)] : [],
-                            new ByteArrayContent([]),
-                            cancellationToken
-                        )
+        return rotate.WithApiAction(
+            async (parsed, api, cancellationToken) =>
+                PrintNewKey(
+                    parsed,
+                    await api.PostAsync(
+                        $"{Path}/{Uri.EscapeDataString(parsed.GetValue(Id)!)}/rotation",
+                        parsed.GetValue(Overlap) is { } hours ? [new("overlap_hours", hours)] : [],
+                        cancellationToken
                     )
                 )
         );
-        return rotate;
     }
 
     static Command CreateRevoke()
@@ -184,16 +165,13 @@ static class KeyCommands
             Arguments = { Id },
             Options = { IngestApi.Url, Listing.Json },
         };
-        revoke.SetAction(
-            (parsed, cancellationToken) =>
-                IngestApi.RunAsync(parsed, async api =>
-                    Show(
-                        parsed,
-                        await api.DeleteAsync($"{Path}/{Uri.EscapeDataString(parsed.GetValue(Id)!)}", cancellationToken)
-                    )
+        return revoke.WithApiAction(
+            async (parsed, api, cancellationToken) =>
+                Show(
+                    parsed,
+                    await api.DeleteAsync($"{Path}/{Uri.EscapeDataString(parsed.GetValue(Id)!)}", cancellationToken)
                 )
         );
-        return revoke;
     }
 
     /// <summary>Writes only the key to standard output, so that it can be redirected to a file.</summary>

@@ -9,20 +9,21 @@ static class LagCommand
         {
             Options = { IngestApi.Url, Listing.Json },
         };
-        lag.SetAction((parsed, cancellationToken) => IngestApi.RunAsync(parsed, async api =>
-                {
-                    var response = await api.GetAsync("api/v1/ops/logs", [], cancellationToken);
-                    Listing.Write(
-                        parsed,
-                        response["partitions"]!.AsArray(),
-                        ("partition", "partition"),
-                        ("start", "start"),
-                        ("stored", "stored"),
-                        ("end", "end"),
-                        ("lag", "lag")
-                    );
-                    return CommandLine.Success;
-                }));
-        return lag;
+        return lag.WithApiAction(
+            async (parsed, api, cancellationToken) =>
+            {
+                var response = await api.GetAsync("api/v1/ops/logs", [], cancellationToken);
+                Listing.Write(
+                    parsed,
+                    response["partitions"]!.AsArray(),
+                    ("partition", "partition"),
+                    ("start", "start"),
+                    ("stored", "stored"),
+                    ("end", "end"),
+                    ("lag", "lag")
+                );
+                return CommandLine.Success;
+            }
+        );
     }
 }

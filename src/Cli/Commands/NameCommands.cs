@@ -51,13 +51,14 @@ static class NameCommands
         var command = new Command(name, description) { Options = { IngestApi.Tenant, IngestApi.Url, Listing.Json } };
         foreach (var argument in arguments)
             command.Arguments.Add(argument);
-        command.SetAction((parsed, cancellationToken) => IngestApi.RunAsync(parsed, async api =>
-                {
-                    await api.SelectTenantAsync(parsed, cancellationToken);
-                    await run(parsed, api, cancellationToken);
-                    return CommandLine.Success;
-                }));
-        return command;
+        return command.WithApiAction(
+            async (parsed, api, cancellationToken) =>
+            {
+                await api.SelectTenantAsync(parsed, cancellationToken);
+                await run(parsed, api, cancellationToken);
+                return CommandLine.Success;
+            }
+        );
     }
 
     static async Task ListAsync(ParseResult parsed, IngestApi api, CancellationToken cancellationToken)

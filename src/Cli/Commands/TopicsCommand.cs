@@ -9,22 +9,23 @@ static class TopicsCommand
         {
             Options = { IngestApi.Url, Listing.Json },
         };
-        topics.SetAction((parsed, cancellationToken) => IngestApi.RunAsync(parsed, async api =>
-                {
-                    Listing.Write(
-                        parsed,
-                        (await api.GetAsync("api/v1/ops/topics", [], cancellationToken))["topics"]!.AsArray(),
-                        ("topic", "topic"),
-                        ("holds", "holds"),
-                        ("partitions", "partitions"),
-                        ("replicas", "replicas"),
-                        ("in sync", "in_sync"),
-                        ("retention hours", "kept_hours"),
-                        ("retention bytes", "kept_bytes"),
-                        ("timestamp type", "time")
-                    );
-                    return CommandLine.Success;
-                }));
-        return topics;
+        return topics.WithApiAction(
+            async (parsed, api, cancellationToken) =>
+            {
+                Listing.Write(
+                    parsed,
+                    (await api.GetAsync("api/v1/ops/topics", [], cancellationToken))["topics"]!.AsArray(),
+                    ("topic", "topic"),
+                    ("holds", "holds"),
+                    ("partitions", "partitions"),
+                    ("replicas", "replicas"),
+                    ("in sync", "in_sync"),
+                    ("retention hours", "kept_hours"),
+                    ("retention bytes", "kept_bytes"),
+                    ("timestamp type", "time")
+                );
+                return CommandLine.Success;
+            }
+        );
     }
 }

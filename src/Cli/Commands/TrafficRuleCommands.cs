@@ -84,27 +84,15 @@ static class TrafficRuleCommands
         IEnumerable<KeyValuePair<string, string?>> extraParameters,
         Option<string>[] options,
         CancellationToken cancellationToken
-    ) =>
-        IngestApi.RunAsync(parsed, async api =>
-            Show(
-                parsed,
-                await api.PostAsync(
-                    Path,
-                    options
-                        .Append(Minutes)
-                        .Append(Reason)
-                        .Select(o => new KeyValuePair<string, string?>(
-                            o.Name.TrimStart('-').Replace('-', '_'),
-                            parsed.GetValue(o)
-                        ))
-                        .Where(p => p.Value is not null)
-                        .Concat(extraParameters)
-                        .Prepend(new("kind", kind)),
-                    new ByteArrayContent([]),
-                    cancellationToken
-                )
-            )
-        );
+    ) => IngestApi.RunAsync(parsed, async api =>
+        {
+            var query = parsed
+                .ToQuery([.. options, Minutes, Reason])
+                .Where(p => p.Value is not null)
+                .Concat(extraParameters)
+                .Prepend(new("kind", kind));
+            return Show(parsed, await api.PostAsync(Path, query, cancellationToken));
+        });
 
     static Command CreateList()
     {
@@ -115,24 +103,14 @@ static class TrafficRuleCommands
         {
             Options = { All, IngestApi.Url, Listing.Json },
         };
-        list.SetAction(
-            (parsed, cancellationToken) =>
-                IngestApi.RunAsync(parsed, async api =>
-                    Show(
-                        parsed,
-                        [
-                            .. (
-                                await api.GetAsync(
-                                    Path,
-                                    [new("all", parsed.GetValue(All) ? "true" : null)],
-                                    cancellationToken
-                                )
-                            )["switches"]!.AsArray(),
-                        ]
-                    )
-                )
+        return list.WithApiAction(
+            async (parsed, api, cancellationToken) =>
+            {
+                var all = parsed.GetValue(All) ? "true" : null;
+                var response = await api.GetAsync(Path, [new("all", all)], cancellationToken);
+                return Show(parsed, [.. response["switches"]!.AsArray()]);
+            }
         );
-        return list;
     }
 
     static Command CreateEnd()
@@ -146,13 +124,10 @@ static class TrafficRuleCommands
             Arguments = { id },
             Options = { IngestApi.Url, Listing.Json },
         };
-        end.SetAction(
-            (parsed, cancellationToken) =>
-                IngestApi.RunAsync(parsed, async api =>
-                    Show(parsed, await api.DeleteAsync($"{Path}/{parsed.GetValue(id)}", cancellationToken))
-                )
+        return end.WithApiAction(
+            async (parsed, api, cancellationToken) =>
+                Show(parsed, await api.DeleteAsync($"{Path}/{parsed.GetValue(id)}", cancellationToken))
         );
-        return end;
     }
 
     static int Show(ParseResult parsed, params JsonNode?[] rules)

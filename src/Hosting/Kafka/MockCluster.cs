@@ -34,13 +34,7 @@ static class MockCluster
         ClientConfig client,
         IReadOnlyList<TopicPartitionOffset> starts,
         DateTimeOffset from
-    ) =>
-        Task.Factory.StartNew(
-            () => Scan(client, starts, from.ToUnixTimeMilliseconds()),
-            CancellationToken.None,
-            TaskCreationOptions.LongRunning,
-            TaskScheduler.Default
-        );
+    ) => DedicatedThread.RunAsync(() => Scan(client, starts, from.ToUnixTimeMilliseconds()));
 
     static List<TimedOffset> Scan(ClientConfig client, IReadOnlyList<TopicPartitionOffset> starts, long fromMs)
     {

@@ -11,7 +11,7 @@ sealed class PostgresStateReader(NpgsqlDataSource database) : IServerStateReader
     public async Task<IReadOnlyList<ServerState>> ReadAsync(CancellationToken cancellationToken)
     {
         await using var connection = await database.OpenConnectionAsync(cancellationToken);
-        await using var size = new NpgsqlCommand("SELECT pg_database_size(current_database())", connection);
+        var size = connection.Command("SELECT pg_database_size(current_database())");
         return
         [
             new ServerState(
@@ -19,7 +19,7 @@ sealed class PostgresStateReader(NpgsqlDataSource database) : IServerStateReader
                 $"{connection.Host}:{connection.Port}",
                 connection.PostgreSqlVersion.ToString(),
                 $"{ServerCheck.MinVersion}",
-                DataBytes: (long)(await size.ExecuteScalarAsync(cancellationToken))!,
+                DataBytes: await size.SingleAsync<long>(cancellationToken),
                 Settings:
                 [
                     .. await PostgresSettingChecks.RunAsync(connection, cancellationToken),

@@ -56,12 +56,13 @@ static class ConnectCommands
     {
         foreach (var option in (Option[])[IngestApi.Url, IngestApi.IngestUrl, IngestApi.Tenant, Listing.Json])
             command.Options.Add(option);
-        command.SetAction((parsed, cancellationToken) => IngestApi.RunAsync(parsed, async api =>
-                {
-                    await api.SelectTenantAsync(parsed, cancellationToken);
-                    return await handler(parsed, api, cancellationToken);
-                }));
-        return command;
+        return command.WithApiAction(
+            async (parsed, api, cancellationToken) =>
+            {
+                await api.SelectTenantAsync(parsed, cancellationToken);
+                return await handler(parsed, api, cancellationToken);
+            }
+        );
     }
 
     static async Task<int> ListAsync(ParseResult parsed, IngestApi api, CancellationToken cancellationToken)

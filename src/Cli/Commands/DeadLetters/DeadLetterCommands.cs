@@ -64,28 +64,24 @@ static class DeadLetterCommands
             Options = { Limit },
         };
         AddFilters(list);
-        list.SetAction((parsed, cancellationToken) => IngestApi.RunAsync(parsed, async api =>
-                {
-                    var rows = await ReadPagesAsync(
-                        api,
-                        ReadFilters(parsed),
-                        parsed.GetValue(Limit),
-                        cancellationToken
-                    );
-                    foreach (var row in rows)
-                        row!["place"] = FormatPosition(row);
-                    Listing.Write(
-                        parsed,
-                        rows,
-                        ("failed", "failed_last"),
-                        ("reason", "reason"),
-                        ("message", "message"),
-                        ("topic", "topic"),
-                        ("position", "place")
-                    );
-                    return CommandLine.Success;
-                }));
-        return list;
+        return list.WithApiAction(
+            async (parsed, api, cancellationToken) =>
+            {
+                var rows = await ReadPagesAsync(api, ReadFilters(parsed), parsed.GetValue(Limit), cancellationToken);
+                foreach (var row in rows)
+                    row!["place"] = FormatPosition(row);
+                Listing.Write(
+                    parsed,
+                    rows,
+                    ("failed", "failed_last"),
+                    ("reason", "reason"),
+                    ("message", "message"),
+                    ("topic", "topic"),
+                    ("position", "place")
+                );
+                return CommandLine.Success;
+            }
+        );
     }
 
     /// <summary>Returns a dead letter's position in the format that <c>dlq show</c> accepts.</summary>
@@ -121,23 +117,24 @@ static class DeadLetterCommands
             "Counts dead letters by cause, most frequent first. Example: pipeline dlq groups --days 7"
         );
         AddFilters(groups);
-        groups.SetAction((parsed, cancellationToken) => IngestApi.RunAsync(parsed, async api =>
-                {
-                    var response = await api.GetAsync($"{Path}/groups", ReadFilters(parsed), cancellationToken);
-                    Listing.Write(
-                        parsed,
-                        response["groups"]!.AsArray(),
-                        ("count", "count"),
-                        ("reason", "reason"),
-                        ("consumer", "consumer"),
-                        ("last", "last"),
-                        ("fingerprint", "fingerprint")
-                    );
-                    if ((bool?)response["more"] == true)
-                        Console.Error.WriteLine("pipeline: not all groups are shown. Add a filter to narrow the list");
-                    return CommandLine.Success;
-                }));
-        return groups;
+        return groups.WithApiAction(
+            async (parsed, api, cancellationToken) =>
+            {
+                var response = await api.GetAsync($"{Path}/groups", ReadFilters(parsed), cancellationToken);
+                Listing.Write(
+                    parsed,
+                    response["groups"]!.AsArray(),
+                    ("count", "count"),
+                    ("reason", "reason"),
+                    ("consumer", "consumer"),
+                    ("last", "last"),
+                    ("fingerprint", "fingerprint")
+                );
+                if ((bool?)response["more"] == true)
+                    Console.Error.WriteLine("pipeline: not all groups are shown. Add a filter to narrow the list");
+                return CommandLine.Success;
+            }
+        );
     }
 
     static Command CreateShow()
@@ -199,11 +196,5 @@ static class DeadLetterCommands
         command.Options.Add(Listing.Json);
     }
 
-    public static List<KeyValuePair<string, string?>> ReadFilters(ParseResult parsed) =>
-        [
-            .. Filters.Select(f => new KeyValuePair<string, string?>(
-                f.Name.TrimStart('-').Replace('-', '_'),
-                parsed.GetValue(f)
-            )),
-        ];
+    public static List<KeyValuePair<string, string?>> ReadFilters(ParseResult parsed) => [.. parsed.ToQuery(Filters)];
 }

@@ -70,12 +70,13 @@ static class ImportHistoryCommands
     {
         foreach (var option in (Option[])[IngestApi.Tenant, IngestApi.Url, Listing.Json])
             command.Add(option);
-        command.SetAction((parsed, cancellationToken) => IngestApi.RunAsync(parsed, async api =>
-                {
-                    await api.SelectTenantAsync(parsed, cancellationToken);
-                    return await run(parsed, api, cancellationToken);
-                }));
-        return command;
+        return command.WithApiAction(
+            async (parsed, api, cancellationToken) =>
+            {
+                await api.SelectTenantAsync(parsed, cancellationToken);
+                return await run(parsed, api, cancellationToken);
+            }
+        );
     }
 
     static async Task<int> ListAsync(ParseResult parsed, IngestApi api, CancellationToken cancellationToken)

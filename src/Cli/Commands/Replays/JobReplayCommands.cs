@@ -81,26 +81,17 @@ static class JobReplayCommands
                 Listing.Json,
             },
         };
-        start.SetAction((parsed, cancellationToken) => IngestApi.RunAsync(parsed, async api =>
-                {
-                    var query = ReplayResource.ToQuery(
-                        parsed,
-                        Algorithm,
-                        NewAlgorithm,
-                        From,
-                        To,
-                        Tenant,
-                        MaxJobs,
-                        Rate,
-                        NameOption
-                    );
-                    var replay = await Resource.StartAsync(api, query, cancellationToken);
-                    return Resource.Show(
-                        parsed,
-                        await WaitAsync(api, (string)replay["name"]!, parsed.GetValue(Wait), cancellationToken)
-                    );
-                }));
-        return start;
+        return start.WithApiAction(
+            async (parsed, api, cancellationToken) =>
+            {
+                var query = parsed.ToQuery(Algorithm, NewAlgorithm, From, To, Tenant, MaxJobs, Rate, NameOption);
+                var replay = await Resource.StartAsync(api, query, cancellationToken);
+                return Resource.Show(
+                    parsed,
+                    await WaitAsync(api, (string)replay["name"]!, parsed.GetValue(Wait), cancellationToken)
+                );
+            }
+        );
     }
 
     /// <summary>Polls until the replay starts or, with <paramref name="untilDone"/>, until it finishes.</summary>
@@ -149,22 +140,21 @@ static class JobReplayCommands
             Arguments = { Name },
             Options = { Tolerance, RequestId, Limit, Cursor, IngestApi.Url, Listing.Json },
         };
-        diff.SetAction((parsed, cancellationToken) => IngestApi.RunAsync(parsed, async api =>
-                {
-                    var response = await api.GetAsync(
-                        $"{Resource.GetPath(parsed.GetValue(Name)!)}/diff",
-                        ReplayResource
-                            .ToQuery(parsed, Tolerance, Limit, Cursor)
-                            .Append(new("request_id", parsed.GetValue(RequestId))),
-                        cancellationToken
-                    );
-                    if (parsed.GetValue(Listing.Json))
-                        Listing.Write(response);
-                    else
-                        Write(parsed, response);
-                    return CommandLine.Success;
-                }));
-        return diff;
+        return diff.WithApiAction(
+            async (parsed, api, cancellationToken) =>
+            {
+                var response = await api.GetAsync(
+                    $"{Resource.GetPath(parsed.GetValue(Name)!)}/diff",
+                    parsed.ToQuery(Tolerance, Limit, Cursor).Append(new("request_id", parsed.GetValue(RequestId))),
+                    cancellationToken
+                );
+                if (parsed.GetValue(Listing.Json))
+                    Listing.Write(response);
+                else
+                    Write(parsed, response);
+                return CommandLine.Success;
+            }
+        );
     }
 
     static void Write(ParseResult parsed, JsonNode diff)
@@ -216,15 +206,12 @@ static class JobReplayCommands
             Arguments = { Name },
             Options = { IngestApi.Url, Listing.Json },
         };
-        discard.SetAction(
-            (parsed, cancellationToken) =>
-                IngestApi.RunAsync(parsed, async api =>
-                    Resource.Show(
-                        parsed,
-                        await api.DeleteAsync(Resource.GetPath(parsed.GetValue(Name)!), cancellationToken)
-                    )
+        return discard.WithApiAction(
+            async (parsed, api, cancellationToken) =>
+                Resource.Show(
+                    parsed,
+                    await api.DeleteAsync(Resource.GetPath(parsed.GetValue(Name)!), cancellationToken)
                 )
         );
-        return discard;
     }
 }

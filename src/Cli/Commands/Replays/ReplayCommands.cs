@@ -98,25 +98,24 @@ static class ReplayCommands
         {
             Options = { NameOption, Topic, From, To, Rate, LongestDuration, Wait, IngestApi.Url, Listing.Json },
         };
-        start.SetAction((parsed, cancellationToken) => IngestApi.RunAsync(parsed, async api =>
+        return start.WithApiAction(
+            async (parsed, api, cancellationToken) =>
+            {
+                var topics = parsed.GetValue(Topic) is { Length: > 0 } t ? string.Join(',', t) : null;
+                var query = parsed.ToQuery(NameOption, From, To, Rate, LongestDuration);
+                var replay = await Resource.StartAsync(api, query.Append(new("topic", topics)), cancellationToken);
+                if (topics is not null && replay["topics"] is null)
                 {
-                    var topics = parsed.GetValue(Topic) is { Length: > 0 } t ? string.Join(',', t) : null;
-                    var query = ReplayResource.ToQuery(parsed, NameOption, From, To, Rate, LongestDuration);
-                    var replay = await Resource.StartAsync(api, query.Append(new("topic", topics)), cancellationToken);
-                    if (topics is not null && replay["topics"] is null)
-                    {
-                        // An older Ingest ignores the unknown parameter and has started to replay all topics.
-                        await api.DeleteAsync(Resource.GetPath((string)replay["name"]!), cancellationToken);
-                        throw new CommandFailedException("this Ingest is too old to support --topic. Upgrade it first");
-                    }
-                    replay = await WaitAsync(api, (string)replay["name"]!, parsed.GetValue(Wait), cancellationToken);
-                    if ((string?)replay["state"] == "running" && Array.Exists(Filters, f => replay[f] is not null))
-                        Console.Error.WriteLine(
-                            "pipeline: this replay is partial, so it can be compared but not promoted"
-                        );
-                    return Resource.Show(parsed, replay);
-                }));
-        return start;
+                    // An older Ingest ignores the unknown parameter and has started to replay all topics.
+                    await api.DeleteAsync(Resource.GetPath((string)replay["name"]!), cancellationToken);
+                    throw new CommandFailedException("this Ingest is too old to support --topic. Upgrade it first");
+                }
+                replay = await WaitAsync(api, (string)replay["name"]!, parsed.GetValue(Wait), cancellationToken);
+                if ((string?)replay["state"] == "running" && Array.Exists(Filters, f => replay[f] is not null))
+                    Console.Error.WriteLine("pipeline: this replay is partial, so it can be compared but not promoted");
+                return Resource.Show(parsed, replay);
+            }
+        );
     }
 
     /// <summary>
@@ -181,22 +180,23 @@ static class ReplayCommands
             Arguments = { Name },
             Options = { Tolerance, Html, IngestApi.Url, Listing.Json },
         };
-        diff.SetAction((parsed, cancellationToken) => IngestApi.RunAsync(parsed, async api =>
-                {
-                    var response = await api.GetAsync(
-                        $"{Resource.GetPath(parsed.GetValue(Name)!)}/diff",
-                        [new("tolerance", parsed.GetValue(Tolerance))],
-                        cancellationToken
-                    );
-                    if (parsed.GetValue(Html) is { } file)
-                        await File.WriteAllTextAsync(file, DiffFormatter.ToHtml(response), cancellationToken);
-                    else if (parsed.GetValue(Listing.Json))
-                        Listing.Write(response);
-                    else
-                        Write(parsed, response);
-                    return CommandLine.Success;
-                }));
-        return diff;
+        return diff.WithApiAction(
+            async (parsed, api, cancellationToken) =>
+            {
+                var response = await api.GetAsync(
+                    $"{Resource.GetPath(parsed.GetValue(Name)!)}/diff",
+                    [new("tolerance", parsed.GetValue(Tolerance))],
+                    cancellationToken
+                );
+                if (parsed.GetValue(Html) is { } file)
+                    await File.WriteAllTextAsync(file, DiffFormatter.ToHtml(response), cancellationToken);
+                else if (parsed.GetValue(Listing.Json))
+                    Listing.Write(response);
+                else
+                    Write(parsed, response);
+                return CommandLine.Success;
+            }
+        );
     }
 
     static void Write(ParseResult parsed, JsonNode diff)

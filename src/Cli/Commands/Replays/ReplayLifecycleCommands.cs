@@ -26,19 +26,16 @@ static class ReplayLifecycleCommands
             Arguments = { ReplayCommands.Name },
             Options = { Force, WaitForPoints, Yes, IngestApi.Url, Listing.Json },
         };
-        promote.SetAction(
-            (parsed, cancellationToken) =>
-                IngestApi.RunAsync(parsed, api =>
-                    PromoteAsync(
-                        parsed,
-                        api,
-                        parsed.GetValue(ReplayCommands.Name)!,
-                        parsed.GetValue(Force),
-                        cancellationToken
-                    )
+        return promote.WithApiAction(
+            (parsed, api, cancellationToken) =>
+                PromoteAsync(
+                    parsed,
+                    api,
+                    parsed.GetValue(ReplayCommands.Name)!,
+                    parsed.GetValue(Force),
+                    cancellationToken
                 )
         );
-        return promote;
     }
 
     public static Command CreateRollback()
@@ -53,20 +50,21 @@ static class ReplayLifecycleCommands
             Arguments = { nameArgument },
             Options = { Force, WaitForPoints, Yes, IngestApi.Url, Listing.Json },
         };
-        rollback.SetAction((parsed, cancellationToken) => IngestApi.RunAsync(parsed, async api =>
-                {
-                    var replaced = (await Resource.ListAsync(api, cancellationToken))
-                        .Where(r =>
-                            (string?)r!["state"] == "running"
-                            && (string?)r["replaced_at"] is not null
-                            && (parsed.GetValue(nameArgument) is not { } name || (string?)r["name"] == name)
-                        )
-                        .MaxBy(r => (string?)r!["replaced_at"], StringComparer.Ordinal);
-                    return replaced is null
-                        ? throw new CommandFailedException("there is no replaced revision to roll back to")
-                        : await PromoteAsync(parsed, api, (string)replaced["name"]!, isForced: true, cancellationToken);
-                }));
-        return rollback;
+        return rollback.WithApiAction(
+            async (parsed, api, cancellationToken) =>
+            {
+                var replaced = (await Resource.ListAsync(api, cancellationToken))
+                    .Where(r =>
+                        (string?)r!["state"] == "running"
+                        && (string?)r["replaced_at"] is not null
+                        && (parsed.GetValue(nameArgument) is not { } name || (string?)r["name"] == name)
+                    )
+                    .MaxBy(r => (string?)r!["replaced_at"], StringComparer.Ordinal);
+                return replaced is null
+                    ? throw new CommandFailedException("there is no replaced revision to roll back to")
+                    : await PromoteAsync(parsed, api, (string)replaced["name"]!, isForced: true, cancellationToken);
+            }
+        );
     }
 
     static async Task<int> PromoteAsync(
@@ -86,7 +84,6 @@ static class ReplayLifecycleCommands
                 var live = await api.PostAsync(
                     $"{Resource.GetPath(name)}/promotion",
                     isForced ? [new("force", "true")] : [],
-                    new ByteArrayContent([]),
                     cancellationToken
                 );
                 return Resource.Show(
@@ -134,25 +131,21 @@ static class ReplayLifecycleCommands
             Arguments = { ReplayCommands.Name },
             Options = { WaitForRemoval, Yes, IngestApi.Url, Listing.Json },
         };
-        discard.SetAction((parsed, cancellationToken) => IngestApi.RunAsync(parsed, async api =>
-                {
-                    var name = parsed.GetValue(ReplayCommands.Name)!;
-                    if (!Confirm(parsed, $"The data of replay {name} will be deleted."))
-                        return CommandLine.Failure;
-                    var exitCode = Resource.Show(
-                        parsed,
-                        await api.DeleteAsync(Resource.GetPath(name), cancellationToken)
-                    );
-                    while (
-                        parsed.GetValue(WaitForRemoval) && await FindAsync(api, name, cancellationToken) is { } replay
-                    )
-                        if ((string?)replay["error"] is { } error)
-                            throw new CommandFailedException($"replay {name} is not deleted yet: {error}");
-                        else
-                            await Task.Delay(ReplayResource.PollInterval, cancellationToken);
-                    return exitCode;
-                }));
-        return discard;
+        return discard.WithApiAction(
+            async (parsed, api, cancellationToken) =>
+            {
+                var name = parsed.GetValue(ReplayCommands.Name)!;
+                if (!Confirm(parsed, $"The data of replay {name} will be deleted."))
+                    return CommandLine.Failure;
+                var exitCode = Resource.Show(parsed, await api.DeleteAsync(Resource.GetPath(name), cancellationToken));
+                while (parsed.GetValue(WaitForRemoval) && await FindAsync(api, name, cancellationToken) is { } replay)
+                    if ((string?)replay["error"] is { } error)
+                        throw new CommandFailedException($"replay {name} is not deleted yet: {error}");
+                    else
+                        await Task.Delay(ReplayResource.PollInterval, cancellationToken);
+                return exitCode;
+            }
+        );
     }
 
     static async Task<JsonNode?> FindAsync(IngestApi api, string name, CancellationToken cancellationToken) =>

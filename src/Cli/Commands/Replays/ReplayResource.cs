@@ -11,7 +11,7 @@ sealed class ReplayResource(string path, params (string Head, string Field)[] co
         IngestApi api,
         IEnumerable<KeyValuePair<string, string?>> query,
         CancellationToken cancellationToken
-    ) => api.PostAsync(path, query.Where(p => p.Value is not null), new ByteArrayContent([]), cancellationToken);
+    ) => api.PostAsync(path, query.Where(p => p.Value is not null), cancellationToken);
 
     public async Task<JsonArray> ListAsync(IngestApi api, CancellationToken cancellationToken) =>
         (await api.GetAsync(path, [], cancellationToken))["replays"]!.AsArray();
@@ -19,11 +19,9 @@ sealed class ReplayResource(string path, params (string Head, string Field)[] co
     public Command CreateList(string description)
     {
         var list = new Command("list", description) { Options = { IngestApi.Url, Listing.Json } };
-        list.SetAction(
-            (parsed, cancellationToken) =>
-                IngestApi.RunAsync(parsed, async api => Show(parsed, [.. await ListAsync(api, cancellationToken)]))
+        return list.WithApiAction(
+            async (parsed, api, cancellationToken) => Show(parsed, [.. await ListAsync(api, cancellationToken)])
         );
-        return list;
     }
 
     public int Show(ParseResult parsed, params JsonNode?[] replays)
@@ -38,13 +36,4 @@ sealed class ReplayResource(string path, params (string Head, string Field)[] co
         if (!Console.IsErrorRedirected)
             Console.Error.Write(TerminalText.Escape(text) + "   \r");
     }
-
-    public static IEnumerable<KeyValuePair<string, string?>> ToQuery(
-        ParseResult parsed,
-        params Option<string>[] options
-    ) =>
-        options.Select(o => new KeyValuePair<string, string?>(
-            o.Name.TrimStart('-').Replace('-', '_'),
-            parsed.GetValue(o)
-        ));
 }

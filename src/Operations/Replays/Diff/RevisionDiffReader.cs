@@ -57,7 +57,7 @@ sealed class RevisionDiffReader(NpgsqlDataSource database)
         var remaining = (await replays.ProgressAsync(replay, cancellationToken)).Remaining;
         await using var session = await database.OpenConnectionAsync(cancellationToken);
         await using var transaction = await BeginAsync(session, replay, cancellationToken);
-        var live = await session.Command("SELECT revision FROM control.live").SingleAsync<string>(cancellationToken);
+        var live = await RevisionSql.LiveAsync(session, cancellationToken);
         var apart = replay.IsPartial
             ? remaining
             : await session.Command(OffsetsApart.In(replay.Revision, live)).SingleAsync<long>(cancellationToken);

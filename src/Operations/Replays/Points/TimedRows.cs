@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Pipeline.Operations.Replays.Reading;
 using Pipeline.Operations.Retention;
 using Pipeline.Sinks.Offsets;
