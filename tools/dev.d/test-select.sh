@@ -4,7 +4,7 @@
 
 # test_selection FILTER…: sets projects, folders, words, options and TEST_SERVERS.
 test_selection() {
-  local filter name
+  local filter name names_project=''
   if [ -n "$faults" ]; then
     projects=(Faults)
     PIPELINE_FAULTS=$(IFS=, && echo "${*:-all}") && export PIPELINE_FAULTS
@@ -14,8 +14,10 @@ test_selection() {
     projects=(Deploy.Tests) options+=(-explicit only)
     for filter in "$@"; do options+=(-method "*$filter*"); done
   else
+    for filter in "$@"; do ! grep -qixF -e "$filter" -e "$filter.Tests" <<<"$(test_projects)" || names_project=yes; done
     for filter in "$@"; do test_add_filter "$filter"; done
-    for filter in "${folders[@]}"; do options+=(-class "*.$filter.*"); done
+    # The runner selects the classes that match any filter, so ours would widen the caller's.
+    [[ " ${options[*]} " == *' -class '* ]] || for filter in "${folders[@]}"; do options+=(-class "*.$filter.*"); done
     for filter in "${words[@]}"; do options+=(-method "*$filter*"); done
     for name in $(test_projects); do ! test_has_match "$name" || projects+=("$name"); done
     [ ${#projects[@]} -gt 0 ] || die "no test matches: $*"
@@ -39,8 +41,13 @@ test_add_filter() {
     contracts) folders+=(Lint) ;;
     tidy) name=Lint ;;
   esac
-  if grep -qiF -- "/$name/" <<<"$(test_sources "${all[@]}")"; then
-    folders+=("${name//\//.}")
+  if [[ $name == */* ]]; then
+    name=${name/.Tests/}
+    name=${name//\//.}
+    folders+=("$name" "${name/./.Tests.}")
+  # Beside a project's name, the only folders are those that mirror a project of src.
+  elif grep -qiF -- "${names_project:+Unit.Tests}/$name/" <<<"$(test_sources "${all[@]}")"; then
+    folders+=("$name")
   elif matches=$(printf '%s\n' "${all[@]}" | grep -iF -- "$name"); then
     for name in $matches; do folders+=("${name%.Tests}"); done
   else

@@ -108,8 +108,8 @@ own_servers_find() {
   [ ! -x "$bin/pg_restore" ] || PATH=$bin:$PATH
   [ -z "$compose$deploy" ] || return 0
   # The shared servers may run in containers, or not at all.
-  [[ $(kind kafka) == @(local|embedded) ]] || { [ -z "$faults" ] && ! kafka_java; } || kafka_find ''
-  [[ $(kind influx) == @(local?|none) ]] || (influx_find '') || true
+  [[ $(kind kafka) == @(local|embedded) || -z $faults$(kind kafka) ]] || { [ -z "$faults" ] && ! kafka_java; } || kafka_find ''
+  [[ $(kind influx) == @(local?|none) || -z $faults$(kind influx) ]] || (influx_find '') || true
   PIPELINE_TEST_KAFKA_LIBS=$(cat "$STATE/run/kafka.libs" 2>/dev/null) || true
   PIPELINE_TEST_INFLUXD=$(cat "$STATE/run/influx.binary" 2>/dev/null) || true
   export PIPELINE_TEST_KAFKA_LIBS PIPELINE_TEST_INFLUXD

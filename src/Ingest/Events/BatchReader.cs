@@ -169,7 +169,10 @@ static class BatchReader
         }
     }
 
-    /// <summary>Returns whether the current event is valid UTF-8, which the parser requires.</summary>
+    /// <summary>
+    /// Returns whether the current event is valid UTF-8, which the parser requires. Invalid bytes reject only the event
+    /// that contains them.
+    /// </summary>
     static bool IsEventUtf8(Utf8JsonReader reader, ReadOnlySpan<byte> body)
     {
         var start = (int)reader.TokenStartIndex;

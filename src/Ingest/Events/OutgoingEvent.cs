@@ -32,7 +32,10 @@ sealed class OutgoingEventSerializer : ISerializer<OutgoingEvent>
 
 sealed class ExactSizeArrayCache
 {
-    /// <summary>Reusable arrays by length, at most 2 MiB in total. Longer events are rare and not cached.</summary>
+    /// <summary>
+    /// Reusable arrays by length, at most 2 MiB per cache. Each thread has its own caches. Longer events are rare and
+    /// not cached.
+    /// </summary>
     readonly byte[]?[] _arrays = new byte[]?[2048];
 
     public byte[] Copy(ReadOnlySpan<byte> bytes)

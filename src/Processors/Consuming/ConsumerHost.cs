@@ -123,7 +123,7 @@ sealed class ConsumerHost(
         }
         // 1. Wait for the batches in progress. They are aborted, and not committed, when the shutdown timeout expires.
         await poller.WaitForWorkersAsync();
-        // 2. Commit the final offsets and leave the group.
+        // 2. Only after the workers have stopped, commit the final offsets and leave the group.
         await Task.WhenAll(LeaveGroupAsync(poller), SaveOffsetsAsync(poller.FinalWorkers));
         return polling.IsCompletedSuccessfully;
     }

@@ -38,7 +38,8 @@ sealed class GroupOffsets(
     )
     {
         var topicId = await metadata.ReadIdAsync(partition.Topic);
-        // Read the committed offset before the history, so that the history isn't older than the offset.
+        // Read the committed offset before the history, so that the history's head is at least this offset, unless
+        // PostgreSQL has lost data.
         var committed = await source.ReadCommittedOffsetAsync(partition, cancellationToken);
         var (history, extent) = await verifier.OpenAsync(topicId, cancellationToken);
         var key = new ConsumerPartition(kafka.GroupOf(consumer), partition.Topic, topicId, partition.Partition.Value);

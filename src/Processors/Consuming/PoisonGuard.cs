@@ -1,8 +1,8 @@
 namespace Pipeline.Processors.Consuming;
 
 /// <summary>
-/// The mode in which a partition's next records are parsed. Each crash narrows the search for a poison record by moving
-/// to a later mode.
+/// The mode in which a partition's next records are parsed. Repeated crashes narrow the search for a poison record by
+/// moving to later modes.
 /// </summary>
 public enum ParseMode
 {

@@ -46,7 +46,10 @@ sealed class TopicDescriber(AdminClientConfig settings) : IDisposable
         }
     }
 
-    /// <summary>Returns the client with an added reference, which the caller must release.</summary>
+    /// <summary>
+    /// Returns the client with an added reference, which the caller must release. The reference keeps the client alive
+    /// if it is replaced in the meantime.
+    /// </summary>
     RdKafkaClient Acquire()
     {
         lock (_sync)

@@ -148,7 +148,7 @@ sealed class PostgresPartition(
         return records.Next;
     }
 
-    /// <summary>Parses and stores records that all have the same <see cref="ParseMode"/> mode.</summary>
+    /// <summary>Parses and stores records that all have the same <see cref="ParseMode"/>.</summary>
     async Task ProcessPartAsync(RecordBatch records, ParseMode mode, CancellationToken cancellationToken)
     {
         if (mode == ParseMode.Never)

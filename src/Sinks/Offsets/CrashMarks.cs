@@ -63,9 +63,10 @@ static class CrashMarks
         );
 
     /// <summary>
-    /// Writes a mark with an asynchronous commit, which is ten times faster. If PostgreSQL crashes too and loses the
-    /// mark, one crash goes uncounted. The transaction is explicit because the update may wait for an erasure's lock.
-    /// If this process dies during that wait, it hasn't read the records, so the mark must roll back.
+    /// Writes a mark with an asynchronous commit, which is ten times faster. A mark only has to outlive this process.
+    /// If PostgreSQL crashes too and loses the mark, one crash goes uncounted. The transaction is explicit because the
+    /// update may wait for an erasure's lock. If this process dies during that wait, it hasn't read the records, so the
+    /// mark must roll back.
     /// </summary>
     static async Task MarkAsync(
         NpgsqlConnection session,

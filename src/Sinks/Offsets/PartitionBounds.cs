@@ -1,6 +1,6 @@
 namespace Pipeline.Sinks.Offsets;
 
-/// <summary>The range of offsets that Ingest wrote to a partition. The end is exclusive.</summary>
+/// <summary>Ingest wrote at From and at Until - 1. Offsets in between may belong to other producers.</summary>
 readonly record struct AcceptedRange(int Partition, long From, long Until);
 
 /// <summary>

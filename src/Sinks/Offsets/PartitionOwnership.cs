@@ -44,7 +44,9 @@ sealed class PartitionOwnership(OwnershipRules rules)
         }
     }
 
-    /// <summary>Releases the partition, which signals a clean shutdown. Does nothing with an old epoch.</summary>
+    /// <summary>
+    /// Releases the partition, so that the next owner doesn't assume a crash. Does nothing with an old epoch.
+    /// </summary>
     public static async Task ReleaseAsync(NpgsqlConnection session, Fence fence, CancellationToken cancellationToken)
     {
         await using var command = session.Command(
@@ -174,8 +176,9 @@ sealed class PartitionOwnership(OwnershipRules rules)
     }
 
     /// <summary>
-    /// Terminates the previous owner's session if it still exists, because a client that hangs during COPY never times
-    /// out. The schema is explicit because the failed attempt rolled back its search_path.
+    /// Terminates the previous owner's session if it still exists (pids are reused, so backend_start must match too),
+    /// because a client that hangs during COPY never times out. The schema is explicit because the failed attempt
+    /// rolled back its search_path.
     /// </summary>
     async Task TerminatePreviousOwnerAsync(
         NpgsqlConnection session,

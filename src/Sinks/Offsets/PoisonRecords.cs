@@ -21,7 +21,9 @@ sealed class PoisonRecords(NpgsqlDataSource database)
 
     static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>Returns whether the partition's owner crashed and nothing has been stored since.</summary>
+    /// <summary>
+    /// Returns whether the partition's owner crashed and nothing has been stored since, which suggests a poison record.
+    /// </summary>
     public async Task<bool> IsSuspectedAsync(ConsumerPartition source, CancellationToken cancellationToken) =>
         await QueryAsync<bool>(SelectSuspected, [source.TopicId, source.Partition], cancellationToken) is [true, ..];
 

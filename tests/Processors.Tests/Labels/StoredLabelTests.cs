@@ -4,9 +4,9 @@ using Pipeline.Features.Labels.Agreement;
 using Pipeline.Operations.Replays;
 using Pipeline.Operations.Replays.Points;
 using Pipeline.Processors.Tests.Replays;
-using Pipeline.Processors.Tests.Undo;
+using Pipeline.Processors.Tests.Imports.Undo;
 using Pipeline.Sinks.Postgres.Events;
-using static Pipeline.Processors.Tests.Undo.UploadedStore;
+using static Pipeline.Processors.Tests.Imports.Undo.UploadedStore;
 
 namespace Pipeline.Processors.Tests.Labels;
 

@@ -21,7 +21,7 @@ sealed record DeadLetter
     /// </summary>
     public RedriveHeader? RedrivenFrom { get; init; }
 
-    /// <summary>The record's Kafka timestamp or, for a redriven event, the time when it was first received.</summary>
+    /// <summary>The record's append time or, for a redriven event, the time when it was first received.</summary>
     public required long LoggedAtUs { get; set; }
 
     /// <summary>A more specific error message than the fault's default, if there is one.</summary>

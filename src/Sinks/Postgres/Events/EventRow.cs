@@ -17,7 +17,9 @@ sealed class EventRow
     public required long OccurredAtUs { get; init; }
     public required long ReceivedAtUs { get; init; }
 
-    /// <summary>The record's Kafka timestamp, which the ledger and retention use.</summary>
+    /// <summary>
+    /// The broker's append time, or the consumer's time if the topic uses CreateTime. The ledger and retention use it.
+    /// </summary>
     public required long LoggedAtUs { get; init; }
 
     public required string Tenant { get; init; }

@@ -34,8 +34,8 @@ interface IEventSession : IAsyncDisposable
     Task MarkRangeAttemptAsync(Fence fence, long endOffset, int tries, CancellationToken cancellationToken);
 
     /// <summary>
-    /// Creates any missing weekly partitions of table <c>events</c> for these Kafka timestamps (Unix microseconds).
-    /// Call it outside a batch's transaction.
+    /// Creates any missing weekly partitions of table <c>events</c> for these append times (Unix microseconds). Call it
+    /// outside a batch's transaction.
     /// </summary>
     Task EnsureWeeklyTablesAsync(IEnumerable<long> loggedAtUs, CancellationToken cancellationToken);
 

@@ -42,8 +42,8 @@ sealed class EventWriter(IEventStore store) : IAsyncDisposable
         _session!.MarkRangeAttemptAsync(CurrentFence, endOffset, tries, cancellationToken);
 
     /// <summary>
-    /// Stores the batch exactly once. If this method throws, nothing was stored, unless the connection was lost during
-    /// COMMIT. In that case, acquire the partition again: the stored offset shows whether the batch was committed.
+    /// Stores the batch exactly once. If this method throws, nothing was stored, unless COMMIT got no response. In that
+    /// case, acquire the partition again: the stored offset shows whether the batch was committed.
     /// </summary>
     /// <exception cref="FencedException">
     /// The partition has another owner, the batch conflicted with a concurrent change, or the commit's outcome is

@@ -34,7 +34,10 @@ sealed class ActivityBuckets
         /// <summary>Always the default kind for counts that are derived from object and task states.</summary>
         public TimeKind TimeKind { get; init; }
 
-        /// <summary>Omits four strings, because hashing them would cost more than the aggregation.</summary>
+        /// <summary>
+        /// User, time and type are well distributed. Hashing the other four strings would cost more than the
+        /// aggregation.
+        /// </summary>
         public override int GetHashCode() => HashCode.Combine(UserId, BucketUs, Type);
     }
 

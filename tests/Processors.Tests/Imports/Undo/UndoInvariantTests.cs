@@ -4,7 +4,7 @@ using Pipeline.Operations.Replays;
 using Pipeline.Oracle;
 using Pipeline.Processors.Tests.Replays;
 
-namespace Pipeline.Processors.Tests.Undo;
+namespace Pipeline.Processors.Tests.Imports.Undo;
 
 /// <summary>
 /// After any history, the statistics equal those of a store that never received the events that were taken back.

@@ -4,9 +4,9 @@ using Pipeline.Operations.Erasure;
 using Pipeline.Operations.Retention;
 using Pipeline.Processors.Tests.Replays;
 using Pipeline.Sinks.Undo;
-using static Pipeline.Processors.Tests.Undo.UploadedStore;
+using static Pipeline.Processors.Tests.Imports.Undo.UploadedStore;
 
-namespace Pipeline.Processors.Tests.Undo;
+namespace Pipeline.Processors.Tests.Imports.Undo;
 
 /// <summary>An undo that meets uploads, batches, erasures and retention.</summary>
 public sealed class UndoTests : IAsyncLifetime

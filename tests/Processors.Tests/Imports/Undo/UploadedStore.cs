@@ -8,7 +8,7 @@ using Pipeline.Features.Imports.Undo.Postgres;
 using Pipeline.Oracle;
 using Pipeline.Processors.Tests.Replays;
 
-namespace Pipeline.Processors.Tests.Undo;
+namespace Pipeline.Processors.Tests.Imports.Undo;
 
 /// <summary>An event with the kind of id that importers give.</summary>
 sealed record SourceEvent(Guid Id, string User, DateTimeOffset At, byte[] Bytes)
