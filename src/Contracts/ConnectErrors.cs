@@ -3,8 +3,9 @@ using System.Net.Sockets;
 namespace Pipeline.Contracts;
 
 /// <summary>
-/// An HTTP handler that wraps a <see cref="SocketException"/> in an <see cref="HttpRequestException"/>. .NET throws the
-/// unwrapped exception if the server resets a connection right after accepting it.
+/// An HTTP handler that wraps a <see cref="SocketException"/> in an <see cref="HttpRequestException"/>, which callers
+/// expect for every connection failure. <see cref="SocketsHttpHandler"/> throws the unwrapped exception if the server
+/// resets a connection right after accepting it.
 /// </summary>
 public sealed class ConnectErrors(HttpMessageHandler inner) : DelegatingHandler(inner)
 {

@@ -18,7 +18,9 @@ public sealed record RedriveHeader(string TopicId, int Partition, long Offset, G
     /// <param name="value">
     /// The original record's bytes. They aren't parsed, because a poison record could crash the process.
     /// </param>
-    /// <param name="ingest">The original record's ingest header, or null if it was missing or invalid.</param>
+    /// <param name="ingest">
+    /// The original record's ingest header, or null if it was missing, invalid or untrusted.
+    /// </param>
     public static RedriveHeader Of(
         string topicId,
         int partition,
@@ -68,6 +70,7 @@ public sealed record RedriveHeader(string TopicId, int Partition, long Offset, G
         return true;
     }
 
+    /// <summary>Returns only the JSON object, from which the original id was derived.</summary>
     static ReadOnlySpan<byte> TrimBomAndWhitespace(ReadOnlySpan<byte> value) =>
         (value.StartsWith("\uFEFF"u8) ? value["\uFEFF"u8.Length..] : value).Trim(" \t\r\n"u8);
 }

@@ -150,7 +150,10 @@ public static unsafe class Autocorrelation
             }
         }
 
-        /// <summary>Sums the products for eight lags in one pass. The input must be zero-padded.</summary>
+        /// <summary>
+        /// Sums the products for eight consecutive lags, so that each value is loaded once for all of them. The input
+        /// must be zero-padded.
+        /// </summary>
         [MethodImpl(MethodImplOptions.AggressiveOptimization)]
         static void SumEightLags(double* values, int length, int lag, double* sums)
         {

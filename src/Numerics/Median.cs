@@ -16,7 +16,8 @@ public static class Median
 
     /// <summary>
     /// Returns the median absolute deviation, multiplied by <paramref name="scale"/>. If all values are finite, only
-    /// that multiplication can cause <see cref="KernelFault.Overflow"/>. Uses a pooled buffer as large as the input.
+    /// that multiplication can cause <see cref="KernelFault.Overflow"/>. An individual distance can safely overflow.
+    /// Uses a pooled buffer as large as the input.
     /// </summary>
     public static Outcome<double> AbsoluteDeviation(ReadOnlySpan<double> x, double scale, NanPolicy nan)
     {

@@ -9,7 +9,9 @@ namespace Pipeline.Numerics;
 /// </summary>
 public static class Moment
 {
-    /// <summary>Within these limits, the fourth powers or squares of deviations safely fit in a double.</summary>
+    /// <summary>
+    /// If the variance is within these limits, the fourth powers or squares of deviations safely fit in a double.
+    /// </summary>
     const double MinFourthOrderVariance = 1e-130,
         MaxFourthOrderVariance = 1e130,
         MinSecondOrderVariance = 1e-260,

@@ -47,9 +47,10 @@ public readonly struct MeanBefore : IOrigin
 /// (Pébay 2008), so a block needs only one pass.
 /// </summary>
 /// <remarks>
-/// A block uses the two-pass algorithm if it is the first, or if the mean shifts by more than 1/8 of the block's
-/// standard deviation, which would make the correction inaccurate. Deviations are rounded before they are summed, so
-/// the mean's error is up to Σ|x| / |Σx| ulps. For last-bit accuracy, use the <see cref="Sum"/> class instead.
+/// A block uses the two-pass algorithm if it is the first of its segment, or if the mean shifts by more than 1/8 of the
+/// block's standard deviation, which would make the correction inaccurate. Deviations are rounded before they are
+/// summed, so the mean's error is up to Σ|x| / |Σx| ulps. For last-bit accuracy, use the <see cref="Sum"/> class
+/// instead.
 /// </remarks>
 public readonly unsafe struct MomentFold<T, TOrder> : IFold<Moments>
     where T : struct, ILanes<T>

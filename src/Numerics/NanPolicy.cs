@@ -6,7 +6,9 @@ public enum NanPolicy
     /// <summary>A NaN among the values makes the result NaN, as in numpy.</summary>
     Propagate,
 
-    /// <summary>NaN values, or rows with a NaN, are skipped exactly as if they weren't in the input.</summary>
+    /// <summary>
+    /// NaN values, or rows with a NaN, are skipped. The result is bit-identical to that of an input without them.
+    /// </summary>
     Omit,
 
     /// <summary>A NaN or infinity causes a <see cref="KernelFault.NotFinite"/> error with its index.</summary>

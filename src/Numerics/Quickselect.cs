@@ -8,7 +8,7 @@ public static class Quickselect
 {
     const int SortThreshold = 24;
 
-    /// <param name="offset">The number of values in the whole series that rank below <paramref name="a"/>.</param>
+    /// <param name="offset">The rank, in the whole series, of the smallest value in <paramref name="a"/>.</param>
     public static void Of(Span<double> a, int offset, ReadOnlySpan<int> ranks, Span<double> values) =>
         Select(a, offset, ranks, values, 2 * (32 - int.LeadingZeroCount(a.Length)));
 

@@ -3,9 +3,9 @@ using System.Numerics.Tensors;
 namespace Pipeline.Numerics;
 
 /// <summary>
-/// Computes rolling statistics, with one result per full window. <see cref="SlidingFold"/> never subtracts from a
-/// running sum, so a NaN, an infinity or a large value has no effect after it leaves the window. The time is O(n) for
-/// any window size, except for the median, which takes O(n × window).
+/// Computes rolling statistics, with one result per full window. Result i is for the window that starts at value i.
+/// <see cref="SlidingFold"/> never subtracts from a running sum, so a NaN, an infinity or a large value has no effect
+/// after it leaves the window. The time is O(n) for any window size, except for the median, which takes O(n × window).
 /// </summary>
 public static class Rolling
 {

@@ -67,7 +67,7 @@ public static class Sample
         {
             var start = (long)i * x.Length / sample.Length;
             var length = ((long)(i + 1) * x.Length / sample.Length) - start;
-            // Hash the range's index with the SplitMix64 finalizer (Steele, Lea and Flood 2014).
+            // Hash the slice's index with the SplitMix64 finalizer (Steele, Lea and Flood 2014).
             var hash = ((ulong)i + 1) * 0x9E3779B97F4A7C15;
             hash = (hash ^ hash >> 30) * 0xBF58476D1CE4E5B9;
             hash = (hash ^ hash >> 27) * 0x94D049BB133111EB;

@@ -19,13 +19,14 @@ public unsafe interface IFold<TPart>
 
 /// <summary>
 /// Splits long inputs into fixed-size segments and processes them in parallel. Partial results are merged from left to
-/// right, so the result doesn't depend on the number of cores. A parallel call allocates one small object.
+/// right, so the result doesn't depend on the number of cores. A parallel call allocates one small object, and a
+/// sequential call allocates nothing.
 /// </summary>
 public static unsafe class Segments
 {
     public const int Length = 1 << 15;
 
-    /// <summary>The minimum size for parallel work. Smaller inputs finish before another thread wakes up.</summary>
+    /// <summary>The minimum size for parallel work. Below it, waking a thread takes as long as the work.</summary>
     public const int ParallelFrom = 1 << 17;
 
     /// <summary>Returns the number of segments for <paramref name="count"/> values.</summary>

@@ -114,7 +114,9 @@ public struct Bracket
     public int Start,
         Room;
 
-    /// <summary>The number of values strictly inside the bracket, including any beyond its capacity.</summary>
+    /// <summary>
+    /// The number of values strictly inside the bracket, including any that didn't fit and weren't stored.
+    /// </summary>
     public int Inside;
 
     public long AboveLow,

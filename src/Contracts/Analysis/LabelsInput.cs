@@ -6,7 +6,9 @@ namespace Pipeline.Contracts.Analysis;
 public readonly record struct LabelRow(int Task, int Worker, int Answer);
 
 /// <summary>Labels that are sent inline in an analysis request.</summary>
-/// <param name="Kind">The kind of all answers, or <see cref="AnswerKind.Other"/> if they are all empty.</param>
+/// <param name="Kind">
+/// The kind of all answers, or <see cref="AnswerKind.Other"/> if they are all empty lists, which fit every kind.
+/// </param>
 /// <param name="Rows">The rows in the order they were sent. Rows without a label are omitted.</param>
 /// <param name="Digest">The SHA-256 hash of the JSON in <c>input.labels</c>.</param>
 public sealed record LabelsInput(

@@ -26,7 +26,9 @@ sealed class LabelsInputReader
         _classes = new(),
         _choiceJson = new();
 
-    /// <summary>Caches the answer index for each entry of <see cref="_choiceJson"/>.</summary>
+    /// <summary>
+    /// Caches the answer index for each entry of <see cref="_choiceJson"/>, so repeated choices are parsed once.
+    /// </summary>
     readonly List<int> _choiceAnswers = [];
     readonly List<LabelAnswer> _answers = [];
     readonly List<LabelRow> _rows = [];

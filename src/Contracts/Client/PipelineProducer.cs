@@ -3,7 +3,8 @@ using PendingEvent = (Pipeline.Contracts.Client.PipelineEvent Event, byte[] Line
 namespace Pipeline.Contracts.Client;
 
 /// <summary>
-/// Sends events to Pipeline over HTTP, in batches and with retries. It is thread-safe, and keeps no events between calls.
+/// Sends events to Pipeline over HTTP, in batches and with retries. It is thread-safe, and keeps no events between
+/// calls.
 /// </summary>
 public sealed class PipelineProducer
 {

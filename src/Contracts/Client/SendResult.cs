@@ -1,6 +1,8 @@
 namespace Pipeline.Contracts.Client;
 
-/// <summary>The outcome of <see cref="PipelineProducer.SendAsync"/>. Each event is accepted, rejected or unsent.</summary>
+/// <summary>
+/// The outcome of <see cref="PipelineProducer.SendAsync"/>. Each event is accepted, rejected or unsent.
+/// </summary>
 public sealed class SendResult
 {
     internal SendResult() { }

@@ -113,8 +113,8 @@ public static class DataFields
     public static string Path(this DataField field) => Paths[(int)field];
 
     /// <summary>
-    /// Returns whether an invalid value of the field is ignored instead of rejected. This keeps events valid that were
-    /// accepted by earlier releases, which didn't validate these fields.
+    /// Returns whether an invalid value of the field is ignored instead of rejected. Earlier releases didn't validate
+    /// these fields, and the events that they accepted must stay valid.
     /// </summary>
     public static bool IsLenient(this DataField field) =>
         field

@@ -5,8 +5,8 @@ namespace Pipeline.Contracts.Events;
 
 /// <summary>
 /// Computes event digests, and derives ids for events that have none. A derived id is a version 8 UUID (RFC 9562) based
-/// on SHA-256. It is deterministic, so resent batches and replayed offsets are recognized as duplicates. The processors
-/// choose which derivation applies to an event.
+/// on SHA-256. It is deterministic, so resent batches and replayed offsets are recognized as duplicates. In the
+/// processors, <c>EventRecordReader</c> chooses which derivation applies to an event.
 /// </summary>
 public static class EventIdentity
 {
@@ -45,8 +45,8 @@ public static class EventIdentity
 
     /// <summary>
     /// Derives the id of an event imported from another tool, regardless of the import method. The id starts with the
-    /// bytes "src", and such ids never expire from the ledger. A second event with the same id is a duplicate even if
-    /// its content differs.
+    /// bytes "src", which marks it as imported. Such ids never expire from the ledger, and a second event with the same
+    /// id is a duplicate even if its content differs.
     /// </summary>
     /// <param name="ownId">The event's id in the other tool.</param>
     public static Guid OfSource(string source, string ownId)

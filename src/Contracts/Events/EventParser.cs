@@ -5,8 +5,8 @@ namespace Pipeline.Contracts.Events;
 
 /// <summary>
 /// Parses and validates one event. Ingest and the processors share this code, so an accepted event never fails
-/// validation later. An event in the canonical format is parsed in one pass. If that fails, <see cref="EventNormalizer"/>
-/// tries to normalize the event and parses it again.
+/// validation later. An event in the canonical format is parsed in one pass. If that fails,
+/// <see cref="EventNormalizer"/> tries to normalize the event and parses it again.
 /// </summary>
 public static class EventParser
 {

@@ -21,7 +21,9 @@ public struct ParsedEvent
     /// <summary>The normalized copy of the event, or null if no normalization was needed.</summary>
     public byte[]? Rewritten;
 
-    /// <summary>Warnings about values that were normalized or ignored, or null if there are none.</summary>
+    /// <summary>
+    /// Warnings about values that were normalized, ignored or not recognized, or null if there are none.
+    /// </summary>
     public IReadOnlyList<ReadingNote>? Notes;
 
     public Token EventTypeToken,

@@ -17,7 +17,7 @@ public enum TaskAction : byte
     MarkValid,
     MarkInvalid,
 
-    /// <summary>A second or later submission of the task.</summary>
+    /// <summary>A submission that the sender knows isn't the first.</summary>
     Resubmit,
 
     /// <summary>The task received labels without an annotator, for example from an import.</summary>

@@ -114,7 +114,7 @@ static class NfcNormalizer
         return UnicodeData.Value.Compositions.TryGetValue((first, second), out var composite) ? composite : null;
     }
 
-    /// <param name="Decompositions">The canonical decompositions. The second code point is 0 if there is only one.</param>
+    /// <param name="Decompositions">The canonical decompositions. <c>Second</c> is 0 for a single code point.</param>
     /// <param name="Compositions">The precomposed character for each pair that has one.</param>
     /// <param name="CombiningClasses">The combining class of each mark. All other characters have class 0.</param>
     sealed record Tables(
