@@ -1,8 +1,8 @@
 namespace Pipeline.Hosting;
 
 /// <summary>
-/// Grants permits in FIFO order. An exclusive permit is granted only when no other permit is
-/// held, and blocks all others until it is released.
+/// Grants permits in FIFO order. An exclusive permit is granted only when no other permit is held, and blocks all
+/// others until it is released.
 /// </summary>
 sealed class ConcurrencyLimiter
 {
@@ -15,7 +15,9 @@ sealed class ConcurrencyLimiter
     public ConcurrencyLimiter(int max)
         : this(() => max) { }
 
-    /// <param name="getLimit">Returns the current limit. An increase takes effect when the next permit is released.</param>
+    /// <param name="getLimit">
+    /// Returns the current limit. An increase takes effect when the next permit is released.
+    /// </param>
     public ConcurrencyLimiter(Func<int> getLimit) => _getLimit = getLimit;
 
     /// <summary>Waits for a permit. Dispose the result to release it.</summary>

@@ -57,7 +57,8 @@ public sealed class GracefulStop(
     /// <summary>Runs before the host stops the web server or any other service.</summary>
     public async Task StoppingAsync(CancellationToken cancellationToken)
     {
-        // Trigger ApplicationStopping so that the readiness check fails. Only a signal would have done so already.
+        // Trigger ApplicationStopping so that the readiness check fails. A direct call to StopAsync hasn't triggered it
+        // yet.
         lifetime.StopApplication();
         await Task.Delay(times.Delay, clock, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _budgetTimer = clock.CreateTimer(_ => _abandonWork.Cancel(), null, times.Budget, Timeout.InfiniteTimeSpan);

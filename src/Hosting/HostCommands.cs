@@ -2,7 +2,7 @@ namespace Pipeline.Hosting;
 
 /// <summary>A host command, as listed in the help text.</summary>
 /// <param name="Word">The command's name.</param>
-/// <param name="Arguments">The syntax of its arguments, if any. Such a command must start the command line.</param>
+/// <param name="Arguments">The syntax of its arguments, if any. A command with arguments must come first.</param>
 /// <param name="Effect">The command's description.</param>
 public sealed record HostCommand(string Word, string Arguments, string Effect);
 

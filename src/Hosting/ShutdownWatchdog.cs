@@ -3,8 +3,8 @@ using System.Runtime.InteropServices;
 namespace Pipeline.Hosting;
 
 /// <summary>
-/// Exits the process if a graceful shutdown takes too long or a second signal arrives, which .NET's host would ignore.
-/// The watchdog is outside the service container, so that it still works when a service hangs.
+/// Exits the process if a graceful shutdown takes too long or a second signal arrives. The .NET host ignores a second
+/// signal. The watchdog is outside the service container, so that it still works when a service hangs.
 /// </summary>
 sealed class ShutdownWatchdog : IDisposable
 {

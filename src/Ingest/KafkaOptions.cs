@@ -64,8 +64,8 @@ sealed class KafkaOptions : IValidatableObject
         {
             BootstrapServers = BootstrapServers,
             ClientId = "pipeline-ingest",
-            // Off by default, because an auto-created topic gets the broker's defaults, such as a single replica. The
-            // processors create the topic with safe settings.
+            // Off by default, because an auto-created topic permanently gets the broker's defaults, such as a single
+            // replica. The processors create the topic with safe settings.
             AllowAutoCreateTopics =
                 ClientSettings.Named(Client).TryGetValue("allow.auto.create.topics", out var allowed)
                 && bool.TryParse(allowed, out var isAllowed)

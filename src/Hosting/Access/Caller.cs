@@ -31,8 +31,8 @@ public sealed record Caller(
     internal IReadOnlyList<string>? ProjectIds { get; init; }
 
     /// <summary>
-    /// Whether the key was created by someone without the <c>pay</c> scope. Such a key can't read pay data. Otherwise
-    /// its creator could read any person's pay statement by creating a key for that person.
+    /// Whether the key is bound to a user and was created by someone without the <c>pay</c> scope. Such a key can't
+    /// read pay data. Otherwise its creator could read any person's pay statement by creating a key for that person.
     /// </summary>
     internal bool HidesPay { get; init; }
 

@@ -4,8 +4,8 @@ namespace Pipeline.Hosting.Http;
 
 /// <summary>
 /// Prevents cross-site request forgery. Any web page can send a simple POST without a CORS preflight, so this
-/// middleware checks its Origin header. Other modifying requests need a preflight, so they arrive only if Ingest or a
-/// gateway in front of it has allowed the origin.
+/// middleware checks the request's Origin header. Other modifying requests need a preflight, so they arrive only if
+/// Ingest or a gateway in front of it has allowed the origin.
 /// </summary>
 static class CrossOriginChanges
 {

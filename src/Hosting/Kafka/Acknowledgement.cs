@@ -15,8 +15,9 @@ public static class Acknowledgement
     /// </summary>
     /// <remarks>
     /// The idempotent producer considers a batch delivered as soon as a later batch is acknowledged. But a broker that
-    /// has no state for the producer accepts any sequence number, so it may reject one batch and accept the next. This
-    /// method therefore checks the offset, which only acknowledged records have.
+    /// has no state for the producer accepts any sequence number, so it may reject one batch and accept the next. The
+    /// rejected batch is then lost, but reported as delivered. This method therefore checks the offset, which only
+    /// acknowledged records have.
     /// </remarks>
     public static Error ErrorOf<TKey, TValue>(DeliveryReport<TKey, TValue> report) =>
         report.Error.IsError || report.Offset.Value >= 0 ? report.Error : NotAcknowledged;

@@ -3,14 +3,15 @@ using Confluent.Kafka;
 namespace Pipeline.Hosting.Kafka;
 
 /// <summary>
-/// Keeps a producer's <c>batch.size</c> within its topics' size limits, because librdkafka doesn't split a rejected
-/// batch. The limits apply after compression, so only the broker can tell whether a record is too large.
+/// Keeps a producer's <c>batch.size</c> within its topics' size limits, because the broker rejects an oversized batch
+/// as a whole and librdkafka doesn't split it. The limits apply after compression, so only the broker can tell whether
+/// a record is too large.
 /// </summary>
 sealed class ProducerBatchSize(ProducerConfig config, TimeProvider clock)
 {
     /// <summary>
-    /// The smallest batch size. A topic with a lower limit is misconfigured, so records below this size are retried
-    /// instead of rejected.
+    /// The lower bound for shrinking batches. A topic with a lower limit is misconfigured, so records below this size
+    /// are retried instead of rejected.
     /// </summary>
     public const int MinBytes = 1024;
 

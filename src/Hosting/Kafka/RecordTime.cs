@@ -1,8 +1,8 @@
 namespace Pipeline.Hosting.Kafka;
 
 /// <summary>
-/// Converts a record's timestamp without throwing, unlike Confluent.Kafka. On a CreateTime topic, a producer can set
-/// any number as the timestamp, such as a time in microseconds.
+/// Converts a record's timestamp without throwing. On a CreateTime topic, a producer can set any number, such as a time
+/// in microseconds, and Confluent.Kafka's own conversion then throws.
 /// </summary>
 static class RecordTime
 {

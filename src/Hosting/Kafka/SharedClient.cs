@@ -57,7 +57,7 @@ sealed class SharedClient<TClient>(TClient client) : IDisposable
         last?.Retire(close);
     }
 
-    /// <summary>Returns without waiting for calls, so that an unreachable broker can't delay shutdown.</summary>
+    /// <summary>Doesn't wait for running calls, so that an unreachable broker can't delay shutdown.</summary>
     public void Dispose() => Retire(last => last.Dispose());
 
     /// <summary>A reference count for one client. The owner holds a reference until it retires the client.</summary>

@@ -47,7 +47,7 @@ sealed class Pseudonyms
         return new string(pseudonym);
     }
 
-    /// <summary>Pseudonymizes an id from a query, unless the id is already a pseudonym.</summary>
+    /// <summary>Pseudonymizes an id from a query, unless it is already a pseudonym, copied from a response.</summary>
     public string ForLookup(string tenant, string id) =>
         id.Length == Prefix.Length + Length
         && id.StartsWith(Prefix, StringComparison.Ordinal)

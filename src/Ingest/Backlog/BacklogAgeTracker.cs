@@ -9,7 +9,9 @@ sealed class BacklogAgeTracker(TimeProvider clock)
     Dictionary<int, OffsetRange> _previous = [];
     DateTimeOffset _previousAt;
 
-    /// <returns>Records appended per second since the last <see cref="MeasureAsync"/>, or null before the first.</returns>
+    /// <returns>
+    /// Records appended per second since the last <see cref="MeasureAsync"/>, or null before the first.
+    /// </returns>
     public double? GetAppendRate(Dictionary<int, OffsetRange> ranges) =>
         _previous.Count == 0
             ? null

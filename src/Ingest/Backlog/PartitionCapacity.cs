@@ -31,8 +31,8 @@ sealed class PartitionCapacity(long retentionBytes, bool isHardLimit)
     readonly long _maxBacklogBytes = retentionBytes / 4 * 3;
 
     /// <summary>
-    /// Other processes can't see this process's bytes in flight, so the limit lets four processes share the quarter of
-    /// the partition that stays free.
+    /// Other processes can't see this process's bytes in flight. With this limit, the bytes in flight of four processes
+    /// fit into the quarter that stays free.
     /// </summary>
     readonly long _maxInFlightBytes = retentionBytes / 16;
 
@@ -119,7 +119,8 @@ sealed class PartitionCapacity(long retentionBytes, bool isHardLimit)
     {
         lock (_sync)
         {
-            // A lower end offset means lost records. They will never be stored, so remove them from the backlog.
+            // A lower end offset means lost records. They will never be stored, so they must not keep the partition
+            // closed.
             if (range.End < _endAtLastUpdate)
                 (_endOffset, _ownBacklog) = (range.End, new UnstoredRecordSizes());
             _endAtLastUpdate = _endOffset = Math.Max(_endOffset, range.End);

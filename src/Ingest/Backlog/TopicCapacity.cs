@@ -4,7 +4,10 @@ namespace Pipeline.Ingest.Backlog;
 /// <param name="isHardLimit">See <see cref="PartitionCapacity"/>.</param>
 sealed class TopicCapacity(string topicId, int partitions, long retentionBytes, bool isHardLimit, TimeProvider clock)
 {
-    /// <summary>Covers a record batch header (61 bytes), the record's own fields and its header names.</summary>
+    /// <summary>
+    /// Covers a record batch header (61 bytes), the record's own fields and its header names. It assumes the worst case
+    /// of one record per batch.
+    /// </summary>
     const int RecordOverheadBytes = 192;
 
     /// <summary>The delay is short because the broker usually acknowledges records within milliseconds.</summary>

@@ -28,7 +28,7 @@ sealed class KafkaState
 
     public int UnderReplicatedPartitions { get; set; }
 
-    /// <summary>Publishes 0 for each connection error code, so that <c>increase()</c> sees the first error.</summary>
+    /// <summary>Publishes 0 for the errors of a lost broker, so that <c>increase()</c> sees the first error.</summary>
     public void InitializeCounters()
     {
         foreach (

@@ -82,7 +82,10 @@ sealed class WaitingEventCounter(KafkaOptions options, StoredOffsetReader offset
         return entry.Count == 0 ? entry with { Detail = "" } : entry;
     }
 
-    /// <summary>Matches the record's key to the user id. Parsing the value of a poison record could crash.</summary>
+    /// <summary>
+    /// Matches by the record's key, which is the user id by contract. The value isn't parsed, because it may be what
+    /// crashes the processors.
+    /// </summary>
     static bool BelongsToUser(Message<byte[], Ignore> message, UserTrailQuery query) =>
         query.UserIds.Contains(IdText.Normal(Encoding.UTF8.GetString(message.Key)))
         && ReadTenant(message) == query.Tenant;

@@ -8,7 +8,7 @@ namespace Pipeline.Ingest.Limits;
 /// <param name="capacity">The maximum burst size.</param>
 sealed class FairTokenBucket(double perSecond, double capacity, TimeProvider clock)
 {
-    /// <summary>Caps total usage at this multiple of the capacity. Otherwise each new user would raise it.</summary>
+    /// <summary>Caps total usage at this multiple of the capacity, because every new user gets a share.</summary>
     const int MaxOverdraftFactor = 2;
 
     static readonly TimeSpan RefillInterval = TimeSpan.FromMilliseconds(100);

@@ -83,7 +83,7 @@ sealed class KeyRateLimiter(LimitOptions options, TimeProvider clock)
         );
     }
 
-    /// <summary>Takes tokens in small steps, because a busy bucket never has enough for a whole chunk.</summary>
+    /// <summary>Takes tokens in small steps, because a busy bucket may never have enough for a chunk.</summary>
     async Task ThrottleAsync(FairTokenBucket? bucket, double amount, CancellationToken cancellationToken)
     {
         if (bucket is null)

@@ -47,8 +47,8 @@ sealed class BacklogSampler(KafkaOptions kafka, TimeProvider clock) : IDisposabl
         bool SampleHasOldWork(Func<OffsetRange, OffsetRange> selectSample)
         {
             var ranges = topic.UnstoredRanges.ToDictionary(p => p.Key, p => selectSample(p.Value));
-            // An old label event isn't itself OldWork, but other events from the same import may be, and they may lie
-            // between the samples. So ignore label events only if the samples cover the whole backlog.
+            // Label events don't count as old work, but the rest of their import may lie between the samples. So ignore
+            // label events only if the samples cover the whole backlog.
             var ignoresLabels = topic.UnstoredRanges.All(p => GetHead(p.Value).End == GetTail(p.Value).Start);
             return EventRangeReader
                 .Read<byte[]>(kafka, ranges, Timeout, clock, cancellationToken)

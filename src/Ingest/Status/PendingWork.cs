@@ -90,9 +90,9 @@ sealed class PendingWork(
     }
 
     /// <summary>
-    /// Waits for the current backlog to be stored, and returns true if that takes too long. The wait is needed because
-    /// a busy topic always holds a few new events. Ignoring these events would miss a file that was just imported, and
-    /// reporting them would make the result flap.
+    /// Waits for the current backlog to be stored, and returns true if it is still unstored when the status would
+    /// report it as behind. The wait is needed because a busy topic always holds a few new events. Ignoring these
+    /// events would miss a file that was just imported, and reporting them would make the result flap.
     /// </summary>
     async Task<bool> AreEventsWaitingAsync(StatusReading reading, CancellationToken cancellationToken)
     {

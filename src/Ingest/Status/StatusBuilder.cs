@@ -135,8 +135,8 @@ sealed class StatusBuilder(
         partitions.Count == 0 || partitions.Exists(p => GetLag(p) is null) ? null : partitions.Sum(GetLag);
 
     /// <summary>
-    /// Returns a partition's lag. A consumer that isn't running may have a stale end offset, so Ingest uses its own
-    /// measurement for the events topic.
+    /// Returns a partition's lag. A consumer that isn't running may not know the end offset. In that case, Ingest uses
+    /// its own measurement, which covers only the events topic.
     /// </summary>
     long? GetLag(PartitionProgress partition)
     {

@@ -137,7 +137,9 @@ sealed class StatusReader(
             .ToDictionary();
     }
 
-    /// <summary>Counts unstored events. Those that Kafka deleted count until an operator accepts the loss.</summary>
+    /// <summary>
+    /// Counts unstored events. Events that Kafka has deleted are included until an operator accepts the loss.
+    /// </summary>
     async Task<UnstoredSummary> CountUnstoredAsync(
         TopicInspector topic,
         Dictionary<int, OffsetRange> ranges,

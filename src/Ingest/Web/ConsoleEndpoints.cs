@@ -61,8 +61,8 @@ static class ConsoleEndpoints
     }
 
     /// <summary>
-    /// Returns whether the request prefers HTML and has no API key. Java's HttpURLConnection also prefers HTML, so it
-    /// is excluded.
+    /// Detects a browser by its preference for HTML. Java's HttpURLConnection has the same preference, and a request
+    /// with an API key comes from a program, so both are excluded.
     /// </summary>
     static bool IsBrowser(HttpRequest request) =>
         request.GetTypedHeaders().Accept is [{ MediaType.Value: "text/html", Quality: null or 1 }, ..] accepted

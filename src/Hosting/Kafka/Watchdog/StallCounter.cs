@@ -14,7 +14,10 @@ sealed class StallCounter
     /// </summary>
     public const int MaxChecks = 6;
 
-    /// <summary>The checks that a new client must pass to count as recovered. Enough for a stall to recur.</summary>
+    /// <summary>
+    /// The number of checks that a new client must pass to count as recovered. They last long enough for a stall to
+    /// recur.
+    /// </summary>
     public const int RecoveryChecks = 4;
 
     const int MaxDoublings = 5;
