@@ -62,7 +62,7 @@ sealed class AnalysisEngine(
         var timer = runner.StartTimer(request);
         try
         {
-            // 1. Choose the algorithm and load the input. Invalid requests are rejected before they take a slot.
+            // 1. Choose the algorithm and load the input. A request that fails here never takes a slot.
             var chosen = registry.Choose(request);
             (request, var events) = request.Input is ProjectLabelsInput project
                 ? await LoadStoredLabelsAsync(request, chosen.Description, project, cancellationToken)
@@ -106,7 +106,7 @@ sealed class AnalysisEngine(
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
-            // The request was cancelled during a database query.
+            // A cancellation during a database query is also returned as an outcome, not thrown.
             return AlgorithmRunner.CancelledOrTimedOut(request, cancellationToken);
         }
     }

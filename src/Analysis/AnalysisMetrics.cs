@@ -17,7 +17,9 @@ sealed class AnalysisMetrics
             .Select(code => new AnalysisFault(code, "").Code),
     ];
 
-    /// <summary>These faults occur before an algorithm is chosen, so only <c>algorithm="unknown"</c> has them.</summary>
+    /// <summary>
+    /// These faults occur before an algorithm is chosen, so only <c>algorithm="unknown"</c> has them.
+    /// </summary>
     static readonly string[] RequestFaultCodes =
     [
         "malformed_request",

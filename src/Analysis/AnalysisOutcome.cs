@@ -55,7 +55,7 @@ sealed record AnalysedEvents(IReadOnlyList<string>? Rows, IReadOnlyList<string>?
 
     public IEnumerable<string> Texts => [.. Rows ?? [], .. Users ?? [], UserId ?? ""];
 
-    /// <summary>The JSON size of the local dates and forecast times, which need no escaping.</summary>
+    /// <summary>The JSON size of the buckets' dates and the forecast times, which need no escaping.</summary>
     public int DateBytes => CountJsonBytes(Dates, ForecastRows, ForecastDates);
 
     public int IndexBytes => CountJsonBytes(IndexRows, IndexDates);
@@ -72,7 +72,9 @@ sealed record AnalysisOutcome(ReadOnlyMemory<byte> Result, AnalysisFault? Fault,
     public static AnalysisOutcome Failed(AnalysisFaultCode code, string message, string path = "") =>
         new(default, new AnalysisFault(code, message, path), null);
 
-    /// <summary>The JSON size of the timestamps of outliers among durations. It can exceed the result size.</summary>
+    /// <summary>
+    /// For an input of durations, the JSON size of the outliers' timestamps. They can be larger than the result.
+    /// </summary>
     public int OutlierTimestampBytes => Metadata?.Events is { Rows: null } events ? events.IndexBytes : 0;
 
     /// <summary>Removes the outliers' timestamps, so that a request at a size limit doesn't have to fail.</summary>

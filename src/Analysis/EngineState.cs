@@ -44,7 +44,9 @@ sealed record EngineState(
     }
 }
 
-/// <param name="JobsWaitingHere">Long jobs that wait for a slot in this process, by priority. Null without RabbitMQ.</param>
+/// <param name="JobsWaitingHere">
+/// Long jobs that wait for a slot in this process, by priority. Null without RabbitMQ.
+/// </param>
 /// <param name="Rabbitmq">The number of messages in each RabbitMQ queue, as of the last poll.</param>
 sealed record EngineQueues(
     IReadOnlyDictionary<string, int>? JobsWaitingHere,

@@ -56,7 +56,7 @@ sealed record StoredWindow(DateTime From, DateTime To, BucketUnit? Unit, TimeZon
             yield return start;
     }
 
-    /// <summary>Returns the local date of each time, or null if the buckets are hourly.</summary>
+    /// <summary>Returns each time's local date, or null for hourly buckets, which a date can't identify.</summary>
     public IReadOnlyList<string>? GetLocalDates(IEnumerable<DateTime> starts) =>
         Unit == BucketUnit.Hour
             ? null

@@ -2,7 +2,10 @@ using Pipeline.Hosting.Access;
 
 namespace Pipeline.Analysis.Gateway;
 
-/// <summary>Forwards the caller's key and tenant to the engine, which checks the key again.</summary>
+/// <summary>
+/// Forwards the caller's key and tenant to the engine, which checks the key again. The tenant determines which events
+/// an analysis may read.
+/// </summary>
 sealed class CredentialForwarder(IHttpContextAccessor contextAccessor, HttpMessageHandler inner)
     : DelegatingHandler(inner)
 {

@@ -9,8 +9,8 @@ namespace Pipeline.Analysis.Grpc;
 /// <summary>Implements the gRPC service <c>analytics.AnalyticsEngine</c>.</summary>
 /// <remarks>
 /// An invalid request or a failed algorithm or worker gets a response with <c>success = false</c> and the error
-/// <c>code: message</c>, because clients check those fields. A transient fault gets a gRPC status, because retry
-/// policies check the status. In a batch, every fault is returned as a response.
+/// <c>code: message</c>, because clients check those fields. Overload, unavailability, a timeout or a cancellation gets
+/// a gRPC status, because retry policies check the status. In a batch, every fault is returned as a response.
 /// </remarks>
 sealed class AnalyticsGrpcService(IAnalysisEngine engine, HealthCheckService health)
     : AnalyticsEngine.AnalyticsEngineBase

@@ -12,7 +12,9 @@ sealed class GrpcListener
     public ListenOptions? Options { get; set; }
 }
 
-/// <summary>Configures gRPC's TCP address and Unix socket as HTTP/2-only, because negotiation needs TLS.</summary>
+/// <summary>
+/// Configures gRPC's TCP address and Unix socket as HTTP/2-only, because protocol negotiation needs TLS.
+/// </summary>
 static class GrpcAddresses
 {
     const string Urls = "urls",

@@ -22,7 +22,7 @@ sealed class JsonBodyReader(AnalysisSettings settings)
         Func<AnalysisFault, Task> onFault
     )
     {
-        // Without a Content-Length, reserve the maximum size.
+        // Without a Content-Length, reserve the maximum size of a request without labels.
         var reserved = http.Request.ContentLength ?? settings.BodyBytesMax;
         if (reserved > Limit.BytesMaxWithLabels)
         {

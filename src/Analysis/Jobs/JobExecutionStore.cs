@@ -149,9 +149,9 @@ sealed class JobExecutionStore(NpgsqlDataSource database, string owner, TimeSpan
     public string Owner => owner;
 
     /// <summary>
-    /// The period after an isolated run during which a reread record isn't isolated again. With RabbitMQ, it must
-    /// exceed the time to commit an offset, including a few restarts. It expires so that jobs from a lost queue can run
-    /// again.
+    /// For this long after a job ran in isolation, rereading its record doesn't isolate it again. With RabbitMQ, the
+    /// window must exceed the time to commit an offset, including a few restarts. It expires so that jobs from a lost
+    /// queue can run again.
     /// </summary>
     public TimeSpan IsolationWindow { get; init; } = TimeSpan.FromMinutes(10);
 

@@ -3,7 +3,7 @@ using Pipeline.Sinks.AnalysisJobs;
 namespace Pipeline.Analysis.Jobs;
 
 /// <param name="State">The job's current state.</param>
-/// <param name="Error">The Kafka error. Null if the request was produced or didn't need to be.</param>
+/// <param name="Error">Why the submission failed, or null. The request may have reached Kafka anyway.</param>
 /// <param name="IsTooLarge">Whether the request exceeds a size limit, which <paramref name="Error"/> states.</param>
 readonly record struct JobSubmissionResult(
     Submission Submission,
@@ -51,7 +51,8 @@ sealed class JobSubmitter(JobSubmissionStore jobs, IJobProducer producer, TimePr
                     await jobs.RemoveAsync(job, submittedAt, CancellationToken.None);
                 return new(submission, state, error, isTooLarge);
             }
-            // 3. If the broker was slow, the job may have been abandoned meanwhile. In that case, submit it again.
+            // 3. If the broker was slow, the job may have been abandoned meanwhile. Processors then skip its record, so
+            // submit it again.
             if (
                 clock.GetElapsedTime(started) < MinUnreadAfter
                 || !await jobs.IsAbandonedUnreadAsync(job, CancellationToken.None)

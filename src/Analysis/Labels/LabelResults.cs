@@ -43,7 +43,9 @@ static class LabelResults
             call.Json.WriteEndArray();
     }
 
-    /// <summary>Writes each worker's accuracy on the tasks that have other votes to compare with.</summary>
+    /// <summary>
+    /// Writes each worker's accuracy on the tasks with several votes. A lone vote would only confirm itself.
+    /// </summary>
     public static void WriteWorkers(this NativeCall call, LabelSet labels, DawidSkene fit)
     {
         var votes = labels.Votes;

@@ -139,8 +139,8 @@ sealed class PythonWorker(int id, Socket socket, SharedMemory memory, IWorkerPro
     }
 
     /// <summary>
-    /// Sends a request frame and waits for the response. If no valid response arrives, <see cref="RetireReason"/> is set, so
-    /// that the pool replaces the worker.
+    /// Sends a request frame and waits for the response. If no valid response arrives, <see cref="RetireReason"/> is
+    /// set, so that the pool replaces the worker.
     /// </summary>
     async Task<PythonOutcome> ExchangeAsync(
         TimeSpan timeout,

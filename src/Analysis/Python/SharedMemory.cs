@@ -35,7 +35,7 @@ sealed unsafe class SharedMemory(IMapping mapping, int arrayBytes) : IDisposable
             ? new((byte*)mapping.Start + _pageSize, bytes)
             : throw new ArgumentOutOfRangeException(nameof(bytes));
 
-    /// <summary>Copies an array from the result region, after validating the bounds that the worker sent.</summary>
+    /// <summary>Copies an array from the result region. Checks the bounds, because the worker isn't trusted.</summary>
     public double[] ReadResultArray(long offset, int count)
     {
         if (offset < 0 || offset % 8 != 0 || offset > arrayBytes - (8L * count))

@@ -129,8 +129,9 @@ sealed class WorkerPool(PythonOptions options, TimeProvider clock, ILogger log)
     }
 
     /// <summary>
-    /// Returns true if an idle worker is usable, and otherwise discards it. An idle worker can crash from lack of
-    /// memory or in a leftover thread, and a worker that was returned during <see cref="RecycleAll"/> is outdated.
+    /// Returns true if an idle worker is usable, and otherwise discards it. An idle worker can run out of memory, or
+    /// crash in a thread that an algorithm left running. A worker that was returned during <see cref="RecycleAll"/> is
+    /// outdated.
     /// </summary>
     bool ValidateOrDiscard(PythonWorker worker)
     {

@@ -24,7 +24,7 @@ static class JobDiffEndpoint
     /// <summary>Allows for the rounding errors from summing the same numbers in a different order.</summary>
     const double DefaultTolerance = 1e-9;
 
-    /// <summary>The page limit with <c>request_id</c>, which returns one job per tenant with full results.</summary>
+    /// <summary>Kept small, because <c>request_id</c> returns one job per tenant, with results of any size.</summary>
     const int MaxPageSizeWithId = 5;
 
     public static void MapJobDiff(this IEndpointRouteBuilder replays) =>

@@ -52,7 +52,7 @@ sealed class JobReplayClaims(NpgsqlDataSource database, string owner, TimeSpan l
 
     /// <summary>
     /// Claims the oldest available replay, skipping those whose retry delay hasn't passed. If this process already owns
-    /// the replay, it didn't crash, so its attempt is subtracted.
+    /// the replay, the job didn't crash the process, so that attempt doesn't count.
     /// </summary>
     static readonly string ClaimSql = $"""
         UPDATE control.request_replays SET {Lease.Acquire("$1", "$2")},

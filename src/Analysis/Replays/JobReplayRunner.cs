@@ -60,7 +60,10 @@ sealed class JobReplayRunner(
     }
 
     /// <summary>Skips the records that Kafka deleted while the replay wasn't running.</summary>
-    /// <returns>The reason why the replay can't continue, such as a recreated topic, or null if it can.</returns>
+    /// <returns>
+    /// The reason why the replay can't continue, or null if it can. In a recreated topic, for example, the same offsets
+    /// hold different records.
+    /// </returns>
     async Task<string?> SkipDeletedAsync(string name, CancellationToken cancellationToken)
     {
         foreach (var range in (await claims.GetRangesAsync(name, cancellationToken)).Where(r => r.Next < r.End))

@@ -42,7 +42,7 @@ sealed class ScheduledJobSubmitter(
         return (created, subjects.Count);
     }
 
-    /// <summary>Retries the requests that are still unsent a minute after their submission.</summary>
+    /// <summary>Takes over the runs whose requests may not have reached Kafka a minute after submission.</summary>
     public async Task ProducePendingAsync(Dictionary<string, Schedule> schedules, CancellationToken cancellationToken)
     {
         var pending = await postgres.RunAsync(

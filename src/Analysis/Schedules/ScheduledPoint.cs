@@ -5,8 +5,8 @@ namespace Pipeline.Analysis.Schedules;
 /// <summary>
 /// Converts a run's result to points of the measurement <c>scheduled_analyses</c>. Scalar values become one point at
 /// the due time (<c>part=run</c>). Arrays become one point per input bucket or user (<c>part=row</c>), or per bucket
-/// after the window (<c>part=ahead</c>). If a newer run has already finished, only the scalar values are written, so
-/// that the newer points for the same buckets aren't overwritten.
+/// after the window (<c>part=ahead</c>). If a newer run has already written its points, only the scalar values are
+/// written, so that the newer points aren't overwritten.
 /// </summary>
 static class ScheduledPoint
 {

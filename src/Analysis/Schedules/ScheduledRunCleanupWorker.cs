@@ -12,7 +12,7 @@ sealed class ScheduledRunCleanupWorker(
     ILogger<ScheduledRunCleanupWorker> log
 ) : PeriodicWorker(clock, log), IUpkeep
 {
-    /// <summary>Exceeds the catch-up period, in which a deleted run would be submitted again.</summary>
+    /// <summary>A run that is deleted within the catch-up period would be submitted again.</summary>
     static readonly TimeSpan MinRetention = ScheduleWorker.CatchUpPeriod + TimeSpan.FromHours(1);
 
     protected override TimeSpan Interval => TimeSpan.FromMinutes(10);

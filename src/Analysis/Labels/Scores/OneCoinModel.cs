@@ -19,7 +19,10 @@ sealed class OneCoinModel : IWorkerModel
     /// <summary>The current task's scores, indexed by class. They are reset to zero after each task.</summary>
     readonly double[] _scores;
 
-    /// <summary>Indexed by vote. The count of equal votes on a task includes the vote itself.</summary>
+    /// <summary>
+    /// For each vote, the number of votes on its task with the same answer (including itself), and the probability that
+    /// it is right.
+    /// </summary>
     readonly double[] _equalVotes,
         _voteProbabilities;
 

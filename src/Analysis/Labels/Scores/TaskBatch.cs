@@ -53,7 +53,9 @@ sealed class TaskBatch(int votesPerTask)
         }
     }
 
-    /// <summary>Adds one block of each task's posterior to the rows of its votes. Both spans start at that block.</summary>
+    /// <summary>
+    /// Adds one block of each task's posterior to the rows of its votes. Both spans start at that block.
+    /// </summary>
     /// <returns>The sum of those blocks.</returns>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     public Block AccumulateBlock(ReadOnlySpan<Block> posteriors, Span<Block> counts)
