@@ -12,8 +12,8 @@ sealed record FailedJob(DeadLetter DeadLetter, NewJob? Job, JobError Error);
 static class FailedJobs
 {
     /// <summary>
-    /// Also returns jobs whose rows were deleted by retention or an erasure. Their dead letters are still stored,
-    /// unless the erasure covers them.
+    /// Returns the updated jobs, and those whose rows were deleted by retention or an erasure. A deleted job's dead
+    /// letter is still stored, unless the erasure covers it.
     /// </summary>
     const string RecordSql = """
         WITH given AS (

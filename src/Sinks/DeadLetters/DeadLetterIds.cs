@@ -125,7 +125,7 @@ static class DeadLetterIds
 
     /// <summary>
     /// Returns the event's explicit id if it has one. Otherwise returns both the id derived from its batch and the id
-    /// derived from its offset, because the topic's settings determine which was used.
+    /// derived from its offset, because only the topic's settings show whether its header was trusted.
     /// </summary>
     internal static IEnumerable<Guid> GetCandidateIds(
         string reason,

@@ -6,7 +6,7 @@ namespace Pipeline.Sinks.Envelopes;
 
 /// <summary>
 /// The top-level members of a JSON object, as ranges of its bytes. Unlike <see cref="JsonDocument"/>, it reads deeply
-/// nested JSON in linear time. The event limits therefore needn't be applied to the envelope.
+/// nested JSON in linear time, so only the event needs a depth limit, not its envelope.
 /// </summary>
 sealed class JsonMembers
 {

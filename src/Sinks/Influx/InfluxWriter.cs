@@ -51,7 +51,10 @@ sealed partial class InfluxWriter(InfluxOptions options) : IDisposable
         WriteAsync(Topics.DefaultTenant, lines, cancellationToken);
 
     /// <summary>Writes points to a tenant's bucket and waits until they are stored.</summary>
-    /// <returns>The number of points that InfluxDB dropped because they are older than the retention period.</returns>
+    /// <returns>
+    /// The number of points that InfluxDB dropped because they are older than the retention period. The other points
+    /// are stored.
+    /// </returns>
     /// <exception cref="InfluxRejectedException">The data was rejected (400, 413 or 422). Don't retry it.</exception>
     /// <exception cref="InfluxUnavailableException">The write failed for any other reason.</exception>
     public async Task<int> WriteAsync(string tenant, ReadOnlyMemory<byte> lines, CancellationToken cancellationToken)

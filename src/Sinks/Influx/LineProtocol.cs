@@ -30,8 +30,8 @@ sealed class LineProtocol
     public void WriteTag(ReadOnlySpan<byte> text) => WriteEscaped(text, doubleBackslashes: false);
 
     /// <summary>
-    /// Returns a tag value as InfluxDB stores it, for use in queries. <see cref="WriteTag"/> appends a space to a value that
-    /// ends in a backslash.
+    /// Returns a tag value as InfluxDB stores it, for use in queries. <see cref="WriteTag"/> appends a space to a value
+    /// that ends in a backslash.
     /// </summary>
     public static string TagAsStored(string text) => text.EndsWith('\\') ? text + " " : text;
 

@@ -4,8 +4,8 @@ using Pipeline.Contracts.Tls;
 namespace Pipeline.Sinks.Postgres;
 
 /// <summary>
-/// A streaming standby that serves statistics. A request waits until the standby has replayed everything that the
-/// primary had committed when the request began. So responses never reflect an erased person, an older schema or a
+/// A streaming standby that serves statistics. A request uses the standby only after it has replayed everything that
+/// the primary had committed when the request began. So responses never reflect an erased person, an older schema or a
 /// replaced revision, and callers always see their own writes.
 /// </summary>
 /// <param name="primary">The pool for quick queries.</param>
@@ -65,7 +65,9 @@ sealed class ReadReplica(
         }
     }
 
-    /// <summary>Routes requests to the primary until one probe reports this failure and another succeeds.</summary>
+    /// <summary>
+    /// Routes requests to the primary until a probe has reported this failure and a later probe succeeds.
+    /// </summary>
     public void Suspend(Exception failure)
     {
         _unreportedFailure = Reason.Of(failure);

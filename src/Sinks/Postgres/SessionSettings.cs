@@ -23,9 +23,9 @@ static class SessionSettings
         """;
 
     /// <summary>
-    /// The settings that connection options can override. Server timeouts are off, because Pipeline has its own
-    /// deadlines. The timeouts would cancel every long migration or erasure, and end idle sessions that hold partitions
-    /// and locks.
+    /// The settings that connection options can override. Pipeline has its own deadlines. The server's timeouts are
+    /// off, because they would cancel every long migration or erasure, and end idle sessions that hold partitions and
+    /// locks.
     /// </summary>
     static readonly (string Name, string Sql)[] Overridable =
     [

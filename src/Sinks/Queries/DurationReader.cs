@@ -4,8 +4,8 @@ namespace Pipeline.Sinks.Queries;
 sealed class DurationReader(NpgsqlDataSource database)
 {
     /// <summary>
-    /// The condition on <c>logged_at</c> lets PostgreSQL skip earlier weeks. An event's time is at most a day after its
-    /// Kafka timestamp.
+    /// The condition on <c>logged_at</c> lets PostgreSQL skip earlier weeks. An event's time is at most 25 hours after
+    /// its Kafka timestamp.
     /// </summary>
     const string Sql = $"""
         SELECT value, grown_us, occurred_at FROM pipeline.events

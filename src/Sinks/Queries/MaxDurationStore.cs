@@ -2,7 +2,10 @@ using Pipeline.Sinks.Postgres.Events;
 
 namespace Pipeline.Sinks.Queries;
 
-/// <summary>Stores the longest event duration that counts as work. Each batch reads it in its transaction.</summary>
+/// <summary>
+/// Stores the longest event duration that counts as work. All processors share it: each batch reads it in its
+/// transaction.
+/// </summary>
 sealed class MaxDurationStore(NpgsqlDataSource database)
 {
     public static readonly TimeSpan Default = TimeSpan.FromMilliseconds(CountingRules.DefaultLimitMs),

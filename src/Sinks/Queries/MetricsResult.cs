@@ -9,7 +9,8 @@ sealed record TaskCompleteness(DateTime? From, DateTime? To);
 /// </summary>
 /// <param name="Known">Whether any event of this user or project was ever stored.</param>
 /// <param name="Time">
-/// The working time, or null if the query excludes it. A user's time is merged across the selected projects.
+/// The working time, or null if the query excludes it. A user's time is merged across the selected projects, and isn't
+/// split by project.
 /// </param>
 sealed record MetricsResult(
     bool Known,
@@ -17,7 +18,10 @@ sealed record MetricsResult(
     IReadOnlyDictionary<(string Part, int Bucket), TimeSums>? Time
 )
 {
-    /// <summary>The bucket index for the whole window, as active users can't be summed across buckets.</summary>
+    /// <summary>
+    /// The bucket index for the whole window's working time. It is needed because active users can't be summed across
+    /// buckets.
+    /// </summary>
     public const int WholeWindow = -1;
 
     // Lookups avoid a linear search per part, because a user can have any number of projects.

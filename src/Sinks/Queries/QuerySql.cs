@@ -47,8 +47,9 @@ sealed class QuerySql(MetricsQuery query)
     public string Activity(string conditions = "") => Activity(query.Edges[0], query.Edges[^1], conditions);
 
     /// <summary>
-    /// Returns a FROM clause body for the <c>activity</c> rows in [from, to). The table is indexed only by user, so a
-    /// project is read member by member. OFFSET 0 keeps the planner from turning that into a full scan.
+    /// Returns a FROM clause body for the <c>activity</c> rows in [from, to). The index starts with the tenant and
+    /// user. A project is read member by member, so that the table needs no second index. OFFSET 0 keeps the planner
+    /// from turning that into a full scan.
     /// </summary>
     public string Activity(DateTime from, DateTime to, string conditions = "")
     {

@@ -43,7 +43,9 @@ static class StoredEvents
             projects
         );
 
-    /// <summary>Selects the user's events and the projects' annotation and task events from these offsets.</summary>
+    /// <summary>
+    /// Starting at these offsets, selects the user's events, and all annotation and task events in the projects.
+    /// </summary>
     public static NpgsqlCommand SelectFromOffsets(
         NpgsqlConnection session,
         ErasureRequest request,

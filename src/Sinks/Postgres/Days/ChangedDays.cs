@@ -25,7 +25,9 @@ static class ChangedDays
         row => new(new(row.GetString(0), row.GetString(1), row.GetString(2)), row.GetDateTime(3))
     );
 
-    /// <param name="closedBefore">The end of the closed days, read from <c>days_state</c> after the fence check.</param>
+    /// <param name="closedBefore">
+    /// The end of the closed days, read from <c>days_state</c> after the fence check.
+    /// </param>
     /// <returns>Null if no bucket is in a closed day, which is the usual case.</returns>
     public static NpgsqlBatchCommand? Record(ActivityBuckets buckets, DateTime closedBefore)
     {

@@ -26,7 +26,10 @@ sealed partial class DailyRollupWorker(
     /// </summary>
     const int PauseFactor = 9;
 
-    /// <summary>The lag in offsets above which a replay is skipped, to avoid repeating its rollups.</summary>
+    /// <summary>
+    /// The lag in offsets above which a replay is skipped. While a replay is still reading old events, each day would
+    /// be rolled up many times.
+    /// </summary>
     const int MaxReplayLag = 20_000;
 
     TimeSpan _lastPassDuration;

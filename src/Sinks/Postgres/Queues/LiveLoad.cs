@@ -3,7 +3,9 @@ namespace Pipeline.Sinks.Postgres.Queues;
 /// <summary>Tracks the load of live events in this process, so that background work can yield to them.</summary>
 sealed class LiveLoad(TimeProvider clock)
 {
-    /// <summary>The idle timeout outlasts a slow commit, which background work would slow down further.</summary>
+    /// <summary>
+    /// A slow commit must not count as idle time, or background work would start and slow it down further.
+    /// </summary>
     static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(1),
         Window = TimeSpan.FromSeconds(1);
 

@@ -161,7 +161,7 @@ sealed partial class Migrations(
         await transaction.CommitAsync(cancellationToken);
     }
 
-    /// <summary>Takes the migration lock without a timeout. Only host startup and promotions wait for it.</summary>
+    /// <summary>Takes the migration lock without a timeout. Queries and batches don't take this lock.</summary>
     internal static Task LockAsync(NpgsqlConnection connection, CancellationToken cancellationToken) =>
         RunAsync(
             connection,

@@ -5,7 +5,7 @@ namespace Pipeline.Sinks.Postgres.Schema;
 /// <summary>Schema <c>pipeline</c>: the views and functions through which readers see the live revision.</summary>
 static partial class RevisionViews
 {
-    /// <summary>Recreates the views if the revision or their SQL has changed, which drops their grants.</summary>
+    /// <summary>Recreates the views if the revision or their SQL has changed. Only their grants are lost.</summary>
     /// <returns>Whether the views were recreated.</returns>
     public static async Task<bool> RecreateAsync(
         NpgsqlConnection connection,

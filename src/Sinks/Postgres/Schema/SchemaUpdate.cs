@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Pipeline.Sinks.Postgres.Schema;
 
-/// <param name="NeedsSessionState">Whether the host relies on session state: locks, settings and temporary tables.</param>
+/// <param name="NeedsSessionState">Whether the host uses session locks, settings or temporary tables.</param>
 sealed record SchemaRequirements(bool NeedsSessionState);
 
 /// <summary>Checks the server, and applies migrations if the host is configured to.</summary>

@@ -48,7 +48,10 @@ sealed class TaskFollower(
     readonly Tombstones _tombstones = new();
 
     /// <summary>Opens a session, or returns null while a follower of an earlier release is running.</summary>
-    /// <remarks>Query plans aren't cached: a plan for empty tables would scan them during a large import.</remarks>
+    /// <remarks>
+    /// Query plans aren't cached: a plan made while the tables were empty would scan them in full during a large
+    /// import.
+    /// </remarks>
     public static Task<NpgsqlConnection?> TryOpenSessionAsync(
         WorkSessions sessions,
         CancellationToken cancellationToken
@@ -59,7 +62,9 @@ sealed class TaskFollower(
             cancellationToken
         );
 
-    /// <param name="recomputeDelay">How long to defer recomputing a day's task times while events keep arriving.</param>
+    /// <param name="recomputeDelay">
+    /// How long to defer recomputing a day's task times while events keep arriving.
+    /// </param>
     /// <param name="replay">A revision that is about to be promoted, or null for the live revision.</param>
     public async Task<FollowerPass> RunPassAsync(
         TimeSpan recomputeDelay,

@@ -22,7 +22,10 @@ sealed partial class TaskFollowerWorker(
 
     static readonly TimeSpan LockRetryInterval = TimeSpan.FromSeconds(10);
 
-    /// <summary>How long the follower pauses so that a burst of events is stored at full speed.</summary>
+    /// <summary>
+    /// The follower pauses for up to this long, so that a burst of events is stored at full speed. It then resumes, so
+    /// that the tasks don't fall further behind.
+    /// </summary>
     static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(20);
 
     NpgsqlConnection? _session;

@@ -23,7 +23,9 @@ static class TaskTimeCalculator
             SELECT bucket, task_id, begun FROM task_marks WHERE {InRange} AND bucket < range_to OFFSET 0) AS m
         """;
 
-    /// <summary>Reads an extra hour, because rows also hold earlier slots and a pause can span midnight.</summary>
+    /// <summary>
+    /// Reads an extra hour, because a row also holds slots from before its bucket, and a pause can span midnight.
+    /// </summary>
     const string SlotsSql = $"""
         SELECT n::int - 1, a.* FROM {Ranges} CROSS JOIN LATERAL (
             SELECT bucket, substring(bit_send(bit_or(slots)) FROM 5) FROM activity

@@ -6,8 +6,8 @@ namespace Pipeline.Sinks.Postgres.Schema.Declarations;
 interface IDataStep;
 
 /// <summary>
-/// All tables, and the steps that keep them consistent. Every process gets the same catalog, whatever its roles, because
-/// it also erases, expires and restores the data of features that it doesn't run.
+/// All tables, and the steps that keep them consistent. Every process gets the same catalog, whatever its roles,
+/// because it also erases, expires and restores the data of features that it doesn't run.
 /// </summary>
 sealed class DataCatalog(IEnumerable<TableDeclaration> tables, IReadOnlyList<IDataStep> steps)
 {

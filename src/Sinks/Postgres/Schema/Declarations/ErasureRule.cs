@@ -10,8 +10,9 @@ sealed record ErasureRule(string Description, string? Sql = null) : TableRule(De
     public const string AnyTime = "true";
 
     /// <summary>
-    /// An SQL condition that selects which of the user's rows to erase. A NULL result counts as true. Without a
-    /// condition, erasing a whole user covers all of the user's rows, and erasing a time range covers none.
+    /// An SQL condition that selects which of the user's rows to erase. A NULL result, such as from a missing time,
+    /// counts as true. Without a condition, erasing a whole user covers all of the user's rows, and erasing a time
+    /// range covers none.
     /// </summary>
     public string? Range { get; init; }
 

@@ -7,6 +7,6 @@ sealed record RetentionRule(string Description, string? Sql = null) : TableRule(
     public static RetentionRule WithEvents(string timeColumn) =>
         new("`Retention:Rows`", $"DELETE FROM {{table}} WHERE {timeColumn} < $1");
 
-    /// <summary>The table's own worker or store deletes the expired rows.</summary>
+    /// <summary>Declares that a worker or store deletes the expired rows in its own code.</summary>
     public static RetentionRule InCode(string description) => new(description);
 }

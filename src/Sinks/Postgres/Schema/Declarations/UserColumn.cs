@@ -2,7 +2,9 @@ namespace Pipeline.Sinks.Postgres.Schema.Declarations;
 
 /// <summary>A column with user ids. The name of a plain text column converts to this type implicitly.</summary>
 /// <param name="IdsSql">An SQL expression that returns the id, or the set of ids, in a row.</param>
-/// <param name="MatchSql">An SQL condition for rows with user <c>$2</c>. <c>{0}</c> is the schema prefix.</param>
+/// <param name="MatchSql">
+/// An SQL condition for rows with user <c>$2</c>. <c>{0}</c> is the table's schema followed by a dot.
+/// </param>
 sealed record UserColumn(string Name, string IdsSql, string MatchSql)
 {
     public static implicit operator UserColumn(string name) => new(name, name, $"{name} = $2");
