@@ -15,7 +15,9 @@ static class ApiCommands
         return command;
     }
 
-    /// <summary>Turns options into query parameters: <c>--user-id</c> becomes <c>user_id</c>, null if unset.</summary>
+    /// <summary>
+    /// Turns options into query parameters: <c>--user-id</c> becomes <c>user_id</c>. Unset options have null values.
+    /// </summary>
     public static IEnumerable<KeyValuePair<string, string?>> ToQuery(
         this ParseResult parsed,
         params Option<string>[] options

@@ -116,8 +116,8 @@ static class DoctorCommand
             .. ServerFindings.Of(servers?["servers"] as JsonArray),
         ];
         var name = JsonFields.Text(health, "instance");
-        // Don't report missing roles if this processor is unregistered, because it may run them, or if there is no
-        // processor at all, which is reported as "is not responding".
+        // Don't report missing roles if this processor is unregistered, because it may run them. If there is no
+        // processor at all, the "is not responding" finding already covers them.
         var areRolesKnown = health?["roads"] is null ? names.Count > 0 : names.Contains(name);
         // Prefer the direct server checks, because heartbeats are up to a minute old. If there are other processors,
         // keep their findings too, because their settings may differ.
@@ -140,8 +140,9 @@ static class DoctorCommand
     }
 
     /// <summary>
-    /// Returns whether the processors URL must respond. A heartbeat isn't enough, because it outlives a crash by some
-    /// seconds. Only the default URL is exempt, and only if all processors have registered other addresses.
+    /// Returns whether it is a problem if the processors URL doesn't respond. A heartbeat isn't proof of health,
+    /// because it stays live for some seconds after a crash. The default URL is exempt if all processors have
+    /// registered other addresses.
     /// </summary>
     static bool MustRespond(string? givenUrl, JsonObject? instances) =>
         givenUrl is not null

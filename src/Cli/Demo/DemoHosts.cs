@@ -12,8 +12,8 @@ using Pipeline.Sinks.Postgres.Schema;
 namespace Pipeline.Cli.Demo;
 
 /// <summary>
-/// Runs the embedded broker and both hosts on loopback. The hosts ignore the machine's configuration, so that a demo on
-/// a production machine can't reach production servers.
+/// Runs the embedded broker and both hosts on loopback. The hosts get only the settings below, so that a demo on a
+/// production machine can't reach production servers.
 /// </summary>
 sealed class DemoHosts(string postgres, CancellationToken cancellationToken) : IAsyncDisposable
 {

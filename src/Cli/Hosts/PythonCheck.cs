@@ -5,7 +5,9 @@ namespace Pipeline.Cli.Hosts;
 
 sealed record PythonFinding(string Finding, string Fix);
 
-/// <summary>The result of <c>pipeline doctor --python</c>. Problems keep algorithms from running; warnings don't.</summary>
+/// <summary>
+/// The result of <c>pipeline doctor --python</c>. Problems keep algorithms from running; warnings don't.
+/// </summary>
 sealed class PythonReport
 {
     public string User { get; } = Environment.UserName;

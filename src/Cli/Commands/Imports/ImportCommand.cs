@@ -83,7 +83,7 @@ static class ImportCommand
             && LabelStudioFlatExport.ProjectInFileName(Path.GetFileName(path)) is { } project
         )
             query.Add(new(ProjectParameter, project));
-        // Don't prompt if a script runs on a terminal but captures the output.
+        // Don't prompt if the output is redirected, because a script that captures it would hang.
         var shouldConfirm =
             !(Console.IsInputRedirected || Console.IsOutputRedirected || path == StandardInput)
             && !(parsed.GetValue(Yes) || parsed.GetValue(Listing.Json))

@@ -10,7 +10,7 @@ static class ImportListing
     const int Width = 80,
         MaxNameWidth = 24;
 
-    /// <summary>Writes the first line. Scripts read it, so it is never wrapped.</summary>
+    /// <summary>Writes the summary line. Scripts read it, so it must come first and is never wrapped.</summary>
     public static void WriteSummary(JsonNode report) => Console.WriteLine(GetText(report, "message"));
 
     public static void WriteDetails(JsonNode report)

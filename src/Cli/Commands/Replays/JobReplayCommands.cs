@@ -94,7 +94,10 @@ static class JobReplayCommands
         );
     }
 
-    /// <summary>Polls until the replay starts or, with <paramref name="untilDone"/>, until it finishes.</summary>
+    /// <summary>
+    /// Polls until the replay starts or <see cref="StartTimeout"/> elapses. With <paramref name="untilDone"/>, polls
+    /// until it finishes, without a timeout.
+    /// </summary>
     static async Task<JsonNode> WaitAsync(
         IngestApi api,
         string name,

@@ -119,8 +119,8 @@ static class ReplayCommands
     }
 
     /// <summary>
-    /// Polls until the replay has started or, with <paramref name="untilCaughtUp"/>, until it has caught up. Prints progress
-    /// only on a terminal.
+    /// Polls until the replay starts or <see cref="StartTimeout"/> elapses. With <paramref name="untilCaughtUp"/>,
+    /// polls until it has caught up, without a timeout. Prints progress only on a terminal.
     /// </summary>
     public static async Task<JsonNode> WaitAsync(
         IngestApi api,

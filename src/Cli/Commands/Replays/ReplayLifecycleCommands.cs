@@ -104,7 +104,7 @@ static class ReplayLifecycleCommands
             }
     }
 
-    /// <summary>Waits until the InfluxDB points are rewritten, and prints each new error.</summary>
+    /// <summary>Waits while a rewrite of the InfluxDB points is pending or running. Prints each new error.</summary>
     static async Task<JsonNode> WaitForPointsAsync(IngestApi api, JsonNode live, CancellationToken cancellationToken)
     {
         var reportedError = "";

@@ -13,7 +13,7 @@ sealed partial class InProcessBroker : IDisposable
 
     static InProcessBroker() => RdKafkaLibrary.Resolve(typeof(InProcessBroker).Assembly);
 
-    /// <param name="isQuiet">Hides librdkafka's log, which reports every request that the broker doesn't support.</param>
+    /// <param name="isQuiet">Hides librdkafka's log, which reports every unsupported request.</param>
     public InProcessBroker(IEnumerable<(string Name, int Partitions)> topics, bool isQuiet = false)
     {
         var error = new byte[512];

@@ -14,7 +14,7 @@ sealed record PersonTotals(
 /// <summary>Formats people's statistics as a short table with a totals row, at most 80 characters wide.</summary>
 static class TeamTable
 {
-    /// <summary>The row limit. In a larger team, the last of these rows combines the remaining people.</summary>
+    /// <summary>The maximum number of rows for people. If the team is larger, the last one combines the rest.</summary>
     public const int MaxPeople = 7;
 
     const double SecondsPerHour = 3600;

@@ -167,7 +167,7 @@ sealed class EventJsonWriter
         Length += written;
     }
 
-    /// <summary>Writes a version 4 UUID (RFC 9562), so the ledger receives ids in random order.</summary>
+    /// <summary>Writes a version 4 UUID (RFC 9562) as browsers do, so the ledger gets ids in random order.</summary>
     void WriteUuid(ulong high, ulong low)
     {
         var id = new Guid(

@@ -22,7 +22,10 @@ sealed class SimulatedWork
 
     public static byte[] UserId(int user) => Annotator.IdOf(user);
 
-    /// <summary>Returns all events, including duplicates. Each day overwrites the previous day's bytes.</summary>
+    /// <summary>
+    /// Returns all events, including duplicates. Copy an event's bytes to keep them, because the next day's events
+    /// overwrite them.
+    /// </summary>
     public IEnumerable<SimulatedEvent> Events()
     {
         var projects = Enumerable

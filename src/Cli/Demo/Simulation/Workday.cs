@@ -58,7 +58,9 @@ sealed class Workday(SimulationOptions options, DayBuffer buffer)
     /// <summary>About how many tasks a user finishes in a week at this rate.</summary>
     public int TasksPerWeek => (int)Math.Clamp(options.Rate / 2, 1, 1000);
 
-    /// <summary>The tracker's one minute, extended at low rates so that about 10% of events are heartbeats.</summary>
+    /// <summary>
+    /// One minute, as in the tracker. At low event rates it is longer, so that about 10% of events are heartbeats.
+    /// </summary>
     double HeartbeatIntervalMs => Math.Clamp(10 * _meanGapMs, 60_000, 15 * 60_000);
 
     public static bool HasSlowServers(int seed, int day) =>

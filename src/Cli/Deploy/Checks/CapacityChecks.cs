@@ -73,8 +73,8 @@ static class CapacityChecks
     }
 
     /// <summary>
-    /// Returns the memory limit to render, or null for the target's default. If the service sets a Python worker count
-    /// but no limit, the limit is computed, because the default may be too low.
+    /// Returns the memory limit for systemd and Helm, or null for their default. That default fits only the default
+    /// number of Python workers, so the limit is computed if the service sets a worker count but no limit.
     /// </summary>
     public static long? GetMemoryLimit(Service service) =>
         service.Resources.Memory

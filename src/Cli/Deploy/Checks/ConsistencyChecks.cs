@@ -176,7 +176,7 @@ static class ConsistencyChecks
             var message =
                 $"{ingest.Name} writes to the topic {Problems.Quote(topic)}, but the role {role} doesn't consume it. "
                 + $"Add it to {listSetting}, or change {topicSetting}.";
-            // Only warn about the default topic, which is unused if all producers write directly to Kafka.
+            // For the default topic this is only a warning, because all producers may write directly to Kafka.
             if (setting is null)
                 problems.Warn(consumers[0][0].Line, Code, message);
             else

@@ -96,7 +96,9 @@ static class RoleChecks
         }
     }
 
-    /// <summary>Finds consumer groups with more processes than partitions, counted across all services.</summary>
+    /// <summary>
+    /// Finds roles with more processes than partitions. All services that run a role share one consumer group.
+    /// </summary>
     static void CheckPartitions(Deployment deployment, Problems problems)
     {
         List<string> roles = [Roles.EventsPostgres, Roles.Analysis, Roles.ResultsPostgres];
