@@ -22,8 +22,8 @@ sealed class ResultProducer(TopicProducer producer, TopicConfigReader topics, Ka
             topic,
             (await topics.ReadCachedAsync(topic, cancellationToken)).MaxBatchBytes
         );
-        // An error that is still too large is dropped. That takes a huge tenant name, which PostgreSQL rejects, so the
-        // job already has a dead letter.
+        // An error that is still too large is dropped. Only a huge tenant name can cause that. PostgreSQL rejects such
+        // a name, so the job already has a dead letter.
         await producer.TryProduceAsync(
             topic,
             [.. tooLarge.Select(m => CreateMessage(ToTooLargeError(messages[m], limit)))],

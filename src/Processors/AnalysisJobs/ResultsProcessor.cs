@@ -135,7 +135,10 @@ sealed class ResultsPartition(
         }
     }
 
-    /// <summary>Converts a rejected result to an error, keeping only the job's id and tenant.</summary>
+    /// <summary>
+    /// Replaces a rejected result with an error. Of the result's text, only the job's id and tenant are kept, so that
+    /// the same data isn't rejected again.
+    /// </summary>
     static JobResult ToRejectionError(JobResult result, Exception e) =>
         result with
         {

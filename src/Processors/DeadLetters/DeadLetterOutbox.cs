@@ -98,7 +98,9 @@ sealed class DeadLetterOutbox(
         return chunk.Count;
     }
 
-    /// <summary>Updates the metric. A large backlog is counted only periodically, because that needs a scan.</summary>
+    /// <summary>
+    /// Updates the backlog metric. A large backlog is counted only periodically, because counting scans all of it.
+    /// </summary>
     async Task UpdateBacklogMetricAsync(int fetchedCount, CancellationToken cancellationToken)
     {
         if (fetchedCount < _chunkSize)

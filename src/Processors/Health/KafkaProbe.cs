@@ -4,7 +4,8 @@ using Pipeline.Processors.Consuming;
 namespace Pipeline.Processors.Health;
 
 /// <summary>
-/// Checks that Kafka responds and has the required topics. It stops the process if the broker has no topic ids.
+/// Checks that Kafka responds and has the required topics. It also stops the process if the broker doesn't support
+/// topic ids, because it runs from startup and so detects that early.
 /// </summary>
 sealed class KafkaProbe(TopicDescriber describer, RequiredTopics topics, FatalErrorHandler fatalErrors)
 {

@@ -19,7 +19,9 @@ sealed class SharedGroupMonitor(
     ILogger<SharedGroupMonitor> log
 ) : PeriodicWorker(clock, log)
 {
-    /// <summary>Ignores crashes, rebalances and new partitions, which briefly look like a shared group.</summary>
+    /// <summary>
+    /// A crash, a rebalance or a new partition also looks like a shared group, but not in this many checks in a row.
+    /// </summary>
     const int MinConsecutiveDetections = 4;
 
     Dictionary<string, int> _consecutiveDetections = [];

@@ -12,7 +12,7 @@ namespace Pipeline.Processors.Replays;
 /// Replays one partition, with the same processor as for live records. Earlier generations and records that have
 /// expired in Kafka are read from PostgreSQL first. The rest is read from Kafka.
 /// </summary>
-/// <param name="openProcessor">Opens the processor for this partition, or for a partition that is no longer consumed.</param>
+/// <param name="openProcessor">Opens the processor for this partition or for an orphaned one.</param>
 /// <param name="topics">The configured event topics.</param>
 /// <param name="rowBatchLimiter">Limits the batches of rows in flight, across the replay's partitions.</param>
 sealed class ReplayPartition(
@@ -83,8 +83,8 @@ sealed class ReplayPartition(
     }
 
     /// <summary>
-    /// Waits while the replay is promoted or discarded. No PostgreSQL session is opened, so the replay doesn't compete
-    /// with the live consumer.
+    /// Waits while the replay's revision is live or being discarded. Call it before opening a PostgreSQL session, so
+    /// that the replay doesn't compete with the live consumer.
     /// </summary>
     async Task WaitWhileStoppedAsync(CancellationToken cancellationToken)
     {
@@ -292,8 +292,9 @@ sealed class ReplayPartition(
     }
 
     /// <summary>
-    /// Waits until the live consumer has passed this offset, usually only briefly, and the replay isn't on hold. If the
-    /// live consumer makes no progress for a while, the method returns so that the partition is reacquired.
+    /// Returns the offset up to which the replay may read, which is never past the live consumer or a hold. It waits
+    /// until that limit is past <paramref name="from"/>. If the live consumer makes no progress for a while, it returns
+    /// anyway, so that the partition is reacquired.
     /// </summary>
     public async Task<long> WaitForOffsetLimitAsync(long from, CancellationToken cancellationToken)
     {

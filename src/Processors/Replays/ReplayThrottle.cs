@@ -36,7 +36,7 @@ sealed class ReplayThrottle(TimeProvider clock, LiveLoad? liveLoad = null)
     /// <summary>The limit in records per second, or null to yield to live events instead.</summary>
     public double? Rate { get; set; }
 
-    /// <summary>Whether throttling is off because the live consumer is or will soon be waiting.</summary>
+    /// <summary>Whether the live consumer is waiting for the replay, or is about to. Turns throttling off.</summary>
     public bool IsUrgent { get; set; }
 
     bool ShouldYield => Rate is null && !IsUrgent && liveLoad?.IsActive == true && !_stopped.Task.IsCompleted;

@@ -14,7 +14,8 @@ sealed class RecordMessageHandler(
 )
 {
     /// <summary>
-    /// How long a record may wait for an attempt. RabbitMQ's consumer timeout would requeue it after 30 minutes.
+    /// How long a record may wait for an attempt. This must stay well below RabbitMQ's 30-minute consumer timeout,
+    /// which would requeue the message.
     /// </summary>
     static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(5);
 
@@ -72,7 +73,7 @@ sealed class RecordMessageHandler(
     }
 
     /// <param name="IsDeferred">True if the record couldn't be attempted, for example during an outage.</param>
-    /// <param name="Cause">Null when the record succeeded.</param>
+    /// <param name="Cause">Null if the record succeeded or was deferred.</param>
     readonly record struct AttemptResult(bool IsDeferred, FailureCause? Cause);
 
     async Task<AttemptResult> AttemptAsync(

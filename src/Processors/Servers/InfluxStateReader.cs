@@ -18,7 +18,9 @@ sealed class InfluxStateReader(
 {
     const int FailuresBeforeNote = 3;
 
-    /// <summary>Less than the timeout of <see cref="ServerStates"/>, so a slow check doesn't hide the other results.</summary>
+    /// <summary>
+    /// Less than the timeout of <see cref="ServerStates"/>, so a slow check doesn't hide the other results.
+    /// </summary>
     static readonly TimeSpan CheckTimeout = TimeSpan.FromSeconds(3);
 
     static readonly SettingProblem MissingPoints = new(

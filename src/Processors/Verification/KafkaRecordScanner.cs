@@ -11,7 +11,8 @@ sealed class KafkaRecordScanner(IConsumer<byte[], byte[]> consumer, TopicPartiti
     static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// Limits threads when all partitions are scanned after a restore. A client has one thread per broker.
+    /// Limits the number of threads. After a restore, every partition needs a scan, and each client has a thread per
+    /// broker.
     /// </summary>
     const int MaxClients = 3;
 

@@ -11,7 +11,9 @@ enum PastHeadAction
     /// <summary>Reacquire the partition, which realigns the position and the head. Used by events-postgres.</summary>
     Reacquire,
 
-    /// <summary>Continue unchecked, and leave the checksums to events-postgres. For other event consumers.</summary>
+    /// <summary>
+    /// Continue unchecked, and leave the checksums to events-postgres. Used by the other event consumers.
+    /// </summary>
     Continue,
 
     /// <summary>Move the head to the consumer's start position. Used by the only consumer of a topic.</summary>
@@ -47,7 +49,10 @@ sealed class PartitionVerifier(
 
     public void FinishGeneration() => FinishedGenerationId = _history.GetGenerationId(GenerationEnd - 1);
 
-    /// <summary>Reads the history. If the partition is too short or a batch mismatched, checks for a loss.</summary>
+    /// <summary>
+    /// Reads the history. It first checks for a loss and records it, if the partition is too short, a batch mismatched,
+    /// or stored records have no checksums.
+    /// </summary>
     public async Task<(PartitionHistory History, PartitionExtent Extent)> OpenAsync(
         string topicId,
         CancellationToken cancellationToken

@@ -4,8 +4,8 @@ namespace Pipeline.Processors.Retries.RabbitMq;
 
 /// <summary>A received message. It is acknowledged if its handler returns, and requeued on an exception.</summary>
 /// <param name="Stopping">
-/// Cancelled when the process shuts down or the connection is lost. A handler should then stop waiting, but may finish
-/// work in progress.
+/// Cancelled when the process shuts down, or when the connection is lost and another process may receive the message. A
+/// handler should then stop waiting, but may finish work in progress.
 /// </param>
 sealed record Delivery(string Queue, IReadOnlyBasicProperties Properties, byte[] Body, CancellationToken Stopping)
 {

@@ -18,7 +18,9 @@ sealed class RabbitMqNames(string prefix)
 
     public string WorkQueue(string consumer) => $"{WorkExchange}.{consumer}";
 
-    /// <summary>Returns the name of the queue in which records are retried one at a time after a crash.</summary>
+    /// <summary>
+    /// Returns the name of the queue in which records run one at a time, after a crash or a deferred attempt.
+    /// </summary>
     public string IsolationQueue(string consumer) => $"{WorkExchange}.{IsolationRoutingKey(consumer)}";
 
     public static string IsolationRoutingKey(string consumer) => consumer + ".alone";

@@ -126,7 +126,10 @@ sealed class RabbitMqTopology(
         return counts;
     }
 
-    /// <summary>Returns the queue arguments for dead-lettering. Messages keep their routing key.</summary>
+    /// <summary>
+    /// Returns the queue arguments for dead-lettering. They set no routing key, so messages are still routed by their
+    /// consumer's name.
+    /// </summary>
     Dictionary<string, object?> CreateDeadLetterArguments(string exchange) =>
         new()
         {
@@ -214,5 +217,5 @@ sealed class RabbitMqTopology(
 /// <summary>Registers a consumer whose work queue and isolation queue must be declared.</summary>
 sealed record RetryQueueRegistration(string Consumer);
 
-/// <summary>Registers a queue in which a consumer's long jobs wait for their first attempt.</summary>
+/// <summary>Registers a queue in which a consumer's long jobs wait to run.</summary>
 sealed record JobQueue(string Name, string Consumer);
