@@ -25,7 +25,7 @@ jobs:
         run: docker build --tag pipeline-ci --file .devcontainer/ci.Dockerfile .devcontainer
       # The full-disk fault mounts a tmpfs, which needs SYS_ADMIN and which Docker's AppArmor profile denies.
       # With 8 GiB of shared memory, the tests' PostgreSQL keeps its data there.
-      - name: Run both tiers, and fail if a test is skipped
+      - name: Run all tests, and fail if a test is skipped
         run: >-
           docker run --rm --init --cap-add SYS_ADMIN --security-opt apparmor=unconfined --shm-size 8g
           --volume "$PWD:/workspaces/pipeline" --workdir /workspaces/pipeline pipeline-ci .ci/run
