@@ -29,6 +29,7 @@ sealed class ErasureRequests(NpgsqlDataSource database, Pseudonyms? pseudonyms =
     /// Another id under which the user is stored, or null. It gets its own erasure, so that a restored database finds
     /// it by its own hash. One receipt covers both.
     /// </param>
+    /// <param name="people">The tenant's merges, from <see cref="IPeopleDirectory"/>.</param>
     /// <exception cref="RowsExpiredException">
     /// Retention may have dropped rows in the range. Nothing was changed.
     /// </exception>

@@ -134,7 +134,9 @@ public sealed class MergeTests(TeamHost host)
 
         await new MergeStore(host.Store.Pool).MergeAsync("hidden", ada, "old", default);
         var requests = new ErasureRequests(host.Store.Pool, pseudonyms);
-        await requests.CreateAsync("hidden", "ada", null, null, default, ada);
+        await using var session = await host.Store.Pool.OpenConnectionAsync();
+        var people = await MergeReader.ReadAsync(session, "hidden", default);
+        await requests.CreateAsync("hidden", "ada", null, null, default, ada, people);
         var pending = await requests.PendingAsync(ErasureRequests.Postgres, default);
         Assert.Equal(["old", old, "ada", ada], pending.Where(r => r.Tenant == "hidden").Select(r => r.UserId));
     }
