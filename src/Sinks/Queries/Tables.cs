@@ -1,8 +1,8 @@
 using Pipeline.Sinks.Postgres.Schema.Declarations;
 
-namespace Pipeline.Features;
+namespace Pipeline.Sinks;
 
-static partial class FeatureTables
+static partial class SinkTables
 {
     static TableDeclaration Names =>
         new("control.names", TableKind.Decision, "Display names of users and projects")
