@@ -9,6 +9,9 @@ namespace Pipeline.Numerics;
 /// </summary>
 public static class Quantiles
 {
+    /// <summary>A field, because a constant span allocates in a Debug build.</summary>
+    static readonly double[] Quartiles = [0.25, 0.75];
+
     /// <param name="p">The probabilities, each from 0 to 1, in any order.</param>
     /// <param name="results">Receives one quantile per probability.</param>
     public static KernelError Of(
@@ -46,7 +49,7 @@ public static class Quantiles
     public static Outcome<double> Iqr(ReadOnlySpan<double> x, QuantileMethod method, NanPolicy nan)
     {
         Span<double> quartiles = stackalloc double[2];
-        var error = Of(x, [0.25, 0.75], method, nan, quartiles);
+        var error = Of(x, Quartiles, method, nan, quartiles);
         if (error.Fault != KernelFault.None)
             return error;
         var iqr = quartiles[1] - quartiles[0];
