@@ -23,9 +23,7 @@ public sealed class LintTests
         Pass(
             await RunAsync(
                 "dotnet",
-                "format style Pipeline.sln --verify-no-changes --diagnostics IDE0040 IDE0065 IDE0161".Split(
-                    ' '
-                )
+                "format style Pipeline.sln --verify-no-changes --diagnostics IDE0040 IDE0065 IDE0161".Split(' ')
             )
         );
 

@@ -3,8 +3,8 @@ using Pipeline.Features.Imports.Undo;
 using Pipeline.Features.Labels.Agreement;
 using Pipeline.Operations.Replays;
 using Pipeline.Operations.Replays.Points;
-using Pipeline.Processors.Tests.Replays;
 using Pipeline.Processors.Tests.Imports.Undo;
+using Pipeline.Processors.Tests.Replays;
 using Pipeline.Sinks.Postgres.Events;
 using static Pipeline.Processors.Tests.Imports.Undo.UploadedStore;
 
