@@ -26,6 +26,7 @@ static class AlgorithmsBenchmark
     {
         ["rolling"] = """{"window":50}""",
         ["ewma"] = """{"span":50}""",
+        ["threshold"] = """{"min":0}""",
         ["kmeans"] = """{"k":3}""",
         ["autocorrelation"] = """{"lags":40}""",
         ["matrix_multiply"] = $$"""{"matrix_a":{{Square}},"matrix_b":{{Square}}}""",

@@ -76,7 +76,8 @@ public sealed class SameMethodTests
         await using var folder = new PythonFolder(misbehaving: false);
         var engine = Engine(await folder.NeededAsync(o => o.PythonAlgorithms = ""));
         var asked = 0;
-        foreach (var algorithm in engine.Algorithms.Where(a => a.Reads.Length > 0))
+        // threshold accepts empty input, which AnalysisEngineTests checks.
+        foreach (var algorithm in engine.Algorithms.Where(a => a.Reads.Length > 0 && a.Name != "threshold"))
         foreach (var input in Empty(algorithm.Reads))
         foreach (var native in (bool[])[true, false])
         {

@@ -156,6 +156,27 @@ static class OrderAlgorithms
                 SeriesInputKinds,
                 RunAnomalies
             ),
+            new(
+                "threshold",
+                "1.0",
+                "Finds values below min or above max. Set min, max or both.",
+                "NIST e-Handbook (specification limits)",
+                "O(n)",
+                new ParameterSet(
+                    Nan with
+                    {
+                        Default = "omit",
+                        Choices = ["raise", "omit"],
+                        Summary =
+                            "How to handle missing values (null or NaN): raise rejects the input, and omit skips them.",
+                    },
+                    new Parameter("min", ParameterType.Number, "The lowest value that isn't an anomaly."),
+                    new Parameter("max", ParameterType.Number, "The highest value that isn't an anomaly.")
+                ),
+                new(0.02, 0.01),
+                SeriesInputKinds,
+                RunThreshold
+            ),
         ];
 
     static void RunScalar(NativeCall call, Func<ReadOnlySpan<double>, Outcome<double>> kernel)
@@ -234,6 +255,31 @@ static class OrderAlgorithms
         call.Write("scores", Array.ConvertAll(values, fences.Score));
         call.Write("low", fences.Low);
         call.Write("high", fences.High);
+        call.Write("n", call.CountUsed(x));
+    }
+
+    /// <summary>Accepts input without values, so that a schedule doesn't fail on days without work.</summary>
+    static void RunThreshold(NativeCall call)
+    {
+        var (min, max) = (call.Arguments.GetNumberOrNull("min"), call.Arguments.GetNumberOrNull("max"));
+        if (min is null && max is null)
+            throw NativeCall.Fault(AnalysisFaultCode.InvalidParameters, "Set min, max or both.", "/parameters");
+        if (min > max)
+            throw NativeCall.Fault(AnalysisFaultCode.InvalidParameters, "min must not exceed max.", "/parameters/min");
+
+        var x = call.GetSeries();
+        var requiresFinite = call.Nan == NanPolicy.Raise;
+        call.Json.WriteStartArray("anomalies");
+        for (var i = 0; i < x.Length; i++)
+        {
+            if (requiresFinite && !double.IsFinite(x[i]))
+                call.Check(KernelError.NotFinite(i));
+            if (x[i] < min || x[i] > max)
+                call.Json.WriteNumberValue(i);
+        }
+        call.Json.WriteEndArray();
+        call.Write("low", min ?? double.NaN);
+        call.Write("high", max ?? double.NaN);
         call.Write("n", call.CountUsed(x));
     }
 }

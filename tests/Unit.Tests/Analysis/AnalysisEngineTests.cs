@@ -50,6 +50,12 @@ public sealed class AnalysisEngineTests
         "[1,2,3,4,5,100]",
         """{"indexes":[5],"values":[100],"scores":[38.1],"low":-1.5,"high":8.5,"n":6}"""
     )]
+    [InlineData("threshold", """{"min":2,"max":4}""", "[1,2,4,5]", """{"anomalies":[0,3],"low":2,"high":4,"n":4}""")]
+    [InlineData("threshold", """{"min":2,"max":2}""", "[1,2,3]", """{"anomalies":[0,2],"low":2,"high":2,"n":3}""")]
+    [InlineData("threshold", """{"min":2}""", "[null,9,null,1]", """{"anomalies":[3],"low":2,"high":null,"n":2}""")]
+    [InlineData("threshold", """{"max":0}""", "[-1,0,1]", """{"anomalies":[2],"low":null,"high":0,"n":3}""")]
+    [InlineData("threshold", """{"min":2}""", "[null,null]", """{"anomalies":[],"low":2,"high":null,"n":0}""")]
+    [InlineData("threshold", """{"min":2}""", "[]", """{"anomalies":[],"low":2,"high":null,"n":0}""")]
     public async Task A_native_algorithm_answers(string algorithm, string parameters, string values, string result)
     {
         var outcome = await AskAsync(
@@ -279,6 +285,7 @@ public sealed class AnalysisEngineTests
             "rolling",
             "linear_regression",
             "anomalies",
+            "threshold",
             "matrix_multiply",
             "krippendorff_alpha",
             "majority_vote",

@@ -131,6 +131,19 @@ public sealed class AnalysisFaultTests
         "/parameters",
         "exactly one of alpha"
     )]
+    [InlineData("""{"algorithm":"threshold","input":{"values":[1]}}""", "invalid_parameters", "/parameters", "min")]
+    [InlineData(
+        """{"algorithm":"threshold","parameters":{"min":2,"max":1},"input":{"values":[]}}""",
+        "invalid_parameters",
+        "/parameters/min",
+        "max"
+    )]
+    [InlineData(
+        """{"algorithm":"threshold","parameters":{"min":2,"nan":"raise"},"input":{"values":[1,null]}}""",
+        "invalid_input",
+        "/input",
+        "finite"
+    )]
     [InlineData(
         """{"algorithm":"linear_regression","parameters":{"target":"z"},"input":{"columns":{"x":[1,2],"y":[1,2]}}}""",
         "invalid_parameters",

@@ -37,6 +37,7 @@ const ALGORITHMS = new Map([
   ['mad', t('Median absolute deviation')],
   ['pca', t('Principal components')],
   ['std', t('Standard deviation')],
+  ['threshold', t('Values outside limits')],
 ]);
 
 export function metricName(metric: string): string {
