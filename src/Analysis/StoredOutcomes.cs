@@ -12,8 +12,8 @@ static class StoredOutcomes
     /// <summary>The parameter values that make an algorithm skip missing values.</summary>
     static readonly (string Name, string Value)[] MissingValueOptions = [("nan", "omit"), ("missing", "skip")];
 
-    /// <summary>The result fields that hold indexes into the input.</summary>
-    static readonly string[] IndexFields = ["indexes", "anomalies"];
+    /// <summary>The result fields that hold indexes into the input, in order of precedence.</summary>
+    static readonly string[] IndexFields = ["anomalies", "indexes"];
 
     public static AnalysisOutcome Enrich(AnalysisOutcome outcome, AlgorithmDescription algorithm)
     {

@@ -10,7 +10,7 @@ static class SeriesAlgorithms
         [
             new(
                 "autocorrelation",
-                "1.0",
+                "1.1",
                 "Correlation of a series with itself, shifted by each lag. Null for constant input.",
                 "Box and Jenkins 1970",
                 "O(n · lags)",
@@ -66,7 +66,7 @@ static class SeriesAlgorithms
             ),
             new(
                 "rolling",
-                "1.0",
+                "1.1",
                 "A statistic over a sliding window, with one result for each full window.",
                 "van Herk 1992; Gil and Werman 1993; median: binary insertion (Knuth, TAOCP 3, 5.2.1)",
                 "O(n); median O(n · w), w values in a window",
@@ -99,6 +99,7 @@ static class SeriesAlgorithms
         var results = new double[lags];
         call.Check(Autocorrelation.Of(x, 1, call.Nan, results, call.CancellationToken));
         call.Write("values", results);
+        call.Write("lags", lags);
         call.Write("n", call.CountUsed(x));
     }
 
@@ -151,6 +152,7 @@ static class SeriesAlgorithms
             }
         );
         call.Write("values", results.AsSpan(0, count));
+        call.Write("window", window);
         call.Write("n", call.CountUsed(x));
     }
 }

@@ -38,11 +38,16 @@ public sealed class AnalysisEngineTests
     [InlineData("percentiles", """{"q":[0,50,100]}""", "[1,2,3]", """{"q":[0,50,100],"values":[1,2,3],"n":3}""")]
     [InlineData("histogram", """{"bins":2}""", "[0,1,2,3,4]", """{"counts":[2,3],"edges":[0,2,4],"n":5}""")]
     [InlineData("histogram", """{"bins":2,"range":[0,2]}""", "[0,1,2,3]", """{"counts":[1,2],"edges":[0,1,2],"n":3}""")]
-    [InlineData("autocorrelation", """{"lags":2}""", "[1,2,3,4]", """{"values":[0.25,-0.3],"n":4}""")]
+    [InlineData("autocorrelation", """{"lags":2}""", "[1,2,3,4]", """{"values":[0.25,-0.3],"lags":2,"n":4}""")]
     [InlineData("ewma", """{"alpha":0.5,"adjust":false}""", "[1,3,5]", """{"values":[1,2,3.5],"n":3}""")]
     [InlineData("ewma", """{"span":3,"adjust":false}""", "[1,3,5]", """{"values":[1,2,3.5],"n":3}""")]
-    [InlineData("rolling", """{"window":2}""", "[1,3,5]", """{"values":[2,4],"n":3}""")]
-    [InlineData("rolling", """{"window":3,"statistic":"median"}""", "[1,9,5,2]", """{"values":[5,5],"n":4}""")]
+    [InlineData("rolling", """{"window":2}""", "[1,3,5]", """{"values":[2,4],"window":2,"n":3}""")]
+    [InlineData(
+        "rolling",
+        """{"window":3,"statistic":"median"}""",
+        "[1,9,5,2]",
+        """{"values":[5,5],"window":3,"n":4}"""
+    )]
     [InlineData("correlation", "{}", "[1,2,3,4]", """{"value":0.25,"lag":1,"n":4}""")]
     [InlineData(
         "anomalies",
@@ -64,7 +69,7 @@ public sealed class AnalysisEngineTests
         Assert.Null(outcome.Fault);
         Assert.Equal(result, Encoding.UTF8.GetString(outcome.Result.Span));
         Assert.Equal(
-            ("native", algorithm == "correlation" ? "1.1" : "1.0"),
+            ("native", algorithm is "correlation" or "autocorrelation" or "rolling" ? "1.1" : "1.0"),
             (outcome.Metadata!.Engine, outcome.Metadata.AlgorithmVersion)
         );
     }

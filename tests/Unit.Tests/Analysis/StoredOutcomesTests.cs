@@ -36,6 +36,13 @@ public sealed class StoredOutcomesTests
     public void An_hourly_series_has_values_and_times_but_no_dates(string field, string? expected) =>
         Assert.Equal(expected, MetadataField(Days with { Dates = null }, """{"indexes":[1]}""", field));
 
+    [Fact]
+    public void Anomalies_take_precedence_over_indexes() =>
+        Assert.Equal(
+            $"[\"{Days.Dates![1]}\"]",
+            MetadataField(Days, """{"indexes":[0],"anomalies":[1]}""", "index_dates")
+        );
+
     [Theory]
     [InlineData(20_000, 20_000)]
     [InlineData(40_000, null)]

@@ -30,7 +30,15 @@ export interface Layout {
   groups: Group[];
 }
 
+/** The axis of a list that another field of the result defines, such as a histogram's `edges` for its `counts`. */
+interface DefinedAxis {
+  list: string;
+  definedBy: string;
+  axis: Axis;
+}
+
 const BY_TASK = ['consensus', 'shares', 'probabilities', 'ties', 'task_agreement'];
+const BY_COMPONENT = ['components', 'explained_variance', 'explained_variance_ratio', 'singular_values'];
 
 const numbered = (label: string, length: number, first = 1): Axis => ({
   label,
@@ -40,11 +48,9 @@ const numbered = (label: string, length: number, first = 1): Axis => ({
 const timeAxis = (keys: string[]): Axis => ({ label: t('Date'), keys, kind: 'time' });
 
 export function arrange(analysis: Analysis): Layout {
-  const outliers = findOutliers(analysis);
-  const shown = outliers ? ['indexes', 'anomalies'] : [];
-  if (analysis.algorithm === 'anomalies') shown.push('values', 'scores');
-  if (analysis.algorithm === 'histogram') shown.push('edges');
-  if (analysis.algorithm === 'percentiles') shown.push('q');
+  const { outliers, usedFields } = findOutliers(analysis);
+  const defined = findDefinedAxes(analysis);
+  const shown = [...usedFields, ...defined.map(({ definedBy }) => definedBy)];
 
   const scalars: Layout['scalars'] = [];
   const groups = new Map<string, Group>();
@@ -52,7 +58,9 @@ export function arrange(analysis: Analysis): Layout {
     if (shown.includes(name)) continue;
     if (!isNested(value) || name === 'columns') scalars.push([name, value]);
     else if (Object.keys(value).length > 0) {
-      const axis = Array.isArray(value) ? listAxis(name, value.length, analysis) : objectAxis(name, value);
+      const axis =
+        defined.find(({ list }) => list === name)?.axis ??
+        (Array.isArray(value) ? listAxis(name, value.length, analysis) : objectAxis(name, value));
       const key = JSON.stringify(axis);
       groups.set(key, { axis, fields: [...(groups.get(key)?.fields ?? []), [name, Object.values(value)]] });
     }
@@ -78,21 +86,49 @@ function rowsAt(indexes: number[], analysis: Analysis): Axis {
   return { label: t('result::Row'), ...axis, keys: indexes.map(i => axis?.keys[i] ?? i + 1) };
 }
 
-function findOutliers(analysis: Analysis): Group | undefined {
-  const { algorithm, result, metadata } = analysis;
-  const indexes = algorithm === 'anomalies' ? result.indexes : result.anomalies;
+function hasLength(list: unknown, length: number): list is unknown[] {
+  return Array.isArray(list) && list.length === length;
+}
+
+function findOutliers(analysis: Analysis): { outliers?: Group; usedFields: string[] } {
+  const { result, metadata } = analysis;
   const rowCount = inputAxis(analysis)?.keys.length ?? Infinity;
-  if (!Array.isArray(indexes) || !indexes.every(i => Number.isInteger(i) && i >= 0 && i < rowCount)) return undefined;
-  const pick = (list: unknown): unknown => isNumbers(list) && indexes.map(i => list[i]);
-  const fields =
-    algorithm === 'anomalies'
-      ? { values: result.values, scores: result.scores }
-      : { values: pick(inputValues(analysis)) };
-  return {
-    // For `durations`, the response has times only for the outliers.
-    axis: metadata.index_rows && !metadata.rows ? timeAxis(metadata.index_rows) : rowsAt(indexes, analysis),
-    fields: Object.entries(fields).filter(([, items]) => Array.isArray(items)) as Group['fields'],
-  };
+  const isIndexes = (list: unknown): list is number[] =>
+    Array.isArray(list) && list.every(i => Number.isInteger(i) && i >= 0 && i < rowCount);
+  const field = isIndexes(result.anomalies) ? 'anomalies' : 'indexes';
+  const indexes = result[field];
+  if (!isIndexes(indexes)) return { usedFields: [] };
+
+  // Next to `anomalies`, these lists have one item for each input row instead.
+  const details =
+    field === 'indexes' ? ['values', 'scores'].filter(name => hasLength(result[name], indexes.length)) : [];
+  const fields: Group['fields'] = details.map(name => [name, result[name] as unknown[]]);
+  const values = inputValues(analysis);
+  if (isNumbers(values) && !details.includes('values')) fields.unshift(['values', indexes.map(i => values[i])]);
+  // For `durations`, the response has times only for the outliers.
+  const axis = metadata.index_rows && !metadata.rows ? timeAxis(metadata.index_rows) : rowsAt(indexes, analysis);
+  return { outliers: { axis, fields }, usedFields: [field, ...details] };
+}
+
+function findDefinedAxes(analysis: Analysis): DefinedAxis[] {
+  const { values, counts, edges, q, lags, window, n } = analysis.result;
+  const found: DefinedAxis[] = [];
+  if (isNumbers(edges) && hasLength(counts, edges.length - 1)) {
+    const keys = edges.slice(1).map((to, i) => `${formatValue(edges[i])} – ${formatValue(to)}`);
+    found.push({ list: 'counts', definedBy: 'edges', axis: { label: t('result::Range'), keys } });
+  }
+  const input = inputValues(analysis);
+  if (Array.isArray(q) && hasLength(values, q.length))
+    found.push({ list: 'values', definedBy: 'q', axis: { label: t('Percentile'), keys: q } });
+  else if (typeof lags === 'number' && hasLength(values, lags))
+    found.push({ list: 'values', definedBy: 'lags', axis: numbered(t('Lag'), lags) });
+  else if (typeof window === 'number' && input) {
+    // Each result belongs to the last row of its window. If n is smaller, missing values were omitted.
+    const rows = [...input.keys()].filter(i => input[i] !== null || n === input.length).slice(window - 1);
+    if (hasLength(values, rows.length))
+      found.push({ list: 'values', definedBy: 'window', axis: rowsAt(rows, analysis) });
+  }
+  return found;
 }
 
 function objectAxis(name: string, value: object): Axis {
@@ -102,8 +138,8 @@ function objectAxis(name: string, value: object): Axis {
 }
 
 function listAxis(name: string, length: number, analysis: Analysis): Axis {
-  const { algorithm, result, metadata } = analysis;
-  const { forecast, columns, edges, q } = result;
+  const { result, metadata } = analysis;
+  const { forecast, columns, components } = result;
   if (Array.isArray(forecast) && ['forecast', 'low', 'high'].includes(name)) {
     const times = metadata.forecast_dates ?? metadata.forecast_rows;
     return times?.length === length ? timeAxis(times) : numbered(t('Steps ahead'), length);
@@ -111,21 +147,7 @@ function listAxis(name: string, length: number, analysis: Analysis): Axis {
   if (Array.isArray(columns) && columns.length === length && ['matrix', 'importances', 'mean'].includes(name))
     return { label: t('result::Column'), keys: columns.map(String) };
   if (name === 'sizes' || name === 'centers') return numbered(t('Cluster'), length, 0);
-  if (algorithm === 'pca' && name !== 'scores') return numbered(t('Component'), length);
-  if (algorithm === 'autocorrelation') return numbered(t('Lag'), length);
-  if (algorithm === 'percentiles' && Array.isArray(q)) return { label: t('Percentile'), keys: q };
-  if (algorithm === 'histogram' && isNumbers(edges))
-    return {
-      label: t('result::Range'),
-      keys: edges.slice(1).map((to, i) => `${formatValue(edges[i])} – ${formatValue(to)}`),
-    };
-
-  const values = inputValues(analysis);
-  if (algorithm === 'rolling' && values) {
-    // Each result belongs to the last row of its window. If n is smaller, missing values were omitted.
-    const used = [...values.keys()].filter(i => values[i] !== null || result.n === values.length);
-    return rowsAt(used.slice(-length), analysis);
-  }
+  if (BY_COMPONENT.includes(name) && hasLength(components, length)) return numbered(t('Component'), length);
   const axis = ['coefficients', 'classes', 'warnings'].includes(name) ? undefined : inputAxis(analysis);
   return axis?.keys.length === length ? axis : numbered(t('result::Row'), length);
 }
