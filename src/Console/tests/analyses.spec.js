@@ -89,8 +89,6 @@ test('results over stored events have dates, and the browser remembers the jobs'
   expect(values).toEqual([expect.closeTo(7.989, 3), null]);
   await expectAccessible(page);
 
-  await run(page, 'arima');
-  await expect(page.getByRole('table', { name: /^Forecast/ })).toContainText(shown(-5));
   await setting(page, 'Algorithm').selectOption('rolling');
   await setting(page, 'window').fill('19');
   await button(page, 'Run analysis').click();
@@ -114,6 +112,34 @@ test('results over stored events have dates, and the browser remembers the jobs'
   await page.evaluate(key => localStorage.setItem(key, '{'), storageKey);
   await run(page, 'median');
   await expectRows(page, 'Your analyses', [{ Algorithm: 'Median', Project: 'streets' }]);
+});
+
+test('a long analysis runs as a job without RabbitMQ', async ({ page }) => {
+  await open(page, lead, 'analyses');
+  await expect(setting(page, 'Project')).toHaveValue('streets');
+  await setting(page, 'Days to look back').fill('30');
+  await run(page, 'arima');
+  await expect(page.getByRole('table', { name: /^Forecast/ })).toContainText(shown(-5));
+});
+
+test('a threshold marks days on the chart, and an incomplete result has a warning', async ({ page }) => {
+  await open(page, lead, 'analyses');
+  await expect(setting(page, 'Project')).toHaveValue('streets');
+  await setting(page, 'Algorithm').selectOption('threshold');
+  await setting(page, 'min').fill('1');
+  await setting(page, 'max').fill('5');
+  await button(page, 'Run analysis').click();
+  await expectRows(page, 'Unusual values', [{ Date: shown(9), Value: '7.989' }]);
+  await expect(result(page).locator('.u-legend')).toContainText('Unusual values');
+  const warning = page.getByText('before all its events were stored');
+  await expect(warning).toHaveCount(0);
+
+  await page.route('**/api/v1/task/*', async route => {
+    const job = await (await route.fetch()).json();
+    await route.fulfill({ json: { ...job, metadata: { ...job.metadata, is_complete: false } } });
+  });
+  await page.reload();
+  await expect(warning).toBeVisible();
 });
 
 test('unusual durations are shown with their times', async ({ page }) => {

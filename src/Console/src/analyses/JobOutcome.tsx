@@ -2,12 +2,12 @@ import type { VNode } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { ApiError } from '../api/ApiError';
 import { request, type Schema } from '../api/client';
-import { type Query, useAsync, useQuery } from '../api/useQuery';
+import { type Query, useQuery } from '../api/useQuery';
 import { apiText } from '../i18n/apiText';
 import { t } from '../i18n/messages';
 import { ActionButton } from '../ui/Form';
 import { Banner, Load } from '../ui/Messages';
-import { type AnalysisRequest, analyze, type Outcome } from './engine';
+import type { AnalysisRequest, Outcome } from './engine';
 import { ResultView } from './result/ResultView';
 import { useJob } from './useJob';
 
@@ -33,8 +33,6 @@ export function JobOutcome({ id, onMissing }: { id: string; onMissing: (id: stri
     if (data.status === 'cancelled') return <Banner tone="neutral" title={t('This analysis was cancelled.')} />;
     if (!data.finished_at)
       return <Running job={data} onCancel={() => request('delete', '/api/v1/task/{id}', input).finally(job.reload)} />;
-    if (data.error?.code === 'rabbitmq_not_configured')
-      return <Load query={analysis}>{found => <DirectRun analysis={found} />}</Load>;
     const isTooSmall = data.error?.code === 'too_few_values';
     return (
       <Banner tone="bad" title={isTooSmall ? t("There isn't enough data yet.") : t('This analysis failed.')}>
@@ -59,20 +57,5 @@ function Running({ job, onCancel }: { job: Schema<'JobDetails'>; onCancel: () =>
         ? t("The job hasn't started yet. If it doesn't, ask your operator whether this server runs analysis jobs.")
         : t('You can leave this page and come back later.')}
     </Banner>
-  );
-}
-
-/** Without RabbitMQ, a long analysis can't run as a job, but it can while the caller waits. */
-function DirectRun({ analysis }: { analysis: AnalysisRequest }): VNode {
-  const query = useAsync('result', signal => analyze(analysis, signal));
-  return (
-    <Load query={query}>
-      {outcome => (
-        <>
-          <ResultView algorithm={analysis.algorithm} outcome={outcome} input={analysis.input} />
-          <p class="muted">{t("This server doesn't store long analyses, so this one runs each time you open it.")}</p>
-        </>
-      )}
-    </Load>
   );
 }

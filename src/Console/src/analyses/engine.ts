@@ -45,6 +45,8 @@ export interface Metadata {
   forecast_rows?: string[];
   forecast_dates?: string[];
   users?: string[];
+  /** False for a scheduled run that started before its events were stored. */
+  is_complete?: boolean;
 }
 
 export interface Outcome<Result = Record<string, unknown>> {

@@ -4,6 +4,7 @@ import { Card, Properties } from '../../ui/Card';
 import { saveFile } from '../../ui/files';
 import { formatList } from '../../ui/format';
 import { Icon } from '../../ui/Icon';
+import { Banner } from '../../ui/Messages';
 import type { AnalysisInput, Outcome } from '../engine';
 import { algorithmName, metricName, usePersonNames, useProjectNames } from '../names';
 import { JsonText } from './JsonText';
@@ -31,6 +32,11 @@ export function ResultView({ algorithm, outcome, input }: ResultViewProps): VNod
   const save = (): void => saveFile(new Blob([JSON.stringify(outcome)], { type: 'application/json' }), 'job.json');
   return (
     <>
+      {analysis.metadata.is_complete === false && (
+        <Banner tone="warn">
+          {t('This analysis ran before all its events were stored, so the result may be wrong.')}
+        </Banner>
+      )}
       <Card
         title={t('Result')}
         subtitle={<Subject analysis={analysis} people={people} />}
