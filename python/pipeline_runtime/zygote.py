@@ -52,6 +52,8 @@ class Zygote:
         self._own_processes = -1
 
     def run(self) -> NoReturn:
+        # Ctrl+C reaches the whole process group, but the host must release its jobs before their workers exit.
+        signal.signal(signal.SIGINT, signal.SIG_IGN)
         # 1. Before any library is imported: what enters a user namespace must have one thread.
         cell.enter_namespaces(self._isolation)
         if self._isolation.processes == "pid_namespace":
@@ -198,6 +200,7 @@ def _become_worker(
         signal.set_wakeup_fd(-1)
         signal.signal(signal.SIGCHLD, signal.SIG_DFL)
         os.setsid()
+        signal.signal(signal.SIGINT, signal.default_int_handler)
         if isolation.processes != "pid_namespace":
             kernel.prctl(kernel.PR_SET_PDEATHSIG, signal.SIGKILL)
             if os.getppid() != parent:

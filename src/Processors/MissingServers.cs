@@ -17,7 +17,9 @@ static class MissingServerServices
     {
         string[] rabbitMqEffects =
         [
-            roles.Contains(Roles.Analysis) ? "analysis jobs that run long or need a retry are abandoned" : "",
+            roles.Contains(Roles.Analysis)
+                ? "a long analysis job delays the later jobs of its partition, and failed jobs aren't retried"
+                : "",
             roles.Contains(Roles.Failures)
                 ? "dead letters stay in PostgreSQL and are published once it is configured"
                 : "",

@@ -46,13 +46,7 @@ public sealed class MissingServersTests
         Record("never", "not json"),
     ];
 
-    static readonly string[] Ends =
-    [
-        "again|8|unavailable",
-        "fine|7",
-        "long|8|rabbitmq_not_configured",
-        "never|8|malformed_request",
-    ];
+    static readonly string[] Ends = ["again|8|unavailable", "fine|7", "long|7", "never|8|malformed_request"];
 
     [Fact]
     public async Task Both_hosts_are_ready_and_say_what_is_missing_and_everything_else_works()
@@ -348,7 +342,7 @@ public sealed class MissingServersTests
         );
         foreach (
             var message in await pipeline.Database.RowsAsync(
-                "SELECT error_message FROM control.tasks WHERE error_code IN ('unavailable', 'rabbitmq_not_configured')",
+                "SELECT error_message FROM control.tasks WHERE error_code = 'unavailable'",
                 r => r.GetString(0)
             )
         )

@@ -27,7 +27,7 @@ postgres:
   # The connection string of a read replica for statistics. Default: none.
   replicaKey: ""
 rabbitmq:
-  # Default: run without RabbitMQ.
+  # Recommended. Default: run without RabbitMQ, so failed analysis jobs aren't retried and long ones delay others.
   existingSecret: ""
   # The amqp:// or amqps:// URI.
   key: rabbitmq

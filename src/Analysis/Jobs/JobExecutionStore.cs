@@ -236,7 +236,7 @@ sealed class JobExecutionStore(NpgsqlDataSource database, string owner, TimeSpan
 
     static string ReleaseSql(params int[] states) =>
         $"""
-            UPDATE control.tasks t SET {JobColumns.TransitionTo(states)}, {Lease.Release}
+            UPDATE control.tasks t SET {JobColumns.TransitionTo(states)}, {Lease.Release}, tried_alone_at = NULL
             FROM unnest($1, $2) AS g(tenant, request_id) WHERE {IsOwnedJob}
             """;
 

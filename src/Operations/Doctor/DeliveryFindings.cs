@@ -26,7 +26,7 @@ static class DeliveryFindings
                 Host,
                 $"open dead letters: {reasons.Sum(r => (long)r!["count"]!)} "
                     + $"({string.Join(", ", reasons.Select(r => $"{r!["count"]} {r["reason"]}"))})",
-                "inspect them with pipeline dlq groups, then run pipeline dlq redrive or pipeline dlq discard"
+                "inspect them with pipeline dlq groups, then run pipeline dlq redrive or pipeline dlq discard; analysis jobs must be resubmitted instead of redriven"
             );
         if (JsonFields.Text(delivery, "influxdb_error") is { Length: > 0 } error)
             yield return new Finding(Host, $"cannot query InfluxDB: {error}", Remedies.For("influxdb", error));

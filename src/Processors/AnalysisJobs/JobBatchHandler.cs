@@ -38,10 +38,12 @@ sealed class JobBatchHandler(
 
     /// <summary>Handles the records of one partition, in order. Each step is durable before the next starts.</summary>
     /// <param name="countOutcome">Receives the outcome of each record.</param>
+    /// <param name="stopping">Canceled when the partition is revoked or the host stops.</param>
     /// <returns>The offset from which to read again, or null if every outcome is recorded.</returns>
     public async Task<long?> ExecuteAsync(
         IReadOnlyList<JobRecord> requests,
         Action<string> countOutcome,
+        CancellationToken stopping,
         CancellationToken cancellationToken
     )
     {
@@ -60,15 +62,15 @@ sealed class JobBatchHandler(
             _failpoint?.Invoke(JobFailpoint.RequestsAdmitted);
             // 2. Run the short jobs, a few at a time.
             _completed.Remove(triage.Runnable.Select(r => r.Job.Key));
-            await RunAsync(triage, cancellationToken);
+            await RunAsync(triage, stopping, cancellationToken);
             // 3. Produce the results. After a crash here, results-postgres stores them, and the jobs are skipped.
             await results.ProduceAsync(triage.Results, cancellationToken);
             _completed.Add(triage.Results.Select(a => a.Key));
             _failpoint?.Invoke(JobFailpoint.ResultsProduced);
             // 4. Produce the errors of jobs whose dead letters were stored before a crash.
             await ReportErrorsAsync(triage.Unreported, cancellationToken);
-            // 5. Hand the rest over to RabbitMQ or the dead letters before the caller advances its offset.
-            return (await fallback.TakeOverAsync(triage, cancellationToken))?.Record.Offset;
+            // 5. Hand the rest over to RabbitMQ, or finish it here, before the caller advances its offset.
+            return (await fallback.TakeOverAsync(triage, stopping, cancellationToken))?.Record.Offset;
         }
         catch
         {
@@ -79,7 +81,7 @@ sealed class JobBatchHandler(
         }
     }
 
-    async Task RunAsync(JobTriage triage, CancellationToken cancellationToken)
+    async Task RunAsync(JobTriage triage, CancellationToken stopping, CancellationToken cancellationToken)
     {
         if (triage.Runnable.Count == 0)
             return;
@@ -87,7 +89,8 @@ sealed class JobBatchHandler(
             new (JobRecord Request, AnalysisOutcome Outcome)[triage.Runnable.Count],
             executor.InlineTimeout
         );
-        using (await executor.AcquireAsync(exclusive: false, cancellationToken))
+        // A job that runs in isolation can hold the permit for minutes.
+        using (await executor.AcquireAsync(exclusive: false, stopping))
             await Parallel.ForEachAsync(
                 Enumerable.Range(0, triage.Runnable.Count),
                 new ParallelOptions { MaxDegreeOfParallelism = Parallelism, CancellationToken = cancellationToken },

@@ -6,13 +6,7 @@ using Pipeline.Processors.Consuming;
 namespace Pipeline.Processors.AnalysisJobs;
 
 /// <summary>Runs jobs on the engine, and stops them when they are cancelled.</summary>
-sealed class JobExecutor(
-    AnalysisEngine engine,
-    RunningJobs running,
-    AnalysisSettings settings,
-    StopTokens stopTokens,
-    TimeProvider clock
-)
+sealed class JobExecutor(AnalysisEngine engine, RunningJobs running, AnalysisSettings settings, TimeProvider clock)
 {
     public static readonly TimeSpan EngineFullDelay = TimeSpan.FromMilliseconds(20);
 
@@ -22,16 +16,7 @@ sealed class JobExecutor(
     public TimeSpan InlineTimeout =>
         settings.LongFrom * 10 > TimeSpan.FromSeconds(1) ? settings.LongFrom * 10 : TimeSpan.FromSeconds(1);
 
-    /// <summary>The estimated duration above which a job doesn't run on its partition's worker.</summary>
-    public TimeSpan LongJobThreshold => settings.LongFrom;
-
     public bool HasCapacity => engine.HasCapacity;
-
-    /// <summary>Whether the host is stopping, so that no new job may start.</summary>
-    public bool IsStopping => stopTokens.Refusing.IsCancellationRequested;
-
-    public Task DelayAsync(TimeSpan delay, CancellationToken cancellationToken) =>
-        Task.Delay(delay, clock, cancellationToken);
 
     public bool IsLong(AnalysisRequest? request) =>
         request is not null && engine.EstimateCost(request) > settings.LongFrom;

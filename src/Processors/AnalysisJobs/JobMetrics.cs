@@ -14,7 +14,7 @@ sealed class JobMetrics
         var meter = _meter = meters.Create(ProcessorMetrics.MeterName);
         _requests = meter.CreateCounter<long>(
             "pipeline_analysis_requests",
-            description: "Records read from analysis.requests, by outcome: executed, job (sent to a priority queue), invalid, conflict, too_late, ended_before, failed_before (its dead letter was stored but its error not yet reported), set_aside and set_aside_before (sent to run in isolation). Without RabbitMQ, no_queue replaces job, and tried_alone replaces the last two."
+            description: "Records read from analysis.requests, by outcome: executed, job (sent to a priority queue), invalid, conflict, too_late, ended_before, failed_before (its dead letter was stored but its error not yet reported), set_aside and set_aside_before (sent to run in isolation). Without RabbitMQ, no_queue (a long job that runs on its partition) replaces job, and tried_alone replaces the last two."
         );
         _results = meter.CreateCounter<long>(
             "pipeline_analysis_answers",

@@ -39,7 +39,6 @@ static class JobOutcomes
                 ? new EventFault(cause.Reason).Code
             : fingerprint.StartsWith(EngineFingerprintPrefix, StringComparison.Ordinal)
                 ? fingerprint[EngineFingerprintPrefix.Length..]
-            : fingerprint == NoQueueFingerprint ? "rabbitmq_not_configured"
             : new EventFault(cause.Reason).Code;
         // ToCause puts the path before the message.
         var colon = cause.Message.StartsWith('/') ? cause.Message.IndexOf(": ", StringComparison.Ordinal) : -1;
@@ -103,8 +102,6 @@ static class JobOutcomes
             "A job with this request_id and different content already exists."
         );
 
-    const string NoQueueFingerprint = "analysis:rabbitmq_not_configured";
-
     const string RabbitMqAdvice =
         "Set Pipeline__RabbitMq__Uri for the processors and submit the job again with a new request_id";
 
@@ -118,16 +115,6 @@ static class JobOutcomes
                 Message =
                     $"{cause.Message} The job was not retried because RabbitMQ is not configured. {RabbitMqAdvice}.",
             };
-
-    /// <summary>Returns the cause for a long job that can't be queued because RabbitMQ isn't configured.</summary>
-    public static FailureCause WithoutQueue(TimeSpan longJobThreshold) =>
-        new(
-            "processing",
-            FailureCause.Transient,
-            FaultReason.AnalysisRefused,
-            $"Jobs that take longer than {longJobThreshold.TotalMilliseconds} ms need RabbitMQ, which is not configured. {RabbitMqAdvice}, or use POST analyze.",
-            NoQueueFingerprint
-        );
 
     /// <summary>The cause for a job that crashed a second process while it ran in isolation.</summary>
     public static FailureCause CrashedProcess { get; } =

@@ -10,7 +10,7 @@ sealed class JobTriage
 {
     public List<JobRecord> Runnable { get; } = [];
 
-    /// <summary>Jobs that take too long to run on a partition's worker.</summary>
+    /// <summary>Jobs that take too long to run with the rest of their batch.</summary>
     public List<JobRecord> LongJobs { get; } = [];
 
     /// <summary>
@@ -62,20 +62,22 @@ sealed class JobTriage
         }
     }
 
-    /// <param name="timeout">How long the job was allowed to run on the partition.</param>
-    public void Add(JobRecord request, AnalysisOutcome outcome, TimeSpan timeout)
+    /// <param name="timeout">The time that a short job was given. Null if the job had its full timeout.</param>
+    public void Add(JobRecord request, AnalysisOutcome outcome, TimeSpan? timeout = null)
     {
         if (outcome.Fault is not { } fault)
             Results.Add(ToResult(request, outcome));
-        else if (
-            fault.Reason == AnalysisFaultCode.Timeout
-            && request.Request!.Options.TimeoutMs > timeout.TotalMilliseconds
-        )
+        else if (RanOutOfTime(outcome, timeout) && request.Request!.Options.TimeoutMs > timeout?.TotalMilliseconds)
             // The job was wrongly estimated to be short and didn't get its full timeout, so no attempt is counted.
             LongJobs.Add(request);
         else if (fault.Reason != AnalysisFaultCode.Cancelled)
             Failed.Add((request, JobOutcomes.ToCause(fault, request.Request)));
     }
+
+    /// <summary>The engine reports a job as unavailable if it spent its time waiting for Python to restart.</summary>
+    static bool RanOutOfTime(AnalysisOutcome outcome, TimeSpan? timeout) =>
+        outcome.Fault?.Reason == AnalysisFaultCode.Timeout
+        || (outcome.Fault?.Reason == AnalysisFaultCode.Unavailable && outcome.Metadata?.Duration > timeout / 2);
 
     public static TracedResult ToResult(JobRecord request, AnalysisOutcome outcome) =>
         new(

@@ -58,12 +58,14 @@ sealed class RequestsPartition(
     JobBatchHandler handler,
     ParseGuard parseGuard,
     JobMetrics metrics,
-    StopTokens stopTokens,
     TimeProvider clock
 ) : IPartitionProcessor
 {
     /// <summary>Jobs per database round trip. More would delay the first results and use more memory.</summary>
     const int BatchSize = 64;
+
+    /// <summary>It has no timer, so it needs no disposal.</summary>
+    readonly CancellationTokenSource _stopping = new();
 
     ConsumerPartition? _partition;
 
@@ -84,8 +86,8 @@ sealed class RequestsPartition(
         await Verifier.VerifyAsync(batch, cancellationToken);
         for (var from = 0; from < batch.Records.Count; from += BatchSize)
         {
-            // A shutdown waits only for the current jobs. The partition's next owner reads the rest.
-            if (from > 0 && stopTokens.Refusing.IsCancellationRequested)
+            // A shutdown or rebalance waits only for the current jobs. The partition's next owner reads the rest.
+            if (from > 0 && _stopping.IsCancellationRequested)
                 return batch.Records[from].Offset.Value;
             var records = Enumerable
                 .Range(from, Math.Min(BatchSize, batch.Records.Count - from))
@@ -100,11 +102,13 @@ sealed class RequestsPartition(
                 () => records.ConvertAll(Read),
                 cancellationToken
             );
-            if (await handler.ExecuteAsync(requests, CountOutcome, cancellationToken) is { } resumeAt)
+            if (await handler.ExecuteAsync(requests, CountOutcome, _stopping.Token, cancellationToken) is { } resumeAt)
                 return resumeAt;
         }
         return batch.Next;
     }
+
+    public void OnStopping() => _stopping.Cancel();
 
     JobRecord Read(ConsumeResult<byte[], byte[]> record)
     {
@@ -129,7 +133,7 @@ sealed class RequestsPartition(
     void CountOutcome(string outcome)
     {
         metrics.CountRequest(outcome);
-        if (outcome is "invalid" or "conflict" or "too_late" or "no_queue")
+        if (outcome is "invalid" or "conflict" or "too_late")
             Counts += new PartitionCounts(DeadLetters: 1);
         else if (outcome is "ended_before" or "failed_before" or "set_aside_before")
             Counts += new PartitionCounts(Duplicates: 1);

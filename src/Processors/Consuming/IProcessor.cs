@@ -86,6 +86,12 @@ interface IPartitionProcessor : IAsyncDisposable
     /// </returns>
     Task<long> ProcessAsync(RecordBatch batch, CancellationToken cancellationToken);
 
+    /// <summary>
+    /// Called when the partition is revoked or the host stops, even during a batch. A processor whose batches can take
+    /// minutes then ends the current one early.
+    /// </summary>
+    void OnStopping() { }
+
     /// <summary>Runs periodic maintenance between batches, even if no records arrive.</summary>
     Task MaintainAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 

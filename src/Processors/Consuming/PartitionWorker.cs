@@ -86,6 +86,7 @@ sealed class PartitionWorker(
         await settings.StartAsync(() =>
         {
             _stopping.Cancel();
+            processor.OnStopping();
             return Task.CompletedTask;
         });
         await _running;
@@ -204,7 +205,7 @@ sealed class PartitionWorker(
                 _batchLimit.OnStarted(batch.Records.Count);
                 if (Queue.IsAtMostHalfFull)
                     source.Resume(this);
-                // A revocation doesn't cancel the batch, which takes only milliseconds. Fencing rejects the write if
+                // A revocation doesn't cancel the batch, which usually takes milliseconds. Fencing rejects the write if
                 // the partition has a new owner.
                 _batchTimestampMs = batch.Records.Count > 0 ? batch.Records[0].Message.Timestamp.UnixTimestampMs : null;
                 NextOffset = await ProcessTimedAsync(batch);

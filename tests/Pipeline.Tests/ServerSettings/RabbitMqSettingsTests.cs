@@ -43,14 +43,14 @@ public sealed class RabbitMqSettingsTests
 
         await pipeline.WaitForCountAsync(4, "control.tasks WHERE state >= 7");
         Assert.Equal(
-            ["malformed_request", "too_large", "2", "malformed_request"],
+            ["malformed_request", "1", "2", "malformed_request"],
             await pipeline.Database.RowsAsync(
                 "SELECT coalesce(error_code, result ->> 'value') FROM control.tasks ORDER BY request_id",
                 r => r.GetString(0)
             )
         );
-        await pipeline.WaitForCountAsync(6, "pipeline.dead_letters WHERE published_at IS NOT NULL");
-        Assert.Equal(3, await pipeline.CountAsync("pipeline.dead_letters WHERE length(value) >= 100000"));
+        await pipeline.WaitForCountAsync(5, "pipeline.dead_letters WHERE published_at IS NOT NULL");
+        Assert.Equal(2, await pipeline.CountAsync("pipeline.dead_letters WHERE length(value) >= 100000"));
         Assert.Equal(3, await pipeline.CountAsync("pipeline.dead_letters WHERE length(header_values[1]) = 12000"));
         // The open dead letters are a finding.
         await DoctorNotesAsync(await pipeline.StartIngestAsync(), processors, "frame_max is 8192", exitCode: 1);

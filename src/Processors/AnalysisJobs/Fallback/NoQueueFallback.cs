@@ -1,32 +1,57 @@
+using Pipeline.Analysis;
 using Pipeline.Analysis.Jobs;
 using Pipeline.Analysis.Python;
 
 namespace Pipeline.Processors.AnalysisJobs.Fallback;
 
 /// <summary>
-/// The fallback without RabbitMQ, which has no retries. A failed or long job is abandoned at once, with an error that
-/// mentions RabbitMQ. Only a job that may have crashed a process runs once more, in isolation.
+/// The fallback without RabbitMQ. A long job runs while its partition waits, and a failed job is abandoned without a
+/// retry. Only a job that may have crashed a process runs once more, in isolation.
 /// </summary>
 sealed class NoQueueFallback(
     JobClaims claims,
     JobExecutor executor,
     ResultProducer results,
     JobAbandoner abandoner,
-    Failpoints failpoints
+    AnalysisSettings settings,
+    Failpoints failpoints,
+    TimeProvider clock
 ) : IJobFallback
 {
     static readonly TimeSpan LeasePollInterval = TimeSpan.FromSeconds(1);
 
+    /// <summary>Jobs wait here instead of in the engine, where waiting would use up their timeouts.</summary>
+    readonly ConcurrencyLimiter _slots = new(settings.JobsMax);
+
     public Task WaitUntilReadyAsync(PythonEngine python, CancellationToken cancellationToken) =>
         python.Ready.WaitAsync(cancellationToken);
 
-    public async Task<JobRecord?> TakeOverAsync(JobTriage requests, CancellationToken cancellationToken)
+    public async Task<JobRecord?> TakeOverAsync(
+        JobTriage requests,
+        CancellationToken stopping,
+        CancellationToken cancellationToken
+    )
     {
-        // Abandon jobs first, because the suspected jobs may have to wait for a lease.
+        // 1. Abandon the failed jobs, so that their errors don't wait for the long jobs.
         await AbandonAsync(requests, cancellationToken);
-        foreach (var (request, wasIsolated) in requests.Suspected)
-            if (!await TryRunSuspectedAsync(request, wasIsolated, cancellationToken))
+        // 2. Release the jobs that turned out to be long, so that a crash isn't blamed on those that are only waiting.
+        await claims.ReleaseAsync(requests.LongJobs, cancellationToken);
+        // 3. Run one job at a time. The order of offsets lets the partition's next owner resume at any of them.
+        var jobs = requests.Suspected.Concat(requests.LongJobs.Select(job => (Request: job, WasIsolated: false)));
+        foreach (var (request, wasIsolated) in jobs.OrderBy(job => job.Request.Record.Offset))
+        {
+            try
+            {
+                if (!await TryFinishAsync(request, wasIsolated, stopping, cancellationToken))
+                    return request;
+            }
+            catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+            {
+                // The next owner starts a released job again, and doesn't suspect it of a crash.
+                await claims.TryReleaseAsync([request]);
                 return request;
+            }
+        }
         return null;
     }
 
@@ -40,75 +65,72 @@ sealed class NoQueueFallback(
 
     Task AbandonAsync(JobTriage requests, CancellationToken cancellationToken) =>
         abandoner.AbandonAsync(
-            [
-                .. requests.Failed.Select(f => (f.Request, JobOutcomes.WithoutRetry(f.Cause))),
-                .. requests.LongJobs.Select(r => (r, JobOutcomes.WithoutQueue(executor.LongJobThreshold))),
-            ],
+            [.. requests.Failed.Select(f => (f.Request, JobOutcomes.WithoutRetry(f.Cause)))],
             cancellationToken
         );
 
     /// <summary>
-    /// Runs a job that may have crashed a process, after that process's lease has ended. Only this partition waits.
+    /// Runs a job as soon as no other process holds its lease. A lease that expires instead of being released means
+    /// that its process crashed, so the job then runs in isolation.
     /// </summary>
-    /// <returns>False if the host is stopping or the job's row is gone. The record is then read again.</returns>
-    async Task<bool> TryRunSuspectedAsync(JobRecord request, bool wasIsolated, CancellationToken cancellationToken)
+    /// <returns>False if the job's row is gone or has an unreported error. The record is then read again.</returns>
+    async Task<bool> TryFinishAsync(
+        JobRecord request,
+        bool wasIsolated,
+        CancellationToken stopping,
+        CancellationToken cancellationToken
+    )
     {
-        while (true)
+        for (Claim? claim = null; ; )
         {
-            switch (await claims.ClaimAsync(request, takeOver: false, cancellationToken))
+            var isolate = claim == Claim.LeaseExpired;
+            using (await _slots.AcquireAsync(exclusive: false, stopping))
+            using (await executor.AcquireAsync(exclusive: isolate, stopping))
             {
-                case Claim.Finished:
-                    return true;
-                case Claim.Missing or Claim.Failed:
-                    return false;
-                case Claim.Acquired:
-                    // The job was released normally, so it crashed nothing.
-                    using (await executor.AcquireAsync(exclusive: false, cancellationToken))
-                        await ExecuteAsync(request, cancellationToken);
-                    return true;
-                case Claim.LeaseExpired:
-                    using (await executor.AcquireAsync(exclusive: true, cancellationToken))
-                    {
-                        // 1. Record that the job runs in isolation, so that it isn't tried again after a second crash.
-                        if (await claims.ClaimAsync(request, takeOver: true, cancellationToken) != Claim.Acquired)
-                            continue;
-                        failpoints.Of<JobFailpoint>()?.Invoke(JobFailpoint.SuspectClaimed);
-                        // 2. Run it, or abandon it if it is known to crash processes.
-                        await (
-                            wasIsolated
-                                ? abandoner.AbandonAsync([(request, JobOutcomes.CrashedProcess)], cancellationToken)
-                                : ExecuteIsolatedAsync(request, cancellationToken)
-                        );
-                    }
-                    return true;
+                stopping.ThrowIfCancellationRequested();
+                // A takeover records the isolation, so that the job isn't tried again after a second crash.
+                claim = await claims.ClaimAsync(request, takeOver: isolate, cancellationToken);
+                if (claim == Claim.Acquired && isolate)
+                    await ExecuteIsolatedAsync(request, wasIsolated, stopping, cancellationToken);
+                else if (claim == Claim.Acquired)
+                    await ExecuteAsync(request, stopping, cancellationToken);
             }
-            if (executor.IsStopping)
-                return false;
-            await executor.DelayAsync(LeasePollInterval, cancellationToken);
+            if (claim == Claim.Leased)
+                await Task.Delay(LeasePollInterval, clock, stopping);
+            else if (claim != Claim.LeaseExpired)
+                return claim is Claim.Acquired or Claim.Finished;
         }
     }
 
-    async Task ExecuteIsolatedAsync(JobRecord request, CancellationToken cancellationToken)
+    async Task ExecuteIsolatedAsync(
+        JobRecord request,
+        bool wasIsolated,
+        CancellationToken stopping,
+        CancellationToken cancellationToken
+    )
     {
-        await ExecuteAsync(request, cancellationToken);
+        failpoints.Of<JobFailpoint>()?.Invoke(JobFailpoint.SuspectClaimed);
+        if (wasIsolated)
+        {
+            await abandoner.AbandonAsync([(request, JobOutcomes.CrashedProcess)], cancellationToken);
+            return;
+        }
+        await ExecuteAsync(request, stopping, cancellationToken);
         // Release the job now, to record that it didn't crash this process. The next job might cause a crash before
         // results-postgres has stored this job's result.
         await claims.ReleaseAsync([request], cancellationToken);
     }
 
-    async Task ExecuteAsync(JobRecord request, CancellationToken cancellationToken)
+    async Task ExecuteAsync(JobRecord request, CancellationToken stopping, CancellationToken cancellationToken)
     {
+        using var trace = request.Record.StartProcessSpan();
         var triage = new JobTriage();
-        if (request.Fault is { } fault)
-            triage.Failed.Add((request, JobOutcomes.ToCause(fault, request.Request)));
-        else if (request.IsLong)
-            triage.LongJobs.Add(request);
-        else
-            triage.Add(
-                request,
-                await executor.RunAsync(request, executor.InlineTimeout, waitForCapacity: true, cancellationToken),
-                executor.InlineTimeout
-            );
+        triage.Add(
+            request,
+            request.Fault is { } fault
+                ? new AnalysisOutcome(default, fault, null)
+                : await executor.RunAsync(request, settings.JobTimeoutMax, waitForCapacity: true, stopping)
+        );
         await results.ProduceAsync(triage.Results, cancellationToken);
         await AbandonAsync(triage, cancellationToken);
     }

@@ -7,19 +7,22 @@ namespace Pipeline.Processors.AnalysisJobs.Fallback;
 /// <summary>Handles jobs that are too large for RabbitMQ as if there were no RabbitMQ.</summary>
 sealed class OversizedJobs(RabbitMqPublisher publisher, NoQueueFallback withoutQueues)
 {
-    /// <summary>Removes the oversized jobs from the triage, and abandons them or runs them in isolation.</summary>
+    /// <summary>Removes the oversized jobs from the triage, and runs or abandons them.</summary>
     /// <returns>The first job whose record must be consumed again, or null.</returns>
-    public async Task<JobRecord?> TakeOverAsync(JobTriage jobs, CancellationToken cancellationToken)
+    public async Task<JobRecord?> TakeOverAsync(
+        JobTriage jobs,
+        CancellationToken stopping,
+        CancellationToken cancellationToken
+    )
     {
         if (publisher.SizeLimit.Bytes is not { } limit)
             return null;
-        var reason = $"The job needs a queue, but it exceeds RabbitMQ's max_message_size of {limit} bytes.";
+        var reason = $"The job needs a retry, but it exceeds RabbitMQ's max_message_size of {limit} bytes.";
         FailureCause TooLarge(JobRecord job, string message) =>
             JobOutcomes.ToCause(new AnalysisFault(AnalysisFaultCode.TooLarge, message), job.Request);
 
         var oversized = new JobTriage();
-        foreach (var job in Extract(jobs.LongJobs, j => j))
-            oversized.Failed.Add((job, TooLarge(job, reason)));
+        oversized.LongJobs.AddRange(Extract(jobs.LongJobs, j => j));
         foreach (var (job, cause) in Extract(jobs.Failed, f => f.Request))
             oversized.Failed.Add(
                 (
@@ -30,7 +33,7 @@ sealed class OversizedJobs(RabbitMqPublisher publisher, NoQueueFallback withoutQ
                 )
             );
         oversized.Suspected.AddRange(Extract(jobs.Suspected, s => s.Request));
-        return await withoutQueues.TakeOverAsync(oversized, cancellationToken);
+        return await withoutQueues.TakeOverAsync(oversized, stopping, cancellationToken);
     }
 
     List<T> Extract<T>(List<T> items, Func<T, JobRecord> getJob)

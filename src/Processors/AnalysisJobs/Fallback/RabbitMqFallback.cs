@@ -16,9 +16,13 @@ sealed class RabbitMqFallback(
     public Task WaitUntilReadyAsync(PythonEngine python, CancellationToken cancellationToken) =>
         jobs.WaitUntilReadyAsync(cancellationToken);
 
-    public async Task<JobRecord?> TakeOverAsync(JobTriage requests, CancellationToken cancellationToken)
+    public async Task<JobRecord?> TakeOverAsync(
+        JobTriage requests,
+        CancellationToken stopping,
+        CancellationToken cancellationToken
+    )
     {
-        var resumeAt = await oversized.TakeOverAsync(requests, cancellationToken);
+        var resumeAt = await oversized.TakeOverAsync(requests, stopping, cancellationToken);
         await FailAsync(requests.Failed, cancellationToken);
         await claims.ReleaseAsync(requests.LongJobs, cancellationToken);
         await jobs.PublishAsync([.. requests.LongJobs.Select(j => (j.Record, j.Job.Priority))], cancellationToken);
