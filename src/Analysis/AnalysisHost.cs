@@ -5,6 +5,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Pipeline.Analysis.Cache;
 using Pipeline.Analysis.Http;
 using Pipeline.Analysis.Python;
+using Pipeline.Analysis.Schedules;
 using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Analysis;
@@ -44,6 +45,7 @@ static class AnalysisHost
         services
             .AddSingleton<AnalysisEngine>()
             .AddSingleton<IAnalysisEngine>(p => p.GetRequiredService<AnalysisEngine>());
+        services.AddSingleton<SchedulePreview>().TryAddSingleton<ScheduledRuns>();
         services.AddSingleton<JsonBodyReader>().AddSingleton<BinaryBodyBudget>().AddSingleton<Float64BodyReader>();
     }
 

@@ -61,7 +61,7 @@ public sealed class AnalysisSettings : PythonOptions, IValidatableObject
 
     /// <summary>
     /// A job that is estimated to take longer than this goes to a RabbitMQ priority queue, so that it doesn't block its
-    /// Kafka partition. Default 200 ms.
+    /// Kafka partition. Without RabbitMQ, the partition waits for it. Default 200 ms.
     /// </summary>
     [Range(typeof(TimeSpan), "00:00:00", "00:10:00")]
     public TimeSpan LongFrom { get; set; } = TimeSpan.FromMilliseconds(200);
@@ -99,10 +99,17 @@ public sealed class AnalysisSettings : PythonOptions, IValidatableObject
     public TimeSpan TasksFor { get; set; } = TimeSpan.FromDays(30);
 
     /// <summary>
-    /// The path of the YAML file of scheduled analyses. Processors with the role <c>schedules</c> submit them. Default:
-    /// <c>schedules.yaml</c> next to the program.
+    /// The path of the YAML file of scheduled analyses. Processors with the role <c>schedules</c> submit them, and
+    /// reload the file when it changes. Engines read it for previews. Default: <c>schedules.yaml</c> next to the program.
     /// </summary>
     public string SchedulesFile { get; set; } = "";
+
+    /// <summary>
+    /// How long a scheduled run waits for its events to be stored. After that, it runs anyway, is marked incomplete and
+    /// raises no alert. Default 1 hour.
+    /// </summary>
+    [Range(typeof(TimeSpan), "00:00:01", "1.00:00:00")]
+    public TimeSpan ScheduleWaitMax { get; set; } = TimeSpan.FromHours(1);
 
     /// <summary>
     /// The largest incoming gRPC message, in bytes, before and after decompression. Default 64 MiB (about 8 million

@@ -7,6 +7,10 @@ namespace Pipeline.Analysis;
 /// <param name="shared">Null if the engine has no database.</param>
 sealed class TieredResultCache(ResultCache cache, SharedCache? shared = null)
 {
+    /// <summary>A cache that finds and stores nothing.</summary>
+    public static TieredResultCache Disabled =>
+        new(new ResultCache(new AnalysisSettings { CacheBytesMax = 0 }, TimeProvider.System));
+
     /// <summary>Returns the slot in which a request's result is looked up and stored.</summary>
     public CacheSlot GetSlot(ChosenAlgorithm chosen, AnalysisRequest request, long valueCount)
     {

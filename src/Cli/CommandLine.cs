@@ -87,6 +87,7 @@ static class CommandLine
         root.Subcommands.Add(TenantCommands.Create(settings));
         root.Subcommands.Add(AnalysisJobCommands.Create());
         root.Subcommands.Add(AnalysisJobCommands.CreateWorkers());
+        root.Subcommands.Add(ScheduleCommands.Create());
         root.Subcommands.Add(ConnectCommands.Create());
         root.Subcommands.Add(ImportCommand.Create());
         root.Subcommands.Add(ImportHistoryCommands.Create());

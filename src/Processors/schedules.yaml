@@ -1,6 +1,5 @@
-# Scheduled analyses (docs/algorithms.md). Each time a schedule is due, it submits one analysis job per project or user.
-# Times are UTC unless you set time_zone. Results are in the PostgreSQL view scheduled_results and in the InfluxDB
-# measurement scheduled_analyses.
+# Scheduled analyses (docs/guides/schedules.md). Each time a schedule is due, it submits one analysis job per project or
+# user. Times are UTC unless you set time_zone. Changes to this file need no restart.
 
 # Forecasts each project's completed annotations for the next two weeks, based on the last 12 weeks.
 - name: throughput-forecast

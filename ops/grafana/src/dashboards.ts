@@ -1,5 +1,5 @@
 import * as dashboard from '@grafana/grafana-foundation-sdk/dashboard';
-import { address, ahead, inSight, type Panel } from './panels.js';
+import { address, ahead, inSight, type Panel, scheduled } from './panels.js';
 import { peopleNames, projectNames, type Source, sources, zone } from './queries.js';
 
 const columns = 24;
@@ -20,7 +20,7 @@ export interface Board {
 
 const labels: Record<Source, string> = { postgres: 'PostgreSQL', influx: 'InfluxDB', prometheus: 'Prometheus' };
 
-/** Every dashboard but the forecast also has the tag "pipeline", so no menu can use that one. */
+/** Every dashboard that ends now also has the tag "pipeline", so no menu can use that one. */
 const tags = { Efficiency: 'efficiency', Pipeline: 'operation' };
 
 const option = (text: string, value: string) => ({ text, value, selected: true });
@@ -36,6 +36,13 @@ const toForecast = inSight(
   new dashboard.DashboardLinkBuilder('Forecast')
     .type(dashboard.DashboardLinkType.Link)
     .url(address({ uid: ahead.uid }))
+    .includeVars(true),
+);
+
+const toSchedules = inSight(
+  new dashboard.DashboardLinkBuilder('Scheduled analyses')
+    .type(dashboard.DashboardLinkType.Link)
+    .url(address({ uid: scheduled.uid }))
     .includeVars(true),
 );
 
@@ -58,7 +65,7 @@ export function board(given: Board) {
   const made = new dashboard.DashboardBuilder(given.title)
     .uid(given.uid)
     .description(given.description)
-    .tags(given.uid === ahead.uid ? ['forecast'] : ['pipeline', tags[given.folder]])
+    .tags(given.to ? ['forecast'] : ['pipeline', tags[given.folder]])
     .timezone('browser')
     .time({ from: given.from, to: given.to ?? 'now' })
     .refresh(given.refresh ?? '')
@@ -75,6 +82,7 @@ export function board(given: Board) {
     )
     .variables([...given.sources.map(dataSource), ...(given.variables ?? []).map(v => ({ build: () => v }))]);
   if (given.folder === 'Efficiency' && given.uid !== ahead.uid) made.link(toForecast);
+  if (given.folder === 'Efficiency' && given.uid !== scheduled.uid) made.link(toSchedules);
   if (given.folder === 'Pipeline') made.annotation(starts);
   let [x, y, height] = [0, 0, 0];
   for (const [i, panel] of given.panels.entries()) {

@@ -6,6 +6,7 @@ import { people } from './efficiency/people.js';
 import { project } from './efficiency/project.js';
 import { quality } from './efficiency/quality.js';
 import { reviews } from './efficiency/reviews.js';
+import { schedules } from './efficiency/schedules.js';
 import { tools } from './efficiency/tools.js';
 import { analyses } from './pipeline/analyses.js';
 import { consumers } from './pipeline/consumers.js';
@@ -17,6 +18,6 @@ import { stores } from './pipeline/stores.js';
 
 /** By the folder that Grafana shows them in. */
 export const folders = {
-  efficiency: [efficiency, project, people, annotator, reviews, labels, tools, forecast, quality],
+  efficiency: [efficiency, project, people, annotator, reviews, labels, tools, forecast, schedules, quality],
   pipeline: [pipeline, ingest, consumers, failures, stores, analyses, processes],
 };

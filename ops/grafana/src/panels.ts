@@ -48,6 +48,10 @@ export interface Spec {
   beside?: string;
   /** The series that is drawn dashed, because it usually lies on another one. */
   dashed?: string;
+  /** Series whose names match this pattern are drawn as red dots. */
+  dots?: string;
+  /** The values may be negative, so the axis doesn't start at 0. */
+  signed?: boolean;
   /** Units of single columns or series. */
   units?: Record<string, Unit>;
   /** Colours of single series, where they mean something. */
@@ -81,11 +85,14 @@ export interface Panel {
   at(x: number, y: number, id: number): Builder<dashboard.Panel>;
 }
 
-/** The only dashboard that shows days to come: with the time of another one it would end now. */
+/** These dashboards show future days, so links to them don't pass on a time range that ends now. */
 export const ahead = { uid: 'pipeline-forecast', from: 'now-30d', to: 'now+14d' };
+export const scheduled = { ...ahead, uid: 'pipeline-schedules' };
 
 const time = (uid: string) =>
-  uid === ahead.uid ? new URLSearchParams({ from: ahead.from, to: ahead.to }) : hole('__url_time_range');
+  [ahead.uid, scheduled.uid].includes(uid)
+    ? new URLSearchParams({ from: ahead.from, to: ahead.to })
+    : hole('__url_time_range');
 
 export function address({ uid, keeps = [], takes = {} }: Omit<Link, 'title'>) {
   const kept = keeps.map(name => `&${hole(`${name}:queryparam`)}`);
@@ -142,6 +149,12 @@ function described<T extends Any>(panel: T, spec: Spec): T {
     panel.overrideByName(column, [{ id: 'custom.hidden', value: true }]);
   if (spec.dashed)
     panel.overrideByName(spec.dashed, [{ id: 'custom.lineStyle', value: { fill: 'dash', dash: [10, 10] } }]);
+  if (spec.dots)
+    panel.overrideByRegexp(spec.dots, [
+      { id: 'custom.drawStyle', value: GraphDrawStyle.Points },
+      { id: 'custom.pointSize', value: 10 },
+      { id: 'color', value: { mode: 'fixed', fixedColor: 'red' } },
+    ]);
   if (spec.byPart) panel.displayName(hole('__field.labels.part'));
   return panel;
 }
@@ -180,7 +193,10 @@ function series(spec: Spec, draw: (panel: timeseries.PanelBuilder) => timeseries
     .mode(common.TooltipDisplayMode.Multi)
     .sort(common.SortOrder.Descending);
   return placed(
-    () => draw(described(new timeseries.PanelBuilder(), spec).legend(legend).tooltip(tooltip)).min(spec.min ?? 0),
+    () => {
+      const panel = draw(described(new timeseries.PanelBuilder(), spec).legend(legend).tooltip(tooltip));
+      return spec.signed ? panel.axisSoftMin(0) : panel.min(spec.min ?? 0);
+    },
     spec.width ?? 12,
     spec.height ?? 8,
   );

@@ -1,9 +1,12 @@
+using System.ComponentModel;
 using System.Runtime.ExceptionServices;
+using Microsoft.AspNetCore.Mvc;
 using Microsoft.Extensions.Options;
 using Microsoft.Net.Http.Headers;
 using Pipeline.Analysis.Http;
 using Pipeline.Hosting.Access;
 using Pipeline.Hosting.Http;
+using Pipeline.Hosting.Http.Queries;
 using Pipeline.Hosting.Privacy;
 
 namespace Pipeline.Analysis.Gateway;
@@ -65,6 +68,25 @@ static class EngineEndpoints
             .WithName("Algorithms")
             .WithSummary("List the algorithms, with the JSON Schema of their parameters")
             .ProducesProblems(501, 503);
+        api.MapGroup("")
+            .CheckQuery()
+            .MapGet("schedules/{name}/preview", PreviewScheduleAsync)
+            .WithName("PreviewSchedule")
+            .WithSummary("Run the first 20 analyses of a schedule, without storing results or raising alerts")
+            .ProducesProblems(400, 404, 422, 501, 503);
+    }
+
+    static Task PreviewScheduleAsync(
+        string name,
+        [Description("The due time of the run, or a date in the schedule's time zone. Default: now.")] string? at,
+        [FromQuery(Name = "project_id"), Description("Only the analyses of this project.")] string? projectId,
+        HttpContext http,
+        EnginePool engines
+    )
+    {
+        KeyValuePair<string, string?>[] query = [new("name", name), new("at", at), new("project_id", projectId)];
+        var path = "analysis/schedule-preview" + QueryString.Create(query.Where(p => p.Value is not null));
+        return ForwardAsync(http, path, null, engines);
     }
 
     public static bool HasMediaType(this HttpContext http, string mediaType) =>

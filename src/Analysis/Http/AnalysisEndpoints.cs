@@ -1,4 +1,6 @@
+using Microsoft.AspNetCore.Mvc;
 using Pipeline.Analysis.Cache;
+using Pipeline.Analysis.Schedules;
 using Pipeline.Hosting.Access;
 
 namespace Pipeline.Analysis.Http;
@@ -38,6 +40,18 @@ static class AnalysisEndpoints
         routes.MapGet("analysis/algorithms", (IAnalysisEngine engine) =>
             TypedResults.Json(new { algorithms = engine.Algorithms }, JsonOptions)
         );
+        routes
+            .MapGet(
+                "analysis/schedule-preview",
+                (
+                    HttpContext http,
+                    [FromServices] SchedulePreview preview,
+                    string name,
+                    string? at,
+                    [FromQuery(Name = "project_id")] string? projectId
+                ) => preview.RunAsync(http.AskedTenant(), name, at, projectId, http.RequestAborted)
+            )
+            .AddEndpointFilter<StoreFilter>();
         cache.MapGet("analysis/cache", (ResultCache results, SharedCache shared) =>
             TypedResults.Json(DescribeCache(results.Statistics, shared.Statistics), JsonOptions)
         );
@@ -154,7 +168,7 @@ static class AnalysisEndpoints
             fault => WriteFaultAsync(http, fault)
         );
 
-    static async Task<(string? Id, AnalysisOutcome Outcome, bool WithMetadata)> ExecuteAsync(
+    public static async Task<(string? Id, AnalysisOutcome Outcome, bool WithMetadata)> ExecuteAsync(
         IAnalysisEngine engine,
         string tenant,
         ReadOnlyMemory<byte> json,

@@ -1,4 +1,3 @@
-using Pipeline.Analysis.Cache;
 using Pipeline.Analysis.Jobs;
 using Pipeline.Analysis.Labels;
 using Pipeline.Analysis.Python;
@@ -30,13 +29,7 @@ sealed class JobReplayEngine(
     /// <summary>The number of attempts, one second apart, while a dependency such as PostgreSQL is down.</summary>
     const int MaxAttempts = 30;
 
-    readonly AnalysisEngine _engine = new(
-        registry,
-        runner,
-        new TieredResultCache(new ResultCache(new AnalysisSettings { CacheBytesMax = 0 }, clock)),
-        stored,
-        labels: labels
-    );
+    readonly AnalysisEngine _engine = new(registry, runner, TieredResultCache.Disabled, stored, labels: labels);
 
     /// <summary>Completes when the Python algorithms have been loaded.</summary>
     public Task WaitUntilReadyAsync(CancellationToken cancellationToken) => python.Ready.WaitAsync(cancellationToken);

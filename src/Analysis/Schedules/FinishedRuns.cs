@@ -31,10 +31,10 @@ sealed class FinishedRuns(WorkSessions sessions, TimeSpan writeTimeout)
 
     static readonly string FindSql = $"""
         SELECT r.tenant, r.request_id, r.schedule, r.due_at, r.project_id, r.user_id,
-            t.state, t.result::text, t.metadata::text,
+            t.state, t.result::text, t.metadata::text, r.is_complete,
             NOT EXISTS (
                 SELECT FROM control.scheduled_runs l
-                WHERE l.schedule = r.schedule AND l.due_at > r.due_at AND l.points_at IS NOT NULL
+                WHERE l.schedule = r.schedule AND l.due_at > r.due_at AND l.points_at IS NOT NULL AND l.is_complete
                     AND l.tenant = r.tenant AND l.project_id IS NOT DISTINCT FROM r.project_id
                     AND l.user_id IS NOT DISTINCT FROM r.user_id
             ) AS is_latest
@@ -73,13 +73,16 @@ sealed class FinishedRuns(WorkSessions sessions, TimeSpan writeTimeout)
         foreach (var row in rows)
         {
             var run = new ScheduledRun(row.Schedule, row.DueAt, row.ProjectId, row.UserId);
-            var error = await write(
-                new FinishedRun(new(row.Tenant, row.RequestId), run, row.State, row.Result, row.Metadata)
-                {
-                    IsLatest = row.IsLatest,
-                },
-                cancellationToken
-            );
+            // The points of an incomplete run would replace correct ones.
+            var error = !row.IsComplete
+                ? "The run started before its events were stored"
+                : await write(
+                    new FinishedRun(new(row.Tenant, row.RequestId), run, row.State, row.Result, row.Metadata)
+                    {
+                        IsLatest = row.IsLatest,
+                    },
+                    cancellationToken
+                );
             await connection
                 .Command(MarkWrittenSql, row.Tenant, row.RequestId, error ?? (object)DBNull.Value)
                 .RunAsync(cancellationToken);
@@ -98,6 +101,7 @@ sealed class FinishedRuns(WorkSessions sessions, TimeSpan writeTimeout)
         TaskState State,
         string? Result,
         string? Metadata,
+        bool IsComplete,
         bool IsLatest
     );
 }

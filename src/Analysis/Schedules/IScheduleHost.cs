@@ -8,6 +8,9 @@ interface IScheduledJobProducer
     /// <exception cref="InvalidOperationException">No topic accepts this tenant's requests.</exception>
     string GetTopic(string tenant);
 
+    /// <summary>Returns the topics that may hold events of this tenant.</summary>
+    IEnumerable<string> GetEventTopics(string tenant);
+
     /// <summary>Returns when the broker has acknowledged every request.</summary>
     Task ProduceAsync(
         string topic,

@@ -35,7 +35,7 @@ sealed record ScheduleInput(
     public bool HasNoBuckets => Metric is StoredInputs.Durations or StoredInputs.UserFeatures;
 }
 
-/// <summary>Selects the arrays of the result that are written to InfluxDB in addition to its scalar values.</summary>
+/// <summary>Selects the arrays of the result that Grafana charts and InfluxDB stores.</summary>
 /// <param name="Rows">Arrays with one value per time bucket or user in the input.</param>
 /// <param name="Ahead">Arrays with one value per bucket after the window, such as a forecast.</param>
 sealed record SchedulePoints(IReadOnlyList<string> Rows, IReadOnlyList<string> Ahead);

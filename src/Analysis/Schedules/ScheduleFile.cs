@@ -7,13 +7,6 @@ namespace Pipeline.Analysis.Schedules;
 sealed class ScheduleException(string file, long line, string problem)
     : Exception($"{file}{(line > 0 ? $", line {line}" : "")}: {problem}");
 
-/// <summary>The schedules of a process, and the file they came from.</summary>
-sealed record ScheduleList(IReadOnlyList<Schedule> Schedules, string File)
-{
-    /// <summary>One warning for each unknown algorithm or metric.</summary>
-    public IReadOnlyList<string> Warnings { get; init; } = [];
-}
-
 /// <summary>Reads schedules from a YAML list. Unknown fields are errors, so that typos don't go unnoticed.</summary>
 static class ScheduleFile
 {
@@ -49,14 +42,29 @@ static class ScheduleFile
     }
 
     /// <exception cref="ScheduleException"/>
-    public static IReadOnlyList<Schedule> Read(string path)
+    public static IReadOnlyList<Schedule> Read(string path) => Parse(ReadText(path), Path.GetFileName(path));
+
+    /// <exception cref="ScheduleException"/>
+    public static string ReadText(string path)
     {
-        var file = Path.GetFileName(path);
+        try
+        {
+            return File.ReadAllText(path);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            throw new ScheduleException(Path.GetFileName(path), 0, e.Message);
+        }
+    }
+
+    /// <param name="file">The file's name, for the messages.</param>
+    /// <exception cref="ScheduleException"/>
+    public static IReadOnlyList<Schedule> Parse(string text, string file)
+    {
         var yaml = new YamlStream();
         try
         {
-            using var text = File.OpenText(path);
-            yaml.Load(text);
+            yaml.Load(new StringReader(text));
         }
         catch (YamlException e)
         {
@@ -66,10 +74,6 @@ static class ScheduleFile
         {
             // The parser throws these for some malformed input.
             throw new ScheduleException(file, 0, $"the file is not valid YAML ({e.Message})");
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            throw new ScheduleException(file, 0, e.Message);
         }
         if (yaml.Documents.Count == 0)
             return [];
@@ -120,7 +124,7 @@ static class ScheduleFile
             input.GetString("bucket")
         );
         if (each == ScheduleFanOut.None && project is null && user is null)
-            throw input.Error("each", "one of each, project_id and user_id is required.");
+            throw input.Error("each", "one of the fields each, project_id and user_id is required.");
         if (each != ScheduleFanOut.None && user is not null)
             throw input.Error("user_id", "user_id can't be combined with each.");
         if (bucket is not (null or "hour" or "day" or "week"))

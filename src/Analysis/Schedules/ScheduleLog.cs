@@ -30,4 +30,18 @@ static partial class ScheduleLog
         "A result of schedule {Schedule}, due at {Due:u}, will not be written to InfluxDB: {Reason}"
     )]
     public static partial void ScheduledPointsRejected(this ILogger log, string schedule, DateTime due, string reason);
+
+    [LoggerMessage(
+        73,
+        LogLevel.Error,
+        "The schedules file is invalid, so the previous schedules stay in use: {Reason}"
+    )]
+    public static partial void SchedulesInvalid(this ILogger log, string reason);
+
+    [LoggerMessage(
+        74,
+        LogLevel.Warning,
+        "Schedule {Schedule}, due at {Due:u}: its events were not stored within Pipeline:Analysis:ScheduleWaitMax, so the run is incomplete and raises no alert. Run pipeline doctor to find the cause"
+    )]
+    public static partial void ScheduleIncomplete(this ILogger log, string schedule, DateTime due);
 }

@@ -20,7 +20,8 @@ static partial class ScheduleNameValidator
         {
             return services
                 .GetService<ScheduleList>()
-                ?.Warnings.Select(f => $"{AnalysisSettings.Section}:{nameof(AnalysisSettings.SchedulesFile)}: {f}")
+                ?.FindUnknownNames()
+                .Select(f => $"{AnalysisSettings.Section}:{nameof(AnalysisSettings.SchedulesFile)}: {f}")
                 ?? [];
         }
         catch (Exception e) when (e is OptionsValidationException or ScheduleException or InvalidOperationException)

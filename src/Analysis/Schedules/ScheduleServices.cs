@@ -1,3 +1,4 @@
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 using Pipeline.Sinks.Influx;
 
@@ -20,8 +21,9 @@ static class ScheduleServices
         services.AddAnalysisSettings();
         services
             .AddSingleton<IValidateOptions<AnalysisSettings>, FileValidation>()
-            .AddSingleton(p => ReadList(p.GetRequiredService<AnalysisSettings>(), runsAnalyses));
-        services.AddSingleton<ScheduledRuns>().AddSingleton<ScheduledJobSubmitter>().AddHostedService<ScheduleWorker>();
+            .AddSingleton(p => ActivatorUtilities.CreateInstance<ScheduleList>(p, runsAnalyses));
+        services.TryAddSingleton<ScheduledRuns>();
+        services.AddSingleton<EventBacklog>().AddSingleton<ScheduledJobSubmitter>().AddHostedService<ScheduleWorker>();
         services.AddHostedService<ScheduledRunCleanupWorker>();
         if (!withInflux)
             return;
@@ -31,20 +33,6 @@ static class ScheduleServices
             p.GetRequiredService<InfluxOptions>().Timeout
         ));
         services.AddHostedService<ScheduledPointWorker>();
-    }
-
-    static ScheduleList ReadList(AnalysisSettings settings, bool runsAnalyses)
-    {
-        var schedules = ScheduleFile.Read(settings.SchedulesPath);
-        return new ScheduleList(schedules, settings.SchedulesPath)
-        {
-            Warnings = ScheduleNameValidator.FindUnknown(
-                schedules,
-                Path.GetFileName(settings.SchedulesPath),
-                settings,
-                runsAnalyses
-            ),
-        };
     }
 
     /// <summary>Validates the schedule file, even the default one, as part of options validation.</summary>

@@ -22,12 +22,16 @@ sealed class ScheduledJobSubmitter(
     public async Task<(int Created, int Subjects)> SubmitAsync(
         Schedule schedule,
         DateTime due,
+        bool isComplete,
         CancellationToken cancellationToken
     )
     {
         // Fail before inserting rows that could never be produced.
         var topic = producer.GetTopic(schedule.Tenant);
-        var subjects = await postgres.RunAsync(token => FindSubjectsAsync(schedule, due, token), cancellationToken);
+        var subjects = await postgres.RunAsync(
+            token => runs.FindSubjectsAsync(schedule, due, token),
+            cancellationToken
+        );
         var created = 0;
         foreach (var batch in subjects.Chunk(BatchSize))
         {
@@ -35,7 +39,10 @@ sealed class ScheduledJobSubmitter(
             var rows = requests
                 .Zip(batch, (r, s) => (r.Job, new ScheduledRun(schedule.Name, due, s.ProjectId, s.UserId)))
                 .ToList();
-            var inserted = await postgres.RunAsync(token => runs.SubmitAsync(rows, token), cancellationToken);
+            var inserted = await postgres.RunAsync(
+                token => runs.SubmitAsync(schedule, isComplete, rows, token),
+                cancellationToken
+            );
             created += inserted.Count;
             await ProduceAsync(topic, [.. requests.Where(r => inserted.Contains(r.Job.Key))], cancellationToken);
         }
@@ -59,27 +66,6 @@ sealed class ScheduledJobSubmitter(
                 select rebuilt;
             await ProduceAsync(producer.GetTopic(tenant.Key), [.. requests], cancellationToken);
         }
-    }
-
-    async Task<List<(string? ProjectId, string? UserId)>> FindSubjectsAsync(
-        Schedule schedule,
-        DateTime due,
-        CancellationToken cancellationToken
-    )
-    {
-        var input = schedule.Input;
-        if (input.Each == ScheduleFanOut.None)
-            return [await runs.ResolveIdsAsync(schedule.Tenant, input.ProjectId, input.UserId, cancellationToken)];
-        var (from, to) = schedule.GetWindow(due);
-        var eachUser = input.Each == ScheduleFanOut.User;
-        var filter = new ScheduleSubjectFilter(
-            schedule.Tenant,
-            input.ProjectId,
-            input.MinDays,
-            input.MinUsers,
-            eachUser
-        );
-        return await runs.FindSubjectsAsync(filter, from, to, cancellationToken);
     }
 
     async Task ProduceAsync(

@@ -30,15 +30,16 @@ static class ScheduledPoint
         if (!run.IsLatest)
             return;
         var (times, users) = (GetStrings(run.Metadata, "rows"), GetStrings(run.Metadata, "users"));
+        var rows = GetRowValues(result, schedule.Points.Rows, Math.Max(times.Count, users.Count));
         for (var i = 0; i < times.Count; i++)
             WritePoint(
                 lines,
                 getTags("row", run.Run.UserId),
                 DateTime.Parse(times[i], CultureInfo.InvariantCulture, DateTimeStyles.AdjustToUniversal),
-                GetValuesAt(result, schedule.Points.Rows, i)
+                rows[i]
             );
         for (var i = 0; i < users.Count; i++)
-            WritePoint(lines, getTags("row", users[i]), due, GetValuesAt(result, schedule.Points.Rows, i));
+            WritePoint(lines, getTags("row", users[i]), due, rows[i]);
         var steps = schedule
             .Points.Ahead.Select(name => GetArray(result, name) is { } array ? array.GetArrayLength() : 0)
             .DefaultIfEmpty(0)
@@ -69,6 +70,31 @@ static class ScheduledPoint
 
     static JsonElement? GetArray(JsonElement result, string name) =>
         result.TryGetProperty(name, out var array) && array.ValueKind == JsonValueKind.Array ? array : null;
+
+    /// <summary>
+    /// Groups the arrays' values by input row, as the view <c>panel_schedule_points</c> does. An array that is shorter
+    /// than the input belongs to the rows in <c>indexes</c> if it has their length, and otherwise to the last rows.
+    /// </summary>
+    static ILookup<int, (string, JsonElement)> GetRowValues(
+        JsonElement result,
+        IReadOnlyList<string> names,
+        int rowCount
+    )
+    {
+        JsonElement[] GetItems(string name) => GetArray(result, name) is { } array ? [.. array.EnumerateArray()] : [];
+        var indexes = GetItems("indexes");
+        int GetRow(int i, int length) =>
+            length >= rowCount ? i
+            : length != indexes.Length ? i + rowCount - length
+            : indexes[i].ValueKind == JsonValueKind.Number && indexes[i].TryGetInt32(out var row) ? row
+            : -1;
+        var values =
+            from name in names
+            let items = GetItems(name)
+            from item in items.Index()
+            select (Row: GetRow(item.Index, items.Length), Field: (name, item.Item));
+        return values.ToLookup(v => v.Row, v => v.Field);
+    }
 
     static IEnumerable<(string, JsonElement)> GetValuesAt(JsonElement result, IReadOnlyList<string> names, int index) =>
         from name in names

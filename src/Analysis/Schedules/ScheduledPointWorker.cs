@@ -15,8 +15,6 @@ sealed class ScheduledPointWorker(
     ILogger<ScheduledPointWorker> log
 ) : PeriodicWorker(clock, log), IUpkeep
 {
-    readonly Dictionary<string, Schedule> _schedules = list.Schedules.ToDictionary(s => s.Name, StringComparer.Ordinal);
-
     protected override TimeSpan Interval => TimeSpan.FromSeconds(2);
 
     protected override string FailureMessage =>
@@ -24,16 +22,20 @@ sealed class ScheduledPointWorker(
 
     protected override async Task RunOnceAsync(CancellationToken cancellationToken)
     {
-        while (await finished.WriteAsync(_schedules.Keys, WriteAsync, cancellationToken) > 0) { }
+        var schedules = list.ByName;
+        while (await finished.WriteAsync(schedules.Keys, WriteRunAsync, cancellationToken) > 0) { }
+
+        Task<string?> WriteRunAsync(FinishedRun run, CancellationToken token) =>
+            WriteAsync(schedules[run.Run.Schedule], run, token);
     }
 
     /// <summary>Returns permanent errors instead of throwing, so one bad result can't block the others.</summary>
-    async Task<string?> WriteAsync(FinishedRun run, CancellationToken cancellationToken)
+    async Task<string?> WriteAsync(Schedule schedule, FinishedRun run, CancellationToken cancellationToken)
     {
         var lines = new LineProtocol();
         try
         {
-            ScheduledPoint.Write(lines, _schedules[run.Run.Schedule], run);
+            ScheduledPoint.Write(lines, schedule, run);
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {

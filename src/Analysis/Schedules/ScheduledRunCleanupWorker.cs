@@ -13,7 +13,7 @@ sealed class ScheduledRunCleanupWorker(
 ) : PeriodicWorker(clock, log), IUpkeep
 {
     /// <summary>A run that is deleted within the catch-up period would be submitted again.</summary>
-    static readonly TimeSpan MinRetention = ScheduleWorker.CatchUpPeriod + TimeSpan.FromHours(1);
+    TimeSpan MinRetention => ScheduleWorker.CatchUpPeriod + settings.ScheduleWaitMax + TimeSpan.FromHours(1);
 
     protected override TimeSpan Interval => TimeSpan.FromMinutes(10);
 

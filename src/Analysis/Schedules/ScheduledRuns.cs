@@ -31,8 +31,11 @@ sealed class ScheduledRuns(NpgsqlDataSource database)
                 AND (g.project_id IS NULL OR m.project_id = g.project_id)
             FOR KEY SHARE OF m
         ), run AS (
-            INSERT INTO control.scheduled_runs (tenant, request_id, digest, schedule, due_at, project_id, user_id)
-            SELECT tenant, request_id, digest, schedule, due_at, project_id, user_id FROM given g
+            INSERT INTO control.scheduled_runs (tenant, request_id, digest, schedule, due_at, project_id, user_id,
+                is_complete, metric, bucket, time_zone, row_points, ahead_points)
+            SELECT tenant, request_id, digest, schedule, due_at, project_id, user_id,
+                @isComplete, @metric, @bucket::text, @timeZone, @rowPoints, @aheadPoints
+            FROM given g
             WHERE user_id IS NULL
                 OR EXISTS (
                     SELECT FROM member m WHERE m.tenant = g.tenant AND m.user_id = g.user_id
@@ -113,6 +116,28 @@ sealed class ScheduledRuns(NpgsqlDataSource database)
         return (stored.ProjectId, stored.UserId);
     }
 
+    /// <summary>Returns the projects or users that get a job in this run.</summary>
+    public async Task<List<(string? ProjectId, string? UserId)>> FindSubjectsAsync(
+        Schedule schedule,
+        DateTime due,
+        CancellationToken cancellationToken
+    )
+    {
+        var input = schedule.Input;
+        if (input.Each == ScheduleFanOut.None)
+            return [await ResolveIdsAsync(schedule.Tenant, input.ProjectId, input.UserId, cancellationToken)];
+        var (from, to) = schedule.GetWindow(due);
+        var eachUser = input.Each == ScheduleFanOut.User;
+        var filter = new ScheduleSubjectFilter(
+            schedule.Tenant,
+            input.ProjectId,
+            input.MinDays,
+            input.MinUsers,
+            eachUser
+        );
+        return await FindSubjectsAsync(filter, from, to, cancellationToken);
+    }
+
     public Task<List<(string? ProjectId, string? UserId)>> FindSubjectsAsync(
         ScheduleSubjectFilter filter,
         DateTime from,
@@ -135,6 +160,8 @@ sealed class ScheduledRuns(NpgsqlDataSource database)
     /// <summary>Inserts the runs and their jobs. Call it before producing the requests. It is idempotent.</summary>
     /// <returns>The jobs that the caller must produce: those that are new and whose users still exist.</returns>
     public async Task<IReadOnlySet<JobKey>> SubmitAsync(
+        Schedule schedule,
+        bool isComplete,
         IReadOnlyCollection<(NewJob Job, ScheduledRun Run)> runs,
         CancellationToken cancellationToken
     )
@@ -152,6 +179,12 @@ sealed class ScheduledRuns(NpgsqlDataSource database)
                 dueAt = runs.Column(r => r.Run.DueAt),
                 projectIds = runs.Column(r => r.Run.ProjectId),
                 userIds = runs.Column(r => r.Run.UserId),
+                isComplete,
+                metric = schedule.Input.Metric,
+                bucket = schedule.Input.HasNoBuckets ? null : schedule.Input.Bucket ?? "day",
+                timeZone = schedule.Due.Zone.Id,
+                rowPoints = schedule.Points.Rows.ToArray(),
+                aheadPoints = schedule.Points.Ahead.ToArray(),
             }
         );
         return (await command.ToListAsync<JobKey>(cancellationToken)).ToHashSet();

@@ -49,6 +49,12 @@ sealed class AdvisorOptions : IValidatableObject
     public string? AlertmanagerUrl { get; set; }
 
     /// <summary>
+    /// The address at which people open Grafana, such as <c>https://grafana.example.com</c>. Alerts of scheduled
+    /// analyses link to their charts there. Default none, which gives only a chart's path.
+    /// </summary>
+    public string? GrafanaUrl { get; set; }
+
+    /// <summary>
     /// Whether anomalies of individual people are sent too. Those alerts contain user ids, which an erasure can't
     /// remove from Alertmanager or its notifications. Default false.
     /// </summary>
@@ -61,6 +67,11 @@ sealed class AdvisorOptions : IValidatableObject
             yield return new ValidationResult(
                 "Expected an http or https URL without a query, such as http://alertmanager:9093, or several separated by commas. Percent-encode special characters in a password.",
                 [nameof(AlertmanagerUrl)]
+            );
+        if (AlertmanagerClient.ParseUrls(GrafanaUrl) is not ([] or [{ UserInfo: "" }]))
+            yield return new ValidationResult(
+                "Expected one http or https URL without a user or a query, such as https://grafana.example.com.",
+                [nameof(GrafanaUrl)]
             );
     }
 }

@@ -138,6 +138,12 @@ static class Findings
                 yield return finding;
             foreach (var topic in health["missing_topics"] as JsonArray ?? [])
                 yield return new Finding(Processors, $"{topic}", MissingTopic.Fix);
+            if (Text(health, "schedules.error") is { Length: > 0 } schedulesError)
+                yield return new Finding(
+                    Processors,
+                    $"uses its previous schedules, because the file is invalid: {schedulesError}",
+                    $"correct {Text(health, "schedules.file")}; until then, this processor can't be restarted"
+                );
             var isKafkaDown = (bool?)health["dependencies"]?["kafka"]?["healthy"] == false;
             foreach (var (consumer, group) in health["groups"] as JsonObject ?? [])
                 if (!isKafkaDown && Text(group, "join_error") is { Length: > 0 } error)

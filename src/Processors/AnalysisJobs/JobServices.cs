@@ -96,6 +96,7 @@ static class JobServices
     static void AddResultProducer(this IServiceCollection services)
     {
         services.TryAddSingleton<TopicProducer>();
+        services.TryAddSingleton<ScheduledResultNames>();
         services.TryAddSingleton<ResultProducer>();
     }
 }

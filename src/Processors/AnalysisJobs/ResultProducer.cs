@@ -1,4 +1,5 @@
 using Confluent.Kafka;
+using Pipeline.Analysis.Schedules;
 using Pipeline.Hosting.Kafka;
 using Pipeline.Processors.Servers;
 using Pipeline.Sinks.AnalysisJobs;
@@ -9,12 +10,18 @@ namespace Pipeline.Processors.AnalysisJobs;
 readonly record struct TracedResult(JobKey Key, byte[] Result, byte[]? Trace);
 
 /// <summary>Produces job results. A result that exceeds the topic's size limit is replaced by an error.</summary>
-sealed class ResultProducer(TopicProducer producer, TopicConfigReader topics, KafkaOptions kafka)
+sealed class ResultProducer(
+    TopicProducer producer,
+    ScheduledResultNames scheduled,
+    TopicConfigReader topics,
+    KafkaOptions kafka
+)
 {
     /// <inheritdoc cref="TopicProducer.ProduceAsync"/>
     public async Task ProduceAsync(IReadOnlyCollection<TracedResult> results, CancellationToken cancellationToken)
     {
-        var (topic, messages) = (kafka.ResultsTopic, results.ToDictionary(CreateMessage));
+        var names = await scheduled.ReadAsync(results.Select(r => r.Key), cancellationToken);
+        var (topic, messages) = (kafka.ResultsTopic, results.ToDictionary(r => CreateMessage(r, names)));
         var tooLarge = await producer.TryProduceAsync(topic, messages.Keys, cancellationToken);
         if (tooLarge.Count == 0)
             return;
@@ -26,7 +33,7 @@ sealed class ResultProducer(TopicProducer producer, TopicConfigReader topics, Ka
         // a name, so the job already has a dead letter.
         await producer.TryProduceAsync(
             topic,
-            [.. tooLarge.Select(m => CreateMessage(ToTooLargeError(messages[m], limit)))],
+            [.. tooLarge.Select(m => CreateMessage(ToTooLargeError(messages[m], limit), names))],
             cancellationToken
         );
     }
@@ -41,13 +48,15 @@ sealed class ResultProducer(TopicProducer producer, TopicConfigReader topics, Ka
         };
     }
 
-    static Message<byte[], byte[]> CreateMessage(TracedResult result)
+    static Message<byte[], byte[]> CreateMessage(TracedResult result, Dictionary<JobKey, string> names)
     {
         var key = result.Key;
         var message = new Message<byte[], byte[]>
         {
             Key = Encoding.UTF8.GetBytes(key.RequestId),
-            Value = result.Result,
+            Value = names.TryGetValue(key, out var own)
+                ? ScheduledResultNames.AddTo(result.Result, own)
+                : result.Result,
         };
         if (key.Tenant != Topics.DefaultTenant)
             message.Headers = [new Header(Topics.TenantHeaderName, Encoding.UTF8.GetBytes(key.Tenant))];

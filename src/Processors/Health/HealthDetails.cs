@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using Pipeline.Analysis;
+using Pipeline.Analysis.Schedules;
 using Pipeline.Hosting.Access;
 using Pipeline.Hosting.Health;
 using Pipeline.Hosting.Kafka.Watchdog;
@@ -73,6 +74,7 @@ sealed class HealthDetails(
             failures = services.GetService<FailureWorkerSupervisor>()?.States,
             retention = services.GetService<RetentionStatus>()?.State,
             point_troubles = services.GetService<BucketFailures>()?.All,
+            schedules = services.GetService<ScheduleList>()?.State,
             analysis,
         };
         return (details.status, details);

@@ -41,8 +41,17 @@ public sealed class ScheduledRunsTests
             Stop
         );
 
-    static async Task<IReadOnlySet<JobKey>> SubmitAsync(Store store, string id, ScheduledRun run) =>
-        await new ScheduledRuns(store.Pool).SubmitAsync([(Task(id), run)], Stop);
+    static readonly Schedule Styles = ScheduleFile.Parse(
+        "- { name: styles, algorithm: kmeans, cron: '0 4 * * *', input: { metric: user_features, window: 7d, each: project } }",
+        "schedules.yaml"
+    )[0];
+
+    static async Task<IReadOnlySet<JobKey>> SubmitAsync(
+        Store store,
+        string id,
+        ScheduledRun run,
+        bool isComplete = true
+    ) => await new ScheduledRuns(store.Pool).SubmitAsync(Styles, isComplete, [(Task(id), run)], Stop);
 
     [Fact]
     public async Task One_of_many_processes_produces_a_run_and_another_takes_over_if_it_fails()
@@ -51,7 +60,11 @@ public sealed class ScheduledRunsTests
         var runs = new ScheduledRuns(store.Pool);
         (NewJob, ScheduledRun)[] both = [(Task("a"), Run()), (Task("b"), Run(project: "q"))];
         var seen = await System.Threading.Tasks.Task.WhenAll(
-            Enumerable.Range(0, 8).Select(_ => System.Threading.Tasks.Task.Run(() => runs.SubmitAsync(both, Stop)))
+            Enumerable
+                .Range(0, 8)
+                .Select(_ =>
+                    System.Threading.Tasks.Task.Run(() => runs.SubmitAsync(Styles, isComplete: true, both, Stop))
+                )
         );
         Assert.Equal(["a", "b"], seen.SelectMany(t => t.Select(k => k.RequestId)).Order(StringComparer.Ordinal));
         await runs.MarkProducedAsync([Task("a").Key], Stop);
@@ -286,5 +299,27 @@ public sealed class ScheduledRunsTests
             ["project"],
             await store.Database.RowsAsync("SELECT request_id FROM control.scheduled_runs", r => r.GetString(0))
         );
+    }
+
+    [Fact]
+    public async Task An_incomplete_run_writes_no_points_and_does_not_replace_an_earlier_run()
+    {
+        await using var store = await Store.MigratedAsync();
+        await SubmitAsync(store, "complete", Run());
+        await SubmitAsync(store, "incomplete", Run() with { DueAt = Due.AddDays(1) }, isComplete: false);
+        var (finished, written) = (new FinishedRuns(store.Work, TimeSpan.FromSeconds(5)), new List<string>());
+        Task<string?> Write(FinishedRun run, CancellationToken stop)
+        {
+            written.Add($"{run.Key.RequestId} {run.IsLatest}");
+            return System.Threading.Tasks.Task.FromResult<string?>(null);
+        }
+
+        foreach (var id in (string[])["incomplete", "complete"])
+        {
+            await EndAsync(store, id);
+            Assert.Equal(1, await WrittenAsync(finished, Write));
+        }
+
+        Assert.Equal(["complete True"], written);
     }
 }

@@ -56,6 +56,7 @@ public sealed partial class EndpointAccessTests
             _ when path.StartsWith("/api/v1/sources/", StringComparison.Ordinal) => Scope.Events,
             "/api/v1/compute" or "/api/v1/task/{id}" or "/api/v1/algorithms" => Scope.Analyses,
             "/api/v1/task/{id}/request" or "/api/v1/task/{id}/resubmit" => Scope.Analyses,
+            _ when path.StartsWith("/api/v1/schedules", StringComparison.Ordinal) => Scope.Analyses,
             _ when path.StartsWith("/api/v1/analyze", StringComparison.Ordinal) => Scope.Analyses,
             _ => Scope.Figures,
         };

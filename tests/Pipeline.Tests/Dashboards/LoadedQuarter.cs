@@ -35,10 +35,13 @@ public sealed class LoadedQuarter : IAsyncLifetime
             ('default', 'unusual', '2', 'anomaly_detection', 3, 7, '{7}', '{2026-08-05 04:20Z}', '2026-08-05 04:20Z', '2026-08-05 04:21Z', '{"anomalies":[1],"scores":[0.1,7.5]}', '{"rows":["2026-08-03T00:00:00Z","2026-08-04T00:00:00Z"]}', NULL),
             ('default', 'one-person', '4', 'arima', 3, 7, '{7}', '{2026-08-06 04:10Z}', '2026-08-06 04:10Z', '2026-08-06 04:11Z', '{"forecast":[1],"low":[1],"high":[1]}', '{"rows":["2026-08-05T00:00:00Z"]}', NULL),
             ('default', 'weekly', '5', 'arima', 3, 7, '{7}', '{2026-08-06 04:10Z}', '2026-08-06 04:10Z', '2026-08-06 04:11Z', '{"forecast":[35],"low":[7],"high":[63]}', '{"rows":["2026-07-27T00:00:00Z"],"forecast_rows":["2026-08-03T00:00:00Z"]}', NULL),
+            ('default', 'own', '6', 'own', 3, 7, '{7}', '{2026-08-05 04:40Z}', '2026-08-05 04:40Z', '2026-08-05 04:41Z', '{"anomalies":[1],"usual":[40,42],"low":20}', '{"rows":["2026-08-03T00:00:00Z","2026-08-04T00:00:00Z"],"values":[41,3]}', NULL),
             ('default', 'lost', '3', 'kmeans', 3, 8, '{8}', '{2026-08-05 04:30Z}', '2026-08-05 04:30Z', '2026-08-05 04:31Z', NULL, NULL, 'timeout');
         INSERT INTO control.scheduled_runs (tenant, request_id, digest, schedule, due_at, project_id, user_id) VALUES
             ('default', 'forecast', '1', 'throughput-forecast', '2026-08-05 04:10Z', 'quarter', NULL), ('default', 'unusual', '2', 'unusual-days', '2026-08-05 04:20Z', 'quarter', '5'),
             ('default', 'one-person', '4', 'throughput-forecast', '2026-08-06 04:10Z', 'quarter', '5'), ('default', 'weekly', '5', 'weeks-ahead', '2026-08-06 04:10Z', 'quarter', NULL);
+        INSERT INTO control.scheduled_runs (tenant, request_id, digest, schedule, due_at, project_id, metric, bucket, row_points)
+            VALUES ('default', 'own', '6', 'drops', '2026-08-05 04:40Z', 'quarter', 'annotations_completed', 'day', '{usual}');
         INSERT INTO control.names VALUES ('default', 'user', '5', 'Kim'), ('default', 'user', '6', 'Kim');
         """;
 

@@ -21,6 +21,10 @@ public sealed class TenantRoleTests(LoadedQuarter quarter)
         "panel_filled",
         "panel_middle",
         "panel_task_url",
+        "panel_jsonb",
+        "panel_array",
+        "panel_index",
+        "panel_number",
     ];
 
     static CancellationToken Stop => TestContext.Current.CancellationToken;

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Microsoft.Extensions.Logging.Abstractions;
+using Pipeline.Analysis;
 using Pipeline.Analysis.Schedules;
 using Pipeline.Contracts;
 using Pipeline.Hosting;
@@ -34,20 +35,25 @@ public sealed class ScheduleWorkerTests
         var now = await new ScheduledRuns(store.Pool).GetDatabaseTimeAsync(Stop);
         // Due daily, an hour ago. By the wrong clock, that is the same hour of another day.
         var due = new DateTime(now.Ticks - (now.Ticks % TimeSpan.TicksPerMinute), DateTimeKind.Utc).AddHours(-1);
-        var schedule = new Schedule(
-            "daily",
-            Topics.DefaultTenant,
-            "sum",
-            DueTimes.Parse(string.Create(CultureInfo.InvariantCulture, $"{due.Minute} {due.Hour} * * *")),
-            new ScheduleInput("items", "day", TimeSpan.FromDays(7), ScheduleFanOut.None, "p", null, 1, 1),
-            new SchedulePoints([], [])
-        )
-        {
-            TimeoutMs = 60_000,
-        };
+        var settings = new AnalysisSettings { SchedulesFile = Path.GetTempFileName() };
+        await File.WriteAllTextAsync(
+            settings.SchedulesFile,
+            $$"""- { name: daily, algorithm: sum, cron: "{{due.Minute}} {{due.Hour}} * * *", input: { metric: items, window: 7d, project_id: p } }""",
+            Stop
+        );
         var kafka = new KafkaOptions
         {
             BootstrapServers = TestServers.Kafka,
+            // The tenant has no event topic, so the run has nothing to wait for.
+            EventTopics =
+            [
+                new TopicOptions
+                {
+                    Name = "others",
+                    Tenant = "other",
+                    TrustHeaders = false,
+                },
+            ],
             RequestTopics = [new TopicOptions { Name = topic.Name }],
         };
         using var producer = new TopicProducer(
@@ -62,8 +68,10 @@ public sealed class ScheduleWorkerTests
             Breaker.NeverOpen(Dependencies.Postgres)
         );
         using var analyses = new ScheduleWorker(
-            new ScheduleList([schedule], "schedules.yaml"),
+            new ScheduleList(settings, runsAnalyses: false, NullLogger<ScheduleList>.Instance),
+            new EventBacklog(null!, new ScheduledJobProducer(producer, kafka, clock), store.Pool),
             requests,
+            settings,
             SchemaReady.Completed,
             clock,
             NullLogger<ScheduleWorker>.Instance
@@ -74,6 +82,7 @@ public sealed class ScheduleWorkerTests
             await store.CountAsync("control.scheduled_runs WHERE produced_at IS NOT NULL") > 0
         );
         await analyses.StopAsync(Stop);
+        File.Delete(settings.SchedulesFile);
 
         var (dueAt, id, state) = Assert.Single(
             await store.Database.RowsAsync(

@@ -39,14 +39,14 @@ export const forecast = board({
     rows({
       title: 'Which days were unusual?',
       description:
-        'Days on which a person’s pace was far from their usual pace. Distance is measured in robust standard deviations. The cause is often the data or the tool, so ask what was different.',
+        'Days that a schedule found unusual for a person. The schedule unusual-days measures the distance from their usual pace in robust standard deviations. The cause is often the data or the tool, so ask what was different.',
       unit: 'none',
       decimals: 1,
       empty: 'No unusual days',
       query: table(`
-        SELECT ${date} AS "Day", coalesce(n.person_name, d.user_id) AS "Person", d.score AS "Distance", coalesce(n.person_id, d.user_id) AS user_id
+        SELECT ${date} AS "Day", coalesce(n.person_name, d.user_id) AS "Person", d.score AS "Distance", d.schedule AS "Schedule", coalesce(n.person_id, d.user_id) AS user_id
         FROM pipeline.panel_unusual_days d LEFT JOIN pipeline.panel_people n USING (tenant, project_id, user_id)
-        WHERE d.tenant = ${tenant} AND ${project} IN ('', d.project_id) AND d.day + interval '24 hours' > $__timeFrom() AND d.day < $__timeTo() ORDER BY 1 DESC, 3 DESC LIMIT 200`),
+        WHERE d.tenant = ${tenant} AND d.user_id IS NOT NULL AND ${project} IN ('', d.project_id) AND d.day + interval '24 hours' > $__timeFrom() AND d.day < $__timeTo() ORDER BY 1 DESC, 3 DESC LIMIT 200`),
       cells: {
         Person: {
           title: 'View this person',

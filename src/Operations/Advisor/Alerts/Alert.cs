@@ -4,4 +4,8 @@ namespace Pipeline.Operations.Advisor.Alerts;
 /// <param name="Labels">
 /// They identify the alert, so they must not contain measurements or process ids. Null values are left out.
 /// </param>
-sealed record Alert(string Name, string Summary, string Description, params (string Name, string? Value)[] Labels);
+sealed record Alert(string Name, string Summary, string Description, params (string Name, string? Value)[] Labels)
+{
+    /// <summary>The chart that shows the finding, if there is one.</summary>
+    public string? DashboardUrl { get; init; }
+}

@@ -62,12 +62,15 @@ sealed class AlertmanagerClient : IDisposable
                 .Labels.Concat([("alertname", alert.Name), ("severity", "ticket"), ("job", "advisor")])
                 .Where(label => label.Item2 is not null)
                 .ToDictionary(),
-            annotations = new
+            annotations = new Dictionary<string, string?>
             {
-                summary = alert.Summary,
-                description = alert.Description,
-                runbook_url = $"{Runbook}#{alert.Name.ToLowerInvariant()}",
-            },
+                ["summary"] = alert.Summary,
+                ["description"] = alert.Description,
+                ["runbook_url"] = $"{Runbook}#{alert.Name.ToLowerInvariant()}",
+                ["dashboard_url"] = alert.DashboardUrl,
+            }
+                .Where(annotation => annotation.Value is not null)
+                .ToDictionary(),
             startsAt,
             endsAt,
         });

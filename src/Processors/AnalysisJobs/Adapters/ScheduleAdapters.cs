@@ -13,6 +13,9 @@ sealed class ScheduledJobProducer(TopicProducer producer, KafkaOptions kafka, Ti
             $"No request topic belongs to the tenant {tenant}, and none trusts headers. Check Pipeline:Kafka:RequestTopics."
         );
 
+    public IEnumerable<string> GetEventTopics(string tenant) =>
+        kafka.Events.Where(t => t.TrustHeaders || t.Tenant == tenant).Select(t => t.Name);
+
     public Task ProduceAsync(
         string topic,
         IReadOnlyCollection<(NewJob Job, byte[] Request)> requests,

@@ -17,6 +17,7 @@ BEGIN
     GRANT SELECT ON pipeline.activity, pipeline.activity_days, pipeline.changed_days, pipeline.days_state, pipeline.members, pipeline.task_outcomes, pipeline.task_states, pipeline.task_moves,
         pipeline.task_steps, pipeline.quality, pipeline.unknown_words, pipeline.analysis_tasks, pipeline.annotation_tasks, pipeline.task_submissions, pipeline.conservation, pipeline.panel_ingest_counts,
         pipeline.panel_dead_letters, pipeline.panel_people, pipeline.panel_projects, pipeline.panel_forecasts, pipeline.panel_unusual_days, pipeline.panel_finish_forecasts,
+        pipeline.scheduled_results, pipeline.panel_latest_runs, pipeline.panel_schedule_points, pipeline.panel_anomalies,
         pipeline.panel_label_projects, pipeline.panel_label_questions, pipeline.panel_label_people TO pipeline_grafana;
 END $$;
 -- Roles that are bound to a tenant read the views that show them its rows alone, and the functions of panels, which everybody may call.
@@ -28,6 +29,7 @@ BEGIN
         EXECUTE format('GRANT USAGE ON SCHEMA pipeline, {revision} TO %s', reader);
         EXECUTE format('GRANT SELECT ON pipeline.unknown_words, pipeline.analysis_tasks, pipeline.annotation_tasks, pipeline.task_submissions, pipeline.panel_ingest_counts, pipeline.panel_dead_letters,
             pipeline.panel_people, pipeline.panel_projects, pipeline.panel_forecasts, pipeline.panel_unusual_days, pipeline.panel_finish_forecasts,
+            pipeline.scheduled_results, pipeline.panel_latest_runs, pipeline.panel_schedule_points, pipeline.panel_anomalies,
             pipeline.panel_label_projects, pipeline.panel_label_questions, pipeline.panel_label_people TO %s', reader);
     END LOOP;
 END $$;

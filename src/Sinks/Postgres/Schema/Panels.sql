@@ -523,19 +523,3 @@ SELECT f.tenant, project_id, computed_at, status, total, done, due_date, per_day
 FROM (SELECT * FROM control.finish_forecasts WHERE {own}
     AND (tenant, project_id) NOT IN (SELECT tenant, project_id FROM control.archived_projects)) AS f
 LEFT JOIN control.names n ON n.tenant = f.tenant AND n.kind = 'project' AND n.id = f.project_id;
-
--- The latest forecast of each project by each schedule with an arima: a row for each bucket ahead. A result without forecast_rows is taken to have days of 24 hours.
-CREATE VIEW panel_forecasts WITH (security_barrier) AS
-SELECT r.tenant, r.project_id, r.schedule, r.due_at, coalesce((r.metadata -> 'forecast_rows' ->> (a.n - 1)::int)::timestamptz, r.ends + a.n * interval '24 hours') AS starts,
-       a.forecast::float8 AS forecast, (r.result -> 'low' ->> (a.n - 1)::int)::float8 AS low, (r.result -> 'high' ->> (a.n - 1)::int)::float8 AS high
-FROM (SELECT DISTINCT ON (s.tenant, s.project_id, s.schedule) s.*, (s.metadata -> 'rows' ->> -1)::timestamptz AS ends FROM scheduled_results s
-      WHERE s.state = 'completed' AND s.algorithm = 'arima' AND s.user_id IS NULL AND {own} ORDER BY s.tenant, s.project_id, s.schedule, s.due_at DESC) AS r,
-     json_array_elements_text(r.result -> 'forecast') WITH ORDINALITY AS a (forecast, n);
-
--- Days on which a person's pace was far from their usual one, from their latest analysis. score is the distance in
--- robust standard deviations.
-CREATE VIEW panel_unusual_days WITH (security_barrier) AS
-SELECT r.tenant, r.project_id, r.user_id, r.schedule, (r.metadata -> 'rows' ->> a.place::int)::timestamptz AS day, (r.result -> 'scores' ->> a.place::int)::float8 AS score
-FROM (SELECT DISTINCT ON (s.tenant, s.project_id, s.user_id, s.schedule) s.* FROM scheduled_results s
-      WHERE s.state = 'completed' AND s.algorithm = 'anomaly_detection' AND {own} ORDER BY s.tenant, s.project_id, s.user_id, s.schedule, s.due_at DESC) AS r,
-     json_array_elements_text(r.result -> 'anomalies') AS a (place);

@@ -47,7 +47,7 @@ static partial class RevisionViews
         CancellationToken cancellationToken
     )
     {
-        var panels = RenderTemplate("Panels.sql", revision);
+        var panels = RenderPanels(revision);
         // Skip the start of the file, which drops the old functions. Other objects may depend on them.
         var sql =
             RenderTemplate("Views.sql", revision)
@@ -75,8 +75,10 @@ static partial class RevisionViews
         await Migrations.RecordAsync(connection, "pipeline", 0, "Views.sql", Migrations.Sha256(sql), cancellationToken);
     }
 
-    static string BuildSql(string revision) =>
-        RenderTemplate("Views.sql", revision) + RenderTemplate("Panels.sql", revision);
+    static string RenderPanels(string revision) =>
+        RenderTemplate("Panels.sql", revision) + RenderTemplate("SchedulePanels.sql", revision);
+
+    static string BuildSql(string revision) => RenderTemplate("Views.sql", revision) + RenderPanels(revision);
 
     /// <summary>
     /// An SQL condition that limits a tenant's role to that tenant's rows. Other roles see all rows. PostgreSQL

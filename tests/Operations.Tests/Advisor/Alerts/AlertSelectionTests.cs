@@ -23,7 +23,7 @@ public sealed class AlertSelectionTests
         await database.AddRunAsync("corrected", []);
 
         Assert.Equal(
-            ["friday-on-monday", "last-week", "native", "yesterday"],
+            ["friday-on-monday", "last-week", "native", "other-algorithm", "yesterday"],
             (await ReadAsync(store)).Select(a => Label(a, "project_id")).Order()
         );
     }

@@ -101,4 +101,16 @@ public sealed class ScheduledPointTests
         Assert.Empty(Lines("items", null, null));
         Assert.Empty(Lines("items", """{"text":"x","scores":"y","forecast":{}}""", """["2026-11-20T00:00:00Z"]"""));
     }
+
+    [Theory]
+    [InlineData("""{"scores":[7]}""", 21)]
+    [InlineData("""{"scores":[7],"indexes":[1]}""", 20)]
+    public void A_short_array_belongs_to_its_indexes_or_else_to_the_last_buckets(string result, int day) =>
+        Assert.EndsWith(
+            $"scores=7 {Nanoseconds(new DateTime(2026, 11, day))}",
+            Assert.Single(
+                Lines("items", result, """["2026-11-19T00:00:00Z","2026-11-20T00:00:00Z","2026-11-21T00:00:00Z"]""")
+            ),
+            StringComparison.Ordinal
+        );
 }

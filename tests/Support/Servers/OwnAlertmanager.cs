@@ -1,9 +1,8 @@
 using System.Net.Http.Json;
-using Pipeline.Support;
 
-namespace Pipeline.Operations.Tests.Advisor.Alerts;
+namespace Pipeline.Support;
 
-sealed record ReceivedAlert(
+public sealed record ReceivedAlert(
     Dictionary<string, string> Labels,
     Dictionary<string, string> Annotations,
     DateTime StartsAt,
@@ -13,10 +12,10 @@ sealed record ReceivedAlert(
     public string Name => Labels["alertname"];
 }
 
-sealed record AlertGroup(Dictionary<string, string> Labels, List<ReceivedAlert> Alerts);
+public sealed record AlertGroup(Dictionary<string, string> Labels, List<ReceivedAlert> Alerts);
 
 /// <summary>Debian's Alertmanager with our routes, no notification channel, a path prefix and a password.</summary>
-sealed class OwnAlertmanager(OwnProcess process) : IAsyncDisposable
+public sealed class OwnAlertmanager(OwnProcess process) : IAsyncDisposable
 {
     public const string Password = "p@ss:word/1";
 

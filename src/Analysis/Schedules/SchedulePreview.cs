@@ -1,0 +1,104 @@
+using System.Buffers;
+using Pipeline.Analysis.Http;
+using Pipeline.Analysis.Jobs;
+using Pipeline.Hosting.Http;
+using Pipeline.Metrics;
+using Pipeline.Sinks.Queries;
+
+namespace Pipeline.Analysis.Schedules;
+
+/// <summary>Runs a schedule's analyses on this engine. It creates no job, and bypasses the result cache.</summary>
+sealed class SchedulePreview(
+    AnalysisSettings settings,
+    ScheduledRuns runs,
+    AlgorithmRegistry registry,
+    AlgorithmRunner runner,
+    StoredInputs inputs,
+    TimeProvider clock
+)
+{
+    const int MaxJobs = 20;
+
+    readonly AnalysisEngine _engine = new(registry, runner, TieredResultCache.Disabled, inputs);
+
+    /// <param name="at">The due time. A date means its midnight in the schedule's time zone, and null means now.</param>
+    /// <param name="projectId">Selects the jobs of one project.</param>
+    public async Task<IResult> RunAsync(
+        string tenant,
+        string name,
+        string? at,
+        string? projectId,
+        CancellationToken cancellationToken
+    )
+    {
+        List<Schedule> schedules;
+        try
+        {
+            // Read the file now, so that the preview shows an edit or its error at once.
+            schedules = [.. ScheduleFile.Read(settings.SchedulesPath).Where(s => s.Tenant == tenant)];
+        }
+        catch (ScheduleException e)
+        {
+            return new Problem(422, "invalid_schedules", e.Message);
+        }
+        if (schedules.Find(s => s.Name == name) is not { } schedule)
+        {
+            var names = string.Join(", ", schedules.Select(s => s.Name).DefaultIfEmpty("none"));
+            return new Problem(
+                404,
+                "unknown_schedule",
+                $"There is no schedule {NearNames.Shown(name)}. This tenant's schedules in the engine's Pipeline:Analysis:SchedulesFile: {names}."
+            );
+        }
+        if (ParseDue(at, schedule.Due.Zone) is not { } due)
+            return QueryTime.Invalid("at", acceptsDate: true);
+
+        var subjects = await runs.FindSubjectsAsync(schedule, due, cancellationToken);
+        subjects.RemoveAll(s => projectId is not null && s.ProjectId != projectId);
+        List<object> jobs = [];
+        foreach (var (project, user) in subjects.Take(MaxJobs))
+        {
+            var response = await ExecuteAsync(tenant, schedule.Request(due, project, user).Request, cancellationToken);
+            jobs.Add(
+                new
+                {
+                    project_id = project,
+                    user_id = user,
+                    response,
+                }
+            );
+        }
+        var (from, to) = schedule.GetWindow(due);
+        return TypedResults.Json(
+            new
+            {
+                schedule = name,
+                due_at = due,
+                metric = schedule.Input.Metric,
+                from,
+                to,
+                total_jobs = subjects.Count,
+                jobs,
+            }
+        );
+    }
+
+    DateTime? ParseDue(string? text, TimeZoneInfo zone)
+    {
+        if (text is null)
+            return clock.GetUtcNow().UtcDateTime;
+        if (!QueryTime.TryRead(TimeParameters.ExpandDate(text, zone, isEnd: false), out var unixUs))
+            return null;
+        var time = QueryTime.FromUnixUs(unixUs);
+        return time > TimeLimits.Beginning && time < TimeLimits.End ? time : null;
+    }
+
+    async Task<JsonElement> ExecuteAsync(string tenant, byte[] request, CancellationToken cancellationToken)
+    {
+        var (id, outcome, _) = await AnalysisEndpoints.ExecuteAsync(_engine, tenant, request, cancellationToken);
+        var buffer = new ArrayBufferWriter<byte>();
+        using (var json = new Utf8JsonWriter(buffer))
+            AnalysisResponseWriter.Write(json, id, JobLimits.EnforceSizeLimit(outcome), withMetadata: true);
+        return JsonElement.Parse(buffer.WrittenSpan);
+    }
+}
