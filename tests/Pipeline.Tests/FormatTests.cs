@@ -24,6 +24,14 @@ public sealed class FormatTests
             "An object that was completed without a create was not added, and one that was deleted without having been added was subtracted.",
     };
 
+    /// <summary>The recorded messages of dead letters, and their current wording.</summary>
+    static readonly Dictionary<string, string> Reworded = new()
+    {
+        ["user_id is required."] =
+            "user_id is required: a string of 1 to 128 characters without control characters, or an integer.",
+        ["The event is not valid JSON (RFC 8259)."] = "The event is not valid JSON: line 1, byte 1.",
+    };
+
     [Fact]
     [Smoke]
     public async Task A_database_of_format_1_gives_the_answers_that_its_release_gave()
@@ -303,6 +311,8 @@ public sealed class FormatTests
                 .EnumerateArray()
                 .Zip(now.EnumerateArray())
                 .SelectMany((pair, i) => Differences($"{path}/{i}", pair.First, pair.Second, field));
+        if (field == "message" && Reworded.TryGetValue($"{before}", out var message))
+            before = JsonSerializer.SerializeToElement(message);
         return AreEqual(before, now) ? [] : [(field, $"{path} was {before.GetRawText()} and is {now.GetRawText()}")];
     }
 

@@ -6,9 +6,28 @@ namespace Pipeline.Contracts.Events;
 public static class FaultDetail
 {
     /// <param name="value">The bytes of the rejected event.</param>
-    public static string Of(EventFault fault, ReadOnlySpan<byte> value)
+    public static string Of(EventFault fault, ReadOnlySpan<byte> value) => Describe(fault, value, isHttp: true);
+
+    /// <summary>Like <see cref="Of"/>, but for a Kafka record, so without the advice for HTTP clients.</summary>
+    public static string OfRecord(EventFault fault, ReadOnlySpan<byte> value)
     {
-        if (JsonErrorDetail.Describe(fault.Reason, value) is { } jsonError)
+        var byteOrderMark = Encoding.UTF8.Preamble;
+        if (value.StartsWith(byteOrderMark))
+            value = value[byteOrderMark.Length..];
+        try
+        {
+            return Describe(fault, value, isHttp: false);
+        }
+        catch (InvalidOperationException)
+        {
+            // A field that the parser ignored contains an unpaired surrogate.
+            return fault.Detail;
+        }
+    }
+
+    static string Describe(EventFault fault, ReadOnlySpan<byte> value, bool isHttp)
+    {
+        if (JsonErrorDetail.Describe(fault.Reason, value, isHttp) is { } jsonError)
             return jsonError;
         var field = fault.Field
             ?? fault.Reason switch
@@ -32,8 +51,12 @@ public static class FaultDetail
             if (fault.Reason == FaultReason.InvalidLabel)
                 return LabelReader.Check(Encoding.UTF8.GetBytes($"{sentValue}")) ?? fault.Detail;
             if (fault.Reason == FaultReason.TimestampOutOfRange)
-                return $"timestamp must be between the year 2000 and 24 hours after the event is received; {FormatValue(sentValue)} was sent. "
-                    + "If the client's clock may be wrong, send its current time in the X-Sent-At header.";
+                return $"timestamp must be between the year 2000 and 24 hours after the event is received; {FormatValue(sentValue)} was sent."
+                    + (
+                        isHttp
+                            ? " If the client's clock may be wrong, send its current time in the X-Sent-At header."
+                            : ""
+                    );
             var text = sentValue is { ValueKind: JsonValueKind.String } element ? element.GetString()! : "";
             return fault.Reason == FaultReason.MissingField
                 ? $"{field} is required: {DescribeExpected(json.RootElement, field, "")}.{SuggestRename(json.RootElement, field)}"
@@ -46,7 +69,8 @@ public static class FaultDetail
         json = null!;
         try
         {
-            var reader = new Utf8JsonReader(value, EventParser.ReaderOptions);
+            // JsonDocument takes quadratic time for deep nesting, which the parser tolerates in fields that it ignores.
+            var reader = new Utf8JsonReader(value, new JsonReaderOptions { MaxDepth = 4 * EventLimits.DepthMax });
             return JsonDocument.TryParseValue(ref reader, out json!)
                 && json.RootElement.ValueKind == JsonValueKind.Object;
         }

@@ -6,10 +6,10 @@ static class JsonErrorDetail
     const int MaxDisplayBytes = 256;
 
     /// <returns>Null for other kinds of error, or if the position can't be found.</returns>
-    public static string? Describe(FaultReason reason, ReadOnlySpan<byte> value) =>
+    public static string? Describe(FaultReason reason, ReadOnlySpan<byte> value, bool isHttp) =>
         reason switch
         {
-            FaultReason.MalformedJson => DescribeMalformed(value),
+            FaultReason.MalformedJson => DescribeMalformed(value, isHttp),
             FaultReason.NotFinite => DescribeNonFinite(value),
             FaultReason.NumberOutOfRange when FindFirstInvalidValue(value, reason) is (var path, var number) =>
                 $"{path} is {number}, which is outside the range of a 64-bit float.",
@@ -18,7 +18,7 @@ static class JsonErrorDetail
             _ => null,
         };
 
-    static string? DescribeMalformed(ReadOnlySpan<byte> value)
+    static string? DescribeMalformed(ReadOnlySpan<byte> value, bool isHttp)
     {
         // With isFinalBlock: false, the reader returns false for truncated JSON and throws only for invalid JSON.
         var reader = new Utf8JsonReader(value, isFinalBlock: false, new JsonReaderState(EventParser.ReaderOptions));
@@ -26,7 +26,7 @@ static class JsonErrorDetail
         {
             if (!reader.Read() || !reader.TrySkip())
                 return $"The event is incomplete at byte {value.Length}: "
-                    + "it was truncated, or it spans more than one line.";
+                    + (isHttp ? "it was truncated, or it spans more than one line." : "it was truncated.");
         }
         catch (JsonException e)
         {
@@ -37,6 +37,8 @@ static class JsonErrorDetail
         if (rest.IsEmpty)
             return null;
         var position = value.Length - rest.Length;
+        if (!isHttp)
+            return $"Expected the end of the record after the event, at byte {position}, but found {FormatValue(rest)}.";
         return rest[0] == '{'
             ? $"A second event starts on the same line, at byte {position}. Put each event on its own line. "
                 + "With curl, use --data-binary @file, because -d removes line breaks."

@@ -77,7 +77,7 @@ sealed class DeadLetterReader(NpgsqlDataSource database, DeadLetterCipher? ciphe
         );
         var rows = await DeadLetterRow.StreamAsync(command, cipher, cancellationToken).ToListAsync(cancellationToken);
         var (page, next) = Pager.Page(rows, limit, DeadLetterCursor.Of);
-        return new DeadLetterPage(page, next);
+        return new DeadLetterPage([.. page.Select(DeadLetterExplainer.Explain)], next);
     }
 
     /// <param name="tenant">If not null, the dead letter must be known to belong to this tenant.</param>
@@ -100,6 +100,7 @@ sealed class DeadLetterReader(NpgsqlDataSource database, DeadLetterCipher? ciphe
         command.CommandText = $"SELECT {DeadLetterRow.Columns} FROM pipeline.dead_letters{where}";
         return await DeadLetterRow
             .StreamAsync(command, cipher, cancellationToken)
+            .Select(DeadLetterExplainer.Explain)
             .SingleOrDefaultAsync(cancellationToken);
     }
 

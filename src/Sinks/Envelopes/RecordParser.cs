@@ -39,14 +39,15 @@ static class RecordParser
         if (!fault.Exists)
             return new ParsedRecord(content);
         var format = UnsupportedFormat.Detect(envelope);
-        var detail =
-            fault.Reason == FaultReason.InvalidLabel ? WithoutValue(FaultDetail.Of(fault, content)) : format?.Message;
-        var message = envelope.Location is { } location
-            ? $"{detail ?? fault.Detail} The content was read from {location}."
-            : detail;
+        var hasRule = fault.Reason is FaultReason.InvalidLabel or FaultReason.InvalidValue or FaultReason.WrongType;
+        var detail = format?.Message ?? (hasRule ? WithoutValue(FaultDetail.OfRecord(fault, content)) : null);
+        var message = envelope.Location is null ? detail : WithLocation(detail ?? fault.Detail, envelope);
         return new ParsedRecord(content, format?.Fault ?? fault, message);
     }
 
-    /// <summary>Removes the label's value from an error, because dead-letter messages aren't encrypted.</summary>
+    public static string WithLocation(string message, Envelope envelope) =>
+        envelope.Location is { } location ? $"{message} The content was read from {location}." : message;
+
+    /// <summary>Removes the sent value from an error, because dead-letter messages aren't encrypted.</summary>
     static string WithoutValue(string error) => error.Split("; ", 2) is [var rule, _] ? $"{rule}." : error;
 }

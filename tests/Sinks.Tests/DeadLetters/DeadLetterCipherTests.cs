@@ -9,6 +9,7 @@ using Pipeline.Operations.Erasure.Postgres;
 using Pipeline.Operations.Replays.Reading;
 using Pipeline.Operations.Trail;
 using Pipeline.Sinks.DeadLetters;
+using Pipeline.Sinks.Envelopes;
 using Pipeline.Sinks.Offsets;
 using Pipeline.Sinks.Postgres.Events;
 using Pipeline.Support;
@@ -26,6 +27,44 @@ public sealed class DeadLetterCipherTests
     static readonly DeadLetterFilter All = new(State: DeadLetterState.All);
 
     static CancellationToken Stop => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Only_a_reader_with_the_key_sees_the_invalid_value_in_the_message()
+    {
+        await using var store = await Store.MigratedAsync();
+        foreach (var offset in (int[])[1, 2])
+        {
+            var value = Encoding.UTF8.GetBytes(
+                $$$"""{"event_type":"secret{{{offset}}}","timestamp":"2024-05-01T00:00:00Z","user_id":"ada","data":{}}"""
+            );
+            ParsedEvent parsed = default;
+            var (_, fault, message) = RecordParser.Parse(value, [], ref parsed);
+            await WriteAsync(
+                store,
+                Winter,
+                DeadLetter(offset, "ada") with
+                {
+                    Value = value,
+                    Fault = fault,
+                    Message = message,
+                }
+            );
+        }
+        var reader = new DeadLetterReader(store.Pool, Winter);
+        var listed = (await reader.ListAsync(All, 1, null, Stop)).DeadLetters[0];
+        Assert.Contains("secret2", listed.Message, StringComparison.Ordinal);
+        Assert.Equal(listed.Message, (await reader.FindAsync(listed.Position, Stop))!.Message);
+        Assert.Equal(2, Assert.Single((await reader.GroupAsync(All, 10, Stop)).Groups).Count);
+
+        var withoutKey = (await new DeadLetterReader(store.Pool).FindAsync(listed.Position, Stop))!;
+        Assert.Contains("user_interaction", withoutKey.Message, StringComparison.Ordinal);
+        Assert.Equal(
+            0,
+            await store.Database.ValueAsync<long>(
+                "SELECT count(*) FROM pipeline.dead_letters d WHERE d::text ~ 'secret'"
+            )
+        );
+    }
 
     [Fact]
     public async Task A_record_is_encrypted_in_the_table_and_read_with_its_key()
