@@ -20,6 +20,9 @@ public static class Topics
     /// <summary>The header with an analysis result's tenant. It is omitted for the default tenant.</summary>
     public const string TenantHeaderName = "tenant";
 
+    /// <summary>The header on the error of an unparsable request: the request's SHA-256 hash, in hex.</summary>
+    public const string InvalidRequestHeaderName = "invalid-request";
+
     /// <summary>The tenant that is used if none is specified.</summary>
     public const string DefaultTenant = "default";
 

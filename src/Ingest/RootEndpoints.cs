@@ -1,6 +1,6 @@
 namespace Pipeline.Ingest;
 
-/// <summary>Serves the list of links at <c>/</c>, and the JSON Schema of an event.</summary>
+/// <summary>Serves the list of links at <c>/</c>, and the JSON Schemas of events and analysis jobs.</summary>
 static class RootEndpoints
 {
     public static void MapRoot(this WebApplication app)
@@ -28,5 +28,12 @@ static class RootEndpoints
             )
             .AllowAnonymous()
             .ExcludeFromDescription();
+        foreach (var name in (string[])["analysis-request.json", "analysis-result.json"])
+            app.MapGet($"/schemas/{name}", () => TypedResults.Stream(OpenSchema(name), "application/schema+json"))
+                .AllowAnonymous()
+                .ExcludeFromDescription();
     }
+
+    static Stream OpenSchema(string name) =>
+        typeof(RootEndpoints).Assembly.GetManifestResourceStream($"Pipeline.Ingest.Docs.Schemas.{name}")!;
 }

@@ -80,7 +80,7 @@ sealed class JobExecutionStore(NpgsqlDataSource database, string owner, TimeSpan
                     log_topic, log_partition, log_offset, i)
         ), found AS (
             SELECT g.i, g.runs, t.tenant, t.request_id, t.state, t.digest = g.digest AS same,
-                g.log_topic, g.log_partition, g.log_offset,
+                g.log_topic, g.log_partition, g.log_offset, {UnparsedJobs.IsUnparsed} AS unparsed,
                 t.state = 4 AND t.owner IS DISTINCT FROM @owner AS interrupted,
                 t.state = 4 AND t.owner = @owner AND g.has_result AS has_result,
                 coalesce(t.error_code = '{JobResultStore.NotReadCode}', false) AS unread,
@@ -108,7 +108,7 @@ sealed class JobExecutionStore(NpgsqlDataSource database, string owner, TimeSpan
         )
         SELECT i, CASE WHEN NOT same THEN 3 WHEN unread THEN 5 WHEN state >= 7 THEN 2 WHEN failed THEN 7
             WHEN has_result THEN 2 WHEN interrupted AND isolated THEN 6 WHEN interrupted THEN 4 ELSE 1 END
-        FROM found
+        FROM found WHERE same OR NOT unparsed
         UNION ALL SELECT i, 1 FROM given JOIN inserted USING (tenant, request_id)
         """;
 
@@ -164,7 +164,8 @@ sealed class JobExecutionStore(NpgsqlDataSource database, string owner, TimeSpan
     {
         var admissions = new Admission[jobs.Count];
         int[] pending = [.. Enumerable.Range(0, jobs.Count)];
-        // AdmitSql returns nothing for a job that another process inserts concurrently, so retry those jobs.
+        // AdmitSql returns nothing for a job that another process inserts concurrently, or that must first replace an
+        // unparsed request, so retry those jobs.
         for (var attempt = 0; pending.Length > 0; attempt++)
         {
             if (attempt == MaxAdmitAttempts)
@@ -196,6 +197,8 @@ sealed class JobExecutionStore(NpgsqlDataSource database, string owner, TimeSpan
             foreach (var (ordinal, admission) in rows)
                 admissions[pending[ordinal - 1]] = (Admission)admission;
             pending = [.. pending.Where(i => admissions[i] == default)];
+            foreach (var i in pending)
+                await UnparsedJobs.TryReplaceAsync(session, jobs[i].Job, cancellationToken);
         }
         return admissions;
     }

@@ -18,9 +18,10 @@ sealed class JobResultStore(NpgsqlDataSource database)
     static readonly string WriteSql = $"""
         UPDATE control.tasks t SET {JobColumns.Finish("g.state")}, lease_until = NULL, result = g.result,
             error_code = g.code, error_message = g.message, error_path = g.path, metadata = g.metadata
-        FROM unnest(@tenants, @requestIds, @states, @results::json[], @codes, @messages, @paths, @metadata::json[])
-            AS g(tenant, request_id, state, result, code, message, path, metadata)
+        FROM unnest(@tenants, @requestIds, @states, @results::json[], @codes, @messages, @paths, @metadata::json[],
+            @digests) AS g(tenant, request_id, state, result, code, message, path, metadata, digest)
         WHERE t.tenant = g.tenant AND t.request_id = g.request_id AND t.state < 7
+            AND (g.digest IS NULL OR g.digest = encode(t.digest, 'hex'))
         """;
 
     static readonly string AbandonUnreadSql = AbandonSql(
@@ -57,8 +58,8 @@ sealed class JobResultStore(NpgsqlDataSource database)
     /// <returns>The number of jobs that this call finished.</returns>
     public async Task<int> WriteAsync(IReadOnlyCollection<JobResult> results, CancellationToken cancellationToken)
     {
-        // Keep only each job's first result, because the SQL join would pick an arbitrary one.
-        var distinct = results.DistinctBy(r => r.Key).InLockOrder(r => r.Key);
+        // Keep only each request's first result, because the SQL join would pick an arbitrary one.
+        var distinct = results.DistinctBy(r => (r.Key, r.InvalidRequestDigest)).InLockOrder(r => r.Key);
         if (distinct.Count == 0)
             return 0;
         await using var session = await database.OpenConnectionAsync(cancellationToken);
@@ -119,6 +120,7 @@ sealed class JobResultStore(NpgsqlDataSource database)
                     messages = results.Column(r => r.Error?.Message),
                     paths = results.Column(r => r.Error?.Path),
                     metadata = results.Column(r => r.Metadata),
+                    digests = results.Column(r => r.InvalidRequestDigest),
                 }
             )
             .RunAsync(cancellationToken);

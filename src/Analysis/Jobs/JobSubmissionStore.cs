@@ -39,8 +39,8 @@ sealed class JobSubmissionStore(NpgsqlDataSource database)
             WHERE {{IsSameJob}} AND (state = 1 OR {{IsAbandonedUnread}}) RETURNING submitted_at
         )
         SELECT state, digest = $3 AS is_same, (SELECT submitted_at FROM again) AS resubmitted_at,
-            coalesce({{IsAbandonedUnread}}, false) AS is_unread
-        FROM control.tasks WHERE tenant = $1 AND request_id = $2
+            coalesce({{IsAbandonedUnread}}, false) AS is_unread, {{UnparsedJobs.IsUnparsed}} AS is_unparsed
+        FROM control.tasks t WHERE tenant = $1 AND request_id = $2
         """;
 
     const string SetPositionSql = $"""
@@ -71,12 +71,17 @@ sealed class JobSubmissionStore(NpgsqlDataSource database)
             {
                 case { ResubmittedAt: { } resubmittedAt }:
                     return (Submission.Known, TaskState.Submitted, resubmittedAt);
+                case { IsSame: false, IsUnparsed: true }:
+                    await using (var session = await database.OpenConnectionAsync(cancellationToken))
+                        if (await UnparsedJobs.TryReplaceAsync(session, job, cancellationToken) is { } replacedAt)
+                            return (Submission.New, TaskState.Submitted, replacedAt);
+                    break;
                 case { IsSame: false } other:
                     return (Submission.Conflict, other.State, default);
                 case { State: not TaskState.Submitted, IsUnread: false } existing:
                     return (Submission.Known, existing.State, default);
             }
-            // The row was deleted or picked up by a processor in the meantime, so retry.
+            // The row was deleted, replaced or picked up by a processor in the meantime, so retry.
         }
     }
 
@@ -107,5 +112,5 @@ sealed class JobSubmissionStore(NpgsqlDataSource database)
     NpgsqlCommand Command(string sql, NewJob job, params object[] values) =>
         database.Command(sql, (object?[])[job.Key.Tenant, job.Key.RequestId, job.Digest, .. values]);
 
-    sealed record ExistingJob(TaskState State, bool IsSame, DateTime? ResubmittedAt, bool IsUnread);
+    sealed record ExistingJob(TaskState State, bool IsSame, DateTime? ResubmittedAt, bool IsUnread, bool IsUnparsed);
 }

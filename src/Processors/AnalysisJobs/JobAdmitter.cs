@@ -1,4 +1,5 @@
 using Pipeline.Analysis.Jobs;
+using Pipeline.Processors.AnalysisJobs.Invalid;
 using Pipeline.Processors.DeadLetters;
 using Pipeline.Processors.Retries;
 using Pipeline.Sinks.DeadLetters;
@@ -6,12 +7,26 @@ using Pipeline.Sinks.DeadLetters;
 namespace Pipeline.Processors.AnalysisJobs;
 
 /// <summary>
-/// Inserts a row for each job. If PostgreSQL rejects the row, the job gets a dead letter and an error instead.
+/// Inserts a row for each job. If its request can't be parsed or PostgreSQL rejects the row, the job gets a dead
+/// letter and an error at once.
 /// </summary>
-sealed class JobAdmitter(JobClaims claims, DeadLetterStore deadLetters, ResultProducer results, TimeProvider clock)
+sealed class JobAdmitter(
+    JobClaims claims,
+    InvalidRequestReporter invalidRequests,
+    DeadLetterStore deadLetters,
+    ResultProducer results,
+    TimeProvider clock
+)
 {
     /// <returns>Each job's admission, or null for a job that was rejected.</returns>
     public async Task<Admission?[]> AdmitAsync(List<JobRecord> jobs, CancellationToken cancellationToken)
+    {
+        var admissions = await InsertAsync(jobs, cancellationToken);
+        await invalidRequests.ReportAsync(jobs, admissions, cancellationToken);
+        return admissions;
+    }
+
+    async Task<Admission?[]> InsertAsync(List<JobRecord> jobs, CancellationToken cancellationToken)
     {
         try
         {
@@ -26,13 +41,13 @@ sealed class JobAdmitter(JobClaims claims, DeadLetterStore deadLetters, ResultPr
             if (jobs is not [var only])
                 return
                 [
-                    .. await AdmitAsync(jobs[..(jobs.Count / 2)], cancellationToken),
-                    .. await AdmitAsync(jobs[(jobs.Count / 2)..], cancellationToken),
+                    .. await InsertAsync(jobs[..(jobs.Count / 2)], cancellationToken),
+                    .. await InsertAsync(jobs[(jobs.Count / 2)..], cancellationToken),
                 ];
             // PostgreSQL may have rejected only the algorithm's name, so retry with that name escaped.
             var algorithm = StorableText.EscapeName(only.Job.Algorithm);
             if (algorithm != only.Job.Algorithm)
-                return await AdmitAsync(
+                return await InsertAsync(
                     [only with { Job = only.Job with { Algorithm = algorithm } }],
                     cancellationToken
                 );

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text.Unicode;
 using Pipeline.Contracts.Analysis;
+using Pipeline.Processors.AnalysisJobs.Invalid;
 using Pipeline.Processors.Retries;
 using Pipeline.Sinks.AnalysisJobs;
 using Pipeline.Sinks.Envelopes;
@@ -14,6 +15,9 @@ sealed record JobRecord(FailedRecord Record, NewJob Job, AnalysisRequest? Reques
 {
     /// <summary>Whether the job takes too long to run on its partition's worker.</summary>
     public bool IsLong { get; init; }
+
+    /// <summary>Whether the record's value is not a valid request.</summary>
+    public bool IsUnparsed => Job.Algorithm.Length == 0;
 
     /// <summary>The placeholder cause of a message that hasn't failed yet.</summary>
     public static readonly FailureCause PendingCause = new(
@@ -31,9 +35,7 @@ sealed record JobRecord(FailedRecord Record, NewJob Job, AnalysisRequest? Reques
     {
         var value = record.Value ?? [];
         var fault = ReadValue(record, ref value, out var request);
-        var id = request?.RequestId
-            ?? GetIdFromKey(record.Key)
-            ?? EventIdentity.FromLog(record.Source.TopicId, record.Source.Partition, record.Offset).ToString();
+        var id = request is null ? GetInvalidRequestId(record) : request.RequestId ?? GetDefaultId(record);
         var job = new NewJob(
             new JobKey(record.Tenant, id),
             SHA256.HashData(value),
@@ -76,15 +78,28 @@ sealed record JobRecord(FailedRecord Record, NewJob Job, AnalysisRequest? Reques
         }
     }
 
-    static string? GetIdFromKey(byte[]? key)
-    {
-        if (key is not { Length: > 0 } || !Utf8.IsValid(key))
-            return null;
-        var text = Encoding.UTF8.GetString(key);
-        return text.EnumerateRunes().Count() <= AnalysisLimits.RequestIdCharactersMax && !text.Any(char.IsControl)
+    /// <summary>Returns the id of a request that has no <c>request_id</c>.</summary>
+    public static string GetDefaultId(FailedRecord record) => GetIdFromKey(record.Key) ?? GetIdFromPosition(record);
+
+    /// <summary>Skips the ids of schedules, so that the error can't be mistaken for a run's result.</summary>
+    static string GetInvalidRequestId(FailedRecord record) =>
+        new[] { ValidIdOrNull(RequestIdScanner.Find(record.Value ?? [])), GetIdFromKey(record.Key) }.FirstOrDefault(
+            id => id?.StartsWith(Topics.ScheduledRequests, StringComparison.Ordinal) == false
+        )
+        ?? GetIdFromPosition(record);
+
+    static string GetIdFromPosition(FailedRecord record) =>
+        EventIdentity.FromLog(record.Source.TopicId, record.Source.Partition, record.Offset).ToString();
+
+    static string? GetIdFromKey(byte[]? key) =>
+        key is not null && Utf8.IsValid(key) ? ValidIdOrNull(Encoding.UTF8.GetString(key)) : null;
+
+    static string? ValidIdOrNull(string? text) =>
+        text is { Length: > 0 }
+        && text.EnumerateRunes().Count() <= AnalysisLimits.RequestIdCharactersMax
+        && !text.Any(char.IsControl)
             ? text
             : null;
-    }
 
     /// <summary>Gets the tenant from a trusted header, or else from the topic's settings.</summary>
     /// <returns>False if a trusted header is unreadable, so that the tenant is unknown.</returns>

@@ -7,6 +7,7 @@ using Pipeline.Analysis.Schedules;
 using Pipeline.Contracts.Analysis;
 using Pipeline.Processors.AnalysisJobs.Adapters;
 using Pipeline.Processors.AnalysisJobs.Fallback;
+using Pipeline.Processors.AnalysisJobs.Invalid;
 using Pipeline.Processors.Consuming;
 using Pipeline.Processors.DeadLetters;
 using Pipeline.Processors.Retries;
@@ -32,6 +33,7 @@ static class JobServices
             IsolationWindow = withRabbitMq ? TimeSpan.FromMinutes(10) : TimeSpan.FromDays(3650),
         });
         services.AddSingleton<JobClaims>().AddSingleton<JobAdmitter>().AddSingleton<JobAbandoner>();
+        services.AddSingleton<InvalidRequestReporter>();
         services.AddSingleton<RunningJobs>().AddHostedService(p => p.GetRequiredService<RunningJobs>());
         services.AddSingleton<JobExecutor>().AddSingleton<JobBatchHandler>();
         if (withRabbitMq)

@@ -7,7 +7,11 @@ using Pipeline.Sinks.AnalysisJobs;
 namespace Pipeline.Processors.AnalysisJobs;
 
 /// <param name="Trace">The request's <c>traceparent</c>.</param>
-readonly record struct TracedResult(JobKey Key, byte[] Result, byte[]? Trace);
+readonly record struct TracedResult(JobKey Key, byte[] Result, byte[]? Trace)
+{
+    /// <inheritdoc cref="JobResult.InvalidRequestDigest"/>
+    public string? InvalidRequestDigest { get; init; }
+}
 
 /// <summary>Produces job results. A result that exceeds the topic's size limit is replaced by an error.</summary>
 sealed class ResultProducer(
@@ -62,6 +66,8 @@ sealed class ResultProducer(
             message.Headers = [new Header(Topics.TenantHeaderName, Encoding.UTF8.GetBytes(key.Tenant))];
         if (result.Trace is { } trace && Traces.IsSampled(trace))
             (message.Headers ??= []).Add(Topics.TraceHeaderName, trace);
+        if (result.InvalidRequestDigest is { } digest)
+            (message.Headers ??= []).Add(Topics.InvalidRequestHeaderName, Encoding.ASCII.GetBytes(digest));
         return message;
     }
 }

@@ -153,13 +153,7 @@ sealed class ResultsPartition(
         var results = new List<ResultRecord>(records.Count);
         foreach (var record in records)
         {
-            var tenant = ReplaceNul(
-                record.Message.Headers is { Count: > 0 } headers
-                && headers.TryGetLastBytes(Topics.TenantHeaderName, out var bytes)
-                && bytes is not null
-                    ? Encoding.UTF8.GetString(bytes)
-                    : Topics.DefaultTenant
-            );
+            var tenant = GetHeader(record, Topics.TenantHeaderName) ?? Topics.DefaultTenant;
             if (AnalysisResultReader.Read(record.Message.Value ?? [], out var result) is { } problem)
                 deadLetters.Add(CreateDeadLetter(record, tenant, FaultReason.MalformedJson, problem));
             else
@@ -177,13 +171,23 @@ sealed class ResultsPartition(
                                     ReplaceNul(result.ErrorPath!)
                                 ),
                             result.Metadata
-                        ),
+                        )
+                        {
+                            InvalidRequestDigest = GetHeader(record, Topics.InvalidRequestHeaderName),
+                        },
                         record
                     )
                 );
         }
         return results;
     }
+
+    static string? GetHeader(ConsumeResult<byte[], byte[]> record, string name) =>
+        record.Message.Headers is { Count: > 0 } headers
+        && headers.TryGetLastBytes(name, out var bytes)
+        && bytes is not null
+            ? ReplaceNul(Encoding.UTF8.GetString(bytes))
+            : null;
 
     /// <summary>The output of a crashed worker may contain NUL, which PostgreSQL can't store in text.</summary>
     static string ReplaceNul(string text) => text.Replace('\0', '\uFFFD');

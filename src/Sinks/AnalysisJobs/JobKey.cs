@@ -9,6 +9,7 @@ readonly record struct JobKey(string Tenant, string RequestId);
 sealed record JobPosition(string Topic, int Partition, long Offset);
 
 /// <param name="Digest">The SHA-256 hash of the request's bytes.</param>
+/// <param name="Algorithm">Empty if the request can't be parsed.</param>
 sealed record NewJob(JobKey Key, byte[] Digest, string Algorithm, AnalysisPriority Priority)
 {
     /// <summary>
@@ -30,6 +31,13 @@ sealed record NewJob(JobKey Key, byte[] Digest, string Algorithm, AnalysisPriori
 /// <param name="State">Completed or abandoned.</param>
 /// <param name="Result">A JSON object, or null if there is an error.</param>
 /// <param name="Metadata">A JSON object that says how the result was computed.</param>
-sealed record JobResult(JobKey Key, TaskState State, string? Result, JobError? Error, string? Metadata);
+sealed record JobResult(JobKey Key, TaskState State, string? Result, JobError? Error, string? Metadata)
+{
+    /// <summary>
+    /// The digest of the unparsed request that this error belongs to, in lowercase hex. The error isn't stored if
+    /// another request has replaced that one. Null for all other results.
+    /// </summary>
+    public string? InvalidRequestDigest { get; init; }
+}
 
 sealed record JobError(string Code, string Message, string Path);

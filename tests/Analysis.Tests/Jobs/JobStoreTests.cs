@@ -57,6 +57,27 @@ public sealed class JobStoreTests
     }
 
     [Fact]
+    public async Task A_late_error_of_an_unparsed_request_does_not_finish_the_job_that_replaced_it()
+    {
+        await using var store = await Store.MigratedAsync();
+        var (process, results) = (Process(store, "p"), new JobResultStore(store.Pool));
+        var invalid = Task("a", 0xAB) with { Algorithm = "" };
+        var error = new JobResult(Key("a"), TaskState.Abandoned, null, new("invalid_request", "", ""), null)
+        {
+            InvalidRequestDigest = "ab",
+        };
+        await process.AdmitAsync([(invalid, false)], Stop);
+        Assert.Equal(1, await results.WriteAsync([error], Stop));
+        Assert.Equal([Admission.Finished], await process.AdmitAsync([(invalid, false)], Stop));
+
+        Assert.Equal([Admission.Execute], await process.AdmitAsync([(Task("a"), true)], Stop));
+        Assert.Equal([Admission.Conflict], await process.AdmitAsync([(invalid, false)], Stop));
+        Assert.Equal(0, await results.WriteAsync([error], Stop));
+        Assert.Equal(1, await results.WriteAsync([error, Result("a", "5")], Stop));
+        Assert.Equal("1,2,4,7|1|p|5", await StateAsync(store, "a"));
+    }
+
+    [Fact]
     public async Task A_submission_that_the_broker_rejected_keeps_a_row_that_was_resubmitted()
     {
         await using var store = await Store.MigratedAsync();

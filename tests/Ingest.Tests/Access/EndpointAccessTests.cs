@@ -25,6 +25,8 @@ public sealed partial class EndpointAccessTests
         "/health/ready",
         "/openapi/{documentName:regex(^v1$)}.json",
         "/redoc",
+        "/schemas/analysis-request.json",
+        "/schemas/analysis-result.json",
         "/schemas/event.json",
         "/tracker.js",
     ];

@@ -1,3 +1,4 @@
+using Pipeline.Processors.AnalysisJobs.Invalid;
 using Pipeline.Processors.Retries;
 
 namespace Pipeline.Processors.AnalysisJobs.Fallback;
@@ -18,10 +19,16 @@ sealed class DeadJobReporter(ResultProducer results)
             || record.Cause.Fingerprint == JobOutcomes.TooLate.Fingerprint
         )
             return Task.CompletedTask;
+        return results.ProduceAsync([CreateError(record)], cancellationToken);
+    }
+
+    public static TracedResult CreateError(FailedRecord record)
+    {
         var request = JobRecord.Read(record);
-        return results.ProduceAsync(
-            [new(request.Job.Key, JobOutcomes.SerializeAbandoned(request.Job.Key, record.Cause), record.TraceParent)],
-            cancellationToken
-        );
+        // Only earlier releases publish an unparsed request to RabbitMQ. They ignored its request_id when they inserted
+        // the job's row, so that id may belong to another job.
+        if (request.IsUnparsed)
+            return InvalidRequestReporter.CreateError(request, JobRecord.GetDefaultId(record), record.Cause);
+        return new(request.Job.Key, JobOutcomes.SerializeAbandoned(request.Job.Key, record.Cause), record.TraceParent);
     }
 }

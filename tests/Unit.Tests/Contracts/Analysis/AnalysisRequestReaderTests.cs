@@ -8,6 +8,7 @@ public sealed class AnalysisRequestReaderTests
     static AnalysisRequest Read(string json)
     {
         Assert.Null(AnalysisRequestReader.Read(Encoding.UTF8.GetBytes(json), out var request));
+        Assert.True(JobSchemas.IsRequest(json), "The published schema rejects this request.");
         return request!;
     }
 

@@ -4,6 +4,7 @@ using Pipeline.Analysis.Jobs;
 using Pipeline.Contracts.Analysis;
 using Pipeline.Contracts.Events;
 using Pipeline.Processors.AnalysisJobs;
+using Pipeline.Processors.AnalysisJobs.Fallback;
 using Pipeline.Processors.Retries;
 using Pipeline.Sinks.Offsets;
 
@@ -41,6 +42,49 @@ public sealed class JobRecordTests
             Assert.True(Guid.TryParse(Read("""{"algorithm":"sum"}""", useless).Job.Key.RequestId, out _));
         Assert.Equal(Read(null).Job.Key, Read("x").Job.Key);
         Assert.NotEqual(Read(null).Job.Key, Read(null, offset: 8).Job.Key);
+    }
+
+    [Theory]
+    [InlineData("own", "{'priority':'urgent','parameters':{'request_id':'no'},'request_id':'own'}")]
+    [InlineData("own", "{'request\\u005fid':'\\u006fwn'}")]
+    [InlineData("own", "{'request_id':'own','request_id':'no'}")]
+    [InlineData("own", "\ufeff{'request_id':'own','input':{'values':[1,")]
+    [InlineData("own", "{'request_id':'own'")]
+    [InlineData("own", "{'input':{'values':[NaN,-Infinity,]},/* c */'x':'\\ud800','request_id':'own'}")]
+    [InlineData("own", "\u0000\u0000\u0000\u0000\u0001{'request_id':'own',")]
+    [InlineData("own", "{'payload':{'request_id':'own'},'schema':null}")]
+    [InlineData("own", "{'payload':{'x':NaN,'request_id':'own'},'schema':null}")]
+    [InlineData("own", "{'schema':{},'payload':{'request_id':'own','inp")]
+    [InlineData("own", "{'specversion':'1.0','id':'1','data':{'request_id':'own','inp")]
+    [InlineData("42", "{'request_id':42}")]
+    [InlineData("key", "{'request_id':42")]
+    [InlineData("key", "{'request_id':'ow")]
+    [InlineData("key", "{'request_id':'o'wn'}")]
+    [InlineData("key", "{'request_id':NaN}")]
+    [InlineData("key", "{'request_id':''}")]
+    [InlineData("key", "{'request_id':'a\\u0000'}")]
+    [InlineData("key", "{'request_id':'\\ud800'}")]
+    [InlineData("key", "{'request_id':'schedule/a'}")]
+    [InlineData("key", "{'data':{'request_id':'no'}}")]
+    [InlineData("key", "[{'request_id':'no'}]")]
+    [InlineData("key", "{'parameters':{oops,'request_id':'no'}}")]
+    public void An_invalid_request_keeps_its_id_if_that_is_readable_and_allowed(string id, string json)
+    {
+        var read = Read(json.Replace('\'', '"'), "key"u8.ToArray());
+        Assert.Equal((id, true), (read.Job.Key.RequestId, read.IsUnparsed));
+    }
+
+    [Fact]
+    public void An_invalid_request_does_not_take_a_schedules_id_from_its_key() =>
+        Assert.Equal(Read("{").Job.Key, Read("{", "schedule/a"u8.ToArray()).Job.Key);
+
+    [Fact]
+    public void An_invalid_request_that_an_earlier_release_queued_is_reported_under_the_id_of_its_row()
+    {
+        var read = Read("""{"request_id":"another-job"}""", "key"u8.ToArray());
+        var error = DeadJobReporter.CreateError(read.Record);
+        Assert.Equal("key", error.Key.RequestId);
+        Assert.Equal(Convert.ToHexStringLower(read.Job.Digest), error.InvalidRequestDigest);
     }
 
     [Fact]
