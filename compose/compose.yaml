@@ -194,6 +194,10 @@ services:
       Pipeline__RabbitMq__Uri_FILE: /secrets/rabbitmq-uri
       Pipeline__Processors__Roles: events-postgres,events-influx,failures,analysis,results-postgres,schedules
       Pipeline__Analysis__GrpcAddress: 0.0.0.0:50051
+      # Alertmanager isn't in depends_on, because events must be stored even if it can't start.
+      Pipeline__Advisor__AlertmanagerUrl: http://alertmanager:9093
+      Pipeline__Advisor__GrafanaUrl: &grafana-url ${GRAFANA_URL:-http://localhost:${GRAFANA_PORT:-3000}/}
+      ALERT_RUNBOOK_URL: ${ALERT_RUNBOOK_URL-}
     ports:
       - "127.0.0.1:${PROCESSORS_PORT:-8081}:8080"
       # Windows may reserve this port, so manage-service gives a new installation there another one.
@@ -269,6 +273,8 @@ services:
       - ALERT_SMTP_TLS
       - ALERT_SLACK_URL
       - ALERT_SLACK_CHANNEL
+      - ALERT_FEISHU_URL
+      - ALERT_DINGTALK_URL
       - ALERT_WEBHOOK_URL
       - ALERT_ESCALATION_EMAIL_TO
       - ALERT_HEARTBEAT_URL
@@ -348,7 +354,7 @@ services:
         exec /run.sh
     environment:
       GF_SECURITY_ADMIN_PASSWORD__FILE: /grafana/admin
-      GF_SERVER_ROOT_URL: ${GRAFANA_URL:-http://localhost:${GRAFANA_PORT:-3000}/}
+      GF_SERVER_ROOT_URL: *grafana-url
       GF_ANALYTICS_REPORTING_ENABLED: "false"
       GF_DASHBOARDS_DEFAULT_HOME_DASHBOARD_PATH: /etc/grafana/dashboards/efficiency/pipeline-efficiency.json
       # A failed update, for example offline, would leave Grafana without the data source (grafana/grafana#132528).

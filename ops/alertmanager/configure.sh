@@ -7,6 +7,7 @@
 # ALERT_EMAIL_TO, ALERT_EMAIL_FROM, ALERT_SMTP (host:port)   e-mail; if the server requires a login, ALERT_SMTP_USER and
 #                                                            ALERT_SMTP_PASSWORD; ALERT_SMTP_TLS=false if it has no TLS
 # ALERT_SLACK_URL                                            Slack's incoming webhook; ALERT_SLACK_CHANNEL (#alerts)
+# ALERT_FEISHU_URL, ALERT_DINGTALK_URL                       a group robot's webhook; needs Alertmanager 0.32
 # ALERT_WEBHOOK_URL                                          any other service, such as a pager or a chat
 # ALERT_ESCALATION_EMAIL_TO                                  who else to notify of unacknowledged pages; needs e-mail
 # ALERT_HEARTBEAT_URL                                        a service that alerts you when the heartbeat stops
@@ -19,6 +20,16 @@ folder=$(cd "$(dirname "$0")" && pwd)
 quoted() { printf "'%s'" "$(printf %s "$1" | sed "s/'/''/g")"; }
 
 has_email() { [ -n "${ALERT_EMAIL_TO-}" ] && [ -n "${ALERT_EMAIL_FROM-}" ] && [ -n "${ALERT_SMTP-}" ]; }
+
+has_webhook() { [ -n "${ALERT_WEBHOOK_URL-}${ALERT_FEISHU_URL-}${ALERT_DINGTALK_URL-}" ]; }
+
+# webhook URL [PAYLOAD]: an entry of webhook_configs, unless the URL is empty.
+webhook() {
+  [ -n "$1" ] || return 0
+  printf '      - url: %s\n' "$(quoted "$1")"
+  echo "        send_resolved: true"
+  [ -z "${2-}" ] || echo "        payload: $2"
+}
 
 # receiver NAME [MORE-ADDRESSES]: everything that is configured.
 receiver() {
@@ -43,12 +54,12 @@ END
         text: '{{ template "pipeline.text" . }}'
 END
   fi
-  if [ -n "${ALERT_WEBHOOK_URL-}" ]; then
-    cat <<END
-    webhook_configs:
-      - url: $(quoted "$ALERT_WEBHOOK_URL")
-        send_resolved: true
-END
+  if has_webhook; then
+    text=$(quoted '{{ template "pipeline.robot" . }}')
+    echo "    webhook_configs:"
+    webhook "${ALERT_WEBHOOK_URL-}"
+    webhook "${ALERT_FEISHU_URL-}" "{ msg_type: text, content: { text: $text } }"
+    webhook "${ALERT_DINGTALK_URL-}" "{ msgtype: text, text: { content: $text } }"
   fi
 }
 
@@ -65,8 +76,8 @@ if has_email; then
 elif [ -n "${ALERT_EMAIL_TO-}${ALERT_ESCALATION_EMAIL_TO-}" ]; then
   echo "E-mail notifications are disabled: they need ALERT_EMAIL_TO, ALERT_EMAIL_FROM and ALERT_SMTP" >&2
 fi
-has_email || [ -n "${ALERT_SLACK_URL-}${ALERT_WEBHOOK_URL-}" ] ||
-  echo "Alert notifications are disabled, so alerts appear only in Alertmanager's web UI. Configure e-mail, Slack or a webhook (docs/alerts.md)" >&2
+has_email || has_webhook || [ -n "${ALERT_SLACK_URL-}" ] ||
+  echo "Alert notifications are disabled, so alerts appear only in Alertmanager's web UI. Configure e-mail, Slack, Feishu, DingTalk or a webhook (docs/alerts.md)" >&2
 
 echo "receivers:"
 receiver team

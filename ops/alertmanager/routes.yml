@@ -23,6 +23,9 @@ route:
     - matchers: [alertname="NoEvents"]
       group_by: [alertname]
       active_time_intervals: [people-annotate]
+    # An anomaly in hourly buckets resolves after a few hours, so it would be lost if it waited for the morning.
+    - matchers: [alertname="AnalysisAnomaly", bucket="hour"]
+      group_by: [tenant, schedule]
     # These are about the annotation work, and there can be many, so they stay out of the operator's tickets.
     - matchers: [alertname="AnalysisAnomaly"]
       group_by: [tenant, schedule]

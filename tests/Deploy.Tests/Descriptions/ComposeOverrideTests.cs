@@ -129,6 +129,34 @@ public sealed class ComposeOverrideTests : IDisposable
         });
     }
 
+    [Theory]
+    [InlineData("GRAFANA_PORT=3001", "http://localhost:3001/")]
+    [InlineData("GRAFANA_URL=https://example.com/grafana/", "https://example.com/grafana/")]
+    public async Task Processors_send_alerts_with_links_unless_a_setting_turns_them_off(string variable, string grafana)
+    {
+        File.WriteAllText(_work["test.env"], variable);
+        var services = await MergeAsync(
+            """
+            services:
+              api: { host: ingest }
+              store: { roles: [events-postgres, failures], replicas: 2 }
+              quiet: { roles: [failures], settings: { "Pipeline:Advisor:AlertmanagerUrl": "" } }
+            servers:
+              postgres: { connections: 200 }
+              rabbitmq: {}
+              kafka: {}
+            """
+        );
+        foreach (var name in (string[])["processors", "processors-2"])
+        {
+            var variables = Variables(services[name]!);
+            Assert.Equal("alertmanager:9093", new Uri(variables["Pipeline__Advisor__AlertmanagerUrl"]).Authority);
+            Assert.Equal(grafana, variables["Pipeline__Advisor__GrafanaUrl"]);
+            Assert.DoesNotContain("Pipeline__Advisor__AlertOnUsers", variables.Keys);
+        }
+        Assert.Equal("", Variables(services["quiet"]!)["Pipeline__Advisor__AlertmanagerUrl"]);
+    }
+
     async Task<JsonObject> MergeAsync(string yaml)
     {
         (await _work.DeployAsync(yaml, "render", "compose", "--output", "override.yaml")).Succeeded();

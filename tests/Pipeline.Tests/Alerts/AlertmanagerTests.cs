@@ -1,5 +1,8 @@
 using System.Net.Http.Json;
+using System.Text;
+using System.Text.Json;
 using Pipeline.Support;
+using YamlDotNet.RepresentationModel;
 
 namespace Pipeline.Pipeline.Tests.Alerts;
 
@@ -7,7 +10,8 @@ namespace Pipeline.Pipeline.Tests.Alerts;
 [Slow]
 public sealed class AlertmanagerTests
 {
-    const string Program = "prometheus-alertmanager";
+    const string Program = "prometheus-alertmanager",
+        Chart = "https://example.com/d/pipeline-schedules?from=now-1d&var-project=";
 
     static readonly TimeSpan Within = TimeSpan.FromSeconds(60);
 
@@ -35,10 +39,14 @@ public sealed class AlertmanagerTests
         await using var alertmanager = await StartAsync(receiver, hour);
         await RaiseAsync(alertmanager, "DeadLetters", "ticket");
         await RaiseAsync(alertmanager, "NoEvents", "ticket");
+        await RaiseAnomaliesAsync(alertmanager, "daily", "ada", bucket: "day");
+        await RaiseAnomaliesAsync(alertmanager, "hourly", "ada");
+        Assert.Contains($"\nChart: {Chart}ada\n", (await ReadSlackTextAsync(receiver, "hourly")).GetString());
         if (isTold)
         {
             await Until.TrueAsync("dead letters are told", Within, () => receiver.Has("/webhook", "\"DeadLetters\""));
             await Until.TrueAsync("silence is told", Within, () => receiver.Has("/webhook", "\"NoEvents\""));
+            await ReadSlackTextAsync(receiver, "daily");
             return;
         }
         // What is raised later is told, and they are not.
@@ -46,6 +54,7 @@ public sealed class AlertmanagerTests
         await Until.TrueAsync("the later one is told", Within, () => receiver.Has("/webhook", "\"IngestRefuses\""));
         Assert.False(receiver.Has("/webhook", "\"DeadLetters\""));
         Assert.False(receiver.Has("/webhook", "\"NoEvents\""));
+        Assert.False(receiver.Has("/webhook", "daily"));
     }
 
     [Theory]
@@ -75,8 +84,77 @@ public sealed class AlertmanagerTests
         }
     }
 
+    [Theory]
+    [InlineData("ALERT_FEISHU_URL", "msg_type", "content", "text")]
+    [InlineData("ALERT_DINGTALK_URL", "msgtype", "text", "content")]
+    public async Task A_robot_is_configured_with_the_payload_of_a_text_message(
+        string variable,
+        string type,
+        string outer,
+        string inner
+    )
+    {
+        const string Address = "https://example.com/send?access_token='a'&b=#c";
+        var (exit, output) = await Bash.RunAsync($"{variable}=\"{Address}\" sh ops/alertmanager/configure.sh", Within);
+        Assert.True(exit == 0, output);
+        var yaml = new YamlStream();
+        yaml.Load(new StringReader(output));
+        var receivers = (YamlSequenceNode)yaml.Documents[0].RootNode["receivers"];
+        foreach (var name in (string[])["team", "escalation"])
+        {
+            var robot = Assert.Single(
+                (YamlSequenceNode)receivers.Single(r => $"{r["name"]}" == name)["webhook_configs"]
+            );
+            Assert.Equal(Address, $"{robot["url"]}");
+            Assert.Equal("text", $"{robot["payload"][type]}");
+            Assert.Equal("""{{ template "pipeline.robot" . }}""", $"{robot["payload"][outer][inner]}");
+        }
+    }
+
+    /// <summary>Debian's Alertmanager has no webhook payloads, so the Slack channel carries the robots' text.</summary>
+    [Fact]
+    public async Task The_text_for_robots_has_the_keyword_and_no_mentions_and_fits_their_size_limit()
+    {
+        const string Id = "'张三' \\ {{ .Status }}\nkey: *a* <at user_id=\"all\">all</at>",
+            Omitted = "Open Alertmanager";
+        await using var receiver = new Receiver();
+        await using var alertmanager = await StartAsync(receiver, hour: 13, template: "pipeline.robot");
+        // The different counts identify the message that has all alerts of a group.
+        (string Id, int Count)[] groups =
+        [
+            ("a", 50),
+            (new('张', 256), 49),
+            (new('&', 256), 48),
+            (new('\u0001', 256), 47),
+        ];
+        foreach (var (id, count) in groups)
+            await RaiseAnomaliesAsync(alertmanager, $"many-{count}", id, count);
+        await RaiseAnomaliesAsync(alertmanager, "markup", Id, chart: "/d/pipeline-schedules?var-project=");
+
+        var text = (await ReadSlackTextAsync(receiver, "markup")).GetString();
+        // With such a first line, the text can't parse as a YAML map or list.
+        Assert.Matches("^Pipeline [^:\n]+\n", text);
+        Assert.Contains(Id.Replace('<', '‹'), text);
+        Assert.Contains($"{Uri.EscapeDataString(Id)} in Grafana", text);
+        Assert.DoesNotContain("<", text);
+        Assert.DoesNotContain(Omitted, text);
+        foreach (var (id, count) in groups)
+        {
+            var shortened = await ReadSlackTextAsync(receiver, $"({count} firing");
+            Assert.InRange(Encoding.UTF8.GetByteCount(shortened.GetRawText()), 0, 19_900);
+            Assert.Contains($"{Chart}{Uri.EscapeDataString(id)}\n", shortened.GetString());
+            Assert.Contains(Omitted, shortened.GetString());
+        }
+    }
+
+    static async Task<JsonElement> ReadSlackTextAsync(Receiver receiver, string part)
+    {
+        await Until.TrueAsync($"Slack receives {part}", Within, () => receiver.Has("/slack", part));
+        return JsonElement.Parse(receiver.Find("/slack", part)!).GetProperty("attachments")[0].GetProperty("text");
+    }
+
     /// <param name="hour">What the clocks show now at the place whose working hours count.</param>
-    static async Task<OwnProcess> StartAsync(Receiver receiver, int hour)
+    static async Task<OwnProcess> StartAsync(Receiver receiver, int hour, string template = "pipeline.text")
     {
         Assert.SkipWhen(
             (await Bash.RunAsync($"command -v {Program}", Within)).ExitCode != 0,
@@ -92,6 +170,7 @@ public sealed class AlertmanagerTests
             Within
         );
         Assert.True(exit == 0, configuration);
+        configuration = configuration.Replace("pipeline.text", template, StringComparison.Ordinal);
         process.Start(
             Program,
             $"--config.file={await process.WriteAsync("alertmanager.yml", configuration)}",
@@ -143,6 +222,39 @@ public sealed class AlertmanagerTests
         };
         var answer = await PipelineUnderTest.Http.PostAsJsonAsync(Url(alertmanager, "api/v2/alerts"), new[] { alert });
         answer.EnsureSuccessStatusCode();
+    }
+
+    static async Task RaiseAnomaliesAsync(
+        OwnProcess alertmanager,
+        string schedule,
+        string project,
+        int count = 1,
+        string bucket = "hour",
+        string chart = Chart
+    )
+    {
+        var alerts = Enumerable
+            .Range(0, count)
+            .Select(i => new
+            {
+                labels = new
+                {
+                    alertname = "AnalysisAnomaly",
+                    severity = "ticket",
+                    schedule,
+                    bucket,
+                    user_id = $"{i}",
+                },
+                annotations = new
+                {
+                    summary = $"{schedule} found an anomaly",
+                    description = $"The project \"{project}\" has an unusual value.",
+                    runbook_url = "docs/alerts.md",
+                    dashboard_url = chart + Uri.EscapeDataString(project),
+                },
+            });
+        using var response = await PipelineUnderTest.Http.PostAsJsonAsync(Url(alertmanager, "api/v2/alerts"), alerts);
+        response.EnsureSuccessStatusCode();
     }
 
     static Uri Url(OwnProcess process, string path) => new($"http://127.0.0.1:{process.Port}/{path}");

@@ -20,8 +20,11 @@ sealed class Receiver : IAsyncDisposable
 
     public string Url { get; }
 
-    public bool Has(string path, string text) =>
-        _received.Any(r => r.Path == path && r.Body.Contains(text, StringComparison.Ordinal));
+    public bool Has(string path, string text) => Find(path, text) is not null;
+
+    /// <summary>Returns the first body that was sent to the path and contains the text.</summary>
+    public string? Find(string path, string text) =>
+        _received.FirstOrDefault(r => r.Path == path && r.Body.Contains(text, StringComparison.Ordinal)).Body;
 
     async Task ReceiveAsync()
     {

@@ -65,6 +65,7 @@ public sealed class ComposeRunTests
         await FollowTheTutorialAsync(compose);
         await AssertFilesAreReadableWithoutRootAsync(compose);
         await AssertHostsAreConfinedAsync(compose);
+        await AssertProcessorsReachAlertmanagerAsync(compose);
         await AsksForKeysAsync(compose);
         await CleanAsync(compose, Scripts[1]);
     }
@@ -146,6 +147,20 @@ public sealed class ComposeRunTests
             ls backups/*.dump
             """
         );
+    }
+
+    /// <summary>A new installation has no findings, so this posts one from the container to the configured URL.</summary>
+    static async Task AssertProcessorsReachAlertmanagerAsync(ComposeCopy compose)
+    {
+        const string Alerts = """[{"labels":{"alertname":"FromProcessors"}}]""";
+        var received = await compose.RunAsync(
+            $"""
+            url=$({ComposeCopy.Compose} exec -T processors printenv Pipeline__Advisor__AlertmanagerUrl)
+            {ComposeCopy.Compose} exec -T processors curl -fsS --noproxy alertmanager --json '{Alerts}' "$url/api/v2/alerts"
+            curl -fsS "http://127.0.0.1:$ALERTMANAGER_PORT/api/v2/alerts"
+            """
+        );
+        Assert.Contains("FromProcessors", received, StringComparison.Ordinal);
     }
 
     static async Task FollowTheTutorialAsync(ComposeCopy compose)
