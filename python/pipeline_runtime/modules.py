@@ -11,6 +11,10 @@ from types import ModuleType
 
 from pipeline_algorithms import Algorithm, algorithms_of
 
+# If the user has a folder of algorithms, the host names the built-in files with this prefix.
+_BUILT_IN_PREFIX = "built-in/"
+_BUILT_IN_FOLDER = os.path.join(os.path.dirname(os.path.dirname(os.path.abspath(__file__))), "algorithms")
+
 
 class Changed(Exception):
     """The file is no longer the one that the host knows."""
@@ -34,9 +38,10 @@ class Modules:
         known = self._loaded.get(file)
         if known is not None and known.digest == digest:
             return known
-        if os.path.basename(file) != file or not file.endswith(".py"):
+        name = file.removeprefix(_BUILT_IN_PREFIX)
+        if os.path.basename(name) != name or not name.endswith(".py"):
             raise ValueError(f"{file!r} is not an algorithm file: expected the name of a .py file")
-        path = os.path.join(self._folder, file)
+        path = os.path.join(self._folder if name == file else _BUILT_IN_FOLDER, name)
         with open(path, "rb") as stream:
             source = stream.read()
         found = hashlib.sha256(source).hexdigest()

@@ -135,7 +135,7 @@ def test_a_syntax_error_names_file_and_line(tmp_path: pathlib.Path) -> None:
     assert "broken.py, line 2" in fault(raised.value)
 
 
-@pytest.mark.parametrize("file", ["../worker.py", "/etc/passwd", "x.txt"])
+@pytest.mark.parametrize("file", ["../worker.py", "built-in/../worker.py", "/etc/passwd", "x.txt"])
 def test_no_other_file_is_loaded(tmp_path: pathlib.Path, file: str) -> None:
     with pytest.raises(ValueError):
         Modules(str(tmp_path)).load(file)

@@ -20,23 +20,28 @@ sealed record ChosenAlgorithm(NativeAlgorithm? Native, AlgorithmDescription? Pyt
 /// <summary>The available algorithms: the native ones and those in the loaded Python files.</summary>
 sealed class AlgorithmRegistry(PythonEngine python)
 {
-    /// <summary>All algorithms, sorted by name. A native algorithm hides a Python one with the same name.</summary>
+    /// <summary>
+    /// Native algorithms that were added after users could have taken their names. A Python algorithm with such a name
+    /// replaces the native one, so that an upgrade doesn't change which code runs. Add every new native algorithm.
+    /// </summary>
+    static readonly string[] OverridableNativeNames = ["threshold"];
+
+    /// <summary>All algorithms, sorted by name. Of two with the same name, the one that runs by default.</summary>
     public IReadOnlyList<AlgorithmDescription> All =>
         [
             .. NativeAlgorithms
-                .ByName.Values.Select(a => a.Description)
-                .Concat(
-                    python
-                        .Catalogue.Entries.Values.Where(e => !NativeAlgorithms.ByName.ContainsKey(e.Algorithm.Name))
-                        .Select(e => e.Algorithm)
-                )
+                .ByName.Values.Where(a => !IsOverridden(a.Name))
+                .Select(a => a.Description)
+                .UnionBy(python.Catalogue.Entries.Values.Select(e => e.Algorithm), a => a.Name)
                 .OrderBy(a => a.Name, StringComparer.Ordinal),
         ];
 
     /// <exception cref="AnalysisException">The algorithm is unknown, unavailable or not allowed.</exception>
     public ChosenAlgorithm Choose(AnalysisRequest request)
     {
-        var native = NativeAlgorithms.ByName.GetValueOrDefault(request.Algorithm);
+        var native = IsOverridden(request.Algorithm)
+            ? null
+            : NativeAlgorithms.ByName.GetValueOrDefault(request.Algorithm);
         var entry = python.Catalogue.Entries.GetValueOrDefault(request.Algorithm);
         var pythonAlgorithm = entry?.Algorithm;
         if (native is null && pythonAlgorithm is null)
@@ -61,10 +66,15 @@ sealed class AlgorithmRegistry(PythonEngine python)
             )
             ? new ChosenAlgorithm(null, pythonAlgorithm)
             {
-                CodeFingerprint = $"python {entry!.Digest} {python.Pool.Generation}",
+                CodeFingerprint = $"python {entry!.File} {entry.Digest} {python.Pool.Generation}",
             }
             : new ChosenAlgorithm(native, null);
     }
+
+    bool IsOverridden(string name) =>
+        OverridableNativeNames.Contains(name)
+        && python.State.Status != PythonStatus.Off
+        && python.Catalogue.Claims(name);
 
     static bool UsesPythonOnlyParameter(
         JsonElement? parameters,
@@ -86,29 +96,40 @@ sealed class AlgorithmRegistry(PythonEngine python)
     /// </summary>
     AnalysisException UnknownAlgorithmError(string name)
     {
-        var similarNames = NearNames.Like(
-            name,
-            NativeAlgorithms.ByName.Keys.Concat(python.Catalogue.Entries.Keys).Distinct()
-        );
-        var (code, hint) =
-            python.State.Status == PythonStatus.Ready && python.Catalogue.HasPendingRetries
-                ? (AnalysisFaultCode.Unavailable, " Some Python algorithms are still being loaded.")
-            : python.State.Status is PythonStatus.Ready or PythonStatus.Off
-                ? (
-                    AnalysisFaultCode.UnknownAlgorithm,
-                    python.State.Status == PythonStatus.Ready
-                        ? DescribeFilesWithErrors()
-                        : $" Python algorithms are not available on this server: {python.State.Reason}."
-                )
-            : (AnalysisFaultCode.Unavailable, $" Python algorithms are not available now: {python.State.Reason}.");
+        var (state, shown) = (python.State, NearNames.Shown(name));
+        var (code, message) = state.Status switch
+        {
+            PythonStatus.Off => (
+                AnalysisFaultCode.UnknownAlgorithm,
+                $"{DescribeUnknown(name)} Python algorithms are not available on this server: {state.Reason}."
+            ),
+            PythonStatus.Ready when !python.Catalogue.HasPendingRetries => (
+                AnalysisFaultCode.UnknownAlgorithm,
+                DescribeUnknown(name) + DescribeFilesWithErrors()
+            ),
+            PythonStatus.Starting or PythonStatus.Ready => (
+                AnalysisFaultCode.Unavailable,
+                $"Python algorithms are still being loaded, and {shown} may be one of them. Retry in a few seconds."
+            ),
+            // Without Python, this is also the only response that a misspelled native name ever gets.
+            PythonStatus.Unavailable when !python.Catalogue.Claims(name) => (
+                AnalysisFaultCode.Unavailable,
+                $"{DescribeUnknown(name)} Python algorithms are not available now: {state.Reason}."
+            ),
+            _ => (
+                AnalysisFaultCode.Unavailable,
+                $"{shown} may be a Python algorithm. Python algorithms are not available now: {state.Reason}."
+            ),
+        };
         return new AnalysisException(
-            new AnalysisFault(
-                code,
-                python.Catalogue.GetLoadError(name)
-                    ?? $"There is no algorithm {NearNames.Shown(name)}.{(similarNames.Count > 0 ? $" Did you mean {string.Join(", ", similarNames)}?" : "")}{hint}",
-                "/algorithm"
-            )
+            new AnalysisFault(code, python.Catalogue.GetLoadError(name) ?? message, "/algorithm")
         );
+    }
+
+    string DescribeUnknown(string name)
+    {
+        var similarNames = NearNames.Like(name, All.Select(a => a.Name));
+        return $"There is no algorithm {NearNames.Shown(name)}.{(similarNames.Count > 0 ? $" Did you mean {string.Join(", ", similarNames)}?" : "")}";
     }
 
     /// <summary>Lists all files with errors, because a file needn't be named after its algorithm.</summary>

@@ -45,11 +45,15 @@ public sealed class PythonDoctorTests : IDisposable
     {
         await InterpreterAsync();
         File.Copy(Path.Combine(Repository.Root, "python/algorithms/pca.py"), Path.Combine(_folder, "pca.py"));
+        File.WriteAllText(Path.Combine(_folder, "mine.py"), "def linear_regression(data, params): raise ValueError\n");
         File.WriteAllText(Path.Combine(_folder, "boost.py"), "import no_such_package\n");
         File.WriteAllText(Path.Combine(_folder, "typo.py"), "\ndef (:\n");
         var (code, report) = await CheckAsync($"{Setting}Algorithms", _folder);
         Assert.Equal(1, code);
-        Assert.Equal("""["pca"]""", report["algorithms"]!.ToJsonString());
+        Assert.Equal(
+            """["anomaly_detection","arima","dbscan","kmeans","linear_regression","pca","random_forest","sentiment_analysis"]""",
+            report["algorithms"]!.ToJsonString()
+        );
         Assert.Equal("linear_regression", $"{report["test_call"]}");
         Assert.Collection(
             Texts(report, "problems"),

@@ -9,10 +9,10 @@ sealed record AlgorithmEntry(AlgorithmDescription Algorithm, string File, string
 sealed record AlgorithmFault(string File, string Reason);
 
 /// <summary>
-/// The algorithms in the Python folder as of the last scan. Changed files are loaded again. Files whose names start
-/// with an underscore, and files that aren't Python, are shared by all algorithms.
+/// The Python algorithms as of the last scan. Changed files are loaded again. An algorithm in the user's folder
+/// overrides a built-in one with the same name.
 /// </summary>
-sealed class AlgorithmCatalogue(string folder)
+sealed class AlgorithmCatalogue(AlgorithmFiles folders)
 {
     const int MaxImportAttempts = 3;
 
@@ -29,31 +29,42 @@ sealed class AlgorithmCatalogue(string folder)
     );
     volatile ImmutableDictionary<string, AlgorithmEntry> _entries = ImmutableDictionary<string, AlgorithmEntry>.Empty;
     volatile ImmutableList<AlgorithmFault> _faults = [];
+    volatile ImmutableHashSet<string> _claimedNames = [];
+    readonly Lazy<IReadOnlyList<string>> _namesBeforeLoading = new(() => folders.GuessNames());
+    volatile bool _isLoaded;
+    bool _hasScanned;
 
-    sealed record FileAlgorithms(IReadOnlyList<AlgorithmEntry> Entries, string? Fault);
+    /// <param name="FailedNames">The algorithms that a file which failed to load appears to define.</param>
+    sealed record FileAlgorithms(
+        IReadOnlyList<AlgorithmEntry> Entries,
+        string? Fault,
+        IReadOnlyList<string> FailedNames
+    );
 
     public IReadOnlyDictionary<string, AlgorithmEntry> Entries => _entries;
 
     public IReadOnlyList<AlgorithmFault> Faults => _faults;
 
+    /// <summary>Whether a file defines the algorithm, or appears to but is broken or not loaded yet.</summary>
+    public bool Claims(string algorithm) =>
+        (!_isLoaded && _namesBeforeLoading.Value.Contains(algorithm)) || _claimedNames.Contains(algorithm);
+
+    /// <summary>Records that the files of the first scan have been imported.</summary>
+    public void MarkLoaded() => _isLoaded = true;
+
     /// <summary>Returns the load error of the file that is named after the algorithm, if any.</summary>
     public string? GetLoadError(string algorithm) =>
-        _faults.Find(fault => fault.File == $"{algorithm}.py") is { } fault
+        _faults.Find(fault => Path.GetFileName(fault.File) == $"{algorithm}.py") is { } fault
             ? $"The algorithm {algorithm} could not be loaded from {fault.File}: {fault.Reason}"
             : null;
 
     /// <summary>
     /// Returns the algorithm files that were added, changed or deleted since the last scan. If a shared file changed,
-    /// returns all algorithm files.
+    /// returns all algorithm files. The user's files come first, so that an overridden algorithm never runs at startup.
     /// </summary>
     public (IReadOnlyList<string> Files, bool SharedFilesChanged) ScanForChanges()
     {
-        var current = new DirectoryInfo(folder) is { Exists: true } directory
-            ? directory
-                .EnumerateFiles("*", SearchOption.TopDirectoryOnly)
-                .Where(f => f.Name[0] != '.')
-                .ToDictionary(f => f.Name, f => (f.Length, f.LastWriteTimeUtc))
-            : [];
+        var current = folders.List().ToDictionary(f => f.Name, f => (f.Info.Length, f.Info.LastWriteTimeUtc));
         var changed = current
             .Where(f => !_lastScan.TryGetValue(f.Key, out var previous) || previous != f.Value)
             .Select(f => f.Key)
@@ -62,24 +73,25 @@ sealed class AlgorithmCatalogue(string folder)
         _lastScan.Clear();
         foreach (var (name, state) in current)
             _lastScan[name] = state;
-        var sharedFilesChanged = changed.Exists(f => !IsAlgorithmFile(f));
+        // No worker has read a shared file before the first scan, and replacing an embedded worker takes seconds.
+        var sharedFilesChanged = _hasScanned && changed.Exists(f => !AlgorithmFiles.IsAlgorithmFile(f));
+        _hasScanned = true;
         return (
             [
                 .. (sharedFilesChanged ? current.Keys.Concat(changed) : changed)
-                    .Where(IsAlgorithmFile)
+                    .Where(AlgorithmFiles.IsAlgorithmFile)
                     .Distinct()
-                    .Order(StringComparer.Ordinal),
+                    .OrderBy(AlgorithmFiles.IsFallback)
+                    .ThenBy(f => f, StringComparer.Ordinal),
             ],
             sharedFilesChanged
         );
     }
 
-    static bool IsAlgorithmFile(string file) => file.EndsWith(".py", StringComparison.Ordinal) && file[0] != '_';
-
     /// <summary>Makes the next scan report the file as changed.</summary>
     public void MarkForReload(string file) => _lastScan.TryRemove(file, out _);
 
-    public bool FileExists(string file) => File.Exists(Path.Combine(folder, file));
+    public bool FileExists(string file) => folders.Exists(file);
 
     public void RecordLoaded(string file, string digest, IReadOnlyList<AlgorithmDescription> algorithms)
     {
@@ -89,7 +101,8 @@ sealed class AlgorithmCatalogue(string folder)
                 file,
                 new(
                     [.. algorithms.Select(a => new AlgorithmEntry(a, file, digest))],
-                    algorithms.Count == 0 ? "the file defines no algorithm" : null
+                    algorithms.Count == 0 ? "the file defines no algorithm" : null,
+                    []
                 )
             )
         );
@@ -102,10 +115,11 @@ sealed class AlgorithmCatalogue(string folder)
     public void RecordFailure(string file, string reason, bool timedOut)
     {
         var willRetry = timedOut && _timeoutCounts.AddOrUpdate(file, 1, (_, count) => count + 1) < MaxImportAttempts;
+        string[] failedNames = [Path.GetFileNameWithoutExtension(file), .. folders.GuessNames(file)];
         Update(files =>
             files.SetItem(
                 file,
-                new(willRetry && files.TryGetValue(file, out var previous) ? previous.Entries : [], reason)
+                new(willRetry && files.TryGetValue(file, out var previous) ? previous.Entries : [], reason, failedNames)
             )
         );
         if (willRetry)
@@ -141,16 +155,22 @@ sealed class AlgorithmCatalogue(string folder)
             ImmutableDictionary.CreateBuilder<string, AlgorithmEntry>(StringComparer.Ordinal),
             ImmutableList.CreateBuilder<AlgorithmFault>()
         );
+        // A broken override still hides the built-in algorithm, so that requests fail instead of running other code.
+        var claimedNames = files
+            .Where(f => !AlgorithmFiles.IsFallback(f.Key))
+            .SelectMany(f => f.Value.Entries.Select(e => e.Algorithm.Name).Concat(f.Value.FailedNames))
+            .ToImmutableHashSet(StringComparer.Ordinal);
         foreach (var (file, contents) in files)
         {
             if (contents.Fault is { } fault)
                 faults.Add(new(file, fault));
-            foreach (var entry in contents.Entries)
+            var isFallback = AlgorithmFiles.IsFallback(file);
+            foreach (var entry in contents.Entries.Where(e => !isFallback || !claimedNames.Contains(e.Algorithm.Name)))
                 if (!entries.TryAdd(entry.Algorithm.Name, entry))
                     faults.Add(
                         new(file, $"{entry.Algorithm.Name} is already defined in {entries[entry.Algorithm.Name].File}")
                     );
         }
-        (_entries, _faults) = (entries.ToImmutable(), faults.ToImmutable());
+        (_claimedNames, _entries, _faults) = (claimedNames, entries.ToImmutable(), faults.ToImmutable());
     }
 }

@@ -53,9 +53,7 @@ sealed class PythonEngine(PythonOptions options, TimeProvider clock, ILogger<Pyt
     const int MaxAttempts = 3;
 
     readonly WorkerPool _pool = new(options, clock, log);
-    readonly AlgorithmCatalogue _catalogue = new(
-        options.FindFolder() is { } pythonFolder ? options.AlgorithmsIn(pythonFolder) : "/nowhere"
-    );
+    readonly AlgorithmCatalogue _catalogue = new(new AlgorithmFiles(options));
     readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
     volatile PythonState _state =
         options.Python == PythonUse.Off
@@ -240,6 +238,7 @@ sealed class PythonEngine(PythonOptions options, TimeProvider clock, ILogger<Pyt
             // Report Ready only after the first scan. Until then, an unknown name may be a Python algorithm.
             while (!await TryScanFolderAsync(linked.Token))
                 await timer.WaitForNextTickAsync(linked.Token);
+            _catalogue.MarkLoaded();
             _state = new(PythonStatus.Ready, "")
             {
                 Interpreter = interpreter,

@@ -37,7 +37,10 @@ public class PythonOptions : IValidatableObject
     /// </summary>
     public string PythonFolder { get; set; } = "";
 
-    /// <summary>The folder of algorithm files. Default: <c>algorithms</c> in <see cref="PythonFolder"/>.</summary>
+    /// <summary>
+    /// A folder of your own algorithm files. They are added to the built-in Python algorithms, and override those with
+    /// the same name. Default: none.
+    /// </summary>
     public string PythonAlgorithms { get; set; } = "";
 
     /// <summary>
@@ -108,7 +111,7 @@ public class PythonOptions : IValidatableObject
         return null;
     }
 
-    /// <summary>Returns the algorithms folder, given the folder that contains worker.py.</summary>
+    /// <summary>Returns the user's algorithm folder, or else the built-in one, given the folder of worker.py.</summary>
     public string AlgorithmsIn(string folder) =>
         PythonAlgorithms.Length > 0 ? PythonAlgorithms : Path.Combine(folder, "algorithms");
 }

@@ -101,7 +101,7 @@ sealed class Zygote : IWorkerSource
                 "--socket",
                 socketName,
                 "--algorithms",
-                options.AlgorithmsIn(folder),
+                Path.GetFullPath(options.AlgorithmsIn(folder)),
                 "--array-bytes",
                 $"{options.PythonArrayBytesMax}",
                 "--memory-bytes",

@@ -1,6 +1,6 @@
-using System.Text.RegularExpressions;
 using Microsoft.Extensions.Options;
 using Pipeline.Analysis.Native;
+using Pipeline.Analysis.Python;
 
 namespace Pipeline.Analysis.Schedules;
 
@@ -8,7 +8,7 @@ namespace Pipeline.Analysis.Schedules;
 /// Finds schedules that would fail on every run because of an unknown algorithm or metric. The host still starts,
 /// because an algorithm's file may be added later.
 /// </summary>
-static partial class ScheduleNameValidator
+static class ScheduleNameValidator
 {
     /// <summary>
     /// Returns the errors for <c>--validate</c>. There are none if this process has no schedules, or if the file or the
@@ -42,7 +42,7 @@ static partial class ScheduleNameValidator
         bool runsAnalyses
     )
     {
-        var (python, warnings) = (FindPythonNames(settings), new List<string>());
+        var (python, warnings) = (new AlgorithmFiles(settings).GuessNames(), new List<string>());
         List<string> algorithms = [.. NativeAlgorithms.ByName.Keys, .. python];
         foreach (var schedule in schedules)
         {
@@ -63,36 +63,4 @@ static partial class ScheduleNameValidator
         }
         return warnings;
     }
-
-    /// <summary>
-    /// Scans the Python files for algorithm names, because starting Python would take seconds. The result also includes
-    /// functions that aren't algorithms.
-    /// </summary>
-    static IReadOnlyList<string> FindPythonNames(AnalysisSettings settings)
-    {
-        try
-        {
-            return
-                settings.FindFolder() is not { } folder
-                || new DirectoryInfo(settings.AlgorithmsIn(folder)) is not { Exists: true } directory
-                ? []
-                :
-                [
-                    .. directory
-                        .EnumerateFiles("*.py")
-                        .Where(f => f.Name[0] is not ('_' or '.'))
-                        .SelectMany(f =>
-                            FunctionNamePattern().Matches(File.ReadAllText(f.FullName)).Select(m => m.Groups[1].Value)
-                        )
-                        .Distinct(),
-                ];
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            return [];
-        }
-    }
-
-    [GeneratedRegex("""(?:^def |\bname\s*=\s*["'])([a-z][a-z0-9_]*)""", RegexOptions.Multiline)]
-    private static partial Regex FunctionNamePattern();
 }

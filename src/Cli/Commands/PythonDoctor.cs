@@ -28,7 +28,7 @@ static class PythonDoctor
             PrintLine("interpreter", $"{report.Interpreter} (Python {report.Version})");
             PrintLine("libraries", FormatPairs(report.Libraries!));
             PrintLine("isolation", FormatPairs(report.Isolation!));
-            PrintLine("algorithms", $"{report.Algorithms.Count} in {report.AlgorithmsFolder}");
+            PrintLine("algorithms", $"{report.Algorithms.Count}, built in or in {report.AlgorithmsFolder}");
         }
         if (report.TestCall is not null)
             PrintLine("test call", $"{report.TestCall} succeeded");

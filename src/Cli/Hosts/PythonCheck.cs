@@ -42,14 +42,15 @@ static class PythonCheck
         if (report.Problems.Count > 0)
             return report;
         options.PythonWorkersMax = 1;
-        var usesCustomFolder = options.PythonAlgorithms.Length > 0;
+        var isTestAlgorithmOverridden = false;
         await WithEngineAsync(async engine =>
         {
             FillReport(engine, options, report);
-            if (!usesCustomFolder)
+            isTestAlgorithmOverridden = options.PythonAlgorithms.Length > 0 && engine.Catalogue.Claims(TestAlgorithm);
+            if (!isTestAlgorithmOverridden)
                 await CallAsync(engine);
         });
-        if (usesCustomFolder && report.Interpreter is not null)
+        if (isTestAlgorithmOverridden)
         {
             // Only a built-in algorithm is known to accept the test input.
             options.PythonAlgorithms = "";
@@ -95,7 +96,7 @@ static class PythonCheck
         report.AlgorithmsFolder = options.AlgorithmsIn(options.FindFolder()!);
         report.Algorithms.AddRange(engine.Catalogue.Entries.Keys.Order(StringComparer.Ordinal));
         report.Problems.AddRange(engine.Catalogue.Faults.Select(fault => PythonFixes.LoadFailed(fault, state)));
-        if (report.Algorithms.Count == 0 && report.Problems.Count == 0)
+        if (engine.Catalogue.Entries.Values.All(e => AlgorithmFiles.IsFallback(e.File)) && report.Problems.Count == 0)
             report.Problems.Add(PythonFixes.NoAlgorithms(report.AlgorithmsFolder));
         report.Warnings.AddRange(PythonFixes.CheckIsolation(state, options));
     }

@@ -142,7 +142,9 @@ public sealed class DiscoveryTests
             s => s.Status is PythonStatus.Ready or PythonStatus.Unavailable
         );
         PythonFolder.Needs(engine);
-        Assert.Equal(["first", "last"], atReady.Names);
+        var builtIn = Directory.EnumerateFiles(Path.Combine(Repository.Root, "python", "algorithms"), "*.py");
+        string[] expected = ["first", "last", .. builtIn.Select(f => Path.GetFileNameWithoutExtension(f))];
+        Assert.Equal(expected.Order(StringComparer.Ordinal), atReady.Names);
     }
 
     [Fact]
