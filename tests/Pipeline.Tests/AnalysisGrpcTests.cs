@@ -88,6 +88,26 @@ public sealed class AnalysisGrpcTests
         }
     }
 
+    [Fact]
+    public async Task The_health_check_of_the_migration_guide_works_on_the_grpc_port()
+    {
+        const string Address = "127.0.0.1:50051";
+        var command = File.ReadLines(Path.Combine(Repository.Root, "docs", "guides", "migrating.md"))
+            .Single(line => line.StartsWith("curl ", StringComparison.Ordinal) && line.Contains(Address));
+        await using var pipeline = await PipelineUnderTest.CreateAsync(1);
+        var engine = await pipeline.StartProcessorsAsync(Engine, NoPython);
+        command = command.Replace(Address, (await engine.GrpcAsync()).Authority, StringComparison.Ordinal);
+
+        var (_, output) = await Until.TrueAsync(
+            "the health check succeeds",
+            TimeSpan.FromSeconds(60),
+            () => Bash.RunAsync($"no_proxy=127.0.0.1 {command}", TimeSpan.FromSeconds(60)),
+            result => result.ExitCode == 0
+        );
+
+        Assert.Contains("\"status\":", output, StringComparison.Ordinal);
+    }
+
     static async Task CallAsync(string address, string what)
     {
         var (exit, output) = await Bash.RunAsync(
