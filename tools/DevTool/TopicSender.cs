@@ -40,7 +40,7 @@ static class TopicSender
                 if (report.Error.IsError)
                     problem = report.Error;
                 else
-                    delivered++;
+                    Interlocked.Increment(ref delivered);
                 reported.Signal();
             });
         }
