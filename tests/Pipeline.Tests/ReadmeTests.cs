@@ -26,6 +26,9 @@ public sealed class ReadmeTests
 
     static bool IsRequest(string command) => command.StartsWith("curl ", StringComparison.Ordinal);
 
+    static async Task<bool> HasPythonAsync() =>
+        (await Bash.RunAsync("REPO=$PWD; . tools/dev.d/python.sh; python_runs_algorithms", DemoDeadline)).ExitCode == 0;
+
     [Fact]
     public void Its_commands_are_those_that_are_tested_here() =>
         Assert.Equal(["./dev demo\n./dev test"], Steps("README.md").Select(step => step.Command));
@@ -40,7 +43,7 @@ public sealed class ReadmeTests
     /// <summary>With the servers that are here, and as on a machine that has none.</summary>
     [Theory]
     [InlineData("")]
-    [InlineData("PIPELINE_SERVERS=bare ")]
+    [InlineData("PIPELINE_SERVERS=bare PIPELINE_PYTHON=/nonexistent ")]
     public async Task The_demo_ends_with_a_conservation_difference_of_zero_and_leaves_nothing_behind(string servers)
     {
         var (exitCode, output) = await Bash.RunAsync($"{servers}./dev demo", DemoDeadline);
@@ -48,6 +51,11 @@ public sealed class ReadmeTests
         // What it means, and where to look next, stands behind it.
         Assert.Matches(@"(?m)^conservation difference: 0(,|$)", output);
         Assert.Matches(@" is late: .*\n.* is at risk: .*\n.* is on track: ", output);
+        Assert.Matches(@"(?m)^  median \(C#\): .* [1-9]\d*\.\d ", output);
+        if (servers.Length > 0)
+            Assert.Matches(@"set up Python.*\./dev doctor", output);
+        else if (TestServers.HasRabbitMq && await HasPythonAsync())
+            Assert.Matches(@"linear_regression .* [+-]\d+\.\d\d .*\n  crash_once .* attempt 2 completed", output);
         var result = output[output.IndexOf("\nsending ", StringComparison.Ordinal)..].TrimEnd().Split('\n');
         // Progress is reported only on a slow machine, and can quote a server's error.
         Assert.All(result.Where(line => !line.StartsWith("waiting: ", StringComparison.Ordinal)), line =>

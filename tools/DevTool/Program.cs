@@ -21,6 +21,8 @@ static class Program
           week         --url URL [--postgres URI] [--users N]                summarize the simulated work and check that it is stored
           demo-send    --kafka ADDRESS                                       send the demo's simulated work and print the number of events
           demo-setup   --url URL --postgres URI                              give the simulated people and projects names and plans
+          demo-jobs    --kafka ADDRESS --processors-url URL
+                       [--has-rabbitmq yes] [--crash-pipe FILE]              run the demo's analysis jobs and print their results
           report       --postgres URI --kafka ADDRESS [--topic NAME] [--consumer NAME] [--wait-for N] [--timeout-s N]
                        [--influx-url URL --influx-api v1|v2 --influx-bucket NAME --influx-org NAME --influx-token TOKEN
                         --influx-group NAME]                                 wait until N events are stored and none is in flight;
@@ -56,6 +58,7 @@ static class Program
                 "week" => await DemoCommands.SummarizeAsync(arguments, stop.Token),
                 "demo-send" => await DemoCommands.SendAsync(arguments, stop.Token),
                 "demo-setup" => await DemoCommands.SetUpAsync(arguments, stop.Token),
+                "demo-jobs" => await DemoJobsCommand.RunAsync(arguments, stop.Token),
                 "report" => await Report.Run(arguments, stop.Token),
                 "ping-postgres" => await PingPostgres.Run(arguments, stop.Token),
                 "prepare-postgres" => await PreparePostgres.Run(arguments, stop.Token),

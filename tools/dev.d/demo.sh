@@ -20,6 +20,7 @@ demo_command() {
   # Whoever stays may want to look inside; without the page the demo is the same.
   [ -z "$keep" ] || (telemetry_up) || true
   load_addresses "${DEMO_SERVERS[@]}"
+  demo_add_algorithm
   hosts_up
   eval "$(host_addresses)"
   demo_run "$keep"
@@ -78,6 +79,28 @@ demo_run() { # KEEP
   PIPELINE_DEV_POSTGRES=$POSTGRES devtool demo-setup --url "$INGEST_URL"
   say
   PIPELINE_DEV_POSTGRES=$POSTGRES devtool week --url "$INGEST_URL"
+  demo_jobs
+  say
+}
+
+# Adds crash_once to the built-in algorithms, unless the user has set a folder of their own.
+demo_add_algorithm() {
+  [ -z "${Pipeline__Analysis__PythonAlgorithms:-}" ] || return 0
+  export Pipeline__Analysis__PythonAlgorithms=$STATE/data/algorithms
+  install -D -m 644 -t "$STATE/data/algorithms" "$REPO/tools/dev.d/crash_once.py"
+}
+
+demo_jobs() {
+  local algorithm=$STATE/data/algorithms/crash_once.py pipe=$STATE/run/crash retry=()
+  [ ! -e "$algorithm" ] || retry=(--crash-pipe "$pipe")
+  mkfifo "$pipe"
+  {
+    # The attempt that reads this byte crashes.
+    printf x >&7
+    devtool demo-jobs --kafka "$KAFKA" --processors-url "$PROCESSORS_URL" --has-rabbitmq "${RABBITMQ:+yes}" "${retry[@]}"
+  } 7<>"$pipe"
+  # With --keep, the console shouldn't offer this algorithm.
+  rm -f "$algorithm"
 }
 
 demo_next_steps() {

@@ -140,6 +140,9 @@ static class DemoCommand
         Console.WriteLine();
         await DemoSetup.AddNamesAndPlansAsync(ingest, conservation, cancellationToken);
         Console.WriteLine();
-        return await DemoSummary.PrintAsync(ingest, conservation, TeamTable.MaxPeople, cancellationToken);
+        var exitCode = await DemoSummary.PrintAsync(ingest, conservation, TeamTable.MaxPeople, cancellationToken);
+        await DemoJobs.PrintMedianAsync(kafka, cancellationToken);
+        Console.WriteLine();
+        return exitCode;
     }
 }

@@ -155,6 +155,7 @@ public sealed class DemoTests
             {
                 Assert.True(await second.ExitAsync(TimeSpan.FromMinutes(15)) == 0, second.Output);
                 Assert.Contains(Conserved, second.Output, StringComparison.Ordinal);
+                Assert.Matches(@"median \(C#\): .* [1-9]\d*\.\d ", second.Output);
             }
             Assert.Equal("public", await database.ValueAsync<string>(SelectSchemas));
 
