@@ -23,3 +23,11 @@ grpc_client_ensure() {
     say "note: npm could not install them; see $STATE/log/npm.log"
   fi
 }
+
+# Installs the stub generator for the Python gRPC example. Without it, the example's test is skipped.
+protoc_ensure() {
+  if command -v protoc >/dev/null && command -v grpc_python_plugin >/dev/null; then return 0; fi
+  if is_root && command -v apt-get >/dev/null; then
+    need_package protobuf-compiler protobuf-compiler-grpc -- "a test generates Python gRPC stubs"
+  fi
+}

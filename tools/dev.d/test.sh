@@ -56,6 +56,7 @@ test_environment() {
     own_servers_find
     if [[ $tier == @(slow|all) && -z $compose$deploy ]]; then
       ! test_selects Console Deploy Pipeline Tracker || browser_ensure
+      ! test_selects Deploy || protoc_ensure
       ! test_selects Pipeline || newest_postgres_find
       faults_find
     fi
