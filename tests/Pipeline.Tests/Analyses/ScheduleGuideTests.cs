@@ -39,7 +39,7 @@ public sealed class ScheduleGuideTests : IDisposable
         var processors = await pipeline.StartProcessorsAsync(
             ("Pipeline__Processors__Roles", "events-postgres,analysis,results-postgres,schedules"),
             ("Pipeline__Analysis__PythonFolder", Path.Combine(Repository.Root, "python")),
-            ("Pipeline__Analysis__PythonAlgorithms", _folder),
+            ("Pipeline__Analysis__PythonAlgorithms", Directory.CreateDirectory($"{_folder}/algorithms").FullName),
             ("Pipeline__Analysis__SchedulesFile", Write("schedules.yaml", "")),
             ("Pipeline__Advisor__AlertmanagerUrl", alertmanager.Url),
             ("Pipeline__Advisor__GrafanaUrl", "http://127.0.0.1:3000/grafana"),
@@ -48,7 +48,7 @@ public sealed class ScheduleGuideTests : IDisposable
         await PythonAsync(processors);
         var ingest = await pipeline.StartIngestAsync(("Pipeline__Analysis__Engines__0", $"{processors.Url}"));
 
-        Write("sudden_drop.py", Example("sudden_drop.py"));
+        Write("algorithms/sudden_drop.py", Example("sudden_drop.py"));
         await Until.TrueAsync("the algorithm is listed", Within, async () =>
             (await PipelineUnderTest.Http.GetStringAnyAsync(new Uri(ingest.Url, "api/v1/algorithms"))).Contains(
                 "sudden_drop",
@@ -207,8 +207,12 @@ public sealed class ScheduleGuideTests : IDisposable
             await pipeline.CountAsync($"pipeline.panel_latest_runs WHERE schedule = '{schedule}'") == jobs
         );
 
-    static async Task<List<JsonNode>> ResultsAsync(PipelineUnderTest pipeline) =>
-        [.. (await TopicRecords.ReadAsync(pipeline.Results)).Select(r => JsonNode.Parse(r.Value)!)];
+    static async Task<List<JsonNode>> ResultsAsync(PipelineUnderTest pipeline)
+    {
+        var records = (await TopicRecords.ReadAsync(pipeline.Results)).ConvertAll(r => JsonNode.Parse(r.Value)!);
+        Assert.All(records, record => Assert.True(JobSchemas.IsResult(record.ToJsonString()), $"{record}"));
+        return records;
+    }
 
     static string Names(JsonNode record) =>
         string.Join(' ', ((string[])["schedule", "metric", "is_complete"]).Select(name => record["metadata"]![name]));
