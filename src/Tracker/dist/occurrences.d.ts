@@ -24,7 +24,7 @@ export interface Stats {
 /** Of this page, which has one tracker. */
 export declare const stats: Stats;
 /** @returns What ends it. */
-export declare function on<Name extends keyof Occurrences>(name: Name, handler: Handler<Name>): () => void;
+export declare const on: <Name extends keyof Occurrences>(name: Name, handler: Handler<Name>) => (() => void);
 /** @param kind What counts as the same failure in the console. Handlers are told of each. */
 export declare function fail(error: unknown, kind?: string): void;
 export declare function countDropped(count: number, reason: Occurrences['drop']['reason']): void;

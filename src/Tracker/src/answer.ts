@@ -18,11 +18,11 @@ export interface Answer {
 }
 
 /** Seconds, or a date by the clock of who answers, if the browser shows it. */
-export function retryAfterMs(headers: Headers): number {
+export const retryAfterMs = (headers: Headers): number => {
   const value = headers.get('Retry-After') ?? '';
   const date = Date.parse(value) - (Date.parse(headers.get('Date') ?? '') || Date.now());
   return Math.min(Math.max(0, +value * 1000 || date || 0), RETRY_AFTER_MS_MAX);
-}
+};
 
 export async function read(response: Response): Promise<Answer> {
   // A login page or a proxy answers, too, also with 200: only JSON of our form is an answer of the server.

@@ -150,20 +150,18 @@ export class Delivery {
     const { events } = batch;
     const decision = decide(answer, events.length);
     this.#failed = undefined;
-    switch (decision) {
-      case 'verdicts':
-        if (await this.#obey(batch, answer)) return true;
-        break;
-      case 'halve':
-        this.#eventsMax = Math.ceil(Math.min(events.length, BATCH_EVENTS_MAX) / 2);
-        return true;
-      case 'drop':
-        fail(`the server rejected a batch: ${answer.refusal}`);
-        await this.#queue.refuse(batch);
-        return true;
-      case 'odd':
-        fail(`${this.options().apiUrl} returned ${answer.status} and is not Ingest. Events are kept.`, decision);
+    if (decision === 'verdicts' && (await this.#obey(batch, answer))) return true;
+    if (decision === 'halve') {
+      this.#eventsMax = Math.ceil(Math.min(events.length, BATCH_EVENTS_MAX) / 2);
+      return true;
     }
+    if (decision === 'drop') {
+      fail(`the server rejected a batch: ${answer.refusal}`);
+      await this.#queue.refuse(batch);
+      return true;
+    }
+    if (decision === 'odd')
+      fail(`${this.options().apiUrl} returned ${answer.status} and is not Ingest. Events are kept.`, decision);
     this.#failed = batch;
     return false;
   }

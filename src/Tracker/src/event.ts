@@ -34,7 +34,7 @@ const MILLISECONDS = /^ *\d+(\.\d+)?(e-?\d+)? *$/;
 /**
  * Adds what the contract requires and the caller may leave out. Ids are never made up: the server says what is missing.
  */
-export function complete(type: EventType, data: Fields, options: Partial<Options>, timing?: Timing): Fields {
+export const complete = (type: EventType, data: Fields, options: Partial<Options>, timing?: Timing): Fields => {
   if (type === 'task_status') data.taskId ??= options.taskId;
   if (type === 'tool_efficiency') data.tool ??= options.tool ?? 'page';
   if (type === 'annotation' || type === 'tool_efficiency') data.success ??= true;
@@ -47,7 +47,7 @@ export function complete(type: EventType, data: Fields, options: Partial<Options
   if (type === 'annotation' || (type === 'tool_efficiency' && (isInvalid || data.action === 'undo')))
     return { ...data, ...(timing?.duration === undefined ? { duration: 0, durationUnknown: true } : timing) };
   return data;
-}
+};
 
 /** The event as it is stored and sent; undefined where the page's own filter leaves it out. */
 export function serialise(event: TrackedEvent, { beforeSend, deny }: Partial<Options>): string | undefined {

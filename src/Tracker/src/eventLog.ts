@@ -36,10 +36,10 @@ export const isEvent = (entry: Entry): boolean => entry.text[0] === '{';
 
 export const isSent = (text: string): boolean => text.endsWith('!');
 
-export function count(texts: readonly string[]): Replaced {
+export const count = (texts: readonly string[]): Replaced => {
   return {
     events: texts.filter(text => text[0] === '{').length,
     // An event is no number, and counts as one.
     total: texts.reduce((sum, text) => sum + (Number.parseInt(text, 10) || 1), 0),
   };
-}
+};

@@ -26,8 +26,8 @@ export function newId(): string {
 }
 
 /** FNV-1a, 32 bits: tells errors apart, protects nothing. `crypto.subtle` is missing on plain http. */
-export function hash(text: string): string {
+export const hash = (text: string): string => {
   let sum = 0x811c9dc5;
   for (let i = 0; i < text.length; i++) sum = Math.imul(sum ^ text.charCodeAt(i), 0x01000193);
   return (sum >>> 0).toString(16).padStart(8, '0');
-}
+};

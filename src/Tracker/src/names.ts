@@ -1,3 +1,5 @@
+import { warnOnce } from './warnings.js';
+
 /** The types of event that the server knows. */
 export type EventType =
   | 'annotation'
@@ -67,6 +69,8 @@ export function meaningOf(name: string): Meaning {
 export function translate([type, field, value]: Meaning, fields: Fields): Fields {
   if (!field) return fields;
   if (type === 'annotation') fields.annotationType ??= fields.type;
+  if (![value, fields.annotationType].includes(fields[field] ?? value))
+    warnOnce(`${field} of '${value}' is not recorded`);
   fields[field] = value;
   return fields;
 }

@@ -25,11 +25,11 @@ export const stats: Stats = { recorded: 0, stored: 0, accepted: 0, dropped: 0 };
 const handlers = new Map<string, Set<Handler<never>>>();
 
 /** @returns What ends it. */
-export function on<Name extends keyof Occurrences>(name: Name, handler: Handler<Name>): () => void {
+export const on = <Name extends keyof Occurrences>(name: Name, handler: Handler<Name>): (() => void) => {
   const known = handlers.get(name) ?? new Set();
   handlers.set(name, known.add(handler));
   return () => known.delete(handler);
-}
+};
 
 function tell<Name extends keyof Occurrences>(name: Name, occurrence: Occurrences[Name]): void {
   handlers.get(name)?.forEach(handler => {

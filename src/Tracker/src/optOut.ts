@@ -22,7 +22,7 @@ function isSet(key: string): boolean {
 /** Kept for all tabs and visits; where storage is forbidden, for this page. */
 export const hasOptedOut = (userId?: UserId): boolean => isSet(KEY) || isSet(keyOf(userId));
 
-export function setOptedOut(value: boolean, userId?: UserId): void {
+export const setOptedOut = (value: boolean, userId?: UserId): void => {
   const key = keyOf(userId);
   answers[key] = value;
   try {
@@ -31,7 +31,7 @@ export function setOptedOut(value: boolean, userId?: UserId): void {
   } catch {
     // This page knows.
   }
-}
+};
 
 /** Another tab changed `localStorage`: this key, or everything. Where that is full only this page knows the answer. */
 export function askAgain({ key }: StorageEvent): void {

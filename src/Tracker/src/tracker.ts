@@ -79,7 +79,7 @@ export class EfficiencyTracker {
     if (hasOptedOut()) warnOnce('opted out: nothing is recorded without optIn()');
     if (hasOptedOut(this.#options.userId) || !this.#isReady() || this.#backlog.depth >= DEPTH_MAX) return;
     const meaning = meaningOf(name);
-    const [type, field] = meaning;
+    const [type] = meaning;
     const timing = type === 'annotation' ? this.#timeOf(meaning, data as Fields) : undefined;
     const options = this.#options;
     const session = options.sessionId ?? this.#session.at(Date.now());
@@ -88,7 +88,7 @@ export class EfficiencyTracker {
     this.#backlog.add(() => {
       // Until it is known that the page does not leave it out.
       stats.recorded--;
-      if (type === 'user_interaction' && field) warnIfMisspelled(`${name}`);
+      if (type === 'user_interaction' && name !== type) warnIfMisspelled(`${name}`);
       const id = newId();
       const text = serialise(
         {
@@ -259,7 +259,7 @@ export class EfficiencyTracker {
 }
 
 const methods = EfficiencyTracker.prototype as unknown as Record<string, (...given: unknown[]) => unknown>;
-for (const name of Object.getOwnPropertyNames(methods)) {
+for (const name of Reflect.ownKeys(methods) as string[]) {
   const method = methods[name] as (...given: unknown[]) => unknown;
   if (name !== 'constructor')
     methods[name] = function (this: unknown, ...given) {

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { translate as fieldsOf, meaningOf, NAMES } from '#src/names.js';
+import { warnings } from './browser.js';
 
 const translate = (name, given) => [meaningOf(name)[0], fieldsOf(meaningOf(name), given)];
 
@@ -63,6 +64,27 @@ test('A type of event takes the fields of the contract as they are', () =>
 test('Any other word is what the user did', () => {
   assert.deepEqual(translate('zoomed', { count: 2 }), ['user_interaction', { action: 'zoomed', count: 2 }]);
   assert.deepEqual(translate('constructor', {}), ['user_interaction', { action: 'constructor' }]);
+});
+
+for (const [name, field, kept, others] of [
+  ['lidar_export', 'action', 'lidar_export'],
+  ['saved', 'action', 'save'],
+  ['task_started', 'type', 'start'],
+  ['annotation_created', 'type', 'create', { annotationType: 'mask' }],
+])
+  test(`${name} warns once that it overwrites ${field}`, () => {
+    warnings.length = 0;
+    for (const given of ['ply', 'pcd']) assert.equal(translate(name, { ...others, [field]: given })[1][field], kept);
+    assert.equal(warnings.length, 1);
+    assert.match(warnings[0], new RegExp(`${field}.*${kept}`));
+  });
+
+test('There is no warning if no value is lost', () => {
+  warnings.length = 0;
+  translate('loaded', { action: 'load' });
+  translate('zoomed', { action: null, type: 'wheel' });
+  translate('annotation_deleted', { type: 'cuboid' });
+  assert.deepEqual(warnings, []);
 });
 
 test('The page of the tracker publishes the same table', () => {
