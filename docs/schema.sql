@@ -747,6 +747,12 @@ CREATE TABLE control.scheduled_runs (
     produced_at timestamp with time zone,
     points_at timestamp with time zone,
     points_fault text,
+    is_complete boolean NOT NULL DEFAULT true,
+    metric text,
+    bucket text,
+    time_zone text,
+    row_points text[],
+    ahead_points text[],
     PRIMARY KEY (tenant, request_id)
 );
 CREATE INDEX scheduled_runs_due_idx ON control.scheduled_runs (schedule, due_at);
