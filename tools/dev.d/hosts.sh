@@ -47,7 +47,7 @@ TEXT
   [ -z "$RABBITMQ" ] || echo "Pipeline__RabbitMq__Uri=$RABBITMQ"
   # The clone's own folder and file: what is changed there is what runs.
   echo "Pipeline__Analysis__PythonFolder=$REPO/python"
-  echo "Pipeline__Analysis__SchedulesFile=$REPO/src/Processors/schedules.yaml"
+  echo "Pipeline__Analysis__SchedulesFile=${Pipeline__Analysis__SchedulesFile:-$REPO/src/Processors/schedules.yaml}"
   # The embedded broker is empty after a restart: its new log is nobody's loss.
   [ "$KAFKA_KIND" != embedded ] || echo "Pipeline__Kafka__AcceptNewLogs=true"
 }
@@ -58,11 +58,11 @@ engine_socket() {
   if [ "$(printf %s "$path" | wc -c)" -le 100 ]; then echo "$path"; else echo ""; fi
 }
 
-# What a running host was started from: its settings, its build, and the schedules, which are read at its start. Another of either means another start.
+# What a running host was started from: its settings and its build. Another of either means another start.
 host_fingerprint() {
   local folder
   folder=$(built "$(host_project "$1")")
-  { host_settings "$1" && cat "$folder"/*.dll "$folder"/*.json "$REPO/src/Processors/schedules.yaml"; } | sha256sum
+  { host_settings "$1" && cat "$folder"/*.dll "$folder"/*.json; } | sha256sum
 }
 
 hosts_up() {

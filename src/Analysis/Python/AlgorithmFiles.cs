@@ -34,7 +34,21 @@ sealed partial class AlgorithmFiles
         where Directory.Exists(folder.Path)
         from file in new DirectoryInfo(folder.Path).EnumerateFiles()
         where file.Name[0] != '.'
-        select (folder.Prefix + file.Name, file);
+        select (folder.Prefix + file.Name, FollowLinks(file));
+
+    /// <summary>Kubernetes updates a ConfigMap's files without changing the links to them.</summary>
+    static FileInfo FollowLinks(FileInfo file)
+    {
+        try
+        {
+            return file.ResolveLinkTarget(returnFinalTarget: true) is FileInfo { Exists: true } target ? target : file;
+        }
+        catch (IOException)
+        {
+            // The file was just deleted, or its links form a cycle.
+            return file;
+        }
+    }
 
     public bool Exists(string file) => File.Exists(GetPath(file));
 

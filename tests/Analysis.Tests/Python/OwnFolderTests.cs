@@ -39,6 +39,24 @@ public sealed class OwnFolderTests
     }
 
     [Fact]
+    public async Task A_change_behind_a_link_is_noticed_as_in_a_ConfigMap()
+    {
+        await using var folder = new PythonFolder(misbehaving: false);
+        var target = Path.Combine(Directory.CreateDirectory($"{folder.Folder}/..data").FullName, "own.py");
+        File.Create(target).Dispose();
+        File.CreateSymbolicLink($"{folder.Folder}/own.py", "..data/own.py");
+        File.CreateSymbolicLink($"{folder.Folder}/cycle", "cycle");
+        var catalogue = new AlgorithmCatalogue(
+            new(new PythonOptions { PythonFolder = $"{Repository.Root}/python", PythonAlgorithms = folder.Folder })
+        );
+        catalogue.ScanForChanges();
+
+        await File.WriteAllTextAsync(target, Define("own"), TestContext.Current.CancellationToken);
+
+        Assert.Equal(["own.py"], catalogue.ScanForChanges().Files);
+    }
+
+    [Fact]
     public async Task Copies_of_the_built_in_files_use_their_own_data_and_cache_entries()
     {
         await using var folder = new PythonFolder(misbehaving: false);
