@@ -68,11 +68,15 @@ static class StoredOutcomes
                 && list.GetArrayLength() <= rowCount
                 && list.EnumerateArray().All(IsIndex)
             )
-                return [.. list.EnumerateArray().Select(item => item.GetInt32())];
+                return [.. list.EnumerateArray().Select(item => (int)item.GetDouble())];
         return null;
 
         bool IsIndex(JsonElement item) =>
-            item.ValueKind == JsonValueKind.Number && item.TryGetInt32(out var index) && index >= 0 && index < rowCount;
+            item.ValueKind == JsonValueKind.Number
+            && item.TryGetDouble(out var index)
+            && double.IsInteger(index)
+            && index >= 0
+            && index < rowCount;
     }
 
     static AnalysedEvents WithForecastDates(AnalysedEvents events, JsonElement result)

@@ -15,7 +15,7 @@ public static class Roles
     public const string Engine = "engine";
 
     /// <summary>
-    /// Includes <see cref="Engine"/>, and also runs analysis jobs from Kafka. Retries and long jobs need RabbitMQ.
+    /// Includes <see cref="Engine"/>, and also runs analysis jobs from Kafka. Retries and priorities need RabbitMQ.
     /// </summary>
     public const string Analysis = "analysis";
 

@@ -50,6 +50,8 @@ export interface Spec {
   dashed?: string;
   /** Series whose names match this pattern are drawn as red dots. */
   dots?: string;
+  /** Marks every value, so that a line of a few minutes is visible among weeks. */
+  markers?: boolean;
   /** The values may be negative, so the axis doesn't start at 0. */
   signed?: boolean;
   /** Units of single columns or series. */
@@ -231,7 +233,7 @@ export const lines = (spec: Spec) =>
       .drawStyle(GraphDrawStyle.Line)
       .lineWidth(2)
       .fillOpacity(0)
-      .showPoints(VisibilityMode.Auto)
+      .showPoints(spec.markers ? VisibilityMode.Always : VisibilityMode.Auto)
       .spanNulls([spec.query].flat()[0].source === 'postgres'),
   );
 

@@ -70,7 +70,7 @@ static class EngineEndpoints
             .ProducesProblems(501, 503);
         api.MapGroup("")
             .CheckQuery()
-            .MapGet("schedules/{name}/preview", PreviewScheduleAsync)
+            .MapPost("schedules/{name}/preview", PreviewScheduleAsync)
             .WithName("PreviewSchedule")
             .WithSummary("Run the first 20 analyses of a schedule, without storing results or raising alerts")
             .ProducesProblems(400, 404, 422, 501, 503);
@@ -84,7 +84,7 @@ static class EngineEndpoints
         EnginePool engines
     )
     {
-        KeyValuePair<string, string?>[] query = [new("name", name), new("at", at), new("project_id", projectId)];
+        KeyValuePair<string, string?>[] query = [new("name", name), new("at", at), new("project", projectId)];
         var path = "analysis/schedule-preview" + QueryString.Create(query.Where(p => p.Value is not null));
         return ForwardAsync(http, path, null, engines);
     }

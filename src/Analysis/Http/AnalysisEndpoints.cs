@@ -43,13 +43,8 @@ static class AnalysisEndpoints
         routes
             .MapGet(
                 "analysis/schedule-preview",
-                (
-                    HttpContext http,
-                    [FromServices] SchedulePreview preview,
-                    string name,
-                    string? at,
-                    [FromQuery(Name = "project_id")] string? projectId
-                ) => preview.RunAsync(http.AskedTenant(), name, at, projectId, http.RequestAborted)
+                (HttpContext http, [FromServices] SchedulePreview preview, string? name, string? at, string? project) =>
+                    preview.RunAsync(http.AskedTenant(), name ?? "", at, project, http.RequestAborted)
             )
             .AddEndpointFilter<StoreFilter>();
         cache.MapGet("analysis/cache", (ResultCache results, SharedCache shared) =>

@@ -19,6 +19,9 @@ sealed class SchedulePreview(
 {
     const int MaxJobs = 20;
 
+    /// <summary>No job starts after this time, so that a slow algorithm still gives a partial preview.</summary>
+    static readonly TimeSpan StartWithin = TimeSpan.FromMinutes(1);
+
     readonly AnalysisEngine _engine = new(registry, runner, TieredResultCache.Disabled, inputs);
 
     /// <param name="at">The due time. A date means its midnight in the schedule's time zone, and null means now.</param>
@@ -56,7 +59,10 @@ sealed class SchedulePreview(
         var subjects = await runs.FindSubjectsAsync(schedule, due, cancellationToken);
         subjects.RemoveAll(s => projectId is not null && s.ProjectId != projectId);
         List<object> jobs = [];
-        foreach (var (project, user) in subjects.Take(MaxJobs))
+        var started = clock.GetTimestamp();
+        foreach (
+            var (project, user) in subjects.Take(MaxJobs).TakeWhile(_ => clock.GetElapsedTime(started) < StartWithin)
+        )
         {
             var response = await ExecuteAsync(tenant, schedule.Request(due, project, user).Request, cancellationToken);
             jobs.Add(

@@ -62,7 +62,7 @@ sealed class ScheduleWorker(
         if (
             schedule.Due.GetPreviousOccurrence(now) is not { } due
             || due < now - CatchUpPeriod
-            || _lastDue.GetValueOrDefault(schedule.Name) == due
+            || _lastDue.GetValueOrDefault(schedule.Name) >= due
         )
             return;
         _lastDue[schedule.Name] = due;

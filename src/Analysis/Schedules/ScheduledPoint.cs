@@ -86,7 +86,7 @@ static class ScheduledPoint
         int GetRow(int i, int length) =>
             length >= rowCount ? i
             : length != indexes.Length ? i + rowCount - length
-            : indexes[i].ValueKind == JsonValueKind.Number && indexes[i].TryGetInt32(out var row) ? row
+            : indexes[i].ValueKind == JsonValueKind.Number && indexes[i].TryGetDouble(out var row) ? (int)row
             : -1;
         var values =
             from name in names

@@ -30,7 +30,11 @@ static class ScheduleCommands
     {
         await api.SelectTenantAsync(parsed, cancellationToken);
         var path = $"api/v1/schedules/{Uri.EscapeDataString(parsed.GetRequiredValue(Name))}/preview";
-        var preview = await api.GetAsync(path, parsed.ToQuery(At, Project), cancellationToken);
+        var preview = await api.PostAsync(
+            path,
+            parsed.ToQuery(At, Project).Where(p => p.Value is not null),
+            cancellationToken
+        );
         if (parsed.GetValue(Listing.Json))
             Listing.Write(preview);
         else

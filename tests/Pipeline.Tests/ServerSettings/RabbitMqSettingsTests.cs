@@ -33,6 +33,11 @@ public sealed class RabbitMqSettingsTests
             {
                 Headers = large,
             },
+            AnalysisTasks.Record("wrong-1", Job("wrong-1", "unknown", Enumerable.Repeat(1.0, 50_000))),
+            AnalysisTasks.Record("wrong-2", Job("wrong-2", "unknown", [1])) with
+            {
+                Headers = large,
+            },
         ]);
 
         var processors = await pipeline.StartProcessorsAsync([
@@ -41,17 +46,17 @@ public sealed class RabbitMqSettingsTests
             ("Pipeline__Analysis__LongFrom", "00:00:00"),
         ]);
 
-        await pipeline.WaitForCountAsync(4, "control.tasks WHERE state >= 7");
+        await pipeline.WaitForCountAsync(6, "control.tasks WHERE state >= 7");
         Assert.Equal(
-            ["malformed_request", "1", "2", "malformed_request"],
+            ["malformed_request", "1", "2", "malformed_request", "unknown_algorithm", "unknown_algorithm"],
             await pipeline.Database.RowsAsync(
                 "SELECT coalesce(error_code, result ->> 'value') FROM control.tasks ORDER BY request_id",
                 r => r.GetString(0)
             )
         );
-        await pipeline.WaitForCountAsync(5, "pipeline.dead_letters WHERE published_at IS NOT NULL");
-        Assert.Equal(2, await pipeline.CountAsync("pipeline.dead_letters WHERE length(value) >= 100000"));
-        Assert.Equal(3, await pipeline.CountAsync("pipeline.dead_letters WHERE length(header_values[1]) = 12000"));
+        await pipeline.WaitForCountAsync(7, "pipeline.dead_letters WHERE published_at IS NOT NULL");
+        Assert.Equal(3, await pipeline.CountAsync("pipeline.dead_letters WHERE length(value) >= 100000"));
+        Assert.Equal(4, await pipeline.CountAsync("pipeline.dead_letters WHERE length(header_values[1]) = 12000"));
         // The open dead letters are a finding.
         await DoctorNotesAsync(await pipeline.StartIngestAsync(), processors, "frame_max is 8192", exitCode: 1);
     }

@@ -46,7 +46,7 @@ export const forecast = board({
       query: table(`
         SELECT ${date} AS "Day", coalesce(n.person_name, d.user_id) AS "Person", d.score AS "Distance", d.schedule AS "Schedule", coalesce(n.person_id, d.user_id) AS user_id
         FROM pipeline.panel_unusual_days d LEFT JOIN pipeline.panel_people n USING (tenant, project_id, user_id)
-        WHERE d.tenant = ${tenant} AND d.user_id IS NOT NULL AND ${project} IN ('', d.project_id) AND d.day + interval '24 hours' > $__timeFrom() AND d.day < $__timeTo() ORDER BY 1 DESC, 3 DESC LIMIT 200`),
+        WHERE d.tenant = ${tenant} AND d.user_id IS NOT NULL AND coalesce(d.bucket, 'day') = 'day' AND ${project} IN ('', d.project_id) AND d.day + interval '24 hours' > $__timeFrom() AND d.day < $__timeTo() ORDER BY 1 DESC, 3 DESC LIMIT 200`),
       cells: {
         Person: {
           title: 'View this person',

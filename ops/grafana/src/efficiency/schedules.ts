@@ -89,6 +89,7 @@ export const schedules = board({
         'The single numbers in the newest 2,000 complete results, such as a mean, for up to ten projects or people.',
       unit: 'none',
       empty: 'No complete run returned a single number',
+      markers: true,
       byPart: true,
       signed: true,
       query: sql(

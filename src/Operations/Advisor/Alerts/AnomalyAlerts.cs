@@ -7,19 +7,17 @@ sealed class AnomalyAlerts(NpgsqlDataSource database, AdvisorOptions options)
 
     /// <summary>
     /// Four days and 65 hours keep an unusual Friday firing on Monday, when notifications resume. The last bucket
-    /// always counts, because it may be a week long. Hourly buckets count back to the previous run too, because their
-    /// schedule may run only once a day.
+    /// always counts, because it may be a week long. So does every bucket that ended after the previous run, because
+    /// a schedule may run rarely or fail for a while.
     /// </summary>
     const string Sql = """
         WITH recent AS (
-            SELECT DISTINCT ON (tenant, schedule, project_id, user_id) * FROM pipeline.panel_anomalies a
-            WHERE ($1 OR user_id IS NULL) AND CASE WHEN bucket = 'hour'
-                THEN due_at > now() - interval '4 hours' AND starts + interval '1 hour' > least(
-                    due_at - interval '4 hours',
-                    (SELECT max(p.due_at) FROM control.scheduled_runs p
-                     WHERE p.schedule = a.schedule AND p.tenant = a.tenant AND p.due_at < a.due_at AND p.is_complete))
-                ELSE due_at > now() - interval '65 hours'
-                    AND (starts >= least(due_at - interval '4 days', last_bucket)) IS NOT FALSE END
+            SELECT DISTINCT ON (tenant, schedule, project_id, user_id) * FROM pipeline.panel_anomalies
+            WHERE ($1 OR user_id IS NULL)
+                AND due_at > now() - CASE bucket WHEN 'hour' THEN interval '4 hours' ELSE '65 hours' END
+                AND (starts IS NULL OR starts = last_bucket
+                    OR starts >= CASE bucket WHEN 'hour' THEN last_bucket - interval '3 hours' ELSE due_at - interval '4 days' END
+                    OR starts + ('1 ' || coalesce(bucket, 'day'))::interval > previous_due_at)
             ORDER BY tenant, schedule, project_id, user_id, starts DESC)
         SELECT tenant, schedule, project_id, user_id, due_at, metric, bucket, starts, local_date, value, low, high,
             first_bucket, count(*) OVER () AS total
@@ -61,17 +59,21 @@ sealed class AnomalyAlerts(NpgsqlDataSource database, AdvisorOptions options)
             { Bucket: "week" } => $"in the week of {row.LocalDate}",
             _ => $"on {row.LocalDate}",
         };
-        var reason =
-            row.Value < row.Low ? $"below the limit of {Format(row.Low)}"
-            : row.Value > row.High ? $"above the limit of {Format(row.High)}"
-            : "which is unusual";
+        var (side, limit) =
+            row.Value < row.Low ? ("below", row.Low) : ("above", row.Value > row.High ? row.High : null);
+        // Rounding must not make the value look equal to its limit.
+        var isExact = Format(row.Value, isExact: false) == Format(limit, isExact: false);
+        var reason = limit is null ? "which is unusual" : $"{side} the limit of {Format(limit, isExact)}";
         return row.Value is null
             ? $"{subject} was unusual {when}"
-            : $"{subject} was {Format(row.Value)} {when}, {reason}";
+            : $"{subject} was {Format(row.Value, isExact)} {when}, {reason}";
     }
 
-    static string? Format(double? value) =>
-        value?.ToString(value is > -1 and < 1 ? "G4" : "0.##", CultureInfo.InvariantCulture);
+    static string? Format(double? value, bool isExact)
+    {
+        var rounded = value is > -1 and < 1 ? "G4" : "0.##";
+        return value?.ToString(isExact ? "R" : rounded, CultureInfo.InvariantCulture);
+    }
 
     string GetDashboardUrl(Row row)
     {

@@ -24,7 +24,8 @@ RETURN CASE jsonb_typeof(p_json)
 CREATE VIEW panel_latest_runs WITH (security_barrier) AS
 SELECT r.*, panel_jsonb(t.result) AS result, panel_jsonb(t.metadata) AS metadata
 FROM (SELECT DISTINCT ON (tenant, schedule, project_id, user_id)
-          tenant, schedule, project_id, user_id, request_id, due_at, metric, bucket, time_zone, row_points, ahead_points
+          tenant, schedule, project_id, user_id, request_id, due_at, metric, bucket, time_zone, row_points, ahead_points,
+          lead(due_at) OVER (PARTITION BY tenant, schedule, project_id, user_id ORDER BY due_at DESC) AS previous_due_at
       FROM control.scheduled_runs JOIN control.tasks USING (tenant, request_id, digest)
       WHERE state = 7 AND is_complete AND {own} ORDER BY tenant, schedule, project_id, user_id, due_at DESC) AS r
 JOIN control.tasks t USING (tenant, request_id);
@@ -59,8 +60,9 @@ FROM panel_latest_runs r, LATERAL (
 -- A row for each index in a result's anomalies, or else in its indexes. An index refers to a bucket, a person or, for
 -- the metric durations, an event. low and high are the limits of normal values, if the result has them.
 CREATE VIEW panel_anomalies WITH (security_barrier) AS
-SELECT r.tenant, r.schedule, r.project_id, coalesce(r.user_id, x.user_id) AS user_id, r.due_at, r.metric, r.bucket,
-       x.starts, r.metadata #>> ARRAY['dates', i] AS local_date, panel_number(r.metadata #> ARRAY['values', i]) AS value,
+SELECT r.tenant, r.schedule, r.project_id, coalesce(r.user_id, x.user_id) AS user_id, r.due_at, r.previous_due_at, r.metric, r.bucket,
+       x.starts, r.metadata #>> ARRAY['dates', i] AS local_date,
+       panel_number(coalesce(r.metadata #> ARRAY['values', i], CASE WHEN NOT f.has_anomalies THEN r.result #> ARRAY['values', (n - 1)::text] END)) AS value,
        panel_number(r.result #> ARRAY['scores', CASE WHEN f.has_anomalies THEN i ELSE (n - 1)::text END]) AS score,
        f.low, f.high, (r.metadata #>> '{rows,0}')::timestamptz AS first_bucket, (r.metadata #>> '{rows,-1}')::timestamptz AS last_bucket
 FROM panel_latest_runs r,
@@ -82,4 +84,4 @@ FROM panel_latest_runs, jsonb_array_elements(panel_array(result -> 'forecast')) 
 WHERE user_id IS NULL;
 
 CREATE VIEW panel_unusual_days WITH (security_barrier) AS
-SELECT tenant, project_id, user_id, schedule, starts AS day, score FROM panel_anomalies WHERE last_bucket IS NOT NULL;
+SELECT tenant, project_id, user_id, schedule, starts AS day, score, bucket FROM panel_anomalies WHERE last_bucket IS NOT NULL;

@@ -55,6 +55,34 @@ public sealed class ScheduledResultTests
     }
 
     [Fact]
+    public async Task A_weekly_run_alerts_on_any_day_since_the_last_successful_run()
+    {
+        await using var store = await Store.MigratedAsync();
+        var days = JsonSerializer.Serialize(new { rows = Enumerable.Range(-14, 14).Select(i => Now.AddDays(i)) });
+        foreach (var daysAgo in (int[])[6, 9])
+        {
+            await AddAsync(store, $"{daysAgo} days ago", $$"""{"anomalies":[{{14 - daysAgo}}]}""", days);
+            await AddAsync(store, $"{daysAgo} days ago", "{}", days, hoursAgo: 7 * 24);
+            await AddAsync(store, $"{daysAgo} days ago", "null", days, hoursAgo: 24);
+        }
+        await store.Database.RowsAsync(
+            "UPDATE control.tasks SET state = 8, states = '{8}' WHERE result::text = 'null'",
+            _ => 0
+        );
+
+        Assert.Equal(["6 days ago"], await ProjectsAsync(store));
+    }
+
+    [Fact]
+    public async Task A_value_is_not_rounded_to_its_limit()
+    {
+        await using var store = await Store.MigratedAsync();
+        await AddAsync(store, "p", """{"anomalies":[2],"low":31.26}""", Days);
+
+        Assert.Matches(@"31\.256 .* below .* 31\.26$", Assert.Single(await AlertsAsync(store)).Summary);
+    }
+
+    [Fact]
     public async Task An_incomplete_run_neither_raises_nor_ends_an_alert()
     {
         await using var store = await Store.MigratedAsync();
