@@ -55,7 +55,10 @@ public sealed class ReadmeTests
         if (servers.Length > 0)
             Assert.Matches(@"set up Python.*\./dev doctor", output);
         else if (TestServers.HasRabbitMq && await HasPythonAsync())
-            Assert.Matches(@"linear_regression .* [+-]\d+\.\d\d .*\n  crash_once .* attempt 2 completed", output);
+            Assert.Matches(
+                @"linear_regression \(Python\).* [+-]\d+\.\d\d .*\n  crash_once .* attempt 2 completed",
+                output
+            );
         var result = output[output.IndexOf("\nsending ", StringComparison.Ordinal)..].TrimEnd().Split('\n');
         // Progress is reported only on a slow machine, and can quote a server's error.
         Assert.All(result.Where(line => !line.StartsWith("waiting: ", StringComparison.Ordinal)), line =>

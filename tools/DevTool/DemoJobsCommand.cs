@@ -26,7 +26,10 @@ static class DemoJobsCommand
 
         var trend = await DemoJobs.RunAsync(kafka, "linear_regression", new { }, cancellationToken);
         var slope = (double)trend["result"]!["coefficients"]![1]!["estimate"]!;
-        Console.WriteLine($"  linear_regression (Python): that rate changes by {slope:+0.00;-0.00} per working day");
+        var language = (string?)trend["metadata"]!["engine"] == "python" ? "Python" : "C#";
+        Console.WriteLine(
+            $"  linear_regression ({language}): that rate changes by {slope:+0.00;-0.00} per working day"
+        );
 
         if (arguments.Find("crash-pipe") is { } pipe)
         {

@@ -40,6 +40,8 @@ static class DemoJobs
                 algorithm,
                 parameters,
                 input = new { events },
+                // The demo shows linear_regression in Python, although it has a native version too.
+                options = new { prefer_native = false },
             }
         );
         using var producer = new ProducerBuilder<string, string>(new ProducerConfig { BootstrapServers = kafka })
