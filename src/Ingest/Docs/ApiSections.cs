@@ -32,7 +32,7 @@ static class ApiSections
         new("Corrections", "List, undo and correct imports.", ["imports"]),
         new("Pay", "Rates, monthly statements and closing a month.", ["pay"]),
         new("Connectors", "Pull work from Label Studio and CVAT.", ["connectors"]),
-        new("Analyses", "Run an algorithm now or as a job.", ["algorithms", "analyze", "compute", "task"]),
+        new("Analyses", "Run an algorithm now or as a job.", ["algorithms", "schedules", "analyze", "compute", "task"]),
         new("Erasure", "Erase a user's data and track the progress.", ["events/events", "erasures"]),
         new("Dead letters", "Inspect, redrive or discard records that failed.", ["ops/dead-letters"]),
         new("Replays", "Reprocess stored events or analysis jobs.", ["ops/replays", "ops/request-replays"]),

@@ -34,7 +34,7 @@ public sealed class EmptyDatabaseTests
         Assert.Equal(
             Boards.In(folder).Except([uid]).Order(StringComparer.Ordinal),
             (await new Viewer(null).OpenAsync(uid))
-                .Links.Where(link => link.Title == menu || link.Title == "Forecast")
+                .Links.Where(link => link.Title == menu || link.Title is "Forecast" or "Scheduled analyses")
                 .Select(link => link.Href.Split('?')[0][Viewer.Dashboards.Length..])
                 .Order(StringComparer.Ordinal)
         );
