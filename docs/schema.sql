@@ -819,6 +819,7 @@ CREATE TABLE control.tasks (
     log_topic text,
     log_partition integer,
     log_offset bigint,
+    is_replaceable boolean NOT NULL DEFAULT false,
     PRIMARY KEY (tenant, request_id)
 ) WITH (fillfactor=60);
 CREATE INDEX tasks_submitted_at_idx ON control.tasks (submitted_at);

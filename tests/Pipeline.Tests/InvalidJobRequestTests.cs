@@ -56,6 +56,12 @@ public sealed class InvalidJobRequestTests
             await pipeline.Database.RowsAsync("SELECT fingerprint FROM pipeline.dead_letters", r => r.GetString(0))
         );
         var results = await ReadResultsAsync(pipeline.Results);
+        // An error under the record's key is final.
+        Assert.Equal(["abandoned"], results["key"]);
+        Assert.Equal(
+            HttpStatusCode.Conflict,
+            (await SendAsync(HttpMethod.Post, new Uri(api, "api/v1/compute"), Sum("key", 1))).Status
+        );
         Assert.Equal(["completed"], results["taken"]);
         Assert.Equal([Hash(Invalid("fixed")), Hash(Invalid("fixed", "y")), "completed"], results["fixed"]);
         Assert.Equal([Hash(Wrapped.CloudEventBase64(Invalid("wrapped")))], results["wrapped"]);

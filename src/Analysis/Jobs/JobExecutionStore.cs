@@ -75,12 +75,12 @@ sealed class JobExecutionStore(NpgsqlDataSource database, string owner, TimeSpan
     static readonly string AdmitSql = $"""
         WITH given AS (
             SELECT * FROM unnest(@tenants, @requestIds, @digests, @algorithms, @priorities, @runs,
-                @loggedAt::timestamptz[], @hasResult, @topics, @partitions, @offsets) WITH ORDINALITY
+                @loggedAt::timestamptz[], @hasResult, @topics, @partitions, @offsets, @replaceable) WITH ORDINALITY
                 AS g(tenant, request_id, digest, algorithm, priority, runs, logged_at, has_result,
-                    log_topic, log_partition, log_offset, i)
+                    log_topic, log_partition, log_offset, is_replaceable, i)
         ), found AS (
             SELECT g.i, g.runs, t.tenant, t.request_id, t.state, t.digest = g.digest AS same,
-                g.log_topic, g.log_partition, g.log_offset, {UnparsedJobs.IsUnparsed} AS unparsed,
+                g.log_topic, g.log_partition, g.log_offset, t.is_replaceable,
                 t.state = 4 AND t.owner IS DISTINCT FROM @owner AS interrupted,
                 t.state = 4 AND t.owner = @owner AND g.has_result AS has_result,
                 coalesce(t.error_code = '{JobResultStore.NotReadCode}', false) AS unread,
@@ -97,18 +97,19 @@ sealed class JobExecutionStore(NpgsqlDataSource database, string owner, TimeSpan
             FROM found f WHERE f.runs AND {IsAdmitted}
         ), inserted AS (
             INSERT INTO control.tasks (tenant, request_id, digest, algorithm, priority, state, states, entered,
-                attempts, submitted_at, owner, lease_until, log_topic, log_partition, log_offset)
+                attempts, submitted_at, owner, lease_until, log_topic, log_partition, log_offset, is_replaceable)
             SELECT tenant, request_id, digest, algorithm, priority, CASE WHEN runs THEN 4 ELSE 2 END,
                 CASE WHEN runs THEN ARRAY[1, 2, 4]::smallint[] ELSE ARRAY[1, 2]::smallint[] END,
                 array_fill(clock_timestamp(), ARRAY[CASE WHEN runs THEN 3 ELSE 2 END]), runs::int,
                 least(clock_timestamp(), logged_at), CASE WHEN runs THEN @owner END,
-                CASE WHEN runs THEN {Lease.ExpiresAt("@leaseDuration")} END, log_topic, log_partition, log_offset
+                CASE WHEN runs THEN {Lease.ExpiresAt("@leaseDuration")} END, log_topic, log_partition, log_offset,
+                is_replaceable
             FROM given g WHERE NOT EXISTS (SELECT FROM found f WHERE f.i = g.i)
             ORDER BY tenant, request_id ON CONFLICT DO NOTHING RETURNING tenant, request_id
         )
         SELECT i, CASE WHEN NOT same THEN 3 WHEN unread THEN 5 WHEN state >= 7 THEN 2 WHEN failed THEN 7
             WHEN has_result THEN 2 WHEN interrupted AND isolated THEN 6 WHEN interrupted THEN 4 ELSE 1 END
-        FROM found WHERE same OR NOT unparsed
+        FROM found WHERE same OR NOT is_replaceable
         UNION ALL SELECT i, 1 FROM given JOIN inserted USING (tenant, request_id)
         """;
 
@@ -191,6 +192,7 @@ sealed class JobExecutionStore(NpgsqlDataSource database, string owner, TimeSpan
                         topics = batch.Column(j => j.Job.Position?.Topic),
                         partitions = batch.Column(j => j.Job.Position?.Partition),
                         offsets = batch.Column(j => j.Job.Position?.Offset),
+                        replaceable = batch.Column(j => j.Job.IsReplaceable),
                     }
                 )
                 .PrepareAndListAsync<(long Ordinal, int Admission)>(cancellationToken);

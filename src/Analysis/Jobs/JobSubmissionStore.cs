@@ -39,7 +39,7 @@ sealed class JobSubmissionStore(NpgsqlDataSource database)
             WHERE {{IsSameJob}} AND (state = 1 OR {{IsAbandonedUnread}}) RETURNING submitted_at
         )
         SELECT state, digest = $3 AS is_same, (SELECT submitted_at FROM again) AS resubmitted_at,
-            coalesce({{IsAbandonedUnread}}, false) AS is_unread, {{UnparsedJobs.IsUnparsed}} AS is_unparsed
+            coalesce({{IsAbandonedUnread}}, false) AS is_unread, is_replaceable
         FROM control.tasks t WHERE tenant = $1 AND request_id = $2
         """;
 
@@ -71,7 +71,7 @@ sealed class JobSubmissionStore(NpgsqlDataSource database)
             {
                 case { ResubmittedAt: { } resubmittedAt }:
                     return (Submission.Known, TaskState.Submitted, resubmittedAt);
-                case { IsSame: false, IsUnparsed: true }:
+                case { IsSame: false, IsReplaceable: true }:
                     await using (var session = await database.OpenConnectionAsync(cancellationToken))
                         if (await UnparsedJobs.TryReplaceAsync(session, job, cancellationToken) is { } replacedAt)
                             return (Submission.New, TaskState.Submitted, replacedAt);
@@ -112,5 +112,5 @@ sealed class JobSubmissionStore(NpgsqlDataSource database)
     NpgsqlCommand Command(string sql, NewJob job, params object[] values) =>
         database.Command(sql, (object?[])[job.Key.Tenant, job.Key.RequestId, job.Digest, .. values]);
 
-    sealed record ExistingJob(TaskState State, bool IsSame, DateTime? ResubmittedAt, bool IsUnread, bool IsUnparsed);
+    sealed record ExistingJob(TaskState State, bool IsSame, DateTime? ResubmittedAt, bool IsUnread, bool IsReplaceable);
 }

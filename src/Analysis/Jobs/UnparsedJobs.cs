@@ -3,22 +3,20 @@ using Pipeline.Sinks.AnalysisJobs;
 namespace Pipeline.Analysis.Jobs;
 
 /// <summary>
-/// A request that can't be parsed gets a row for its error, but doesn't reserve its id. The next different request with
-/// that id replaces it, so a client can correct a request and send it again.
+/// A request that can't be parsed gets a row for its error. Unless its id is its record's key, the next different
+/// request with that id replaces it. Clients of earlier releases rely on both: only the key was reserved.
 /// </summary>
 static class UnparsedJobs
 {
-    public const string IsUnparsed = "t.algorithm = ''";
-
-    const string ReplaceSql = $"""
+    const string ReplaceSql = """
         UPDATE control.tasks t SET digest = $3, algorithm = $4, priority = $5, state = 1, states = ARRAY[1],
             entered = ARRAY[clock_timestamp()], submitted_at = least(clock_timestamp(), $6), finished_at = NULL,
             result = NULL, metadata = NULL, error_code = NULL, error_message = NULL, error_path = NULL,
-            log_topic = NULL, log_partition = NULL, log_offset = NULL
-        WHERE tenant = $1 AND request_id = $2 AND digest <> $3 AND {IsUnparsed} RETURNING submitted_at
+            log_topic = NULL, log_partition = NULL, log_offset = NULL, is_replaceable = $7
+        WHERE tenant = $1 AND request_id = $2 AND digest <> $3 AND is_replaceable RETURNING submitted_at
         """;
 
-    /// <summary>Resets the row of an unparsed request, as if <paramref name="job"/> had just been submitted.</summary>
+    /// <summary>Resets a replaceable row, as if <paramref name="job"/> had just been submitted.</summary>
     /// <returns>The submission time, or null if there is no such row.</returns>
     public static Task<DateTime?> TryReplaceAsync(
         NpgsqlConnection session,
@@ -33,7 +31,8 @@ static class UnparsedJobs
                 job.Digest,
                 job.Algorithm,
                 (short)job.Priority,
-                job.LoggedAt?.ToUniversalTime() ?? DateTimeOffset.MaxValue
+                job.LoggedAt?.ToUniversalTime() ?? DateTimeOffset.MaxValue,
+                job.IsReplaceable
             )
             .FirstOrDefaultAsync<DateTime?>(cancellationToken);
 }

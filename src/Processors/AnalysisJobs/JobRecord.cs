@@ -43,6 +43,7 @@ sealed record JobRecord(FailedRecord Record, NewJob Job, AnalysisRequest? Reques
             request?.Priority ?? AnalysisPriority.Normal
         )
         {
+            IsReplaceable = request is null && id != GetDefaultId(record),
             LoggedAt = record.AppendedAt,
             Position = new JobPosition(record.Source.Topic, record.Source.Partition, record.Offset),
         };

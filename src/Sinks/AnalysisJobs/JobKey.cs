@@ -18,6 +18,9 @@ sealed record NewJob(JobKey Key, byte[] Digest, string Algorithm, AnalysisPriori
     /// </summary>
     public DateTimeOffset? LoggedAt { get; init; }
 
+    /// <summary>Whether this is an invalid request that the next different request with its id replaces.</summary>
+    public bool IsReplaceable { get; init; }
+
     /// <summary>Null until the request is in Kafka.</summary>
     public JobPosition? Position { get; init; }
 
@@ -34,7 +37,7 @@ sealed record NewJob(JobKey Key, byte[] Digest, string Algorithm, AnalysisPriori
 sealed record JobResult(JobKey Key, TaskState State, string? Result, JobError? Error, string? Metadata)
 {
     /// <summary>
-    /// The digest of the unparsed request that this error belongs to, in lowercase hex. The error isn't stored if
+    /// The digest of the replaceable request that this error belongs to, in lowercase hex. The error isn't stored if
     /// another request has replaced that one. Null for all other results.
     /// </summary>
     public string? InvalidRequestDigest { get; init; }

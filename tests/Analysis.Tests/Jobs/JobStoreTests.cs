@@ -61,7 +61,7 @@ public sealed class JobStoreTests
     {
         await using var store = await Store.MigratedAsync();
         var (process, results) = (Process(store, "p"), new JobResultStore(store.Pool));
-        var invalid = Task("a", 0xAB) with { Algorithm = "" };
+        var invalid = Task("a", 0xAB) with { Algorithm = "", IsReplaceable = true };
         var error = new JobResult(Key("a"), TaskState.Abandoned, null, new("invalid_request", "", ""), null)
         {
             InvalidRequestDigest = "ab",

@@ -38,13 +38,13 @@ sealed class InvalidRequestReporter(DeadLetterStore deadLetters, ResultProducer 
         await results.ProduceAsync(errors, cancellationToken);
     }
 
-    /// <summary>Creates an error with the request's digest, so that it can't finish a corrected job.</summary>
+    /// <summary>A replaceable request's error has its digest, so that it can't finish a corrected job.</summary>
     public static TracedResult CreateError(JobRecord request, string id, FailureCause cause)
     {
         var key = request.Job.Key with { RequestId = id };
         return new TracedResult(key, JobOutcomes.SerializeAbandoned(key, cause), request.Record.TraceParent)
         {
-            InvalidRequestDigest = Convert.ToHexStringLower(request.Job.Digest),
+            InvalidRequestDigest = request.Job.IsReplaceable ? Convert.ToHexStringLower(request.Job.Digest) : null,
         };
     }
 }
