@@ -122,6 +122,13 @@ public sealed class FormatTests
             processed => processed >= sent
         );
         await pipeline.TasksFollowedAsync();
+        // Until then, Ingest can't rule out a backlog in that topic, and calls a pay statement incomplete.
+        await Until.DoneAsync(
+            "a heartbeat reports the consumer as running",
+            async () =>
+                $"{(await StatisticsApiTests.AskAsync(ingest, "ops/status")).GetProperty("consumers")[0].GetProperty("state")}",
+            state => state == "running"
+        );
 
         Assert.Equal(before, await pipeline.Database.ValueAsync<string>(counts));
         // The list has every upload, even one that added nothing.
