@@ -1,5 +1,4 @@
 using System.Diagnostics.Metrics;
-using Pipeline.Contracts.Labels;
 using Pipeline.Hosting.Privacy;
 using Pipeline.Ingest.Events;
 using Pipeline.Ingest.Limits;
@@ -155,9 +154,12 @@ sealed class IngestMetrics
             if (slot.Verdict == Verdict.Rejected)
             {
                 _rejectedEvents.Add(1, new KeyValuePair<string, object?>("reason", slot.Fault.Code));
-                var reason = LabelEvents.IsLabel(batch.GetOriginalBytes(i))
-                    ? IngestCount.InvalidLabel
-                    : slot.Fault.Code;
+                var reason = EventTypes.Peek(batch.GetOriginalBytes(i)) switch
+                {
+                    EventType.Label => IngestCount.InvalidLabel,
+                    EventType.Custom => IngestCount.InvalidCustomEvent,
+                    _ => slot.Fault.Code,
+                };
                 _counts.Add(tenant, IngestCount.Rejected, reason, 1);
             }
             else if (slot.Verdict == Verdict.Accepted)

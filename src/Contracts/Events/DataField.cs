@@ -53,11 +53,14 @@ public enum DataField : sbyte
 
     /// <summary>The part of a spreadsheet row's duration that doesn't fit between its start and end.</summary>
     StatedExtraMs,
+
+    /// <summary>The name of a custom event.</summary>
+    Name,
 }
 
 public static class DataFields
 {
-    public const int Count = 31;
+    public const int Count = 32;
 
     static readonly string[] Names =
     [
@@ -92,6 +95,7 @@ public static class DataFields
         "statedMs",
         "timeUnknown",
         "statedExtraMs",
+        "name",
     ];
 
     static readonly string[] Paths = [.. Names.Select(n => "data." + n)];
@@ -113,8 +117,8 @@ public static class DataFields
     public static string Path(this DataField field) => Paths[(int)field];
 
     /// <summary>
-    /// Returns whether an invalid value of the field is ignored instead of rejected. Earlier releases didn't validate
-    /// these fields, and the events that they accepted must stay valid.
+    /// Returns whether an invalid value of the field is ignored instead of rejected, unless the event's type
+    /// requires it. Earlier releases didn't validate these fields, and the events that they accepted must stay valid.
     /// </summary>
     public static bool IsLenient(this DataField field) =>
         field
@@ -122,7 +126,8 @@ public static class DataFields
                 or DataField.Reset
                 or DataField.StatedMs
                 or DataField.TimeUnknown
-                or DataField.StatedExtraMs;
+                or DataField.StatedExtraMs
+                or DataField.Name;
 
     public static DataField Parse(ReadOnlySpan<byte> name)
     {

@@ -136,6 +136,10 @@ public static class EventFields
             (_, DataField.Message) => ("The error message.", "\"request timed out\""),
             (_, DataField.Severity) => ("The severity of the error.", "\"high\""),
             (_, DataField.Fingerprint) => ("An id shared by errors with the same cause.", "\"timeout-save\""),
+            (_, DataField.Name) => (
+                "What happened. Any other fields can be measured, grouped and filtered.",
+                "\"lidar_frame_loaded\""
+            ),
             _ => throw new ArgumentOutOfRangeException(nameof(field), field, "The field has no description."),
         };
 }

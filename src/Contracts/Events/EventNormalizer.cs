@@ -64,7 +64,7 @@ static class EventNormalizer
         NormalizeTimestamp(ref edits, parsed.TimestampToken);
         NormalizeEventId(ref edits, parsed.EventIdToken);
         foreach (var rule in FieldRule.GetRules(EventTypes.Parse(Encoding.ASCII.GetBytes(type))))
-            if (!rule.Field.IsLenient())
+            if (!rule.IsLenient)
                 NormalizeField(ref edits, rule, parsed[rule.Field]);
         return true;
     }

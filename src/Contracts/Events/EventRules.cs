@@ -74,7 +74,10 @@ sealed record FieldRule(DataField Field, FieldKind Kind, bool Required, WordList
         [],
         // LabelReader checks the other fields.
         [RequiredField(DataField.TaskId, FieldKind.Key)],
+        [RequiredField(DataField.Name, FieldKind.Key)],
     ];
+
+    public bool IsLenient => !Required && Field.IsLenient();
 
     public static IReadOnlyList<FieldRule> GetRules(EventType type) => ByType[(int)type];
 
@@ -92,7 +95,7 @@ sealed record FieldRule(DataField Field, FieldKind Kind, bool Required, WordList
 
     EventFault Check(Token token, ReadOnlySpan<byte> body, bool allowUnknownValues)
     {
-        if (token.Kind is JsonTokenType.None or JsonTokenType.Null || Field.IsLenient())
+        if (token.Kind is JsonTokenType.None or JsonTokenType.Null || IsLenient)
             return Required ? new EventFault(FaultReason.MissingField, Field.Path()) : EventFault.None;
         switch (Kind)
         {

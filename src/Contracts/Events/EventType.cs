@@ -12,6 +12,9 @@ public enum EventType : byte
     Error = 6,
     BackendComputation = 7,
     Label = 8,
+
+    /// <summary>An event with a name and fields that the sender chooses. It counts in no work metric.</summary>
+    Custom = 9,
 }
 
 public static class EventTypes
@@ -27,6 +30,7 @@ public static class EventTypes
             5 when name.SequenceEqual("error"u8) => EventType.Error,
             19 when name.SequenceEqual("backend_computation"u8) => EventType.BackendComputation,
             5 when name.SequenceEqual("label"u8) => EventType.Label,
+            6 when name.SequenceEqual("custom"u8) => EventType.Custom,
             _ => EventType.None,
         };
 
@@ -41,6 +45,38 @@ public static class EventTypes
             EventType.Error => "error",
             EventType.BackendComputation => "backend_computation",
             EventType.Label => "label",
+            EventType.Custom => "custom",
             _ => throw new ArgumentOutOfRangeException(nameof(type), type, "not an event type"),
         };
+
+    /// <summary>False for labels and custom events, which have no aggregates and no InfluxDB points.</summary>
+    public static bool IsAggregated(this EventType type) => type is not (EventType.Label or EventType.Custom);
+
+    /// <summary>Reads only <c>event_type</c>, so it also works for oversized or invalid events.</summary>
+    /// <returns><see cref="EventType.None"/> if the type is missing or unknown.</returns>
+    public static EventType Peek(ReadOnlySpan<byte> json)
+    {
+        try
+        {
+            var reader = new Utf8JsonReader(json, isFinalBlock: false, new JsonReaderState(EventParser.ReaderOptions));
+            while (reader.Read())
+                if (
+                    reader is { TokenType: JsonTokenType.PropertyName, CurrentDepth: 1 }
+                    && reader.ValueTextEquals("event_type"u8)
+                )
+                    return reader.Read() && reader.TokenType == JsonTokenType.String
+                        ? ParseAlias(ref reader)
+                        : EventType.None;
+            return EventType.None;
+        }
+        catch (Exception e) when (e is JsonException or InvalidOperationException)
+        {
+            return EventType.None;
+        }
+    }
+
+    static EventType ParseAlias(ref Utf8JsonReader reader) =>
+        Parse(reader.ValueSpan) is not EventType.None and var type
+            ? type
+            : Parse(Encoding.ASCII.GetBytes(EventWords.Types.Find(reader.GetString()!) ?? ""));
 }

@@ -1,4 +1,5 @@
 using Pipeline.Features.Statistics.Completeness;
+using Pipeline.Features.Statistics.CustomEvents;
 using Pipeline.Features.Statistics.Efficiency;
 using Pipeline.Features.Statistics.Insights;
 using Pipeline.Features.Statistics.PayableHours;
@@ -8,10 +9,11 @@ using Pipeline.Features.Statistics.Reports;
 using Pipeline.Features.Statistics.Timesheets;
 using Pipeline.Features.Statistics.UserActivity;
 using Pipeline.Features.Statistics.Workloads;
+using Pipeline.Sinks.NamedEvents;
 
 namespace Pipeline.Features.Statistics;
 
-/// <summary>Metrics by person, project and tool, timesheets and exports. See docs/metrics.md.</summary>
+/// <summary>Metrics by person, project and tool, custom events, timesheets and exports. See docs/metrics.md.</summary>
 static class StatisticsFeature
 {
     /// <summary>The host must also register an <see cref="IPendingWork"/>.</summary>
@@ -41,6 +43,7 @@ static class StatisticsFeature
         services.AddReader<QualityReader>();
         services.AddReader<WorkPatternReader>();
         services.AddReader<TimelineReader>();
+        services.AddReader<NamedEventReader>().AddReader<EventCompletenessCheck>();
         services.AddPerformance(configuration);
     }
 
@@ -54,5 +57,9 @@ static class StatisticsFeature
         routes.Reports.MapInsights();
         routes.Reports.MapUserActivity();
         routes.Reports.MapWorkloads();
+        EventListEndpoint.Map(routes.Reports);
+        EventSeriesEndpoint.Map(routes.Reports);
+        if (routes.ServesOperators)
+            InteractionTextEndpoints.Map(routes.Audited);
     }
 }

@@ -14,7 +14,7 @@ sealed class FieldRedactor(IEnumerable<string> names)
         .. EventFields.Own.Where(f => f.Required).Select(f => f.Name),
         "event_id",
         .. from type in Enum.GetValues<EventType>()
-        where type is not (EventType.None or EventType.Label)
+        where type is not (EventType.None or EventType.Label or EventType.Custom)
         from field in EventFields.Of(type)
         where field.Required
         select $"data.{field.Name}",

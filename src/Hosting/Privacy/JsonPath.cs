@@ -37,6 +37,10 @@ sealed class JsonPath
     public bool StartsWith(ReadOnlySpan<byte> field) =>
         _names.AsSpan(0, _length).StartsWith(field) && (_length == field.Length || _names[field.Length] == '.');
 
+    /// <param name="depth">The number of enclosing objects, which rules out a single name that has dots.</param>
+    public bool Is(ReadOnlySpan<byte> field, int depth) =>
+        _levels.Count == depth && _names.AsSpan(0, _length).SequenceEqual(field);
+
     void Append(ReadOnlySpan<byte> text)
     {
         if (_length + text.Length > _names.Length)

@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Text.Encodings.Web;
-using Pipeline.Contracts.Labels;
 
 namespace Pipeline.Hosting.Privacy;
 
@@ -17,8 +16,8 @@ sealed class JsonRedactor(Pseudonyms pseudonyms, string tenant, PersonFields per
 
     readonly JsonPath _path = new();
     readonly ArrayBufferWriter<byte> _output = new();
-    bool _needsComma,
-        _isLabel;
+    bool _needsComma;
+    EventType _type;
 
     public RedactionCounts Removed;
 
@@ -33,7 +32,7 @@ sealed class JsonRedactor(Pseudonyms pseudonyms, string tenant, PersonFields per
     {
         _output.ResetWrittenCount();
         _needsComma = false;
-        _isLabel = rules is { HasRules: true } && LabelEvents.IsLabel(json);
+        _type = rules is { HasRules: true } ? EventTypes.Peek(json) : EventType.None;
         var reader = new Utf8JsonReader(json, EventParser.ReaderOptions);
         while (reader.Read())
             if (reader.TokenType != JsonTokenType.PropertyName)
@@ -48,7 +47,7 @@ sealed class JsonRedactor(Pseudonyms pseudonyms, string tenant, PersonFields per
         _path.EnterProperty(ref reader);
         var name = reader.ValueSpan;
         var isUserName = pseudonyms.IsEnabled && PathMatchesAny(personFields.Names);
-        if (isUserName || (rules?.Fields.Matches(_path) == true && !IsInLabel()))
+        if (isUserName || (rules?.Fields.Matches(_path) == true && !IsExemptInType()))
         {
             reader.Read();
             reader.Skip();
@@ -90,7 +89,7 @@ sealed class JsonRedactor(Pseudonyms pseudonyms, string tenant, PersonFields per
                 WriteText(GetPseudonym(ReadIdText(ref reader)));
                 break;
             case JsonTokenType.String
-                when rules is { Patterns.HasRules: true } && !PatternRedactor.IsExempt(_path) && !IsInLabel():
+                when rules is { Patterns.HasRules: true } && !PatternRedactor.IsExempt(_path) && !IsExemptInType():
                 WriteSeparator();
                 WriteRedacted(ref reader, rules.Patterns);
                 break;
@@ -128,9 +127,15 @@ sealed class JsonRedactor(Pseudonyms pseudonyms, string tenant, PersonFields per
 
     /// <summary>
     /// Label fields are exempt from redaction. They hold only ids, classes and positions, and redacting them could
-    /// merge classes or turn a gold label into an ordinary vote.
+    /// merge classes or turn a gold label into an ordinary vote. So is a custom event's name, which is required.
     /// </summary>
-    bool IsInLabel() => _isLabel && Array.Exists(LabelFields, field => _path.StartsWith(field));
+    bool IsExemptInType() =>
+        _type switch
+        {
+            EventType.Label => Array.Exists(LabelFields, field => _path.StartsWith(field)),
+            EventType.Custom => _path.Is("data.name"u8, depth: 2),
+            _ => false,
+        };
 
     bool PathMatchesAny(byte[][] fields)
     {

@@ -47,12 +47,12 @@ sealed class BacklogSampler(KafkaOptions kafka, TimeProvider clock) : IDisposabl
         bool SampleHasOldWork(Func<OffsetRange, OffsetRange> selectSample)
         {
             var ranges = topic.UnstoredRanges.ToDictionary(p => p.Key, p => selectSample(p.Value));
-            // Label events don't count as old work, but the rest of their import may lie between the samples. So ignore
-            // label events only if the samples cover the whole backlog.
-            var ignoresLabels = topic.UnstoredRanges.All(p => GetHead(p.Value).End == GetTail(p.Value).Start);
+            // Labels and custom events don't count as old work, but other events that were sent with them may lie
+            // between the samples. So ignore them only if the samples cover the whole backlog.
+            var isWholeBacklog = topic.UnstoredRanges.All(p => GetHead(p.Value).End == GetTail(p.Value).Start);
             return EventRangeReader
                 .Read<byte[]>(kafka, ranges, Timeout, clock, cancellationToken)
-                .Any(message => MayBeOldWork(message, tenant, cutoff, ignoresLabels));
+                .Any(message => MayBeOldWork(message, tenant, cutoff, isWholeBacklog));
         }
     }
 
@@ -70,7 +70,12 @@ sealed class BacklogSampler(KafkaOptions kafka, TimeProvider clock) : IDisposabl
             Start = Math.Max(GetHead(range).End, range.End - OldWork.SampleSize),
         };
 
-    static bool MayBeOldWork(Message<byte[], byte[]> message, string? tenant, DateTimeOffset cutoff, bool ignoresLabels)
+    static bool MayBeOldWork(
+        Message<byte[], byte[]> message,
+        string? tenant,
+        DateTimeOffset cutoff,
+        bool isWholeBacklog
+    )
     {
         // Skip other tenants' records. A record without a header may belong to any tenant, so it is checked.
         if (EventRangeReader.ReadTenant(message) is { } recordTenant && recordTenant != tenant)
@@ -80,7 +85,7 @@ sealed class BacklogSampler(KafkaOptions kafka, TimeProvider clock) : IDisposabl
         return !RecordParser.TryParsePlain(message.Value, ref parsed)
             || (
                 parsed.TimestampUs / 1000 < cutoff.ToUnixTimeMilliseconds()
-                && !(ignoresLabels && parsed.Type == EventType.Label)
+                && !(isWholeBacklog && !parsed.Type.IsAggregated())
             );
     }
 }

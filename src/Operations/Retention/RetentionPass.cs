@@ -45,7 +45,8 @@ sealed class RetentionPass(
                 status.Update(s => s with { RowsHeldBy = null });
             if (options.Rows is { } rows)
                 foreach (var sql in DeclaredDeletes(revisions))
-                    await session.Command(sql, now - rows).RunAsync(cancellationToken);
+                    while (await session.Command(sql, now - rows).RunAsync(cancellationToken) == RetentionRule.StepRows)
+                        await Task.Delay(SlicePause, clock, cancellationToken);
             var slowest = now;
             foreach (var revision in revisions)
             {

@@ -182,7 +182,7 @@ sealed class InfluxPartition(
             isParsed = true;
             if (fault.Exists)
                 points.CountSkipped(fault);
-            else if (_reader.Parsed.Type == EventType.Label)
+            else if (!_reader.Parsed.Type.IsAggregated())
                 return;
             else if (IsBlockedByRule())
                 points.CountSkipped(new EventFault(FaultReason.SwitchedOff));

@@ -10,8 +10,9 @@ readonly record struct IngestCount(string Tenant, DateTime Bucket, string Kind, 
         ClientDropped = "client_dropped",
         Reinterpreted = "read_otherwise";
 
-    /// <summary>The reason code for all rejected labels, which distinguishes them from lost work events.</summary>
-    public const string InvalidLabel = "invalid_label";
+    /// <summary>The reason codes for all rejected labels and custom events, which are not lost work.</summary>
+    public const string InvalidLabel = "invalid_label",
+        InvalidCustomEvent = "invalid_custom_event";
 }
 
 /// <summary>The number of events that a client reports having dropped before this batch.</summary>

@@ -10,8 +10,8 @@ static class EventSql
     /// </summary>
     public const string MaxSkew = "interval '25 hours'";
 
-    /// <summary>A condition: the row of <c>events</c> is not a <see cref="Contracts.Events.EventType.Label"/>.</summary>
-    public const string IsNotLabel = "event_type <> 8";
+    /// <summary>A condition: the row of <c>events</c> is neither a label nor a custom event.</summary>
+    public const string IsAggregated = "event_type NOT IN (8, 9)";
 
     /// <summary>A condition: <c>e.event_id</c> comes from <see cref="Contracts.Events.EventIdentity.OfSource"/>.</summary>
     public const string IsImported = """

@@ -66,13 +66,13 @@ public sealed class OfferTests
             FROM information_schema.columns WHERE table_schema = 'pipeline'
             UNION ALL
             SELECT concat_ws(' ', 'function', proname, 'returns', prorettype::regtype)
-            FROM pg_proc WHERE pronamespace = 'pipeline'::regnamespace
+            FROM pg_proc WHERE pronamespace = 'pipeline'::regnamespace AND proname !~ '^internal_'
             UNION ALL
             SELECT concat_ws(' ', 'function', proname,
                 CASE WHEN a.mode IN ('o', 't') THEN 'column' ELSE 'argument ' || a.n END, a.name, a.type::regtype)
             FROM pg_proc, unnest(coalesce(proallargtypes, proargtypes::oid[]), proargnames, proargmodes)
                 WITH ORDINALITY a(type, name, mode, n)
-            WHERE pronamespace = 'pipeline'::regnamespace
+            WHERE pronamespace = 'pipeline'::regnamespace AND proname !~ '^internal_'
             """;
         AssertRecorded(("sql", await database.RowsAsync(Sql, r => r.GetString(0))));
     }

@@ -26,8 +26,8 @@ sealed class SendCounts
     /// <summary>The index of a user who has at least one event.</summary>
     public int AnyUser => _users.Min();
 
-    /// <summary>Omits the label type if it has no events, because only the demo sends labels.</summary>
-    IEnumerable<EventType> PrintedTypes => Types.Where(type => type != EventType.Label || _generated[(int)type] > 0);
+    /// <summary>Omits labels and custom events if there are none, because only the demo sends them.</summary>
+    IEnumerable<EventType> PrintedTypes => Types.Where(type => type.IsAggregated() || _generated[(int)type] > 0);
 
     /// <summary>Counts the events as generated while they are enumerated.</summary>
     public IEnumerable<SimulatedEvent> Track(IEnumerable<SimulatedEvent> events)

@@ -28,7 +28,7 @@ sealed partial class CsvTableWriter(PipeWriter pipe, IReadOnlyList<TableColumn> 
     {
         if (style.ForSpreadsheet)
             Encoding.UTF8.GetBytes("\uFEFF", pipe);
-        WriteLine(columns.Select(c => c.Name));
+        WriteLine(columns.Select(c => Quote(Text(c.Name, decimals: 0), isNumber: false)));
         return ValueTask.CompletedTask;
     }
 

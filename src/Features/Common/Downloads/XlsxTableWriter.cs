@@ -39,7 +39,7 @@ sealed partial class XlsxTableWriter(Stream body, IReadOnlyList<TableColumn> col
         var bold = _file.AddStyle(new Style { Font = { Bold = true } });
         for (var i = 0; i < columns.Count; i++)
         {
-            _cells[i] = new Cell(columns[i].Name, bold);
+            _cells[i] = new Cell(Escape(columns[i].Name), bold);
             // The cell holds the exact value. Only its display is rounded.
             var decimals = columns[i].Decimals > 0 ? "0." + new string('0', columns[i].Decimals) : "0";
             _numbers[i] = _file.AddStyle(new Style { Format = NumberFormat.Custom(decimals) });

@@ -19,6 +19,10 @@ sealed record CompletenessScope(HttpContext Http, MetricsQuery? Query = null)
     /// <summary>Whether to read waiting events from Kafka, to rule out that they are <see cref="OldWork"/>.</summary>
     public bool SamplesBacklog { get; init; }
 
+    /// <summary>The types of events that the response counts.</summary>
+    public EventType[] Types { get; init; } =
+    [EventType.Annotation, EventType.TaskStatus, EventType.ToolEfficiency, EventType.UserInteraction];
+
     public string? Tenant => Query?.Tenant;
 
     public DateTime From => Query?.Edges[0] ?? TimeLimits.Beginning;

@@ -76,6 +76,15 @@ sealed record IncompleteReason(string Code, string Detail, long? Count = null)
             "erasure_in_progress",
             "A person's data is being erased, so adjustments may be wrong. Check again in a few minutes."
         ),
+        EventsExpired = Define("events_expired", "Retention has removed the oldest events of this period."),
+        ReplayNeeded = Define(
+            "replay_needed",
+            "Interactions that an earlier release stored aren't counted here. An operator can add them with a replay."
+        ),
+        TextsHidden = Define(
+            "texts_hidden",
+            "The text fields of interactions are hidden, so they count as missing. An operator can make them readable."
+        ),
         AwaitingReview = Define(
             "awaiting_review",
             "Some submissions have no verdict yet. Once accepted, they count for this period."

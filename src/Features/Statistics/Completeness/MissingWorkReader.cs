@@ -1,4 +1,3 @@
-using Pipeline.Contracts.Labels;
 using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.Envelopes;
 using Pipeline.Sinks.IngestCounts;
@@ -17,12 +16,12 @@ sealed class MissingWorkReader(NpgsqlDataSource database, DeadLetterCipher? ciph
     /// The times of dropped events aren't recorded. So a rule counts while it is active, and afterwards for windows
     /// that ended at most seven days before it began, which is how long the tracker keeps unsent events.
     /// </summary>
-    static readonly string DroppedSql = $"""
+    const string DroppedSql = """
         SELECT EXISTS (SELECT FROM control.switches s JOIN pipeline.switched w ON w.switch_id = s.id
             WHERE s.kind IN ('drop', 'sample') AND w.events > 0 AND (s.tenant = $1::text) IS NOT FALSE
                 AND (s.user_id IS NULL OR cardinality($2::text[]) = 0 OR s.user_id = ANY ($2))
                 AND (s.project_id = $3::text) IS NOT FALSE
-                AND (s.event_type <= {(int)EventType.UserInteraction}) IS NOT FALSE
+                AND (s.event_type = ANY ($6)) IS NOT FALSE
                 AND least(s.ended_at, s.expires_at) >= coalesce($4::timestamptz, now())
                 AND (s.made_at - interval '7 days' < $5 OR least(s.ended_at, s.expires_at) > now()))
         """;
@@ -49,7 +48,8 @@ sealed class MissingWorkReader(NpgsqlDataSource database, DeadLetterCipher? ciph
                 scope.Query?.UserIds ?? [],
                 scope.Query?.ProjectId,
                 scope.Query?.Edges[0],
-                scope.Until
+                scope.Until,
+                Array.ConvertAll(scope.Types, type => (short)type)
             )
             .SingleAsync<bool>(cancellationToken);
 
@@ -60,7 +60,7 @@ sealed class MissingWorkReader(NpgsqlDataSource database, DeadLetterCipher? ciph
         var text = $"""
             SELECT coalesce(sum(n), 0)::bigint FROM control.ingest_counts
             WHERE {sql.InWindow("bucket")} AND kind IN ('{IngestCount.Rejected}', '{IngestCount.ClientDropped}')
-                AND reason <> '{IngestCount.InvalidLabel}'
+                AND reason NOT IN ('{IngestCount.InvalidLabel}', '{IngestCount.InvalidCustomEvent}')
             """;
         return sql.Command(database, text).SingleAsync<long>(cancellationToken);
     }
@@ -87,7 +87,7 @@ sealed class MissingWorkReader(NpgsqlDataSource database, DeadLetterCipher? ciph
         await foreach (var deadLetter in DeadLetterRow.StreamAsync(first, cipher, cancellationToken))
         {
             inspected++;
-            if (MayBeWorkOf(query, deadLetter))
+            if (MayBeWorkOf(query, scope.Types, deadLetter))
                 count++;
         }
         return inspected < InspectedMax
@@ -127,7 +127,7 @@ sealed class MissingWorkReader(NpgsqlDataSource database, DeadLetterCipher? ciph
     }
 
     /// <summary>A field that is missing or unreadable rules nothing out.</summary>
-    static bool MayBeWorkOf(MetricsQuery query, StoredDeadLetter deadLetter)
+    static bool MayBeWorkOf(MetricsQuery query, EventType[] types, StoredDeadLetter deadLetter)
     {
         if (
             query.UserId is not null
@@ -142,7 +142,7 @@ sealed class MissingWorkReader(NpgsqlDataSource database, DeadLetterCipher? ciph
             .Parse(deadLetter.Value, deadLetter.Headers.Select(h => h.ToPair()), ref parsed)
             .Event;
         var text = parsed.Text(content);
-        if (parsed.Type > EventType.UserInteraction || LabelEvents.IsLabel(content))
+        if (EventTypes.Peek(content) is not EventType.None and var type && !types.Contains(type))
             return false;
         if (
             query.ProjectId is not null

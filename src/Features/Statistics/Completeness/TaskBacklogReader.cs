@@ -79,7 +79,7 @@ sealed class TaskBacklogReader(NpgsqlDataSource database, TimeProvider clock)
         string Sample(string direction) =>
             $"""
                 SELECT tenant, project_id, occurred_at FROM {live}.events
-                WHERE log_id = u.log_id AND "offset" >= u.first_offset AND {EventSql.IsNotLabel}
+                WHERE log_id = u.log_id AND "offset" >= u.first_offset AND {EventSql.IsAggregated}
                 ORDER BY "offset" {direction} LIMIT {OldWork.SampleSize}
                 """;
         var sql = $"""

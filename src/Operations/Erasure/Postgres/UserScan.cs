@@ -137,7 +137,7 @@ sealed class UserScan(ErasureRequest request)
                 _subjects.Add(subject);
             return;
         }
-        if (stored.Row.IsLabel)
+        if (!stored.Row.Type.IsAggregated())
             return;
         KeptProjects.Add(stored.Row.ProjectId);
         if (stored.Row.OccurredAtUs >= _from && stored.Row.OccurredAtUs < _to)

@@ -36,7 +36,7 @@ sealed class MissingPointCheck(NpgsqlDataSource database, PointLookup influx)
         SELECT e.user_id, e.event_id, e.occurred_at, e.tenant, s.topic_id, s.partition, e."offset", e.value
         FROM sample s, LATERAL (SELECT * FROM pipeline.events
             WHERE log_id = s.log_id AND "offset" >= s.start AND "offset" < s.until ORDER BY "offset" LIMIT 1) AS e
-        WHERE {EventSql.IsNotLabel} AND e.occurred_at >= coalesce(({PointRewrites.RowsFrom}), '-infinity')
+        WHERE {EventSql.IsAggregated} AND e.occurred_at >= coalesce(({PointRewrites.RowsFrom}), '-infinity')
             AND (e.tenant = '{Topics.DefaultTenant}' OR e.tenant IN (SELECT tenant FROM control.point_buckets))
             AND NOT EXISTS (SELECT FROM pipeline.dead_letters d
                 WHERE (d.consumer, d.topic_id, d.partition, d."offset") = ('events-influx', s.topic_id, s.partition, e."offset"))

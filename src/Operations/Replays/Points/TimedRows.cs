@@ -128,7 +128,7 @@ sealed class TimedRows(NpgsqlConnection session, string revision)
                 SELECT o.topic, o.topic_id, o.partition, e."offset", e.logged_at, e.received_at, e.event_id, e.header,
                     e.value, e.occurred_at, e.tenant, e.tool
                 FROM {revision}.unpacked_events e JOIN {revision}.offsets o USING (log_id)
-                WHERE {EventSql.IsNotLabel} AND {filter}
+                WHERE {EventSql.IsAggregated} AND {filter}
                 """,
                 values
             )

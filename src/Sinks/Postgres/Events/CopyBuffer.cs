@@ -152,6 +152,14 @@ sealed class CopyBuffer
     /// <summary>Writes a bytea, or text that is already encoded as UTF-8.</summary>
     public void WriteBytes(ReadOnlySpan<byte> value) => value.CopyTo(AllocateValue(value.Length));
 
+    /// <summary>Writes a jsonb value: the format's version, followed by the JSON text.</summary>
+    public void WriteJsonb(ReadOnlySpan<byte> json)
+    {
+        var value = AllocateValue(1 + json.Length);
+        value[0] = 1;
+        json.CopyTo(value[1..]);
+    }
+
     public void WriteText(string? value)
     {
         if (value is null)

@@ -1,4 +1,5 @@
 using Pipeline.Contracts.Labels;
+using Pipeline.Sinks.NamedEvents;
 using Pipeline.Sinks.Postgres.AnnotationTasks;
 using Pipeline.Sinks.TrafficRules;
 
@@ -107,6 +108,7 @@ static class EventRowFactory
             AnnotationTaskId = TaskReference.ReadTaskId(parsed, text, decode),
             SubmissionId = parsed.Type == EventType.TaskStatus ? TaskActions.SubmissionIdOf(parsed, text) : null,
             Label = parsed.Type == EventType.Label ? LabelReader.Read(parsed.DataObject.Raw(text)) : null,
+            Named = ReadNamed(parsed, parsed.Rewritten ?? value, decode),
             Fps =
                 parsed.Type == EventType.Performance && parsed[DataField.Fps] is { Kind: JsonTokenType.Number } fps
                     ? JsonNumbers.ToDouble(fps.Raw(text))
@@ -141,6 +143,17 @@ static class EventRowFactory
             parsed.Type,
             ReadString(parsed.Tool, text, DecodeUncached) ?? tool
         );
+    }
+
+    static NamedEvent? ReadNamed(in ParsedEvent parsed, ArraySegment<byte> text, Utf8Decoder decode)
+    {
+        if (parsed.Type is not (EventType.Custom or EventType.UserInteraction))
+            return null;
+        var field = parsed.Type == EventType.Custom ? DataField.Name : DataField.Action;
+        var name = ReadString(parsed[field], text, decode)!;
+        return (field, name) is (DataField.Action, "heartbeat")
+            ? null
+            : new NamedEvent(name, field, text.Slice(parsed.DataObject.Start, parsed.DataObject.Length));
     }
 
     static long? ReadTotalUs(in ParsedEvent parsed, ReadOnlySpan<byte> text, Guid eventId)

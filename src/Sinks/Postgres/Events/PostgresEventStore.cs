@@ -1,5 +1,6 @@
 using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.Labels;
+using Pipeline.Sinks.NamedEvents;
 using Pipeline.Sinks.Offsets;
 using Pipeline.Sinks.Postgres.Days;
 using Pipeline.Sinks.Postgres.Events.Aggregates;
@@ -258,10 +259,10 @@ sealed class PostgresEventStore(
             if (RedactedEvents.Record(rows) is { } redacted)
                 _pendingInserts.Add(redacted);
             if (rows.Exists(row => row.IsLabel))
-            {
                 _pendingInserts.Add(LabelStatement.Insert(fence.LogId, rows.FindAll(row => row.IsLabel)));
-                rows = rows.FindAll(row => !row.IsLabel);
-            }
+            await NamedEventTable.CopyAsync(_connection, state.Buffer, fence.LogId, rows, cancellationToken);
+            if (rows.Exists(row => !row.Type.IsAggregated()))
+                rows = rows.FindAll(row => row.Type.IsAggregated());
             if (rows.Count == 0)
                 return;
             var buckets = new ActivityBuckets();

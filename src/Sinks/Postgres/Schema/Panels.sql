@@ -6,7 +6,7 @@ DO $$
 DECLARE
     old record;
 BEGIN
-    FOR old IN SELECT oid::regprocedure AS name FROM pg_proc WHERE pronamespace = 'pipeline'::regnamespace AND proname LIKE 'panel\_%' LOOP
+    FOR old IN SELECT oid::regprocedure AS name FROM pg_proc WHERE pronamespace = 'pipeline'::regnamespace AND proname ~ '^(panel|internal_event)_' LOOP
         EXECUTE format('DROP FUNCTION %s', old.name);
     END LOOP;
 END $$;

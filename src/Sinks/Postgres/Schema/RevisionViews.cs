@@ -76,7 +76,9 @@ static partial class RevisionViews
     }
 
     static string RenderPanels(string revision) =>
-        RenderTemplate("Panels.sql", revision) + RenderTemplate("SchedulePanels.sql", revision);
+        RenderTemplate("Panels.sql", revision)
+        + RenderTemplate("SchedulePanels.sql", revision)
+        + RenderTemplate("EventPanels.sql", revision);
 
     static string BuildSql(string revision) => RenderTemplate("Views.sql", revision) + RenderPanels(revision);
 

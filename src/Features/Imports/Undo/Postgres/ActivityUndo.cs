@@ -45,8 +45,8 @@ sealed class ActivityUndo(NpgsqlConnection session, Recount recount, StoredCount
         await AppendAsync(logId, credits, cancellationToken);
 
         List<StoredEvent> counted = [.. scan.Removed, .. scan.Kept.Where(e => _cells.Contains(Cell.Of(e.Row)))];
-        // Labels have no activity, so they must not make up for dropped rows in the comparison below.
-        counted.RemoveAll(e => e.Row.IsLabel);
+        // Events without activity must not make up for dropped rows in the comparison below.
+        counted.RemoveAll(e => !e.Row.Type.IsAggregated());
         foreach (var stored in counted)
             rebuilt.SubtractWithoutObjectId(stored.Row);
         foreach (var stored in scan.Kept)

@@ -17,7 +17,7 @@ static class ExpiredDays
             SELECT user_id, project_id, date_trunc('day', bucket, 'UTC') AS day, events FROM pipeline.activity
             WHERE tenant = $1 AND tool = $2
             UNION ALL SELECT user_id, project_id, date_trunc('day', occurred_at, 'UTC'), -1 FROM pipeline.events
-            WHERE tenant = $1 AND tool = $2 AND {EventSql.IsNotLabel}) AS counts
+            WHERE tenant = $1 AND tool = $2 AND {EventSql.IsAggregated}) AS counts
         WHERE day = ANY ($3) GROUP BY 1, 2, 3 HAVING sum(events) > 0
         """;
 

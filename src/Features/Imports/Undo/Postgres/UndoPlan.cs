@@ -77,7 +77,7 @@ sealed class UndoPlan(NpgsqlConnection session, PendingUndo undo)
                 SELECT event_id, user_id, project_id, occurred_at, received_at, header IS NOT NULL AS has_header,
                     date_trunc('day', occurred_at, 'UTC') AS day
                 FROM events
-                WHERE (log_id, "offset", logged_at) = (l.log_id, l."offset", l.logged_at) AND {EventSql.IsNotLabel}
+                WHERE (log_id, "offset", logged_at) = (l.log_id, l."offset", l.logged_at) AND {EventSql.IsAggregated}
                 UNION ALL SELECT event_id, user_id, project_id, occurred_at, received_at, has_header, NULL
                 FROM (SELECT * FROM labels WHERE event_id = l.event_id OFFSET 0) AS b WHERE tenant = $1 LIMIT 1) e ON true
         """;

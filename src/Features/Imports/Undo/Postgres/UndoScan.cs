@@ -39,7 +39,7 @@ sealed class UndoScan(NpgsqlConnection session, UndoSlice slice)
         {Select} unpacked_events e WHERE e.logged_at >= @firstDay - {EventSql.MaxSkew}
             AND (coalesce(e.tool, '') = ANY (@tools) OR e.task_id = ANY (@taskIds)
                 OR NOT e.is_packed AND cardinality(@taskIds) > 0)
-            AND e.tenant = @tenant AND e.event_id <> ALL (@ids) AND {EventSql.IsNotLabel}
+            AND e.tenant = @tenant AND e.event_id <> ALL (@ids) AND {EventSql.IsAggregated}
             AND ((e.user_id, e.project_id, date_bin('1 day', e.occurred_at, 'epoch'))
                 IN (SELECT * FROM unnest(@userIds::text[], @projectIds::text[], @days::timestamptz[]))) IS TRUE
         """;
@@ -82,7 +82,7 @@ sealed class UndoScan(NpgsqlConnection session, UndoSlice slice)
         await ReadOffsetsAsync(cancellationToken);
         Removed = await Query(SelectRemoved, [slice.Ids, slice.ReceivedFrom], cancellationToken)
             .ToListAsync(cancellationToken);
-        if (Removed.TrueForAll(e => e.Row.IsLabel))
+        if (Removed.TrueForAll(e => !e.Row.Type.IsAggregated()))
             return;
         foreach (var stored in Removed)
             if (SubjectOf(stored) is { } subject)

@@ -92,7 +92,7 @@ sealed class ActivityBuckets
 
     public void Add(EventRow row, CountingRules rules)
     {
-        if (row.IsLabel)
+        if (!row.Type.IsAggregated())
             return;
         var key = GetKey(row);
         var sums = GetOrAdd(key);

@@ -68,7 +68,8 @@ static class JsonContent
                         .Where(f =>
                             !IsAbsent(
                                 f,
-                                DataFields.Parse(System.Text.Encoding.UTF8.GetBytes(f.Name)) != DataField.Unknown
+                                DataFields.Parse(System.Text.Encoding.UTF8.GetBytes(f.Name))
+                                    is not (DataField.Unknown or DataField.Name)
                             )
                         )
                 )

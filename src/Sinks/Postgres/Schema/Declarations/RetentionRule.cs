@@ -3,6 +3,9 @@ namespace Pipeline.Sinks.Postgres.Schema.Declarations;
 /// <summary>Defines when rows expire. In the SQL, <c>$1</c> is the retention cutoff for events.</summary>
 sealed record RetentionRule(string Description, string? Sql = null) : TableRule(Description, Sql)
 {
+    /// <summary>A statement that deletes exactly this many rows is repeated, so it can work in steps.</summary>
+    public const int StepRows = 50_000;
+
     /// <summary>Rows are kept as long as raw events.</summary>
     public static RetentionRule WithEvents(string timeColumn) =>
         new("`Retention:Rows`", $"DELETE FROM {{table}} WHERE {timeColumn} < $1");

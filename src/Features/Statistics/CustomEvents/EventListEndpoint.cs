@@ -1,0 +1,85 @@
+using Pipeline.Features.Statistics.Completeness;
+using Pipeline.Features.Statistics.Windows;
+using Pipeline.Sinks.NamedEvents;
+
+namespace Pipeline.Features.Statistics.CustomEvents;
+
+/// <param name="Name">The field's name in data.</param>
+/// <param name="Kind">number, text or boolean. A field that was sent with several kinds is listed once for each.</param>
+/// <param name="Count">The number of events that have the field with this kind.</param>
+sealed record SeenField(string Name, string Kind, long Count);
+
+/// <param name="Fields">The 100 most frequent fields.</param>
+/// <param name="HasHiddenTexts">Whether interactions have text fields that an operator hasn't made readable.</param>
+sealed record SeenEvent(
+    string Name,
+    long Count,
+    IReadOnlyList<SeenField> Fields,
+    bool HasMoreFields,
+    bool HasHiddenTexts
+);
+
+/// <param name="Events">The 1,000 most frequent names. Names and fields that aren't listed can still be queried.</param>
+sealed record EventList(
+    ReportWindow Window,
+    IReadOnlyList<SeenEvent> Events,
+    bool HasMore,
+    bool IsComplete,
+    IReadOnlyList<IncompleteReason> IncompleteReasons
+);
+
+static class EventListEndpoint
+{
+    const int NamesMax = 1000,
+        FieldsMax = 100;
+
+    public static void Map(IEndpointRouteBuilder api) =>
+        api.MapGet("stats/events", GetAsync)
+            .WithName("GetEventNames")
+            .ConfinedBy("user_id", "project_id")
+            .WithSummary("List the names and fields of custom events and interactions")
+            .AddEndpointFilter<StoreFilter>()
+            .ReadsFromReplica()
+            .Produces<EventList>()
+            .ProducesProblems(400, 503);
+
+    static async Task<Results<JsonHttpResult<EventList>, Problem>> GetAsync(
+        [AsParameters] EventListQuery parameters,
+        NamedEventReader reader,
+        EventCompletenessCheck completeness,
+        CancellationToken cancellationToken
+    )
+    {
+        if (parameters.Read(out var query) is { } problem)
+            return problem;
+        var reasons = await completeness.RunAsync(parameters.Http, query);
+        var rows = await reader.ReadFieldsAsync(query, NamesMax + 1, FieldsMax + 1, cancellationToken);
+        var events = rows.GroupBy(row => row.Name).Select(Describe).ToList();
+        return TypedResults.Json(
+            new EventList(
+                ReportWindow.Of(query.Scope),
+                [.. events.Take(NamesMax)],
+                HasMore: events.Count > NamesMax,
+                IsComplete: reasons.Count == 0,
+                reasons
+            ),
+            ApiJson.Options
+        );
+    }
+
+    static SeenEvent Describe(IGrouping<string, NamedEventField> rows)
+    {
+        var fields = rows.Where(row => row.Field is not null).ToList();
+        return new(
+            rows.Key,
+            rows.Single(row => row.Kind is null).Count,
+            [
+                .. fields
+                    .Take(FieldsMax)
+                    .Select(row => new SeenField(row.Field!["data.".Length..], row.Kind!, row.Count)),
+            ],
+            HasMoreFields: fields.Count > FieldsMax,
+            HasHiddenTexts: rows.Any(row => row.Kind == "hidden")
+        );
+    }
+}

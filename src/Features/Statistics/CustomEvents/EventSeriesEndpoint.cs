@@ -1,0 +1,145 @@
+using Pipeline.Features.Common.Downloads;
+using Pipeline.Features.People.Names;
+using Pipeline.Features.Statistics.Completeness;
+using Pipeline.Features.Statistics.Windows;
+using Pipeline.Sinks.NamedEvents;
+
+namespace Pipeline.Features.Statistics.CustomEvents;
+
+/// <summary>The events of one bucket and group. The statistics are null unless an event has a number.</summary>
+/// <param name="Start">Null if the window has no start.</param>
+/// <param name="Group">The value of each key of group_by, as text. Null if it is missing, and if is_other is true.</param>
+/// <param name="IsOther">Whether the row combines all groups beyond the window's 100 largest.</param>
+/// <param name="Count">All events, including those whose value is missing or not a number.</param>
+sealed record EventSeriesRow(
+    DateTime? Start,
+    DateTime? End,
+    IReadOnlyDictionary<string, string?> Group,
+    bool IsOther,
+    long Count,
+    long? Missing,
+    long? NonNumeric,
+    double? Sum,
+    double? Min,
+    double? Max,
+    double? Mean,
+    double? P50,
+    double? P95
+);
+
+/// <param name="Buckets">The start of every bucket, including empty ones. Empty without the parameter bucket.</param>
+/// <param name="Rows">One for each bucket and group that has events.</param>
+/// <param name="UserNames">The display names of the groups' user ids.</param>
+/// <param name="ProjectNames">The display names of the groups' project ids.</param>
+sealed record EventSeries(
+    string Name,
+    ReportWindow Window,
+    IReadOnlyList<DateTime> Buckets,
+    IReadOnlyList<EventSeriesRow> Rows,
+    IReadOnlyDictionary<string, string> UserNames,
+    IReadOnlyDictionary<string, string> ProjectNames,
+    bool IsComplete,
+    IReadOnlyList<IncompleteReason> IncompleteReasons
+);
+
+static class EventSeriesEndpoint
+{
+    const int Decimals = 4;
+
+    static readonly (TableColumn Column, Func<EventSeriesRow, object?> Read)[] ValueColumns =
+    [
+        (new("missing"), row => row.Missing),
+        (new("non_numeric"), row => row.NonNumeric),
+        (new("sum", Decimals), row => row.Sum),
+        (new("min", Decimals), row => row.Min),
+        (new("max", Decimals), row => row.Max),
+        (new("mean", Decimals), row => row.Mean),
+        (new("p50", Decimals), row => row.P50),
+        (new("p95", Decimals), row => row.P95),
+    ];
+
+    public static void Map(IEndpointRouteBuilder api) =>
+        api.MapGet("stats/events/series", GetAsync)
+            .WithName("GetEventSeries")
+            .ConfinedBy("user_id", "project_id")
+            .WithSummary("Count a custom event or an interaction, and measure one of its fields, by time and group")
+            .AddEndpointFilter<StoreFilter>()
+            .ReadsFromReplica()
+            .Produces<EventSeries>(200, "application/json", "text/csv")
+            .ProducesProblems(400, 503);
+
+    static async Task<Results<JsonHttpResult<EventSeries>, TableStream, Problem>> GetAsync(
+        [AsParameters] EventSeriesQuery parameters,
+        [AsParameters] TableFormat format,
+        NamedEventReader reader,
+        EventCompletenessCheck completeness,
+        NameStore names,
+        CancellationToken cancellationToken
+    )
+    {
+        if (parameters.Read(out var query) is { } problem)
+            return problem;
+        var reasons = await completeness.RunAsync(parameters.Http, query);
+        var rows = (await reader.ReadSeriesAsync(query, cancellationToken)).ConvertAll(group => ToRow(query, group));
+        CompletenessHeaders.Add(parameters.Http.Response, reasons);
+        if (!format.IsJson)
+            return await ToFileAsync(format, query, rows);
+        var series = new EventSeries(
+            query.Name!,
+            ReportWindow.Of(query.Scope),
+            parameters.Bucket is null ? [] : [.. query.Scope.Edges.SkipLast(1)],
+            rows,
+            await ReadNamesAsync(NamedKind.User, "user_id"),
+            await ReadNamesAsync(NamedKind.Project, "project_id"),
+            IsComplete: reasons.Count == 0,
+            reasons
+        );
+        return TypedResults.Json(series, ApiJson.Options);
+
+        Task<IReadOnlyDictionary<string, string>> ReadNamesAsync(NamedKind kind, string key) =>
+            names.ReadAsync(
+                query.Scope.Tenant,
+                kind,
+                rows.Select(row => row.Group.GetValueOrDefault(key)),
+                cancellationToken
+            );
+    }
+
+    static EventSeriesRow ToRow(NamedEventQuery query, NamedEventGroup group) =>
+        new(
+            ReportWindow.NullIfOpen(query.Scope.Edges[group.Bucket]),
+            ReportWindow.NullIfOpen(query.Scope.Edges[group.Bucket + 1]),
+            query.GroupBy.Index().ToDictionary(key => key.Item, key => group.Keys?[key.Index]),
+            group.IsOther,
+            group.Count,
+            group.Missing,
+            group.NonNumeric,
+            group.Sum,
+            group.Min,
+            group.Max,
+            group.Mean,
+            group.P50,
+            group.P95
+        );
+
+    static Task<TableStream> ToFileAsync(TableFormat format, NamedEventQuery query, List<EventSeriesRow> rows)
+    {
+        List<(TableColumn Column, Func<EventSeriesRow, object?> Read)> columns =
+        [
+            (new("start"), row => row.Start),
+            (new("end"), row => row.End),
+        ];
+        foreach (var key in query.GroupBy)
+            columns.Add((new(key), row => row.Group[key]));
+        columns.Add((new("is_other"), row => row.IsOther ? "true" : "false"));
+        columns.Add((new("count"), row => row.Count));
+        if (query.Value is not null)
+            columns.AddRange(ValueColumns);
+        var cells = rows.Select(IReadOnlyList<object?> (row) => columns.ConvertAll(column => column.Read(row)));
+        return format.StreamAsync(
+            "events",
+            columns.ConvertAll(column => column.Column),
+            new[] { cells }.ToAsyncEnumerable()
+        );
+    }
+}

@@ -1,0 +1,108 @@
+using System.Buffers;
+using System.Text.RegularExpressions;
+using Pipeline.Sinks.Postgres.Events;
+
+namespace Pipeline.Sinks.NamedEvents;
+
+/// <summary>Copies a batch's new named events into table <c>named_events</c>.</summary>
+sealed partial class NamedEventTable(CopyBuffer buffer, bool isUtf8) : IDisposable
+{
+    const string CopySql = """
+        COPY named_events (occurred_at, received_at, logged_at, "offset", log_id, event_type, tenant, name, user_id,
+            project_id, tool, shape, numbers, texts)
+        FROM STDIN (FORMAT binary)
+        """;
+
+    const short ColumnCount = 14;
+
+    readonly ArrayBufferWriter<byte> _bytes = new();
+    readonly Utf8JsonWriter _json = new(Stream.Null);
+
+    public static async Task CopyAsync(
+        NpgsqlConnection session,
+        CopyBuffer buffer,
+        int logId,
+        List<EventRow> rows,
+        CancellationToken cancellationToken
+    )
+    {
+        if (!rows.Exists(row => row.Named is not null))
+            return;
+        using var table = new NamedEventTable(
+            buffer,
+            session.PostgresParameters.GetValueOrDefault("server_encoding") is null or "UTF8"
+        );
+        await buffer.StartAsync(session, CopySql, cancellationToken);
+        foreach (var row in rows.Where(row => row.Named is not null))
+        {
+            table.WriteRow(logId, row);
+            await buffer.EndRowAsync(cancellationToken);
+        }
+        await buffer.CompleteAsync(cancellationToken);
+    }
+
+    public void Dispose() => _json.Dispose();
+
+    void WriteRow(int logId, EventRow row)
+    {
+        var fields = row.Named!.ReadFields();
+        if (row.IsRedacted)
+            fields.Remove(DataField.Assignee.Name());
+        buffer.BeginRow(ColumnCount);
+        buffer.WriteTimestamp(row.OccurredAtUs);
+        buffer.WriteTimestamp(row.ReceivedAtUs);
+        buffer.WriteTimestamp(row.LoggedAtUs);
+        buffer.WriteBigInt(row.Offset);
+        buffer.WriteInt(logId);
+        buffer.WriteSmallInt((short)row.Type);
+        buffer.WriteText(row.Tenant);
+        buffer.WriteText(MakeStorable(row.Named.Name));
+        buffer.WriteText(row.UserId);
+        buffer.WriteText(row.ProjectId);
+        buffer.WriteText(row.Tool);
+        buffer.WriteBigInt(HashShape(fields));
+        WriteFields(fields, areNumbers: true);
+        WriteFields(fields, areNumbers: false);
+    }
+
+    /// <summary>Writes numbers as strings, which PostgreSQL converts faster, and objects and arrays as null.</summary>
+    void WriteFields(Dictionary<string, (JsonTokenType Kind, string? Text)> fields, bool areNumbers)
+    {
+        _bytes.ResetWrittenCount();
+        _json.Reset(_bytes);
+        _json.WriteStartObject();
+        foreach (var (name, (kind, text)) in fields)
+        {
+            if ((kind == JsonTokenType.Number) != areNumbers)
+                continue;
+            if (kind is JsonTokenType.True or JsonTokenType.False)
+                _json.WriteBoolean(MakeStorable(name), kind == JsonTokenType.True);
+            else
+                _json.WriteString(MakeStorable(name), text is null ? null : MakeStorable(text));
+        }
+        _json.WriteEndObject();
+        _json.Flush();
+        buffer.WriteJsonb(_bytes.WrittenSpan);
+    }
+
+    /// <summary>The FNV-1a hash of the fields' names and kinds. A kind is a control character, so it ends its name.</summary>
+    static long HashShape(Dictionary<string, (JsonTokenType Kind, string? Text)> fields)
+    {
+        const ulong Prime = 0x100000001b3;
+        var hash = 0xcbf29ce484222325;
+        foreach (var (name, (kind, _)) in fields)
+        {
+            foreach (var character in name)
+                hash = (hash ^ character) * Prime;
+            hash = (hash ^ (byte)(kind == JsonTokenType.False ? JsonTokenType.True : kind)) * Prime;
+        }
+        return (long)hash;
+    }
+
+    /// <summary>A database in another encoding could reject the text, which would make the event a dead letter.</summary>
+    string MakeStorable(string text) =>
+        isUtf8 ? text : NonAscii().Replace(text, match => Uri.EscapeDataString(match.Value));
+
+    [GeneratedRegex(@"\P{IsBasicLatin}+")]
+    private static partial Regex NonAscii();
+}

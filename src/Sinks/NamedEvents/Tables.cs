@@ -1,0 +1,45 @@
+using Pipeline.Sinks.Postgres.Schema.Declarations;
+
+namespace Pipeline.Sinks;
+
+static partial class SinkTables
+{
+    static TableDeclaration NamedEventRows =>
+        new("revision.named_events", TableKind.Derived, "The name and fields of each custom event and interaction")
+        {
+            Users = ["user_id"],
+            PersonalData = ["name", "numbers", "texts"],
+            Erasure = ErasureRule.Delete with
+            {
+                Range = "received_at <= $3 AND occurred_at >= $4 AND occurred_at < $5",
+            },
+            Replay = ReplayRule.Rebuild,
+            // Raw events are dropped by whole weeks, which may be held back.
+            Retention = new(
+                "`Retention:Rows`",
+                $$"""
+                DELETE FROM {table} WHERE ctid = ANY (ARRAY(SELECT ctid FROM {table}
+                    WHERE logged_at < $1 AND logged_at < (
+                        SELECT rows_from FROM control.retention WHERE revision = split_part('{table}', '.', 1))
+                    ORDER BY logged_at LIMIT {{RetentionRule.StepRows}}))
+                """
+            ),
+        };
+
+    static TableDeclaration NamedEventsGap =>
+        new(
+            "revision.named_events_gap",
+            TableKind.State,
+            "Until when `named_events` lacks the interactions of earlier releases"
+        )
+        {
+            Replay = ReplayRule.Rebuild,
+        };
+
+    static TableDeclaration ReadableInteractions =>
+        new(
+            "control.readable_interactions",
+            TableKind.Decision,
+            "The tenants whose interactions' texts can be queried"
+        );
+}
