@@ -1,4 +1,4 @@
-/** The types of event that the server knows. */
+/** The types of event that `trackEvent` accepts by name. */
 export type EventType = 'annotation' | 'task_status' | 'tool_efficiency' | 'user_interaction' | 'performance' | 'error' | 'backend_computation';
 export type Fields = Record<string, unknown>;
 /**
@@ -32,7 +32,7 @@ export declare const NAMES: {
 export type EventName = keyof typeof NAMES | EventType;
 export declare const TYPES: readonly string[];
 /** The event that a name becomes, and the field that it already says. */
-export type Meaning = readonly [type: EventType, field?: string, value?: string];
+export type Meaning = readonly [type: EventType | 'custom', field?: string, value?: string];
 /**
  * A name of the table, a type of event (then the fields are already the contract's), or any other word, which is what
  * the user did.

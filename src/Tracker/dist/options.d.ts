@@ -21,7 +21,7 @@ export interface Options {
     beforeSend?: (event: TrackedEvent) => TrackedEvent | false | null | undefined;
     /**
      * Names of fields that never leave the page, at any depth of `data`. Their values are not copied: `beforeSend`
-     * sees the page's own.
+     * sees the page's own. A custom event keeps its own name.
      */
     deny?: readonly string[];
     /** Share of the samples of performance that are taken, 0 to 1. Default 1. Nothing else is sampled. */

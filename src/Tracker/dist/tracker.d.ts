@@ -17,6 +17,8 @@ export declare class EfficiencyTracker {
      * @param endedAt When it ended, in unix ms.
      */
     trackEvent(name: EventName | (string & {}), data?: object, endedAt?: number): void;
+    /** Records a `custom` event with the fields as given. Unlike `trackEvent`, it never counts as work. */
+    trackCustom(name: string, fields?: object): void;
     trackAnnotation(data: object): void;
     trackTask(data: object): void;
     trackError(error: unknown, data?: object): void;

@@ -41,6 +41,7 @@ export declare class EfficiencyTracker {
     trackToolEfficiency(actionOrEvent: string | object, data?: object): void;
     trackTaskStatus(statusOrEvent: string | object, data?: object): void;
     trackBackendComputation(event: object): void;
+    trackCustom(name: string, fields?: object): void;
     trackError(event: object): void;
 }
 /** The first tracker that is created becomes the global one. */

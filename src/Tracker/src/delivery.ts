@@ -36,9 +36,13 @@ export class Delivery {
   #newEvents = 0;
   #newBytes = 0;
 
-  constructor(readonly options: () => Partial<Options>) {
-    this.#queue = new Queue(`pipeline-tracker ${options().queue ?? ''}`);
-    this.#sender = new Sender(options);
+  constructor(
+    readonly options: () => Partial<Options>,
+    sender: Sender = new Sender(options),
+    queuePrefix = '',
+  ) {
+    this.#queue = new Queue(`pipeline-tracker ${queuePrefix}${options().queue ?? ''}`);
+    this.#sender = sender;
     // What earlier visits left.
     this.#wait(WAIT_MS);
   }

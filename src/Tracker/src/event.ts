@@ -34,11 +34,16 @@ const MILLISECONDS = /^ *\d+(\.\d+)?(e-?\d+)? *$/;
 /**
  * Adds what the contract requires and the caller may leave out. Ids are never made up: the server says what is missing.
  */
-export const complete = (type: EventType, data: Fields, options: Partial<Options>, timing?: Timing): Fields => {
+export const complete = (
+  type: EventType | 'custom',
+  data: Fields,
+  options: Partial<Options>,
+  timing?: Timing,
+): Fields => {
   if (type === 'task_status') data.taskId ??= options.taskId;
   if (type === 'tool_efficiency') data.tool ??= options.tool ?? 'page';
   if (type === 'annotation' || type === 'tool_efficiency') data.success ??= true;
-  if (type === 'backend_computation' || MILLISECONDS.test(`${data.duration}`)) return data;
+  if (type === 'custom' || type === 'backend_computation' || MILLISECONDS.test(`${data.duration}`)) return data;
   const isInvalid = data.duration !== undefined && data.duration !== null;
   if (isInvalid) warnOnce(`duration '${data.duration}' is not a number of ms`, 'duration');
   data.duration = undefined;
@@ -55,7 +60,8 @@ export function serialise(event: TrackedEvent, { beforeSend, deny }: Partial<Opt
   if (kept === false || kept === null) return undefined;
   const sent = { ...(kept ?? event), event_id: event.event_id };
   const replacer = function (this: unknown, key: string, value: unknown): unknown {
-    return this !== sent && deny?.includes(key) ? undefined : value;
+    const isOwnName = this === sent.data && key === 'name' && sent.event_type === 'custom';
+    return this !== sent && !isOwnName && deny?.includes(key) ? undefined : value;
   };
   const text = JSON.stringify(sent, deny && replacer);
   if (sizeOf(text) > EVENT_BYTES_MAX) throw new Error(`${event.event_type} is too large`);

@@ -1,6 +1,6 @@
 import { warnOnce } from './warnings.js';
 
-/** The types of event that the server knows. */
+/** The types of event that `trackEvent` accepts by name. */
 export type EventType =
   | 'annotation'
   | 'task_status'
@@ -54,7 +54,7 @@ export const TYPES: readonly string[] = [
 ];
 
 /** The event that a name becomes, and the field that it already says. */
-export type Meaning = readonly [type: EventType, field?: string, value?: string];
+export type Meaning = readonly [type: EventType | 'custom', field?: string, value?: string];
 
 /**
  * A name of the table, a type of event (then the fields are already the contract's), or any other word, which is what
@@ -69,7 +69,7 @@ export function meaningOf(name: string): Meaning {
 export function translate([type, field, value]: Meaning, fields: Fields): Fields {
   if (!field) return fields;
   if (type === 'annotation') fields.annotationType ??= fields.type;
-  if (![value, fields.annotationType].includes(fields[field] ?? value))
+  if (![value, type === 'custom' ? value : fields.annotationType].includes(fields[field] ?? value))
     warnOnce(`${field} of '${value}' is not recorded`);
   fields[field] = value;
   return fields;

@@ -19,8 +19,10 @@ export class Session {
     }
   }
 
-  at(now: number): string {
+  /** @param keepsAlive Whether the event extends a session that is already open. */
+  at(now: number, keepsAlive = true): string {
     if (!this.#id || now - this.#last > SESSION_MS) this.#id = newId();
+    else if (!keepsAlive) return this.#id;
     this.#last = now;
     if (now - this.#saved > SESSION_SAVE_MS) {
       this.#saved = now;

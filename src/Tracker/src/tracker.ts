@@ -11,6 +11,7 @@ import { fail, type Handler, type Occurrences, on, type Stats, stats } from './o
 import type { Options } from './options.js';
 import { askAgain, hasOptedOut, setOptedOut } from './optOut.js';
 import type { Track } from './performanceWatch.js';
+import { Sender } from './sender.js';
 import { Session } from './session.js';
 import { warnOnce } from './warnings.js';
 
@@ -38,6 +39,8 @@ export class EfficiencyTracker {
   #options: Partial<Options> = {};
   #missing: readonly string[] = REQUIRED;
   #delivery?: Delivery;
+  /** Custom events have their own queue, so that a flood of them doesn't displace other events. */
+  #customDelivery?: Delivery;
   #measuring?: Measuring;
   #hiddenAt = Date.now();
 
@@ -68,7 +71,7 @@ export class EfficiencyTracker {
   /** Sends all that waits. Resolves when the server has it, or when an attempt has failed: others follow. */
   async flush(): Promise<void> {
     await this.#backlog.done;
-    await this.#delivery?.flush();
+    await Promise.all([this.#delivery?.flush(), this.#customDelivery?.flush()]);
   }
 
   /**
@@ -76,19 +79,28 @@ export class EfficiencyTracker {
    * @param endedAt When it ended, in unix ms.
    */
   trackEvent(name: EventName | (string & {}), data: object = {}, endedAt = Date.now()): void {
+    this.#record(meaningOf(name), data, endedAt);
+  }
+
+  /** Records a `custom` event with the fields as given. Unlike `trackEvent`, it never counts as work. */
+  trackCustom(name: string, fields?: object): void {
+    this.#record(['custom', 'name', name], fields, Date.now());
+  }
+
+  #record(meaning: Meaning, data: object | undefined, endedAt: number): void {
     if (hasOptedOut()) warnOnce('opted out: nothing is recorded without optIn()');
     if (hasOptedOut(this.#options.userId) || !this.#isReady() || this.#backlog.depth >= DEPTH_MAX) return;
-    const meaning = meaningOf(name);
-    const [type] = meaning;
+    const [type, field, name] = meaning;
+    const isCustom = type === 'custom';
     const timing = type === 'annotation' ? this.#timeOf(meaning, data as Fields) : undefined;
     const options = this.#options;
-    const session = options.sessionId ?? this.#session.at(Date.now());
+    const session = options.sessionId ?? this.#session.at(Date.now(), !isCustom);
     const fields = copyOf({ ...data }, options.deny) as Fields;
     stats.recorded++;
     this.#backlog.add(() => {
       // Until it is known that the page does not leave it out.
       stats.recorded--;
-      if (type === 'user_interaction' && name !== type) warnIfMisspelled(`${name}`);
+      if (type === 'user_interaction' && field) warnIfMisspelled(`${name}`);
       const id = newId();
       const text = serialise(
         {
@@ -97,7 +109,7 @@ export class EfficiencyTracker {
           timestamp: new Date(endedAt).toISOString(),
           user_id: `${options.userId}`,
           project_id: `${options.projectId}`,
-          task_id: (fields.taskId ?? options.taskId)?.toString(),
+          task_id: (isCustom ? options.taskId : (fields.taskId ?? options.taskId))?.toString(),
           session_id: session,
           tool: options.tool,
           data: complete(type, translate(meaning, fields), options, timing),
@@ -106,7 +118,7 @@ export class EfficiencyTracker {
       );
       if (!text) return;
       stats.recorded++;
-      this.#delivery?.add({
+      (isCustom ? this.#customDelivery : this.#delivery)?.add({
         id,
         text,
         userId: options.userId,
@@ -171,6 +183,7 @@ export class EfficiencyTracker {
     this.#backlog.hurry();
     setOptedOut(true, this.#options.userId);
     void this.#delivery?.purge(this.#options.userId);
+    void this.#customDelivery?.purge(this.#options.userId);
   }
 
   /** Ends the current user's opt-out, and one that applies to everybody. */
@@ -209,7 +222,10 @@ export class EfficiencyTracker {
     this.#options = { ...before, ...(isOther && { taskId: undefined, sessionId: undefined }), ...options };
     this.#missing = REQUIRED.filter(name => !`${this.#options[name] ?? ''}`);
     if (this.#delivery || !options.apiUrl || typeof document === 'undefined') return;
-    this.#delivery = new Delivery(() => this.#options);
+    // The queues share a sender, because the browser's keepalive limit applies to the whole page.
+    const sender = new Sender(() => this.#options);
+    this.#delivery = new Delivery(() => this.#options, sender);
+    this.#customDelivery = new Delivery(() => this.#options, sender, 'custom:');
     document.addEventListener('visibilitychange', () => (document.hidden ? this.#leave() : this.#comeBack()));
     addEventListener('pagehide', () => this.#leave());
     // Chromium can end a tab that closes itself without `pagehide` or `visibilitychange`. The microtask runs before
@@ -243,6 +259,7 @@ export class EfficiencyTracker {
       this.#measuring?.activity.tell();
       this.#backlog.hurry();
       this.#delivery?.leave();
+      this.#customDelivery?.leave();
     });
   }
 

@@ -157,6 +157,10 @@ export class EfficiencyTracker {
     this.#track(() => this.core.trackEvent('backend_computation', event));
   }
 
+  trackCustom(name: string, fields?: object): void {
+    this.#track(() => this.core.trackCustom(name, fields));
+  }
+
   trackError(event: object): void {
     this.#track(() => {
       const { errorType, name, message = event, stack, severity, context } = event as Fields;
