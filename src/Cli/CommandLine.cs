@@ -72,6 +72,7 @@ static class CommandLine
         root.Subcommands.Add(DemoCommand.Create(settings));
         root.Subcommands.Add(DeadLetterCommands.Create());
         root.Subcommands.Add(TrailCommand.Create());
+        root.Subcommands.Add(TailCommand.Create());
         root.Subcommands.Add(LagCommand.Create());
         root.Subcommands.Add(TopicsCommand.Create());
         root.Subcommands.Add(InstancesCommand.Create());

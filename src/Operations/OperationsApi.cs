@@ -6,6 +6,7 @@ using Pipeline.Operations.Incidents;
 using Pipeline.Operations.Instances;
 using Pipeline.Operations.Keys;
 using Pipeline.Operations.Replays;
+using Pipeline.Operations.Tail;
 using Pipeline.Operations.TrafficRules;
 using Pipeline.Operations.Trail;
 
@@ -24,6 +25,7 @@ static class OperationsApi
             .AddKeys()
             .AddDeadLetters()
             .AddTrail()
+            .AddTail()
             .AddTrafficRules()
             .AddReplayApi()
             .AddErasureApi()
@@ -49,6 +51,7 @@ static class OperationsApi
 
         var anyTenant = MapAuditedGroup(strict).CheckQuery();
         anyTenant.MapTrail();
+        anyTenant.MapTail();
         if (auth.IsOn)
             anyTenant.MapGroup("").Needs(Scope.Keys).MapKeys();
 

@@ -243,7 +243,11 @@ sealed class IngestApi(Uri address, string? key, string urlOption) : IDisposable
         );
         if (code is "not_found" or "method_not_allowed")
             message = await FindDisabledFeatureAsync(request.RequestUri!.AbsolutePath, cancellationToken) ?? message;
-        throw new CommandFailedException(message) { RetryAfter = response.Headers.RetryAfter?.Delta };
+        throw new CommandFailedException(message)
+        {
+            RetryAfter = response.Headers.RetryAfter?.Delta,
+            Status = response.StatusCode,
+        };
     }
 
     /// <summary>
@@ -296,4 +300,6 @@ sealed class CommandFailedException(string message) : Exception(message)
 {
     /// <summary>The delay after which the request may be retried, or null if it shouldn't be retried.</summary>
     public TimeSpan? RetryAfter { get; init; }
+
+    public HttpStatusCode? Status { get; init; }
 }

@@ -70,11 +70,11 @@ const ROLES = [
     'Projects',
   ],
   ['producer', {}, ['Sources'], 'Sources'],
-  ['operator', {}, [...WORK, 'Analyses', 'Dead letters', 'Analysis jobs', 'Search'], 'Dead letters'],
+  ['operator', {}, [...WORK, 'Analyses', 'Dead letters', 'Analysis jobs', 'Live tail', 'Search'], 'Dead letters'],
   [
     'operator',
     { tenant: '*' },
-    [...WORK, 'Analyses', 'Status', 'Performance', 'Dead letters', 'Analysis jobs', 'Replays', 'Search'],
+    [...WORK, 'Analyses', 'Status', 'Performance', 'Dead letters', 'Analysis jobs', 'Replays', 'Live tail', 'Search'],
     'Status',
   ],
 ];

@@ -5,7 +5,7 @@ import { ENGLISH, setLanguage } from './messages';
 const STORAGE_KEY = 'pipeline.language';
 
 /** These pages stay English, like the logs, settings and commands that they refer to. */
-const OPERATOR_PAGES = ['status', 'performance', 'dead-letters', 'jobs', 'replays', 'search'];
+const OPERATOR_PAGES = ['status', 'performance', 'dead-letters', 'jobs', 'replays', 'tail', 'search'];
 
 export const LANGUAGES = [ENGLISH, ...Object.keys(catalogs)];
 

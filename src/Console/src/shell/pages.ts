@@ -34,6 +34,7 @@ const ReplaysPage = lazy(async () => (await import('../replays/ReplaysPage')).Re
 const SearchPage = lazy(async () => (await import('../search/SearchPage')).SearchPage);
 const SourcesPage = lazy(async () => (await import('../sources/SourcesPage')).SourcesPage);
 const StatusPage = lazy(async () => (await import('../status/StatusPage')).StatusPage);
+const TailPage = lazy(async () => (await import('../tail/TailPage')).TailPage);
 const TaskPage = lazy(async () => (await import('../tasks/TaskPage')).TaskPage);
 const TimesheetPage = lazy(async () => (await import('../timesheet/TimesheetPage')).TimesheetPage);
 const ToolsPage = lazy(async () => (await import('../tools/ToolsPage')).ToolsPage);
@@ -120,6 +121,7 @@ export const PAGES: PageEntry[] = [
     isAllowed: canOperateAllTenants,
     menu: operations(t('Replays'), 'replay'),
   },
+  { name: 'tail', component: TailPage, isAllowed: canOperate, menu: operations(t('Live tail'), 'layers') },
   { name: 'search', component: SearchPage, isAllowed: canOperate, menu: operations(t('Search'), 'search') },
 ];
 

@@ -1,0 +1,73 @@
+import type { ComponentChildren } from 'preact';
+import type { Schema } from '../api/client';
+import { recordUrl } from '../deadLetters/selection';
+import { pageUrl } from '../shell/location';
+import { formatDate, formatDuration, formatTime, localDate, NONE } from '../ui/format';
+import { Badge } from '../ui/Messages';
+import type { Column } from '../ui/Table';
+
+type Entry = Schema<'TailEntry'>;
+
+export const COLUMNS: Column<Entry>[] = [
+  { label: 'Arrived', value: e => e.logged_at, cell: e => <a href={detailsUrl(e)}>{formatMoment(e.logged_at)}</a> },
+  {
+    label: 'State',
+    isAnswer: true,
+    value: e => e.state,
+    cell: e => (e.reason ? <Badge tone="bad">Dead letter</Badge> : <Badge tone="good">Stored</Badge>),
+  },
+  {
+    label: 'Event',
+    value: e => e.name ?? e.event_type,
+    cell: e => twoLines(e.name ?? e.event_type, e.name && e.event_type),
+  },
+  { label: 'Person', value: e => e.user_id, cell: e => twoLines(e.user_id, e.project_id && `in ${e.project_id}`) },
+  { label: 'Project', value: e => e.project_id, isDownloadOnly: true },
+  {
+    label: 'Time',
+    definition: "The time at which the event counts, after any correction for the sender's clock.",
+    value: e => e.occurred_at,
+    cell: e =>
+      twoLines(
+        formatMoment(e.occurred_at),
+        e.timestamp === e.occurred_at ? null : `sent as ${formatMoment(e.timestamp)}`,
+      ),
+  },
+  {
+    label: 'Counted',
+    definition: "The duration that the statistics count. A duration above the limit isn't counted.",
+    isNumber: true,
+    value: countedSeconds,
+    cell: e => formatDuration(countedSeconds(e)),
+  },
+  { label: 'Details', wraps: true, value: details, cell: e => <code class="tail-details">{details(e)}</code> },
+];
+
+function countedSeconds({ counted_duration_ms: ms }: Entry): number | null | undefined {
+  return ms && ms / 1000;
+}
+
+function details(entry: Entry): string {
+  if (entry.reason) return `${entry.reason}: ${entry.message ?? NONE}`;
+  if (!entry.data) return entry.event_type === 'label' ? "A label's data isn't shown." : NONE;
+  return JSON.stringify(entry.data) + (entry.data_truncated ? ' (truncated)' : '');
+}
+
+function detailsUrl(entry: Entry): string {
+  return entry.reason ? recordUrl({ ...entry, consumer: 'events-postgres' }) : pageUrl('search', { q: entry.event_id });
+}
+
+function formatMoment(time?: string | null): string {
+  if (!time) return NONE;
+  const clock = formatTime(time, true);
+  return localDate(time) === localDate(Date.now()) ? clock : `${formatDate(time)}, ${clock}`;
+}
+
+function twoLines(first?: string | null, second?: string | null): ComponentChildren {
+  return (
+    <div class="tail-lines">
+      {first ?? NONE}
+      {second && <div class="muted small">{second}</div>}
+    </div>
+  );
+}
