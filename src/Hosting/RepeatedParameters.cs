@@ -1,5 +1,8 @@
 namespace Pipeline.Hosting;
 
+/// <summary>Endpoint metadata for a query parameter that the handler reads as an array.</summary>
+sealed record RepeatableParameter(string Name);
+
 /// <summary>
 /// Rejects a query parameter that is given more than once, on every route. ASP.NET Core would join the values with a
 /// comma, and the handler would treat the result as a single id.
@@ -13,8 +16,9 @@ static class RepeatedParameters
     {
         if (!http.Request.QueryString.HasValue || http.GetEndpoint() is null || IsFloat64Analysis(http.Request))
             return null;
+        var list = http.GetEndpoint()!.Metadata.GetMetadata<RepeatableParameter>()?.Name;
         // Names that start with an underscore are cache busters, which no handler reads.
-        return http.Request.Query.FirstOrDefault(p => p.Value.Count > 1 && !p.Key.StartsWith('_')).Key;
+        return http.Request.Query.FirstOrDefault(p => p.Value.Count > 1 && !p.Key.StartsWith('_') && p.Key != list).Key;
     }
 
     /// <summary>Detects a binary analysis request. The engine checks its query, with its own error format.</summary>

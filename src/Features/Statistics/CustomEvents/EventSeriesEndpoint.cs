@@ -2,6 +2,7 @@ using Pipeline.Features.Common.Downloads;
 using Pipeline.Features.People.Names;
 using Pipeline.Features.Statistics.Completeness;
 using Pipeline.Features.Statistics.Windows;
+using Pipeline.Hosting;
 using Pipeline.Sinks.NamedEvents;
 
 namespace Pipeline.Features.Statistics.CustomEvents;
@@ -63,6 +64,7 @@ static class EventSeriesEndpoint
             .WithName("GetEventSeries")
             .ConfinedBy("user_id", "project_id")
             .WithSummary("Count a custom event or an interaction, and measure one of its fields, by time and group")
+            .WithMetadata(new RepeatableParameter("filter"))
             .AddEndpointFilter<StoreFilter>()
             .ReadsFromReplica()
             .Produces<EventSeries>(200, "application/json", "text/csv")

@@ -15,14 +15,14 @@ sealed class RevisionDiffReader(NpgsqlDataSource database)
     /// <summary>
     /// Finds the 15-minute buckets whose events are all in the partial replay and have no running totals.
     /// </summary>
-    const string WholeBuckets = """
+    const string WholeBuckets = $$"""
         CREATE TEMPORARY TABLE whole_buckets ON COMMIT DROP AS
         SELECT tenant, user_id, project_id, bucket FROM (
             SELECT e.tenant, e.user_id, e.project_id,
                 date_bin('15 min', e.occurred_at, timestamptz '2000-01-01 00:00Z') AS bucket, count(*) AS events
             FROM {1}.events e JOIN {1}.offsets o USING (log_id)
             JOIN control.replay_logs r ON r.revision = '{0}' AND r.topic_id = o.topic_id AND r.partition = o.partition
-            WHERE e."offset" >= r.starts_at AND e."offset" < r.ends_at
+            WHERE e."offset" >= r.starts_at AND e."offset" < r.ends_at AND {{EventSql.IsAggregated}}
             GROUP BY 1, 2, 3, 4 HAVING count(e.grown_us) = 0) AS inside
         JOIN (SELECT tenant, user_id, project_id, bucket, sum(events) AS events FROM {1}.activity GROUP BY 1, 2, 3, 4)
             AS counted USING (tenant, user_id, project_id, bucket)

@@ -85,7 +85,7 @@ sealed class LiveCopies(NpgsqlDataSource database)
             if (conflicts.Contains(row.Offset))
                 batch.DeadLetters.Add(row.ToDeadLetter(Conflict));
             else if (
-                row is { WrappedValue: not null, IsLaterCopy: false }
+                row is { IsLaterCopy: false } and ({ WrappedValue: not null } or { Type: EventType.Custom })
                 && !stored.Contains(row.Offset)
                 && await FindClosedAsync(session, partition, row, cancellationToken) is { } closed
             )
@@ -103,9 +103,9 @@ sealed class LiveCopies(NpgsqlDataSource database)
     }
 
     /// <summary>
-    /// Earlier releases rejected events in envelopes. If an operator has closed such a dead letter, the replay must not
-    /// store its record: it was discarded, or a redrive stored the event, possibly under another id. The same goes for
-    /// the records of its failed redrives.
+    /// Earlier releases rejected custom events, and events in envelopes. If an operator has closed such a dead letter,
+    /// the replay must not store its record: it was discarded, or a redrive stored the event, possibly under another
+    /// id. The same goes for the records of its failed redrives.
     /// </summary>
     static Task<ClosedDeadLetter?> FindClosedAsync(
         NpgsqlConnection session,

@@ -13,6 +13,9 @@ sealed class MissingPointCheck(NpgsqlDataSource database, PointLookup influx)
 {
     const int SampleSize = 64;
 
+    /// <summary>How far a draw looks past events that have no points.</summary>
+    const int SkippedOffsetsMax = 1000;
+
     /// <summary>
     /// <c>processed</c> is what both consumers have passed; $1 is the group of events-influx. Half of the offsets are
     /// uniform. The others have a log-uniform distance from the end, which finds a short gap while it is new.
@@ -35,7 +38,8 @@ sealed class MissingPointCheck(NpgsqlDataSource database, PointLookup influx)
             UNION SELECT p.*, m."offset" FROM processed p JOIN control.missing_points m USING (topic_id, partition))
         SELECT e.user_id, e.event_id, e.occurred_at, e.tenant, s.topic_id, s.partition, e."offset", e.value
         FROM sample s, LATERAL (SELECT * FROM pipeline.events
-            WHERE log_id = s.log_id AND "offset" >= s.start AND "offset" < s.until ORDER BY "offset" LIMIT 1) AS e
+            WHERE log_id = s.log_id AND "offset" >= s.start AND "offset" < s.until
+                AND ({EventSql.IsAggregated} OR "offset" >= s.start + {SkippedOffsetsMax}) ORDER BY "offset" LIMIT 1) AS e
         WHERE {EventSql.IsAggregated} AND e.occurred_at >= coalesce(({PointRewrites.RowsFrom}), '-infinity')
             AND (e.tenant = '{Topics.DefaultTenant}' OR e.tenant IN (SELECT tenant FROM control.point_buckets))
             AND NOT EXISTS (SELECT FROM pipeline.dead_letters d

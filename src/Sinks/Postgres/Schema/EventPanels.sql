@@ -127,7 +127,7 @@ LANGUAGE plpgsql STABLE AS $$
 BEGIN
     SELECT rows_from INTO expired_before FROM control.retention WHERE revision = '{revision}' AND rows_from > p_from;
     SELECT ends_at INTO replay_needed_before FROM {revision}.named_events_gap
-    WHERE ends_at > greatest(p_from, expired_before) AND 9 IS DISTINCT FROM (
+    WHERE ends_at > greatest(p_from, expired_before) AND (p_filters -> 'event_type' ? 'user_interaction') IS NOT FALSE AND 9 IS DISTINCT FROM (
         SELECT min(event_type) FROM {revision}.named_events WHERE tenant = p_tenant AND name = p_name);
     has_hidden_texts := false;
     IF NOT EXISTS (SELECT FROM control.readable_interactions WHERE tenant = p_tenant) THEN
