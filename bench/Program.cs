@@ -19,6 +19,7 @@ var known = new Dictionary<string, Func<Task>>
     ["events-postgres"] = WithServers(PostgresBenchmark.RunAsync),
     ["events-postgres-growth"] = WithServers(PostgresBenchmark.GrowthAsync),
     ["time-to-answers"] = WithServers(AnswersBenchmark.RunAsync),
+    ["custom-events"] = WithServers(CustomEventsBenchmark.RunAsync),
     ["events-influx"] = WithServers(InfluxBenchmark.RunAsync),
     ["event-cost"] = WithServers(EventCostBenchmark.RunAsync),
     ["instrumentation"] = WithServers(InstrumentationBenchmark.RunAsync),

@@ -602,6 +602,12 @@ CREATE TABLE control.point_rewrites (
     CHECK (is_one)
 );
 
+-- The tenants whose interactions' texts can be queried.
+CREATE TABLE control.readable_interactions (
+    tenant text COLLATE "C" NOT NULL,
+    PRIMARY KEY (tenant)
+);
+
 -- Checksums of the records that were read, to detect a loss.
 CREATE TABLE control.record_checksums (
     first_offset bigint NOT NULL,
@@ -1218,6 +1224,33 @@ CREATE TABLE rev_1.members (
 );
 CREATE INDEX members_user ON rev_1.members (tenant, user_id, project_id);
 
+-- The name and fields of each custom event and interaction.
+CREATE TABLE rev_1.named_events (
+    occurred_at timestamp with time zone NOT NULL,
+    received_at timestamp with time zone NOT NULL,
+    logged_at timestamp with time zone NOT NULL,
+    "offset" bigint NOT NULL,
+    shape bigint NOT NULL,
+    log_id integer NOT NULL,
+    event_type smallint NOT NULL,
+    numbers jsonb NOT NULL,
+    texts jsonb NOT NULL,
+    tenant text COLLATE "C" NOT NULL,
+    name text COLLATE "C" NOT NULL,
+    user_id text COLLATE "C" NOT NULL,
+    project_id text COLLATE "C" NOT NULL,
+    tool text COLLATE "C",
+    PRIMARY KEY (logged_at, log_id, "offset")
+);
+CREATE INDEX named_events_name ON rev_1.named_events (tenant, name, event_type, occurred_at);
+CREATE INDEX named_events_user ON rev_1.named_events (tenant, user_id);
+
+-- Until when `named_events` lacks the interactions of earlier releases.
+CREATE TABLE rev_1.named_events_gap (
+    ends_at timestamp with time zone NOT NULL,
+    PRIMARY KEY (ends_at)
+);
+
 -- The state of each annotated object.
 CREATE TABLE rev_1.objects (
     key uuid NOT NULL,
@@ -1485,7 +1518,7 @@ ALTER TABLE control.erasure_steps
 ALTER TABLE control.request_replay_logs
     ADD FOREIGN KEY (replay) REFERENCES control.request_replays(name) ON DELETE CASCADE;
 
-CREATE OR REPLACE FUNCTION rev_1.advance_partition(p_log_id integer, p_epoch bigint, p_from bigint, p_to bigint, OUT o_noted_before timestamp with time zone, OUT o_duration_max_ms integer)
+CREATE OR REPLACE FUNCTION rev_1.advance_offset(p_log_id integer, p_epoch bigint, p_from bigint, p_to bigint, OUT o_noted_before timestamp with time zone, OUT o_duration_max_ms integer)
  RETURNS record
  LANGUAGE plpgsql
 AS $function$

@@ -44,7 +44,13 @@ sealed record Backlog(string Name, string Topic, int Count)
             countMax
         );
 
-    public static async Task<Backlog> OfTeamAsync(Servers servers, SimulationOptions options, int count)
+    /// <param name="replace">Gets each event with its number, and returns other bytes for it, or null to keep it.</param>
+    public static async Task<Backlog> OfTeamAsync(
+        Servers servers,
+        SimulationOptions options,
+        int count,
+        Func<SimulatedEvent, int, byte[]?>? replace = null
+    )
     {
         var topic = await servers.NewTopicAsync("team");
         using var producer = RawProducer.Build(servers.Kafka);
@@ -65,7 +71,7 @@ sealed record Backlog(string Name, string Topic, int Count)
                 producer,
                 topic,
                 SimulatedWork.UserId(e.User),
-                e.Bytes.ToArray(),
+                replace?.Invoke(e, sent) ?? e.Bytes.ToArray(),
                 header.Encode(),
                 null
             );

@@ -82,6 +82,15 @@ public sealed class FormatTests
         await pipeline.Database.RowsAsync("UPDATE pipeline.offsets SET topic = $1", _ => 0, pipeline.Topic.Name);
 
         await AssertRecordedAsync(ingest, format);
+        Assert.Equal(
+            await pipeline.Database.ValueAsync<bool>(
+                "SELECT EXISTS (SELECT FROM pipeline.events WHERE event_type = 4)"
+            ),
+            $"{await StatisticsApiTests.AskAsync(ingest, "stats/events")}".Contains(
+                "replay_needed",
+                StringComparison.Ordinal
+            )
+        );
         await pipeline.Watch.AssertAlwaysZeroAsync();
     }
 

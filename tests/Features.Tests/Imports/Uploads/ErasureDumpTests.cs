@@ -45,6 +45,8 @@ public sealed class ErasureDumpTests
         "rev_1.activity_days.user_id",
         "rev_1.dead_letters.value",
         "rev_1.labels.user_id",
+        "rev_1.named_events.texts",
+        "rev_1.named_events.user_id",
         "rev_1.task_steps.assignee",
     ];
 
@@ -157,6 +159,8 @@ public sealed class ErasureDumpTests
             Step("ben", "p", at.AddMinutes(3), "submit", "u"),
             Step(Eve, "p", at.AddMinutes(4), "mark_valid", "u"),
             Event("ben", "p", at, "user_interaction", new { action = "click", metadata = new { helper = Eve } }),
+            Event(Eve, "q", at, "custom", new { name = $"opened by {Eve}", mail = Eve }),
+            Event("ben", "p", at, "custom", new { name = "handed_over", assignee = Eve }),
             Choice(1, "cat").By(Eve),
             Choice(1, "dog").By("ben")
         );

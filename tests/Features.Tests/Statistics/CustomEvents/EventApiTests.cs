@@ -1,0 +1,223 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using Pipeline.Features.Tests.Imports.Uploads;
+using Pipeline.Features.Tests.Pay.Statements;
+using Pipeline.Support;
+
+namespace Pipeline.Features.Tests.Statistics.CustomEvents;
+
+public sealed class EventApiTests
+{
+    internal static object Custom(string data, string user = "ada", int minute = 0, string type = "custom") =>
+        PayCalls.Event(user, "p", PayCalls.At("11-03T09:00").AddMinutes(minute), type, JsonElement.Parse(data));
+
+    static Task<JsonNode> SeriesAsync(Team team, string query) => team.OkAsync("GET", $"stats/events/series?{query}");
+
+    static async Task<string[]> RowsAsync(Team team, string query, string fields = "count") =>
+        [
+            .. (await SeriesAsync(team, query))["rows"]!
+                .AsArray()
+                .Select(row =>
+                    string.Join(
+                        ' ',
+                        [
+                            .. row!["group"]!.AsObject().Select(key => (string?)key.Value ?? "null"),
+                            Team.Fields(row, fields),
+                        ]
+                    )
+                ),
+        ];
+
+    static async Task<string[]> NamesAsync(Team team) =>
+        [
+            .. (await team.OkAsync("GET", "stats/events"))["events"]!
+                .AsArray()
+                .Select(e =>
+                    $"{Team.Fields(e, "name count")}: {string.Join(", ", e!["fields"]!.AsArray().Select(f => Team.Fields(f, "name kind count")))}"
+                ),
+        ];
+
+    static string[] Reasons(JsonNode response) =>
+        [.. response["incomplete_reasons"]!.AsArray().Select(r => (string)r!["code"]!)];
+
+    [Fact, Smoke]
+    public async Task A_timer_is_measured_and_earns_no_hours()
+    {
+        var team = await Team.CreateAsync();
+
+        await team.TrackAsync([
+            .. Enumerable
+                .Range(0, 481)
+                .Select(i =>
+                    Custom($$"""{"name":"loaded","points":{{i}},"sensor":"front","duration":60000}""", minute: i)
+                ),
+        ]);
+
+        Assert.Equal(["loaded 481: duration number 481, points number 481, sensor text 481"], await NamesAsync(team));
+        Assert.Equal(
+            ["front 481 115440 0 480 240 240 456"],
+            await RowsAsync(
+                team,
+                "name=loaded&value=data.points&group_by=data.sensor",
+                "count sum min max mean p50 p95"
+            )
+        );
+        Assert.Equal(0, await team.HoursAsync());
+        Assert.Empty(await team.ListAsync("users"));
+        var other = await Team.CreateAsync();
+        Assert.Empty(await NamesAsync(other));
+        Assert.Empty(await RowsAsync(other, "name=loaded&group_by=tool"));
+    }
+
+    [Fact]
+    public async Task Any_value_is_stored_and_counted_as_what_it_is()
+    {
+        var team = await Team.CreateAsync();
+        string[] values =
+        [
+            "1",
+            "1.0",
+            "\"x\",\"v\":10e-1",
+            "-0",
+            "5e-324",
+            "1e-99999",
+            "1e308",
+            "1e308",
+            "\"7\"",
+            "true",
+            "[1]",
+            "{}",
+            "null",
+            $"\"{string.Concat(Enumerable.Repeat("😀", 20_000))}\"",
+        ];
+
+        await team.TrackAsync([
+            .. values.Select(v => Custom($$"""{"name":"n","v":{{v}},"duration":"long","success":3}""")),
+        ]);
+
+        Assert.Equal(
+            ["14 1 7 3 0.5"],
+            await RowsAsync(team, "name=n&value=data.v", "count missing non_numeric sum mean")
+        );
+        Assert.Equal(
+            ["0 3", "1 3", "1E+308 2", "7 1", "true 1", $"{string.Concat(Enumerable.Repeat("😀", 256))}… 1", "null 3"],
+            await RowsAsync(team, "name=n&group_by=data.v")
+        );
+    }
+
+    [Theory]
+    [InlineData("');DROP TABLE x;--")]
+    [InlineData("%s %1$L $1 $sql$ {revision}")]
+    [InlineData("=1,\"a\"\\,{b}\\")]
+    [InlineData("雷达 😀")]
+    [InlineData("NULL")]
+    public async Task Names_fields_and_values_stay_text(string text)
+    {
+        var team = await Team.CreateAsync();
+        var json = JsonSerializer.Serialize(text);
+        await team.TrackAsync(
+            Custom($$"""{"name":{{json}},{{json}}:{{json}}}"""),
+            Custom($$"""{"name":{{json}},{{json}}:5}""")
+        );
+        var (escaped, key) = (Uri.EscapeDataString(text), Uri.EscapeDataString(Regex.Replace(text, @"[\\,=]", @"\$0")));
+        var query = $"name={escaped}&value=data.{escaped}&group_by=data.{key}";
+
+        Assert.Equal(["5 5"], await RowsAsync(team, $"{query}&filter=data.{key}=5", "sum"));
+        query += $"&filter=data.{key}={escaped}";
+        Assert.Equal([$"{text} 1"], await RowsAsync(team, query, "non_numeric"));
+        var csv = Csv.Read((await team.SendAsync("GET", $"stats/events/series?{query}&format=csv")).Text);
+        Assert.Equal([$"data.{text}", text], csv.Select(row => row[2]));
+        Assert.Equal(200, (await team.SendAsync("GET", $"stats/events/series?{query}&format=xlsx")).Status);
+    }
+
+    [Fact]
+    public async Task Texts_of_interactions_are_readable_only_while_an_operator_allows_it()
+    {
+        var (team, other) = (await Team.CreateAsync(), await Team.CreateAsync());
+        await team.TrackAsync(
+            Custom("""{"action":"zoom","name":"secret","count":"3","fast":true}""", type: "user_interaction"),
+            Custom("""{"action":"heartbeat","duration":1000}""", type: "user_interaction")
+        );
+        await other.OkAsync("PUT", "ops/interaction-texts");
+        await AssertHiddenAsync();
+
+        (await (team with { Role = "events,team" }).SendAsync("PUT", "ops/interaction-texts")).IsProblem(
+            403,
+            "scope_missing"
+        );
+        await team.OkAsync("PUT", "ops/interaction-texts");
+        Assert.Equal(["secret 1"], await RowsAsync(team, "name=zoom&group_by=data.name&filter=data.name=secret"));
+        Assert.DoesNotContain("texts_hidden", Reasons(await SeriesAsync(team, "name=zoom&group_by=data.name")));
+
+        await team.OkAsync("DELETE", "ops/interaction-texts");
+        await AssertHiddenAsync();
+
+        async Task AssertHiddenAsync()
+        {
+            Assert.Equal(["zoom 1: count number 1, fast boolean 1"], await NamesAsync(team));
+            Assert.Equal(
+                ["null true 3"],
+                await RowsAsync(team, "name=zoom&value=data.count&group_by=data.name,data.fast", "sum")
+            );
+            var filtered = await SeriesAsync(team, "name=zoom&filter=data.name=secret");
+            Assert.Empty(filtered["rows"]!.AsArray());
+            Assert.Contains("texts_hidden", Reasons(filtered));
+        }
+    }
+
+    [Fact]
+    public async Task A_dead_letter_makes_only_the_series_incomplete()
+    {
+        var team = await Team.CreateAsync();
+        var id = Guid.NewGuid();
+        foreach (var name in (string[])["first", "conflicting"])
+        {
+            var sent = JsonSerializer.SerializeToNode(Custom($$"""{"name":"{{name}}"}"""))!;
+            sent["event_id"] = id;
+            await team.TrackAsync(sent);
+        }
+
+        Assert.Equal(["first 1: "], await NamesAsync(team));
+        Assert.Contains("open_dead_letters", Reasons(await SeriesAsync(team, "name=conflicting")));
+        Assert.DoesNotContain(
+            "open_dead_letters",
+            Reasons(await team.OkAsync("GET", $"stats/timesheet/summary?{Team.November}"))
+        );
+    }
+
+    [Theory]
+    [InlineData("", "name")]
+    [InlineData("name=%00", "name")]
+    [InlineData("name=n&value=points", "value")]
+    [InlineData("name=n&group_by=sensor", "group_by")]
+    [InlineData("name=n&group_by=tool,tool", "group_by")]
+    [InlineData("name=n&group_by=tool,data.a,data.b,data.c", "group_by")]
+    [InlineData("name=n&filter=", "filter")]
+    [InlineData("name=n&filter=data.a=%00", "filter")]
+    [InlineData("name=n&filter=data.a=1&filter=data.a=2", "filter")]
+    [InlineData("name=n&filter=user_id=ben", "filter")]
+    [InlineData("name=n&bucket=day", "bucket")]
+    public async Task An_invalid_query_names_its_parameter(string query, string parameter)
+    {
+        var response = await (await Team.CreateAsync()).SendAsync("GET", $"stats/events/series?{query}");
+
+        response.IsProblem(400, "invalid_parameter");
+        Assert.Equal(parameter, response.Json.GetProperty("parameter").GetString());
+    }
+
+    [Fact]
+    public async Task Text_that_the_database_cannot_encode_makes_no_dead_letter()
+    {
+        await using var stores = await PipelineUnderTest.CreateAsync(
+            1,
+            databaseOptions: "TEMPLATE template0 ENCODING 'LATIN1' LOCALE 'C'"
+        );
+        await stores.StartProcessorsAsync();
+        var team = new Team(stores, (await stores.StartIngestAsync()).Url, "default");
+
+        await team.TrackAsync(Custom("""{"action":"雷","达":1,"text":"😀"}""", type: "user_interaction"));
+
+        Assert.Equal(["%E9%9B%B7 1: %E8%BE%BE number 1"], await NamesAsync(team));
+    }
+}

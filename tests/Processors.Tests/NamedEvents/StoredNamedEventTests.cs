@@ -1,0 +1,119 @@
+using System.Text.Json.Nodes;
+using Pipeline.Features;
+using Pipeline.Operations.Replays;
+using Pipeline.Processors.Tests.Imports.Undo;
+using Pipeline.Processors.Tests.Replays;
+using Pipeline.Sinks.NamedEvents;
+using Pipeline.Sinks.Postgres.Events;
+
+namespace Pipeline.Processors.Tests.NamedEvents;
+
+/// <summary>Named events that meet crashes, undos, retention and replays from rows.</summary>
+public sealed class StoredNamedEventTests : IAsyncLifetime
+{
+    static readonly DateTime July = new(2026, 7, 1, 0, 0, 0, DateTimeKind.Utc),
+        WeekEnd = July.AddDays(5);
+
+    static readonly NamedEventQuery Query = new(new(UploadedStore.Tenant, null, null), "n") { GroupBy = ["user_id"] };
+
+    AgedStore _store = null!;
+
+    NamedEventReader Reader => new(_store.Pool);
+
+    public async ValueTask InitializeAsync() => _store = await AgedStore.CreateAsync();
+
+    public ValueTask DisposeAsync() => _store.DisposeAsync();
+
+    [Fact]
+    public async Task An_event_counts_once_despite_copies_and_crashes()
+    {
+        _store.Send([Event("ann"), Event("ann")], July.AddDays(1));
+        foreach (
+            var (crash, counts) in new[] { (WriteFailpoint.BeforeCommit, ""), (WriteFailpoint.AfterCommit, "ann1") }
+        )
+        {
+            await Assert.ThrowsAsync<IOException>(() =>
+                _store.StoreAsync(failpoint: point =>
+                {
+                    if (point == crash)
+                        throw new IOException("A crash");
+                })
+            );
+            Assert.Equal(counts, await CountsAsync());
+        }
+        await _store.StoreAsync();
+        Assert.Equal("ann1", await CountsAsync());
+    }
+
+    [Fact]
+    public async Task An_undo_takes_back_interactions_and_turns_no_custom_event_into_work()
+    {
+        var upload = await StoreAsync(July.AddDays(1), Event("ann", "user_interaction"));
+        await StoreAsync(July.AddDays(2), Event("ann"));
+        Assert.Equal("ann2", await CountsAsync());
+
+        Assert.True((await _store.UndoAsync(upload)).IsDone);
+
+        Assert.Equal("ann1", await CountsAsync());
+        Assert.Equal(0, await _store.Database.ValueAsync<long>("SELECT count(*) FROM pipeline.activity"));
+    }
+
+    [Fact]
+    public async Task Events_expire_with_their_week_and_can_be_erased_until_then()
+    {
+        await StoreAsync(July.AddDays(1), Event("ann"), Event("eve"));
+        await StoreAsync(WeekEnd.AddDays(1), Event("bob"));
+        var expire = AllFeatures
+            .Catalog.Tables.Single(t => t.Name == "named_events")
+            .Retention!.SqlFor("rev_1.named_events")!;
+
+        await _store.Database.RowsAsync(expire, _ => 0, WeekEnd.AddDays(2));
+        await _store.DropWeeksAsync(WeekEnd);
+        await _store.EraseAsync("eve");
+        Assert.Equal("ann1 bob1", await CountsAsync());
+
+        await _store.Database.RowsAsync(expire, _ => 0, WeekEnd.AddDays(2));
+        Assert.Equal("bob1", await CountsAsync());
+        Assert.Equal(WeekEnd, (await Reader.ReadGapsAsync(Query, default)).ExpiredBefore);
+    }
+
+    [Fact]
+    public async Task A_replay_from_rows_adds_the_interactions_of_an_earlier_release()
+    {
+        await StoreAsync(July.AddDays(1), Event("ann", "user_interaction"));
+        await _store.Database.RowsAsync(
+            "DELETE FROM rev_1.named_events; INSERT INTO rev_1.named_events_gap VALUES (now())",
+            _ => 0
+        );
+        Assert.NotNull((await Reader.ReadGapsAsync(Query, default)).ReplayNeededBefore);
+        await StoreAsync(July.AddDays(2), Event("bob"));
+
+        var replay = await _store.BeginAsync(new ReplayRequest("again"), WeekEnd);
+        await _store.StoreAsync(replay.Revision);
+        await _store.PromoteAsync(replay);
+
+        Assert.Equal("ann1 bob1", await CountsAsync());
+        Assert.Null((await Reader.ReadGapsAsync(Query with { Name = null }, default)).ReplayNeededBefore);
+    }
+
+    static SourceEvent Event(string user, string type = "custom") =>
+        SourceEvent.Of(
+            $"{user} {type}",
+            JsonNode.Parse(
+                $$$"""
+                {"task_id":"t","event_type":"{{{type}}}","timestamp":"2026-07-01T09:05:00Z","user_id":"{{{user}}}",
+                "project_id":"p","data":{"name":"n","action":"n"}}
+                """
+            )!
+        );
+
+    async Task<Guid> StoreAsync(DateTimeOffset at, params SourceEvent[] events)
+    {
+        var upload = await _store.UploadAsync(events, at);
+        await _store.StoreAsync();
+        return upload;
+    }
+
+    async Task<string> CountsAsync() =>
+        string.Join(' ', (await Reader.ReadSeriesAsync(Query, default)).Select(g => $"{g.Keys![0]}{g.Count}"));
+}

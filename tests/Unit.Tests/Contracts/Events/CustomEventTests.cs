@@ -1,0 +1,42 @@
+using System.Text;
+using Pipeline.Contracts.Events;
+using Pipeline.Hosting.Privacy;
+
+namespace Pipeline.Unit.Tests.Contracts.Events;
+
+public sealed class CustomEventTests
+{
+    static byte[] Event(string type, string data) =>
+        Encoding.UTF8.GetBytes(
+            $$"""{"data":{{data}},"event_type":"{{type}}","timestamp":"2026-01-01T00:00:00Z","user_id":"u","project_id":"p"}"""
+        );
+
+    [Theory]
+    [InlineData("custom", """{"name":"n","duration":"long","type":[]}""", FaultReason.None)]
+    [InlineData("Custom", """{"name":7}""", FaultReason.None)]
+    [InlineData("custom", "{}", FaultReason.MissingField)]
+    [InlineData("custom", """{"name":""}""", FaultReason.InvalidLength)]
+    [InlineData("custom", """{"name":{}}""", FaultReason.WrongType)]
+    [InlineData("user_interaction", """{"action":"a","name":{},"name":""}""", FaultReason.None)]
+    public void Only_a_custom_event_needs_a_name(string type, string data, FaultReason expected)
+    {
+        ParsedEvent parsed = default;
+
+        Assert.Equal(expected, EventParser.Parse(Event(type, data), ref parsed).Reason);
+    }
+
+    [Theory]
+    [InlineData("custom", "name", """{"name":"a1","by":{},"t":"[removed]"}""")]
+    [InlineData("custom", "data.name", """{"name":"a1","by":{"name":"Ada"},"t":"[removed]"}""")]
+    [InlineData("user_interaction", "name", """{"by":{},"t":"[removed]"}""")]
+    public void Privacy_rules_spare_only_the_events_own_name(string type, string field, string expected)
+    {
+        var redactor = new JsonRedactor(new(new()), "default", PersonFields.InEvents, new(new([field]), new(["a1"])));
+
+        Assert.Null(FieldRedactor.Validate(field));
+        Assert.Equal(
+            Event(type, expected),
+            redactor.Write(Event(type, """{"name":"a1","by":{"name":"Ada"},"t":"a1"}"""))
+        );
+    }
+}
