@@ -114,8 +114,8 @@ export function list(name: string, label: string, options: string, withAll: bool
 export const projects = (withAll = false) =>
   list('project', 'Project', `SELECT name AS __text, project_id AS __value FROM ${projectNames}`, withAll);
 
-export const people = () =>
-  list('person', 'Person', `SELECT name AS __text, user_id AS __value FROM ${peopleNames}`, false);
+export const people = (withAll = false) =>
+  list('person', 'Person', `SELECT name AS __text, user_id AS __value FROM ${peopleNames}`, withAll);
 
 export const tools = () =>
   list(
@@ -125,9 +125,11 @@ export const tools = () =>
     true,
   );
 
-export const buckets = (...names: string[]) =>
-  new dashboard.CustomVariableBuilder('bucket')
-    .label('By')
+export const buckets = (...names: string[]) => choices('bucket', 'By', names);
+
+export const choices = (variable: string, label: string, names: string[]): dashboard.VariableModel =>
+  new dashboard.CustomVariableBuilder(variable)
+    .label(label)
     .values(names.join(','))
     .options(names.map((name, i) => ({ text: name, value: name, selected: i === 0 })))
     .current(option(names[0], names[0]))

@@ -1,4 +1,5 @@
 import { annotator } from './efficiency/annotator.js';
+import { events } from './efficiency/events.js';
 import { forecast } from './efficiency/forecast.js';
 import { labels } from './efficiency/labels.js';
 import { overview as efficiency } from './efficiency/overview.js';
@@ -18,6 +19,6 @@ import { stores } from './pipeline/stores.js';
 
 /** By the folder that Grafana shows them in. */
 export const folders = {
-  efficiency: [efficiency, project, people, annotator, reviews, labels, tools, forecast, schedules, quality],
+  efficiency: [efficiency, project, people, annotator, reviews, labels, tools, events, forecast, schedules, quality],
   pipeline: [pipeline, ingest, consumers, failures, stores, analyses, processes],
 };

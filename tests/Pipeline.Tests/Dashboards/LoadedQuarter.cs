@@ -63,7 +63,8 @@ public sealed class LoadedQuarter : IAsyncLifetime
             .Concat(AwkwardIdTests.Events())
             .Concat(HeadlineTests.Events())
             .ToList();
-        await Pipeline.Topic.PublishAsync(events.Concat(LabelPanelTests.Events()).Select(StatisticsApiTests.Record));
+        var withoutPoints = LabelPanelTests.Events().Concat(EventPanelTests.Events());
+        await Pipeline.Topic.PublishAsync(events.Concat(withoutPoints).Select(StatisticsApiTests.Record));
         await Pipeline.StartProcessorsAsync(("Pipeline__Processors__DaysInterval", "00:00:01"));
         Ingest = await Pipeline.StartIngestAsync();
         await Pipeline.StoredToTheEndAsync();

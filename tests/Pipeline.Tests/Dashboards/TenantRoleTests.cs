@@ -83,11 +83,29 @@ public sealed class TenantRoleTests(LoadedQuarter quarter)
             await IsRefusedAsync(theirs, "SELECT rate FROM control.pay_lines");
             await IsRefusedAsync(theirs, "SELECT * FROM pipeline.members");
             await IsRefusedAsync(theirs, "SELECT * FROM rev_1.members");
+            await AssertOnlyOwnEventsAsync(theirs);
         }
         finally
         {
             await quarter.Pipeline.Database.DropRoleAsync(role);
         }
+    }
+
+    static async Task AssertOnlyOwnEventsAsync(NpgsqlDataSource theirs)
+    {
+        const string sensors = $"""
+            SELECT to_jsonb(part) FROM pipeline.panel_event_series(
+                '2026-07-01Z', '2026-10-01Z', 'window', 'UTC', '{EventPanelTests.Name}', '', ARRAY['data.sensor'])
+            """;
+        const string privileges = """
+            SELECT DISTINCT to_jsonb(has_function_privilege(oid, 'EXECUTE')::text) FROM pg_proc
+            WHERE proname LIKE 'internal_event_%'
+            """;
+        await using var session = await theirs.OpenConnectionAsync(Stop);
+        Assert.Equal([EventPanelTests.TheirSensor], await TextsAsync(session, sensors));
+        Assert.Equal(["false"], await TextsAsync(session, privileges));
+        await IsRefusedAsync(theirs, "SELECT pipeline.internal_event_fields('default', now(), now(), '{}')");
+        await IsRefusedAsync(theirs, "SELECT * FROM rev_1.named_events");
     }
 
     /// <summary>A function of the reader's that the planner would like to ask first.</summary>
@@ -155,6 +173,10 @@ public sealed class TenantRoleTests(LoadedQuarter quarter)
             "p_bucket" => "'window'",
             "p_zone" => "'UTC'",
             "p_split" => "'project'",
+            "p_name" => $"'{EventPanelTests.Name}'",
+            "p_value" => "'data.points'",
+            "p_group_by" => "'{data.sensor}'",
+            "p_filters" => "'{}'",
             "p_project" or "p_person" or "p_tool" => "''",
             _ => throw new InvalidOperationException($"{argument}: say here what to ask for"),
         };

@@ -1,0 +1,130 @@
+using System.Globalization;
+using System.Text.Json;
+using Pipeline.Helpers.Samples;
+using Pipeline.Oracle;
+using Pipeline.Pipeline.Tests.Metrics;
+
+namespace Pipeline.Pipeline.Tests.Dashboards;
+
+/// <summary>The Custom events dashboard shows the API's numbers, whatever the names are.</summary>
+[Collection(nameof(LoadedQuarter))]
+[Slow]
+public sealed class EventPanelTests(LoadedQuarter quarter)
+{
+    internal const string Name = "lidar_frame_loaded",
+        TheirSensor = "their-sensor";
+
+    const string Awkward = """o'Neil "a" \"b\" $bucket ${project} [[person]] $__timeFrom() $x(1) <b>雷达 50% \""",
+        WithoutNumbers = "panel_opened",
+        Counts = "How often did the event occur?",
+        Values = "How did the field change over time?",
+        Groups = "How do the groups compare?";
+
+    /// <summary>The dashboard opens with the first name in alphabetical order, which is <see cref="Name"/>.</summary>
+    internal static IEnumerable<TraceEvent> Events()
+    {
+        // Hourly events make the days depend on the time zone.
+        for (var hour = 0; hour < 72; hour++)
+        {
+            var (points, sensor) = ((hour * 7919 % 1000) - 100.5, hour % 3 == 0 ? Awkward : "front");
+            yield return Event(Name, new() { ["points"] = points, ["sensor"] = sensor }, hour);
+            yield return Event(Awkward, new() { [$"p{Awkward}"] = points + 1, [$"s{Awkward}"] = sensor }, hour);
+        }
+        yield return Event(Name, new() { ["sensor"] = "front" }, user: "6");
+        yield return Event(Name, new() { ["sensor"] = "front", ["points"] = "many" }, user: "6");
+        yield return Event(Name, new() { ["sensor"] = "front", ["points"] = true }, user: "6");
+        foreach (var side in new[] { null, "", "(none)" })
+            yield return Event(WithoutNumbers, new() { ["side"] = side });
+        yield return Event(Name, new() { ["points"] = 7, ["sensor"] = TheirSensor }) with
+        {
+            Tenant = LoadedQuarter.OtherTenant,
+        };
+    }
+
+    [Theory]
+    [InlineData(Name, "data.points", "data.sensor", "p95")]
+    [InlineData(Name, "data.points", "data.sensor", "sum")]
+    [InlineData(Awkward, $"data.p{Awkward}", $"data.s{Awkward}", "p95")]
+    public async Task The_charts_equal_the_API_for_each_day_and_sensor(
+        string name,
+        string field,
+        string key,
+        string statistic
+    )
+    {
+        var response = await StatisticsApiTests.AskAsync(
+            quarter.Ingest,
+            $"stats/events/series?from=2026-07-01&to=2026-09-30&bucket=day&tz={quarter.Viewer.Zone}"
+                + $"&name={Uri.EscapeDataString(name)}&value={Uri.EscapeDataString(field)}"
+                + $"&group_by={Uri.EscapeDataString(key.Replace(@"\", @"\\", StringComparison.Ordinal))}"
+        );
+        var page = await OpenAsync(("name", name), ("field", field), ("group", key), ("statistic", statistic));
+
+        Assert.Equal(7, response.GetProperty("rows").GetArrayLength());
+        Assert.Equal(Expected(statistic), Points(page[Values]));
+        Assert.Equal(Expected("count"), Points(page[Counts]));
+        Assert.Equal(["front", Awkward], page[Groups].Column("Group").Select(cell => cell.Text));
+        Assert.All(page.Links, link => Assert.DoesNotContain("Neil", link.Href, StringComparison.Ordinal));
+
+        var reloaded = await OpenAsync([.. page.Variables.Select(variable => (variable.Name, variable.Value))]);
+        Assert.Equal(Expected(statistic), Points(reloaded[Values]));
+
+        // A chart draws a day at noon.
+        HashSet<(long, string, double)> Expected(string column) =>
+            [
+                .. from row in response.GetProperty("rows").EnumerateArray()
+                select (
+                    row.GetProperty("start").GetDateTimeOffset().AddHours(12).ToUnixTimeMilliseconds(),
+                    row.GetProperty("group").GetProperty(key).GetString()!,
+                    row.GetProperty(column).GetDouble()
+                ),
+            ];
+    }
+
+    [Fact]
+    public async Task The_table_counts_missing_and_non_numeric_values_of_the_selected_person_and_project()
+    {
+        var page = await OpenAsync(("name", Name), ("group", "user_id"), ("person", "6"));
+        Assert.Equal(["Kim (6)", "3", "1", "2", "–"], Assert.Single(page[Groups].Rows).Take(5).Select(c => c.Text));
+        Assert.Empty((await OpenAsync(("name", Name), ("project", "another")))[Groups].Rows);
+    }
+
+    [Fact]
+    public async Task An_event_without_numbers_is_counted_and_groups_that_look_alike_stay_apart()
+    {
+        var page = await OpenAsync(("name", WithoutNumbers), ("group", "data.side"));
+        Assert.Empty(page[Values].Fields);
+        Assert.Equal(
+            ["\"\"", "\"(none)\"", "(none)"],
+            Points(page[Counts]).Select(point => point.Group).Order(StringComparer.Ordinal)
+        );
+    }
+
+    [Fact]
+    public async Task An_unknown_name_in_the_URL_shows_no_events() =>
+        Assert.Empty((await OpenAsync(("name", "unknown"), ("group", "data.unknown")))[Groups].Rows);
+
+    /// <summary>Grafana also finds a variable's option by its text, so this selects what the lists offer.</summary>
+    Task<Page> OpenAsync(params (string, string)[] variables) => quarter.Viewer.OpenAsync("pipeline-events", variables);
+
+    static HashSet<(long Time, string Group, double Value)> Points(Panel chart) =>
+        [
+            .. from series in chart.Fields.Skip(1)
+            from point in chart.Fields.First().Values.Zip(series.Values)
+            where point.Second.ValueKind != JsonValueKind.Null
+            select (point.First.GetInt64(), series.Labels!["part"], point.Second.GetDouble()),
+        ];
+
+    static TraceEvent Event(string name, Dictionary<string, object?> data, int hour = 0, string user = "5")
+    {
+        data["name"] = name;
+        var at = new DateTime(2026, 8, 4, 0, 0, 0, DateTimeKind.Utc).AddHours(hour);
+        return Raw.Event(
+            at.ToString("O", CultureInfo.InvariantCulture),
+            "custom",
+            JsonSerializer.Serialize(data),
+            user,
+            LoadedQuarter.Project
+        );
+    }
+}
