@@ -118,7 +118,10 @@ sealed class Arrival(ConservationReader books, LogEnds log)
         CancellationToken stop
     )
     {
-        var (places, stored) = (log.Committed(ends), balance.CountOf("stored") - await books.CountLabelsAsync(stop));
+        var (places, stored) = (
+            log.Committed(ends),
+            balance.CountOf("stored") - await books.CountEventsWithoutPointsAsync(stop)
+        );
         var behind = BehindOf("InfluxDB", ends, places);
         if (behind.Count > 0 && (_counted == 0 || Stopwatch.GetElapsedTime(_counted) > CountsEvery))
             (_points, _counted) = (await influx.CountIfItAnswers(stop) ?? _points, Stopwatch.GetTimestamp());

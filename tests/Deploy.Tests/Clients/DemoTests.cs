@@ -115,6 +115,13 @@ public sealed class DemoTests
         var names = await http.GetStringAsync("/api/v1/names");
         Assert.Contains("Ada Okafor", names, StringComparison.Ordinal);
         Assert.Contains("Street pilot", names, StringComparison.Ordinal);
+        var sensors = (
+            await http.GetFromJsonAsync<JsonNode>(
+                "/api/v1/stats/events/series?name=lidar_frame_loaded&value=data.points&group_by=data.sensor"
+            )
+        )!["rows"]!.AsArray();
+        Assert.Equal(3, sensors.Count(row => (double?)row!["p95"] > 0));
+        Assert.InRange(sensors.Sum(row => (int)row!["count"]!), 200, 1000);
         var labeled = await Until.DoneAsync(
             "the labels are analyzed",
             async () => (await http.GetFromJsonAsync<JsonNode>("/api/v1/stats/agreement"))!["projects"]!.AsArray(),

@@ -114,19 +114,23 @@ sealed class ConservationReader(
         return reasons;
     }
 
-    /// <summary>Counts the labels, which are stored events that have no point in InfluxDB.</summary>
-    public async Task<long> CountLabelsAsync(CancellationToken cancellationToken)
+    /// <summary>Counts the stored labels and custom events, which have no point in InfluxDB.</summary>
+    public async Task<long> CountEventsWithoutPointsAsync(CancellationToken cancellationToken)
     {
         await using var connection = await _source.OpenConnectionAsync(cancellationToken);
-        return await CountAsync(connection, "SELECT count(*) FROM pipeline.labels", cancellationToken);
+        var revision = await ReadLiveRevisionAsync(connection, cancellationToken);
+        var count = $"""
+            SELECT count(*) + (SELECT count(*) FROM pipeline.labels)
+            FROM {revision}.named_events WHERE event_type = {EventType.Custom:D}
+            """;
+        return await CountAsync(connection, count, cancellationToken);
     }
 
     /// <summary>Counts the offsets and days that the task metrics don't include yet.</summary>
     public async Task<long> CountTaskBacklogAsync(CancellationToken cancellationToken)
     {
         await using var connection = await _source.OpenConnectionAsync(cancellationToken);
-        await using var live = new NpgsqlCommand("SELECT revision FROM control.live", connection);
-        var revision = await live.ExecuteScalarAsync(cancellationToken);
+        var revision = await ReadLiveRevisionAsync(connection, cancellationToken);
         var backlog = $"""
             SELECT coalesce(sum(o.next_offset - coalesce(f.next_offset, o.first_offset)), 0)::bigint
                 + (SELECT count(*) FROM {revision}.changed_task_days)
@@ -148,6 +152,12 @@ sealed class ConservationReader(
         await using var reader = await command.ExecuteReaderAsync(cancellationToken);
         while (await reader.ReadAsync(cancellationToken))
             yield return reader;
+    }
+
+    static async Task<string> ReadLiveRevisionAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
+    {
+        await using var live = new NpgsqlCommand("SELECT revision FROM control.live", connection);
+        return (string)(await live.ExecuteScalarAsync(cancellationToken))!;
     }
 
     static async Task<long> CountAsync(NpgsqlConnection connection, string sql, CancellationToken cancellationToken)

@@ -35,7 +35,7 @@ static class DemoSetup
     /// <summary>Probabilities that make one project late, one at risk and one on track, on any weekday.</summary>
     static readonly double[] OnTimeChances = [0.02, 0.62, 0.95];
 
-    /// <summary>Produces the team's work and labels of the last five weeks to the events topic.</summary>
+    /// <summary>Produces the team's work, labels and custom events of the last five weeks to Kafka.</summary>
     /// <returns>The number of events.</returns>
     public static async Task<long> SendAsync(string kafka, CancellationToken cancellationToken)
     {
@@ -52,7 +52,8 @@ static class DemoSetup
             Until = DateTimeOffset.FromUnixTimeSeconds(TimeProvider.System.GetUtcNow().ToUnixTimeSeconds()),
         };
         var counts = new SendCounts();
-        var events = counts.Track(new DemoLabels(team.Seed).AddTo(new SimulatedWork(team).Events()));
+        var work = new DemoLabels(team.Seed).AddTo(new SimulatedWork(team).Events());
+        var events = counts.Track(new DemoCustomEvents(team.Seed).AddTo(work));
         await KafkaEventSender.SendAsync(
             events,
             kafka,

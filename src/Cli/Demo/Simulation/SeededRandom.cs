@@ -14,6 +14,7 @@ enum RandomStream
     Delivery,
     Incident,
     Labels,
+    CustomEvents,
 }
 
 /// <summary>
