@@ -130,10 +130,10 @@ sealed class AnalysisEngine(
         deadline.CancelAfter(request.Options.TimeoutMs);
         try
         {
-            var loaded = await storedEvents.ReadAsync(request.Tenant, eventsInput, deadline.Token);
             // Schedules skip this check. Otherwise, each run for a project without events would be a dead letter.
-            if (request.RequestId?.StartsWith(Topics.ScheduledRequests, StringComparison.Ordinal) != true)
-                await storedEvents.RequireKnownIdsAsync(request.Tenant, eventsInput, deadline.Token);
+            var requireKnown =
+                request.RequestId?.StartsWith(Topics.ScheduledRequests, StringComparison.Ordinal) != true;
+            var loaded = await storedEvents.ReadAsync(request.Tenant, eventsInput, requireKnown, deadline.Token);
             return (request with { Input = loaded.Input }, loaded.Events);
         }
         catch (OperationCanceledException)

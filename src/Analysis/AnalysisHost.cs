@@ -6,6 +6,7 @@ using Pipeline.Analysis.Cache;
 using Pipeline.Analysis.Http;
 using Pipeline.Analysis.Python;
 using Pipeline.Analysis.Schedules;
+using Pipeline.Sinks.NamedEvents;
 using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Analysis;
@@ -40,6 +41,7 @@ static class AnalysisHost
             .AddSingleton<MetricsReader>()
             .AddSingleton<MemberReader>()
             .AddSingleton<DurationReader>()
+            .AddSingleton<NamedEventReader>()
             .AddSingleton<StoredInputs>();
         services.AddSingleton<AnalysisMetrics>();
         services

@@ -30,6 +30,12 @@ sealed record AnalysedEvents(IReadOnlyList<string>? Rows, IReadOnlyList<string>?
 {
     public StoredWindow? Window { get; init; }
 
+    /// <summary>The request's input, if it names an event.</summary>
+    public EventsInput? Event { get; init; }
+
+    /// <summary>The names of the columns, if named events are grouped.</summary>
+    public IReadOnlyList<string>? Groups { get; init; }
+
     /// <summary>The local dates of <see cref="Rows"/>. Null for hourly buckets.</summary>
     public IReadOnlyList<string>? Dates { get; init; }
 
@@ -53,7 +59,8 @@ sealed record AnalysedEvents(IReadOnlyList<string>? Rows, IReadOnlyList<string>?
 
     public bool HasSkippedBuckets { get; init; }
 
-    public IEnumerable<string> Texts => [.. Rows ?? [], .. Users ?? [], UserId ?? ""];
+    public IEnumerable<string> Texts =>
+        [.. Rows ?? [], .. Users ?? [], .. Groups ?? [], .. Event?.Filter?.Values ?? [], UserId ?? ""];
 
     /// <summary>The JSON size of the buckets' dates and the forecast times, which need no escaping.</summary>
     public int DateBytes => CountJsonBytes(Dates, ForecastRows, ForecastDates);

@@ -1,5 +1,6 @@
 using Pipeline.Hosting.Health;
 using Pipeline.Metrics;
+using Pipeline.Sinks.NamedEvents;
 using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Analysis;
@@ -15,6 +16,7 @@ sealed class StoredInputs(
     MetricsReader metrics,
     MemberReader members,
     DurationReader durations,
+    NamedEventReader namedEvents,
     [FromKeyedServices(Dependencies.Postgres)] Breaker postgres,
     TimeProvider clock
 )
@@ -28,6 +30,9 @@ sealed class StoredInputs(
         UsersMax = 10_000;
 
     const int UserPageSize = 500;
+
+    /// <summary>How many event names, and fields of each, are searched for one that the window lacks.</summary>
+    const int KnownNamesMax = 10_000;
 
     /// <summary>Reads can take seconds. This limit leaves pooled connections free to admit and complete jobs.</summary>
     const int MaxConcurrentReads = 4;
@@ -63,10 +68,17 @@ sealed class StoredInputs(
             _ => (long)Math.Min(BucketsMax, EstimateLength(input) / EstimateLength(ParseBucketUnit(input.Bucket))),
         };
 
+    /// <param name="requireKnown">Whether to reject ids, names and fields that no stored event has.</param>
     /// <exception cref="AnalysisException">The input is invalid or too large, or PostgreSQL is unavailable.</exception>
-    public async Task<StoredInput> ReadAsync(string tenant, EventsInput input, CancellationToken cancellationToken)
+    public async Task<StoredInput> ReadAsync(
+        string tenant,
+        EventsInput input,
+        bool requireKnown,
+        CancellationToken cancellationToken
+    )
     {
-        if (input.ProjectId is null && (input.UserId is null || input.Metric == UserFeatures))
+        var named = input.Name is null ? null : NamedEventSeries.CreateQuery(tenant, input);
+        if (named is null && input.ProjectId is null && (input.UserId is null || input.Metric == UserFeatures))
             throw Invalid(
                 "project_id",
                 input.Metric == UserFeatures
@@ -85,6 +97,13 @@ sealed class StoredInputs(
             );
         var result = input.Metric switch
         {
+            _ when named is not null => await ReadNamedEventsAsync(
+                named,
+                input,
+                window,
+                requireKnown,
+                cancellationToken
+            ),
             Durations => await ReadDurationsAsync(
                 tenant,
                 await ResolveIdsAsync(tenant, input, cancellationToken),
@@ -100,11 +119,13 @@ sealed class StoredInputs(
             ),
             _ => await ReadSeriesAsync(tenant, input, window, cancellationToken),
         };
+        if (requireKnown && named is null)
+            await RequireKnownIdsAsync(tenant, input, cancellationToken);
         return result with { Events = result.Events with { Window = window } };
     }
 
     /// <summary>Rejects unknown ids. A misspelled id would otherwise be analyzed as a series of zeros.</summary>
-    public async Task RequireKnownIdsAsync(string tenant, EventsInput input, CancellationToken cancellationToken)
+    async Task RequireKnownIdsAsync(string tenant, EventsInput input, CancellationToken cancellationToken)
     {
         if (input.ProjectId is { } project && !await IsKnownAsync(null, project))
             throw Invalid(
@@ -203,6 +224,35 @@ sealed class StoredInputs(
                 HasSkippedBuckets = buckets.Count < edges.Count - 1,
             }
         );
+    }
+
+    async Task<StoredInput> ReadNamedEventsAsync(
+        NamedEventQuery query,
+        EventsInput input,
+        StoredWindow window,
+        bool requireKnown,
+        CancellationToken cancellationToken
+    )
+    {
+        var allEvents = new NamedEventQuery(query.Scope, Name: null);
+        var edges = GetBucketEdges(window.From, window.To, window.Unit!.Value, window.Zone);
+        query = query with { Scope = query.Scope with { Edges = edges } };
+        var rows = await QueryAsync(token => namedEvents.ReadSeriesAsync(query, token), cancellationToken);
+        var gaps = await QueryAsync(token => namedEvents.ReadGapsAsync(query, token), cancellationToken);
+        if (gaps.HasHiddenTexts)
+            throw Invalid(
+                input.GroupBy is null ? "filter" : "group_by",
+                "The texts of user_interaction events are hidden, so they can't be grouped or filtered. An operator can allow this with PUT ops/interaction-texts."
+            );
+        if (requireKnown && !NamedEventSeries.HasAllNames(query, rows))
+            NamedEventSeries.RequireKnownNames(
+                query,
+                await QueryAsync(
+                    token => namedEvents.ReadFieldsAsync(allEvents, KnownNamesMax, KnownNamesMax, token),
+                    cancellationToken
+                )
+            );
+        return NamedEventSeries.CreateInput(input, window, query.Scope, rows, gaps);
     }
 
     async Task<StoredInput> ReadDurationsAsync(
@@ -336,9 +386,9 @@ sealed class StoredInputs(
     public static string FormatTime(DateTime time) =>
         time.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
 
-    static AnalysisException Invalid(string field, string message) =>
+    public static AnalysisException Invalid(string field, string message) =>
         new(new AnalysisFault(AnalysisFaultCode.InvalidInput, message, $"/input/events/{field}"));
 
-    static AnalysisException TooMany(string message) =>
+    public static AnalysisException TooMany(string message) =>
         new(new AnalysisFault(AnalysisFaultCode.TooLarge, message, "/input/events"));
 }

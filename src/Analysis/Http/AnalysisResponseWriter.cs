@@ -79,6 +79,13 @@ static class AnalysisResponseWriter
             json.WriteString("to", window.To);
             json.WriteEndObject();
         }
+        if (metadata.Events?.Event is { } named)
+        {
+            json.WriteStartObject("event");
+            NamedEventSeries.WriteFields(json, named);
+            json.WriteEndObject();
+        }
+        Write(json, "groups", metadata.Events?.Groups);
         Write(json, "rows", metadata.Events?.Rows);
         Write(json, "dates", metadata.Events?.Dates);
         Write(json, "values", metadata.Events?.Values);

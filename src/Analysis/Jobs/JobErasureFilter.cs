@@ -7,12 +7,18 @@ namespace Pipeline.Analysis.Jobs;
 sealed class JobErasureFilter
 {
     /// <summary>
+    /// Stands for every user of the tenant. A job that groups or filters named events has field values, which can be
+    /// anyone's personal data.
+    /// </summary>
+    public const string AnyUser = "";
+
+    /// <summary>
     /// Selects jobs submitted before the erasure finished in PostgreSQL, because they may have read erased events.
     /// </summary>
     const string ErasedSql = """
         SELECT DISTINCT g.tenant, g.request_id FROM unnest($1, $2, $3) AS g(tenant, request_id, user_hash)
         JOIN control.tasks t USING (tenant, request_id)
-        JOIN control.tombstones e ON e.tenant = g.tenant AND e.user_hash = g.user_hash
+        JOIN control.tombstones e ON e.tenant = g.tenant AND g.user_hash IN (e.user_hash, '')
         LEFT JOIN control.erasure_steps s ON s.erasure_id = e.erasure_id AND s.store = 'postgres'
         WHERE t.submitted_at
             <= CASE WHEN s.store IS NULL THEN e.received_until ELSE coalesce(s.verified_at, 'infinity') END
@@ -20,7 +26,7 @@ sealed class JobErasureFilter
 
     static readonly JobError Erased = new(
         "erased",
-        "The result was discarded because it used the events of a user who has since been erased.",
+        "The result was discarded because it may have used the events of a user who has since been erased.",
         ""
     );
 
@@ -32,11 +38,26 @@ sealed class JobErasureFilter
         && (
             metadata.Contains("\"users\"", StringComparison.Ordinal)
             || metadata.Contains("\"user_id\"", StringComparison.Ordinal)
+            || metadata.Contains("\"group\"", StringComparison.Ordinal)
+            || metadata.Contains("\"event\"", StringComparison.Ordinal)
         );
+
+    /// <summary>Returns the user whose erasure covers a request, if any.</summary>
+    public static string? GetUser(AnalysisRequest request) =>
+        request.Input is not EventsInput events ? null
+        : events is { Filter: null, GroupBy: null } ? events.UserId
+        : AnyUser;
 
     /// <summary>Returns the users whose events a result was computed from, according to its metadata.</summary>
     public static List<string> GetUsers(JsonElement metadata)
     {
+        if (
+            metadata.TryGetProperty("group", out _)
+            || metadata.TryGetProperty("event", out var named)
+                && named.ValueKind == JsonValueKind.Object
+                && (named.TryGetProperty("filter", out _) || named.TryGetProperty("group_by", out _))
+        )
+            return [AnyUser];
         var users = new List<JsonElement>();
         if (metadata.TryGetProperty("users", out var userArray) && userArray.ValueKind == JsonValueKind.Array)
             users.AddRange(userArray.EnumerateArray());
@@ -86,7 +107,7 @@ sealed class JobErasureFilter
             if (!_tombstones.Any)
                 return [];
             foreach (var (key, user) in users)
-                if (_tombstones.GetHashIfErased(key.Tenant, user) is { } hash)
+                if ((user is AnyUser ? [] : _tombstones.GetHashIfErased(key.Tenant, user)) is { } hash)
                     candidates.Add((key, hash));
         }
         finally

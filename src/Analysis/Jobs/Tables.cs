@@ -18,7 +18,10 @@ static partial class AnalysisTables
             ],
             PersonalData = ["result"],
             // Delete jobs of any age, because a job submitted during the erasure can still read the user's events.
-            Erasure = ErasureRule.Delete with
+            Erasure = new(
+                "Deleted, as are all that group or filter named events",
+                "DELETE FROM {table} WHERE {rows} OR tenant = $1 AND (metadata::jsonb -> 'event') ?| ARRAY['filter', 'group_by']"
+            )
             {
                 Range = ErasureRule.AnyTime,
                 CountedAs = "analyses",

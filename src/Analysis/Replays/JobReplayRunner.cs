@@ -169,7 +169,7 @@ sealed class JobReplayRunner(
             },
             cancellationToken
         );
-        var user = (request.Input as EventsInput)?.UserId;
+        var user = Jobs.JobErasureFilter.GetUser(request);
         return new ReplayedResult(
             outcome.Fault is null ? Encoding.UTF8.GetString(outcome.Result.Span) : null,
             outcome.Fault is { } fault ? $"{fault.Code}: {fault.Message}" : null,

@@ -39,7 +39,7 @@ sealed class ReplayedJobStore(NpgsqlDataSource database)
         SELECT EXISTS (
             SELECT FROM control.tombstones e
             LEFT JOIN control.erasure_steps s ON s.erasure_id = e.erasure_id AND s.store = 'postgres'
-            WHERE e.tenant = $1 AND e.user_hash = ANY($2)
+            WHERE e.tenant = $1 AND ($4 OR e.user_hash = ANY($2))
                 AND $3 <= CASE WHEN s.store IS NULL THEN e.received_until ELSE coalesce(s.verified_at, 'infinity') END)
         """;
 
@@ -104,9 +104,10 @@ sealed class ReplayedJobStore(NpgsqlDataSource database)
         var version = await session.Command(Tombstones.ReadVersion + " FOR SHARE").SingleAsync<long>(cancellationToken);
         await _tombstones.RefreshAsync(session, version, cancellationToken);
         var hashes = users.Select(u => _tombstones.GetHashIfErased(job.Key.Tenant, u)).OfType<byte[]>().ToArray();
-        return hashes.Length > 0
+        var hasAnyUser = users.Contains(Jobs.JobErasureFilter.AnyUser);
+        return (hasAnyUser || hashes.Length > 0)
             && await session
-                .Command(ErasedSql, job.Key.Tenant, hashes, job.LoggedAt)
+                .Command(ErasedSql, job.Key.Tenant, hashes, job.LoggedAt, hasAnyUser)
                 .SingleAsync<bool>(cancellationToken);
     }
 

@@ -14,7 +14,10 @@ static partial class AnalysisTables
         {
             Users = [UserColumn.InArray("users")],
             PersonalData = ["result_before", "result_now", "value_before", "value_now"],
-            Erasure = ErasureRule.Delete with
+            Erasure = new(
+                "Deleted, as are all that group or filter named events",
+                $"DELETE FROM {{table}} WHERE {{rows}} OR tenant = $1 AND '{Jobs.JobErasureFilter.AnyUser}' = ANY (users)"
+            )
             {
                 Range = ErasureRule.AnyTime,
                 CountedAs = "replayed_requests",

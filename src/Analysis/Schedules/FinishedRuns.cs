@@ -8,7 +8,7 @@ namespace Pipeline.Analysis.Schedules;
 sealed record FinishedRun(JobKey Key, ScheduledRun Run, TaskState State, string? Result, string? Metadata)
 {
     /// <summary>
-    /// False if a later run for the same schedule, project and user has written its points, which must not be
+    /// False if a later run for the same schedule and subject has written its points, which must not be
     /// overwritten.
     /// </summary>
     public bool IsLatest { get; init; } = true;
@@ -30,13 +30,13 @@ sealed class FinishedRuns(WorkSessions sessions, TimeSpan writeTimeout)
         """;
 
     static readonly string FindSql = $"""
-        SELECT r.tenant, r.request_id, r.schedule, r.due_at, r.project_id, r.user_id,
+        SELECT r.tenant, r.request_id, r.schedule, r.due_at, r.project_id, r.user_id, r.group_label,
             t.state, t.result::text, t.metadata::text, r.is_complete,
             NOT EXISTS (
                 SELECT FROM control.scheduled_runs l
                 WHERE l.schedule = r.schedule AND l.due_at > r.due_at AND l.points_at IS NOT NULL AND l.is_complete
                     AND l.tenant = r.tenant AND l.project_id IS NOT DISTINCT FROM r.project_id
-                    AND l.user_id IS NOT DISTINCT FROM r.user_id
+                    AND l.user_id IS NOT DISTINCT FROM r.user_id AND l.group_label IS NOT DISTINCT FROM r.group_label
             ) AS is_latest
         FROM control.scheduled_runs r JOIN control.tasks t USING (tenant, request_id, digest)
         WHERE r.points_at IS NULL AND t.state >= 7 AND r.schedule = ANY($1)
@@ -72,7 +72,7 @@ sealed class FinishedRuns(WorkSessions sessions, TimeSpan writeTimeout)
         var rows = await connection.Command(FindSql, (object)schedules.ToArray()).ToListAsync<Row>(cancellationToken);
         foreach (var row in rows)
         {
-            var run = new ScheduledRun(row.Schedule, row.DueAt, row.ProjectId, row.UserId);
+            var run = new ScheduledRun(row.Schedule, row.DueAt, row.ProjectId, row.UserId, GroupLabel: row.GroupLabel);
             // The points of an incomplete run would replace correct ones.
             var error = !row.IsComplete
                 ? "The run started before its events were stored"
@@ -98,6 +98,7 @@ sealed class FinishedRuns(WorkSessions sessions, TimeSpan writeTimeout)
         DateTime DueAt,
         string? ProjectId,
         string? UserId,
+        string? GroupLabel,
         TaskState State,
         string? Result,
         string? Metadata,

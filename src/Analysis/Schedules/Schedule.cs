@@ -5,7 +5,7 @@ using Pipeline.Sinks.AnalysisJobs;
 
 namespace Pipeline.Analysis.Schedules;
 
-/// <summary>Whether a schedule runs once, or once for each project or user.</summary>
+/// <summary>Whether a schedule runs once, or once for each project, user or group.</summary>
 enum ScheduleFanOut
 {
     /// <summary>Once, for the named project or user.</summary>
@@ -14,6 +14,9 @@ enum ScheduleFanOut
 
     /// <summary>Each user of each project.</summary>
     User,
+
+    /// <summary>Each value of a named event's field or tool.</summary>
+    Group,
 }
 
 /// <summary>Selects the stored events that a schedule analyzes.</summary>
@@ -33,6 +36,47 @@ sealed record ScheduleInput(
 {
     /// <summary>Whether the input has one value per event or one row per user, instead of time buckets.</summary>
     public bool HasNoBuckets => Metric is StoredInputs.Durations or StoredInputs.UserFeatures;
+
+    /// <summary>The named event to analyze, without a window. Null for a work metric.</summary>
+    public EventsInput? Event { get; init; }
+
+    /// <summary>The key of <see cref="ScheduleFanOut.Group"/>, such as <c>data.sensor</c>.</summary>
+    public string? GroupKey { get; init; }
+
+    /// <summary>The keys that split named events into jobs.</summary>
+    public string[] EachKeys =>
+        Each switch
+        {
+            ScheduleFanOut.Project => ["project_id"],
+            ScheduleFanOut.User => ["project_id", "user_id"],
+            ScheduleFanOut.Group => [GroupKey!],
+            _ => [],
+        };
+
+    /// <summary>The metric in alerts and charts, such as <c>p95 of data.points of lidar_frame_loaded</c>.</summary>
+    public string MetricLabel =>
+        Event is null ? Metric
+        : Metric == "count" ? $"count of {Event.Name}"
+        : $"{Metric} of {Event.Value} of {Event.Name}";
+
+    /// <summary>Selects a job's named events. A job without the subject of <see cref="Each"/> requests all groups.</summary>
+    public EventsInput SelectEvents(string? projectId, string? userId, string? group) =>
+        (Each, projectId, userId, group) switch
+        {
+            (ScheduleFanOut.Group, _, _, { } value) => Event! with
+            {
+                Filter = new Dictionary<string, string>(Event.Filter?.AsEnumerable() ?? []) { [GroupKey!] = value },
+            },
+
+            (ScheduleFanOut.Group, _, _, _)
+            or
+            (ScheduleFanOut.Project, null, _, _)
+            or (ScheduleFanOut.User, _, null, _) => Event! with
+            {
+                GroupBy = EachKeys,
+            },
+            _ => Event!,
+        };
 }
 
 /// <summary>Selects the arrays of the result that Grafana charts and InfluxDB stores.</summary>
@@ -88,20 +132,24 @@ sealed record Schedule(
             yield return time;
     }
 
+    public (NewJob Job, byte[] Request) Request(ScheduledRun run) =>
+        Request(run.DueAt, run.ProjectId, run.UserId, run.GroupValue);
+
     /// <summary>Creates the job and request for one run. Every process computes the same bytes.</summary>
-    public (NewJob Job, byte[] Request) Request(DateTime due, string? projectId, string? userId)
+    public (NewJob Job, byte[] Request) Request(DateTime due, string? projectId, string? userId, string? group = null)
     {
         // Hash the ids, because a request id is limited in length and must not reveal the user.
-        var subject = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{projectId}\n{userId}")))[..16];
+        var ids = group is null ? $"{projectId}\n{userId}" : $"{projectId}\n{userId}\n{group}";
+        var subject = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(ids)))[..16];
         var id = string.Create(
             CultureInfo.InvariantCulture,
             $"{Topics.ScheduledRequests}{Name}/{due:yyyyMMdd'T'HHmm'Z'}/{subject}"
         );
-        var request = SerializeRequest(id, due, projectId, userId);
+        var request = SerializeRequest(id, due, projectId, userId, group);
         return (new NewJob(new JobKey(Tenant, id), SHA256.HashData(request), Algorithm, Priority), request);
     }
 
-    byte[] SerializeRequest(string id, DateTime due, string? projectId, string? userId)
+    byte[] SerializeRequest(string id, DateTime due, string? projectId, string? userId, string? group)
     {
         var (from, to) = GetWindow(due);
         var buffer = new ArrayBufferWriter<byte>();
@@ -121,7 +169,10 @@ sealed record Schedule(
         json.WriteString("priority", Priority.Name());
         json.WriteStartObject("input");
         json.WriteStartObject("events");
-        json.WriteString("metric", Input.Metric);
+        if (Input.Event is null)
+            json.WriteString("metric", Input.Metric);
+        else
+            NamedEventSeries.WriteFields(json, Input.SelectEvents(projectId, userId, group));
         if (projectId is not null)
             json.WriteString("project_id", projectId);
         if (userId is not null)

@@ -1,3 +1,4 @@
+using Pipeline.Sinks.NamedEvents;
 using YamlDotNet.Core;
 using YamlDotNet.RepresentationModel;
 
@@ -24,7 +25,22 @@ static class ScheduleFile
             "priority",
             "timeout_seconds",
         ],
-        InputFields = ["metric", "bucket", "window", "each", "project_id", "user_id", "least_days", "least_users"],
+        InputFields =
+
+        [
+            "metric",
+            "bucket",
+            "window",
+            "each",
+            "project_id",
+            "user_id",
+            "least_days",
+            "least_users",
+            "name",
+            "value",
+            "filter",
+            "group_by",
+        ],
         PointFields = ["rows", "ahead"];
 
     /// <returns>The error message, or null if the file is valid.</returns>
@@ -123,9 +139,11 @@ static class ScheduleFile
             ReadEach(input),
             input.GetString("bucket")
         );
-        if (each == ScheduleFanOut.None && project is null && user is null)
-            throw input.Error("each", "one of the fields each, project_id and user_id is required.");
-        if (each != ScheduleFanOut.None && user is not null)
+        var groupKey = each == ScheduleFanOut.Group ? input.GetString("each") : null;
+        var named = ReadEvent(input, groupKey);
+        if (named is null && each == ScheduleFanOut.None && project is null && user is null)
+            throw input.Error("each", "one of the fields name, each, project_id and user_id is required.");
+        if (each is ScheduleFanOut.Project or ScheduleFanOut.User && user is not null)
             throw input.Error("user_id", "user_id can't be combined with each.");
         if (bucket is not (null or "hour" or "day" or "week"))
             throw input.Error("bucket", "bucket must be hour, day or week.");
@@ -138,7 +156,7 @@ static class ScheduleFile
                     field,
                     $"{field} requires the field each{(field == "least_users" ? ": project" : "")}."
                 );
-        var (metric, window) = (input.GetRequiredString("metric"), ReadWindow(input));
+        var (metric, window) = (named?.Metric ?? input.GetRequiredString("metric"), ReadWindow(input));
         if (
             metric == StoredInputs.UserFeatures
             && (project is null && each != ScheduleFanOut.Project || user is not null || each == ScheduleFanOut.User)
@@ -172,7 +190,43 @@ static class ScheduleFile
             user,
             input.GetInt32("least_days", 1, 10_000),
             input.GetInt32("least_users", 1, 10_000)
-        );
+        )
+        {
+            Event = named,
+            GroupKey = groupKey,
+        };
+    }
+
+    /// <summary>Reads the fields of a named event with the rules of a request.</summary>
+    static EventsInput? ReadEvent(Mapping input, string? groupKey)
+    {
+        if (!input.Has("name"))
+            return groupKey is not null || input.Has("value") || input.Has("filter") || input.Has("group_by")
+                ? throw input.Error(
+                    "name",
+                    "value, filter, group_by, and each with a field or tool require input.name."
+                )
+                : null;
+        if (input.Has("least_users"))
+            throw input.Error("least_users", "least_users can't be combined with name.");
+        var json = new JsonObject { ["filter"] = input.GetJson("filter"), ["group_by"] = input.GetValue("group_by") };
+        foreach (var field in (string[])["name", "metric", "value", "project_id", "user_id"])
+            json[field] = input.GetString(field);
+        try
+        {
+            var sample = $$$"""{"algorithm":"sum","input":{"events":{{{json.ToJsonString()}}} }}""";
+            if (AnalysisRequestReader.Read(Encoding.UTF8.GetBytes(sample), out var request) is { } fault)
+                throw new AnalysisException(fault);
+            var named = (EventsInput)request!.Input!;
+            var query = NamedEventSeries.CreateQuery(Topics.DefaultTenant, named);
+            return groupKey is not null && query.Filters.Count == NamedEventQuery.FiltersMax
+                ? throw input.Error("filter", $"filter and each take up to {NamedEventQuery.FiltersMax} keys together.")
+                : named;
+        }
+        catch (AnalysisException e)
+        {
+            throw input.Error(e.Fault.Path.Split('/').ElementAtOrDefault(3) ?? "name", e.Message);
+        }
     }
 
     static DueTimes ReadDueTimes(Mapping fields)
@@ -205,7 +259,11 @@ static class ScheduleFile
             null => ScheduleFanOut.None,
             "project" => ScheduleFanOut.Project,
             "user" => ScheduleFanOut.User,
-            _ => throw input.Error("each", "each must be project or user."),
+            var key when key == "tool" || NamedEventQuery.IsField(key) => ScheduleFanOut.Group,
+            _ => throw input.Error(
+                "each",
+                "each must be project or user. With name, it can also be tool or data.FIELD."
+            ),
         };
 
     static TimeSpan ReadWindow(Mapping input)
@@ -246,6 +304,8 @@ static class ScheduleFile
 
         YamlNode? Find(string name) => _node.Children.FirstOrDefault(c => c.Key.ToString() == name).Value;
 
+        public bool Has(string name) => Find(name) is not null;
+
         public long GetLine(string name) => (Find(name) ?? _node).Start.Line;
 
         public ScheduleException Error(string name, string problem) => new(_file, GetLine(name), problem);
@@ -285,6 +345,8 @@ static class ScheduleFile
 
         public Mapping? GetMapping(string name, string[] knownFields) =>
             Find(name) is { } node ? new Mapping(_file, node, knownFields) : null;
+
+        public JsonNode? GetValue(string name) => Find(name) is { } node ? ToJson(node, 1) : null;
 
         public JsonNode? GetJson(string name) =>
             Find(name) is not { } node ? null

@@ -14,7 +14,7 @@ static partial class ScheduleLog
     [LoggerMessage(
         68,
         LogLevel.Information,
-        "Schedule {Schedule}, due at {Due:u}: submitted {Runs} jobs; {Subjects} projects or users have enough data"
+        "Schedule {Schedule}, due at {Due:u}: submitted {Runs} jobs; {Subjects} projects, users or groups have enough data"
     )]
     public static partial void ScheduleSubmitted(
         this ILogger log,

@@ -53,7 +53,7 @@ static class ScheduleNameValidator
                 && (runsAnalyses || NearNames.Like(schedule.Algorithm, algorithms).Count > 0)
             )
                 warnings.Add(FormatWarning(schedule.Lines.Algorithm, "algorithm", schedule.Algorithm, algorithms));
-            if (!StoredInputs.MetricNames.Contains(schedule.Input.Metric))
+            if (schedule.Input.Event is null && !StoredInputs.MetricNames.Contains(schedule.Input.Metric))
                 warnings.Add(
                     FormatWarning(schedule.Lines.Metric, "metric", schedule.Input.Metric, StoredInputs.MetricNames)
                 );

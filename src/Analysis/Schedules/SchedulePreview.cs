@@ -56,37 +56,71 @@ sealed class SchedulePreview(
         if (ParseDue(at, schedule.Due.Zone) is not { } due)
             return QueryTime.Invalid("at", acceptsDate: true);
 
+        var (from, to) = schedule.GetWindow(due);
+        if (await FindUnknownNameAsync(schedule, from, to, cancellationToken) is { } fault)
+            return new Problem(422, fault.Code, fault.Message);
         var subjects = await runs.FindSubjectsAsync(schedule, due, cancellationToken);
         subjects.RemoveAll(s => projectId is not null && s.ProjectId != projectId);
         List<object> jobs = [];
         var started = clock.GetTimestamp();
-        foreach (
-            var (project, user) in subjects.Take(MaxJobs).TakeWhile(_ => clock.GetElapsedTime(started) < StartWithin)
-        )
+        foreach (var run in subjects.Take(MaxJobs).TakeWhile(_ => clock.GetElapsedTime(started) < StartWithin))
         {
-            var response = await ExecuteAsync(tenant, schedule.Request(due, project, user).Request, cancellationToken);
+            var response = await ExecuteAsync(tenant, schedule.Request(run).Request, cancellationToken);
             jobs.Add(
                 new
                 {
-                    project_id = project,
-                    user_id = user,
+                    project_id = run.ProjectId,
+                    user_id = run.UserId,
+                    group = run.GroupLabel,
                     response,
                 }
             );
         }
-        var (from, to) = schedule.GetWindow(due);
         return TypedResults.Json(
             new
             {
                 schedule = name,
                 due_at = due,
-                metric = schedule.Input.Metric,
+                metric = schedule.Input.MetricLabel,
                 from,
                 to,
                 total_jobs = subjects.Count,
                 jobs,
             }
         );
+    }
+
+    /// <summary>Checks a named event like a direct request. Scheduled jobs accept names that no event has.</summary>
+    async Task<AnalysisFault?> FindUnknownNameAsync(
+        Schedule schedule,
+        DateTime from,
+        DateTime to,
+        CancellationToken cancellationToken
+    )
+    {
+        if (schedule.Input.Event is not { } named)
+            return null;
+        var keys = schedule.Input.GroupKey is { } key ? [key] : named.GroupBy;
+        try
+        {
+            await inputs.ReadAsync(
+                schedule.Tenant,
+                named with
+                {
+                    From = from,
+                    To = to,
+                    GroupBy = keys,
+                },
+                requireKnown: true,
+                cancellationToken
+            );
+            return null;
+        }
+        catch (AnalysisException e)
+        {
+            // The jobs report the other errors.
+            return e.Fault.Reason == AnalysisFaultCode.InvalidInput ? e.Fault : null;
+        }
     }
 
     DateTime? ParseDue(string? text, TimeZoneInfo zone)

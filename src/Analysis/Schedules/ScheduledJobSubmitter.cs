@@ -3,7 +3,7 @@ using Pipeline.Sinks.AnalysisJobs;
 
 namespace Pipeline.Analysis.Schedules;
 
-/// <summary>Creates one job for each subject (project or user) of a schedule, and produces its request.</summary>
+/// <summary>Creates one job for each subject (project, user or group) of a schedule, and produces its request.</summary>
 sealed class ScheduledJobSubmitter(
     ScheduledRuns runs,
     IScheduledJobProducer producer,
@@ -28,6 +28,7 @@ sealed class ScheduledJobSubmitter(
     {
         // Fail before inserting rows that could never be produced.
         var topic = producer.GetTopic(schedule.Tenant);
+        var readAt = await GetDatabaseTimeAsync(cancellationToken);
         var subjects = await postgres.RunAsync(
             token => runs.FindSubjectsAsync(schedule, due, token),
             cancellationToken
@@ -35,14 +36,12 @@ sealed class ScheduledJobSubmitter(
         var created = 0;
         foreach (var batch in subjects.Chunk(BatchSize))
         {
-            var requests = batch.Column(s => schedule.Request(due, s.ProjectId, s.UserId));
-            var rows = requests
-                .Zip(batch, (r, s) => (r.Job, new ScheduledRun(schedule.Name, due, s.ProjectId, s.UserId)))
-                .ToList();
+            var requests = batch.Column(s => schedule.Request(s));
+            var rows = requests.Zip(batch, (r, s) => (r.Job, s)).ToList();
             var inserted = await postgres.RunAsync(
-                token => runs.SubmitAsync(schedule, isComplete, rows, token),
+                token => runs.SubmitAsync(schedule, isComplete, readAt, rows, token),
                 cancellationToken
-            );
+            ) ?? throw new InvalidOperationException("The run waits for an erasure to finish.");
             created += inserted.Count;
             await ProduceAsync(topic, [.. requests.Where(r => inserted.Contains(r.Job.Key))], cancellationToken);
         }
@@ -61,7 +60,7 @@ sealed class ScheduledJobSubmitter(
             // If the schedule has changed, the request can't be rebuilt, and its job will be abandoned as unread.
             var requests =
                 from p in tenant
-                let rebuilt = schedules[p.Run.Schedule].Request(p.Run.DueAt, p.Run.ProjectId, p.Run.UserId)
+                let rebuilt = schedules[p.Run.Schedule].Request(p.Run)
                 where rebuilt.Job.Digest.AsSpan().SequenceEqual(p.Digest)
                 select rebuilt;
             await ProduceAsync(producer.GetTopic(tenant.Key), [.. requests], cancellationToken);

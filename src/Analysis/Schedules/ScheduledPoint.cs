@@ -52,6 +52,9 @@ static class ScheduledPoint
         (part, user) =>
             [
                 ("algorithm", schedule.Algorithm),
+                ("group", run.GroupLabel),
+                (InfluxErasure.HasGroupTag, run.GroupLabel is null ? null : "true"),
+                ("metric", schedule.Input.Event is null ? null : schedule.Input.MetricLabel),
                 ("part", part),
                 ("project_id", run.ProjectId),
                 ("schedule", schedule.Name),

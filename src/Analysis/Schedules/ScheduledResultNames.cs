@@ -6,7 +6,7 @@ using Pipeline.Sinks.AnalysisJobs;
 namespace Pipeline.Analysis.Schedules;
 
 /// <summary>
-/// Adds the schedule, project, user and metric to the results of scheduled jobs. They come from PostgreSQL, because
+/// Adds the schedule, project, user, group and metric to the results of scheduled jobs. They come from PostgreSQL, because
 /// processors of earlier releases would reject a request with new fields.
 /// </summary>
 sealed class ScheduledResultNames(
@@ -18,7 +18,7 @@ sealed class ScheduledResultNames(
         SELECT tenant, request_id, json_strip_nulls(json_build_object(
             'schedule', schedule, 'due_at', to_char(due_at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"'),
             'project_id', project_id, 'user_id', user_id, 'metric', metric, 'bucket', bucket,
-            'is_complete', is_complete))::text
+            'group', group_label, 'is_complete', is_complete))::text
         FROM control.scheduled_runs JOIN unnest($1, $2) AS g(tenant, request_id) USING (tenant, request_id)
         """;
 

@@ -1,11 +1,22 @@
 using Pipeline.Sinks.AnalysisJobs;
+using Pipeline.Sinks.NamedEvents;
 using Pipeline.Sinks.Queries;
+using Pipeline.Sinks.Redaction;
 
 namespace Pipeline.Analysis.Schedules;
 
 /// <param name="ProjectId">Null for all of a user's projects.</param>
 /// <param name="UserId">Null for all of a project's users.</param>
-sealed record ScheduledRun(string Schedule, DateTime DueAt, string? ProjectId, string? UserId);
+/// <param name="GroupValue">The value of <see cref="ScheduleInput.GroupKey"/>.</param>
+/// <param name="GroupLabel">The key and the value, such as <c>data.sensor=front</c>.</param>
+sealed record ScheduledRun(
+    string Schedule,
+    DateTime DueAt,
+    string? ProjectId,
+    string? UserId,
+    string? GroupValue = null,
+    string? GroupLabel = null
+);
 
 /// <summary>Selects the projects or users that have enough data to analyze.</summary>
 /// <param name="ProjectId">Null for all projects.</param>
@@ -23,8 +34,9 @@ sealed class ScheduledRuns(NpgsqlDataSource database)
     const string SubmitSql = """
         WITH given AS (
             SELECT * FROM unnest(@tenants, @requestIds, @digests, @algorithms, @priorities, @schedules, @dueAt,
-                @projectIds, @userIds)
-                AS g(tenant, request_id, digest, algorithm, priority, schedule, due_at, project_id, user_id)
+                @projectIds, @userIds, @groupValues, @groupLabels)
+                AS g(tenant, request_id, digest, algorithm, priority, schedule, due_at, project_id, user_id,
+                    group_value, group_label)
         ), member AS (
             SELECT m.tenant, m.project_id, m.user_id FROM given g
             JOIN pipeline.members m ON m.tenant = g.tenant AND m.user_id = g.user_id
@@ -32,14 +44,14 @@ sealed class ScheduledRuns(NpgsqlDataSource database)
             FOR KEY SHARE OF m
         ), run AS (
             INSERT INTO control.scheduled_runs (tenant, request_id, digest, schedule, due_at, project_id, user_id,
-                is_complete, metric, bucket, time_zone, row_points, ahead_points)
+                group_value, group_label, is_complete, metric, bucket, time_zone, row_points, ahead_points)
             SELECT tenant, request_id, digest, schedule, due_at, project_id, user_id,
-                @isComplete, @metric, @bucket::text, @timeZone, @rowPoints, @aheadPoints
+                group_value, group_label, @isComplete, @metric, @bucket::text, @timeZone, @rowPoints, @aheadPoints
             FROM given g
             WHERE user_id IS NULL
-                OR EXISTS (
+                OR (@isNamedEvent OR EXISTS (
                     SELECT FROM member m WHERE m.tenant = g.tenant AND m.user_id = g.user_id
-                        AND (g.project_id IS NULL OR m.project_id = g.project_id))
+                        AND (g.project_id IS NULL OR m.project_id = g.project_id)))
                 AND NOT EXISTS (
                     SELECT FROM control.erasures e
                     WHERE e.finished_at IS NULL AND e.tenant = g.tenant AND e.user_id = g.user_id)
@@ -51,6 +63,11 @@ sealed class ScheduledRuns(NpgsqlDataSource database)
             FROM run JOIN given USING (tenant, request_id) ORDER BY tenant, request_id ON CONFLICT DO NOTHING
         )
         SELECT tenant, request_id FROM run
+        """;
+
+    const string ErasedSinceSql = """
+        SELECT EXISTS (SELECT FROM control.erasures e JOIN control.erasure_steps s USING (erasure_id)
+            WHERE e.tenant = $1 AND s.store = 'postgres' AND coalesce(s.verified_at, 'infinity') >= $2)
         """;
 
     const string MarkProducedSql = """
@@ -88,7 +105,7 @@ sealed class ScheduledRuns(NpgsqlDataSource database)
             WHERE r.produced_at IS NULL AND {Lease.IsExpiredSince("r.claimed_at", "$2")}
                 AND r.schedule = ANY($1) AND t.state = 1
             LIMIT {BatchSize} FOR UPDATE OF r SKIP LOCKED)
-        RETURNING tenant, request_id, schedule, due_at, project_id, user_id, digest
+        RETURNING tenant, request_id, schedule, due_at, project_id, user_id, group_value, digest
         """;
 
     static readonly string DeleteSql = $"""
@@ -116,16 +133,25 @@ sealed class ScheduledRuns(NpgsqlDataSource database)
         return (stored.ProjectId, stored.UserId);
     }
 
-    /// <summary>Returns the projects or users that get a job in this run.</summary>
-    public async Task<List<(string? ProjectId, string? UserId)>> FindSubjectsAsync(
+    /// <summary>Returns the projects, users or groups that get a job in this run.</summary>
+    public async Task<List<ScheduledRun>> FindSubjectsAsync(
         Schedule schedule,
         DateTime due,
         CancellationToken cancellationToken
     )
     {
         var input = schedule.Input;
+        if (input.Event is not null)
+            return await new NamedEventSubjects(new NamedEventReader(database)).FindAsync(
+                schedule,
+                due,
+                cancellationToken
+            );
         if (input.Each == ScheduleFanOut.None)
-            return [await ResolveIdsAsync(schedule.Tenant, input.ProjectId, input.UserId, cancellationToken)];
+            return
+            [
+                CreateRun(await ResolveIdsAsync(schedule.Tenant, input.ProjectId, input.UserId, cancellationToken)),
+            ];
         var (from, to) = schedule.GetWindow(due);
         var eachUser = input.Each == ScheduleFanOut.User;
         var filter = new ScheduleSubjectFilter(
@@ -135,7 +161,10 @@ sealed class ScheduledRuns(NpgsqlDataSource database)
             input.MinUsers,
             eachUser
         );
-        return await FindSubjectsAsync(filter, from, to, cancellationToken);
+        return (await FindSubjectsAsync(filter, from, to, cancellationToken)).ConvertAll(CreateRun);
+
+        ScheduledRun CreateRun((string? ProjectId, string? UserId) ids) =>
+            new(schedule.Name, due, ids.ProjectId, ids.UserId);
     }
 
     public Task<List<(string? ProjectId, string? UserId)>> FindSubjectsAsync(
@@ -158,15 +187,30 @@ sealed class ScheduledRuns(NpgsqlDataSource database)
             .ToListAsync<(string?, string?)>(cancellationToken);
 
     /// <summary>Inserts the runs and their jobs. Call it before producing the requests. It is idempotent.</summary>
-    /// <returns>The jobs that the caller must produce: those that are new and whose users still exist.</returns>
-    public async Task<IReadOnlySet<JobKey>> SubmitAsync(
+    /// <param name="readAt">The database's time before the subjects were read.</param>
+    /// <returns>
+    /// The jobs that the caller must produce: those that are new and whose users still exist. Null if the subjects are
+    /// from named events and may have been erased, so that they must be read again.
+    /// </returns>
+    public async Task<IReadOnlySet<JobKey>?> SubmitAsync(
         Schedule schedule,
         bool isComplete,
+        DateTime readAt,
         IReadOnlyCollection<(NewJob Job, ScheduledRun Run)> runs,
         CancellationToken cancellationToken
     )
     {
-        var command = database.NamedCommand(
+        await using var session = await database.OpenConnectionAsync(cancellationToken);
+        await using var transaction = await session.BeginTransactionAsync(cancellationToken);
+        var isNamedEvent = schedule.Input.Event is not null;
+        if (isNamedEvent)
+        {
+            // Named events have no member rows to lock. With this lock, an erasure is visible here or starts later.
+            await session.Command(Tombstones.ReadVersion + " FOR SHARE").RunAsync(cancellationToken);
+            if (await session.Command(ErasedSinceSql, schedule.Tenant, readAt).SingleAsync<bool>(cancellationToken))
+                return null;
+        }
+        var command = session.NamedCommand(
             SubmitSql,
             new
             {
@@ -179,15 +223,20 @@ sealed class ScheduledRuns(NpgsqlDataSource database)
                 dueAt = runs.Column(r => r.Run.DueAt),
                 projectIds = runs.Column(r => r.Run.ProjectId),
                 userIds = runs.Column(r => r.Run.UserId),
+                groupValues = runs.Column(r => r.Run.GroupValue),
+                groupLabels = runs.Column(r => r.Run.GroupLabel),
+                isNamedEvent,
                 isComplete,
-                metric = schedule.Input.Metric,
+                metric = schedule.Input.MetricLabel,
                 bucket = schedule.Input.HasNoBuckets ? null : schedule.Input.Bucket ?? "day",
                 timeZone = schedule.Due.Zone.Id,
                 rowPoints = schedule.Points.Rows.ToArray(),
                 aheadPoints = schedule.Points.Ahead.ToArray(),
             }
         );
-        return (await command.ToListAsync<JobKey>(cancellationToken)).ToHashSet();
+        var inserted = await command.ToListAsync<JobKey>(cancellationToken);
+        await transaction.CommitAsync(cancellationToken);
+        return inserted.ToHashSet();
     }
 
     /// <summary>
@@ -204,7 +253,11 @@ sealed class ScheduledRuns(NpgsqlDataSource database)
             .Command(ClaimSql, schedules.ToArray(), ProduceLease)
             .ToListAsync<Row>(cancellationToken);
         return rows.ConvertAll(r =>
-            (new JobKey(r.Tenant, r.RequestId), new ScheduledRun(r.Schedule, r.DueAt, r.ProjectId, r.UserId), r.Digest)
+            (
+                new JobKey(r.Tenant, r.RequestId),
+                new ScheduledRun(r.Schedule, r.DueAt, r.ProjectId, r.UserId, r.GroupValue),
+                r.Digest
+            )
         );
     }
 
@@ -222,6 +275,7 @@ sealed class ScheduledRuns(NpgsqlDataSource database)
         DateTime DueAt,
         string? ProjectId,
         string? UserId,
+        string? GroupValue,
         byte[] Digest
     );
 }

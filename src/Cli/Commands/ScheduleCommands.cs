@@ -53,7 +53,8 @@ static class ScheduleCommands
         {
             var response = job!["response"]!;
             yield return (job["project_id"] is { } project ? $"Project {project}" : "All projects")
-                + (job["user_id"] is { } user ? $", user {user}" : "");
+                + (job["user_id"] is { } user ? $", user {user}" : "")
+                + (job["group"] is { } group ? $", {group}" : "");
             if ((response["metadata"]?["index_dates"] ?? response["metadata"]?["index_rows"]) is JsonArray times)
                 yield return $"  Anomalies: {(times.Count == 0 ? "none" : string.Join(", ", times))}";
             yield return response["error"] is { } error
@@ -61,7 +62,7 @@ static class ScheduleCommands
                 : $"  Result: {response["result"]!.ToJsonString()}";
         }
         if (total == 0)
-            yield return "The run has no jobs, because no matching project or user has enough annotations in this window.";
+            yield return "The run has no jobs, because no matching project, user or group has enough data in this window.";
         else if (total > jobs.Count)
             yield return $"These are the first {jobs.Count} of {total} jobs. Use --project-id to see another project.";
     }

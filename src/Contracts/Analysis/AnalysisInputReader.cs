@@ -14,6 +14,9 @@ static class AnalysisInputReader
     /// <summary>The same limit as in the statistics API.</summary>
     const int MaxDays = 36_600;
 
+    /// <summary>A field's name after <c>data.</c>.</summary>
+    const int MaxKeyCharacters = EventLimits.KeyCharactersMax + 5;
+
     public static AnalysisInput? Read(ref Utf8JsonReader reader, ReadOnlySpan<byte> json, string path)
     {
         var fields = new JsonFields(path);
@@ -186,12 +189,50 @@ static class AnalysisInputReader
                 "bucket" => input with { Bucket = fields.ReadString(ref reader, 16) },
                 "tz" => input with { Zone = fields.ReadString(ref reader, 64) },
                 "skip_empty" => input with { SkipEmpty = fields.ReadBoolean(ref reader) },
-                _ => throw fields.UnknownField("metric, project_id, user_id, from, to, days, bucket, tz, skip_empty"),
+                "name" => input with { Name = fields.ReadString(ref reader, EventLimits.KeyCharactersMax) },
+                "value" => input with { Value = fields.ReadString(ref reader, MaxKeyCharacters) },
+                "filter" => input with { Filter = ReadFilter(ref reader, fields.GetPath(name)) },
+                "group_by" when reader.TokenType == JsonTokenType.StartArray => input with
+                {
+                    GroupBy = ReadTexts(ref reader, fields.GetPath(name)) is [_, ..] keys ? keys : null,
+                },
+                "group_by" => input with
+                {
+                    GroupBy = fields.ReadString(ref reader, MaxKeyCharacters) is { } key ? [key] : null,
+                },
+                _ => throw fields.UnknownField(
+                    "metric, project_id, user_id, from, to, days, bucket, tz, skip_empty, name, value, filter, group_by"
+                ),
             };
+        if (input is { Name: null } and not { Value: null, Filter: null, GroupBy: null })
+            throw JsonFields.Invalid($"{path}/name", "value, filter and group_by require name, the name of an event.");
+        if (input is { Name: not null, Metric: "" })
+            input = input with { Metric = "count" };
         if (input.Metric.Length == 0)
             throw JsonFields.Invalid($"{path}/metric", "metric is required.");
         CheckWindow(input, path);
         return input;
+    }
+
+    /// <summary>Converts numbers to the text that is stored for them, so that 2.0 matches 2.</summary>
+    static Dictionary<string, string>? ReadFilter(ref Utf8JsonReader reader, string path)
+    {
+        var (fields, filter) = (new JsonFields(path), new Dictionary<string, string>());
+        if (!fields.ExpectObjectOrNull(ref reader))
+            return null;
+        while (fields.MoveNext(ref reader, out var key))
+            filter[key] = reader.TokenType switch
+            {
+                JsonTokenType.String => reader.GetString()!,
+                JsonTokenType.Number when reader.ValueSpan.ContainsAny(".eE"u8) => fields
+                    .ReadDouble(ref reader)
+                    .ToString(CultureInfo.InvariantCulture),
+                JsonTokenType.Number or JsonTokenType.True or JsonTokenType.False => Encoding.ASCII.GetString(
+                    reader.ValueSpan
+                ),
+                _ => throw fields.InvalidValue("a string, a number, true or false"),
+            };
+        return filter.Count > 0 ? filter : null;
     }
 
     static void CheckWindow(EventsInput input, string path)

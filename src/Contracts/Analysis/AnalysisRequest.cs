@@ -107,6 +107,18 @@ public sealed record EventsInput(
 
     /// <summary>Whether buckets and users without a value are left out of the input.</summary>
     public bool SkipEmpty { get; init; }
+
+    /// <summary>A custom event's name or an interaction's action. With it, the metric is a statistic, such as p95.</summary>
+    public string? Name { get; init; }
+
+    /// <summary>The field of the named event to measure, such as <c>data.points</c>.</summary>
+    public string? Value { get; init; }
+
+    /// <summary>The value that each key of the named event must have, as text.</summary>
+    public IReadOnlyDictionary<string, string>? Filter { get; init; }
+
+    /// <summary>The keys that split the named events into one column per group.</summary>
+    public IReadOnlyList<string>? GroupBy { get; init; }
 }
 
 public static class AnalysisLimits

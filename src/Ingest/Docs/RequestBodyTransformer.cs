@@ -96,7 +96,10 @@ sealed record AnalyzeInput(
 );
 
 sealed record AnalyzeEvents(
-    [property: Description("A metric from GET metrics/definitions, or durations, or user_features.")] string Metric,
+    [property: Description(
+        "A metric from GET metrics/definitions, or durations, or user_features. With name: count (the default), sum, min, max, mean, p50 or p95."
+    )]
+        string? Metric = null,
     string? ProjectId = null,
     string? UserId = null,
     [property: Description("An RFC 3339 time, or a date in tz. Default: 30 days before the end.")] string? From = null,
@@ -107,7 +110,13 @@ sealed record AnalyzeEvents(
     [property: Description("hour, day, week or month. Default day.")] string? Bucket = null,
     [property: Description("The length of the range in days, as an alternative to from and to.")] int? Days = null,
     [property: Description("The IANA time zone of dates and buckets. Default UTC.")] string? Tz = null,
-    [property: Description("Leave out buckets and users without a value. Default false.")] bool? SkipEmpty = null
+    [property: Description("Leave out buckets and users without a value. Default false.")] bool? SkipEmpty = null,
+    [property: Description("The name of a custom event, or the action of a user_interaction.")] string? Name = null,
+    [property: Description("With name: the field to measure, such as data.points.")] string? Value = null,
+    [property: Description("With name: an object with the text, number or boolean that each key must have.")]
+        JsonNode? Filter = null,
+    [property: Description("With name: a key such as data.sensor, or a list of up to three. Each group is a column.")]
+        JsonNode? GroupBy = null
 );
 
 sealed record AnalyzeOptions(

@@ -48,9 +48,10 @@ sealed class InfluxErasureTarget(
             await requests.RecordExpiriesAsync(request.Id, [kept], cancellationToken);
             return new Dictionary<string, long>();
         }
-        var points = await PostgresDoneAsync(request, cancellationToken) is null
-            ? 0
-            : await CountAsync(request, cancellationToken);
+        if (await PostgresDoneAsync(request, cancellationToken) is null)
+            return new Dictionary<string, long>();
+        await influx.DeleteGroupsAsync(request.Tenant, cancellationToken);
+        var points = await CountAsync(request, cancellationToken);
         if (points == 0)
             return new Dictionary<string, long>();
         _failpoint?.Invoke(ErasurePoint.BeforeInfluxDelete);

@@ -10,6 +10,9 @@ sealed class InfluxErasure(InfluxOptions options) : IDisposable
     public const string EventsMeasurement = "efficiency_events",
         AnalysesMeasurement = "scheduled_analyses";
 
+    /// <summary>Marks the analysis points with a group, because a delete can only test a tag for equality.</summary>
+    public const string HasGroupTag = "has_group";
+
     /// <summary>The approximate range of InfluxDB's 64-bit nanosecond timestamps.</summary>
     public static readonly DateTime MinTime = new(1700, 1, 1, 0, 0, 0, DateTimeKind.Utc),
         MaxTime = new(2200, 1, 1, 0, 0, 0, DateTimeKind.Utc);
@@ -54,6 +57,17 @@ sealed class InfluxErasure(InfluxOptions options) : IDisposable
         if (from < to)
             await DeleteAsync(bucket, EventsMeasurement, ("user_id", userId), (from, to), cancellationToken);
         await DeleteAsync(bucket, AnalysesMeasurement, ("user_id", userId), (MinTime, MaxTime), cancellationToken);
+    }
+
+    /// <summary>Deletes the analysis points of all groups, whose values can be any user's personal data.</summary>
+    public async Task DeleteGroupsAsync(string tenant, CancellationToken cancellationToken)
+    {
+        var (bucket, tag) = (options.GetBucket(tenant), (HasGroupTag, "true"));
+        if (
+            await HasBucketAsync(tenant, cancellationToken)
+            && await CountAsync(bucket, AnalysesMeasurement, tag, (MinTime, MaxTime), cancellationToken) > 0
+        )
+            await DeleteAsync(bucket, AnalysesMeasurement, tag, (MinTime, MaxTime), cancellationToken);
     }
 
     /// <summary>Deletes the event points of all users in [from, to).</summary>
@@ -116,15 +130,15 @@ sealed class InfluxErasure(InfluxOptions options) : IDisposable
         CancellationToken cancellationToken
     )
     {
-        var bucket = options.GetBucket(tenant);
-        return (from < to ? await CountAsync(bucket, EventsMeasurement, userId, (from, to), cancellationToken) : 0)
-            + await CountAsync(bucket, AnalysesMeasurement, userId, (MinTime, MaxTime), cancellationToken);
+        var (bucket, tag) = (options.GetBucket(tenant), ("user_id", userId));
+        return (from < to ? await CountAsync(bucket, EventsMeasurement, tag, (from, to), cancellationToken) : 0)
+            + await CountAsync(bucket, AnalysesMeasurement, tag, (MinTime, MaxTime), cancellationToken);
     }
 
     async Task<long> CountAsync(
         string bucket,
         string measurement,
-        string userId,
+        (string Name, string Value) tag,
         (DateTime From, DateTime To) range,
         CancellationToken cancellationToken
     )
@@ -134,8 +148,8 @@ sealed class InfluxErasure(InfluxOptions options) : IDisposable
             var response = await _connection.ReadAsync(
                 CreateQueryRequest(
                     bucket,
-                    $"SELECT count(\"count\") FROM \"{measurement}\" WHERE \"user_id\" = $tag_value AND time >= $since AND time < $until",
-                    userId,
+                    $"SELECT count(\"count\") FROM \"{measurement}\" WHERE \"{tag.Name}\" = $tag_value AND time >= $since AND time < $until",
+                    tag.Value,
                     range
                 ),
                 cancellationToken
@@ -147,9 +161,9 @@ sealed class InfluxErasure(InfluxOptions options) : IDisposable
                     : 0
             );
         }
-        const string script = """
+        var script = $"""
             from(bucket: bucket) |> range(start: since, stop: until)
-              |> filter(fn: (r) => r._measurement == measurement and r.user_id == user and r._field == "count")
+              |> filter(fn: (r) => r._measurement == measurement and r.{tag.Name} == tagValue and r._field == "count")
               |> group() |> count() |> keep(columns: ["_value"])
             """;
         var parameters = new Dictionary<string, object>
@@ -158,7 +172,7 @@ sealed class InfluxErasure(InfluxOptions options) : IDisposable
             ["measurement"] = measurement,
             ["since"] = range.From,
             ["until"] = range.To,
-            ["user"] = LineProtocol.TagAsStored(userId),
+            ["tagValue"] = LineProtocol.TagAsStored(tag.Value),
         };
         return await _connection.V2.CountAsync(script, parameters, cancellationToken);
     }

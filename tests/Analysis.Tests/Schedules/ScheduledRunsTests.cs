@@ -51,7 +51,45 @@ public sealed class ScheduledRunsTests
         string id,
         ScheduledRun run,
         bool isComplete = true
-    ) => await new ScheduledRuns(store.Pool).SubmitAsync(Styles, isComplete, [(Task(id), run)], Stop);
+    ) => (await new ScheduledRuns(store.Pool).SubmitAsync(Styles, isComplete, Due, [(Task(id), run)], Stop))!;
+
+    [Fact]
+    public async Task Groups_that_were_read_before_an_erasure_finished_are_not_stored()
+    {
+        await using var store = await Store.MigratedAsync();
+        var runs = new ScheduledRuns(store.Pool);
+        var schedule = ScheduleFile.Parse(
+            "- { name: s, algorithm: sum, cron: '0 4 * * *', input: { name: e, window: 7d, each: data.k } }",
+            "schedules.yaml"
+        )[0];
+        var run = new ScheduledRun("s", Due, null, null, "v", "data.k=v");
+        var job = schedule.Request(run).Job;
+        var readAt = await runs.GetDatabaseTimeAsync(Stop);
+        await SubmitAsync(store, "running", Run());
+        await new ErasureRequests(store.Pool).CreateAsync("default", "anna", null, null, Stop);
+        Assert.Null(await runs.SubmitAsync(schedule, true, readAt, [(job, run)], Stop));
+        await ExecuteAsync(store, "UPDATE control.erasure_steps SET verified_at = now()");
+        Assert.Null(await runs.SubmitAsync(schedule, true, readAt, [(job, run)], Stop));
+        Assert.NotNull(
+            await runs.SubmitAsync(schedule, true, await runs.GetDatabaseTimeAsync(Stop), [(job, run)], Stop)
+        );
+
+        await ExecuteAsync(store, "UPDATE control.scheduled_runs SET claimed_at = now() - interval '2 minutes'");
+        Assert.Equal(
+            job.Digest,
+            schedule.Request(Assert.Single(await runs.ClaimUnproducedAsync(["s"], Stop)).Run).Job.Digest
+        );
+
+        var result = new JobResult(job.Key, TaskState.Completed, "{}", null, """{"event":{"filter":{"data.k":"v"}}}""");
+        await new JobResultStore(store.Pool).WriteAsync([result, result with { Key = Task("running").Key }], Stop);
+        Assert.Equal(
+            ["erased", "{}"],
+            await store.Database.RowsAsync(
+                "SELECT coalesce(error_code, result::text) FROM control.tasks ORDER BY request_id",
+                r => r.GetString(0)
+            )
+        );
+    }
 
     [Fact]
     public async Task One_of_many_processes_produces_a_run_and_another_takes_over_if_it_fails()
@@ -63,10 +101,10 @@ public sealed class ScheduledRunsTests
             Enumerable
                 .Range(0, 8)
                 .Select(_ =>
-                    System.Threading.Tasks.Task.Run(() => runs.SubmitAsync(Styles, isComplete: true, both, Stop))
+                    System.Threading.Tasks.Task.Run(() => runs.SubmitAsync(Styles, isComplete: true, Due, both, Stop))
                 )
         );
-        Assert.Equal(["a", "b"], seen.SelectMany(t => t.Select(k => k.RequestId)).Order(StringComparer.Ordinal));
+        Assert.Equal(["a", "b"], seen.SelectMany(t => t!.Select(k => k.RequestId)).Order(StringComparer.Ordinal));
         await runs.MarkProducedAsync([Task("a").Key], Stop);
         // A run can be claimed only after a minute, and then by one process per minute.
         Assert.Empty(await runs.ClaimUnproducedAsync(["styles"], Stop));

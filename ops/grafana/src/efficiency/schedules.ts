@@ -8,12 +8,13 @@ const users = names(
   `(SELECT DISTINCT user_id, person_name AS name FROM pipeline.panel_people WHERE tenant = ${tenant}) AS p`,
 );
 
-/** A view's rows for the selected schedule, project and person. The column subject names the last two. */
+/** A view's rows for the selected schedule, project, person and group. The column subject names the last three. */
 const selected = (view: string): string => `(
-  SELECT v.*, concat_ws(', ', coalesce(p.name, v.project_id), coalesce(u.name, v.user_id)) AS subject FROM pipeline.${view} v
+  SELECT v.*, concat_ws(', ', coalesce(p.name, v.project_id), coalesce(u.name, v.user_id), v.group_label) AS subject FROM pipeline.${view} v
   LEFT JOIN (SELECT * FROM ${projectNames}) p USING (project_id) LEFT JOIN (SELECT * FROM ${users}) u USING (user_id)
   WHERE tenant = ${tenant} AND schedule = ${variable('schedule')}
-    AND (${project} IN ('', v.project_id)) IS NOT FALSE AND (${person} IN ('', v.user_id)) IS NOT FALSE) AS s`;
+    AND (${project} IN ('', v.project_id)) IS NOT FALSE AND (${person} IN ('', v.user_id)) IS NOT FALSE
+    AND (${variable('event_group')} IN ('', v.group_label)) IS NOT FALSE) AS s`;
 
 /** Turns rows of time, subject, name and value into series, for the first ten subjects. */
 const series = (points: string): string => `
@@ -42,12 +43,19 @@ export const schedules = board({
     ),
     projects(true),
     list('person', 'Person', `SELECT name AS __text, user_id AS __value FROM ${users}`, true),
+    list(
+      'event_group',
+      'Group',
+      `SELECT DISTINCT group_label AS __text, group_label AS __value FROM pipeline.scheduled_results
+        WHERE tenant = ${tenant} AND schedule = ${variable('schedule')} AND group_label IS NOT NULL`,
+      true,
+    ),
   ],
   panels: [
     lines({
       title: 'What did the latest run find?',
       description:
-        'The analyzed metric, the arrays that the schedule lists in points, and the anomalies as red dots. It shows the latest complete run, for up to ten projects or people.',
+        'The analyzed metric, the arrays that the schedule lists in points, and the anomalies as red dots. It shows the latest complete run, for up to ten projects, people or groups.',
       unit: 'none',
       empty: 'No complete run has a series in this time range',
       width: 24,
@@ -86,7 +94,7 @@ export const schedules = board({
     lines({
       title: 'How did the result change between runs?',
       description:
-        'The single numbers in the newest 2,000 complete results, such as a mean, for up to ten projects or people.',
+        'The single numbers in the newest 2,000 complete results, such as a mean, for up to ten projects, people or groups.',
       unit: 'none',
       empty: 'No complete run returned a single number',
       markers: true,

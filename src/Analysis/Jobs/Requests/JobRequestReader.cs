@@ -59,13 +59,13 @@ sealed class JobRequestReader(NpgsqlDataSource database, IJobRecordReader record
                 )
             );
         return await ReferencesErasedUserAsync(key, request!, cancellationToken)
-            ? Gone("it names a user who has been erased")
+            ? Gone("it may name a user who has been erased")
             : (json, null);
     }
 
     async Task<bool> ReferencesErasedUserAsync(JobKey key, AnalysisRequest request, CancellationToken cancellationToken)
     {
-        if (request.Input is not EventsInput { UserId: { } user })
+        if (JobErasureFilter.GetUser(request) is not { } user)
             return false;
         await using var session = await database.OpenConnectionAsync(cancellationToken);
         return (await _erasures.FindErasedAsync(session, [(key, user)], cancellationToken)).Count > 0;

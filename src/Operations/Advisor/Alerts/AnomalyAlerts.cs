@@ -1,6 +1,6 @@
 namespace Pipeline.Operations.Advisor.Alerts;
 
-/// <summary>Finds recent anomalies in the latest complete run of each schedule for each project or user.</summary>
+/// <summary>Finds recent anomalies in the latest complete run of each schedule for each subject.</summary>
 sealed class AnomalyAlerts(NpgsqlDataSource database, AdvisorOptions options)
 {
     public const int AlertsMax = 50;
@@ -12,16 +12,16 @@ sealed class AnomalyAlerts(NpgsqlDataSource database, AdvisorOptions options)
     /// </summary>
     const string Sql = """
         WITH recent AS (
-            SELECT DISTINCT ON (tenant, schedule, project_id, user_id) * FROM pipeline.panel_anomalies
+            SELECT DISTINCT ON (tenant, schedule, project_id, user_id, group_label) * FROM pipeline.panel_anomalies
             WHERE ($1 OR user_id IS NULL)
                 AND due_at > now() - CASE bucket WHEN 'hour' THEN interval '4 hours' ELSE '65 hours' END
                 AND (starts IS NULL OR starts = last_bucket
                     OR starts >= CASE bucket WHEN 'hour' THEN last_bucket - interval '3 hours' ELSE due_at - interval '4 days' END
                     OR starts + ('1 ' || coalesce(bucket, 'day'))::interval > previous_due_at)
-            ORDER BY tenant, schedule, project_id, user_id, starts DESC)
+            ORDER BY tenant, schedule, project_id, user_id, group_label, starts DESC)
         SELECT tenant, schedule, project_id, user_id, due_at, metric, bucket, starts, local_date, value, low, high,
-            first_bucket, count(*) OVER () AS total
-        FROM recent ORDER BY coalesce(starts, due_at) DESC, tenant, schedule, project_id, user_id LIMIT $2
+            first_bucket, group_label, count(*) OVER () AS total
+        FROM recent ORDER BY coalesce(starts, due_at) DESC, tenant, schedule, project_id, user_id, group_label LIMIT $2
         """;
 
     public async Task<List<Alert>> ReadAsync(CancellationToken cancellationToken) =>
@@ -35,6 +35,7 @@ sealed class AnomalyAlerts(NpgsqlDataSource database, AdvisorOptions options)
                 ("schedule", row.Schedule),
                 ("project_id", row.ProjectId),
                 ("user_id", row.UserId),
+                ("group", row.GroupLabel),
                 // Alertmanager doesn't hold these alerts until working hours, because they would have ended by then.
                 ("bucket", row.Bucket == "hour" ? row.Bucket : null)
             )
@@ -48,6 +49,7 @@ sealed class AnomalyAlerts(NpgsqlDataSource database, AdvisorOptions options)
     {
         var subject =
             (row.Metric ?? "The metric")
+            + (row.GroupLabel is null ? "" : $" with {row.GroupLabel}")
             + (row.UserId is null ? "" : $" of the user \"{row.UserId}\"")
             + (row.ProjectId is null ? "" : $" in the project \"{row.ProjectId}\"");
         var time = row.Starts?.ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture);
@@ -83,6 +85,7 @@ sealed class AnomalyAlerts(NpgsqlDataSource database, AdvisorOptions options)
             new("var-schedule", row.Schedule),
             new("var-project", row.ProjectId),
             new("var-person", row.UserId),
+            new("var-event_group", row.GroupLabel),
             new("from", $"{from.ToUnixTimeMilliseconds()}"),
             new("to", "now"),
         ];
@@ -107,6 +110,7 @@ sealed class AnomalyAlerts(NpgsqlDataSource database, AdvisorOptions options)
         double? Low,
         double? High,
         DateTime? FirstBucket,
+        string? GroupLabel,
         long Total
     );
 }

@@ -20,21 +20,22 @@ RETURN CASE jsonb_typeof(p_json)
     WHEN 'boolean' THEN p_json::boolean::int
     WHEN 'number' THEN CASE WHEN abs(p_json::numeric) < 1e308 THEN p_json::float8 END END;
 
--- The latest successful and complete run of each schedule for each project or person.
+-- The latest successful and complete run of each schedule for each project, person or group.
 CREATE VIEW panel_latest_runs WITH (security_barrier) AS
-SELECT r.*, panel_jsonb(t.result) AS result, panel_jsonb(t.metadata) AS metadata
-FROM (SELECT DISTINCT ON (tenant, schedule, project_id, user_id)
-          tenant, schedule, project_id, user_id, request_id, due_at, metric, bucket, time_zone, row_points, ahead_points,
-          lead(due_at) OVER (PARTITION BY tenant, schedule, project_id, user_id ORDER BY due_at DESC) AS previous_due_at
+SELECT r.tenant, r.schedule, r.project_id, r.user_id, r.request_id, r.due_at, r.metric, r.bucket, r.time_zone, r.row_points,
+       r.ahead_points, r.previous_due_at, panel_jsonb(t.result) AS result, panel_jsonb(t.metadata) AS metadata, r.group_label
+FROM (SELECT DISTINCT ON (tenant, schedule, project_id, user_id, group_label)
+          tenant, schedule, project_id, user_id, group_label, request_id, due_at, metric, bucket, time_zone, row_points, ahead_points,
+          lead(due_at) OVER (PARTITION BY tenant, schedule, project_id, user_id, group_label ORDER BY due_at DESC) AS previous_due_at
       FROM control.scheduled_runs JOIN control.tasks USING (tenant, request_id, digest)
-      WHERE state = 7 AND is_complete AND {own} ORDER BY tenant, schedule, project_id, user_id, due_at DESC) AS r
+      WHERE state = 7 AND is_complete AND {own} ORDER BY tenant, schedule, project_id, user_id, group_label, due_at DESC) AS r
 JOIN control.tasks t USING (tenant, request_id);
 
 -- The analyzed metric (part 'input') and the arrays that the schedule's points name (parts 'row' and 'ahead'). If the
 -- input has a row for each person, starts is null. ScheduledPoint.cs assigns values to rows in the same way.
 CREATE VIEW panel_schedule_points WITH (security_barrier) AS
 SELECT r.tenant, r.schedule, r.project_id, coalesce(r.user_id, p.user_id) AS user_id, r.due_at,
-       p.part, p.name, p.starts, panel_number(p.value) AS value
+       p.part, p.name, p.starts, panel_number(p.value) AS value, r.group_label
 FROM panel_latest_runs r, LATERAL (
     SELECT 'input' AS part, coalesce(r.metric, 'input') AS name, NULL AS user_id,
            (r.metadata #>> ARRAY['rows', (n - 1)::text])::timestamptz AS starts, value
@@ -64,7 +65,8 @@ SELECT r.tenant, r.schedule, r.project_id, coalesce(r.user_id, x.user_id) AS use
        x.starts, r.metadata #>> ARRAY['dates', i] AS local_date,
        panel_number(coalesce(r.metadata #> ARRAY['values', i], CASE WHEN NOT f.has_anomalies THEN r.result #> ARRAY['values', (n - 1)::text] END)) AS value,
        panel_number(r.result #> ARRAY['scores', CASE WHEN f.has_anomalies THEN i ELSE (n - 1)::text END]) AS score,
-       f.low, f.high, (r.metadata #>> '{rows,0}')::timestamptz AS first_bucket, (r.metadata #>> '{rows,-1}')::timestamptz AS last_bucket
+       f.low, f.high, (r.metadata #>> '{rows,0}')::timestamptz AS first_bucket, (r.metadata #>> '{rows,-1}')::timestamptz AS last_bucket,
+       r.group_label
 FROM panel_latest_runs r,
      LATERAL (SELECT panel_array(r.result -> 'anomalies') IS NOT NULL AS has_anomalies,
                      panel_number(r.result -> 'low') AS low, panel_number(r.result -> 'high') AS high OFFSET 0) AS f,
@@ -79,9 +81,10 @@ WHERE x.starts IS NOT NULL OR x.user_id IS NOT NULL;
 CREATE VIEW panel_forecasts WITH (security_barrier) AS
 SELECT tenant, project_id, schedule, due_at,
        coalesce((metadata #>> ARRAY['forecast_rows', i])::timestamptz, (metadata #>> '{rows,-1}')::timestamptz + n * interval '24 hours') AS starts,
-       panel_number(value) AS forecast, panel_number(result #> ARRAY['low', i]) AS low, panel_number(result #> ARRAY['high', i]) AS high
+       panel_number(value) AS forecast, panel_number(result #> ARRAY['low', i]) AS low, panel_number(result #> ARRAY['high', i]) AS high,
+       group_label
 FROM panel_latest_runs, jsonb_array_elements(panel_array(result -> 'forecast')) WITH ORDINALITY AS a (value, n), CAST(n - 1 AS text) AS i
 WHERE user_id IS NULL;
 
 CREATE VIEW panel_unusual_days WITH (security_barrier) AS
-SELECT tenant, project_id, user_id, schedule, starts AS day, score, bucket FROM panel_anomalies WHERE last_bucket IS NOT NULL;
+SELECT tenant, project_id, user_id, schedule, starts AS day, score, bucket, group_label FROM panel_anomalies WHERE last_bucket IS NOT NULL;

@@ -65,7 +65,7 @@ FROM control.tasks WHERE {own};
 -- The runs of schedules and their results.
 CREATE VIEW scheduled_results WITH (security_barrier) AS
 SELECT r.tenant, r.schedule, r.due_at, r.project_id, r.user_id, t.algorithm, (ARRAY['submitted', 'queued', 'scheduled', 'running', 'failed', 'retrying', 'completed', 'abandoned', 'cancelled'])[t.state] AS state,
-       t.finished_at, t.result, t.metadata, t.error_code, t.error_message, r.points_at, r.points_fault, r.request_id, r.is_complete, r.metric, r.bucket
+       t.finished_at, t.result, t.metadata, t.error_code, t.error_message, r.points_at, r.points_fault, r.request_id, r.is_complete, r.metric, r.bucket, r.group_label
 FROM control.scheduled_runs r JOIN control.tasks t USING (tenant, request_id, digest) WHERE {own};
 
 -- The delivery guarantee as a query: difference is 0 in every snapshot. The events in flight are the partition's end

@@ -144,6 +144,11 @@ public sealed class ScheduleFileTests
     [InlineData("bucket: day\n    window: 90d", "bucket: hour\n    window: 417d", "line 8", "1 to 10000 buckets")]
     [InlineData("points:", "priority: urgent\n  points:", "line 11", "high, normal or low")]
     [InlineData("points:", "timeout_seconds: 0\n  points:", "line 11", "86400")]
+    [InlineData("each: user", "each: data.sensor", "line 6", "input.name")]
+    [InlineData("each: user", "name: e", "line 6", "p95")]
+    [InlineData("metric: annotations_per_hour", "name: e\n    metric: p95", "line 6", "requires value")]
+    [InlineData("metric: annotations_per_hour", "name: e\n    value: points", "line 7", "data.FIELD")]
+    [InlineData("metric: annotations_per_hour", "name: e\n    filter: { user_id: u }", "line 7", "user_id")]
     public void An_error_names_its_line(string part, string wrong, string line, string text)
     {
         Assert.Contains(part.Replace("\\n", "\n", StringComparison.Ordinal), Good, StringComparison.Ordinal);

@@ -15,6 +15,11 @@ public sealed class JobSchemaTests
     [InlineData(true, "'input':{'labels':{'project_id':'p','question':'q'}}")]
     [InlineData(true, "'input':{'events':{'metric':'m','from':'2024-01-01','to':'now','tz':'UTC'}}")]
     [InlineData(true, "'input':{'events':{'metric':'m','days':7,'skip_empty':true}}")]
+    [InlineData(true, "'input':{'events':{'name':'e','filter':{'data.a':1,'data.b':true},'group_by':'tool'}}")]
+    [InlineData(true, "'input':{'events':{'name':'e','metric':'p95','value':'data.a','group_by':['tool']}}")]
+    [InlineData(false, "'input':{'events':{'metric':'m','value':'data.a'}}")]
+    [InlineData(false, "'input':{'events':{'name':'e','filter':{'data.a':null}}}")]
+    [InlineData(false, "'input':{'events':{'name':'e','group_by':[1]}}")]
     [InlineData(false, "'request_id':7")]
     [InlineData(false, "'request_id':''")]
     [InlineData(false, "'request_id':'a\\n'")]
@@ -51,6 +56,8 @@ public sealed class JobSchemaTests
             Events = new AnalysedEvents(days, ["ann"], "ann")
             {
                 Dates = days,
+                Event = new("count", null, null, null, null, null) { Name = "e", GroupBy = ["tool"] },
+                Groups = ["cvat"],
                 Values = [1, double.NaN],
                 IndexRows = days,
                 IndexDates = days,
