@@ -9,7 +9,7 @@ test('every page opens without signing in, and the console names the setting for
   const failures = [];
   page.on('response', response => response.status() >= 400 && failures.push(response.url()));
   const menu = page.getByRole('navigation').locator('a:not([target])');
-  const pages = ['Projects', 'People', 'Quality', 'Timesheet', 'Sources', 'Tools'];
+  const pages = ['Projects', 'People', 'Quality', 'Timesheet', 'Sources', 'Tools', 'Events'];
   await page.goto('/');
   // This pipeline has no engine, so Analyses has a test of its own.
   await expect(menu).toHaveText([...pages, 'Analyses']);

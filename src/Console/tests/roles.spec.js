@@ -16,7 +16,7 @@ async function clientKey() {
 const ROLES = {
   lead: [
     () => createKey('lead'),
-    `projects projects?project=${PROJECT} people person?user=${USER} task?in=${PROJECT}&task=sim-task-1-13 manage-people quality timesheet pay rates sources tools calendar access`,
+    `projects projects?project=${PROJECT} people person?user=${USER} task?in=${PROJECT}&task=sim-task-1-13 manage-people quality timesheet pay rates sources tools events calendar access`,
   ],
   analyst: [() => createKey('analyst'), 'analyses'],
   annotator: [() => createKey('reader', { user_id: USER }), 'my-work timesheet invitation#secret'],

@@ -53,20 +53,32 @@ test('an annotator signs in with a token, but not with one that has expired', as
   await expect(page.getByRole('alert')).toHaveCount(0);
 });
 
-const WORK = ['Projects', 'People', 'Quality', 'Timesheet', 'Sources', 'Tools'];
+const WORK = ['Projects', 'People', 'Quality', 'Timesheet', 'Sources', 'Tools', 'Events'];
 const ROLES = [
   ['reader', {}, WORK, 'Projects'],
   [
     'reader',
     { project_id: 'sim-street-pilot-001' },
-    ['Projects', 'People', 'Quality', 'Timesheet', 'Tools'],
+    ['Projects', 'People', 'Quality', 'Timesheet', 'Tools', 'Events'],
     'Projects',
   ],
   ['reader', { user_id: 'sim-user-0001' }, ['My work', 'Timesheet'], 'My work'],
   [
     'lead',
     {},
-    ['Projects', 'People', 'Quality', 'Timesheet', 'Pay', 'Sources', 'Tools', 'Analyses', 'Calendar', 'Access'],
+    [
+      'Projects',
+      'People',
+      'Quality',
+      'Timesheet',
+      'Pay',
+      'Sources',
+      'Tools',
+      'Events',
+      'Analyses',
+      'Calendar',
+      'Access',
+    ],
     'Projects',
   ],
   ['producer', {}, ['Sources'], 'Sources'],
@@ -98,7 +110,7 @@ test('the menu shows the pages for daily work, and folds the others', async ({ p
   const shown = page.getByRole('navigation').locator('a:not([target]), summary').filter({ visible: true });
   const daily = ['Projects', 'People', 'Quality', 'Timesheet', 'Pay', 'Sources'];
   await open(page, adminKey, 'calendar');
-  await expect(shown).toHaveText([...daily, 'More', 'Tools', 'Analyses', 'Calendar', 'Access', 'Operations']);
+  await expect(shown).toHaveText([...daily, 'More', 'Tools', 'Events', 'Analyses', 'Calendar', 'Access', 'Operations']);
   await chooseFromMenu(page, 'Quality');
   await expect(shown).toHaveText([...daily, 'More', 'Operations']);
 });

@@ -30,6 +30,9 @@ test('an operator watches events arrive, pauses, filters and opens a dead letter
   await page.getByLabel('User id').fill(MARKUP);
   await page.keyboard.press('Enter');
   await expectRows(page, TABLE, [custom]);
+  await page.getByRole('link', { name: data.name }).click();
+  await expectRows(page, 'Whole period', [{ Count: '1' }]);
+  await page.goBack();
   await page.goBack();
   await expect(page.getByLabel('User id')).toHaveValue('');
   await page.getByLabel('Event type').selectOption('annotation');

@@ -61,7 +61,7 @@ async function send(method: Method, route: string, input: UntypedInput, signal?:
   const path = route.slice(1).replace(/\{(\w+)\}/g, (_, name) => encodeURIComponent(`${input.path?.[name]}`));
   const url = new URL(path, rootUrl);
   for (const [name, value] of Object.entries(input.query ?? {}))
-    if (value !== undefined) url.searchParams.set(name, `${value}`);
+    for (const item of [value].flat()) if (item !== undefined) url.searchParams.append(name, `${item}`);
 
   const headers = new Headers();
   const tenant = param('tenant');

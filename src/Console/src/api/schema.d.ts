@@ -35,6 +35,16 @@ export interface paths {
         };
         get: operations["GetTimesheetSummary"];
     };
+    "/api/v1/stats/events": {
+        parameters: {
+        };
+        get: operations["GetEventNames"];
+    };
+    "/api/v1/stats/events/series": {
+        parameters: {
+        };
+        get: operations["GetEventSeries"];
+    };
     "/api/v1/stats/attention": {
         parameters: {
         };
@@ -400,6 +410,11 @@ export interface paths {
         parameters: {
         };
         get: operations["GetTrailOfUser"];
+    };
+    "/api/v1/ops/tail": {
+        parameters: {
+        };
+        get: operations["GetTail"];
     };
     "/api/v1/ops/tasks": {
         parameters: {
@@ -922,6 +937,44 @@ export interface components {
         EntryList: {
             entries: components["schemas"]["ImportEntry"][];
             is_truncated: boolean;
+        };
+        EventList: {
+            window: components["schemas"]["ReportWindow"];
+            events: components["schemas"]["SeenEvent"][];
+            has_more: boolean;
+            is_complete: boolean;
+            incomplete_reasons: components["schemas"]["IncompleteReason"][];
+        };
+        EventSeries: {
+            name: string;
+            window: components["schemas"]["ReportWindow"];
+            buckets: string[];
+            rows: components["schemas"]["EventSeriesRow"][];
+            user_names: {
+                [key: string]: string;
+            };
+            project_names: {
+                [key: string]: string;
+            };
+            is_complete: boolean;
+            incomplete_reasons: components["schemas"]["IncompleteReason"][];
+        };
+        EventSeriesRow: {
+            start: null | string;
+            end: null | string;
+            group: {
+                [key: string]: string;
+            };
+            is_other: boolean;
+            count: number;
+            missing: null | number;
+            non_numeric: null | number;
+            sum: null | number;
+            min: null | number;
+            max: null | number;
+            mean: null | number;
+            p50: null | number;
+            p95: null | number;
         };
         EventTrail: {
             event_id: null | string;
@@ -1779,6 +1832,18 @@ export interface components {
         SavedBaseline: {
             saved_at: string;
         };
+        SeenEvent: {
+            name: string;
+            count: number;
+            fields: components["schemas"]["SeenField"][];
+            has_more_fields: boolean;
+            has_hidden_texts: boolean;
+        };
+        SeenField: {
+            name: string;
+            kind: string;
+            count: number;
+        };
         SharedCacheCounts: {
             hits: number;
             misses: number;
@@ -1904,6 +1969,32 @@ export interface components {
             done: number;
             total: number;
             unit: string;
+        };
+        TailEntry: {
+            state: string;
+            topic: string;
+            topic_id: string;
+            partition: number;
+            offset: number;
+            logged_at: string;
+            event_id?: null | string;
+            event_type?: null | string;
+            user_id?: null | string;
+            project_id?: null | string;
+            name?: null | string;
+            timestamp?: null | string;
+            occurred_at?: null | string;
+            counted_duration_ms?: null | number;
+            data?: null | Record<string, never>;
+            data_truncated: boolean;
+            reason?: null | string;
+            message?: null | string;
+        };
+        TailPage: {
+            entries: components["schemas"]["TailEntry"][];
+            next_cursor: string;
+            more: boolean;
+            skipped: boolean;
         };
         TaskChange: {
             at: string;
@@ -2428,6 +2519,59 @@ export interface operations {
                 content: {
                     "application/json": components["schemas"]["TimesheetSummary"];
                     "text/csv": components["schemas"]["TimesheetSummary"];
+                };
+            };
+        };
+    };
+    GetEventNames: {
+        parameters: {
+            query?: {
+                user_id?: string;
+                project_id?: string;
+                tool?: string;
+                from?: string;
+                to?: string;
+                days?: number;
+                period?: string;
+                tz?: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["EventList"];
+                };
+            };
+        };
+    };
+    GetEventSeries: {
+        parameters: {
+            query?: {
+                name?: string;
+                value?: string;
+                group_by?: string;
+                filter?: string[];
+                bucket?: string;
+                user_id?: string;
+                project_id?: string;
+                tool?: string;
+                from?: string;
+                to?: string;
+                days?: number;
+                period?: string;
+                tz?: string;
+                format?: string;
+                bom?: boolean;
+                escape_formulas?: boolean;
+                separator?: string;
+                decimal?: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["EventSeries"];
+                    "text/csv": components["schemas"]["EventSeries"];
                 };
             };
         };
@@ -3929,6 +4073,25 @@ export interface operations {
             200: {
                 content: {
                     "application/json": components["schemas"]["UserTrail"];
+                };
+            };
+        };
+    };
+    GetTail: {
+        parameters: {
+            query?: {
+                user_id?: string;
+                project_id?: string;
+                event_type?: string;
+                tenant?: string;
+                last?: number;
+                cursor?: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["TailPage"];
                 };
             };
         };

@@ -55,6 +55,9 @@ export function AllProjects(): VNode {
                   'Projects appear with their first event. <link>Connect a tool or import a file</link> to get started.',
                   { link: text => <a href={pageUrl('sources')}>{text}</a> },
                 )}
+                <p>
+                  <a href={pageUrl('events')}>{t('See custom events')}</a>
+                </p>
               </Empty>
             </>
           ) : (

@@ -14,6 +14,8 @@ const PROJECTS_MAX = 2000;
 const ALL_ZONES_AFTER_MS = 1500;
 const [SELECTED_RANGE, NEW_RANGE] = ['range', 'custom'];
 
+type Project = Pick<Schema<'KnownProject'>, 'project_id' | 'project_name'> & { archived?: boolean | null };
+
 let choice: { page: string; project: string } | undefined;
 
 /** Selects the project, the period and the time zone. */
@@ -27,9 +29,10 @@ export function Filters({ defaultPeriod }: { defaultPeriod?: string }): VNode {
   );
 }
 
-export function ProjectFilter(): VNode | null {
+export function ProjectFilter({ additional = [] }: { additional?: Project[] }): VNode | null {
   const selected = selectedProject();
-  const projects = useAsync(me.project_id ? null : 'projects', listProjects).data ?? [];
+  const known = useAsync(me.project_id ? null : 'projects', listProjects).data ?? [];
+  const projects = [...known, ...additional.filter(p => !known.some(k => k.project_id === p.project_id))];
   const list = useRef<HTMLSelectElement>(null);
   // After a choice, the page may replace this list with its own, and arrow keys must go on working.
   useLayoutEffect(() => {
@@ -55,7 +58,7 @@ export function ProjectFilter(): VNode | null {
   );
 }
 
-function options(projects: Schema<'KnownProject'>[]): VNode[] {
+function options(projects: Project[]): VNode[] {
   return projects.map(project => (
     <option key={project.project_id} value={project.project_id}>
       {projectName(project)}

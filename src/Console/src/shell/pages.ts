@@ -21,6 +21,7 @@ const AnalysesPage = lazy(async () => (await import('../analyses/AnalysesPage'))
 const CalendarPage = lazy(async () => (await import('../calendar/CalendarPage')).CalendarPage);
 const ClientPage = lazy(async () => (await import('../access/ClientPage')).ClientPage);
 const DeadLettersPage = lazy(async () => (await import('../deadLetters/DeadLettersPage')).DeadLettersPage);
+const EventsPage = lazy(async () => (await import('../events/EventsPage')).EventsPage);
 const JobsPage = lazy(async () => (await import('../jobs/JobsPage')).JobsPage);
 const ManagePeoplePage = lazy(async () => (await import('../people/ManagePeoplePage')).ManagePeoplePage);
 const PayPage = lazy(async () => (await import('../pay/PayPage')).PayPage);
@@ -83,6 +84,7 @@ export const PAGES: PageEntry[] = [
   { name: 'rates', component: RatesPage, isAllowed: () => canManage('pay') },
   { name: 'sources', component: SourcesPage, isAllowed: canSeeSources, menu: work(t('Sources'), 'upload') },
   { name: 'tools', component: ToolsPage, isAllowed: canSeeTeam, menu: more(t('Tools'), 'gauge') },
+  { name: 'events', component: EventsPage, isAllowed: canSeeTeam, menu: more(t('Events'), 'pulse') },
   { name: 'analyses', component: AnalysesPage, isAllowed: () => can('analyses'), menu: more(t('Analyses'), 'chart') },
   {
     name: 'calendar',

@@ -59,6 +59,7 @@ function IdFilter({ name, label }: { name: string; label: string }): VNode {
     <input
       aria-label={label}
       placeholder={label}
+      size={12}
       value={param(name) ?? ''}
       onChange={e => setParams({ [name]: e.currentTarget.value.trim() })}
     />

@@ -1,5 +1,6 @@
 import type { ComponentChildren } from 'preact';
 import type { Schema } from '../api/client';
+import { canSeeTeam } from '../api/identity';
 import { recordUrl } from '../deadLetters/selection';
 import { pageUrl } from '../shell/location';
 import { formatDate, formatDuration, formatTime, localDate, NONE } from '../ui/format';
@@ -19,7 +20,7 @@ export const COLUMNS: Column<Entry>[] = [
   {
     label: 'Event',
     value: e => e.name ?? e.event_type,
-    cell: e => twoLines(e.name ?? e.event_type, e.name && e.event_type),
+    cell: e => twoLines(eventName(e), e.name && e.event_type),
   },
   { label: 'Person', value: e => e.user_id, cell: e => twoLines(e.user_id, e.project_id && `in ${e.project_id}`) },
   { label: 'Project', value: e => e.project_id, isDownloadOnly: true },
@@ -43,6 +44,11 @@ export const COLUMNS: Column<Entry>[] = [
   { label: 'Details', wraps: true, value: details, cell: e => <code class="tail-details">{details(e)}</code> },
 ];
 
+function eventName({ name, event_type, reason }: Entry): ComponentChildren {
+  const hasChart = event_type === 'custom' && !reason && canSeeTeam();
+  return hasChart ? <a href={pageUrl('events', { name })}>{name}</a> : (name ?? event_type);
+}
+
 function countedSeconds({ counted_duration_ms: ms }: Entry): number | null | undefined {
   return ms && ms / 1000;
 }
@@ -63,7 +69,7 @@ function formatMoment(time?: string | null): string {
   return localDate(time) === localDate(Date.now()) ? clock : `${formatDate(time)}, ${clock}`;
 }
 
-function twoLines(first?: string | null, second?: string | null): ComponentChildren {
+function twoLines(first: ComponentChildren, second?: string | null): ComponentChildren {
   return (
     <div class="tail-lines">
       {first ?? NONE}

@@ -5,6 +5,7 @@ import 'uplot/dist/uPlot.min.css';
 import { t } from '../i18n/messages';
 import { THEME_CHANGED } from '../shell/theme';
 import './chart.css';
+import { chooseScale, type Scale } from './chartScale';
 import { formatDate, formatNumber } from './format';
 
 export interface Series {
@@ -13,7 +14,7 @@ export interface Series {
   values: (number | null)[];
   kind: 'line' | 'dashed' | 'bars' | 'points';
   /** A color of base.css. The default is the accent. */
-  color?: 'accent' | 'accent-fill' | 'muted' | 'faint' | 'bad';
+  color?: 'accent' | 'accent-fill' | 'muted' | 'faint' | 'bad' | `series-${2 | 3 | 4}`;
 }
 
 interface ChartProps {
@@ -21,6 +22,8 @@ interface ChartProps {
   description: string;
   /** Ascending dates, such as 2026-12-07. */
   dates: string[];
+  /** One for each date. With labels, the dates are spaced evenly, and can be the starts of hours or months. */
+  labels?: string[];
   series: Series[];
   /** A shaded range, with one entry in the legend. */
   band?: { label: string; low: Series['values']; high: Series['values'] };
@@ -35,7 +38,10 @@ const DAY_S = 86_400;
 const toSeconds = (date: string): number => Date.parse(date) / 1000;
 const toDate = (seconds: number): string => new Date(seconds * 1000).toISOString().slice(0, 10);
 
-/** A chart of values by day. */
+const positions = ({ dates, labels }: ChartProps): number[] =>
+  dates.map((date, i) => (labels ? i * DAY_S : toSeconds(date)));
+
+/** A chart of values over time. */
 export function Chart(props: ChartProps): VNode {
   const container = useRef<HTMLDivElement>(null);
 
@@ -44,12 +50,16 @@ export function Chart(props: ChartProps): VNode {
     let plot: uPlot | undefined;
     const draw = (): void => {
       plot?.destroy();
-      const data: uPlot.AlignedData = [
-        props.dates.map(toSeconds),
+      const lines = [
         ...props.series.map(series => series.values),
         ...(props.band ? [props.band.high, props.band.low] : []),
       ];
-      plot = new uPlot(options(props, element), data, element);
+      const scale = chooseScale(lines.flat());
+      const data: uPlot.AlignedData = [
+        positions(props),
+        ...lines.map(line => line.map(value => value && value / scale.unit)),
+      ];
+      plot = new uPlot(options(props, scale, element), data, element);
     };
     const observer = new ResizeObserver(() => plot?.setSize({ width: element.clientWidth, height: HEIGHT_PX }));
     draw();
@@ -65,15 +75,17 @@ export function Chart(props: ChartProps): VNode {
   return <div ref={container} class="chart" role="img" aria-label={props.description} />;
 }
 
-function options(
-  { dates, series, band, marker, format = formatNumber }: ChartProps,
-  element: HTMLElement,
-): uPlot.Options {
+function options(props: ChartProps, scale: Scale, element: HTMLElement): uPlot.Options {
+  const { labels, series, band, marker, format = formatNumber } = props;
   const style = getComputedStyle(element);
   const color = (name = 'accent'): string => style.getPropertyValue(`--${name}`);
   const axis: uPlot.Axis = { stroke: color('muted'), font: `12px ${style.fontFamily}`, ticks: { show: false } };
-  const padding = series.some(({ kind }) => kind === 'bars') ? DAY_S * 0.6 : 0;
-  const isLong = toSeconds(dates.at(-1) ?? '') - toSeconds(dates[0] ?? '') > 300 * DAY_S;
+  const xs = positions(props);
+  const [first, last] = [xs[0] ?? 0, xs.at(-1) ?? 0];
+  const padding = first === last || series.some(({ kind }) => kind === 'bars') ? DAY_S * 0.6 : 0;
+  const isLong = labels ? labels.some(label => label.length > 6) : last - first > 300 * DAY_S;
+  const formatX = (x: number, parts?: Intl.DateTimeFormatOptions): string =>
+    labels?.[x / DAY_S] ?? formatDate(toDate(x), parts);
   return {
     width: element.clientWidth,
     height: HEIGHT_PX,
@@ -81,8 +93,8 @@ function options(
     legend: { markers: { width: 0, fill: (_, index) => color(series[index - 1]?.color) } },
     cursor: { y: false, drag: { x: false } },
     scales: {
-      x: { time: false, range: (_, min, max) => [min - padding, max + padding] },
-      y: { range: (_, __, max) => [0, max > 0 ? max * 1.05 : 1] },
+      x: { time: false, range: () => [first - padding, last + padding] },
+      y: { range: (_, min, max) => scale.range(min, max) },
     },
     axes: [
       {
@@ -92,25 +104,21 @@ function options(
         space: isLong ? 120 : 70,
         grid: { show: false },
         incrs: [1, 2, 4, 7, 14, 28, 56, 91, 182, 364, 1820].map(days => days * DAY_S),
-        values: (_, ticks) =>
-          ticks.map(tick => formatDate(toDate(tick), isLong ? { year: 'numeric' } : { year: undefined })),
+        values: (_, ticks) => ticks.map(tick => formatX(tick, isLong ? { year: 'numeric' } : { year: undefined })),
       },
       {
         ...axis,
-        // The labels are null until uPlot has chosen them. The last one is the longest.
-        size: (_, labels) => Math.max(40, 12 + 8 * (labels?.at(-1)?.length ?? 0)),
+        // The labels are null until uPlot has chosen them.
+        size: (_, texts) => Math.max(40, ...(texts ?? []).map(text => 12 + 8 * text.length)),
         space: 48,
         grid: { stroke: color('border'), width: 1 },
-        values: (_, ticks) =>
-          ticks.map(tick =>
-            formatNumber(tick, [0, 1, 2].find(digits => ticks.every(n => Number(n.toFixed(digits)) === n)) ?? 3),
-          ),
+        values: (_, ticks) => scale.formatTicks(ticks),
       },
     ],
     series: [
-      { label: t('Day'), value: (_, seconds) => (seconds == null ? '' : formatDate(toDate(seconds))) },
+      { label: t('Day'), value: (_, seconds) => (seconds == null ? '' : formatX(seconds)) },
       ...series.map(
-        ({ label, kind, color: name }): uPlot.Series => ({
+        ({ label, kind, values, color: name }): uPlot.Series => ({
           label,
           class: `legend-${kind}`,
           stroke: color(name),
@@ -122,7 +130,7 @@ function options(
             kind === 'points'
               ? { show: true, size: 12, width: 2, stroke: color('surface'), fill: color(name) }
               : { show: false, size: 5, fill: color(name), filter: kind === 'bars' ? null : isolatedPoints },
-          value: (_, value) => (value == null ? '' : format(value)),
+          value: (_, __, ___, i) => (i == null || values[i] == null ? '' : format(values[i])),
         }),
       ),
       ...(band ? bandEdges(band, color('accent-fill'), format) : []),
@@ -139,7 +147,7 @@ function isolatedPoints(plot: uPlot, index: number): number[] {
 }
 
 function bandEdges(
-  { label, low }: NonNullable<ChartProps['band']>,
+  { label, low, high }: NonNullable<ChartProps['band']>,
   stroke: string,
   format: (value: number) => string,
 ): uPlot.Series[] {
@@ -149,7 +157,8 @@ function bandEdges(
       ...edge,
       label,
       class: 'legend-band',
-      value: (_, high, __, i) => (high == null || i == null ? '' : `${format(low[i] ?? high)} – ${format(high)}`),
+      value: (_, __, ___, i) =>
+        i == null || high[i] == null ? '' : `${format(low[i] ?? high[i])} – ${format(high[i])}`,
     },
     { ...edge, class: 'legend-hidden' },
   ];

@@ -1,3 +1,4 @@
+import { resolve } from 'node:path';
 import { catalogPath, compileMessage, languages, messageId, readCatalog } from './catalogs.js';
 import { scan } from './sources.js';
 
@@ -20,7 +21,7 @@ export const messages = {
         ['pages', 'api'].map(name => `${name}: () => import('${MODULE}/${name}-${language}')`);
       return `export const catalogs = {${languages().map(language => `'${language}': {${loaders(language)}}`)}};`;
     }
-    this.addWatchFile(catalogPath(tag));
+    this.addWatchFile(resolve(catalogPath(tag)));
     const entries = Object.entries(readCatalog(tag)[section])
       .filter(([, translation]) => translation)
       .map(([english, translation]) => [section === 'api' ? english : messageId(english), compileMessage(translation)]);

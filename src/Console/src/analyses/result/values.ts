@@ -1,4 +1,5 @@
-import { getNumberFormat, language, t } from '../../i18n/messages';
+import { t } from '../../i18n/messages';
+import { formatSignificant } from '../../ui/chartScale';
 import { formatCode, formatDate, formatDateTime, NONE } from '../../ui/format';
 import type { Numbers } from '../engine';
 
@@ -49,10 +50,7 @@ export function formatValue(value: unknown): string {
   if (typeof value === 'boolean') return value ? t('Yes') : t('No');
   if (Array.isArray(value) && !value.some(isNested)) return value.map(formatValue).join(', ');
   if (typeof value !== 'number') return isNested(value) ? JSON.stringify(value) : `${value ?? NONE}`;
-  const size = Math.abs(value);
-  if (size >= 1e15 || (size > 0 && size < 1e-4)) return value.toExponential(3);
-  const digits = size >= 10 ? { maximumFractionDigits: 2 } : { maximumSignificantDigits: 4 };
-  return getNumberFormat(language, digits).format(value);
+  return formatSignificant(value);
 }
 
 /** The start of a bucket, which is a date unless the bucket is an hour. */

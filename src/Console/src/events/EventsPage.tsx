@@ -1,0 +1,129 @@
+import type { VNode } from 'preact';
+import { useLayoutEffect } from 'preact/hooks';
+import { download, type Schema } from '../api/client';
+import { me } from '../api/identity';
+import { useLiveQuery } from '../api/useLiveQuery';
+import { useQuery } from '../api/useQuery';
+import { t } from '../i18n/messages';
+import { PeriodFilter, ProjectFilter, TimeZoneFilter } from '../shell/Filters';
+import { Incomplete } from '../shell/Incomplete';
+import { currentUrl, navigate, pageUrl, param } from '../shell/location';
+import { Page } from '../shell/Page';
+import { selectedProject, selectedWindow } from '../shell/selection';
+import { Card, Code } from '../ui/Card';
+import { ActionButton } from '../ui/Form';
+import { Icon } from '../ui/Icon';
+import { Empty, Load } from '../ui/Messages';
+import { type Column, Table } from '../ui/Table';
+import { Controls } from './Controls';
+import { EventChart } from './EventChart';
+import { GroupTable } from './GroupTable';
+import { valueName } from './groups';
+import { readView, SERIES, toQuery, type View } from './view';
+import './events.css';
+
+// Not translated
+const EXAMPLE = "tracker.trackCustom('frame_loaded', { points: 120000, sensor: 'front' });";
+
+const NAME_COLUMNS: Column<Schema<'SeenEvent'>>[] = [
+  {
+    label: t('event::Name'),
+    value: event => event.name,
+    cell: ({ name }) => (
+      <a href={pageUrl('events', { name, bucket: param('bucket') })} aria-current={name === param('name')}>
+        {name}
+      </a>
+    ),
+  },
+  { label: t('result::Count'), isNumber: true, value: event => event.count },
+];
+
+export function EventsPage(): VNode {
+  const names = useLiveQuery('/api/v1/stats/events', { query: { ...selectedWindow(), project_id: selectedProject() } });
+  const name = param('name') ?? names.data?.events[0]?.name;
+  // A shared link must keep its event when another one becomes the most frequent.
+  useLayoutEffect(() => {
+    if (name !== param('name')) navigate(currentUrl({ name }), { replace: true });
+  });
+  return (
+    <Page title={t('Events')} controls={<EventFilters name={name} />}>
+      <Load query={names}>
+        {list =>
+          name ? (
+            <Explorer list={list} view={readView(name)} />
+          ) : (
+            <>
+              <Incomplete title={t('Some events may be missing.')} reasons={list.incomplete_reasons} />
+              <Empty title={t('No events in this period')}>
+                <div class="stack">
+                  {t('Send one with the browser tracker. Any name and fields work.')}
+                  <Code value={EXAMPLE} />
+                </div>
+              </Empty>
+            </>
+          )
+        }
+      </Load>
+    </Page>
+  );
+}
+
+/** The usual list of projects lacks those that have only custom events. */
+function EventFilters({ name }: { name?: string }): VNode {
+  const query = { ...selectedWindow(), name, group_by: 'project_id' };
+  const { data } = useQuery(SERIES, name && !me.project_id ? { query } : null);
+  const projects = data?.rows.flatMap(row =>
+    row.group.project_id ? { project_id: row.group.project_id, project_name: valueName(data, row, 'project_id') } : [],
+  );
+  return (
+    <>
+      <ProjectFilter additional={projects} />
+      <PeriodFilter />
+      <TimeZoneFilter />
+    </>
+  );
+}
+
+function Explorer({ list, view }: { list: Schema<'EventList'>; view: View }): VNode {
+  const event = list.events.find(({ name }) => name === view.name);
+  const query = { ...toQuery(view), bucket: view.bucket };
+  const series = useLiveQuery(SERIES, { query });
+  // The percentiles of the whole window can't be computed from those of its buckets.
+  const totals = useLiveQuery(SERIES, { query: toQuery(view) });
+  const downloads = (['csv', 'xlsx'] as const).map(format => (
+    <ActionButton
+      key={format}
+      class="quiet"
+      onClick={() => download(SERIES, { query: { ...query, format } }, `${view.name}.${format}`)}
+    >
+      <Icon name="download" /> {format.toUpperCase()}
+    </ActionButton>
+  ));
+  return (
+    <>
+      <Incomplete title={t('Some events may be missing.')} reasons={totals.data?.incomplete_reasons ?? []} />
+      <div class="events">
+        <Table
+          title={t('All events')}
+          subtitle={list.has_more && t('Only the most frequent are listed.')}
+          columns={NAME_COLUMNS}
+          rows={list.events}
+          pageSize={8}
+          empty={<p class="muted">{t('No events in this period')}</p>}
+        />
+        <Card title={view.name} actions={downloads}>
+          <Controls view={view} fields={event?.fields ?? []} />
+          <Load query={totals}>
+            {({ rows }) => (
+              <Load query={series}>{report => <EventChart view={view} report={report} totals={rows} />}</Load>
+            )}
+          </Load>
+          {event?.has_hidden_texts && (
+            <p class="muted small">{t('Text fields are hidden until an operator makes them readable.')}</p>
+          )}
+        </Card>
+      </div>
+      {totals.data && totals.data.rows.length > 0 && <GroupTable view={view} report={totals.data} />}
+    </>
+  );
+}

@@ -1,0 +1,58 @@
+import type { VNode } from 'preact';
+import { t } from '../i18n/messages';
+import { formatSignificant } from '../ui/chartScale';
+import { formatWindow } from '../ui/format';
+import { type Column, Table } from '../ui/Table';
+import { groupId, keyName, largestFirst, type Report, type Row, valueName } from './groups';
+import { filterUrl, STATISTICS, type Statistic, type View } from './view';
+
+const UNMEASURED: Column<Row>[] = [
+  { label: t('field::Missing'), isNumber: true, value: row => row.missing },
+  { label: t('Not a number'), isNumber: true, value: row => row.non_numeric },
+];
+
+export function GroupTable({ view, report }: { view: View; report: Report }): VNode {
+  const groupColumn = (key: string): Column<Row> => ({
+    label: keyName(key),
+    value: row => valueName(report, row, key),
+    cell: row => {
+      const [value, name] = [row.group[key], valueName(report, row, key)];
+      return value == null ? (
+        <span class="muted">{name}</span>
+      ) : (
+        <a href={filterUrl(view, key, value)} title={name}>
+          <bdi>{name}</bdi>
+        </a>
+      );
+    },
+  });
+  const statisticColumn = (statistic: Statistic): Column<Row> => ({
+    label: STATISTICS[statistic],
+    isNumber: true,
+    isAnswer: view.groups.length > 0 && statistic === view.statistic,
+    value: row => row[statistic],
+    cell: row => formatSignificant(row[statistic]),
+  });
+  const numbers = view.field
+    ? [...(Object.keys(STATISTICS) as Statistic[]).map(statisticColumn), ...UNMEASURED]
+    : [statisticColumn('count')];
+  return (
+    <Table
+      title={t('Whole period')}
+      subtitle={formatWindow(report.window)}
+      columns={[...view.groups.map(groupColumn), ...numbers]}
+      rows={largestFirst(report.rows)}
+      rowKey={groupId}
+      empty={null}
+      footer={
+        report.rows.some(row => row.is_other) && (
+          <p class="muted small">
+            {t('The row (other) combines all but the {count, number} largest groups.', {
+              count: report.rows.length - 1,
+            })}
+          </p>
+        )
+      }
+    />
+  );
+}

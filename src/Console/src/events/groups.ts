@@ -1,0 +1,32 @@
+import type { Schema } from '../api/client';
+import { t } from '../i18n/messages';
+
+export type Report = Schema<'EventSeries'>;
+export type Row = Schema<'EventSeriesRow'>;
+
+export const ATTRIBUTES = new Map([
+  ['user_id', t('Person')],
+  ['project_id', t('Project')],
+  ['tool', t('Tool')],
+  ['event_type', t('Event type')],
+]);
+
+/** A field keeps its prefix, so that it can't be mistaken for an attribute or a statistic. */
+export function keyName(key: string): string {
+  return ATTRIBUTES.get(key) ?? key;
+}
+
+export function valueName(report: Report, row: Row, key: string): string {
+  const value = row.group[key];
+  if (value == null) return row.is_other ? t('(other)') : t('(none)');
+  const names = key === 'user_id' ? report.user_names : key === 'project_id' ? report.project_names : {};
+  return (Object.hasOwn(names, value) && names[value]) || (value.trim() ? value : `“${value}”`);
+}
+
+export function groupId(row: Row): string {
+  return JSON.stringify([row.is_other, row.group]);
+}
+
+export function largestFirst(rows: Row[]): Row[] {
+  return rows.toSorted((a, b) => Number(a.is_other) - Number(b.is_other) || b.count - a.count);
+}

@@ -1,0 +1,173 @@
+import {
+  api,
+  button,
+  createKey,
+  createTenant,
+  downloadedText,
+  expect,
+  expectAccessible,
+  expectRows,
+  loaded,
+  MARKUP,
+  number,
+  open,
+  readTable,
+  setting,
+  test,
+} from './support.js';
+
+const TABLE = 'Whole period';
+const DAY_MS = 86_400_000;
+
+const link = (page, name) => page.getByRole('main').getByRole('link', { name, exact: true });
+const day = daysAgo => new Date(Date.now() - daysAgo * DAY_MS).toISOString().slice(0, 10);
+
+/** Runs `script` in a web page that has a `tracker`, and waits until its events are stored. */
+async function track(page, { tenant, key }, script, argument) {
+  await page.route('**/editor', route =>
+    route.fulfill({ contentType: 'text/html', body: '<script src="tracker.js"></script>' }),
+  );
+  await page.goto('/editor');
+  const apiKey = await createKey('producer', { tenant });
+  const tracker = await page.evaluateHandle(
+    options => PipelineTracker.EfficiencyTracker.getInstance({ apiUrl: location.origin, ...options }),
+    { apiKey, userId: '__proto__', projectId: 'lidar', tool: 'editor' },
+  );
+  await tracker.evaluate(script, argument);
+  await tracker.evaluate(own => own.flush());
+  await expect
+    .poll(async () => (await api(key, 'GET', 'stats/events?days=30')).events.reduce((sum, e) => sum + e.count, 0))
+    .toBe(argument.length);
+}
+
+function p95(frames) {
+  const sorted = frames.map(frame => frame.points).sort((a, b) => a - b);
+  const rank = 0.95 * (sorted.length - 1);
+  const [low, high] = [sorted[Math.floor(rank)], sorted[Math.ceil(rank)]];
+  return number(low + (high - low) * (rank % 1));
+}
+
+/** The legend's values while the pointer is at a share of the chart's width. */
+async function readChart(page, share) {
+  const plot = page.locator('.u-over');
+  await plot.hover({ position: { x: 2 + share * ((await plot.boundingBox()).width - 4), y: 50 } });
+  const rows = await page
+    .locator('.u-series')
+    .evaluateAll(all => all.map(row => [...row.cells].map(cell => cell.textContent)));
+  return Object.fromEntries(rows.slice(1));
+}
+
+test('one line in a web page gives the p95 per day and sensor', async ({ page }) => {
+  const team = await createTenant();
+  await open(page, team.key, '');
+  await link(page, 'See custom events').click();
+  await expect(page.getByText('tracker.trackCustom(')).toBeVisible();
+
+  const days = [day(3), day(2), day(1)];
+  const frames = Array.from({ length: 48 }, (_, i) => ({
+    date: days[i % 3],
+    sensor: i % 4 ? 'front' : 'rear',
+    points: 1000 + ((i * 7919) % 997) * 100,
+  }));
+  const unmeasured = [undefined, undefined, 'many'].map(points => ({ date: days[0], sensor: 'front', points }));
+  await track(
+    page,
+    team,
+    (tracker, all) => {
+      const { now } = Date;
+      for (const { date, points, sensor } of all) {
+        Date.now = () => Date.parse(`${date}T12:00Z`);
+        tracker.trackCustom('lidar_frame_loaded', { points, sensor });
+      }
+      Date.now = now;
+    },
+    [...frames, ...unmeasured],
+  );
+
+  await open(page, team.key, `events?from=${days[0]}&to=${days[2]}`);
+  await expectRows(page, 'All events', [{ Name: 'lidar_frame_loaded', Count: '51' }]);
+  await page.getByLabel('Project', { exact: true }).selectOption('lidar');
+  await setting(page, 'Field').selectOption('data.points');
+  await setting(page, 'Statistic').selectOption('p95');
+  await setting(page, 'Group by').selectOption('data.sensor');
+  await page.reload();
+
+  const [front, rear] = ['front', 'rear'].map(sensor => frames.filter(frame => frame.sensor === sensor));
+  for (const [i, date] of days.entries()) {
+    const ofDay = all => p95(all.filter(frame => frame.date === date));
+    await expect.poll(() => readChart(page, i / 2)).toEqual({ front: ofDay(front), rear: ofDay(rear) });
+  }
+  await expectRows(page, TABLE, [
+    { 'data.sensor': 'front', Count: '39', p95: p95(front), Missing: '2', 'Not a number': '1' },
+    { 'data.sensor': 'rear', Count: '12', p95: p95(rear), Missing: '0', 'Not a number': '0' },
+  ]);
+  await expectAccessible(page);
+
+  await link(page, 'rear').click();
+  await expectRows(page, TABLE, [{ Count: '12' }]);
+  const lines = (await downloadedText(page, button(page, 'CSV'))).trim().split('\n').slice(1);
+  expect(lines).toEqual(days.map(date => expect.stringMatching(`^${date}.*,rear,false,4,`)));
+  expect(await downloadedText(page, button(page, 'XLSX'))).toMatch(/^PK/);
+});
+
+test("users' names, fields and values stay text, and can be grouped and filtered", async ({ page }) => {
+  const team = await createTenant();
+  const field = 'a,b=\\';
+  const events = Array.from({ length: 103 }, (_, frame) => ['frame', { frame }]);
+  for (const [value, note] of [
+    [MARKUP, ''],
+    [MARKUP, 'x'],
+    ['__proto__', ''],
+  ])
+    events.push([MARKUP, { [field]: value, note }]);
+  await track(page, team, (tracker, all) => all.map(event => tracker.trackCustom(...event)), events);
+
+  await open(page, team.key, 'events?group=data.frame&filter=null&bucket=__proto__');
+  await button(page, 'Show more').click();
+  await expect.poll(async () => (await readTable(page, TABLE))[100]).toEqual({ 'data.frame': '(other)', Count: '3' });
+
+  await link(page, MARKUP).click();
+  await setting(page, 'Group by').selectOption(`data.${field}`);
+  await setting(page, 'Then by').selectOption('data.note');
+  await setting(page, 'Then by').nth(1).selectOption('Person');
+  await expect(page.locator('.u-legend')).toContainText(`${MARKUP} · x · __proto__`);
+  for (const name of [MARKUP, '“”', '__proto__']) {
+    await page.getByRole('table', { name: TABLE }).getByRole('link', { name }).first().click();
+    await loaded(page);
+  }
+  await page.reload();
+  await expectRows(page, TABLE, [{ [`data.${field}`]: MARKUP, Person: '__proto__', Count: '1' }]);
+  await page.getByRole('link', { name: 'Remove data.note' }).click();
+  await expectRows(page, TABLE, [{ 'data.note': '“”' }, { 'data.note': 'x' }]);
+});
+
+test('the axis covers negative and very small values', async ({ page }) => {
+  const team = await createTenant();
+  await track(page, team, (tracker, [fields]) => tracker.trackCustom('drift', fields), [
+    { small: -0.0006, tiny: -6e-30 },
+  ]);
+  await page.addInitScript(() => {
+    window.drawnTexts = [];
+    CanvasRenderingContext2D.prototype.fillText = text => window.drawnTexts.push(text);
+  });
+  for (const [field, tick, Mean] of [
+    ['small', '-0.0004', '-0.0006'],
+    ['tiny', '-4e-30', '-6.000e-30'],
+  ]) {
+    await open(page, team.key, `events?field=data.${field}`);
+    await expectRows(page, TABLE, [{ Mean }]);
+    await expect.poll(() => page.evaluate(() => window.drawnTexts)).toContain(tick);
+  }
+});
+
+test.describe('in a Chinese browser', () => {
+  test.use({ locale: 'zh-CN' });
+
+  test('the page says why the texts of interactions are missing', async ({ page }) => {
+    const team = await createTenant();
+    await track(page, team, (tracker, [fields]) => tracker.trackEvent('layer_shown', fields), [{ layer: 'roads' }]);
+    await open(page, team.key, 'events?group=data.layer');
+    await expectRows(page, '整个时段', [{ 'data.layer': '（无）', 数量: '1' }]);
+    await expect(page.getByText('因此计为缺失')).toBeVisible();
+  });
+});
