@@ -52,14 +52,23 @@ sealed class NamedEventReader(NpgsqlDataSource database)
         const string sql = """
             WITH f AS MATERIALIZED (
                 SELECT *, row_number() OVER (PARTITION BY name, field IS NULL ORDER BY count DESC, field COLLATE "C", kind) AS rank
-                FROM pipeline.internal_event_fields($1, $2, $3, $4::jsonb))
+                FROM pipeline.internal_event_fields($1, $2, $3, $4::jsonb, $7))
             SELECT name, field, kind, f.count
             FROM (SELECT name, count FROM f WHERE kind IS NULL ORDER BY count DESC, name COLLATE "C" LIMIT $5) AS n
             JOIN f USING (name) WHERE rank <= $6 ORDER BY n.count DESC, name COLLATE "C", rank
             """;
         var scope = query.Scope;
         return database
-            .Command(sql, scope.Tenant, scope.Edges[0], scope.Edges[^1], query.SerializeFilters(), maxNames, maxFields)
+            .Command(
+                sql,
+                scope.Tenant,
+                scope.Edges[0],
+                scope.Edges[^1],
+                query.SerializeFilters(),
+                maxNames,
+                maxFields,
+                query.Name
+            )
             .ToListAsync<NamedEventField>(cancellationToken);
     }
 

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Text.RegularExpressions;
 using Pipeline.Sinks.Postgres.Events;
+using Pipeline.Sinks.Postgres.Events.Aggregates;
 
 namespace Pipeline.Sinks.NamedEvents;
 
@@ -8,12 +9,12 @@ namespace Pipeline.Sinks.NamedEvents;
 sealed partial class NamedEventTable(CopyBuffer buffer, bool isUtf8) : IDisposable
 {
     const string CopySql = """
-        COPY named_events (occurred_at, received_at, logged_at, "offset", log_id, event_type, tenant, name, user_id,
-            project_id, tool, shape, numbers, texts)
+        COPY named_events (bucket, occurred_at, received_at, logged_at, "offset", log_id, event_type, tenant, name,
+            user_id, project_id, tool, shape, numbers, texts)
         FROM STDIN (FORMAT binary)
         """;
 
-    const short ColumnCount = 14;
+    const short ColumnCount = 15;
 
     readonly ArrayBufferWriter<byte> _bytes = new();
     readonly Utf8JsonWriter _json = new(Stream.Null);
@@ -49,6 +50,7 @@ sealed partial class NamedEventTable(CopyBuffer buffer, bool isUtf8) : IDisposab
         if (row.IsRedacted)
             fields.Remove(DataField.Assignee.Name());
         buffer.BeginRow(ColumnCount);
+        buffer.WriteTimestamp(ActivityBuckets.GetBucketStart(row.OccurredAtUs));
         buffer.WriteTimestamp(row.OccurredAtUs);
         buffer.WriteTimestamp(row.ReceivedAtUs);
         buffer.WriteTimestamp(row.LoggedAtUs);

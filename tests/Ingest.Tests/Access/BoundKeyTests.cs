@@ -191,8 +191,8 @@ public sealed class BoundKeyTests
                 SELECT 1, $1, u, p, at, 1, '', 'box', n, n, n, n * 1000000, 0, n, rpad(repeat('1', n), 270, '0')::bit(270), at, at
                 FROM pairs, LATERAL (SELECT timestamptz '2024-01-01T00:00Z' + n * interval '1 hour' AS at) t
             ), named AS (
-                INSERT INTO rev_1.named_events (occurred_at, received_at, logged_at, "offset", shape, log_id, event_type, numbers, texts, tenant, name, user_id, project_id)
-                SELECT '2024-01-01T12:00Z', now(), now(), n, n, hashtext($1), 9, '{}', jsonb_build_object('by', u, p, true), $1, 'loaded', u, p FROM pairs
+                INSERT INTO rev_1.named_events (bucket, occurred_at, received_at, logged_at, "offset", shape, log_id, event_type, numbers, texts, tenant, name, user_id, project_id)
+                SELECT '2024-01-01T12:00Z', '2024-01-01T12:00Z', now(), now(), n, n, hashtext($1), 9, '{}', jsonb_build_object('by', u, p, true), $1, 'loaded', u, p FROM pairs
             ), states AS (
                 INSERT INTO rev_1.task_states (tenant, project_id, task_id, since, state, user_id, assignee, submitted_by, annotated_s, reviewed_s)
                 SELECT $1, 'atlas', 'a/1', timestamptz '2024-01-01T12:00Z', 4, id, 'anna', 'anna', 60, CASE WHEN id IS NULL THEN 0 ELSE 20 END FROM ben

@@ -88,8 +88,8 @@ public sealed class StoredNamedEventTests : IAsyncLifetime
         Assert.NotNull((await Reader.ReadGapsAsync(Query, default)).ReplayNeededBefore);
         await StoreAsync(July.AddDays(2), Event("bob"));
 
-        var replay = await _store.BeginAsync(new ReplayRequest("again"), WeekEnd);
-        await _store.StoreAsync(replay.Revision);
+        var replay = await _store.BeginAsync(new ReplayRequest("again"));
+        await _store.StoreAsync(replay.Revision, lost: 1);
         await _store.PromoteAsync(replay);
 
         Assert.Equal("ann1 bob1", await CountsAsync());

@@ -25,7 +25,7 @@ const [name, field, group] = ['name', 'field', 'group'].map(decoded);
 const namesOf = (type: string, rank: number): string =>
   `SELECT name, ${rank} FROM pipeline.panel_event_fields($__timeFrom(), $__timeTo(), '{"event_type": "${type}"}')`;
 
-const fields = `pipeline.panel_event_fields($__timeFrom(), $__timeTo()) WHERE name = ${name} AND field IS NOT NULL`;
+const fields = `pipeline.panel_event_fields($__timeFrom(), $__timeTo(), p_name => ${name}) WHERE field IS NOT NULL`;
 
 const filters = `jsonb_strip_nulls(jsonb_build_object('project_id', nullif(${project}, ''), 'user_id', nullif(${person}, '')))`;
 

@@ -48,7 +48,7 @@ sealed partial class CsvTableWriter(PipeWriter pipe, IReadOnlyList<TableColumn> 
     void WriteLine(IEnumerable<string> fields) =>
         Encoding.UTF8.GetBytes(string.Join(style.Separator, fields) + "\r\n", pipe);
 
-    string Text(object? cell, int decimals)
+    string Text(object? cell, int? decimals)
     {
         switch (cell)
         {
@@ -59,10 +59,11 @@ sealed partial class CsvTableWriter(PipeWriter pipe, IReadOnlyList<TableColumn> 
             case DateOnly date:
                 return date.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
             case double number:
-                var shown = style.ForSpreadsheet
-                    ? Math.Round(number, decimals, MidpointRounding.AwayFromZero)
-                        .ToString("0.####", CultureInfo.InvariantCulture)
-                    : number.ToString(CultureInfo.InvariantCulture);
+                var shown =
+                    style.ForSpreadsheet && decimals is { } places
+                        ? Math.Round(number, places, MidpointRounding.AwayFromZero)
+                            .ToString("0.####", CultureInfo.InvariantCulture)
+                        : number.ToString(CultureInfo.InvariantCulture);
                 return shown.Replace('.', style.Decimal);
             case decimal exact:
                 return exact.ToString(CultureInfo.InvariantCulture).Replace('.', style.Decimal);

@@ -1,7 +1,7 @@
 namespace Pipeline.Features.Common.Downloads;
 
-/// <param name="Decimals">The number of decimal places that a spreadsheet shows.</param>
-sealed record TableColumn(string Name, int Decimals = 0);
+/// <param name="Decimals">The number of decimal places that a spreadsheet shows, or null for all.</param>
+sealed record TableColumn(string Name, int? Decimals = 0);
 
 /// <summary>Writes the rows of an export in one file format.</summary>
 interface ITableWriter

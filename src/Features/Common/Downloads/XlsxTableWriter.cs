@@ -41,7 +41,9 @@ sealed partial class XlsxTableWriter(Stream body, IReadOnlyList<TableColumn> col
         {
             _cells[i] = new Cell(Escape(columns[i].Name), bold);
             // The cell holds the exact value. Only its display is rounded.
-            var decimals = columns[i].Decimals > 0 ? "0." + new string('0', columns[i].Decimals) : "0";
+            if (columns[i].Decimals is not { } places)
+                continue;
+            var decimals = places > 0 ? "0." + new string('0', places) : "0";
             _numbers[i] = _file.AddStyle(new Style { Format = NumberFormat.Custom(decimals) });
         }
         await _file.AddRowAsync(_cells, cancellationToken);

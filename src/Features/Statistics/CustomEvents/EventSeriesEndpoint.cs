@@ -45,18 +45,17 @@ sealed record EventSeries(
 
 static class EventSeriesEndpoint
 {
-    const int Decimals = 4;
-
+    /// <summary>A field's scale is unknown, so its values are never rounded.</summary>
     static readonly (TableColumn Column, Func<EventSeriesRow, object?> Read)[] ValueColumns =
     [
         (new("missing"), row => row.Missing),
         (new("non_numeric"), row => row.NonNumeric),
-        (new("sum", Decimals), row => row.Sum),
-        (new("min", Decimals), row => row.Min),
-        (new("max", Decimals), row => row.Max),
-        (new("mean", Decimals), row => row.Mean),
-        (new("p50", Decimals), row => row.P50),
-        (new("p95", Decimals), row => row.P95),
+        (new("sum", Decimals: null), row => row.Sum),
+        (new("min", Decimals: null), row => row.Min),
+        (new("max", Decimals: null), row => row.Max),
+        (new("mean", Decimals: null), row => row.Mean),
+        (new("p50", Decimals: null), row => row.P50),
+        (new("p95", Decimals: null), row => row.P95),
     ];
 
     public static void Map(IEndpointRouteBuilder api) =>

@@ -34,16 +34,18 @@ $$;
 
 -- Runs a statement of internal_event_series for every fourth bucket. PostgreSQL can't compute percentiles in parallel,
 -- but it does run expensive branches of a UNION ALL in parallel. Hashing a bucket's rows is faster than sorting them.
+-- A bitmap scan reads each page once, although the batches of several partitions overlap in time.
 CREATE FUNCTION internal_event_part(p_sql text, p_edges timestamptz[], p_first int)
 RETURNS TABLE (bucket int, keys text[], count bigint, numbers bigint, non_numeric bigint, sum float8, min float8,
     max float8, percentiles float8[])
-LANGUAGE plpgsql STABLE PARALLEL SAFE COST 1000000 SET enable_sort = off SET enable_seqscan = off AS $$
+LANGUAGE plpgsql STABLE PARALLEL SAFE COST 1000000 SET enable_sort = off SET enable_seqscan = off SET enable_indexscan = off AS $$
 BEGIN
     RETURN QUERY EXECUTE p_sql USING p_edges, p_first;
 END $$;
 
 -- One row per bucket and group that has events. Buckets are numbered from 0. Beyond the window's 100 largest groups,
 -- each bucket has one row with is_other and without keys. p_value is data.FIELD, or null to count only.
+-- The edges must be multiples of 15 minutes.
 CREATE FUNCTION internal_event_series(p_tenant text, p_edges timestamptz[], p_name text, p_value text, p_group_by text[],
     p_filters jsonb)
 RETURNS TABLE (bucket int, keys text[], is_other boolean, count bigint, missing bigint, non_numeric bigint, sum float8,
@@ -58,7 +60,7 @@ DECLARE
         FROM generate_series($2, cardinality($1) - 1, 4) AS n, LATERAL (
             SELECT %1$s AS keys, count(*), count(*) FILTER (WHERE e.texts ? %2$L) AS non_numeric,
                 array_agg((e.numbers ->> %2$L)::float8) FILTER (WHERE %2$L IS NOT NULL) AS list
-            FROM %3$s AND e.occurred_at >= $1[n] AND e.occurred_at < $1[n + 1]
+            FROM %3$s AND e.bucket >= $1[n] AND e.bucket < $1[n + 1]
             GROUP BY %4$s HAVING count(*) > 0 LIMIT %5$s
         ) AS g, LATERAL (
             SELECT count(x) AS numbers, sum(x), min(x), max(x),
@@ -90,7 +92,7 @@ BEGIN
         FROM parts WHERE (SELECT count(DISTINCT keys) FROM parts) <= groups_max ORDER BY bucket, keys COLLATE "C";
         EXIT WHEN FOUND OR group_by IS NULL OR largest IS NOT NULL;
 
-        EXECUTE format('SELECT ARRAY(SELECT (%s)::text FROM %s AND e.occurred_at >= $1 AND e.occurred_at < $2
+        EXECUTE format('SELECT ARRAY(SELECT (%s)::text FROM %s AND e.bucket >= $1 AND e.bucket < $2
             GROUP BY %3$s ORDER BY count(*) DESC, %3$s LIMIT %4$s)', group_keys, source, group_by, groups_max)
         INTO largest USING p_edges[1], p_edges[cardinality(p_edges)];
         group_keys := format('CASE WHEN (%1$s)::text = ANY (%2$L::text[]) THEN %1$s END', group_keys, largest);
@@ -100,7 +102,7 @@ END $$;
 
 -- For each name, one row with the number of its events and no field, and one row for each field and kind. The kind is
 -- number, text or boolean. A row of the kind hidden stands for the texts that aren't readable, and has no field.
-CREATE FUNCTION internal_event_fields(p_tenant text, p_from timestamptz, p_to timestamptz, p_filters jsonb)
+CREATE FUNCTION internal_event_fields(p_tenant text, p_from timestamptz, p_to timestamptz, p_filters jsonb, p_name text)
 RETURNS TABLE (name text, field text, kind text, count bigint) LANGUAGE plpgsql STABLE SET jit = off SET work_mem = '32MB' AS $$
 BEGIN
     -- Rows of one shape have the same fields, so only one of them is read.
@@ -108,7 +110,8 @@ BEGIN
         SELECT s.name, 'data.' || CASE WHEN f.kind <> 'hidden' THEN f.key END, f.kind, sum(s.count)::bigint
         FROM (
             SELECT e.name, count(*), min(e.ctid) AS example FROM {revision}.named_events e
-            WHERE %s AND e.occurred_at >= $1 AND e.occurred_at < $2 GROUP BY e.name, e.event_type, e.shape
+            WHERE %s AND ($4 IS NULL OR e.name = $4) AND e.bucket > $1 - interval '15 minutes' AND e.bucket < $2
+            GROUP BY e.name, e.event_type, e.shape
         ) AS s, LATERAL (SELECT * FROM {revision}.named_events WHERE ctid = s.example OFFSET 0) AS e, LATERAL (
             SELECT jsonb_object_keys(e.numbers), 'number'
             UNION ALL
@@ -117,7 +120,7 @@ BEGIN
             UNION ALL SELECT NULL, NULL
         ) AS f (key, kind)
         GROUP BY 1, 2, 3$sql$, pipeline.internal_event_filter(p_tenant, p_filters))
-    USING p_from, p_to, EXISTS (SELECT FROM control.readable_interactions WHERE tenant = p_tenant);
+    USING p_from, p_to, EXISTS (SELECT FROM control.readable_interactions WHERE tenant = p_tenant), p_name;
 END $$;
 
 -- What a query may lack. A null name means all names. A name that only custom events have needs no replay.
@@ -134,7 +137,7 @@ BEGIN
         -- A filter on a hidden text matches nothing, so the fields' own filters are left out.
         EXECUTE format($sql$SELECT EXISTS (SELECT FROM unnest($4) AS key WHERE EXISTS (
                 SELECT FROM {revision}.named_events e
-                WHERE %s AND e.name = $1 AND e.event_type = 4 AND e.occurred_at >= $2 AND e.occurred_at < $3
+                WHERE %s AND e.name = $1 AND e.event_type = 4 AND e.bucket >= $2 AND e.bucket < $3
                     AND jsonb_typeof(e.texts -> substr(key, 6)) = 'string' OFFSET 0))$sql$,
             pipeline.internal_event_filter(p_tenant, p_filters - p_keys))
         INTO has_hidden_texts USING p_name, p_from, p_to, p_keys;
@@ -155,11 +158,11 @@ LANGUAGE sql STABLE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
             array_remove(p_group_by, ''), p_filters) AS s
 $$;
 
--- For Grafana's variables: the rows of internal_event_fields.
-CREATE FUNCTION panel_event_fields(p_from timestamptz, p_to timestamptz, p_filters jsonb DEFAULT '{}')
+-- For Grafana's variables: the rows of internal_event_fields. A null name means all names.
+CREATE FUNCTION panel_event_fields(p_from timestamptz, p_to timestamptz, p_filters jsonb DEFAULT '{}', p_name text DEFAULT NULL)
 RETURNS TABLE (name text, field text, kind text, count bigint)
 LANGUAGE sql STABLE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
-    SELECT * FROM pipeline.internal_event_fields(pipeline.panel_own('pipeline.activity'), p_from, p_to, p_filters) AS f
+    SELECT * FROM pipeline.internal_event_fields(pipeline.panel_own('pipeline.activity'), p_from, p_to, p_filters, p_name) AS f
     WHERE f.kind IS DISTINCT FROM 'hidden'
 $$;
 

@@ -9,7 +9,7 @@ namespace Pipeline.Features.Tests.Statistics.CustomEvents;
 
 public sealed class EventApiTests
 {
-    internal static object Custom(string data, string user = "ada", int minute = 0, string type = "custom") =>
+    static object Custom(string data, string user = "ada", int minute = 0, string type = "custom") =>
         PayCalls.Event(user, "p", PayCalls.At("11-03T09:00").AddMinutes(minute), type, JsonElement.Parse(data));
 
     static Task<JsonNode> SeriesAsync(Team team, string query) => team.OkAsync("GET", $"stats/events/series?{query}");
@@ -127,7 +127,7 @@ public sealed class EventApiTests
         query += $"&filter=data.{key}={escaped}";
         Assert.Equal([$"{text} 1"], await RowsAsync(team, query, "non_numeric"));
         var csv = Csv.Read((await team.SendAsync("GET", $"stats/events/series?{query}&format=csv")).Text);
-        Assert.Equal([$"data.{text}", text], csv.Select(row => row[2]));
+        Assert.Equal([$"data.{text}", text], csv[..^1].Select(row => row[2]));
         Assert.Equal(200, (await team.SendAsync("GET", $"stats/events/series?{query}&format=xlsx")).Status);
     }
 
@@ -219,5 +219,42 @@ public sealed class EventApiTests
         await team.TrackAsync(Custom("""{"action":"雷","达":1,"text":"😀"}""", type: "user_interaction"));
 
         Assert.Equal(["%E9%9B%B7 1: %E8%BE%BE number 1"], await NamesAsync(team));
+    }
+
+    [Fact]
+    public async Task A_file_for_a_spreadsheet_keeps_small_numbers_and_escapes_formulas()
+    {
+        var team = await Team.CreateAsync();
+        await team.TrackAsync(Custom("""{"name":"n","v":0.00003,"t":"=1"}"""));
+
+        var file = await team.SendAsync(
+            "GET",
+            "stats/events/series?name=n&value=data.v&group_by=data.t&format=csv&bom=true"
+        );
+
+        Assert.Equal(["'=1", "false", "1", "0", "0", "3E-05"], Csv.Read(file.Text)[1][2..8]);
+    }
+
+    [Fact]
+    public async Task The_commands_of_the_guide_send_an_event_and_measure_it()
+    {
+        var team = await Team.CreateAsync();
+        async Task<string> FollowAsync(string heading)
+        {
+            var script = $$"""
+                INGEST_URL={{team.Url.GetLeftPart(UriPartial.Authority)}}
+                curl() { command curl -H 'X-API-Key: {{TeamHosts.Keys[
+                    "admin"
+                ].Text}}' -H 'X-Tenant: {{team.Tenant}}' "$@"; }
+                {{Manual.Commands("docs/guides/custom-events.md", heading)}}
+                """;
+            return (await Bash.RunAsync(script, TimeSpan.FromMinutes(1))).Output;
+        }
+
+        await FollowAsync("Send an event");
+        await team.Stores.StoredToTheEndAsync();
+
+        Assert.Matches("\"data.sensor\":\"front\".*\"p95\":120000", await FollowAsync("Query it"));
+        Assert.Equal("""{"is_readable":true}""", await FollowAsync("Query interactions"));
     }
 }

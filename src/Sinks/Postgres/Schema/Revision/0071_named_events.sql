@@ -3,6 +3,7 @@ LOCK TABLE offsets IN EXCLUSIVE MODE;
 
 -- One row per custom event, and per user_interaction that isn't a heartbeat. See "Named events" in docs/storage.md.
 CREATE TABLE named_events (
+    bucket      timestamptz NOT NULL,
     occurred_at timestamptz NOT NULL,
     received_at timestamptz NOT NULL,
     logged_at   timestamptz NOT NULL,
@@ -19,7 +20,7 @@ CREATE TABLE named_events (
     tool        text COLLATE "C",
     PRIMARY KEY (logged_at, log_id, "offset")
 );
-CREATE INDEX named_events_name ON named_events (tenant, name, event_type, occurred_at);
+CREATE INDEX named_events_name ON named_events (tenant, name, event_type, bucket);
 CREATE INDEX named_events_user ON named_events (tenant, user_id);
 
 -- Interactions that were stored before this time are missing from named_events. A new revision has no row.
