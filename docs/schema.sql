@@ -759,6 +759,8 @@ CREATE TABLE control.scheduled_runs (
     time_zone text,
     row_points text[],
     ahead_points text[],
+    group_value text COLLATE "C",
+    group_label text COLLATE "C",
     PRIMARY KEY (tenant, request_id)
 );
 CREATE INDEX scheduled_runs_due_idx ON control.scheduled_runs (schedule, due_at);
@@ -1226,6 +1228,7 @@ CREATE INDEX members_user ON rev_1.members (tenant, user_id, project_id);
 
 -- The name and fields of each custom event and interaction.
 CREATE TABLE rev_1.named_events (
+    bucket timestamp with time zone NOT NULL,
     occurred_at timestamp with time zone NOT NULL,
     received_at timestamp with time zone NOT NULL,
     logged_at timestamp with time zone NOT NULL,
@@ -1242,7 +1245,7 @@ CREATE TABLE rev_1.named_events (
     tool text COLLATE "C",
     PRIMARY KEY (logged_at, log_id, "offset")
 );
-CREATE INDEX named_events_name ON rev_1.named_events (tenant, name, event_type, occurred_at);
+CREATE INDEX named_events_name ON rev_1.named_events (tenant, name, event_type, bucket);
 CREATE INDEX named_events_user ON rev_1.named_events (tenant, user_id);
 
 -- Until when `named_events` lacks the interactions of earlier releases.

@@ -3557,7 +3557,7 @@ export interface operations {
                         texts?: null | string[];
                         f64le?: null | string;
                         events?: {
-                            metric: string;
+                            metric?: null | string;
                             project_id?: null | string;
                             user_id?: null | string;
                             from?: null | string;
@@ -3566,6 +3566,10 @@ export interface operations {
                             days?: null | number;
                             tz?: null | string;
                             skip_empty?: null | boolean;
+                            name?: null | string;
+                            value?: null | string;
+                            filter?: unknown;
+                            group_by?: unknown;
                         };
                         labels?: unknown;
                     };
@@ -3603,7 +3607,7 @@ export interface operations {
                         texts?: null | string[];
                         f64le?: null | string;
                         events?: {
-                            metric: string;
+                            metric?: null | string;
                             project_id?: null | string;
                             user_id?: null | string;
                             from?: null | string;
@@ -3612,6 +3616,10 @@ export interface operations {
                             days?: null | number;
                             tz?: null | string;
                             skip_empty?: null | boolean;
+                            name?: null | string;
+                            value?: null | string;
+                            filter?: unknown;
+                            group_by?: unknown;
                         };
                         labels?: unknown;
                     };
