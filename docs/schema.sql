@@ -1521,7 +1521,7 @@ ALTER TABLE control.erasure_steps
 ALTER TABLE control.request_replay_logs
     ADD FOREIGN KEY (replay) REFERENCES control.request_replays(name) ON DELETE CASCADE;
 
-CREATE OR REPLACE FUNCTION rev_1.advance_offset(p_log_id integer, p_epoch bigint, p_from bigint, p_to bigint, OUT o_noted_before timestamp with time zone, OUT o_duration_max_ms integer)
+CREATE OR REPLACE FUNCTION rev_1.advance_position(p_log_id integer, p_epoch bigint, p_from bigint, p_to bigint, OUT o_noted_before timestamp with time zone, OUT o_duration_max_ms integer)
  RETURNS record
  LANGUAGE plpgsql
 AS $function$

@@ -123,10 +123,11 @@ static class NamedEventSeries
     }
 
     /// <summary>Quotes a group's value if it could be mistaken for another, in a column's name or an InfluxDB tag.</summary>
+    /// <remarks>A dollar sign is escaped, because Grafana expands macros even in a variable's value.</remarks>
     public static string FormatValue(string? value) =>
         value is null ? "(none)"
-        : value is "" or "(none)" || value.Any(c => c is ',' or '"' or '\\' || char.IsControl(c))
-            ? $"\"{JavaScriptEncoder.UnsafeRelaxedJsonEscaping.Encode(value)}\""
+        : value is "" or "(none)" || value.Any(c => c is ',' or '"' or '\\' or '$' || char.IsControl(c))
+            ? $"\"{JavaScriptEncoder.UnsafeRelaxedJsonEscaping.Encode(value).Replace("$", @"\u0024", StringComparison.Ordinal)}\""
         : value;
 
     /// <summary>Writes the fields that select the events and the statistic, as a request has them.</summary>

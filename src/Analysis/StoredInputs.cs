@@ -242,7 +242,7 @@ sealed class StoredInputs(
         if (gaps.HasHiddenTexts)
             throw Invalid(
                 input.GroupBy is null ? "filter" : "group_by",
-                "The texts of user_interaction events are hidden, so they can't be grouped or filtered. An operator can allow this with PUT ops/interaction-texts."
+                "The texts of user_interaction events are hidden, so they can't be grouped or filtered. Add \"event_type\": \"custom\" to filter, or ask an operator to allow it with PUT ops/interaction-texts."
             );
         if (requireKnown && !NamedEventSeries.HasAllNames(query, rows))
             NamedEventSeries.RequireKnownNames(

@@ -178,7 +178,8 @@ sealed class IngestMetrics
                 Guid.TryParse(batch.BatchId, out var id)
                     ? id
                     : EventIdentity.FromBatch(batch.BatchId!, 0, batch.RedactedDigest ?? batch.Body),
-                batch.ClientDropCount
+                batch.ClientDropCount,
+                HasOnlyCustomEvents(batch) ? IngestCount.DroppedCustomEvents : ""
             );
         foreach (var code in batch.Warnings.BatchLevelCodes)
             _counts.Add(tenant, IngestCount.Reinterpreted, code, 1);
@@ -186,6 +187,10 @@ sealed class IngestMetrics
         _batchEvents.Record(batch.Count);
         _tenants.Add(tenant, batch.Count);
     }
+
+    static bool HasOnlyCustomEvents(EventBatch batch) =>
+        batch.Count > 0
+        && Enumerable.Range(0, batch.Count).All(i => EventTypes.Peek(batch.GetOriginalBytes(i)) == EventType.Custom);
 
     public void RecordRejectedBatch(string tenant, string code)
     {

@@ -40,6 +40,9 @@ sealed class FinishedRuns(WorkSessions sessions, TimeSpan writeTimeout)
             ) AS is_latest
         FROM control.scheduled_runs r JOIN control.tasks t USING (tenant, request_id, digest)
         WHERE r.points_at IS NULL AND t.state >= 7 AND r.schedule = ANY($1)
+            -- An erasure deletes the points of all groups until it has finished.
+            AND (r.group_label IS NULL
+                OR NOT EXISTS (SELECT FROM control.erasures e WHERE e.tenant = r.tenant AND e.finished_at IS NULL))
         ORDER BY r.due_at LIMIT {BatchSize} FOR UPDATE OF r FOR KEY SHARE OF t
         """;
 

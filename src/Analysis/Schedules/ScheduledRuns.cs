@@ -203,7 +203,7 @@ sealed class ScheduledRuns(NpgsqlDataSource database)
         await using var session = await database.OpenConnectionAsync(cancellationToken);
         await using var transaction = await session.BeginTransactionAsync(cancellationToken);
         var isNamedEvent = schedule.Input.Event is not null;
-        if (isNamedEvent)
+        if (isNamedEvent && runs.Any(r => r.Run is not { UserId: null, GroupValue: null }))
         {
             // Named events have no member rows to lock. With this lock, an erasure is visible here or starts later.
             await session.Command(Tombstones.ReadVersion + " FOR SHARE").RunAsync(cancellationToken);

@@ -89,7 +89,7 @@ sealed class JsonRedactor(Pseudonyms pseudonyms, string tenant, PersonFields per
                 WriteText(GetPseudonym(ReadIdText(ref reader)));
                 break;
             case JsonTokenType.String
-                when rules is { Patterns.HasRules: true } && !PatternRedactor.IsExempt(_path) && !IsExemptInType():
+                when rules is { Patterns.HasRules: true } && !IsExemptFromPatterns() && !IsExemptInType():
                 WriteSeparator();
                 WriteRedacted(ref reader, rules.Patterns);
                 break;
@@ -137,6 +137,12 @@ sealed class JsonRedactor(Pseudonyms pseudonyms, string tenant, PersonFields per
             _ => false,
         };
 
+    /// <summary>No metric depends on a custom event's fields, but an erasure must recognize its assignee.</summary>
+    bool IsExemptFromPatterns() =>
+        _type == EventType.Custom && _path.StartsWith("data"u8)
+            ? _path.Is("data.assignee"u8, depth: 2)
+            : PatternRedactor.IsExempt(_path);
+
     bool PathMatchesAny(byte[][] fields)
     {
         foreach (var field in fields)
@@ -172,8 +178,14 @@ sealed record PersonFields(byte[][] Ids, byte[][] Names)
         ["user_name"u8.ToArray(), "userName"u8.ToArray(), "username"u8.ToArray()]
     );
 
-    /// <summary>The user id in a job's event query. Other fields are the sender's data and stay unchanged.</summary>
-    public static readonly PersonFields InAnalysisJobs = new(["input.events.user_id"u8.ToArray()], []);
+    /// <summary>The user ids in a job's event query. Other fields are the sender's data and stay unchanged.</summary>
+    public static readonly PersonFields InAnalysisJobs = new(
+        [
+            "input.events.user_id"u8.ToArray(),
+            .. InEvents.Ids.Select(byte[] (field) => [.. "input.events.filter.data."u8, .. field]),
+        ],
+        []
+    );
 }
 
 /// <summary>The rules from the <c>RemoveFields</c> and <c>RemovePatterns</c> settings.</summary>

@@ -66,11 +66,11 @@ sealed class Pseudonyms
     public string[] StoredIds(string tenant, string id) =>
         [.. new[] { id, IdText.Normal(id), Pseudonymize(tenant, id) }.Distinct()];
 
-    /// <summary>Pseudonymizes <c>input.events.user_id</c> in each analysis job.</summary>
+    /// <summary>Pseudonymizes the user ids in <c>input.events</c> of each analysis job.</summary>
     /// <returns>The input if it has no such id or is invalid JSON. Invalid JSON is reported when a job runs.</returns>
     public ReadOnlyMemory<byte> ApplyToAnalysisJobs(string tenant, ReadOnlyMemory<byte> jobs)
     {
-        if (_key is null || jobs.Span.IndexOf("user_id"u8) < 0)
+        if (_key is null || (jobs.Span.IndexOf("user_id"u8) < 0 && jobs.Span.IndexOf("\"filter\""u8) < 0))
             return jobs;
         try
         {

@@ -45,11 +45,11 @@ sealed class IngestCounts(IngestCountWriter writer, TimeProvider clock, ILogger<
 
     /// <summary>Records the number of events that a client reports having dropped.</summary>
     /// <param name="batchId">Identifies the batch, so that a resent batch is not counted twice.</param>
-    public void AddClientDrops(string tenant, Guid batchId, long amount)
+    public void AddClientDrops(string tenant, Guid batchId, long amount, string reason)
     {
         if (amount == 0)
             return;
-        var drops = new ClientDrops(tenant, batchId, GetCurrentBucket(), amount);
+        var drops = new ClientDrops(tenant, batchId, GetCurrentBucket(), amount, reason);
         lock (_sync)
             Add(drops);
     }

@@ -82,8 +82,10 @@ sealed class TailReader(NpgsqlDataSource database, DeadLetterCipher? cipher = nu
         var ranges = KeepNewest(unread).ToList();
         var found =
             ranges.Count == 0 ? [] : await FindAsync(session, filter, ranges, cursor is null, cancellationToken);
-        long bytes = 0;
-        var page = found.Take(EntriesMax).TakeWhile((p, i) => (bytes += p.Bytes) <= BytesMax || i == 0).ToList();
+        // At the start, dead letters that the filter will reject must not displace the events that it matches.
+        List<Position> page = cursor is null
+            ? [.. found.Intersect(found.GroupBy(p => p.IsDeadLetter).SelectMany(TakePage))]
+            : TakePage(found);
         // Dead letters have no columns for the filters, so they can only be filtered after they are loaded.
         var entries = (page.Count == 0 ? [] : await LoadAsync(session, page, cancellationToken)).Where(filter.Matches);
 
@@ -96,6 +98,12 @@ sealed class TailReader(NpgsqlDataSource database, DeadLetterCipher? cipher = nu
             More: remaining.Count > 0,
             Skipped: cursor is not null && unread.Sum(p => p.Length) > OffsetsMax
         );
+    }
+
+    static List<Position> TakePage(IEnumerable<Position> positions)
+    {
+        long bytes = 0;
+        return [.. positions.Take(EntriesMax).TakeWhile((p, i) => (bytes += p.Bytes) <= BytesMax || i == 0)];
     }
 
     /// <summary>Shares <see cref="OffsetsMax"/> equally. What a short range doesn't need goes to the others.</summary>

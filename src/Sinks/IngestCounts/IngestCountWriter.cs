@@ -13,11 +13,14 @@ readonly record struct IngestCount(string Tenant, DateTime Bucket, string Kind, 
     /// <summary>The reason codes for all rejected labels and custom events, which are not lost work.</summary>
     public const string InvalidLabel = "invalid_label",
         InvalidCustomEvent = "invalid_custom_event";
+
+    /// <summary>The reason for drops that a batch of only custom events reports. The tracker queues those apart.</summary>
+    public const string DroppedCustomEvents = "custom_events";
 }
 
 /// <summary>The number of events that a client reports having dropped before this batch.</summary>
 /// <param name="Bucket">The start of the 15-minute bucket.</param>
-sealed record ClientDrops(string Tenant, Guid Batch, DateTime Bucket, long Count);
+sealed record ClientDrops(string Tenant, Guid Batch, DateTime Bucket, long Count, string Reason);
 
 /// <summary>Stores Ingest's counts of rejected, dropped and reinterpreted input.</summary>
 sealed class IngestCountWriter(NpgsqlDataSource database)
@@ -35,13 +38,13 @@ sealed class IngestCountWriter(NpgsqlDataSource database)
 
     /// <summary>Adds each batch's drop count only once, even if the client resends the batch.</summary>
     const string AddDropsSql = $"""
-        WITH given AS (SELECT * FROM unnest($1::text[], $2::uuid[], $3::timestamptz[], $4::bigint[])
-                AS d (tenant, batch, bucket, n)),
+        WITH given AS (SELECT * FROM unnest($1::text[], $2::uuid[], $3::timestamptz[], $4::bigint[], $5::text[])
+                AS d (tenant, batch, bucket, n, reason)),
             fresh AS (INSERT INTO control.counted_drops (tenant, batch) SELECT tenant, batch FROM given ORDER BY 2, 1
                 ON CONFLICT DO NOTHING RETURNING tenant, batch)
         INSERT INTO control.ingest_counts (tenant, bucket, kind, reason, n)
-        SELECT tenant, bucket, '{IngestCount.ClientDropped}', '', sum(n)::bigint
-        FROM given JOIN fresh USING (tenant, batch) GROUP BY 1, 2 ORDER BY tenant COLLATE "C", bucket
+        SELECT tenant, bucket, '{IngestCount.ClientDropped}', reason, sum(n)::bigint
+        FROM given JOIN fresh USING (tenant, batch) GROUP BY 1, 2, 4 ORDER BY tenant COLLATE "C", bucket, reason
         ON CONFLICT (tenant, bucket, kind, reason) DO UPDATE SET n = ingest_counts.n + excluded.n
         """;
 
@@ -75,7 +78,8 @@ sealed class IngestCountWriter(NpgsqlDataSource database)
                     drops.Select(d => d.Tenant).ToArray(),
                     drops.Select(d => d.Batch).ToArray(),
                     drops.Select(d => d.Bucket).ToArray(),
-                    drops.Select(d => d.Count).ToArray()
+                    drops.Select(d => d.Count).ToArray(),
+                    drops.Select(d => d.Reason).ToArray()
                 )
             );
             batch.BatchCommands.Add(new NpgsqlBatchCommand(DeleteOldDropsSql));

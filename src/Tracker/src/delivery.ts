@@ -39,7 +39,7 @@ export class Delivery {
   constructor(
     readonly options: () => Partial<Options>,
     sender: Sender = new Sender(options),
-    queuePrefix = '',
+    readonly queuePrefix = '',
   ) {
     this.#queue = new Queue(`pipeline-tracker ${queuePrefix}${options().queue ?? ''}`);
     this.#sender = sender;
@@ -143,7 +143,7 @@ export class Delivery {
 
   async #attempt(batch: Batch, isLast: boolean): Promise<Answer | undefined> {
     for (const { id } of batch.events) this.#inFlight.add(id);
-    const answer = await this.#sender.send(batch, isLast);
+    const answer = await this.#sender.send(batch, isLast, !!this.queuePrefix);
     // Of a beacon nobody hears: it stays under way, or a hidden page that closes would send the same again.
     if (answer) for (const { id } of batch.events) this.#inFlight.delete(id);
     return answer;

@@ -16,9 +16,10 @@ export class Sender {
 
   /**
    * @param isLast The page may be closing: nobody may be left to try again, or to read the answer.
+   * @param isSecondary The batch leaves the keepalive limit to other events, unless the page is closing.
    * @returns Undefined where the browser does not show the answer.
    */
-  async send(batch: Batch, isLast: boolean): Promise<Answer | undefined> {
+  async send(batch: Batch, isLast: boolean, isSecondary?: boolean): Promise<Answer | undefined> {
     const { apiUrl, apiKey, tool, version, credentials } = this.options();
     const url = batchUrl(apiUrl as string);
     const query = new URLSearchParams({
@@ -39,7 +40,7 @@ export class Sender {
     }
     const bytes = sizeOf(body);
     // Other scripts may have taken the room, which looks like a network that fails: the next attempt does without.
-    const keepalive = (isLast || !this.#unanswered) && this.keptAlive + bytes <= KEEPALIVE_BYTES_MAX;
+    const keepalive = (isLast || !(isSecondary || this.#unanswered)) && this.keptAlive + bytes <= KEEPALIVE_BYTES_MAX;
     if (keepalive) this.keptAlive += bytes;
     const deadline = new AbortController();
     const timer = setTimeout(() => deadline.abort(), SERVER_ANSWER_MS);

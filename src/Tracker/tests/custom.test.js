@@ -161,3 +161,9 @@ test('The script build sends custom events without a flush', async () => {
     [{ name: 'script' }],
   );
 });
+
+test('While the page is open, custom events leave the keepalive limit to other events', async () => {
+  tracker.trackCustom('tick');
+  await tracker.flush();
+  assert.equal(requests.at(-1).init.keepalive, false);
+});

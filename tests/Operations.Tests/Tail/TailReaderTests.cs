@@ -130,4 +130,17 @@ public sealed class TailReaderTests
         Assert.Equal(500, page.Entries.Count);
         Assert.DoesNotContain("SECRET", JsonSerializer.Serialize(page, ApiJson.Options), StringComparison.Ordinal);
     }
+
+    [Fact]
+    public async Task A_flood_of_dead_letters_does_not_hide_an_earlier_event_from_a_filter()
+    {
+        await using var store = await Store.MigratedAsync();
+        var batch = Batch(0, 601, Row(0, user: "only"));
+        batch.DeadLetters.AddRange(Enumerable.Range(1, 600).Select(offset => DeadLetter(offset)));
+        await (await store.OwnerAsync()).WriteAsync(batch, Stop);
+
+        var page = await ReadAsync(new TailReader(store.Pool), All with { UserIds = ["only"] });
+
+        Assert.Equal(0, Assert.Single(page.Entries).Offset);
+    }
 }

@@ -60,7 +60,8 @@ sealed class MissingWorkReader(NpgsqlDataSource database, DeadLetterCipher? ciph
         var text = $"""
             SELECT coalesce(sum(n), 0)::bigint FROM control.ingest_counts
             WHERE {sql.InWindow("bucket")} AND kind IN ('{IngestCount.Rejected}', '{IngestCount.ClientDropped}')
-                AND reason NOT IN ('{IngestCount.InvalidLabel}', '{IngestCount.InvalidCustomEvent}')
+                AND reason NOT IN ('{IngestCount.InvalidLabel}', '{IngestCount.InvalidCustomEvent}',
+                    '{IngestCount.DroppedCustomEvents}')
             """;
         return sql.Command(database, text).SingleAsync<long>(cancellationToken);
     }

@@ -42,7 +42,7 @@ static class EventStatements
             BatchCommands =
             {
                 SqlCommands.BatchCommand(
-                    $"SELECT *, {EventTable.MayPackSql} FROM advance_offset($1, $2, $3, $4)",
+                    $"SELECT *, {EventTable.MayPackSql} FROM advance_position($1, $2, $3, $4)",
                     fence.LogId,
                     fence.Epoch,
                     fence.NextOffset,

@@ -24,12 +24,17 @@ BEGIN
 END $$;
 
 -- The SQL condition for the tenant's rows that pass the filters. Any id of a merged person selects all of their ids.
+-- A fraction has several spellings, such as 0.00001 and 1e-5, so it is also compared as a number.
 CREATE FUNCTION internal_event_filter(p_tenant text, p_filters jsonb) RETURNS text LANGUAGE sql STABLE AS $$
     SELECT format('e.tenant = %L AND e.event_type IN (4, 9)', p_tenant) || coalesce(string_agg(
-        format(' AND %s = ANY (%L::text[])', pipeline.internal_event_key(p_tenant, f.key), ARRAY(
-            SELECT coalesce(p.person_id, allowed) FROM jsonb_array_elements_text('[]' || f.value) AS allowed
-            LEFT JOIN control.people p ON f.key = 'user_id' AND p.tenant = p_tenant AND p.user_id = allowed)), ''), '')
-    FROM jsonb_each(p_filters) AS f
+        format(' AND (%s = ANY (%L::text[]) OR (e.numbers ->> %L)::float8 = ANY (%L::float8[]))',
+            pipeline.internal_event_key(p_tenant, f.key), a.texts, CASE WHEN a.fractions IS NOT NULL THEN substr(f.key, 6) END,
+            a.fractions), ''), '')
+    FROM jsonb_each(p_filters) AS f, LATERAL (
+        SELECT array_agg(coalesce(p.person_id, allowed)) AS texts, array_agg(allowed) FILTER (WHERE f.key LIKE 'data.%'
+            AND allowed ~ '[.eE]' AND allowed ~ '^-?[0-9]{1,40}([.][0-9]{1,40})?([eE][-+]?[0-9]{1,2})?$') AS fractions
+        FROM jsonb_array_elements_text('[]' || f.value) AS allowed
+        LEFT JOIN control.people p ON f.key = 'user_id' AND p.tenant = p_tenant AND p.user_id = allowed) AS a
 $$;
 
 -- Runs a statement of internal_event_series for every fourth bucket. PostgreSQL can't compute percentiles in parallel,

@@ -257,4 +257,41 @@ public sealed class EventApiTests
         Assert.Matches("\"data.sensor\":\"front\".*\"p95\":120000", await FollowAsync("Query it"));
         Assert.Equal("""{"is_readable":true}""", await FollowAsync("Query interactions"));
     }
+
+    [Theory]
+    [InlineData("0.00001", "1E-05 1")]
+    [InlineData("1e-5", "1E-05 1")]
+    [InlineData("2.0", "2 1")]
+    [InlineData("1.10", "1.10 1")]
+    [InlineData("9007199254740993", "9007199254740993 1")]
+    public async Task A_filter_finds_any_spelling_of_a_number_but_only_the_same_text(string filter, string row)
+    {
+        var team = await Team.CreateAsync();
+        string[] values = ["0.00001", "2", "\"1.1\"", "\"1.10\"", "9007199254740992", "9007199254740993"];
+        await team.TrackAsync([.. values.Select(v => Custom($$"""{"name":"n","v":{{v}}}"""))]);
+
+        Assert.Equal([row], await RowsAsync(team, $"name=n&group_by=data.v&filter=data.v={filter}"));
+    }
+
+    [Fact]
+    public async Task Rejected_and_dropped_custom_events_are_counted_but_not_as_missing_work()
+    {
+        var team = await Team.CreateAsync();
+        object[] events =
+        [
+            Custom("""{"name":"n"}"""),
+            Custom("{}"),
+            Custom("""{"action":"a"}""", type: "user_interaction"),
+        ];
+
+        await team.OkAsync("POST", "events/batch", new { metadata = new { dropped = 5 }, events = events[..2] });
+        await team.OkAsync("POST", "events/batch", new { metadata = new { dropped = 2 }, events });
+
+        await Until.DoneAsync(
+            "all are counted",
+            () => team.OkAsync("GET", "stats/quality"),
+            quality => (int?)quality["client_dropped"] == 7 && (int?)quality["rejected"]!["invalid_custom_event"] == 2
+        );
+        Assert.Equal(2, (int)(await team.OkAsync("GET", "stats/timesheet/summary?days=2"))["events_not_accepted"]!);
+    }
 }

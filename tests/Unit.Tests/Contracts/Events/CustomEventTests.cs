@@ -26,9 +26,9 @@ public sealed class CustomEventTests
     }
 
     [Theory]
-    [InlineData("custom", "name", """{"name":"a1","by":{},"t":"[removed]"}""")]
-    [InlineData("custom", "data.name", """{"name":"a1","by":{"name":"Ada"},"t":"[removed]"}""")]
-    [InlineData("user_interaction", "name", """{"by":{},"t":"[removed]"}""")]
+    [InlineData("custom", "name", """{"name":"a1","by":{},"source":"[removed]"}""")]
+    [InlineData("custom", "data.name", """{"name":"a1","by":{"name":"Ada"},"source":"[removed]"}""")]
+    [InlineData("user_interaction", "name", """{"by":{},"source":"a1"}""")]
     public void Privacy_rules_spare_only_the_events_own_name(string type, string field, string expected)
     {
         var redactor = new JsonRedactor(new(new()), "default", PersonFields.InEvents, new(new([field]), new(["a1"])));
@@ -36,7 +36,20 @@ public sealed class CustomEventTests
         Assert.Null(FieldRedactor.Validate(field));
         Assert.Equal(
             Event(type, expected),
-            redactor.Write(Event(type, """{"name":"a1","by":{"name":"Ada"},"t":"a1"}"""))
+            redactor.Write(Event(type, """{"name":"a1","by":{"name":"Ada"},"source":"a1"}"""))
+        );
+    }
+
+    [Fact]
+    public void A_jobs_filter_on_a_person_gets_the_pseudonym()
+    {
+        var pseudonyms = new Pseudonyms(new() { PseudonymKey = new string('5', 64) });
+        static byte[] Job(string id) =>
+            Encoding.UTF8.GetBytes($$$$$"""{"input":{"events":{"filter":{"data.assignee":"{{{{{id}}}}}"}}}}""");
+
+        Assert.Equal(
+            Job(pseudonyms.Pseudonymize("default", "ada")),
+            pseudonyms.ApplyToAnalysisJobs("default", Job("ada")).ToArray()
         );
     }
 }

@@ -70,12 +70,15 @@ export function ResultView({ algorithm, outcome, input }: ResultViewProps): VNod
 
 /** What was analyzed, as far as it is known. */
 function Subject({ analysis, people }: { analysis: Analysis; people: Map<string, string> }): VNode {
-  const { metric, user_id: user, project_id: project } = analysis.input?.events ?? {};
+  const { metric, user_id: user, project_id: project, name, value, filter } = analysis.input?.events ?? {};
   const projects = useProjectNames();
   const times = analysis.metadata.dates ?? analysis.metadata.rows ?? [];
   const parts = [
     algorithmName(analysis.algorithm),
     metric && metricName(metric),
+    value,
+    name,
+    ...Object.entries(filter ?? {}).map(pair => pair.join('=')),
     project && (projects.get(project) ?? project),
     user && (people.get(user) ?? user),
     [...times.slice(0, 1), ...times.slice(1).slice(-1)].map(formatBucket).join(' – '),

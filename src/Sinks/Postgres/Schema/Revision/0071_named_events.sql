@@ -49,4 +49,4 @@ FROM events;
 
 -- Processors of earlier releases would make dead letters of custom events, and leave interactions out of named_events.
 -- Their batches fail instead, because the fence has a new name.
-ALTER FUNCTION advance_partition(int, bigint, bigint, bigint) RENAME TO advance_offset;
+ALTER FUNCTION advance_partition(int, bigint, bigint, bigint) RENAME TO advance_position;
