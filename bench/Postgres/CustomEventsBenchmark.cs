@@ -11,7 +11,7 @@ static class CustomEventsBenchmark
 {
     const int Share = 11,
         WarmUpRounds = 2,
-        Rounds = 11;
+        Rounds = 7;
 
     const string Series = "/series?name=lidar_frame_loaded&value=data.points&days=120";
 

@@ -9,7 +9,7 @@ static partial class SinkTables
         {
             Users = ["user_id"],
             PersonalData = ["name", "numbers", "texts"],
-            Erasure = ErasureRule.Delete with
+            Erasure = ErasureRule.InCode("Deleted") with
             {
                 Range = "received_at <= $3 AND occurred_at >= $4 AND occurred_at < $5",
             },
@@ -18,10 +18,10 @@ static partial class SinkTables
             Retention = new(
                 "`Retention:Rows`",
                 $$"""
-                DELETE FROM {table} WHERE ctid = ANY (ARRAY(SELECT ctid FROM {table}
+                DELETE FROM {table} WHERE (logged_at, "offset", log_id) IN (SELECT logged_at, "offset", log_id FROM {table}
                     WHERE logged_at < $1 AND logged_at < (
                         SELECT rows_from FROM control.retention WHERE revision = split_part('{table}', '.', 1))
-                    ORDER BY logged_at LIMIT {{RetentionRule.StepRows}}))
+                    ORDER BY logged_at LIMIT {{RetentionRule.StepRows}})
                 """
             ),
         };

@@ -57,6 +57,12 @@ sealed class RevisionEraser(
         while (await SliceEndAsync(request, cancellationToken) is { } end)
             await EraseSliceAsync(request with { To = end }, deleted, cancellationToken);
         await EraseSliceAsync(request, deleted, cancellationToken);
+        // Named events can outlive their rows in events. Finding those takes a scan, so it runs without the lock.
+        const string deleteOrphans = """
+            DELETE FROM named_events
+            WHERE tenant = $1 AND user_id = $2 AND received_at <= $3 AND occurred_at >= $4 AND occurred_at < $5
+            """;
+        await session.Command(deleteOrphans, request.Parameters).RunAsync(cancellationToken);
         // Batches that were in progress when the tombstone came are committed now, and later ones apply it themselves.
         var redactions = await RedactedEvents.FindAsync(session, request, cancellationToken);
         await using var transaction = await session.BeginTransactionAsync(cancellationToken);

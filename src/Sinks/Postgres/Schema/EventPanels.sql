@@ -26,7 +26,7 @@ END $$;
 -- The SQL condition for the tenant's rows that pass the filters. Any id of a merged person selects all of their ids.
 -- A fraction has several spellings, such as 0.00001 and 1e-5, so it is also compared as a number.
 CREATE FUNCTION internal_event_filter(p_tenant text, p_filters jsonb) RETURNS text LANGUAGE sql STABLE AS $$
-    SELECT format('e.tenant = %L AND e.event_type IN (4, 9)', p_tenant) || coalesce(string_agg(
+    SELECT format('e.tenant = %L', p_tenant) || coalesce(string_agg(
         format(' AND (%s = ANY (%L::text[]) OR (e.numbers ->> %L)::float8 = ANY (%L::float8[]))',
             pipeline.internal_event_key(p_tenant, f.key), a.texts, CASE WHEN a.fractions IS NOT NULL THEN substr(f.key, 6) END,
             a.fractions), ''), '')
@@ -114,10 +114,10 @@ BEGIN
     RETURN QUERY EXECUTE format($sql$
         SELECT s.name, 'data.' || CASE WHEN f.kind <> 'hidden' THEN f.key END, f.kind, sum(s.count)::bigint
         FROM (
-            SELECT e.name, count(*), min(e.ctid) AS example FROM {revision}.named_events e
+            SELECT e.name, e.event_type, count(*), min(e.ctid) AS example FROM {revision}.named_events e
             WHERE %s AND ($4 IS NULL OR e.name = $4) AND e.bucket > $1 - interval '15 minutes' AND e.bucket < $2
             GROUP BY e.name, e.event_type, e.shape
-        ) AS s, LATERAL (SELECT * FROM {revision}.named_events WHERE ctid = s.example OFFSET 0) AS e, LATERAL (
+        ) AS s, LATERAL (SELECT * FROM {revision}.named_events WHERE event_type = s.event_type AND ctid = s.example OFFSET 0) AS e, LATERAL (
             SELECT jsonb_object_keys(e.numbers), 'number'
             UNION ALL
             SELECT key, CASE WHEN jsonb_typeof(value) = 'boolean' THEN 'boolean' WHEN $3 OR e.event_type = 9 THEN 'text' ELSE 'hidden' END
@@ -135,8 +135,9 @@ LANGUAGE plpgsql STABLE AS $$
 BEGIN
     SELECT rows_from INTO expired_before FROM control.retention WHERE revision = '{revision}' AND rows_from > p_from;
     SELECT ends_at INTO replay_needed_before FROM {revision}.named_events_gap
-    WHERE ends_at > greatest(p_from, expired_before) AND (p_filters -> 'event_type' ? 'user_interaction') IS NOT FALSE AND 9 IS DISTINCT FROM (
-        SELECT min(event_type) FROM {revision}.named_events WHERE tenant = p_tenant AND name = p_name);
+    WHERE ends_at > greatest(p_from, expired_before) AND (p_filters -> 'event_type' ? 'user_interaction') IS NOT FALSE
+        AND (EXISTS (SELECT FROM {revision}.named_events_interaction WHERE tenant = p_tenant AND name = p_name)
+            OR NOT EXISTS (SELECT FROM {revision}.named_events_custom WHERE tenant = p_tenant AND name = p_name));
     has_hidden_texts := false;
     IF NOT EXISTS (SELECT FROM control.readable_interactions WHERE tenant = p_tenant) THEN
         -- A filter on a hidden text matches nothing, so the fields' own filters are left out.

@@ -18,10 +18,11 @@ CREATE TABLE named_events (
     user_id     text COLLATE "C" NOT NULL,
     project_id  text COLLATE "C" NOT NULL,
     tool        text COLLATE "C",
-    PRIMARY KEY (logged_at, log_id, "offset")
-);
-CREATE INDEX named_events_name ON named_events (tenant, name, event_type, bucket);
-CREATE INDEX named_events_user ON named_events (tenant, user_id);
+    PRIMARY KEY (logged_at, "offset", log_id, event_type)
+) PARTITION BY LIST (event_type);
+CREATE TABLE named_events_interaction PARTITION OF named_events FOR VALUES IN (4);
+CREATE TABLE named_events_custom PARTITION OF named_events FOR VALUES IN (9);
+CREATE INDEX named_events_name ON named_events (tenant, name, bucket);
 
 -- Interactions that were stored before this time are missing from named_events. A new revision has no row.
 CREATE TABLE named_events_gap (ends_at timestamptz PRIMARY KEY);
