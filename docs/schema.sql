@@ -1243,10 +1243,9 @@ CREATE TABLE rev_1.named_events (
     user_id text COLLATE "C" NOT NULL,
     project_id text COLLATE "C" NOT NULL,
     tool text COLLATE "C",
-    PRIMARY KEY (logged_at, log_id, "offset")
-);
-CREATE INDEX named_events_name ON rev_1.named_events (tenant, name, event_type, bucket);
-CREATE INDEX named_events_user ON rev_1.named_events (tenant, user_id);
+    PRIMARY KEY (logged_at, "offset", log_id, event_type)
+) PARTITION BY LIST (event_type);
+CREATE INDEX named_events_name ON ONLY rev_1.named_events (tenant, name, bucket);
 
 -- Until when `named_events` lacks the interactions of earlier releases.
 CREATE TABLE rev_1.named_events_gap (
