@@ -129,9 +129,10 @@ BEGIN
 END $$;
 
 -- What a query may lack. A null name means all names. A name that only custom events have needs no replay.
+-- A cached plan expects every name to be frequent, and would scan a whole partition for one that it lacks.
 CREATE FUNCTION internal_event_gaps(p_tenant text, p_from timestamptz, p_to timestamptz, p_name text, p_keys text[],
     p_filters jsonb, OUT expired_before timestamptz, OUT replay_needed_before timestamptz, OUT has_hidden_texts boolean)
-LANGUAGE plpgsql STABLE AS $$
+LANGUAGE plpgsql STABLE SET enable_seqscan = off SET jit = off AS $$
 BEGIN
     SELECT rows_from INTO expired_before FROM control.retention WHERE revision = '{revision}' AND rows_from > p_from;
     SELECT ends_at INTO replay_needed_before FROM {revision}.named_events_gap
