@@ -60,23 +60,23 @@ sealed record ScheduleInput(
         : $"{Metric} of {Event.Value} of {Event.Name}";
 
     /// <summary>Selects a job's named events. A job without the subject of <see cref="Each"/> requests all groups.</summary>
-    public EventsInput SelectEvents(string? projectId, string? userId, string? group) =>
-        (Each, projectId, userId, group) switch
+    public EventsInput SelectEvents(string? projectId, string? userId, string? group)
+    {
+        var events = Event!;
+        if (Each == ScheduleFanOut.Group && group is not null)
+            return events with
+            {
+                Filter = new Dictionary<string, string>(events.Filter?.AsEnumerable() ?? []) { [GroupKey!] = group },
+            };
+        var lacksSubject = Each switch
         {
-            (ScheduleFanOut.Group, _, _, { } value) => Event! with
-            {
-                Filter = new Dictionary<string, string>(Event.Filter?.AsEnumerable() ?? []) { [GroupKey!] = value },
-            },
-
-            (ScheduleFanOut.Group, _, _, _)
-            or
-            (ScheduleFanOut.Project, null, _, _)
-            or (ScheduleFanOut.User, _, null, _) => Event! with
-            {
-                GroupBy = EachKeys,
-            },
-            _ => Event!,
+            ScheduleFanOut.Group => true,
+            ScheduleFanOut.Project => projectId is null,
+            ScheduleFanOut.User => userId is null,
+            _ => false,
         };
+        return lacksSubject ? events with { GroupBy = EachKeys } : events;
+    }
 }
 
 /// <summary>Selects the arrays of the result that Grafana charts and InfluxDB stores.</summary>

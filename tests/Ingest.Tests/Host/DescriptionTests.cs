@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Pipeline.Support;
 using Pipeline.Support.Http;
 
 namespace Pipeline.Ingest.Tests.Host;
@@ -139,7 +138,7 @@ public sealed class DescriptionTests
             "performance",
             description.GetProperty("properties").GetProperty("event_type").GetProperty("enum")[4].GetString()
         );
-        Assert.Equal(8, description.GetProperty("oneOf").GetArrayLength());
+        Assert.Equal(9, description.GetProperty("oneOf").GetArrayLength());
         Assert.True(
             JsonElement.DeepEquals(
                 description.GetProperty("required"),

@@ -109,7 +109,7 @@ public sealed class PanelQueryTests(LoadedQuarter quarter)
     [InlineData("SELECT * FROM pipeline.events")]
     [InlineData("SELECT * FROM rev_1.events")]
     [InlineData("SELECT * FROM rev_1.named_events")]
-    [InlineData("SELECT pipeline.internal_event_fields('default', now(), now(), '{}')")]
+    [InlineData("SELECT pipeline.internal_event_fields('default', now(), now(), '{}', NULL)")]
     [InlineData("SELECT value FROM pipeline.dead_letters")]
     [InlineData("SELECT value FROM control.dead_letters")]
     [InlineData("SELECT result FROM control.tasks")]

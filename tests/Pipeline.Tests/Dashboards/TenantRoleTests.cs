@@ -104,7 +104,7 @@ public sealed class TenantRoleTests(LoadedQuarter quarter)
         await using var session = await theirs.OpenConnectionAsync(Stop);
         Assert.Equal([EventPanelTests.TheirSensor], await TextsAsync(session, sensors));
         Assert.Equal(["false"], await TextsAsync(session, privileges));
-        await IsRefusedAsync(theirs, "SELECT pipeline.internal_event_fields('default', now(), now(), '{}')");
+        await IsRefusedAsync(theirs, "SELECT pipeline.internal_event_fields('default', now(), now(), '{}', NULL)");
         await IsRefusedAsync(theirs, "SELECT * FROM rev_1.named_events");
     }
 

@@ -76,6 +76,7 @@ public sealed class MergedReportTests(TeamHost host)
             SteadyTeam.Status(SteadyTeam.March(5, 10), "rev", "mark_invalid", "open"),
             .. SteadyTeam.Repeat(12, i => TeamHost.Box(ids[i % ids.Length], "fields", 10 * i * i)),
             TeamHost.Box(ids[^1], "rivers"),
+            .. SteadyTeam.Repeat(6, i => FrameLoaded(ids[i % ids.Length], i)),
         ]);
         await team.SucceedAsync("PUT", "team/people/ben", new { user_name = "Benjamin" });
         // The server caches for a second whether any tasks exist.
@@ -86,6 +87,16 @@ public sealed class MergedReportTests(TeamHost host)
         );
         return team;
     }
+
+    static PlainEvent FrameLoaded(string user, int points) =>
+        new(
+            "custom",
+            SteadyTeam.March(4, 9),
+            user,
+            "streets",
+            "editor",
+            new() { ["name"] = "loaded", ["points"] = points }
+        );
 
     /// <summary>Every report in the OpenAPI document, for everyone and for Ben.</summary>
     static async Task<List<string>> PathsAsync(TeamClient team) =>
@@ -102,7 +113,8 @@ public sealed class MergedReportTests(TeamHost host)
             : ""
             from user in names.Contains("user_id") ? ["", "&user_id=ben"] : (string[])[""]
             let path = route.Name["/api/v1/".Length..].Replace("{user_id}", "ben").Replace("{project_id}", "streets")
-            select $"{path.Replace("{task_id}", "ben-3-1")}?{window}{user}",
+            let series = path == "stats/events/series" ? "&name=loaded&value=data.points&group_by=user_id" : ""
+            select $"{path.Replace("{task_id}", "ben-3-1")}?{window}{user}{series}",
         ];
 
     async Task<List<string>> ReadAsync(TeamClient team, List<string> paths)
