@@ -244,7 +244,7 @@ public sealed class ConfigurationTests
     [Slow]
     public async Task A_broker_without_topic_ids_is_rejected_at_start()
     {
-        using var broker = new BrokerWithoutTopicIds("efficiency.events");
+        using var broker = new MockBroker("efficiency.events").WithoutTopicIds();
         var settings = Valid();
         settings["Pipeline__Kafka__BootstrapServers"] = broker.Servers;
         settings["Pipeline__Processors__Roles"] = "events-postgres";

@@ -13,7 +13,7 @@ sealed class RecordPoller : IRecordSource, IDisposable
 {
     static readonly TimeSpan PollTimeout = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>Allows about five seconds of failed seeks before the partition is reacquired.</summary>
+    /// <summary>Allows about five seconds of failed seeks before the partition's fetcher is recreated.</summary>
     const int MaxSeekRetries = 250;
 
     readonly IProcessor _processor;
@@ -272,7 +272,7 @@ sealed class RecordPoller : IRecordSource, IDisposable
             // The client cannot seek before the assignment has reached its fetcher.
             _log.SeekDeferred(_processor.Name, worker.Partition.ToString(), e.Error.Reason);
             if (seeksLeft == 0)
-                worker.Queue.MarkUnreadable();
+                MarkUnreadable(worker);
             else
                 _ = Task.Delay(PollTimeout)
                     .ContinueWith(
@@ -291,7 +291,7 @@ sealed class RecordPoller : IRecordSource, IDisposable
             _consumer.Resume([worker.Partition]);
     }
 
-    /// <summary>Recreates the partition's fetcher, which rejects seeks after an out-of-range offset.</summary>
+    /// <summary>Recreates the partition's fetcher, which rejects seeks until it has a valid offset.</summary>
     void Reassign(TopicPartitionOffset from)
     {
         if (_consumer.Assignment.Contains(from.TopicPartition))

@@ -115,6 +115,24 @@ public sealed class RecordPollerTests
         Assert.Equal(0, member.WorkersCreated);
     }
 
+    [Fact]
+    public async Task A_partition_is_read_even_if_the_client_never_gets_its_committed_offset()
+    {
+        const string topic = "events";
+        using var broker = new MockBroker(topic);
+        broker.FailOffsetFetches([.. Enumerable.Repeat(ErrorCode.UnstableOffsetCommit, 10_000)]);
+        using var producer = new ProducerBuilder<Null, string>(
+            new ProducerConfig { BootstrapServers = broker.Servers }
+        ).Build();
+        await producer.ProduceAsync(topic, new() { Value = "first" });
+        var consumer = new CountingProcessor(topic);
+        var kafka = new KafkaOptions { BootstrapServers = broker.Servers };
+
+        await using var member = new Member(consumer, kafka.CreateConsumerConfig(consumer.Name, TimeSpan.Zero));
+
+        await Until.TrueAsync("the record is processed", Patience, () => consumer.Records == 1);
+    }
+
     /// <summary>A member of a group, as a host runs it.</summary>
     sealed class Member : IAsyncDisposable
     {
