@@ -30,9 +30,12 @@ sealed class BatchLimit
         _recordsInProgress = 0;
     }
 
-    /// <summary>25P04 is <c>transaction_timeout</c>. A <see cref="TimeoutException"/> is the client's own limit.</summary>
+    /// <summary>
+    /// 25P03 is <c>idle_in_transaction_session_timeout</c>, which a process that is short of CPU can exceed. 25P04 is
+    /// <c>transaction_timeout</c>. A <see cref="TimeoutException"/> is the client's own limit.
+    /// </summary>
     static bool IsTimeout(Exception exception) =>
         exception
-            is PostgresException { SqlState: PostgresErrorCodes.QueryCanceled or "25P04" }
+            is PostgresException { SqlState: PostgresErrorCodes.QueryCanceled or "25P03" or "25P04" }
                 or NpgsqlException { InnerException: TimeoutException };
 }
