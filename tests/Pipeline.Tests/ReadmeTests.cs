@@ -5,7 +5,10 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests;
 
 /// <summary>The commands in the README and the tutorial work exactly as they are written.</summary>
+/// <remarks>The demo starts four servers and both hosts, and gives up if other tests leave them too little CPU.</remarks>
 [Slow]
+[Collection(nameof(ReadmeTests))]
+[CollectionDefinition(nameof(ReadmeTests), DisableParallelization = true)]
 public sealed class ReadmeTests
 {
     const string Tutorial = "docs/tutorial.md";

@@ -73,7 +73,7 @@ demo_run() { # KEEP
   say "sending five simulated weeks of a small team …"
   simulated=$(devtool demo-send --kafka "$KAFKA") || { echo "$simulated" && exit 1; }
   say "waiting until all events are stored …"
-  report $((sampled + simulated)) >"$STATE/report" || { cat "$STATE/report" && exit 1; }
+  report $((sampled + simulated)) >"$STATE/report" || { cat "$STATE/report" && log_end processors && exit 1; }
   servers_missing "${DEMO_SERVERS[@]}" | fold -s -w 80
   say
   PIPELINE_DEV_POSTGRES=$POSTGRES devtool demo-setup --url "$INGEST_URL"
