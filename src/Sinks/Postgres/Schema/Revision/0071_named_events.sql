@@ -23,6 +23,8 @@ CREATE TABLE named_events (
 CREATE TABLE named_events_interaction PARTITION OF named_events FOR VALUES IN (4);
 CREATE TABLE named_events_custom PARTITION OF named_events FOR VALUES IN (9);
 CREATE INDEX named_events_name ON named_events (tenant, name, bucket);
+-- No plan uses statistics of these columns, which would be slow to collect and hold copies of personal data.
+ALTER TABLE named_events ALTER numbers SET STATISTICS 0, ALTER texts SET STATISTICS 0;
 
 -- Interactions that were stored before this time are missing from named_events. A new revision has no row.
 CREATE TABLE named_events_gap (ends_at timestamptz PRIMARY KEY);
