@@ -1,5 +1,6 @@
 using Pipeline.Hosting.Workers;
 using Pipeline.Operations.Erasure.Postgres;
+using Pipeline.Sinks.Postgres.Schema;
 using Pipeline.Sinks.Redaction;
 
 namespace Pipeline.Operations.Erasure;
@@ -13,6 +14,7 @@ sealed class ErasureWorker(
     IErasureTarget store,
     ErasureRequests requests,
     [FromKeyedServices(ErasureServices.Sessions)] WorkSessions sessions,
+    SchemaReady schema,
     Failpoints failpoints,
     TimeProvider clock,
     ILogger<ErasureWorker> log
@@ -32,15 +34,20 @@ sealed class ErasureWorker(
     protected override TimeSpan NextDelay(TimeSpan elapsed, int failures) =>
         failures > 0 || _anyFailed ? RetryDelay : Interval;
 
+    protected override Task PrepareAsync(CancellationToken cancellationToken) => schema.WaitAsync(cancellationToken);
+
     protected override async Task RunOnceAsync(CancellationToken cancellationToken)
     {
         _anyFailed = false;
-        await using var locked = await sessions.TryLockExclusiveAsync($"erasure.{store.Name}", "", cancellationToken);
         if (_registeredAt is not { } at || Clock.GetElapsedTime(at) > RegisterInterval)
         {
             await requests.RegisterAsync(store.Name, isEraser: true, cancellationToken);
             _registeredAt = Clock.GetTimestamp();
         }
+        // Check on the pool first, because a dedicated session is expensive.
+        if ((await requests.PendingAsync(store.Name, cancellationToken)).Count == 0)
+            return;
+        await using var locked = await sessions.TryLockExclusiveAsync($"erasure.{store.Name}", "", cancellationToken);
         if (locked is not null)
             foreach (var request in await requests.PendingAsync(store.Name, cancellationToken))
                 _anyFailed |= !await TryEraseAsync(request, cancellationToken);
