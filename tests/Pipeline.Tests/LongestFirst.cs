@@ -23,7 +23,6 @@ public sealed class LongestFirst : ITestCollectionOrderer
         typeof(KilledErasureTests),
         typeof(PoisonRecordTests),
         typeof(MissingServersTests),
-        typeof(ReadmeTests),
         typeof(AnalysisDeathsTests),
         typeof(RequestReplayTests),
         typeof(BoundedLogTests),
