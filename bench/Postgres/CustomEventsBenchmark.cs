@@ -10,8 +10,8 @@ namespace Pipeline.Benchmarks.Postgres;
 static class CustomEventsBenchmark
 {
     const int Share = 11,
-        WarmUpRounds = 8,
-        Rounds = 21;
+        WarmUpRounds = 2,
+        Rounds = 7;
 
     const string Series = "/series?name=lidar_frame_loaded&value=data.points&days=120";
 
@@ -43,7 +43,6 @@ static class CustomEventsBenchmark
         );
         await using var database = await BenchDatabase.CreateAsync(servers);
         report.Line($"  {mixed.Count:N0} mixed events: {await AnswersBenchmark.StoreAsync(servers, mixed, database)}");
-        await database.CountAsync("CHECKPOINT");
         await using (var ingest = AnswersBenchmark.StartIngest(servers, mixed, database))
             await QueryAsync(report, await ingest.ListeningAsync());
         await servers.DropTopicAsync(mixed.Topic);
