@@ -209,7 +209,7 @@ static class ScheduleFile
                 : null;
         if (input.Has("least_users"))
             throw input.Error("least_users", "least_users can't be combined with name.");
-        var json = new JsonObject { ["filter"] = input.GetJson("filter"), ["group_by"] = input.GetValue("group_by") };
+        var json = new JsonObject { ["filter"] = input.GetFilter("filter"), ["group_by"] = input.GetValue("group_by") };
         foreach (var field in (string[])["name", "metric", "value", "project_id", "user_id"])
             json[field] = input.GetString(field);
         try
@@ -352,6 +352,20 @@ static class ScheduleFile
             Find(name) is not { } node ? null
             : node is YamlMappingNode ? ToJson(node, 1)
             : throw Error(name, $"{name} must be a mapping.");
+
+        /// <summary>Also reads True and TRUE as booleans. In parameters, they stay texts for compatibility.</summary>
+        public JsonNode? GetFilter(string name)
+        {
+            if (GetJson(name) is not { } filter)
+                return null;
+            foreach (var (key, value) in (YamlMappingNode)Find(name)!)
+                if (
+                    value is YamlScalarNode { Style: ScalarStyle.Plain } plain
+                    && bool.TryParse(plain.Value, out var flag)
+                )
+                    filter[key.ToString()] = flag;
+            return filter;
+        }
 
         /// <summary>Follows YAML's core schema: a quoted scalar is a string.</summary>
         /// <param name="level">Limits the depth, because an alias can refer to the node that contains it.</param>

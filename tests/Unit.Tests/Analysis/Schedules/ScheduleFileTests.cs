@@ -159,6 +159,22 @@ public sealed class ScheduleFileTests
         Assert.Contains(text, message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("true", "true")]
+    [InlineData("True", "true")]
+    [InlineData("FALSE", "false")]
+    [InlineData("'True'", "True")]
+    [InlineData("1.10", "1.1")]
+    [InlineData("'1.10'", "1.10")]
+    public void A_filter_has_the_text_that_is_stored_for_its_value(string yaml, string expected)
+    {
+        var input = $"name: e\n    filter: {{ data.x: {yaml} }}";
+
+        var schedules = Read(Good.Replace("metric: annotations_per_hour", input, StringComparison.Ordinal));
+
+        Assert.Equal(expected, schedules[0].Input.Event!.Filter!["data.x"]);
+    }
+
     [Fact]
     public void Duplicate_names_and_a_wrong_structure_and_a_missing_file_are_reported()
     {
