@@ -95,13 +95,13 @@ static class ScheduleFile
             return [];
         if (yaml.Documents[0].RootNode is not YamlSequenceNode list)
             throw new ScheduleException(file, 1, "the file must contain a list of schedules.");
-        var schedules = list.Children.Select(n => ReadSchedule(new Mapping(file, n, ScheduleFields))).ToList();
+        var schedules = list.Children.Select(n => ReadSchedule(new YamlFields(file, n, ScheduleFields))).ToList();
         return schedules.CountBy(s => s.Name).FirstOrDefault(n => n.Value > 1) is { Key: { } duplicate }
             ? throw new ScheduleException(file, 1, $"two schedules are named {duplicate}. Names must be unique.")
             : schedules;
     }
 
-    static Schedule ReadSchedule(Mapping fields)
+    static Schedule ReadSchedule(YamlFields fields)
     {
         var name = fields.GetRequiredString("name");
         if (name.Length > 64 || !name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_'))
@@ -130,7 +130,7 @@ static class ScheduleFile
             : schedule;
     }
 
-    static ScheduleInput ReadInput(Mapping fields)
+    static ScheduleInput ReadInput(YamlFields fields)
     {
         var input = fields.GetMapping("input", InputFields) ?? throw fields.Error("input", "input is required.");
         var (project, user, each, bucket) = (
@@ -198,7 +198,7 @@ static class ScheduleFile
     }
 
     /// <summary>Reads the fields of a named event with the rules of a request.</summary>
-    static EventsInput? ReadEvent(Mapping input, string? groupKey)
+    static EventsInput? ReadEvent(YamlFields input, string? groupKey)
     {
         if (!input.Has("name"))
             return groupKey is not null || input.Has("value") || input.Has("filter") || input.Has("group_by")
@@ -229,7 +229,7 @@ static class ScheduleFile
         }
     }
 
-    static DueTimes ReadDueTimes(Mapping fields)
+    static DueTimes ReadDueTimes(YamlFields fields)
     {
         try
         {
@@ -241,7 +241,7 @@ static class ScheduleFile
         }
     }
 
-    static TimeZoneInfo ReadTimeZone(Mapping fields)
+    static TimeZoneInfo ReadTimeZone(YamlFields fields)
     {
         if (fields.GetString("time_zone") is not { } name)
             return TimeZoneInfo.Utc;
@@ -253,7 +253,7 @@ static class ScheduleFile
             );
     }
 
-    static ScheduleFanOut ReadEach(Mapping input) =>
+    static ScheduleFanOut ReadEach(YamlFields input) =>
         input.GetString("each") switch
         {
             null => ScheduleFanOut.None,
@@ -266,7 +266,7 @@ static class ScheduleFile
             ),
         };
 
-    static TimeSpan ReadWindow(Mapping input)
+    static TimeSpan ReadWindow(YamlFields input)
     {
         if (
             input.GetRequiredString("window") is not [.. var digits, 'd' or 'h'] text
@@ -275,137 +275,5 @@ static class ScheduleFile
         )
             throw input.Error("window", "window must be a number of days or hours, such as 90d or 24h.");
         return text[^1] == 'd' ? TimeSpan.FromDays(count) : TimeSpan.FromHours(count);
-    }
-
-    /// <summary>A YAML mapping that allows only known fields.</summary>
-    sealed class Mapping
-    {
-        readonly string _file;
-        readonly YamlMappingNode _node;
-
-        public Mapping(string file, YamlNode node, string[] knownFields)
-        {
-            _file = file;
-            _node =
-                node as YamlMappingNode
-                ?? throw new ScheduleException(
-                    file,
-                    node.Start.Line,
-                    $"expected a mapping with the fields {string.Join(", ", knownFields)}."
-                );
-            foreach (var key in _node.Children.Keys)
-                if (!knownFields.Contains(key.ToString()))
-                    throw new ScheduleException(
-                        file,
-                        key.Start.Line,
-                        $"{key} is not a known field. Valid fields: {string.Join(", ", knownFields)}."
-                    );
-        }
-
-        YamlNode? Find(string name) => _node.Children.FirstOrDefault(c => c.Key.ToString() == name).Value;
-
-        public bool Has(string name) => Find(name) is not null;
-
-        public long GetLine(string name) => (Find(name) ?? _node).Start.Line;
-
-        public ScheduleException Error(string name, string problem) => new(_file, GetLine(name), problem);
-
-        public string? GetString(string name) =>
-            Find(name) switch
-            {
-                null => null,
-                YamlScalarNode { Value: { Length: > 0 } text } => text,
-                _ => throw Error(name, $"{name} must be a non-empty string."),
-            };
-
-        public string GetRequiredString(string name) => GetString(name) ?? throw Error(name, $"{name} is required.");
-
-        public int GetInt32(string name, int fallback, int max) =>
-            GetString(name) is not { } text ? fallback
-            : int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var value)
-            && value > 0
-            && value <= max
-                ? value
-            : throw Error(name, $"{name} must be a whole number from 1 to {max}.");
-
-        public IReadOnlyList<string>? GetStrings(string name) =>
-            Find(name) switch
-            {
-                null => null,
-                YamlSequenceNode list =>
-                [
-                    .. list.Children.Select(c =>
-                        c is YamlScalarNode { Value: { Length: > 0 } text }
-                            ? text
-                            : throw Error(name, $"{name} must be a list of names.")
-                    ),
-                ],
-                _ => throw Error(name, $"{name} must be a list of names."),
-            };
-
-        public Mapping? GetMapping(string name, string[] knownFields) =>
-            Find(name) is { } node ? new Mapping(_file, node, knownFields) : null;
-
-        public JsonNode? GetValue(string name) => Find(name) is { } node ? ToJson(node, 1) : null;
-
-        public JsonNode? GetJson(string name) =>
-            Find(name) is not { } node ? null
-            : node is YamlMappingNode ? ToJson(node, 1)
-            : throw Error(name, $"{name} must be a mapping.");
-
-        /// <summary>Also reads True and TRUE as booleans. In parameters, they stay texts for compatibility.</summary>
-        public JsonNode? GetFilter(string name)
-        {
-            if (GetJson(name) is not { } filter)
-                return null;
-            foreach (var (key, value) in (YamlMappingNode)Find(name)!)
-                if (
-                    value is YamlScalarNode { Style: ScalarStyle.Plain } plain
-                    && bool.TryParse(plain.Value, out var flag)
-                )
-                    filter[key.ToString()] = flag;
-            return filter;
-        }
-
-        /// <summary>Follows YAML's core schema: a quoted scalar is a string.</summary>
-        /// <param name="level">Limits the depth, because an alias can refer to the node that contains it.</param>
-        JsonNode? ToJson(YamlNode node, int level) =>
-            node switch
-            {
-                YamlMappingNode or YamlSequenceNode when level >= AnalysisLimits.DepthMax =>
-                    throw new ScheduleException(
-                        _file,
-                        node.Start.Line,
-                        $"the value is nested deeper than {AnalysisLimits.DepthMax - 1} levels, or contains itself."
-                    ),
-                YamlMappingNode map => ToJson(map, level),
-                YamlSequenceNode list => new JsonArray([.. list.Children.Select(c => ToJson(c, level + 1))]),
-                YamlScalarNode { Style: ScalarStyle.Plain, Value: var text } => text switch
-                {
-                    null or "" or "null" or "~" => null,
-                    "true" => JsonValue.Create(true),
-                    "false" => JsonValue.Create(false),
-                    _ when long.TryParse(
-                            text,
-                            NumberStyles.AllowLeadingSign,
-                            CultureInfo.InvariantCulture,
-                            out var integer
-                        ) => JsonValue.Create(integer),
-                    _ when double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number)
-                            && double.IsFinite(number) => JsonValue.Create(number),
-                    _ => JsonValue.Create(text),
-                },
-                YamlScalarNode scalar => JsonValue.Create(scalar.Value),
-                _ => throw new ScheduleException(_file, node.Start.Line, "this kind of YAML node is not supported."),
-            };
-
-        JsonObject ToJson(YamlMappingNode map, int level)
-        {
-            var json = new JsonObject();
-            foreach (var (name, value) in map.Children)
-                if (!json.TryAdd(name.ToString(), ToJson(value, level + 1)))
-                    throw new ScheduleException(_file, name.Start.Line, $"{name} is given twice.");
-            return json;
-        }
     }
 }
