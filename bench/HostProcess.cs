@@ -29,10 +29,26 @@ sealed partial class HostProcess : IAsyncDisposable
         );
     }
 
-    public static HostProcess? Peer(Servers servers, string configuration, Dictionary<string, string> settings) =>
-        servers.Toolbox is null
-            ? null
-            : new HostProcess(Path.Combine(servers.Toolbox, "peers", "peer"), ["run", configuration], settings);
+    /// <param name="overrides">Changes to a configuration of Redpanda Connect, each as <c>path=value</c>.</param>
+    public static HostProcess? Peer(
+        Servers servers,
+        string configuration,
+        Dictionary<string, string> settings,
+        params string[] overrides
+    )
+    {
+        if (servers.Toolbox is null)
+            return null;
+        var folder = Path.Combine(servers.Toolbox, "peers");
+        if (overrides is [])
+            return new HostProcess($"{folder}/peer", ["run", configuration], settings);
+        const string Script = "exec \"$(\"$0\" path redpanda-connect)\" run \"$@\"";
+        return new HostProcess(
+            "sh",
+            ["-c", Script, $"{folder}/peer", .. overrides.Select(o => $"--set={o}"), $"{folder}/{configuration}"],
+            settings
+        );
+    }
 
     public Task<Uri> ListeningAsync() => _listening.Task.WaitAsync(TimeSpan.FromSeconds(30));
 

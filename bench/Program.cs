@@ -1,6 +1,7 @@
 using Pipeline.Benchmarks;
 using Pipeline.Benchmarks.Advisor;
 using Pipeline.Benchmarks.Labels;
+using Pipeline.Benchmarks.Latency;
 using Pipeline.Benchmarks.Postgres;
 
 string? After(string option) =>
@@ -15,6 +16,8 @@ Func<Task> WithServers(Func<Servers, Report, bool, Task> run) =>
 var known = new Dictionary<string, Func<Task>>
 {
     ["ingest"] = WithServers(IngestBenchmark.RunAsync),
+    ["latency"] = WithServers(LatencyBenchmark.RunAsync),
+    ["idle"] = WithServers(IdleBenchmark.RunAsync),
     ["overload"] = WithServers(OverloadBenchmark.RunAsync),
     ["events-postgres"] = WithServers(PostgresBenchmark.RunAsync),
     ["events-postgres-growth"] = WithServers(PostgresBenchmark.GrowthAsync),

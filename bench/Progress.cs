@@ -37,6 +37,19 @@ sealed class Progress
         }
     }
 
+    /// <summary>Polls a counter until it reaches the target.</summary>
+    /// <returns>Its increase per second.</returns>
+    public static async Task<double> WaitForAsync(long target, Func<Task<long>> read)
+    {
+        for (var progress = new Progress(); progress.Alive; await Task.Delay(100))
+        {
+            progress.Note(await read());
+            if (progress._atLast >= target)
+                return progress.Rate;
+        }
+        throw new TimeoutException($"The count stopped at {await read()} of {target}.");
+    }
+
     public bool Alive => _clock.Elapsed - _last < TimeSpan.FromSeconds(45);
 
     public double Rate => (_atLast - _atFirst) / (_last - _first).TotalSeconds;

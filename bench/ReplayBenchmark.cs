@@ -1,259 +1,101 @@
 using System.Diagnostics;
-using Npgsql;
-using Pipeline.Cli.Demo.Simulation;
+using Pipeline.Benchmarks.Latency;
+using Pipeline.Benchmarks.Postgres;
 using Pipeline.Operations.Replays;
 using Pipeline.Operations.Replays.Diff;
-using Pipeline.Sinks.Postgres.Schema;
 
 namespace Pipeline.Benchmarks;
 
 /// <summary>
-/// How fast a replay is beside live processing of the same events, what it costs live events that arrive meanwhile, for how
-/// long a promotion holds them, and how long a comparison of a year takes.
+/// Compares a replay's rate with that of storing the same backlog, and the latency of live events with and without a
+/// replay. It also times a diff and a promotion.
 /// </summary>
 static class ReplayBenchmark
 {
-    const int ArrivingPerSecond = 1000,
-        LogFiles = 64;
+    const int LiveRate = 1000;
+
+    static readonly TimeSpan Window = TimeSpan.FromSeconds(10);
 
     public static async Task RunAsync(Servers servers, Report report, bool quick)
     {
-        await RunPacesAsync(servers, report, quick);
-        await CompareYearAsync(servers, report, quick ? 500_000 : 5_000_000);
+        var backlog = await Backlog.OfTraceAsync(servers, quick ? 200_000 : 400_000);
+        report.Line($"  input: {backlog.Description}, {backlog.Count:N0} events");
+        var (rounds, ratios) = (quick ? 1 : 3, new List<double>());
+        while (ratios.Count < rounds)
+        {
+            await using var database = await BenchDatabase.CreateAsync(servers);
+            await using var host = ProcessorRun.Start(servers, backlog, database);
+            var replays = new ReplayStore(database.Source);
+            var liveRate = await Progress.WaitForAsync(backlog.Count, () => Progress.StoredAsync(database.Source));
+            await WaitForTasksAsync(database, "rev_1");
+            var (replay, rate) = await ReplayAsync(replays, "alone", backlog.Count);
+            report.Line($"  backlog {liveRate:N0} events/s, replay {rate:N0} events/s");
+            ratios.Add(rate / liveRate);
+            // Live events would add to the backlog of a later round.
+            if (ratios.Count < rounds)
+                continue;
+            using var events = new LiveEvents(servers, backlog.Topic, database.Source, LiveEvents.RowsOf("rev_1"));
+            await PromoteAsync(report, database, replay, events);
+            await CompareLatencyAsync(report, replays, events, rounds: quick ? 2 : 5);
+        }
+        report.Ratio("replay rate / backlog", ratios);
+        await servers.DropTopicAsync(backlog.Topic);
     }
 
-    static async Task RunPacesAsync(Servers servers, Report report, bool quick)
+    static async Task PromoteAsync(Report report, BenchDatabase database, Replay replay, LiveEvents events)
     {
-        var (trace, count) = (new Trace(servers.Repository), quick ? 60_000 : 400_000);
-        report.Line($"  input: {trace.Description}");
-        if (servers.InfluxV2)
-            await RunBesideInfluxAsync(servers, report, count);
-        var (topic, database) = (await servers.NewTopicAsync("replay"), await servers.NewDatabaseAsync());
-        await using var store = NpgsqlDataSource.Create(Servers.Keywords(database));
-        trace.Publish(servers.Kafka, topic, count, seed: 1);
-        await using var host = Start(servers, topic, database);
-        var replays = new ReplayStore(store);
+        await WaitForTasksAsync(database, replay.Revision);
+        var clock = Stopwatch.StartNew();
+        var diff = await new RevisionDiffReader(database.Source).ReadAsync(replay, tolerance: 0, default);
+        report.Figure("diff", clock.Elapsed.TotalSeconds, "s", $"{diff!.Compared:N0} buckets, {diff.Differing} differ");
+        await events.MeasureAsync(LiveRate, 2 * Window);
+        events.RowsSql += $" UNION ALL {LiveEvents.RowsOf(replay.Revision)}";
+        var measuring = events.MeasureAsync(LiveRate, Window);
+        await Task.Delay(Window / 4);
+        await new Promotion(database.Source).RunAsync(replay, default);
+        report.Figure("longest latency around a promotion", (await measuring).Max, "ms");
+        events.RowsSql = LiveEvents.RowsOf(replay.Revision);
+    }
 
-        // 1. Beside nothing else.
-        var replay = await RunAloneAsync(report, host, store, count, () => Progress.StoredAsync(store), "");
-
-        // 2. While events arrive, with and without one.
-        await MakeLogFilesAsync(store);
-        using var ages = new ArrivalAges(servers, trace, topic, store, ArrivingPerSecond);
-        await replays.DiscardAsync(replay, CancellationToken.None);
-        var time = TimeSpan.FromSeconds(quick ? 5 : 30);
-        await ages.MeasureAsync(time);
-        var (without, _) = await ages.MeasureAsync(time);
-        // It begins while they arrive: with nobody to give way to it would take all that there is.
-        await ages.MeasureAsync(time / 2, async () =>
+    static async Task CompareLatencyAsync(Report report, ReplayStore replays, LiveEvents events, int rounds)
+    {
+        var ratios = new List<double>();
+        while (ratios.Count < rounds)
         {
-            await replays.RequestAsync(new ReplayRequest("beside"), CancellationToken.None);
-            while (await StoredAsync(replays, "beside") == 0)
-                await Task.Delay(100);
+            foreach (var running in await replays.RunningAsync(default))
+                await replays.DiscardAsync(running, default);
+            await events.MeasureAsync(LiveRate, Window / 2);
+            var without = await events.MeasureAsync(LiveRate, Window);
+            // The window includes the replay's start.
+            var starting = ReplayAsync(replays, $"beside-{ratios.Count}", events: 1);
+            var with = await events.MeasureAsync(LiveRate, 2 * Window);
+            var replayed = (await replays.ProgressAsync((await starting).Replay, default)).Processed;
+            report.Line($"  alone: {without}; while {replayed:N0} events are replayed: {with}");
+            ratios.Add(with.P99 / without.P99);
+        }
+        report.Ratio("live p99 with a replay / without", ratios);
+    }
+
+    /// <summary>Requests a replay, and waits until it has processed this many events.</summary>
+    static async Task<(Replay Replay, double Rate)> ReplayAsync(ReplayStore replays, string name, int events)
+    {
+        var replay = await replays.RequestAsync(new ReplayRequest(name), default);
+        var rate = await Progress.WaitForAsync(events, async () =>
+        {
+            replay = await replays.FindAsync(name, default);
+            return (await replays.ProgressAsync(replay!, default)).Processed;
         });
-        var (with, _) = await ages.MeasureAsync(time);
-        report.Figure("age of events when stored, p99", P99(without), "ms");
-        report.Figure("the same beside a replay, p99", P99(with), "ms", $"{await LeftAsync(replays)} events were left");
-        report.Ratio("p99 beside a replay / without", P99(with), P99(without), "≤ 1.2");
+        return (replay!, rate);
+    }
 
-        // 3. A promotion, while they arrive.
-        while (await LeftAsync(replays) > 0)
+    static async Task WaitForTasksAsync(BenchDatabase database, string revision)
+    {
+        var pending = $"""
+            SELECT count(*) + EXISTS (SELECT FROM {revision}.changed_task_days)::int
+            FROM {revision}.offsets o LEFT JOIN {revision}.followed_logs f USING (log_id)
+            WHERE o.next_offset > coalesce(f.next_offset, o.first_offset)
+            """;
+        while (await database.CountAsync(pending) > 0)
             await Task.Delay(100);
-        var beside = (await replays.FindAsync("beside", CancellationToken.None))!;
-        await FollowedAsync(store, beside.Revision);
-        var (_, usual) = await ages.MeasureAsync(time);
-        var took = TimeSpan.Zero;
-        var (_, pause) = await ages.MeasureAsync(time, async () =>
-        {
-            await Task.Delay(time / 4);
-            var started = Stopwatch.GetTimestamp();
-            await new Promotion(store).RunAsync(beside, CancellationToken.None);
-            took = Stopwatch.GetElapsedTime(started);
-        });
-        report.Figure("longest pause between writes", usual.TotalMilliseconds, "ms");
-        report.Figure(
-            "the same around a promotion",
-            pause.TotalMilliseconds,
-            "ms",
-            $"it took {took.TotalSeconds:N1} s; target ≤ 1000"
-        );
-        await host.DisposeAsync();
-        await store.DisposeAsync();
-        await servers.DropDatabaseAsync(database);
-        await servers.DropTopicAsync(topic);
-    }
-
-    /// <summary>Live as it is installed: every event goes to both stores.</summary>
-    static async Task RunBesideInfluxAsync(Servers servers, Report report, int count)
-    {
-        var (topic, database) = (await servers.NewTopicAsync("replay"), await servers.NewDatabaseAsync());
-        var bucket = await InfluxBenchmark.NewBucketAsync(servers);
-        new Trace(servers.Repository, InfluxBenchmark.InOneMonth).Publish(servers.Kafka, topic, count, seed: 1);
-        await using (var store = NpgsqlDataSource.Create(Servers.Keywords(database)))
-        await using (var host = Start(servers, topic, database, bucket))
-        {
-            using var http = new HttpClient { BaseAddress = await host.ListeningAsync() };
-            await RunAloneAsync(
-                report,
-                host,
-                store,
-                count,
-                async () => Math.Min(await Progress.StoredAsync(store), await InfluxBenchmark.WrittenAsync(http)),
-                " and events-influx"
-            );
-        }
-        await InfluxBenchmark.DropBucketAsync(servers, bucket);
-        await servers.DropDatabaseAsync(database);
-        await servers.DropTopicAsync(topic);
-    }
-
-    static async Task<Replay> RunAloneAsync(
-        Report report,
-        HostProcess host,
-        NpgsqlDataSource store,
-        int count,
-        Func<Task<long>> passed,
-        string others
-    )
-    {
-        var live = await RateAsync(host, count, passed);
-        report.Figure($"events-postgres{others}, a backlog", live, "events/s");
-        await FollowedAsync(store, "rev_1");
-        var replays = new ReplayStore(store);
-        var replay = (await replays.RequestAsync(new ReplayRequest("alone"), CancellationToken.None))!;
-        var alone = await RateAsync(host, count, () => StoredAsync(replays, "alone"));
-        report.Figure("a replay of the same events", alone, "events/s");
-        report.Ratio($"replay / events-postgres{others}", alone, live, "≥ 1.5");
-        var stored = Stopwatch.GetTimestamp();
-        await FollowedAsync(store, replay.Revision);
-        report.Figure("time until its task states are rebuilt", Stopwatch.GetElapsedTime(stored).TotalSeconds, "s");
-        return replay;
-    }
-
-    /// <summary>
-    /// As a server has them that has been at work for a while. A new one makes them one by one, and all commits wait for
-    /// each, those of a replay's many rows more often.
-    /// </summary>
-    static async Task MakeLogFilesAsync(NpgsqlDataSource store)
-    {
-        await using var connection = await store.OpenConnectionAsync();
-        foreach (
-            var sql in Enumerable
-                .Repeat("SELECT pg_logical_emit_message(false, 'bench', ''), pg_switch_wal()", LogFiles)
-                .Append("CHECKPOINT")
-        )
-        {
-            await using var command = new NpgsqlCommand(sql, connection);
-            await command.ExecuteNonQueryAsync();
-        }
-    }
-
-    /// <summary>Until states of tasks are made of all that a revision has stored.</summary>
-    static async Task FollowedAsync(NpgsqlDataSource store, string revision)
-    {
-        await using var unfollowed = store.CreateCommand(
-            $"SELECT count(*) FROM {revision}.offsets o LEFT JOIN {revision}.followed_logs f USING (log_id) WHERE o.next_offset > coalesce(f.next_offset, o.first_offset)"
-        );
-        while (await unfollowed.ExecuteScalarAsync() is > 0L)
-            await Task.Delay(100);
-    }
-
-    /// <param name="bucket">Null for PostgreSQL alone.</param>
-    static HostProcess Start(Servers servers, string topic, string database, string? bucket = null)
-    {
-        var settings = new Dictionary<string, string>
-        {
-            ["Pipeline__Kafka__EventTopics__0__Name"] = topic,
-            ["Pipeline__Kafka__GroupPrefix"] = topic + ".",
-            ["Pipeline__Postgres__ConnectionString"] = database,
-            ["Pipeline__Processors__Roles"] = "events-postgres" + (bucket is null ? "" : ",events-influx"),
-        };
-        if (bucket is not null)
-        {
-            settings["Pipeline__Influx__Url"] = servers.Influx.ToString();
-            settings["Pipeline__Influx__Token"] = servers.InfluxToken;
-            settings["Pipeline__Influx__Org"] = servers.InfluxOrg;
-            settings["Pipeline__Influx__Bucket"] = bucket;
-        }
-        return HostProcess.Ours(servers, "Processors", settings);
-    }
-
-    static async Task<double> RateAsync(HostProcess host, int count, Func<Task<long>> look)
-    {
-        var progress = new Progress();
-        while (await look() is var stored)
-        {
-            progress.Note(stored);
-            if (stored >= count)
-                break;
-            if (!progress.Alive)
-                throw new InvalidOperationException($"stopped at {stored} of {count}:\n{host.LastLines}");
-            await Task.Delay(20);
-        }
-        return progress.Rate;
-    }
-
-    static async Task<long> StoredAsync(ReplayStore replays, string name) =>
-        (
-            await replays.ProgressAsync(
-                (await replays.FindAsync(name, CancellationToken.None))!,
-                CancellationToken.None
-            )
-        ).Processed;
-
-    static async Task<long> LeftAsync(ReplayStore replays) =>
-        (
-            await replays.ProgressAsync(
-                (await replays.FindAsync("beside", CancellationToken.None))!,
-                CancellationToken.None
-            )
-        ).Remaining;
-
-    static double P99(IReadOnlyList<double> ages) => ages.Order().ElementAt((int)(ages.Count * 0.99));
-
-    /// <summary>Both revisions have the figures of the same year: nothing differs, and all of it is looked at.</summary>
-    static async Task CompareYearAsync(Servers servers, Report report, int events)
-    {
-        var database = await servers.NewDatabaseAsync();
-        var year = new SimulatedYear(events / 2500, events / 25_000, events, 0);
-        using (IEnumerator<SimulatedEvent> simulated = year.Events().GetEnumerator())
-            await StoredYear.WriteAsync(database, simulated, events, followsTasks: false);
-        await using var store = NpgsqlDataSource.Create(Servers.Keywords(database));
-        var replays = new ReplayStore(store);
-        var replay = (await replays.RequestAsync(new ReplayRequest("same"), CancellationToken.None))!;
-        await using (var session = await store.OpenConnectionAsync())
-        {
-            await Migrations.AddRevisionAsync(session, replay.Revision, CancellationToken.None);
-            await using var copy = new NpgsqlCommand(
-                $"""
-                INSERT INTO {replay.Revision}.activity SELECT * FROM rev_1.activity;
-                INSERT INTO {replay.Revision}.offsets OVERRIDING SYSTEM VALUE SELECT * FROM rev_1.offsets;
-                UPDATE control.replays SET state = 'running' WHERE name = 'same'; ANALYZE {replay.Revision}.activity
-                """,
-                session
-            );
-            await copy.ExecuteNonQueryAsync();
-        }
-        var diffs = new RevisionDiffReader(store);
-        var seconds = new List<double>();
-        RevisionDiff? diff = null;
-        for (var i = 0; i < 3; i++)
-        {
-            var started = Stopwatch.GetTimestamp();
-            diff = await diffs.ReadAsync(
-                (await replays.FindAsync("same", CancellationToken.None))!,
-                tolerance: 0,
-                CancellationToken.None
-            );
-            seconds.Add(Stopwatch.GetElapsedTime(started).TotalSeconds);
-        }
-        report.Figure(
-            $"a diff of {events:N0} events' aggregates",
-            Report.Median(seconds),
-            "s",
-            $"{diff!.Compared:N0} 15-minute buckets, {diff.Differing} differ; target ≤ 10"
-        );
-        await store.DisposeAsync();
-        await servers.DropDatabaseAsync(database);
     }
 }

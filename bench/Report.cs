@@ -59,7 +59,11 @@ sealed class Report
             );
     }
 
-    public static double Median(IReadOnlyList<double> values) => values.Order().ElementAt(values.Count / 2);
+    public static double Median(IReadOnlyList<double> values)
+    {
+        double[] sorted = [.. values.Order()];
+        return (sorted[(sorted.Length - 1) / 2] + sorted[sorted.Length / 2]) / 2;
+    }
 
     /// <returns>Mean, and half of the 95 % interval (normal approximation).</returns>
     public static (double Mean, double Half) Interval(IReadOnlyList<double> values)

@@ -146,7 +146,7 @@ sealed class Trace
 /// <summary>Confluent.Kafka alone, with the settings that Ingest uses.</summary>
 static class RawProducer
 {
-    public static IProducer<byte[], byte[]> Build(string servers) =>
+    public static IProducer<byte[], byte[]> Build(string servers, string reportFields = "none") =>
         new ProducerBuilder<byte[], byte[]>(
             new ProducerConfig
             {
@@ -159,7 +159,7 @@ static class RawProducer
                 QueueBufferingMaxKbytes = 64 * 1024,
                 QueueBufferingMaxMessages = 1_000_000,
                 Partitioner = Partitioner.Murmur2Random,
-                DeliveryReportFields = "none",
+                DeliveryReportFields = reportFields,
             }
         ).Build();
 

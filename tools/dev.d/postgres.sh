@@ -84,6 +84,8 @@ postgres_start() {
   until_true 15 postgres_is_free "$folder" || warn "postgres: an earlier server still uses $folder"
   # The log is opened by us, so that the server need not be able to enter our folder.
   if is_root; then set -- --as "$(postgres_user)" "$bin/postgres"; else set -- "$bin/postgres"; fi
+  # The benchmarks read commit times and count statements.
+  [[ $STATE != */bench ]] || set -- "$@" -c track_commit_timestamp=on -c shared_preload_libraries=pg_stat_statements
   (cd / && spawn postgres "$@" -D "$folder" -p "$(port postgres)" \
     -c listen_addresses=127.0.0.1 -c unix_socket_directories= \
     -c max_connections=200 -c shared_buffers="${POSTGRES_SHARED_BUFFERS:-256MB}" -c min_wal_size=1GB -c max_wal_size=4GB -c fsync="$(postgres_fsync)" -c full_page_writes="$(postgres_fsync)" -c synchronous_commit=on -c jit="$(postgres_jit)" \
