@@ -15,11 +15,13 @@ namespace Pipeline.Sinks.Postgres.Events;
 static class EventStatements
 {
     /// <summary>
-    /// The timeout keeps an unresponsive client from holding its transaction open for more than 5 s. With the default
-    /// <c>random_page_cost</c>, the planner would scan the whole ledger instead of using its index.
+    /// The timeout keeps an unresponsive client from holding its transaction open for more than 5 s. Every statement
+    /// must look up its rows by index. Otherwise, a plan that was cached while a table was small would scan the whole
+    /// table for each batch.
     /// </summary>
     public static readonly string SetUpSession = $"""
         SET idle_in_transaction_session_timeout = '5s'; SET client_min_messages = warning; SET random_page_cost = 1.1;
+        SET enable_seqscan = off; SET enable_hashjoin = off; SET enable_mergejoin = off; SET jit = off;
         {BatchTables.CreateSql}
         """;
 
