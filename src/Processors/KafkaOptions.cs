@@ -2,6 +2,7 @@ using System.ComponentModel.DataAnnotations;
 using Confluent.Kafka;
 using Pipeline.Hosting.Kafka;
 using Pipeline.Processors.AnalysisJobs;
+using Pipeline.Processors.Consuming;
 
 namespace Pipeline.Processors;
 
@@ -29,6 +30,9 @@ public sealed class TopicOptions
 public sealed class KafkaOptions : IValidatableObject
 {
     public const string Section = "Pipeline:Kafka";
+
+    /// <summary>How long the broker holds a fetch if it has no record. It responds as soon as one arrives.</summary>
+    internal const int FetchWaitMs = 400;
 
     /// <summary>Kafka brokers as comma-separated host:port pairs. Required.</summary>
     [Required]
@@ -126,12 +130,7 @@ public sealed class KafkaOptions : IValidatableObject
 
     /// <summary>Returns the configuration of a consumer.</summary>
     /// <param name="consumer">The consumer's role.</param>
-    /// <param name="linger">
-    /// How long a partial batch waits for more records. If it is positive, the broker waits just as long, up to 50 ms,
-    /// for 128 KiB per fetch. Otherwise it responds as soon as it has one record. At 10,000 events per second, such
-    /// small fetches were a quarter of the broker's work and a seventh of the processor's.
-    /// </param>
-    public ConsumerConfig CreateConsumerConfig(string consumer, TimeSpan linger) =>
+    public ConsumerConfig CreateConsumerConfig(string consumer) =>
         new ConsumerConfig(ClientSettings.Named(Client))
         {
             BootstrapServers = BootstrapServers,
@@ -151,7 +150,7 @@ public sealed class KafkaOptions : IValidatableObject
             SessionTimeoutMs = (int)SessionTimeout.TotalMilliseconds,
             HeartbeatIntervalMs = (int)SessionTimeout.TotalMilliseconds / 4,
             // The statistics supply the group's state for /health and the metrics.
-            StatisticsIntervalMs = 500,
+            StatisticsIntervalMs = GroupState.ReportIntervalMs,
             // Limits the client's prefetch queue. The partitions' own queues are bounded too.
             QueuedMinMessages = 5000,
             QueuedMaxMessagesKbytes = 1024,
@@ -160,8 +159,7 @@ public sealed class KafkaOptions : IValidatableObject
             // Pausing a partition discards its fetched data, so a decompressed fetch should fit the partition's queue.
             // The client limits a whole fetch to the size of its prefetch queue. A larger record is still fetched.
             MaxPartitionFetchBytes = 256 * 1024,
-            FetchMinBytes = linger > TimeSpan.Zero ? 128 * 1024 : 1,
-            FetchWaitMaxMs = linger > TimeSpan.Zero ? (int)Math.Ceiling(Math.Min(linger.TotalMilliseconds, 50)) : 50,
+            FetchWaitMaxMs = FetchWaitMs,
             // Detect recreated topics and new partitions quickly.
             TopicMetadataRefreshIntervalMs = 10_000,
         }.WithOverrides(Client);
@@ -170,7 +168,7 @@ public sealed class KafkaOptions : IValidatableObject
     {
         if (Client.Count == 0)
             yield break;
-        var consumer = CreateConsumerConfig(Roles.EventsPostgres, TimeSpan.Zero);
+        var consumer = CreateConsumerConfig(Roles.EventsPostgres);
         foreach (var conflict in ClientOverrides.GetErrors(Client, consumer, TopicProducer.CreateConfig(this)))
             yield return new ValidationResult(conflict, [nameof(Client)]);
         if ((ClientSettings.Error(CreateAdminConfig()) ?? ClientSettings.Error(consumer)) is { } error)

@@ -60,8 +60,8 @@ public sealed class ProcessorsOptions : IValidatableObject, ITunableSettings
     public int BatchBytesMax { get; set; } = 8 * 1024 * 1024;
 
     /// <summary>
-    /// How long a partial batch waits for more records. The broker's fetch wait is the same, up to 50 ms. Default 50
-    /// ms.
+    /// The average time between two partial batches of a busy partition. A quiet partition saves up to 3 s of it,
+    /// so its records don't wait. Default 50 ms.
     /// </summary>
     [Range(typeof(TimeSpan), "00:00:00", "00:00:10")]
     public TimeSpan BatchLinger { get; set; } = TimeSpan.FromMilliseconds(50);

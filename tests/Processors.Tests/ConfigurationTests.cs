@@ -196,7 +196,7 @@ public sealed class ConfigurationTests
                 ["security.protocol"] = "ssl",
             },
         };
-        var consumer = options.CreateConsumerConfig("events-postgres", TimeSpan.FromMilliseconds(50));
+        var consumer = options.CreateConsumerConfig("events-postgres");
         Assert.Equal(
             (
                 false,
@@ -236,7 +236,7 @@ public sealed class ConfigurationTests
             },
         };
         Assert.Empty(options.Validate(new ValidationContext(options)));
-        Assert.Equal(7, options.CreateConsumerConfig("any", TimeSpan.Zero).FetchMinBytes);
+        Assert.Equal(7, options.CreateConsumerConfig("any").FetchMinBytes);
         Assert.Equal("none", Processors.AnalysisJobs.TopicProducer.CreateConfig(options).Get("compression.type"));
     }
 
@@ -252,22 +252,6 @@ public sealed class ConfigurationTests
         Assert.Equal(1, await process.ExitAsync(TimeSpan.FromMinutes(2)));
         Assert.Contains("no id for topic efficiency.events", process.Output, StringComparison.Ordinal);
         Assert.DoesNotContain("   at ", process.Output, StringComparison.Ordinal);
-    }
-
-    [
-        Theory,
-        InlineData(0, 1, 50),
-        InlineData(1, 131_072, 1),
-        InlineData(50, 131_072, 50),
-        InlineData(10_000, 131_072, 50)
-    ]
-    public void The_broker_waits_for_company_where_batches_do_and_no_longer(int lingerMs, int minBytes, int waitMs)
-    {
-        var consumer = new KafkaOptions { BootstrapServers = "b" }.CreateConsumerConfig(
-            "any",
-            TimeSpan.FromMilliseconds(lingerMs)
-        );
-        Assert.Equal((minBytes, waitMs), (consumer.FetchMinBytes, consumer.FetchWaitMaxMs));
     }
 
     static async Task<(int Exit, string Output)> RunAsync(

@@ -295,18 +295,11 @@ public sealed class PipelineUnderTest : IAsyncDisposable
             ("Pipeline__Processors__TaskTimesInterval", "00:00:00"),
             ("Pipeline__Processors__Roles", Influx is null ? "events-postgres" : "events-postgres,events-influx"),
             .. InfluxSettings(),
-            .. Topic.IsEmbedded ? [] : LongFetches,
+            .. Topic.IsEmbedded ? ShortFetches : [],
         ];
 
-    /// <summary>
-    /// By default, an idle consumer fetches every 50 ms, which takes two thirds of a waiting test's CPU time. With these
-    /// settings, Kafka responds as soon as there is a record. The fault suite and the demo keep the defaults.
-    /// </summary>
-    static readonly (string, string)[] LongFetches =
-    [
-        ("Pipeline__Kafka__Client__fetch_min_bytes", "1"),
-        ("Pipeline__Kafka__Client__fetch_wait_max_ms", "400"),
-    ];
+    /// <summary>The embedded broker holds an empty fetch for its whole timeout, even if a record arrives.</summary>
+    static readonly (string, string)[] ShortFetches = [("Pipeline__Kafka__Client__fetch_wait_max_ms", "50")];
 
     (string, string)[] InfluxSettings() => [.. Influx?.Settings.Select(s => (s.Key, s.Value)) ?? []];
 

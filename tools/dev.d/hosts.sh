@@ -50,6 +50,8 @@ TEXT
   echo "Pipeline__Analysis__SchedulesFile=${Pipeline__Analysis__SchedulesFile:-$REPO/src/Processors/schedules.yaml}"
   # The embedded broker is empty after a restart: its new log is nobody's loss.
   [ "$KAFKA_KIND" != embedded ] || echo "Pipeline__Kafka__AcceptNewLogs=true"
+  # It also holds an empty fetch for its whole timeout, even if a record arrives.
+  [ "$KAFKA_KIND" != embedded ] || echo "Pipeline__Kafka__Client__fetch_wait_max_ms=50"
 }
 
 # The kernel takes at most 100 bytes or so; a clone may lie deeper than that.

@@ -12,6 +12,11 @@ sealed class JobReplayLostException(string name) : Exception($"This process no l
 /// <param name="owner">The name of this process, which changes with each start.</param>
 sealed class JobReplayClaims(NpgsqlDataSource database, string owner, TimeSpan leaseDuration)
 {
+    public const string AnyDiscarded = "EXISTS (SELECT FROM control.request_replays WHERE state = 'discarding')";
+
+    public const string AnyUnfinished =
+        "EXISTS (SELECT FROM control.request_replays WHERE state IN ('requested', 'running'))";
+
     const string RecordAttemptSql = """
         UPDATE control.request_replays SET trying = $3, tries = CASE WHEN trying = $3 THEN tries + 1 ELSE 1 END
         WHERE name = $1 AND owner = $2 AND state = 'running' RETURNING tries

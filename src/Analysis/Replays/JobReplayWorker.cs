@@ -42,6 +42,7 @@ sealed class JobReplayWorker(
     JobReplayRunner runner,
     JobReplayEngine engine,
     SchemaReady schema,
+    WorkPoller poller,
     TimeProvider clock,
     ILogger<JobReplayWorker> log
 ) : PeriodicWorker(clock, log), IUpkeep
@@ -55,6 +56,9 @@ sealed class JobReplayWorker(
     protected override TimeSpan NextDelay(TimeSpan elapsed, int failures) => Interval;
 
     protected override Task PrepareAsync(CancellationToken cancellationToken) => schema.WaitAsync(cancellationToken);
+
+    protected override Task WaitForWorkAsync(CancellationToken cancellationToken) =>
+        poller.WaitAsync(JobReplayClaims.AnyUnfinished, cancellationToken);
 
     protected override async Task RunOnceAsync(CancellationToken cancellationToken)
     {
@@ -128,6 +132,7 @@ sealed class JobReplayCleanupWorker(
     JobReplayClaims claims,
     SchemaReady schema,
     AnalysisSettings settings,
+    WorkPoller poller,
     TimeProvider clock,
     ILogger<JobReplayCleanupWorker> log
 ) : PeriodicWorker(clock, log), IUpkeep
@@ -137,6 +142,9 @@ sealed class JobReplayCleanupWorker(
     protected override string FailureMessage => "The cleanup of job replays failed and will be retried.";
 
     protected override Task PrepareAsync(CancellationToken cancellationToken) => schema.WaitAsync(cancellationToken);
+
+    protected override Task WaitForWorkAsync(CancellationToken cancellationToken) =>
+        poller.WaitAsync(JobReplayClaims.AnyDiscarded, settings.KeepingInterval, cancellationToken);
 
     protected override async Task RunOnceAsync(CancellationToken cancellationToken)
     {

@@ -21,6 +21,8 @@ sealed record FinishedRun(JobKey Key, ScheduledRun Run, TaskState State, string?
 /// <param name="writeTimeout">The time allowed to write one run. A process that hangs loses its locks.</param>
 sealed class FinishedRuns(WorkSessions sessions, TimeSpan writeTimeout)
 {
+    public const string AnyUnwritten = "EXISTS (SELECT FROM control.scheduled_runs WHERE points_at IS NULL)";
+
     /// <summary>Kept small, because erasures wait for the row locks while the points are written.</summary>
     const int BatchSize = 5;
 
@@ -43,8 +45,18 @@ sealed class FinishedRuns(WorkSessions sessions, TimeSpan writeTimeout)
             -- An erasure deletes the points of all groups until it has finished.
             AND (r.group_label IS NULL
                 OR NOT EXISTS (SELECT FROM control.erasures e WHERE e.tenant = r.tenant AND e.finished_at IS NULL))
-        ORDER BY r.due_at LIMIT {BatchSize} FOR UPDATE OF r FOR KEY SHARE OF t
+        ORDER BY r.due_at LIMIT {BatchSize}
         """;
+
+    /// <summary>Checks for runs to write on the pool, because <see cref="WriteAsync"/> opens a session.</summary>
+    public static Task<bool> AnyAsync(
+        NpgsqlDataSource database,
+        IEnumerable<string> schedules,
+        CancellationToken cancellationToken
+    ) =>
+        database
+            .Command($"SELECT EXISTS ({FindSql})", (object)schedules.ToArray())
+            .SingleAsync<bool>(cancellationToken);
 
     /// <summary>
     /// Calls <paramref name="write"/> for a batch of finished runs, oldest first, and marks them as written. An erasure
@@ -72,7 +84,9 @@ sealed class FinishedRuns(WorkSessions sessions, TimeSpan writeTimeout)
         if (connection is null)
             return 0;
         await using var transaction = await connection.BeginTransactionAsync(cancellationToken);
-        var rows = await connection.Command(FindSql, (object)schedules.ToArray()).ToListAsync<Row>(cancellationToken);
+        var rows = await connection
+            .Command($"{FindSql} FOR UPDATE OF r FOR KEY SHARE OF t", (object)schedules.ToArray())
+            .ToListAsync<Row>(cancellationToken);
         foreach (var row in rows)
         {
             var run = new ScheduledRun(row.Schedule, row.DueAt, row.ProjectId, row.UserId, GroupLabel: row.GroupLabel);

@@ -1,5 +1,6 @@
 using Pipeline.Hosting.Workers;
 using Pipeline.Sinks.Influx;
+using Pipeline.Sinks.Postgres.Schema;
 
 namespace Pipeline.Analysis.Schedules;
 
@@ -11,6 +12,9 @@ sealed class ScheduledPointWorker(
     ScheduleList list,
     FinishedRuns finished,
     IScheduledPointWriter influx,
+    NpgsqlDataSource database,
+    SchemaReady schema,
+    WorkPoller poller,
     TimeProvider clock,
     ILogger<ScheduledPointWorker> log
 ) : PeriodicWorker(clock, log), IUpkeep
@@ -20,10 +24,18 @@ sealed class ScheduledPointWorker(
     protected override string FailureMessage =>
         "Results of scheduled analyses could not be written to InfluxDB and will be retried.";
 
+    protected override Task PrepareAsync(CancellationToken cancellationToken) => schema.WaitAsync(cancellationToken);
+
+    protected override Task WaitForWorkAsync(CancellationToken cancellationToken) =>
+        poller.WaitAsync(FinishedRuns.AnyUnwritten, cancellationToken);
+
     protected override async Task RunOnceAsync(CancellationToken cancellationToken)
     {
         var schedules = list.ByName;
-        while (await finished.WriteAsync(schedules.Keys, WriteRunAsync, cancellationToken) > 0) { }
+        while (
+            await FinishedRuns.AnyAsync(database, schedules.Keys, cancellationToken)
+            && await finished.WriteAsync(schedules.Keys, WriteRunAsync, cancellationToken) > 0
+        ) { }
 
         Task<string?> WriteRunAsync(FinishedRun run, CancellationToken token) =>
             WriteAsync(schedules[run.Run.Schedule], run, token);

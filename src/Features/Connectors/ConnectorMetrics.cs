@@ -10,6 +10,7 @@ sealed class ConnectorMetrics(
     ConnectorStore store,
     SchemaReady schema,
     IMeterFactory meters,
+    WorkPoller poller,
     TimeProvider clock,
     ILogger<ConnectorMetrics> log
 ) : PeriodicWorker(clock, log)
@@ -45,6 +46,11 @@ sealed class ConnectorMetrics(
         );
         return schema.WaitAsync(cancellationToken);
     }
+
+    protected override Task WaitForWorkAsync(CancellationToken cancellationToken) =>
+        _connectors.Length > 0
+            ? Task.CompletedTask
+            : poller.WaitAsync("EXISTS (SELECT FROM control.connectors)", cancellationToken);
 
     protected override async Task RunOnceAsync(CancellationToken cancellationToken) =>
         _connectors = [.. (await store.ListAsync(null, cancellationToken)).Select(ConnectorStatus.Of)];

@@ -5,6 +5,14 @@ namespace Pipeline.Features.Connectors;
 /// <summary>Creates, reads, changes and removes connectors. <see cref="Features.Connectors.Syncing.SyncStore"/> serves their syncs.</summary>
 sealed class ConnectorStore(NpgsqlDataSource database)
 {
+    const string Undos = """
+        (SELECT count(*) FROM control.undos u
+            WHERE (u.tenant, u.source, u.state) = (c.tenant, c.name, 'done') AND u.finished_at > c.created_at)
+        """;
+
+    public const string AnyDue =
+        $"EXISTS (SELECT FROM control.connectors c WHERE next_sync_at <= now() OR undos_seen <> {Undos})";
+
     const string RequestSync =
         "syncs_requested = c.syncs_requested + 1, next_sync_at = least(c.next_sync_at, clock_timestamp())";
 
@@ -97,18 +105,12 @@ sealed class ConnectorStore(NpgsqlDataSource database)
         );
 
     /// <summary>An undo may have removed events that the tool still has, so its connector pulls everything again.</summary>
-    public Task RestartAfterUndosAsync(CancellationToken cancellationToken)
-    {
-        const string Undos = """
-            (SELECT count(*) FROM control.undos u
-                WHERE (u.tenant, u.source, u.state) = (c.tenant, c.name, 'done') AND u.finished_at > c.created_at)
-            """;
-        return database
+    public Task RestartAfterUndosAsync(CancellationToken cancellationToken) =>
+        database
             .Command(
                 $"UPDATE control.connectors c SET undos_seen = {Undos}, {RequestSync}{Restart} WHERE undos_seen <> {Undos}"
             )
             .RunAsync(cancellationToken);
-    }
 
     /// <summary>A running sync stops within a second, because it can't renew its lease.</summary>
     public Task<ConnectorRow?> RemoveAsync(string tenant, string name, CancellationToken cancellationToken) =>

@@ -25,6 +25,8 @@ public sealed class Dependency(string name, TimeProvider clock, Func<Cancellatio
     /// </summary>
     internal double? RoundTripMs => _recentMs.Min();
 
+    internal bool IsStable => Array.TrueForAll(_recentMs, ms => ms is not null);
+
     /// <summary>The result of the last probe, or null until the first probe completes.</summary>
     public DependencyState? State { get; private set; }
 

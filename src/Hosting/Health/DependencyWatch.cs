@@ -5,13 +5,14 @@ using Pipeline.Hosting.Workers;
 namespace Pipeline.Hosting.Health;
 
 /// <summary>
-/// Probes each dependency once a second in its own background loop, so that a hung dependency delays neither health
-/// requests nor the other probes.
+/// Probes each dependency in its own background loop, so that a hung dependency delays neither health requests nor
+/// the other probes. The interval is one second, and three seconds after ten successes in a row.
 /// </summary>
 public sealed class DependencyWatch : BackgroundService
 {
     public const string MeterName = "Pipeline.Health";
-    static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+    static readonly TimeSpan Interval = TimeSpan.FromSeconds(1),
+        StableInterval = TimeSpan.FromSeconds(3);
 
     readonly TimeProvider _clock;
     readonly ILogger _log;
@@ -57,9 +58,10 @@ public sealed class DependencyWatch : BackgroundService
     Task MonitorAsync(Dependency dependency, CancellationToken cancellationToken)
     {
         var previousError = "";
-        return new PeriodicLoop(Interval, $"Probing {dependency.Name} failed.", ProbeAsync, _clock, _log).RunAsync(
-            cancellationToken
-        );
+        return new PeriodicLoop(Interval, $"Probing {dependency.Name} failed.", ProbeAsync, _clock, _log)
+        {
+            IntervalOverride = () => dependency.IsStable ? StableInterval : null,
+        }.RunAsync(cancellationToken);
 
         async Task ProbeAsync(CancellationToken cancellationToken)
         {

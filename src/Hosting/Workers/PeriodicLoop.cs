@@ -9,7 +9,10 @@ sealed class PeriodicLoop(
     ILogger log
 ) : PeriodicWorker(clock, log)
 {
-    protected override TimeSpan Interval => interval;
+    /// <summary>Returns another interval for the next run, or null for the usual one.</summary>
+    public Func<TimeSpan?>? IntervalOverride { get; init; }
+
+    protected override TimeSpan Interval => IntervalOverride?.Invoke() ?? interval;
 
     protected override string FailureMessage => failureMessage;
 

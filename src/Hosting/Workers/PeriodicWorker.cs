@@ -28,6 +28,9 @@ abstract partial class PeriodicWorker(TimeProvider clock, ILogger log) : Backgro
     /// <param name="failures">How many runs in a row have failed; 0 after a success.</param>
     protected virtual TimeSpan NextDelay(TimeSpan elapsed, int failures) => Interval - elapsed;
 
+    /// <summary>Postpones the run after a successful one until there is work. It waits in parallel with the delay.</summary>
+    protected virtual Task WaitForWorkAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
     protected sealed override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         try
@@ -63,10 +66,12 @@ abstract partial class PeriodicWorker(TimeProvider clock, ILogger log) : Backgro
                 (failures, lastError) = (failures + 1, e.Message);
             }
             var delay = NextDelay(clock.GetElapsedTime(started), failures);
+            var work = failures == 0 ? WaitForWorkAsync(cancellationToken) : Task.CompletedTask;
             if (delay > TimeSpan.Zero)
                 await Task.Delay(delay, clock, cancellationToken);
             else
                 await Task.Yield();
+            await work;
         }
     }
 

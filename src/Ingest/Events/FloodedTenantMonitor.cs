@@ -1,5 +1,6 @@
 using Pipeline.Hosting.Workers;
 using Pipeline.Sinks.DeadLetters;
+using Pipeline.Sinks.Postgres;
 using Pipeline.Sinks.Postgres.Schema;
 
 namespace Pipeline.Ingest.Events;
@@ -11,6 +12,7 @@ namespace Pipeline.Ingest.Events;
 sealed class FloodedTenantMonitor(
     FloodReader reader,
     SchemaReady schema,
+    WorkPoller poller,
     TimeProvider clock,
     ILogger<FloodedTenantMonitor> log
 ) : PeriodicWorker(clock, log)
@@ -35,6 +37,9 @@ sealed class FloodedTenantMonitor(
         "Reading dead-letter floods from PostgreSQL failed. /health shows the last known floods.";
 
     protected override Task PrepareAsync(CancellationToken cancellationToken) => schema.WaitAsync(cancellationToken);
+
+    protected override Task WaitForWorkAsync(CancellationToken cancellationToken) =>
+        _snapshot.Floods.Count > 0 ? Task.CompletedTask : poller.WaitAsync(FloodReader.AnyActive, cancellationToken);
 
     protected override async Task RunOnceAsync(CancellationToken cancellationToken)
     {

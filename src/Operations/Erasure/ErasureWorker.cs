@@ -16,6 +16,7 @@ sealed class ErasureWorker(
     [FromKeyedServices(ErasureServices.Sessions)] WorkSessions sessions,
     SchemaReady schema,
     Failpoints failpoints,
+    WorkPoller poller,
     TimeProvider clock,
     ILogger<ErasureWorker> log
 ) : PeriodicWorker(clock, log), IUpkeep
@@ -35,6 +36,13 @@ sealed class ErasureWorker(
         failures > 0 || _anyFailed ? RetryDelay : Interval;
 
     protected override Task PrepareAsync(CancellationToken cancellationToken) => schema.WaitAsync(cancellationToken);
+
+    protected override Task WaitForWorkAsync(CancellationToken cancellationToken) =>
+        poller.WaitAsync(
+            "EXISTS (SELECT FROM control.erasures WHERE finished_at IS NULL)",
+            RegisterInterval,
+            cancellationToken
+        );
 
     protected override async Task RunOnceAsync(CancellationToken cancellationToken)
     {

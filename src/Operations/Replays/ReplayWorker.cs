@@ -17,6 +17,7 @@ sealed class ReplayWorker(
     ReplayStore replays,
     ReplayPlanner planner,
     IConfiguredTopics topics,
+    WorkPoller poller,
     TimeProvider clock,
     ILogger<ReplayWorker> log
 ) : PeriodicWorker(clock, log), IUpkeep
@@ -46,6 +47,12 @@ sealed class ReplayWorker(
         "The replay worker failed. Replays aren't prepared or removed until it succeeds.";
 
     protected override TimeSpan NextDelay(TimeSpan elapsed, int failures) => _session is null ? LockInterval : Interval;
+
+    protected override Task WaitForWorkAsync(CancellationToken cancellationToken) =>
+        poller.WaitAsync(
+            "EXISTS (SELECT FROM control.replays WHERE state IN ('requested', 'running', 'discarding'))",
+            cancellationToken
+        );
 
     protected override async Task RunOnceAsync(CancellationToken cancellationToken)
     {

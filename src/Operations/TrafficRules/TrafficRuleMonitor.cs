@@ -11,6 +11,7 @@ namespace Pipeline.Operations.TrafficRules;
 sealed class TrafficRuleMonitor(
     TrafficRuleReader reader,
     SchemaReady schema,
+    WorkPoller poller,
     TimeProvider clock,
     ILogger<TrafficRuleMonitor> log
 ) : PeriodicWorker(clock, log), IUpkeep
@@ -33,6 +34,11 @@ sealed class TrafficRuleMonitor(
         _pauses.Count > 0 && Unexpired(_pauses).Any(p => p.Matches(consumer, topic, partition));
 
     protected override Task PrepareAsync(CancellationToken cancellationToken) => schema.WaitAsync(cancellationToken);
+
+    protected override Task WaitForWorkAsync(CancellationToken cancellationToken) =>
+        _events.Count + _pauses.Count > 0
+            ? Task.CompletedTask
+            : poller.WaitAsync(TrafficRuleReader.AnyActive, cancellationToken);
 
     protected override async Task RunOnceAsync(CancellationToken cancellationToken)
     {

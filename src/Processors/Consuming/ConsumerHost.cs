@@ -95,7 +95,7 @@ sealed class ConsumerHost(
         using var stopping = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _recreateClient.Token);
         var poller = new RecordPoller(
             processor,
-            kafka.CreateConsumerConfig(processor.Group, settings.Linger),
+            kafka.CreateConsumerConfig(processor.Group),
             (p, source) => new PartitionWorker(p, processor.Open(p, source), source, settings),
             metrics,
             log

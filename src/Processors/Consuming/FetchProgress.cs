@@ -13,7 +13,10 @@ sealed class FetchProgress
     /// <summary>The offset that the client returns next.</summary>
     public long Position => _position;
 
-    public void Start(long offset) => (_position, _isFetching) = (offset, true);
+    /// <summary>Whether the last fetch reached the end of the partition.</summary>
+    public bool IsAtEnd { get; private set; }
+
+    public void Start(long offset) => (_position, _isFetching, IsAtEnd) = (offset, true, false);
 
     public void Stop() => _isFetching = false;
 
@@ -21,6 +24,7 @@ sealed class FetchProgress
     {
         _position = record.Offset.Value + (record.IsPartitionEOF ? 0 : 1);
         _receivedCount++;
+        IsAtEnd = record.IsPartitionEOF;
     }
 
     public ClientWait? GetPendingFetch(TopicPartition partition) =>

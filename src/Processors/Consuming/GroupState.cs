@@ -19,8 +19,9 @@ sealed record GroupState(string JoinState, long Rebalances, int Assigned, string
 {
     public const string Steady = "steady";
 
-    /// <summary>Equals two minutes, because the client reports its statistics twice a second.</summary>
-    const int MaxReportsWithoutCoordinator = 240;
+    public const int ReportIntervalMs = 2000;
+
+    const int MaxReportsWithoutCoordinator = 120_000 / ReportIntervalMs;
 
     /// <summary>The state before the client's first report.</summary>
     public static GroupState Unknown { get; } = new("init", 0, 0, "");

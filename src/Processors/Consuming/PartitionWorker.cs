@@ -18,6 +18,7 @@ sealed class PartitionWorker(
 
     readonly CancellationTokenSource _stopping = new();
     readonly BatchLimit _batchLimit = new();
+    readonly BatchPacer _pacer = new(settings.Clock);
     Task _running = Task.CompletedTask;
     long? _batchTimestampMs;
     long? _failingSince;
@@ -159,7 +160,11 @@ sealed class PartitionWorker(
             if (!await ProcessUntilCheckAsync(linked.Token, onBatchSucceeded))
                 return;
             if (NextOffset == offsetAtLastCheck)
+            {
+                // All idle partitions are due at once, and each would otherwise take its own pooled connection.
+                using var permit = await settings.BatchLimiter.AcquireAsync(exclusive: false, _stopping.Token);
                 await processor.CheckAsync(NextOffset, settings.AbortToken);
+            }
             _failingSince = null;
             if (settings.Clock.GetElapsedTime(lastMaintenance) < settings.MaintenanceInterval)
                 continue;
@@ -182,12 +187,7 @@ sealed class PartitionWorker(
                 await WaitWhilePausedAsync(checkDue);
                 // Records stay in the bounded queue until this partition gets a permit, so that waiting partitions use
                 // no extra memory.
-                await Queue.WaitForBatchAsync(
-                    _batchLimit.Apply(options.BatchEventsMax),
-                    options.BatchBytesMax,
-                    processor.IsUrgent ? TimeSpan.Zero : settings.Linger,
-                    checkDue
-                );
+                await WaitForBatchAsync(checkDue);
                 offsetLimit = Math.Min(generationEnd, await processor.WaitForOffsetLimitAsync(NextOffset, checkDue));
                 if (settings.IsPaused(partition))
                     continue;
@@ -203,6 +203,7 @@ sealed class PartitionWorker(
             {
                 batch = Queue.Take(_batchLimit.Apply(options.BatchEventsMax), options.BatchBytesMax, offsetLimit);
                 _batchLimit.OnStarted(batch.Records.Count);
+                _pacer.OnStarted(settings.Linger);
                 if (Queue.IsAtMostHalfFull)
                     source.Resume(this);
                 // A revocation doesn't cancel the batch, which usually takes milliseconds. Fencing rejects the write if
@@ -222,6 +223,14 @@ sealed class PartitionWorker(
             if (NextOffset != batch.Next || NextOffset == generationEnd)
                 return false;
         }
+    }
+
+    async Task WaitForBatchAsync(CancellationToken cancellationToken)
+    {
+        var (records, bytes) = (_batchLimit.Apply(settings.Options.BatchEventsMax), settings.Options.BatchBytesMax);
+        await Queue.WaitForBatchAsync(records, bytes, TimeSpan.Zero, cancellationToken);
+        if (!processor.IsUrgent)
+            await Queue.WaitForBatchAsync(records, bytes, _pacer.GetDelay(settings.Linger), cancellationToken);
     }
 
     async Task<long> ProcessTimedAsync(RecordBatch batch)

@@ -15,7 +15,8 @@ sealed partial class RdKafkaClient : SafeHandleZeroOrMinusOneIsInvalid
     const int Producer = 0,
         AnyRequest = 0,
         ErrorEvent = 8,
-        ErrorBytes = 512;
+        ErrorBytes = 512,
+        RefreshIntervalMs = 500;
 
     /// <summary>The zero UUID, which librdkafka returns if the broker's metadata has no topic id.</summary>
     const string NoTopicId = "AAAAAAAAAAAAAAAAAAAAAA";
@@ -24,6 +25,8 @@ sealed partial class RdKafkaClient : SafeHandleZeroOrMinusOneIsInvalid
 
     /// <summary>The client's last connection error, or an empty string while it is connected.</summary>
     string _lastConnectionError = "";
+
+    long _refreshedAtMs;
 
     RdKafkaClient(nint client)
         : base(ownsHandle: true) => SetHandle(client);
@@ -57,7 +60,8 @@ sealed partial class RdKafkaClient : SafeHandleZeroOrMinusOneIsInvalid
         {
             // Polling refreshes SASL/OAUTHBEARER tokens.
             _ = rd_kafka_poll(this, 0);
-            RefreshBrokers(timeout);
+            if (Environment.TickCount64 - _refreshedAtMs > RefreshIntervalMs)
+                RefreshBrokers(timeout);
             SendDescribeTopics(topics, timeout, queue);
             // The client always returns a result within the request timeout, so wait longer than that.
             var response = rd_kafka_queue_poll(queue, (int)timeout.TotalMilliseconds * 2);
@@ -91,7 +95,7 @@ sealed partial class RdKafkaClient : SafeHandleZeroOrMinusOneIsInvalid
                 new Error((ErrorCode)errorCode, AppendConnectionError(new Error((ErrorCode)errorCode).Reason))
             );
         rd_kafka_metadata_destroy(brokers);
-        _lastConnectionError = "";
+        (_lastConnectionError, _refreshedAtMs) = ("", Environment.TickCount64);
     }
 
     /// <summary>

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using Confluent.Kafka;
 using Pipeline.Processors.Verification;
 
@@ -13,6 +14,11 @@ sealed class RecordPoller : IRecordSource, IDisposable
 {
     static readonly TimeSpan PollTimeout = TimeSpan.FromMilliseconds(20);
 
+    /// <summary>Without records and commands for this long, the thread wakes up only once per fetch.</summary>
+    static readonly TimeSpan IdleAfter = TimeSpan.FromSeconds(5);
+
+    static readonly TimeSpan FetchWait = TimeSpan.FromMilliseconds(KafkaOptions.FetchWaitMs);
+
     /// <summary>Allows about five seconds of failed seeks before the partition's fetcher is recreated.</summary>
     const int MaxSeekRetries = 250;
 
@@ -21,12 +27,13 @@ sealed class RecordPoller : IRecordSource, IDisposable
     readonly ProcessorMetrics _metrics;
     readonly ILogger _log;
     readonly IConsumer<byte[], byte[]> _consumer;
-    readonly ConcurrentQueue<Action> _commands = new();
+    readonly BlockingCollection<Action> _commands = [];
     readonly ConcurrentDictionary<TopicPartition, PartitionWorker> _workers = new();
     readonly ConcurrentDictionary<PartitionWorker, Task> _stoppingWorkers = new();
     readonly HashSet<TopicPartition> _unpaused = [];
     readonly BrokerConnections _connections = new();
     IReadOnlyList<PartitionWorker> _finalWorkers = [];
+    long _activeAtMs = Environment.TickCount64;
     volatile bool _hasStopped;
     volatile GroupState _group = GroupState.Unknown;
 
@@ -70,8 +77,8 @@ sealed class RecordPoller : IRecordSource, IDisposable
         {
             while (!cancellationToken.IsCancellationRequested)
             {
-                while (_commands.TryDequeue(out var command))
-                    command();
+                while (_commands.Count > 0)
+                    RunNextCommand(TimeSpan.Zero);
                 Poll();
             }
         }
@@ -101,18 +108,18 @@ sealed class RecordPoller : IRecordSource, IDisposable
     public void Start(PartitionWorker worker, long offset)
     {
         var attempt = worker.Attempt;
-        _commands.Enqueue(() => TryStart(worker, offset, attempt, MaxSeekRetries));
+        _commands.Add(() => TryStart(worker, offset, attempt, MaxSeekRetries));
     }
 
     public void Suspend(PartitionWorker worker) =>
-        _commands.Enqueue(() =>
+        _commands.Add(() =>
         {
             if (IsCurrent(worker))
                 Pause(worker);
         });
 
     public void Resume(PartitionWorker worker) =>
-        _commands.Enqueue(() =>
+        _commands.Add(() =>
         {
             if (!IsCurrent(worker) || !worker.IsStarted || !_unpaused.Add(worker.Partition))
                 return;
@@ -125,7 +132,7 @@ sealed class RecordPoller : IRecordSource, IDisposable
 
     /// <summary>Stores the offset in the client, which commits to Kafka every second.</summary>
     public void StoreOffset(PartitionWorker worker, long nextOffset) =>
-        _commands.Enqueue(() =>
+        _commands.Add(() =>
         {
             if (IsCurrent(worker))
                 TryStoreOffset(worker, nextOffset);
@@ -157,11 +164,21 @@ sealed class RecordPoller : IRecordSource, IDisposable
             cancellationToken
         );
 
+    void RunNextCommand(TimeSpan timeout)
+    {
+        if (_commands.TryTake(out var command, timeout))
+            command();
+        _activeAtMs = Environment.TickCount64;
+    }
+
     void Poll()
     {
         try
         {
-            var record = _consumer.Consume(PollTimeout);
+            var isIdle = Environment.TickCount64 - _activeAtMs > IdleAfter.TotalMilliseconds;
+            var record = _consumer.Consume(isIdle ? FetchWait : PollTimeout);
+            if (isIdle && record is not null)
+                _activeAtMs = Environment.TickCount64;
             if (_connections.CheckForNewConnection())
             {
                 // The broker may have restarted with older data. The record is fetched again.
@@ -172,14 +189,30 @@ sealed class RecordPoller : IRecordSource, IDisposable
             if (record is null || !_workers.TryGetValue(record.TopicPartition, out var worker) || !worker.IsStarted)
                 return;
             worker.Fetch.Receive(record);
-            if (worker.Queue.Add(record) && _unpaused.Remove(worker.Partition))
-                _consumer.Pause([worker.Partition]);
+            if (worker.Queue.Add(record))
+                PauseUnlessDrained(worker);
             else if (worker.Queue.NeedsRewind)
                 Rewind(worker);
         }
         catch (ConsumeException e) when (!e.Error.IsFatal)
         {
             HandleConsumeError(e);
+        }
+    }
+
+    /// <summary>
+    /// Pauses a partition whose queue is full. If no other partition has records to fetch, the broker would hold the
+    /// next fetch, and this partition couldn't resume before it ends. So the worker first gets that long to make room.
+    /// </summary>
+    void PauseUnlessDrained(PartitionWorker worker)
+    {
+        for (var waiting = Stopwatch.StartNew(); !worker.Queue.IsAtMostHalfFull; RunNextCommand(PollTimeout))
+        {
+            if (waiting.Elapsed < FetchWait && _unpaused.All(p => p == worker.Partition || _workers[p].Fetch.IsAtEnd))
+                continue;
+            if (_unpaused.Remove(worker.Partition))
+                _consumer.Pause([worker.Partition]);
+            return;
         }
     }
 
@@ -245,7 +278,7 @@ sealed class RecordPoller : IRecordSource, IDisposable
         // logical offset such as Offset.End. If the lookup of a logical offset completes after a seek, librdkafka
         // repeats the lookup and moves to that offset, skipping unread records.
         _unpaused.Add(partition);
-        _commands.Enqueue(() =>
+        _commands.Add(() =>
         {
             if (IsCurrent(worker) && !worker.IsStarted && _unpaused.Remove(partition))
                 _consumer.Pause([partition]);
@@ -276,7 +309,7 @@ sealed class RecordPoller : IRecordSource, IDisposable
             else
                 _ = Task.Delay(PollTimeout)
                     .ContinueWith(
-                        _ => _commands.Enqueue(() => TryStart(worker, offset, attempt, seeksLeft - 1)),
+                        _ => _commands.Add(() => TryStart(worker, offset, attempt, seeksLeft - 1)),
                         TaskScheduler.Default
                     );
             return;

@@ -7,7 +7,7 @@ static class StandaloneConsumer
 {
     public static IConsumer<byte[], byte[]> Create(KafkaOptions kafka, string name)
     {
-        var config = kafka.CreateConsumerConfig(name, TimeSpan.Zero);
+        var config = kafka.CreateConsumerConfig(name);
         config.EnableAutoCommit = false;
         config.StatisticsIntervalMs = 0;
         return new ConsumerBuilder<byte[], byte[]>(config)

@@ -14,6 +14,7 @@ sealed class DeadLetterOutbox(
     RabbitMqPublisher publisher,
     RabbitMqOptions options,
     FailureWorkerSupervisor supervisor,
+    WorkPoller poller,
     TimeProvider clock,
     ILogger<DeadLetterOutbox> log
 ) : PeriodicWorker(clock, log), IUpkeep
@@ -55,6 +56,15 @@ sealed class DeadLetterOutbox(
 
     /// <summary>Releases the lock for the next process.</summary>
     protected override Task FinishAsync() => unpublished.CloseAsync().AsTask();
+
+    protected override Task WaitForWorkAsync(CancellationToken cancellationToken) =>
+        !_isIdle
+            ? Task.CompletedTask
+            : poller.WaitAsync(
+                UnpublishedDeadLetters.Any,
+                _hasLock ? MaxSessionIdleTime : Timeout.InfiniteTimeSpan,
+                cancellationToken
+            );
 
     protected override async Task RunOnceAsync(CancellationToken cancellationToken)
     {

@@ -15,6 +15,7 @@ sealed class ReplayConsumers(
     ReplayStore replays,
     SchemaReady schema,
     FatalErrorHandler fatalErrors,
+    WorkPoller poller,
     TimeProvider clock,
     ILogger<ReplayConsumers> log
 ) : PeriodicWorker(clock, log), IUpkeep
@@ -41,6 +42,9 @@ sealed class ReplayConsumers(
     protected override Task PrepareAsync(CancellationToken cancellationToken) => schema.WaitAsync(cancellationToken);
 
     protected override Task FinishAsync() => Task.WhenAll(_running.Values.Select(r => StopAsync(r)));
+
+    protected override Task WaitForWorkAsync(CancellationToken cancellationToken) =>
+        _running.Count > 0 ? Task.CompletedTask : poller.WaitAsync(WorkPoller.AnyRunningReplay, cancellationToken);
 
     protected override async Task RunOnceAsync(CancellationToken cancellationToken)
     {

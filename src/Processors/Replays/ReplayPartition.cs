@@ -96,14 +96,16 @@ sealed class ReplayPartition(
     async Task WaitForMoreRecordsAsync(StoredPartition generation, long next, CancellationToken cancellationToken)
     {
         var lastCheck = clock.GetTimestamp();
-        while (true)
+        for (var polls = 0; ; polls++)
         {
             var bounds = await positions.ReadAsync(replay, generation, cancellationToken);
             if (bounds.IsClosed)
                 throw new TopicUnavailableException($"Topic {partition.Topic} was recreated or has lost records.");
             if (bounds.Limit > next)
                 return;
-            await Task.Delay(next >= bounds.EndsAt ? IdlePollInterval : PollInterval, clock, cancellationToken);
+            // The interval grows to a second, because a replay that has caught up may wait all night.
+            var interval = PollInterval * Math.Clamp(polls / 10, 1, 20);
+            await Task.Delay(next >= bounds.EndsAt ? IdlePollInterval : interval, clock, cancellationToken);
             if (clock.GetElapsedTime(lastCheck) < OrphanCheckInterval)
                 continue;
             await _processor.CheckAsync(next, cancellationToken);

@@ -6,6 +6,8 @@ sealed record StoredFlood(string Tenant, long DeadLetters, long Records, DateTim
 
 sealed class FloodReader(NpgsqlDataSource database)
 {
+    public const string AnyActive = "EXISTS (SELECT FROM control.floods WHERE until > now())";
+
     const string Sql = """
         SELECT tenant, dead_letters, records, until, until - now() AS remaining
         FROM control.floods WHERE until > now() ORDER BY tenant

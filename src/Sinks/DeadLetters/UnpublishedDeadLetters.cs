@@ -16,13 +16,18 @@ sealed class UnpublishedDeadLetters(
     DeadLetterCipher? cipher = null
 ) : IAsyncDisposable
 {
+    public const string Any = """
+        EXISTS (SELECT FROM pipeline.dead_letters WHERE published_at IS NULL)
+            OR EXISTS (SELECT FROM control.dead_letters WHERE published_at IS NULL)
+        """;
+
     public const string SessionsKey = "outbox";
 
     const int MaxCount = 100_000;
 
     /// <summary>
-    /// Makes PostgreSQL close the session of a hung lock holder after 30 seconds. A healthy holder sends several
-    /// queries a second.
+    /// Makes PostgreSQL close the session of a hung lock holder after 30 seconds. A healthy holder sends a query
+    /// at least every 20 seconds.
     /// </summary>
     const string SetUpSession = "SET idle_session_timeout = '30s'; SET random_page_cost = 1.1; ";
 

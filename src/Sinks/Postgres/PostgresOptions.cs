@@ -27,7 +27,7 @@ sealed class PostgresOptions : IValidatableObject
     /// connection string. Required. Its values override Pipeline's defaults and other settings. Kerberos (GSSAPI)
     /// encryption is used only if the connection string or <c>PGGSSENCMODE</c> requests it. By default a pool has at
     /// most 20 connections (<c>Maximum Pool Size</c>) and closes idle ones after 30 s (<c>Connection Idle
-    /// Lifetime</c>).
+    /// Lifetime</c>). A host's main pool keeps up to 6 (<c>Minimum Pool Size</c>).
     /// </summary>
     [Required]
     public string ConnectionString { get; set; } = "";

@@ -5,6 +5,9 @@ namespace Pipeline.Sinks.Postgres;
 
 static class PostgresServices
 {
+    /// <summary>Enough for the periodic workers that run at the same moment. They are opened only on demand.</summary>
+    const int KeptConnections = 6;
+
     /// <summary>
     /// Registers the connection pool for short queries, and the services that migrate the schema. The host must
     /// register <see cref="PostgresOptions"/>.
@@ -14,14 +17,20 @@ static class PostgresServices
     public static void AddPostgres(this IServiceCollection services, string application, bool needsSessionState)
     {
         services.AddSingleton(p =>
-            SessionSettings.CreateDataSource(p.GetRequiredService<PostgresOptions>().Build(application))
-        );
+        {
+            var settings = p.GetRequiredService<PostgresOptions>().Build(application);
+            // Npgsql also prunes connections that are used every few seconds, and would then open them again.
+            if (!settings.ShouldSerialize("Minimum Pool Size"))
+                settings.MinPoolSize = Math.Min(KeptConnections, settings.MaxPoolSize);
+            return SessionSettings.CreateDataSource(settings);
+        });
         services
             .AddSingleton<DeadLetterCipher>()
             .AddSingleton<SchemaReady>()
             .AddSingleton(new SchemaRequirements(needsSessionState))
             .AddSingleton<SchemaUpdate>()
             .AddHostedService<SchemaInitializer>();
+        services.AddSingleton<WorkPoller>().AddHostedService(p => p.GetRequiredService<WorkPoller>());
     }
 
     /// <summary>

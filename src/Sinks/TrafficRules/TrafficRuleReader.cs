@@ -8,6 +8,9 @@ readonly record struct ActiveRule<T>(T Rule, TimeSpan Remaining);
 /// <summary>Reads the active traffic rules for consumers, and the previously applied rules for replays.</summary>
 sealed class TrafficRuleReader(NpgsqlDataSource database)
 {
+    public const string AnyActive =
+        "EXISTS (SELECT FROM control.switches WHERE ended_at IS NULL AND expires_at > now())";
+
     const string Columns = "s.id, s.kind, s.tenant, s.user_id, s.project_id, s.event_type, s.tool, s.keep";
 
     const string SelectActive = $"""

@@ -31,6 +31,7 @@ public sealed class TrafficRuleMonitorTests
         using var monitor = new TrafficRuleMonitor(
             new TrafficRuleReader(database),
             SchemaReady.Completed,
+            new WorkPoller(database, clock, NullLogger<WorkPoller>.Instance),
             clock,
             NullLogger<TrafficRuleMonitor>.Instance
         );

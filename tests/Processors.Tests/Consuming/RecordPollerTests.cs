@@ -20,7 +20,7 @@ public sealed class RecordPollerTests
         {
             BootstrapServers = TestServers.Kafka,
             GroupPrefix = $"t{Guid.NewGuid():N}.",
-        }.CreateConsumerConfig(consumer.Name, TimeSpan.Zero);
+        }.CreateConsumerConfig(consumer.Name);
         // The first member shares partitions out in a way that ours does not know: the group refuses ours until the
         // other has left.
         using var other = new ConsumerBuilder<byte[], byte[]>(
@@ -62,7 +62,7 @@ public sealed class RecordPollerTests
             GroupPrefix = $"t{Guid.NewGuid():N}.",
             Client = { ["group.protocol"] = "consumer" },
         };
-        await using var member = new Member(consumer, options.CreateConsumerConfig(consumer.Name, TimeSpan.Zero));
+        await using var member = new Member(consumer, options.CreateConsumerConfig(consumer.Name));
         await topic.PublishAsync([new TopicRecord([1], [1], 0)]);
         await Until.TrueAsync("the record is processed", Patience, () =>
             member.Polling.IsCompleted || consumer.Records == 1
@@ -80,7 +80,7 @@ public sealed class RecordPollerTests
         {
             BootstrapServers = TestServers.Kafka,
             GroupPrefix = $"t{Guid.NewGuid():N}.",
-        }.CreateConsumerConfig(consumer.Name, TimeSpan.Zero);
+        }.CreateConsumerConfig(consumer.Name);
         var place = new TopicPartition(topic.Name, 0);
         using var group = new ConsumerBuilder<byte[], byte[]>(
             new ConsumerConfig { BootstrapServers = TestServers.Kafka, GroupId = kafka.GroupId }
@@ -101,7 +101,7 @@ public sealed class RecordPollerTests
         {
             BootstrapServers = TestServers.Kafka,
             GroupPrefix = $"t{Guid.NewGuid():N}.",
-        }.CreateConsumerConfig(consumer.Name, TimeSpan.Zero);
+        }.CreateConsumerConfig(consumer.Name);
         using var admin = new AdminClientBuilder(
             new AdminClientConfig { BootstrapServers = TestServers.Kafka }
         ).Build();
@@ -128,7 +128,7 @@ public sealed class RecordPollerTests
         var consumer = new CountingProcessor(topic);
         var kafka = new KafkaOptions { BootstrapServers = broker.Servers };
 
-        await using var member = new Member(consumer, kafka.CreateConsumerConfig(consumer.Name, TimeSpan.Zero));
+        await using var member = new Member(consumer, kafka.CreateConsumerConfig(consumer.Name));
 
         await Until.TrueAsync("the record is processed", Patience, () => consumer.Records == 1);
     }

@@ -1,4 +1,5 @@
 using System.Text;
+using Microsoft.Extensions.Logging.Abstractions;
 using Pipeline.Contracts;
 using Pipeline.Features.Statistics.Timesheets;
 using Pipeline.Hosting;
@@ -307,6 +308,8 @@ public sealed class SharedWorkTests
             (_, _, _) => Task.FromResult<IReadOnlyList<string>>(replays),
             new LiveLoad(TimeProvider.System),
             new Failpoints(),
+            // It never runs, because a worker that has work left must not wait for it.
+            new WorkPoller(null!, clock, NullLogger<WorkPoller>.Instance),
             clock,
             _log
         );

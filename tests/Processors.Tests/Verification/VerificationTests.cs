@@ -37,7 +37,7 @@ public sealed class VerificationTests
         var connections = new BrokerConnections();
         var options = new KafkaOptions { BootstrapServers = TestServers.Kafka, Client = { ["log.queue"] = "true" } };
         using var consumer = new ConsumerBuilder<byte[], byte[]>(
-            BrokerConnections.WithConnectionLogging(options.CreateConsumerConfig(topic.Name, TimeSpan.Zero))
+            BrokerConnections.WithConnectionLogging(options.CreateConsumerConfig(topic.Name))
         )
             .SetLogHandler((_, message) => connections.OnLog(message))
             .Build();

@@ -11,6 +11,7 @@ sealed class ConnectorWorker(
     TokenCipher cipher,
     SyncRunner runner,
     SchemaReady schema,
+    WorkPoller poller,
     TimeProvider clock,
     ILogger<ConnectorWorker> log
 ) : PeriodicWorker(clock, log)
@@ -26,6 +27,9 @@ sealed class ConnectorWorker(
         "Ingest can't read the connectors from PostgreSQL. They will catch up when PostgreSQL recovers.";
 
     protected override Task PrepareAsync(CancellationToken cancellationToken) => schema.WaitAsync(cancellationToken);
+
+    protected override Task WaitForWorkAsync(CancellationToken cancellationToken) =>
+        poller.WaitAsync(ConnectorStore.AnyDue, cancellationToken);
 
     protected override async Task RunOnceAsync(CancellationToken cancellationToken)
     {

@@ -13,6 +13,7 @@ sealed class PendingBatchWorker(
     IImportPublisher publisher,
     SchemaReady schema,
     IMeterFactory meters,
+    WorkPoller poller,
     TimeProvider clock,
     ILogger<PendingBatchWorker> log
 ) : PeriodicWorker(clock, log)
@@ -43,6 +44,11 @@ sealed class PendingBatchWorker(
             );
         await schema.WaitAsync(cancellationToken);
     }
+
+    protected override Task WaitForWorkAsync(CancellationToken cancellationToken) =>
+        Count > 0
+            ? Task.CompletedTask
+            : poller.WaitAsync("EXISTS (SELECT FROM control.waiting_batches)", cancellationToken);
 
     protected override async Task RunOnceAsync(CancellationToken cancellationToken)
     {

@@ -14,6 +14,7 @@ sealed class UndoWorker(
     DataCatalog catalog,
     SchemaReady schema,
     Failpoints failpoints,
+    WorkPoller poller,
     TimeProvider clock,
     ILogger<UndoWorker> log
 ) : PeriodicWorker(clock, log), IUpkeep
@@ -29,6 +30,9 @@ sealed class UndoWorker(
     protected override TimeSpan NextDelay(TimeSpan elapsed, int failures) => failures > 0 ? RetryDelay : Interval;
 
     protected override Task PrepareAsync(CancellationToken cancellationToken) => schema.WaitAsync(cancellationToken);
+
+    protected override Task WaitForWorkAsync(CancellationToken cancellationToken) =>
+        poller.WaitAsync(UndoneEvents.AnyPending, cancellationToken);
 
     protected override async Task RunOnceAsync(CancellationToken cancellationToken)
     {

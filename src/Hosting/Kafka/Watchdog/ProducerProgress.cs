@@ -14,7 +14,7 @@ sealed class ProducerProgress
     long _sent;
 
     public static ProducerConfig WithStatistics(ProducerConfig config) =>
-        new(config.ToDictionary()) { StatisticsIntervalMs = 1000 };
+        new(config.ToDictionary()) { StatisticsIntervalMs = 2000 };
 
     public void Update(string statistics) => Volatile.Write(ref _statistics, statistics);
 

@@ -66,7 +66,10 @@ public sealed class RabbitMqOptions : IValidatableObject
     [Range(1, 1000)]
     public int Prefetch { get; set; } = 16;
 
-    /// <summary>How often the outbox polls for dead letters to publish. Default 500 ms.</summary>
+    /// <summary>
+    /// The outbox's shortest pause after it has published all dead letters. It notices new ones within a second.
+    /// Default 500 ms.
+    /// </summary>
     [Range(typeof(TimeSpan), "00:00:00.05", "00:01:00")]
     public TimeSpan OutboxInterval { get; set; } = TimeSpan.FromMilliseconds(500);
 

@@ -14,6 +14,7 @@ sealed partial class DailyRollupWorker(
     ReadReplayRevisions readReplays,
     LiveLoad liveLoad,
     Failpoints failpoints,
+    WorkPoller poller,
     TimeProvider clock,
     ILogger<DailyRollupWorker> log
 ) : PeriodicWorker(clock, log), IUpkeep
@@ -40,6 +41,9 @@ sealed partial class DailyRollupWorker(
         "The daily rollup failed. Long-range queries will be slower until it succeeds.";
 
     protected override TimeSpan NextDelay(TimeSpan elapsed, int failures) => Interval;
+
+    protected override Task WaitForWorkAsync(CancellationToken cancellationToken) =>
+        poller.WaitAsync($"{DailyRollup.NeedsPass} OR {WorkPoller.AnyRunningReplay}", cancellationToken);
 
     protected override async Task RunOnceAsync(CancellationToken cancellationToken)
     {

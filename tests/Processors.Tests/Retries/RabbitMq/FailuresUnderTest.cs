@@ -84,18 +84,25 @@ sealed class FailuresUnderTest : IAsyncDisposable
             )
         );
 
-    public Task<IHostedService> StartOutboxAsync(RabbitMqPublisher? publisher = null)
+    public async Task<IHostedService> StartOutboxAsync(RabbitMqPublisher? publisher = null)
     {
         var deadLetters = new UnpublishedDeadLetters(
             new WorkSessions(Source(Database.Uri, pooling: false), SchemaReady.Completed)
         );
         _deadLetters.Add(deadLetters);
-        return StartAsync(
+        var poller = new WorkPoller(
+            Source(Database.Uri, pooling: false),
+            TimeProvider.System,
+            NullLogger<WorkPoller>.Instance
+        );
+        await StartAsync(poller);
+        return await StartAsync(
             new DeadLetterOutbox(
                 deadLetters,
                 publisher ?? Publisher,
                 new RabbitMqOptions { OutboxInterval = TimeSpan.FromMilliseconds(50) },
                 Work,
+                poller,
                 TimeProvider.System,
                 NullLogger<DeadLetterOutbox>.Instance
             )

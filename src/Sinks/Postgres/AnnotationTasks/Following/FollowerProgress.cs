@@ -10,7 +10,8 @@ sealed record PendingPartition(int LogId, long End, DateTime ListedAt);
 sealed class FollowerProgress(NpgsqlConnection session)
 {
     const string Partitions = "offsets o LEFT JOIN followed_logs f USING (log_id)",
-        PublishedOffset = "coalesce(f.next_offset, o.first_offset)";
+        PublishedOffset = "coalesce(f.next_offset, o.first_offset)",
+        MaxTimeLag = "interval '20 seconds'";
 
     /// <summary>The random order spreads the processes over the partitions, and prevents starvation.</summary>
     const string ListPending = $"""
@@ -49,10 +50,18 @@ sealed class FollowerProgress(NpgsqlConnection session)
         """;
 
     /// <summary>Advances the time only if it is over 20 s behind, which avoids a write in every pass.</summary>
-    const string AdvanceTime = """
+    const string AdvanceTime = $"""
         UPDATE followed SET read_until = coalesce($1, now())
-        WHERE read_until IS NULL OR read_until < coalesce($1, now()) - interval '20 seconds'
+        WHERE read_until IS NULL OR read_until < coalesce($1, now()) - {MaxTimeLag}
         """;
+
+    /// <summary>Returns an SQL condition that is true if a partition is pending, or the published time is old.</summary>
+    public static string IsOutdated(string revision) =>
+        $"""
+            EXISTS (SELECT FROM {revision}.offsets o LEFT JOIN {revision}.followed_logs f USING (log_id)
+                WHERE o.next_offset > {PublishedOffset})
+            OR NOT EXISTS (SELECT FROM {revision}.followed WHERE read_until >= now() - {MaxTimeLag})
+            """;
 
     public Task<List<PendingPartition>> ListPendingAsync(CancellationToken cancellationToken) =>
         session.Command(ListPending).ToListAsync<PendingPartition>(cancellationToken);

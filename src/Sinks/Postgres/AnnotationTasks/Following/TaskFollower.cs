@@ -39,13 +39,21 @@ sealed class TaskFollower(
 
     /// <summary>Selects the revision. A replay gets a lock timeout, because live events have priority.</summary>
     const string UseRevision = """
-        SELECT set_config('search_path', coalesce($1, revision) || ', pg_catalog', false),
+        SELECT revision, set_config('search_path', coalesce($1, revision) || ', pg_catalog', false),
             set_config('lock_timeout', CASE WHEN $1 IS NULL THEN '0' ELSE '2s' END, false) FROM control.live
         """;
 
     readonly FollowerProgress _progress = new(session);
     readonly TaskTimeSweep _liveSweep = new(session, onFailpoint);
     readonly Tombstones _tombstones = new();
+    string? _liveRevision;
+
+    /// <summary>An SQL condition that is true if the live revision needs another pass. Read it after a pass.</summary>
+    public string NeedsPass =>
+        $"""
+            (SELECT revision <> '{_liveRevision}' FROM control.live) OR EXISTS (SELECT FROM {_liveRevision}.changed_task_days)
+                OR {FollowerProgress.IsOutdated(_liveRevision!)}
+            """;
 
     /// <summary>Opens a session, or returns null while a follower of an earlier release is running.</summary>
     /// <remarks>
@@ -72,9 +80,9 @@ sealed class TaskFollower(
         string? replay = null
     )
     {
-        await session
+        _liveRevision = await session
             .Command(UseRevision, ((object?)replay ?? DBNull.Value, NpgsqlDbType.Text))
-            .RunAsync(cancellationToken);
+            .SingleAsync<string>(cancellationToken);
         // A replay's passes are short, because they delay the next live pass.
         var limit = replay is null ? PassLimit : PassLimit / 10;
         var pending = await _progress.ListPendingAsync(cancellationToken);

@@ -14,6 +14,7 @@ sealed partial class TaskFollowerWorker(
     ReadReplayRevisions readReplays,
     LiveLoad liveLoad,
     Failpoints failpoints,
+    WorkPoller poller,
     TimeProvider clock,
     ILogger<TaskFollowerWorker> log
 ) : PeriodicWorker(clock, log), IUpkeep
@@ -31,6 +32,7 @@ sealed partial class TaskFollowerWorker(
     NpgsqlConnection? _session;
     TaskFollower? _follower;
     bool _isCaughtUp = true,
+        _hasReplays,
         _isReplayBehind;
 
     protected override TimeSpan Interval => TimeSpan.FromSeconds(1);
@@ -42,6 +44,11 @@ sealed partial class TaskFollowerWorker(
         _session is null ? LockRetryInterval
         : !_isCaughtUp || (_isReplayBehind && !liveLoad.IsActive) ? TimeSpan.Zero
         : Interval;
+
+    protected override Task WaitForWorkAsync(CancellationToken cancellationToken) =>
+        _follower is null || !_isCaughtUp || _hasReplays
+            ? Task.CompletedTask
+            : poller.WaitAsync($"{_follower.NeedsPass} OR {WorkPoller.AnyRunningReplay}", cancellationToken);
 
     protected override async Task RunOnceAsync(CancellationToken cancellationToken)
     {
@@ -61,7 +68,9 @@ sealed partial class TaskFollowerWorker(
             if (isCaughtUp != _isCaughtUp)
                 LogState(Logger, isCaughtUp ? "up to date" : "catching up on older events");
             (_isCaughtUp, _isReplayBehind) = (isCaughtUp, false);
-            foreach (var replay in await readReplays(_session, long.MaxValue, cancellationToken))
+            var replays = await readReplays(_session, long.MaxValue, cancellationToken);
+            _hasReplays = replays.Count > 0;
+            foreach (var replay in replays)
                 _isReplayBehind |= await FollowReplayAsync(_follower, replay, cancellationToken);
         }
         catch

@@ -1,0 +1,61 @@
+using Microsoft.Extensions.Logging.Abstractions;
+using Npgsql;
+using Pipeline.Sinks.Postgres;
+using Pipeline.Support;
+
+namespace Pipeline.Sinks.Tests.Postgres;
+
+public sealed class WorkPollerTests
+{
+    const string AnySource = "EXISTS (SELECT FROM control.label_sources)";
+
+    static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
+
+    static CancellationToken Stop => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Only_the_workers_whose_condition_is_true_continue()
+    {
+        await using var store = await Store.MigratedAsync();
+        await using var database = Connect(store);
+        var clock = new ManualClock(DateTimeOffset.UnixEpoch);
+        using var poller = new WorkPoller(database, clock, NullLogger<WorkPoller>.Instance);
+        var (waiting, unknown, ready) = (
+            poller.WaitAsync(AnySource, Stop),
+            poller.WaitAsync("NULL", Stop),
+            poller.WaitAsync("true", Stop)
+        );
+        var limited = poller.WaitAsync("false", TimeSpan.FromMilliseconds(1), Stop);
+        await poller.StartAsync(Stop);
+        await ready.WaitAsync(Timeout, Stop);
+        await Until.TrueAsync("the poller pauses", Timeout, () => clock.Waiting == 2);
+        Assert.False(waiting.IsCompleted || limited.IsCompleted);
+
+        await store.ExecuteAsync("INSERT INTO control.label_sources VALUES ('acme', 'studio')");
+        clock.Advance(TimeSpan.FromSeconds(1));
+
+        await Task.WhenAll(waiting, limited).WaitAsync(Timeout, Stop);
+        await poller.StopAsync(Stop);
+        Assert.False(unknown.IsCompleted);
+    }
+
+    [Theory]
+    [InlineData(AnySource)]
+    [InlineData("EXISTS (SELECT FROM missing)")]
+    public async Task A_locked_or_missing_table_stops_no_other_worker(string condition)
+    {
+        await using var store = await Store.MigratedAsync();
+        await using var database = Connect(store);
+        await using var locked = await store.Database.LockAsync("control.label_sources");
+        using var poller = new WorkPoller(database, TimeProvider.System, NullLogger<WorkPoller>.Instance);
+        var waits = Task.WhenAll(poller.WaitAsync(condition, Stop), poller.WaitAsync("false", Stop));
+        await poller.StartAsync(Stop);
+        await Until.TrueAsync("both workers continue", Timeout, () => waits.IsCompletedSuccessfully);
+        await poller.StopAsync(Stop);
+    }
+
+    static NpgsqlDataSource Connect(Store store) =>
+        NpgsqlDataSource.Create(
+            new PostgresOptions { ConnectionString = store.Database.Uri, CommandTimeout = TimeSpan.Zero }.Build("test")
+        );
+}
