@@ -36,12 +36,13 @@ sealed class AlgorithmRegistry(PythonEngine python)
                 .OrderBy(a => a.Name, StringComparer.Ordinal),
         ];
 
+    public AlgorithmDescription? Find(string name) =>
+        FindNative(name)?.Description ?? python.Catalogue.Entries.GetValueOrDefault(name)?.Algorithm;
+
     /// <exception cref="AnalysisException">The algorithm is unknown, unavailable or not allowed.</exception>
     public ChosenAlgorithm Choose(AnalysisRequest request)
     {
-        var native = IsOverridden(request.Algorithm)
-            ? null
-            : NativeAlgorithms.ByName.GetValueOrDefault(request.Algorithm);
+        var native = FindNative(request.Algorithm);
         var entry = python.Catalogue.Entries.GetValueOrDefault(request.Algorithm);
         var pythonAlgorithm = entry?.Algorithm;
         if (native is null && pythonAlgorithm is null)
@@ -70,6 +71,9 @@ sealed class AlgorithmRegistry(PythonEngine python)
             }
             : new ChosenAlgorithm(native, null);
     }
+
+    NativeAlgorithm? FindNative(string name) =>
+        IsOverridden(name) ? null : NativeAlgorithms.ByName.GetValueOrDefault(name);
 
     bool IsOverridden(string name) =>
         OverridableNativeNames.Contains(name)

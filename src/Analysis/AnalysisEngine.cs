@@ -26,6 +26,8 @@ sealed class AnalysisEngine(
 
     public bool HasCapacity => runner.HasCapacity;
 
+    public AlgorithmDescription? FindAlgorithm(string name) => registry.Find(name);
+
     /// <summary>
     /// Returns the algorithm's own time estimate, corrected by its measured running times. Returns zero for a request
     /// that would be rejected immediately.

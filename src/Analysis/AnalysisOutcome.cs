@@ -100,6 +100,9 @@ interface IAnalysisEngine
     /// <summary>The available algorithms and their schemas, sorted by name.</summary>
     IReadOnlyList<AlgorithmDescription> Algorithms { get; }
 
+    /// <summary>Returns one entry of <see cref="Algorithms"/>, without building the list.</summary>
+    AlgorithmDescription? FindAlgorithm(string name);
+
     /// <summary>
     /// Executes one request within its timeout. An invalid request or a failure of the algorithm or worker is returned
     /// as a fault, never thrown.

@@ -1,5 +1,6 @@
 using System.Reflection;
 using Grpc.Core;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Pipeline.Hosting.Access;
 using Pipeline.Processors.Analysis.Grpc.Messages;
@@ -29,7 +30,12 @@ sealed class AnalyticsGrpcService(IAnalysisEngine engine, HealthCheckService hea
 
     public override async Task<AnalyzeResponse> Analyze(AnalyzeRequest request, ServerCallContext context)
     {
-        var outcome = await ExecuteAsync(request, context.GetHttpContext().AskedTenant(), context.CancellationToken);
+        var http = context.GetHttpContext();
+        var data = http.Features.GetRequiredFeature<DataFieldReader>();
+        var outcome = await ExecuteAsync(request, data.Values, http.AskedTenant(), context.CancellationToken);
+        // After a timeout or a cancellation, a kernel may still be reading the values.
+        if (outcome.Fault is not { Reason: AnalysisFaultCode.Timeout or AnalysisFaultCode.Cancelled })
+            data.ReturnToPool();
         if (outcome.Fault is { } fault && ToTransientError(fault) is { } transientError)
             throw transientError;
         var response = CreateResponse(request.RequestId, request, outcome);
@@ -66,7 +72,7 @@ sealed class AnalyticsGrpcService(IAnalysisEngine engine, HealthCheckService hea
             var response = CreateResponse(
                 requestId,
                 requests[i],
-                await ExecuteAsync(requests[i], tenant, cancellationToken)
+                await ExecuteAsync(requests[i], data: default, tenant, cancellationToken)
             );
             await writeLock.WaitAsync(cancellationToken);
             try
@@ -101,11 +107,22 @@ sealed class AnalyticsGrpcService(IAnalysisEngine engine, HealthCheckService hea
                 : WriteFlags.NoCompress
         );
 
-    async Task<AnalysisOutcome> ExecuteAsync(AnalyzeRequest request, string tenant, CancellationToken cancellationToken)
+    async Task<AnalysisOutcome> ExecuteAsync(
+        AnalyzeRequest request,
+        ReadOnlyMemory<double> data,
+        string tenant,
+        CancellationToken cancellationToken
+    )
     {
         try
         {
-            return await engine.ExecuteAsync(ToAnalysisRequest(request) with { Tenant = tenant }, cancellationToken);
+            return await engine.ExecuteAsync(
+                ToAnalysisRequest(request, data) with
+                {
+                    Tenant = tenant,
+                },
+                cancellationToken
+            );
         }
         catch (AnalysisException e)
         {
@@ -114,19 +131,19 @@ sealed class AnalyticsGrpcService(IAnalysisEngine engine, HealthCheckService hea
     }
 
     /// <summary>Converts a request, with the same validation as <see cref="AnalysisRequestReader"/>.</summary>
-    AnalysisRequest ToAnalysisRequest(AnalyzeRequest request)
+    AnalysisRequest ToAnalysisRequest(AnalyzeRequest request, ReadOnlyMemory<double> data)
     {
         ValidateString("request_id", request.RequestId, AnalysisLimits.RequestIdCharactersMax);
         ValidateString("algorithm", request.Algorithm, AnalysisLimits.AlgorithmCharactersMax);
         if (request.Algorithm.Length == 0)
             throw Invalid("algorithm", "algorithm is required.");
-        var algorithm = engine.Algorithms.FirstOrDefault(a => a.Name == request.Algorithm);
+        var algorithm = engine.FindAlgorithm(request.Algorithm);
         return new AnalysisRequest(
             request.RequestId.Length > 0 ? request.RequestId : null,
             request.Algorithm,
             AnalyticsParameters.Read(request.Params, algorithm?.Parameters),
             AnalysisPriority.Normal,
-            AnalyticsInputs.Read(request, algorithm),
+            AnalyticsInputs.Read(request, algorithm, data),
             ToAnalysisOptions(request.Options)
         );
     }

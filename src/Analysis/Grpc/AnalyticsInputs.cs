@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using Pipeline.Processors.Analysis.Grpc.Messages;
 
 namespace Pipeline.Analysis.Grpc;
@@ -5,16 +6,17 @@ namespace Pipeline.Analysis.Grpc;
 /// <summary>Reads the input of a gRPC request, with the same limits as for JSON.</summary>
 static class AnalyticsInputs
 {
+    /// <param name="data">The values that <see cref="DataFieldReader"/> has removed from the request.</param>
     /// <exception cref="AnalysisException">The input is invalid, too large or of more than one kind.</exception>
-    public static AnalysisInput? Read(AnalyzeRequest request, AlgorithmDescription? algorithm)
+    public static AnalysisInput? Read(
+        AnalyzeRequest request,
+        AlgorithmDescription? algorithm,
+        ReadOnlyMemory<double> data = default
+    )
     {
-        ReadOnlySpan<int> sizes =
-        [
-            request.Data.Count,
-            request.Columns.Count,
-            request.Texts.Count,
-            request.LabelsJson.Length,
-        ];
+        if (request.Data.Count > 0)
+            data = (double[])[.. data.Span, .. UnsafeCollectionOperations.AsSpan(request.Data)];
+        ReadOnlySpan<int> sizes = [data.Length, request.Columns.Count, request.Texts.Count, request.LabelsJson.Length];
         if (sizes.Length - sizes.Count(0) > 1)
             throw Invalid("Set only one of data, columns, texts and labels_json.", "");
         if (request.LabelsJson.Length > 0)
@@ -25,12 +27,10 @@ static class AnalyticsInputs
             return request.Texts.Count <= AnalysisLimits.TextsMax
                 ? new TextsInput([.. request.Texts])
                 : throw TooLarge($"A request is limited to {AnalysisLimits.TextsMax} texts.", "/texts");
-        if (request.Data.Count > AnalysisLimits.ValuesMax)
+        if (data.Length > AnalysisLimits.ValuesMax)
             throw TooLarge($"A request is limited to {AnalysisLimits.ValuesMax} numbers.", "/data");
         // Protobuf can't tell an empty list from a missing one, so an algorithm that takes values gets an empty series.
-        return request.Data.Count > 0 || algorithm?.Reads.Contains("values") == true
-            ? new ValuesInput(request.Data.ToArray())
-            : null;
+        return data.Length > 0 || algorithm?.Reads.Contains("values") == true ? new ValuesInput(data) : null;
     }
 
     /// <summary>Parses the labels. Error messages include the path, because a gRPC error has no field for it.</summary>

@@ -10,12 +10,16 @@ namespace Pipeline.Analysis.Grpc;
 /// Enforces the size limit, memory budget and timeout while the single message of a gRPC call is read. The body
 /// consists of a one-byte compression flag, a four-byte big-endian length and the message.
 /// </summary>
-sealed class IncomingMessage(PipeReader body, int bytesMax, InFlightBytes budget, TimeSpan timeout)
-    : PipeReader,
-        IRequestBodyPipeFeature,
-        IDisposable
+/// <param name="data">Null if the message isn't an <c>AnalyzeRequest</c>.</param>
+sealed class IncomingMessage(
+    PipeReader body,
+    int bytesMax,
+    InFlightBytes budget,
+    TimeSpan timeout,
+    DataFieldReader? data
+) : PipeReader, IRequestBodyPipeFeature, IDisposable
 {
-    const int PrefixBytes = 5;
+    public const int PrefixBytes = 5;
 
     /// <summary>Smaller messages need no reservation, because they use no more memory than their connection.</summary>
     const int ReservationThresholdBytes = 64 * 1024;
@@ -29,10 +33,18 @@ sealed class IncomingMessage(PipeReader body, int bytesMax, InFlightBytes budget
 
     public override async ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
     {
-        ReadResult read;
         try
         {
-            read = await body.ReadAsync(_deadline.Token);
+            var read = await body.ReadAsync(_deadline.Token);
+            if (_hasLength || read.Buffer.Length < PrefixBytes)
+                return read;
+            ReadLength(read.Buffer);
+            var isUncompressed = read.Buffer.FirstSpan is [0, ..];
+            if (data is null || !isUncompressed || _wireBytes <= ReservationThresholdBytes)
+                return read;
+            body.AdvanceTo(read.Buffer.Start, read.Buffer.GetPosition(PrefixBytes));
+            body = await data.ExtractAsync(body, (int)_wireBytes, _deadline.Token);
+            return await body.ReadAsync(_deadline.Token);
         }
         catch (OperationCanceledException) when (_deadline.IsCancellationRequested)
         {
@@ -40,9 +52,6 @@ sealed class IncomingMessage(PipeReader body, int bytesMax, InFlightBytes budget
                 new Status(StatusCode.DeadlineExceeded, $"The message did not arrive within {timeout.TotalSeconds} s.")
             );
         }
-        if (!_hasLength && read.Buffer.Length >= PrefixBytes)
-            ReadLength(read.Buffer);
-        return read;
     }
 
     /// <summary>Reads the length prefix, and rejects an oversized message before the rest is buffered.</summary>

@@ -1,3 +1,4 @@
+using Grpc.AspNetCore.Server;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 
@@ -16,10 +17,13 @@ sealed class MessageLimits(AnalysisSettings settings, BinaryBodyBudget budget)
     public void Apply(EndpointBuilder endpoint)
     {
         var next = endpoint.RequestDelegate!;
-        endpoint.RequestDelegate = context => InvokeAsync(context, next);
+        var isAnalyze = endpoint.Metadata.Any(m =>
+            m is GrpcMethodMetadata { Method.Name: nameof(AnalyticsGrpcService.Analyze) }
+        );
+        endpoint.RequestDelegate = context => InvokeAsync(context, next, isAnalyze ? new DataFieldReader() : null);
     }
 
-    async Task InvokeAsync(HttpContext context, RequestDelegate next)
+    async Task InvokeAsync(HttpContext context, RequestDelegate next, DataFieldReader? data)
     {
         // IncomingMessage enforces its own size limit and timeout instead.
         context.Features.Get<IHttpMaxRequestBodySizeFeature>()?.MaxRequestBodySize = null;
@@ -28,8 +32,10 @@ sealed class MessageLimits(AnalysisSettings settings, BinaryBodyBudget budget)
             context.Request.BodyReader,
             settings.GrpcMessageBytesMax,
             budget,
-            settings.BodyTimeout
+            settings.BodyTimeout,
+            data
         );
+        context.Features.Set(data);
         context.Features.Set<IRequestBodyPipeFeature>(message);
         BudgetedGzipProvider.CurrentMessage = message;
         await next(context);

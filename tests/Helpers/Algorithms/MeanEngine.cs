@@ -44,6 +44,8 @@ sealed class MeanEngine : IAnalysisEngine
         )),
     ];
 
+    public AlgorithmDescription? FindAlgorithm(string name) => Algorithms.FirstOrDefault(a => a.Name == name);
+
     public async Task<AnalysisOutcome> ExecuteAsync(AnalysisRequest request, CancellationToken cancellationToken)
     {
         Last = request;
