@@ -21,6 +21,9 @@ sealed class AlgorithmRunner(
     /// </summary>
     static readonly TimeSpan LongRunningThreshold = TimeSpan.FromMilliseconds(5);
 
+    /// <summary>Shorter kernels run on the caller's thread, because waking another thread takes longer.</summary>
+    static readonly TimeSpan InlineThreshold = TimeSpan.FromMicroseconds(20);
+
     /// <summary>
     /// Limits long-running kernels to one per core. They stay off the thread pool, which is needed for database and
     /// broker I/O.
@@ -70,8 +73,8 @@ sealed class AlgorithmRunner(
             : RunPythonAsync(request, metadata, timeout, cancellationToken);
 
     /// <summary>
-    /// Runs a kernel on another thread, so that the timeout applies even if the kernel keeps running. Long-running
-    /// kernels check for cancellation between chunks of work.
+    /// Runs all but the shortest kernels on another thread, so that the timeout applies even if a kernel keeps running.
+    /// Long-running kernels check for cancellation between chunks of work.
     /// </summary>
     async Task<AnalysisOutcome> RunNativeAsync(
         NativeAlgorithm algorithm,
@@ -83,16 +86,7 @@ sealed class AlgorithmRunner(
     {
         var deadline = new CancellationTokenSource(timeout > TimeSpan.Zero ? timeout : TimeSpan.Zero, clock);
         var linked = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
-        var work = ScheduleKernelAsync(
-            algorithm,
-            request,
-            // Label algorithms also get a thread, because the estimate ignores the number of classes and regions.
-            algorithm.Reads
-                is []
-                    or ["labels"]
-                || algorithm.Cost.Estimate(metadata.N) > LongRunningThreshold,
-            linked.Token
-        );
+        var work = ScheduleKernelAsync(algorithm, request, algorithm.Cost.Estimate(metadata.N), linked.Token);
         try
         {
             return new AnalysisOutcome(await work.WaitAsync(linked.Token), null, metadata);
@@ -136,12 +130,16 @@ sealed class AlgorithmRunner(
     async Task<ReadOnlyMemory<byte>> ScheduleKernelAsync(
         NativeAlgorithm algorithm,
         AnalysisRequest request,
-        bool isLongRunning,
+        TimeSpan estimate,
         CancellationToken cancellationToken
     )
     {
         try
         {
+            // Label algorithms also get a thread, because the estimate ignores the number of classes and regions.
+            var isLongRunning = algorithm.Reads is [] or ["labels"] || estimate > LongRunningThreshold;
+            if (!isLongRunning && estimate < InlineThreshold)
+                return Compute(algorithm, request, cancellationToken);
             if (!isLongRunning)
                 return await Task.Run(() => Compute(algorithm, request, cancellationToken), CancellationToken.None);
             await _dedicatedThreads.WaitAsync(cancellationToken);
