@@ -72,13 +72,33 @@ sealed class JobExecutionStore(NpgsqlDataSource database, string owner, TimeSpan
         FROM control.tasks t JOIN unnest($1, $2) AS g(tenant, request_id) USING (tenant, request_id) WHERE {HasFailed}
         """;
 
-    static readonly string AdmitSql = $"""
-        WITH given AS (
+    const string Given = """
+        given AS (
             SELECT * FROM unnest(@tenants, @requestIds, @digests, @algorithms, @priorities, @runs,
                 @loggedAt::timestamptz[], @hasResult, @topics, @partitions, @offsets, @replaceable) WITH ORDINALITY
                 AS g(tenant, request_id, digest, algorithm, priority, runs, logged_at, has_result,
                     log_topic, log_partition, log_offset, is_replaceable, i)
-        ), found AS (
+        )
+        """;
+
+    static readonly string AdmitNewSql = $"""
+        WITH {Given}, inserted AS (
+            INSERT INTO control.tasks (tenant, request_id, digest, algorithm, priority, state, states, entered,
+                attempts, submitted_at, owner, lease_until, log_topic, log_partition, log_offset, is_replaceable)
+            SELECT tenant, request_id, digest, algorithm, priority, CASE WHEN runs THEN 4 ELSE 2 END,
+                CASE WHEN runs THEN ARRAY[1, 2, 4]::smallint[] ELSE ARRAY[1, 2]::smallint[] END,
+                array_fill(clock_timestamp(), ARRAY[CASE WHEN runs THEN 3 ELSE 2 END]), runs::int,
+                least(clock_timestamp(), logged_at), CASE WHEN runs THEN @owner END,
+                CASE WHEN runs THEN {Lease.ExpiresAt("@leaseDuration")} END, log_topic, log_partition, log_offset,
+                is_replaceable
+            FROM given ORDER BY tenant, request_id ON CONFLICT DO NOTHING RETURNING tenant, request_id
+        )
+        SELECT i, 1 FROM given JOIN inserted USING (tenant, request_id)
+        """;
+
+    static readonly string AdmitExistingSql = $"""
+        {JobColumns.ForceCustomPlan}
+        WITH {Given}, found AS (
             SELECT g.i, g.runs, t.tenant, t.request_id, t.state, t.digest = g.digest AS same,
                 g.log_topic, g.log_partition, g.log_offset, t.is_replaceable,
                 t.state = 4 AND t.owner IS DISTINCT FROM @owner AS interrupted,
@@ -95,22 +115,10 @@ sealed class JobExecutionStore(NpgsqlDataSource database, string owner, TimeSpan
             UPDATE control.tasks t SET {JobColumns.TransitionTo(2, 4)}, attempts = t.attempts + 1,
                 {Lease.Acquire("@owner", "@leaseDuration")}, {SetPosition}
             FROM found f WHERE f.runs AND {IsAdmitted}
-        ), inserted AS (
-            INSERT INTO control.tasks (tenant, request_id, digest, algorithm, priority, state, states, entered,
-                attempts, submitted_at, owner, lease_until, log_topic, log_partition, log_offset, is_replaceable)
-            SELECT tenant, request_id, digest, algorithm, priority, CASE WHEN runs THEN 4 ELSE 2 END,
-                CASE WHEN runs THEN ARRAY[1, 2, 4]::smallint[] ELSE ARRAY[1, 2]::smallint[] END,
-                array_fill(clock_timestamp(), ARRAY[CASE WHEN runs THEN 3 ELSE 2 END]), runs::int,
-                least(clock_timestamp(), logged_at), CASE WHEN runs THEN @owner END,
-                CASE WHEN runs THEN {Lease.ExpiresAt("@leaseDuration")} END, log_topic, log_partition, log_offset,
-                is_replaceable
-            FROM given g WHERE NOT EXISTS (SELECT FROM found f WHERE f.i = g.i)
-            ORDER BY tenant, request_id ON CONFLICT DO NOTHING RETURNING tenant, request_id
         )
         SELECT i, CASE WHEN NOT same THEN 3 WHEN unread THEN 5 WHEN state >= 7 THEN 2 WHEN failed THEN 7
             WHEN has_result THEN 2 WHEN interrupted AND isolated THEN 6 WHEN interrupted THEN 4 ELSE 1 END
         FROM found WHERE same OR NOT is_replaceable
-        UNION ALL SELECT i, 1 FROM given JOIN inserted USING (tenant, request_id)
         """;
 
     static readonly string ClaimSql = $"""
@@ -165,17 +173,27 @@ sealed class JobExecutionStore(NpgsqlDataSource database, string owner, TimeSpan
     {
         var admissions = new Admission[jobs.Count];
         int[] pending = [.. Enumerable.Range(0, jobs.Count)];
-        // AdmitSql returns nothing for a job that another process inserts concurrently, or that must first replace an
+        // Neither statement returns a job that another process deletes concurrently, or that must first replace an
         // unparsed request, so retry those jobs.
         for (var attempt = 0; pending.Length > 0; attempt++)
         {
             if (attempt == MaxAdmitAttempts)
-                throw new NpgsqlException("Other processes kept inserting the same analysis job concurrently.");
-            var batch = pending.Column(i => jobs[i]);
+                throw new NpgsqlException("Other processes kept changing the same analysis job concurrently.");
             await using var session = await database.OpenConnectionAsync(cancellationToken);
+            await AdmitPendingAsync(session, AdmitNewSql);
+            if (pending.Length > 0)
+                await AdmitPendingAsync(session, AdmitExistingSql);
+            foreach (var i in pending)
+                await UnparsedJobs.TryReplaceAsync(session, jobs[i].Job, cancellationToken);
+        }
+        return admissions;
+
+        async Task AdmitPendingAsync(NpgsqlConnection session, string sql)
+        {
+            var batch = pending.Column(i => jobs[i]);
             var rows = await session
                 .NamedCommand(
-                    AdmitSql,
+                    sql,
                     new
                     {
                         tenants = batch.Column(j => j.Job.Key.Tenant),
@@ -199,10 +217,7 @@ sealed class JobExecutionStore(NpgsqlDataSource database, string owner, TimeSpan
             foreach (var (ordinal, admission) in rows)
                 admissions[pending[ordinal - 1]] = (Admission)admission;
             pending = [.. pending.Where(i => admissions[i] == default)];
-            foreach (var i in pending)
-                await UnparsedJobs.TryReplaceAsync(session, jobs[i].Job, cancellationToken);
         }
-        return admissions;
     }
 
     /// <summary>Tries to acquire the job's lease.</summary>

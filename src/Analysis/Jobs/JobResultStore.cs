@@ -16,6 +16,7 @@ sealed class JobResultStore(NpgsqlDataSource database)
         """;
 
     static readonly string WriteSql = $"""
+        {JobColumns.ForceCustomPlan}
         UPDATE control.tasks t SET {JobColumns.Finish("g.state")}, lease_until = NULL, result = g.result,
             error_code = g.code, error_message = g.message, error_path = g.path, metadata = g.metadata
         FROM unnest(@tenants, @requestIds, @states, @results::json[], @codes, @messages, @paths, @metadata::json[],

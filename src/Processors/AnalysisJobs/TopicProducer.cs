@@ -149,7 +149,8 @@ sealed class TopicProducer : IDisposable
             EnableIdempotence = true,
             Acks = Acks.All,
             CompressionType = CompressionType.Lz4,
-            LingerMs = 2,
+            // Callers already produce in batches, and wait for the acknowledgements.
+            LingerMs = 0,
             MessageTimeoutMs = (int)DeliveryTimeout.TotalMilliseconds,
             Partitioner = Confluent.Kafka.Partitioner.Murmur2Random,
             DeliveryReportFields = "none",

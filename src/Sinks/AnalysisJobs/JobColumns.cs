@@ -12,6 +12,13 @@ static class JobColumns
     /// </summary>
     const int MaxTransitions = 200;
 
+    /// <summary>
+    /// Precedes a statement that joins a batch with the table. A plan that was cached while the table was small would
+    /// scan all of it for each batch, until the next ANALYZE. DO lets SET LOCAL work in an implicit transaction.
+    /// </summary>
+    public const string ForceCustomPlan =
+        "DO 'BEGIN SET LOCAL plan_cache_mode = force_custom_plan; SET LOCAL random_page_cost = 1.1; END';";
+
     /// <summary>Returns SET clauses that move a job through these states, ending in the last one.</summary>
     public static string TransitionTo(params int[] states) =>
         $"""

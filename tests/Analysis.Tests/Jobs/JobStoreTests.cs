@@ -57,6 +57,43 @@ public sealed class JobStoreTests
     }
 
     [Fact]
+    public async Task Batches_do_not_scan_a_table_that_has_grown_since_its_first_jobs()
+    {
+        const int Batches = 12,
+            BatchSize = 64,
+            OtherJobs = 20_000;
+        const string Grow = """
+            INSERT INTO control.tasks (tenant, request_id, digest, algorithm, priority, state, states, entered, submitted_at)
+            SELECT 'default', i, '', 'sum', 0, 7, '{}', '{}', now() FROM generate_series(1, $1) AS i
+            """;
+        const string RowsScanned = """
+            SELECT CASE WHEN n_tup_upd >= $1 THEN seq_tup_read ELSE -1 END
+            FROM pg_stat_user_tables WHERE relid = 'control.tasks'::regclass
+            """;
+        await using var store = await Store.MigratedAsync();
+        var (process, results) = (Process(store, "p"), new JobResultStore(store.Pool));
+        // PostgreSQL considers a cached plan from the sixth run on.
+        for (var batch = 1; batch <= Batches; batch++)
+        {
+            if (batch == Batches)
+                await store.Database.RowsAsync(Grow, _ => 0, OtherJobs);
+            var ids = Enumerable.Range(0, BatchSize).Column(i => $"{batch}-{i}");
+            await process.AdmitAsync(ids.Column(id => (Task(id), false)), Stop);
+            await process.AdmitAsync(ids.Column(id => (Task(id), true)), Stop);
+            Assert.Equal(BatchSize, await results.WriteAsync(ids.Column(id => Result(id, "1")), Stop));
+        }
+        // A session reports its statistics when it ends.
+        store.Pool.Clear();
+        var scanned = await Until.TrueAsync(
+            "the statistics include all batches",
+            TimeSpan.FromSeconds(30),
+            () => store.Database.ValueAsync<long>(RowsScanned, 2 * Batches * BatchSize),
+            rows => rows >= 0
+        );
+        Assert.InRange(scanned, 0, OtherJobs - 1);
+    }
+
+    [Fact]
     public async Task A_late_error_of_an_unparsed_request_does_not_finish_the_job_that_replaced_it()
     {
         await using var store = await Store.MigratedAsync();

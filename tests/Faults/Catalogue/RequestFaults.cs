@@ -183,7 +183,7 @@ sealed class CutInsideTaskCommit() : RequestFault("connection cut inside the com
     /// <summary>A piece of each statement, and what it does.</summary>
     static readonly (string Piece, string What)[] Statements =
     [
-        ("%t.tried_alone_at > clock_timestamp()%", "admission"),
+        ("%priority, runs, logged_at%", "admission"),
         ("%result = g.result%", "answer"),
         ("%VALUES ($1, $2, $3, $4, $5, 1,%", "submission"),
     ];

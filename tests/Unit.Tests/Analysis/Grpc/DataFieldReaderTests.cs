@@ -29,9 +29,17 @@ public sealed class DataFieldReaderTests
     {
         var engine = new MeanEngine();
         await using var server = await GrpcServer.StartAsync(engine);
-        byte[] message = [.. Convert.FromHexString(firstField), .. Large("mean").ToByteArray(), .. Large("mean", 5).ToByteArray()];
+        byte[] message =
+        [
+            .. Convert.FromHexString(firstField),
+            .. Large("mean").ToByteArray(),
+            .. Large("mean", 5).ToByteArray(),
+        ];
         Assert.Equal("0", (await server.Client.CallAsync(Analyze, GrpcWire.Frame(message))).Status);
-        Assert.Equal(AnalyzeRequest.Parser.ParseFrom(message).Data, ((ValuesInput)engine.Last!.Input!).Values.ToArray());
+        Assert.Equal(
+            AnalyzeRequest.Parser.ParseFrom(message).Data,
+            ((ValuesInput)engine.Last!.Input!).Values.ToArray()
+        );
         Assert.Equal(("a", 60_000), (engine.Last.RequestId, engine.Last.Options.TimeoutMs));
     }
 
@@ -70,7 +78,10 @@ public sealed class DataFieldReaderTests
             var (random, message, data) = (new Random(seed), original.ToArray(), new DataFieldReader());
             for (var i = random.Next(3); i >= 0; i--)
                 message[random.Next(20)] ^= (byte)(1 << random.Next(8));
-            var body = PipeReader.Create(new MemoryStream(GrpcWire.Frame(message)), new(bufferSize: random.Next(1, 5000)));
+            var body = PipeReader.Create(
+                new MemoryStream(GrpcWire.Frame(message)),
+                new(bufferSize: random.Next(1, 5000))
+            );
             using var rest = new MemoryStream();
             await (await data.ExtractAsync(body, message.Length, CancellationToken.None)).CopyToAsync(rest);
             Assert.True(Equals(Parse([], message), Parse(data.Values.ToArray(), rest.ToArray()[5..])), $"seed {seed}");
