@@ -1,36 +1,43 @@
 using System.Diagnostics;
-using System.Globalization;
 using System.Net;
-using System.Net.Http.Headers;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
+using System.Text.Json;
 using Google.Protobuf;
 using Pipeline.Processors.Analysis.Grpc.Messages;
 
 namespace Pipeline.Benchmarks;
 
 /// <summary>
-/// What it takes to bring a million numbers to the engine and its answer back, by every way, the raw round trip of the
-/// same bytes beside them: all in turn, so that whatever else runs here meets all alike. What is sent was made before;
-/// the algorithm is the mean, one reading of the numbers.
+/// Measures the round trip of <c>mean</c> over each transport, one call at a time. Requests are serialized beforehand.
 /// </summary>
 static class AnalysisTransportBenchmark
 {
-    const int Million = 1_000_000,
-        AnswerBytes = 200;
+    const string AnalyzePath = "api/v1/analyze?algorithm=mean",
+        Float64 = "application/x-float64";
+
+    static readonly double[] Million =
+    [
+        .. Enumerable.Range(0, 1_000_000).Select(i => Math.Round(1000 * Math.Sin(i), 3)),
+    ];
+
+    sealed record Call(string Name, Func<Task> SendAsync);
 
     public static async Task RunAsync(Servers servers, Report report, bool quick)
     {
+        await RunAsync(servers, report, "", quick ? 5 : 15);
+        if (servers.Before is { } before)
+            await RunAsync(new Servers { Repository = before }, report, "before, ", quick ? 5 : 15);
+    }
+
+    static async Task RunAsync(Servers servers, Report report, string prefix, int rounds)
+    {
         var database = await servers.NewDatabaseAsync();
         var folder = Directory.CreateTempSubdirectory("pipeline-bench-").FullName;
-        var (socket, httpSocket, grpc) = (
-            Path.Combine(folder, "engine.sock"),
-            Path.Combine(folder, "http1.sock"),
-            FreeAddress()
-        );
+        var (socket, address) = (Path.Combine(folder, "engine.sock"), FindFreeAddress());
         try
         {
-            await using var host = HostProcess.Ours(
+            await using var engine = HostProcess.Ours(
                 servers,
                 "Processors",
                 new()
@@ -39,12 +46,11 @@ static class AnalysisTransportBenchmark
                     ["Pipeline__Processors__Roles"] = "engine",
                     ["Pipeline__Analysis__Python"] = "off",
                     ["Pipeline__Analysis__CacheBytesMax"] = "0",
-                    ["Pipeline__Analysis__GrpcAddress"] = grpc,
+                    ["Pipeline__Analysis__GrpcAddress"] = address,
                     ["Pipeline__Analysis__GrpcSocket"] = socket,
-                    ["ASPNETCORE_URLS"] = $"http://127.0.0.1:0;http://unix:{httpSocket}",
                 }
             );
-            var url = await host.ListeningAsync();
+            using var http1 = new HttpClient { BaseAddress = await engine.ListeningAsync() };
             await using var ingest = HostProcess.Ours(
                 servers,
                 "Ingest",
@@ -52,18 +58,40 @@ static class AnalysisTransportBenchmark
                 {
                     ["Pipeline__Postgres__ConnectionString"] = database,
                     ["Pipeline__Kafka__EventsTopic"] = "unused",
-                    ["Pipeline__Analysis__Engines__0"] = url.ToString(),
+                    ["Pipeline__Analysis__Engines__0"] = http1.BaseAddress.ToString(),
                 }
             );
-            await MeasureAsync(
-                report,
-                url,
-                await ingest.ListeningAsync(),
-                new Uri($"http://{grpc}"),
-                socket,
-                httpSocket,
-                quick ? 20 : 200
+            using var gateway = new HttpClient { BaseAddress = await ingest.ListeningAsync() };
+            using var tcp = CreateHttp2Client(address, new());
+            using var unix = CreateHttp2Client(
+                address,
+                new() { ConnectCallback = (_, token) => ConnectAsync(socket, token) }
             );
+            var raw = MemoryMarshal.AsBytes(Million.AsSpan()).ToArray();
+            var json = JsonSerializer.SerializeToUtf8Bytes(
+                new { algorithm = "mean", input = new { values = Million } }
+            );
+            await CompareAsync(
+                report,
+                $"{prefix}TCP",
+                rounds,
+                Http("HTTP/1.1", http1, raw, Float64),
+                Http("through Ingest", gateway, raw, Float64),
+                Http("JSON", http1, json, "application/json")
+            );
+            foreach (var (name, client) in new[] { ($"{prefix}TCP", tcp), ($"{prefix}Unix socket", unix) })
+            {
+                await CompareAsync(
+                    report,
+                    name,
+                    rounds,
+                    Http("HTTP/2", client, raw, Float64),
+                    Analyze("large gRPC", client, Million)
+                );
+                // An empty batch is the server's cheapest call. A health check does more work.
+                var empty = new Call("empty gRPC", () => CallAsync(client, "BatchAnalyze", new byte[5]));
+                await CompareAsync(report, name, rounds, empty, Analyze("small gRPC", client, Million[..5]));
+            }
         }
         finally
         {
@@ -72,148 +100,71 @@ static class AnalysisTransportBenchmark
         }
     }
 
-    static async Task MeasureAsync(
-        Report report,
-        Uri url,
-        Uri ingest,
-        Uri grpc,
-        string socket,
-        string httpSocket,
-        int rounds
-    )
+    /// <summary>Compares each call's mean time with the first call's. As many rounds again warm up.</summary>
+    static async Task CompareAsync(Report report, string transport, int rounds, params Call[] calls)
     {
-        var random = new Random(1);
-        var values = Enumerable.Range(0, Million).Select(_ => random.Next(-1_000_000, 1_000_000) / 1000.0).ToArray();
-        var raw = MemoryMarshal.AsBytes(values.AsSpan()).ToArray();
+        var times = Array.ConvertAll(calls, _ => new List<double>());
+        for (var round = -rounds; round < rounds; round++)
+            foreach (var (call, microseconds) in calls.Zip(times))
+            {
+                var (clock, count) = (Stopwatch.StartNew(), 0);
+                for (; clock.ElapsedMilliseconds < 150; count++)
+                    await call.SendAsync();
+                if (round >= 0)
+                    microseconds.Add(clock.Elapsed.TotalMicroseconds / count);
+            }
+        foreach (var (call, microseconds) in calls.Zip(times))
+            report.Figure($"{transport}, {call.Name}", Report.Median(microseconds), "µs");
+        foreach (var (call, microseconds) in calls.Zip(times).Skip(1))
+            report.Ratio(
+                $"{transport}, {call.Name} / {calls[0].Name}",
+                [.. microseconds.Zip(times[0], (a, b) => a / b)]
+            );
+    }
+
+    static Call Http(string name, HttpClient client, byte[] body, string type) =>
+        new(name, () => PostAsync(client, AnalyzePath, body, type));
+
+    static Call Analyze(string name, HttpClient client, double[] values)
+    {
         var message = new AnalyzeRequest { Algorithm = "mean", Data = { values } }.ToByteArray();
         byte[] frame = [0, .. BitConverter.GetBytes(IPAddress.HostToNetworkOrder(message.Length)), .. message];
-        var json = System.Text.Encoding.ASCII.GetBytes(
-            $$$"""{"algorithm":"mean","input":{"values":[{{{string.Join(',', values.Select(v => v.ToString("R", CultureInfo.InvariantCulture)))}}}] } }"""
-        );
-
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        var echo = AnswerAsync(listener, raw.Length);
-        using var peer = new TcpClient { NoDelay = true };
-        await peer.ConnectAsync((IPEndPoint)listener.LocalEndpoint);
-        using var byTcp = new HttpClient();
-        using var bySocket = new HttpClient(
-            new SocketsHttpHandler { ConnectCallback = (_, stop) => ConnectAsync(socket, stop) }
-        );
-        using var byHttpSocket = new HttpClient(
-            new SocketsHttpHandler { ConnectCallback = (_, stop) => ConnectAsync(httpSocket, stop) }
-        );
-        var local = new Uri("http://localhost");
-        const string path = "api/v1/analyze?algorithm=mean",
-            call = "analytics.AnalyticsEngine/Analyze";
-        (string Name, int Bytes, Func<Task> Send)[] ways =
-        [
-            ("raw TCP, read and answered", raw.Length, () => RawAsync(peer.GetStream(), raw)),
-            ("float64, TCP, HTTP/1.1", raw.Length, () =>
-                PostAsync(byTcp, new Uri(url, path), raw, "application/x-float64", HttpVersion.Version11)
-            ),
-            ("float64, TCP, HTTP/1.1, through Ingest", raw.Length, () =>
-                PostAsync(byTcp, new Uri(ingest, path), raw, "application/x-float64", HttpVersion.Version11)
-            ),
-            ("float64, TCP, HTTP/2", raw.Length, () =>
-                PostAsync(byTcp, new Uri(grpc, path), raw, "application/x-float64", HttpVersion.Version20)
-            ),
-            ("float64, Unix socket, HTTP/1.1", raw.Length, () =>
-                PostAsync(byHttpSocket, new Uri(local, path), raw, "application/x-float64", HttpVersion.Version11)
-            ),
-            ("float64, Unix socket, HTTP/2", raw.Length, () =>
-                PostAsync(bySocket, new Uri(local, path), raw, "application/x-float64", HttpVersion.Version20)
-            ),
-            ("gRPC, TCP", frame.Length, () =>
-                PostAsync(byTcp, new Uri(grpc, call), frame, "application/grpc", HttpVersion.Version20)
-            ),
-            ("gRPC, Unix socket", frame.Length, () =>
-                PostAsync(bySocket, new Uri(local, call), frame, "application/grpc", HttpVersion.Version20)
-            ),
-            ("JSON, TCP, HTTP/1.1", json.Length, () =>
-                PostAsync(byTcp, new Uri(url, path), json, "application/json", HttpVersion.Version11)
-            ),
-        ];
-        Print(report, ways, raw.Length, await TimeAsync(ways, rounds));
-        peer.Close();
-        await echo;
-    }
-
-    /// <returns>Milliseconds of each round, by transport.</returns>
-    static async Task<List<double>[]> TimeAsync((string Name, int Bytes, Func<Task> Send)[] ways, int rounds)
-    {
-        var took = ways.Select(_ => new List<double>()).ToArray();
-        // The first tenth compiles.
-        for (var round = -rounds / 10; round < rounds; round++)
-        for (var i = 0; i < ways.Length; i++)
+        return new(name, async () =>
         {
-            var began = Stopwatch.GetTimestamp();
-            await ways[i].Send();
-            if (round >= 0)
-                took[i].Add(Stopwatch.GetElapsedTime(began).TotalMilliseconds);
-        }
-        return took;
+            var response = AnalyzeResponse.Parser.ParseFrom((await CallAsync(client, "Analyze", frame)).AsSpan(5));
+            if (!response.Success)
+                throw new InvalidOperationException(response.Error);
+        });
     }
 
-    static void Print(
-        Report report,
-        (string Name, int Bytes, Func<Task> Send)[] ways,
-        int rawBytes,
-        List<double>[] took
-    )
+    static Task<byte[]> CallAsync(HttpClient client, string method, byte[] frame) =>
+        PostAsync(client, $"analytics.AnalyticsEngine/{method}", frame, "application/grpc");
+
+    static async Task<byte[]> PostAsync(HttpClient client, string path, byte[] body, string type)
     {
-        for (var i = 0; i < ways.Length; i++)
-            report.Figure(
-                $"{ways[i].Name}, p50",
-                Report.Median(took[i]),
-                "ms",
-                string.Create(
-                    CultureInfo.InvariantCulture,
-                    $"{rawBytes / 1e3 / Report.Median(took[i]):N0} MB of numbers/s, {ways[i].Bytes / 1e6:N1} MB sent"
-                )
-            );
-        for (var i = 1; i < ways.Length; i++)
-            report.Ratio(ways[i].Name + " / raw", Report.Median(took[i]), Report.Median(took[0]), i <= 4 ? "≤ 2" : "-");
+        using var content = new ByteArrayContent(body) { Headers = { ContentType = new(type) } };
+        using var response = await client.PostAsync(path, content);
+        if (response.Headers.TryGetValues("grpc-status", out var status) && status.Single() != "0")
+            throw new InvalidOperationException($"{path} failed: {response.Headers}");
+        return await response.EnsureSuccessStatusCode().Content.ReadAsByteArrayAsync();
     }
 
-    static async Task PostAsync(HttpClient client, Uri address, byte[] body, string type, Version version)
-    {
-        using var request = new HttpRequestMessage(HttpMethod.Post, address)
+    static HttpClient CreateHttp2Client(string address, SocketsHttpHandler handler) =>
+        new(handler)
         {
-            Version = version,
-            VersionPolicy = HttpVersionPolicy.RequestVersionExact,
-            Content = new ByteArrayContent(body) { Headers = { ContentType = new MediaTypeHeaderValue(type) } },
+            BaseAddress = new Uri($"http://{address}"),
+            DefaultRequestVersion = HttpVersion.Version20,
+            DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
         };
-        using var answer = await client.SendAsync(request);
-        var bytes = await answer.Content.ReadAsByteArrayAsync();
-        if (answer.StatusCode != HttpStatusCode.OK || bytes.Length == 0)
-            throw new InvalidOperationException($"{address} answered {answer.StatusCode} with {bytes.Length} bytes");
-    }
 
-    static async Task RawAsync(NetworkStream stream, byte[] body)
-    {
-        await stream.WriteAsync(body);
-        await stream.ReadExactlyAsync(new byte[AnswerBytes]);
-    }
-
-    /// <summary>The other side of the raw way: everything is read into one buffer, and a few bytes go back.</summary>
-    static async Task AnswerAsync(TcpListener listener, int bytes)
-    {
-        using var client = await listener.AcceptTcpClientAsync();
-        client.NoDelay = true;
-        var (stream, buffer, answer) = (client.GetStream(), new byte[bytes], new byte[AnswerBytes]);
-        while (await stream.ReadAtLeastAsync(buffer, bytes, throwOnEndOfStream: false) == bytes)
-            await stream.WriteAsync(answer);
-    }
-
-    static async ValueTask<Stream> ConnectAsync(string path, CancellationToken stop)
+    static async ValueTask<Stream> ConnectAsync(string path, CancellationToken cancellationToken)
     {
         var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-        await socket.ConnectAsync(new UnixDomainSocketEndPoint(path), stop);
+        await socket.ConnectAsync(new UnixDomainSocketEndPoint(path), cancellationToken);
         return new NetworkStream(socket, ownsSocket: true);
     }
 
-    static string FreeAddress()
+    static string FindFreeAddress()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();

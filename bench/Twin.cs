@@ -5,8 +5,7 @@ namespace Pipeline.Benchmarks;
 
 /// <summary>
 /// One statement on a connection of its own, twenty times a second beside the questions: <c>SELECT 1</c>, which reads
-/// nothing and waits for no lock, so that what it takes is what anything takes on this machine at this time; or a
-/// commit of one row, which waits for the disk besides.
+/// nothing and waits for no lock, so that what it takes is what anything takes on this machine at this time.
 /// </summary>
 sealed class Twin
 {
@@ -22,23 +21,10 @@ sealed class Twin
 
     public double Of(double p) => _sortedMs[Math.Min(_sortedMs.Count - 1, (int)(p * _sortedMs.Count))];
 
-    public static Task<Twin> AskAsync(NpgsqlDataSource store, TimeSpan time) => AskAsync(store, "SELECT 1", time);
-
-    public static async Task<Twin> CommitAsync(NpgsqlDataSource store, TimeSpan time)
-    {
-        await using (
-            var made = store.CreateCommand(
-                "CREATE TABLE IF NOT EXISTS public.twin (n bigint); TRUNCATE public.twin; INSERT INTO public.twin VALUES (0)"
-            )
-        )
-            await made.ExecuteNonQueryAsync();
-        return await AskAsync(store, "UPDATE public.twin SET n = n + 1", time);
-    }
-
-    static async Task<Twin> AskAsync(NpgsqlDataSource store, string statement, TimeSpan time)
+    public static async Task<Twin> AskAsync(NpgsqlDataSource store, TimeSpan time)
     {
         await using var connection = await store.OpenConnectionAsync();
-        await using var command = new NpgsqlCommand(statement, connection);
+        await using var command = new NpgsqlCommand("SELECT 1", connection);
         await command.PrepareAsync();
         var (clock, ms) = (Stopwatch.StartNew(), new List<double>());
         for (var due = TimeSpan.Zero; due < time; due += Step)
