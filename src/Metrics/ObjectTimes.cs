@@ -1,8 +1,7 @@
 namespace Pipeline.Metrics;
 
 /// <summary>
-/// The durations of completions by their origin, in microseconds. They aren't stored separately, and only the
-/// efficiency report reads them.
+/// The durations of completions by their origin, in microseconds. Only the efficiency report reads them.
 /// </summary>
 sealed class ObjectTimes
 {

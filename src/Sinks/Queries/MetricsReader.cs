@@ -44,6 +44,21 @@ sealed class MetricsReader(NpgsqlDataSource database)
         return await ExecuteAsync(batch, query, cancellationToken) with { Tasks = tasks.Completeness };
     }
 
+    /// <summary>Reads only the working time.</summary>
+    /// <returns>Null if the query excludes it.</returns>
+    public async Task<Dictionary<(string, int), TimeSums>?> ReadTimeAsync(
+        MetricsQuery query,
+        CancellationToken cancellationToken
+    )
+    {
+        if (!query.IncludesTime)
+            return null;
+        await using var batch = database.CreateBatch();
+        batch.BatchCommands.Add(MetricsSql.SelectSlots(query));
+        await using var reader = await batch.ExecuteReaderAsync(cancellationToken);
+        return await ReadTimeAsync(reader, query, cancellationToken);
+    }
+
     /// <summary>Adds the query's statements. The replay diff rewrites them before they are executed.</summary>
     internal static void AddStatements(NpgsqlBatch batch, MetricsQuery query, bool withTasks)
     {
@@ -147,10 +162,6 @@ sealed class MetricsReader(NpgsqlDataSource database)
         {
             "task_times" => sums => Array.ForEach(GetSeconds(), sums.TaskTimes.Add),
             "review_times" => sums => Array.ForEach(GetSeconds(), sums.ReviewTimes.Add),
-            "measured_times" => sums => sums.ObjectTimes.Measured.Add(GetBytes(reader, column)),
-            "assisted_times" => sums => sums.ObjectTimes.Assisted.Add(GetBytes(reader, column)),
-            "manual_times" => sums => sums.ObjectTimes.Manual.Add(GetBytes(reader, column)),
-            "untimed_objects" => sums => sums.ObjectTimes.Untimed += reader.GetInt64(column),
             RollupColumns.LastAnnotation => sums => sums.LastAnnotation = reader.GetFieldValue<DateTime?>(column),
             _ => throw new InvalidOperationException($"{nameof(WorkSums)} has no property for the column {name}."),
         };

@@ -20,8 +20,7 @@ static class MetricsSql
     /// Selects <see cref="RollupColumns.Sums"/> by group key (<c>part</c>) and bucket. Groups without events are
     /// omitted. They occur because a long event also writes rows that hold only time slots.
     /// </summary>
-    /// <param name="extraSums">Additional SQL aggregates. If set, daily rollups aren't used.</param>
-    public static NpgsqlBatchCommand SelectWork(MetricsQuery query, string? extraSums = null)
+    public static NpgsqlBatchCommand SelectWork(MetricsQuery query)
     {
         var sql = new QuerySql(query);
         var groupKey = query.Split switch
@@ -35,24 +34,18 @@ static class MetricsSql
         var window = (From: query.Edges[0], To: query.Edges[^1]);
         var days = (From: RollupSql.RoundUpToDay(window.From), To: window.To.Date);
         var columns = $"user_id, project_id, bucket AS at, {RollupColumns.FromActivity}";
-        var sums = extraSums is null ? RollupColumns.Sums : $"{RollupColumns.Sums}, {extraSums}";
         string rows;
         // Use daily rollups only if the query needs no tool or annotation type, and no bucket boundary splits a day.
-        if (
-            extraSums is null
-            && query.IncludesTime
-            && days.From < days.To
-            && query.Edges.Skip(1).SkipLast(1).All(e => e == e.Date)
-        )
+        if (query.IncludesTime && days.From < days.To && query.Edges.Skip(1).SkipLast(1).All(e => e == e.Date))
             rows = RollupSql.From(sql, columns, $"user_id, project_id, day AS at, {RollupColumns.Names}", window, days);
         else
         {
             var filters = sql.And("tool", query.Tool) + sql.And("annotation_type", query.AnnotationType);
-            rows = $"(SELECT tool, annotation_type, time_kind, {columns} FROM {sql.Activity(filters)}) AS r";
+            rows = $"(SELECT tool, annotation_type, {columns} FROM {sql.Activity(filters)}) AS r";
         }
         return sql.BatchCommand(
             $"""
-            SELECT {groupKey} AS part, {sql.BucketOf("at")} AS bucket, {sums} FROM {rows}
+            SELECT {groupKey} AS part, {sql.BucketOf("at")} AS bucket, {RollupColumns.Sums} FROM {rows}
             GROUP BY 1, 2 HAVING sum(r.events) > 0
             """
         );

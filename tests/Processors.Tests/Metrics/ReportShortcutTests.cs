@@ -1,6 +1,9 @@
+using System.Text.Json;
 using Pipeline.Contracts;
 using Pipeline.Features.Progress.Plans;
+using Pipeline.Features.Statistics.Efficiency;
 using Pipeline.Features.Statistics.Timesheets;
+using Pipeline.Metrics;
 using Pipeline.Oracle;
 using Pipeline.Sinks.Queries;
 
@@ -62,7 +65,9 @@ public sealed class ReportShortcutTests
 
         await store.AddUpAsync(DateTime.UtcNow);
         Assert.True(
-            await store.Database.ValueAsync<bool>("SELECT every(tool_sums IS NOT NULL) FROM rev_1.activity_days")
+            await store.Database.ValueAsync<bool>(
+                "SELECT every((tool_sums, efficiency_sums) IS NOT NULL) FROM rev_1.activity_days"
+            )
         );
         await AssertSameAsync();
 
@@ -71,7 +76,9 @@ public sealed class ReportShortcutTests
 
         // As if an earlier release had rolled up the days.
         await store.AddUpAsync(DateTime.UtcNow);
-        await store.Database.RowsAsync("UPDATE rev_1.activity_days SET tool_sums = NULL", _ => 0);
+        await store.Database.RowsAsync("UPDATE rev_1.activity_days SET tool_sums = NULL, efficiency_sums = NULL", _ =>
+            0
+        );
         await AssertSameAsync();
 
         async Task AssertSameAsync()
@@ -86,7 +93,27 @@ public sealed class ReportShortcutTests
             );
             Assert.NotEmpty(expected);
             Assert.Equal(expected.Order(StringComparer.Ordinal), actual.Select(Format).Order(StringComparer.Ordinal));
+            await AssertSameEfficiencyAsync(store, query with { Split = MetricsSplit.AnnotationType });
+            await AssertSameEfficiencyAsync(store, query with { Split = MetricsSplit.User, Tool = actual[0].Tool });
         }
+    }
+
+    static async Task AssertSameEfficiencyAsync(MetricsStore store, MetricsQuery query)
+    {
+        var (metrics, cancellationToken) = (new MetricsReader(store.Pool), TestContext.Current.CancellationToken);
+        var expected = await metrics.ReadAsync(query, cancellationToken);
+        var actual = await new EfficiencyReader(store.Pool, metrics).ReadAsync(query, query.Split, cancellationToken);
+        Assert.Equal(
+            Describe(expected).Order(StringComparer.Ordinal),
+            Describe(actual.Groups).Order(StringComparer.Ordinal)
+        );
+
+        // MetricsReader has no object times, so they are left out. EfficiencyTests covers them.
+        static IEnumerable<string> Describe(MetricsResult result) =>
+            from work in result.Work
+            let sums = work.Value
+            select $"{work.Key} {sums.Events} {sums.Annotations} {sums.TimedCompletions} {sums.CompletionUs} "
+                + JsonSerializer.Serialize(new EfficiencyValues(new(sums, null), new WorkSums(), null));
     }
 
     [Theory]

@@ -49,8 +49,9 @@ static class EfficiencyEndpoint
             "tool" => MetricsSplit.Tool,
             _ => MetricsSplit.AnnotationType,
         };
-        var current = await reader.ReadAsync(query, split, cancellationToken);
-        var previous = before is null ? null : await reader.ReadAsync(before, split, cancellationToken);
+        MetricsQuery[] periods = before is null ? [query] : [query, before];
+        var sums = await Task.WhenAll(periods.Select(period => reader.ReadAsync(period, split, cancellationToken)));
+        var (current, previous) = (sums[0], sums.ElementAtOrDefault(1));
         var (groups, omitted) = groupBy is null ? ([], 0) : LargestGroups(current.Groups, previous?.Groups, split);
         var starts = query.Edges.Take(bucket is null ? 0 : query.Edges.Count - 1).ToList();
         return TypedResults.Json(

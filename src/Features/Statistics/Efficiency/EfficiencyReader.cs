@@ -1,3 +1,5 @@
+using Pipeline.Sinks.Postgres.Days;
+
 namespace Pipeline.Features.Statistics.Efficiency;
 
 /// <param name="People">The same work by person, if some objects came without any time.</param>
@@ -15,21 +17,9 @@ sealed record EfficiencySums(MetricsResult Groups, MetricsResult? People)
     }
 }
 
-/// <summary>Like <see cref="MetricsReader"/>, but with <see cref="ObjectTimes"/> and without verdicts.</summary>
+/// <summary>Reads working time and the sums of <see cref="EfficiencyEntry"/>, mostly from the daily rollups.</summary>
 sealed class EfficiencyReader(NpgsqlDataSource database, MetricsReader metrics)
 {
-    /// <summary>
-    /// Durations aren't stored by source, so a whole row counts as assisted, as manual or as neither. A row is one
-    /// person's work on one annotation type in 15 minutes. Only table rows have a time_kind.
-    /// </summary>
-    const string ObjectTimeSums = """
-        string_agg(completion_times, '') FILTER (WHERE time_kind IS NULL) AS measured_times,
-        string_agg(completion_times, '') FILTER (WHERE from_model > 0 AND 2 * from_model > completed) AS assisted_times,
-        string_agg(completion_times, '') FILTER (WHERE sourced > 0 AND coalesce(from_model, 0) = 0) AS manual_times,
-        coalesce(sum(annotations - duration_outliers - coalesce(timed_completions, 0))
-            FILTER (WHERE time_kind IS NOT NULL), 0)::bigint AS untimed_objects
-        """;
-
     /// <param name="split">It splits the work but not the time, so that one scan gives the groups and the totals.</param>
     public async Task<EfficiencySums> ReadAsync(
         MetricsQuery query,
@@ -37,17 +27,30 @@ sealed class EfficiencyReader(NpgsqlDataSource database, MetricsReader metrics)
         CancellationToken cancellationToken
     )
     {
-        query = query with { IncludesSessions = false };
-        await using var batch = database.CreateBatch();
-        MetricsReader.AddStatements(batch, query with { IncludesAllSums = false }, withTasks: false);
-        batch.BatchCommands.Add(MetricsSql.SelectWork(query with { Split = split }, ObjectTimeSums));
-        var groups = await MetricsReader.ExecuteAsync(batch, query, cancellationToken);
+        var byPerson = query with { Split = MetricsSplit.User, IncludesSessions = false };
+        var time = await metrics.ReadTimeAsync(byPerson, cancellationToken);
+        var groups = await ReadWorkAsync(query with { Split = split }, time, cancellationToken);
         var people =
             query is { UserId: null, IncludesTime: true }
             && groups.Work.Values.Any(work => work.ObjectTimes.Untimed > 0)
-                ? await metrics.ReadAsync(query with { Split = MetricsSplit.User }, cancellationToken)
+                ? await ReadWorkAsync(byPerson, time, cancellationToken)
                 : null;
         return new(groups, people);
+    }
+
+    async Task<MetricsResult> ReadWorkAsync(
+        MetricsQuery query,
+        Dictionary<(string, int), TimeSums>? time,
+        CancellationToken cancellationToken
+    )
+    {
+        var (sql, work) = (new QuerySql(query), new EfficiencyAccumulator(query));
+        await using var command = sql.Command(
+            database,
+            PackedRollups.Select(sql, "efficiency_sums", EfficiencyEntry.Sql)
+        );
+        await PackedRollups.ReadAsync(command, (_, userId, entries) => work.Add(userId, entries), cancellationToken);
+        return new(Known: true, work.Finish(), time);
     }
 
     /// <summary>The last 15-minute bucket with active time before the window, with any tool and annotation type.</summary>

@@ -16,8 +16,10 @@ static class RollupRows
         """;
 
     static readonly string Insert = $"""
-        INSERT INTO activity_days (tenant, user_id, project_id, day, {RollupColumns.Names}, work_slots, other_slots, tool_sums)
-        SELECT *, {ToolSums.Sql("activity", "k", InDay)} FROM {Days} CROSS JOIN LATERAL (
+        INSERT INTO activity_days (tenant, user_id, project_id, day, {RollupColumns.Names}, work_slots, other_slots,
+            tool_sums, efficiency_sums)
+        SELECT *, {ToolSums.Sql("activity", "k", InDay)}, {EfficiencyEntry.Sql("activity", "k", InDay)}
+        FROM {Days} CROSS JOIN LATERAL (
             SELECT {RollupColumns.Sums}, {SlotEntries("work")}, {SlotEntries("other")} FROM (
                 SELECT bucket, {RollupColumns.Sums}, bit_or(slots) FILTER (WHERE event_type <= 4) AS work,
                     bit_or(slots) FILTER (WHERE event_type > 4) AS other

@@ -1,4 +1,4 @@
-using System.Buffers.Binary;
+using static Pipeline.Sinks.Postgres.Days.PackedValues;
 
 namespace Pipeline.Sinks.Postgres.Days;
 
@@ -8,8 +8,6 @@ namespace Pipeline.Sinks.Postgres.Days;
 /// </summary>
 readonly ref struct ToolSums
 {
-    static readonly DateTime PostgresEpoch = new(2000, 1, 1, 0, 0, 0, DateTimeKind.Utc);
-
     /// <summary>The fields in the order in which the constructor reads them.</summary>
     static readonly string EntrySql = string.Join(
         " || ",
@@ -75,26 +73,4 @@ readonly ref struct ToolSums
                     AND {range}
                 GROUP BY {period}, a.tool) AS entries)
             """;
-
-    static string IntSql(string value) => $"int4send(coalesce({value}, 0)::int)";
-
-    static string BytesSql(string value) => $"{IntSql($"length({value})")} || coalesce({value}, '')";
-
-    static DateTime ReadTime(ref ReadOnlySpan<byte> entries) =>
-        PostgresEpoch.AddTicks(
-            BinaryPrimitives.ReadInt64BigEndian(Take(ref entries, sizeof(long))) * TimeSpan.TicksPerMicrosecond
-        );
-
-    static int ReadInt(ref ReadOnlySpan<byte> entries) =>
-        BinaryPrimitives.ReadInt32BigEndian(Take(ref entries, sizeof(int)));
-
-    static ReadOnlySpan<byte> ReadBytes(scoped ref ReadOnlySpan<byte> entries) =>
-        Take(ref entries, ReadInt(ref entries));
-
-    static ReadOnlySpan<byte> Take(scoped ref ReadOnlySpan<byte> entries, int length)
-    {
-        var taken = entries[..length];
-        entries = entries[length..];
-        return taken;
-    }
 }
