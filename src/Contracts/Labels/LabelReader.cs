@@ -13,7 +13,8 @@ public static class LabelReader
     {
         try
         {
-            Read(data);
+            if (!SingleChoiceLabel.TryParse(data, out _))
+                Parse(data);
             return null;
         }
         catch (FormatException e)
@@ -27,7 +28,10 @@ public static class LabelReader
     }
 
     /// <param name="data">The <c>data</c> object of a label event.</param>
-    public static Label Read(ReadOnlySpan<byte> data)
+    public static Label Read(ReadOnlySpan<byte> data) =>
+        SingleChoiceLabel.TryParse(data, out var label) ? label.ToLabel() : Parse(data);
+
+    static Label Parse(ReadOnlySpan<byte> data)
     {
         var reader = new Utf8JsonReader(data);
         using var document = JsonDocument.ParseValue(ref reader);

@@ -5,7 +5,10 @@ using Pipeline.Features.People.Names;
 
 namespace Pipeline.Features.Imports;
 
-/// <summary>Receives 1 to <see cref="ImportSession.ChunkEventsMax"/> events, in order.</summary>
+/// <summary>
+/// Receives 1 to <see cref="ImportSession.ChunkEventsMax"/> events, in order. A chunk of events whose order doesn't
+/// matter can be larger; see <see cref="LabelImport.IsUnordered"/>.
+/// </summary>
 delegate Task ChunkHandler(
     ImportSession session,
     IReadOnlyList<ImportedEvent> chunk,
@@ -190,6 +193,8 @@ sealed class ImportSession(string tenant, string source, ChunkHandler deliver)
     {
         AlreadyKnown += chunk.Count - remaining.Count;
         Totals.MarkNew(remaining);
+        if (remaining.Count == chunk.Count)
+            return;
         foreach (var e in chunk.Except<ImportedEvent>(remaining, ReferenceEqualityComparer.Instance))
             Account.Skip(e, LeftOutReason.AlreadyImported);
     }

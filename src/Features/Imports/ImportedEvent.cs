@@ -9,15 +9,25 @@ namespace Pipeline.Features.Imports;
 /// <param name="UserId">
 /// Usually from <see cref="ImportSession.QualifyId"/> or <see cref="ImportSession.SystemUser"/>.
 /// </param>
+/// <param name="Data">Null if <see cref="Encoded"/> is set.</param>
 sealed record ImportedEvent(
     string SourceKey,
     EventType Type,
     DateTimeOffset At,
     string UserId,
     string ProjectId,
-    JsonObject Data
+    JsonObject? Data
 )
 {
+    public JsonObject Data
+    {
+        get => field ?? JsonNode.Parse(Encoded!.Value.Data)!.AsObject();
+        init;
+    } = Data!;
+
+    /// <summary>The event id and the data as they are published. Labels have them, so that each is computed once.</summary>
+    public (Guid Id, byte[] Data)? Encoded { get; init; }
+
     /// <summary>A second key. If an event with that key is stored, this event is a duplicate.</summary>
     public string? AlternateKey { get; init; }
 

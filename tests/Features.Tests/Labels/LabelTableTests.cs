@@ -196,6 +196,17 @@ public class LabelTableTests
     }
 
     [Fact]
+    public async Task A_table_of_several_batches_is_counted_and_stored_once()
+    {
+        var team = await TeamWithLabelsAsync("table");
+        var table = Header + string.Concat(Enumerable.Range(0, 1100).Select(i => $"w{i % 2},{i / 2},cat\n"));
+
+        Assert.Equal("1100 0 0 0", LabelCounts(await team.PreviewAsync(table, Project)));
+        Assert.Equal("1100 0 0 0", LabelCounts(await team.OkAsync("POST", $"sources?{Project}", table)));
+        Assert.Equal("0 1100 0 0", LabelCounts(await team.OkAsync("POST", $"sources?{Project}", table)));
+    }
+
+    [Fact]
     public async Task Undo_and_replace_take_back_the_labels_that_no_other_file_has()
     {
         var team = await TeamWithLabelsAsync("table");

@@ -58,6 +58,10 @@ public sealed class StoredLabelTests : IAsyncLifetime
         await _store.Database.RowsAsync("DELETE FROM rev_1.event_ledger", _ => 0);
         await StoreNowAsync(copies);
         await ExpectAsync("ann1");
+
+        await _store.Database.RowsAsync("DELETE FROM rev_1.event_ledger", _ => 0);
+        await StoreNowAsync([Label("ann", 2), .. copies, Label("ann", 3)]);
+        await ExpectAsync("ann1 ann2 ann3");
     }
 
     [Theory]

@@ -9,6 +9,7 @@ namespace Pipeline.Features.Imports.Labels;
 sealed class LabelImport(ImportSession session, ChunkHandler deliver, LabelHistory? history)
 {
     const int WarningsMax = 10,
+        UnorderedChunkEventsMax = 10_000,
         ChunkBytesMax = 1024 * 1024;
 
     /// <summary>Leaves room for the event's other fields.</summary>
@@ -30,21 +31,28 @@ sealed class LabelImport(ImportSession session, ChunkHandler deliver, LabelHisto
     /// <summary>Whether the request has <c>labels_only=true</c>, which lets labels replace work.</summary>
     public bool IsRequestedWithoutWork { get; set; }
 
+    /// <summary>
+    /// Set it if no label replaces another of the same import. A chunk then holds several batches, which share their
+    /// queries and are published concurrently.
+    /// </summary>
+    public bool IsUnordered { get; set; }
+
     /// <summary>Whether it is time to call <see cref="DeliverAsync"/>.</summary>
     public bool IsFull =>
-        _bytes >= ChunkBytesMax
-        || Math.Max(_pending.Count, _snapshots.Count + _stored.Count) >= ImportSession.ChunkEventsMax;
+        _bytes >= ChunkBytesMax || Math.Max(_pending.Count, _snapshots.Count + _stored.Count) >= ChunkEventsMax;
+
+    int ChunkEventsMax => IsUnordered ? UnorderedChunkEventsMax : ImportSession.ChunkEventsMax;
 
     public void Add(ImportedLabel label)
     {
-        var data = label.Label.ToJson();
-        var json = JsonSerializer.SerializeToUtf8Bytes(data);
+        var (key, json) = ($"label:{label.Key}", label.Label.ToUtf8());
         var error =
             json.Length > LabelBytesMax
                 ? $"It has {json.Length} bytes, but the limit is {LabelBytesMax}."
                 : LabelReader.Check(json);
-        var e = new ImportedEvent($"label:{label.Key}", EventType.Label, label.At, label.UserId, label.ProjectId, data)
+        var e = new ImportedEvent(key, EventType.Label, label.At, label.UserId, label.ProjectId, Data: null)
         {
+            Encoded = (EventIdentity.OfSource(session.Source, key), json),
             Location = label.Location,
         };
         if (error is not null)
@@ -151,7 +159,7 @@ sealed class LabelImport(ImportSession session, ChunkHandler deliver, LabelHisto
                 continue;
             }
             chunk.Add(e);
-            if ((chunkBytes += bytes) < ChunkBytesMax && chunk.Count < ImportSession.ChunkEventsMax)
+            if ((chunkBytes += bytes) < ChunkBytesMax && chunk.Count < ChunkEventsMax)
                 continue;
             await DeliverChunkAsync(chunk, cancellationToken);
             (chunk, chunkBytes) = ([], 0);

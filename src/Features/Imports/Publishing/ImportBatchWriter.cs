@@ -7,15 +7,17 @@ namespace Pipeline.Features.Imports.Publishing;
 /// </summary>
 static class ImportBatchWriter
 {
-    static Guid IdOf(string source, ImportedEvent e) => EventIdentity.OfSource(source, e.SourceKey);
+    const int TypicalEventBytes = 320;
+
+    static Guid IdOf(string source, ImportedEvent e) => e.Encoded?.Id ?? EventIdentity.OfSource(source, e.SourceKey);
 
     /// <summary>All ids under which the event may be stored.</summary>
     public static Guid[] IdsOf(string source, ImportedEvent e) =>
         e.AlternateKey is { } other ? [IdOf(source, e), EventIdentity.OfSource(source, other)] : [IdOf(source, e)];
 
-    public static ReadOnlyMemory<byte> Write(string source, IEnumerable<ImportedEvent> events)
+    public static ReadOnlyMemory<byte> Write(string source, IReadOnlyCollection<ImportedEvent> events)
     {
-        var body = new ArrayBufferWriter<byte>(16 * 1024);
+        var body = new ArrayBufferWriter<byte>((16 * 1024) + (events.Count * TypicalEventBytes));
         using var json = new Utf8JsonWriter(body);
         json.WriteStartObject();
         json.WriteStartObject("metadata");
@@ -42,7 +44,17 @@ static class ImportBatchWriter
             json.WriteString("task_id", e.TaskId);
         if (e.SessionId is not null)
             json.WriteString("session_id", e.SessionId);
-        json.WriteStartObject("data");
+        json.WritePropertyName("data");
+        if (e.Encoded is { } encoded)
+            json.WriteRawValue(encoded.Data, skipInputValidation: true);
+        else
+            WriteData(json, e);
+        json.WriteEndObject();
+    }
+
+    static void WriteData(Utf8JsonWriter json, ImportedEvent e)
+    {
+        json.WriteStartObject();
         foreach (var (name, value) in e.Data)
         {
             json.WritePropertyName(name);
@@ -53,7 +65,6 @@ static class ImportBatchWriter
         }
         if (e.TotalMs is { } total)
             json.WriteNumber(DataField.TotalMs.Name(), total);
-        json.WriteEndObject();
         json.WriteEndObject();
     }
 }

@@ -46,11 +46,12 @@ sealed class ImportDelivery(
     )
     {
         chunk = await SkipStoredAsync(session, chunk, cancellationToken);
-        if (chunk.Count == 0)
-            return;
-        var rejected = publisher.Validate(CreateBatch(session, chunk)) ?? throw NoMemory();
-        Reject(session, rejected, chunk);
-        session.Accepted += chunk.Count - rejected.Count;
+        foreach (var events in chunk.Chunk(EventLimits.BatchEventsMax))
+        {
+            var rejected = publisher.Validate(CreateBatch(session, events)) ?? throw NoMemory();
+            Reject(session, rejected, events);
+            session.Accepted += events.Length - rejected.Count;
+        }
     }
 
     async Task DeliverWebhookAsync(ImportSession session, IReadOnlyList<ImportedEvent> chunk)
@@ -120,20 +121,29 @@ sealed class ImportDelivery(
     {
         chunk = await SkipStoredAsync(session, chunk, cancellationToken);
         session.UserIds.UnionWith(chunk.Select(e => e.UserId));
-        if (chunk.Count == 0)
-            return;
-        var batch = CreateBatch(session, chunk);
+        var batches = chunk.Chunk(EventLimits.BatchEventsMax).ToList();
+        var results = await Task.WhenAll(batches.Select(events => PublishAsync(session, events, cancellationToken)));
+        foreach (var (events, result) in batches.Zip(results))
+        {
+            session.Accepted += result.Accepted;
+            Reject(session, result.Rejected, events);
+        }
+    }
+
+    async Task<PublishResult> PublishAsync(
+        ImportSession session,
+        ImportedEvent[] events,
+        CancellationToken cancellationToken
+    )
+    {
+        var batch = CreateBatch(session, events);
         if (session.ApiKeyName is { } key)
-            await publisher.WaitForRateLimitAsync(key, chunk.Count, batch.Json.Length, cancellationToken);
+            await publisher.WaitForRateLimitAsync(key, events.Length, batch.Json.Length, cancellationToken);
         for (var started = clock.GetTimestamp(); ; await Task.Delay(RetryDelay, clock, cancellationToken))
         {
             var result = await publisher.PublishAsync(batch);
             if (result.Error is null)
-            {
-                session.Accepted += result.Accepted;
-                Reject(session, result.Rejected, chunk);
-                return;
-            }
+                return result;
             if (clock.GetElapsedTime(started) > FileKafkaTimeout)
                 throw new DeliveryFailedException(result.Error);
         }

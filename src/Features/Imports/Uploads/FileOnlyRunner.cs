@@ -67,15 +67,21 @@ sealed class FileOnlyRunner(
 
         async Task ValidateAsync(ImportSession target, IReadOnlyList<ImportedEvent> chunk, CancellationToken token)
         {
-            var batch = ImportDelivery.CreateBatch(target, chunk);
+            foreach (var events in chunk.Chunk(EventLimits.BatchEventsMax))
+                await ValidateBatchAsync(target, events, token);
+        }
+
+        async Task ValidateBatchAsync(ImportSession target, ImportedEvent[] events, CancellationToken token)
+        {
+            var batch = ImportDelivery.CreateBatch(target, events);
             var isWebhook = target.IsWebhook && !request.IsListed;
             // Charging only the new events would show their number in the header RateLimit-Remaining.
             if (mode == UploadMode.Import && !isWebhook)
-                await publisher.WaitForRateLimitAsync(request.Sender, chunk.Count, batch.Json.Length, token);
+                await publisher.WaitForRateLimitAsync(request.Sender, events.Length, batch.Json.Length, token);
             // A webhook is never sent again, so it must not fail here.
             var rejected = publisher.Validate(batch) ?? (isWebhook ? [] : throw ImportDelivery.NoMemory());
-            ImportDelivery.Reject(target, rejected, chunk);
-            target.Accepted += chunk.Count - rejected.Count;
+            ImportDelivery.Reject(target, rejected, events);
+            target.Accepted += events.Length - rejected.Count;
         }
     }
 

@@ -258,8 +258,10 @@ sealed class PostgresEventStore(
             _pendingInserts.AddRange(ParserNoteStatements.Upsert(fence, rows));
             if (RedactedEvents.Record(rows) is { } redacted)
                 _pendingInserts.Add(redacted);
-            if (rows.Exists(row => row.IsLabel))
-                _pendingInserts.Add(LabelStatement.Insert(fence.LogId, rows.FindAll(row => row.IsLabel)));
+            if (rows.FindAll(row => row.IsLabel) is { Count: > 0 } labels)
+                _pendingInserts.Add(
+                    await LabelStatement.WriteAsync(transaction, state.Buffer, fence.LogId, labels, cancellationToken)
+                );
             await NamedEventTable.CopyAsync(_connection, state.Buffer, fence.LogId, rows, cancellationToken);
             if (rows.Exists(row => !row.Type.IsAggregated()))
                 rows = rows.FindAll(row => row.Type.IsAggregated());

@@ -67,6 +67,36 @@ public sealed class LabelValidationTests
         Accepted(OfType("label", """{"taskId":"*","role":"withdrawal","submissionId":"s","answers":[]}"""));
 
     [Fact]
+    public void The_bytes_that_event_ids_are_derived_from_do_not_change() =>
+        Assert.Equal(
+            """
+            [{"question":"a","choices":["\u00E9","1"]},{"question":"b","spans":[[0.1,1000000000000,"x"]]},
+            {"question":"c","boxes":[[1,2,-3,4.5,""]],"notCompared":2}]
+            """.ReplaceLineEndings("").Bytes(),
+            LabelWriter.ToUtf8(LabelReader.Read(Data.Bytes()).Answers)
+        );
+
+    [Fact]
+    public Task The_fast_path_for_a_single_choice_agrees_with_the_full_parser() =>
+        Fuzz.Utf8Async(
+            [
+                .. from task in new[] { "t 1", "*", "", new('t', 128), new('t', 129) }
+                from rest in new[] { "", ""","submissionId":"s","taskHash":"h","partial":true""" }
+                select $$"""{"taskId":"{{task}}","answers":[{"question":"q","choices":[" a "]}]{{rest}}}""",
+            ],
+            value =>
+            {
+                // The fast path doesn't match a leading space.
+                byte[] indented = [(byte)' ', .. value];
+                var error = LabelReader.Check(value);
+                Assert.Equal(LabelReader.Check(indented), error);
+                if (error is null)
+                    Assert.Equal(LabelReader.Read(indented).ToUtf8(), LabelReader.Read(value).ToUtf8());
+                return true;
+            }
+        );
+
+    [Fact]
     public Task No_label_throws_and_a_valid_one_can_be_read_back() =>
         Fuzz.Utf8Async([Event, OfType("Label", Data)], value =>
         {

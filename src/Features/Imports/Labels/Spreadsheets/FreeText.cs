@@ -12,8 +12,7 @@ static class FreeText
 
     /// <summary>Hashes a task's content. Ids are stored, so this can never change.</summary>
     public static string ToTaskId(string cell) =>
-        IsSentence(cell)
-        || (cell.Any(char.IsWhiteSpace) && !cell.Any(char.IsDigit))
+        (!IsAsciiWord(cell) && (IsSentence(cell) || (cell.Any(char.IsWhiteSpace) && !cell.Any(char.IsDigit))))
         || (cell.Length > 0 && !IdRules.IsValid(cell))
             ? $"text-{(ulong)RowKeys.Digest(TaskText.ToId(cell)):x16}"
             : cell;
@@ -48,6 +47,8 @@ static class FreeText
         }
         return null;
     }
+
+    static bool IsAsciiWord(string cell) => !cell.AsSpan().ContainsAnyExceptInRange('!', '~');
 
     /// <summary>Three words, or ten letters of a script such as Chinese, which has no spaces.</summary>
     static bool IsSentence(string cell) =>

@@ -50,7 +50,8 @@ static partial class LabelCells
 
     /// <summary>Writes a whole number as its digits, whether it was saved as 1.0, 1,0 or 1.0e+00.</summary>
     public static string NormalizeNumber(string cell) =>
-        WholeNumber().Match(CellText.Ascii(cell)) is { Success: true } whole ? whole.Groups[1].Value
+        cell is [] || char.IsAsciiLetter(cell[0]) ? cell
+        : WholeNumber().Match(CellText.Ascii(cell)) is { Success: true } whole ? whole.Groups[1].Value
         : cell.Contains("e+", StringComparison.OrdinalIgnoreCase)
         && decimal.TryParse(cell, NumberStyles.Float, CultureInfo.InvariantCulture, out var number)
         && decimal.IsInteger(number)

@@ -25,6 +25,9 @@ sealed record RowLabel(
 /// <param name="times">Null if the table has no times, or its work provides them.</param>
 sealed class LabelRowReader(LabelColumns columns, TableMapping mapping, RowTimes? times, ImportSession session)
 {
+    const int CachedPeopleMax = 10_000;
+
+    readonly HashSet<string> _people = [];
     bool _hasPlaceholder;
 
     /// <param name="workRow">The row's work, whose ids and time its label shares.</param>
@@ -49,7 +52,7 @@ sealed class LabelRowReader(LabelColumns columns, TableMapping mapping, RowTimes
         var (answer, gold, taskCell) = (Cell(columns.Answer), Cell(LabelColumns.Gold), Cell(LabelColumns.Task));
         if (reports && answer.Length == 0)
             ReportPlaceholder(row);
-        if (error is null && (answer.Length + gold.Length == 0 || (work is null && columns.Fields.IsTotal(row.Cells))))
+        if (error is null && (answer.Length + gold.Length == 0 || (work is null && IsTotal(row))))
         {
             if (reports && work is null)
                 session.Ignore("rows without a label");
@@ -85,6 +88,18 @@ sealed class LabelRowReader(LabelColumns columns, TableMapping mapping, RowTimes
         }
         if (reports && error is not null)
             session.Labels!.Reject(row.Location, error);
+    }
+
+    /// <summary>Remembers the names that aren't totals, because the check is slow and people repeat.</summary>
+    bool IsTotal(TableRow row)
+    {
+        var name = columns.Fields.Cell(TableField.UserId, row.Cells);
+        if (_people.Contains(name))
+            return false;
+        var isTotal = ColumnNames.IsTotal(name);
+        if (!isTotal && _people.Count < CachedPeopleMax && name.Length <= EventLimits.KeyCharactersMax)
+            _people.Add(name);
+        return isTotal;
     }
 
     /// <summary>A value such as N/A means an empty cell in any table, but here it may be meant as a class.</summary>

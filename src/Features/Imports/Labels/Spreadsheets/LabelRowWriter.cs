@@ -14,11 +14,14 @@ sealed class LabelRowWriter(ImportSession session, LabelImport labels, AnswerKin
     /// <summary>A label and its gold for each row of the largest spreadsheet.</summary>
     const int LabelsMax = 2 * 1_048_576;
 
+    const int CachedAnswersMax = 1000;
+
     const string SubmissionPrefix = "row:";
 
     /// <summary>The position and time of each submission's last version in the file.</summary>
     readonly Dictionary<ulong, (int Position, long Ticks)> _last = [];
     readonly Dictionary<ulong, StoredVersion> _stored = [];
+    readonly Dictionary<(string Question, string Cell, LabelRole Role), (LabelAnswer[], ulong)> _answers = [];
     readonly HashSet<string> _projects = [];
     readonly SpellingCheck _spellings = new();
 
@@ -43,13 +46,17 @@ sealed class LabelRowWriter(ImportSession session, LabelImport labels, AnswerKin
     /// <summary>The second pass over the same rows.</summary>
     public async Task WriteAsync(IAsyncEnumerable<RowLabel> rows, CancellationToken cancellationToken)
     {
+        labels.IsUnordered = true;
+        // In the order of the file, so that no row is hashed again.
+        var (positions, submissions) = (_last.Values.Select(last => last.Position).ToArray(), _last.Keys.ToArray());
+        Array.Sort(positions, submissions);
+        var next = 0;
         await foreach (var (position, row) in rows.Index())
         {
             try
             {
-                var submission = SubmissionOf(row);
-                if (_last[submission].Position == position)
-                    Add(row, submission);
+                if (next < positions.Length && positions[next] == position)
+                    Add(row, submissions[next++]);
                 else if (row.UserId != session.SystemUser)
                     session.Ignore("labels that a later row replaces");
             }
@@ -91,14 +98,14 @@ sealed class LabelRowWriter(ImportSession session, LabelImport labels, AnswerKin
 
     void Add(RowLabel row, ulong submission)
     {
-        var label = new Label(row.TaskId, [LabelCells.ToAnswer(row.Cell, row.Question, kind)])
+        var (answers, content) = ReadAnswer(row);
+        var label = new Label(row.TaskId, answers)
         {
             Role = row.Role,
             SubmissionId = $"{SubmissionPrefix}{submission:x16}",
             IsPartial = true,
         };
         CheckSpelling(row, label.Answers[0]);
-        var content = ContentOf(row.Role, LabelWriter.ToJson(label.Answers).ToJsonString());
         var latest = _stored.GetValueOrDefault(submission);
         var storedAt = new DateTimeOffset(latest.At, TimeSpan.Zero);
         // A label that was imported in UTC keeps its time, or a correction could be older than the stored version.
@@ -119,6 +126,19 @@ sealed class LabelRowWriter(ImportSession session, LabelImport labels, AnswerKin
         var key =
             $"{label.SubmissionId}:{content:x16}:{ownTime?.UtcTicks}:{(at < storedAt ? Guid.Empty : latest.EventId)}";
         labels.Add(new ImportedLabel(key, at, row.UserId, row.ProjectId, label, row.Location) { AnsweredAt = ownTime });
+    }
+
+    /// <summary>Most tables have few classes, so each is parsed and hashed once.</summary>
+    (LabelAnswer[] Answers, ulong Content) ReadAnswer(RowLabel row)
+    {
+        var key = (row.Question, row.Cell, row.Role);
+        if (_answers.TryGetValue(key, out var cached))
+            return cached;
+        LabelAnswer[] answers = [LabelCells.ToAnswer(row.Cell, row.Question, kind)];
+        var content = ContentOf(row.Role, Encoding.UTF8.GetString(LabelWriter.ToUtf8(answers)));
+        if (_answers.Count < CachedAnswersMax && row.Cell.Length <= LabelLimits.ClassCharactersMax)
+            _answers[key] = (answers, content);
+        return (answers, content);
     }
 
     /// <summary>PostgreSQL keeps microseconds.</summary>

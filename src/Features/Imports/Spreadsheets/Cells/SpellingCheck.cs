@@ -13,11 +13,14 @@ sealed class SpellingCheck
     static readonly TableField[] Fields = [TableField.UserId, TableField.ProjectId, TableField.AnnotationType];
 
     readonly Dictionary<(TableField, string Normalized), string> _seen = [];
+    readonly HashSet<(TableField, string)> _checked = [];
     readonly HashSet<(TableField Field, string Pair)> _pairs = [];
 
     public void Add(TableField field, string text)
     {
         if (_seen.Count == NamesMax || !Fields.Contains(field) || _pairs.Count == PairsMax)
+            return;
+        if (_checked.Count < NamesMax && !_checked.Add((field, text)))
             return;
         var key = (field, ColumnNames.Normalize(CellText.Ascii(text).ToLowerInvariant()));
         if (!_seen.TryAdd(key, text) && _seen[key] != text)
