@@ -7,7 +7,7 @@ namespace Pipeline.Features.Imports;
 
 /// <summary>
 /// Receives 1 to <see cref="ImportSession.ChunkEventsMax"/> events, in order. A chunk of events whose order doesn't
-/// matter can be larger; see <see cref="LabelImport.IsUnordered"/>.
+/// matter can be larger; see <see cref="LabelImport.AddUnorderedAsync"/>.
 /// </summary>
 delegate Task ChunkHandler(
     ImportSession session,

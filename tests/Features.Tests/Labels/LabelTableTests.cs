@@ -1,6 +1,8 @@
 using System.Text;
 using Microsoft.AspNetCore.WebUtilities;
 using Pipeline.Features.Imports;
+using Pipeline.Features.Imports.Labels;
+using Pipeline.Features.Imports.Publishing;
 using Pipeline.Features.Imports.Spreadsheets;
 using Pipeline.Features.Tests.Imports.Uploads;
 using Pipeline.Features.Tests.Pay.Statements;
@@ -196,14 +198,28 @@ public class LabelTableTests
     }
 
     [Fact]
-    public async Task A_table_of_several_batches_is_counted_and_stored_once()
+    public async Task A_table_of_several_chunks_is_counted_and_stored_once()
     {
         var team = await TeamWithLabelsAsync("table");
-        var table = Header + string.Concat(Enumerable.Range(0, 1100).Select(i => $"w{i % 2},{i / 2},cat\n"));
+        var table = Header + string.Concat(Enumerable.Range(0, 9000).Select(i => $"w{i % 2},{i / 2},cat\n"));
 
-        Assert.Equal("1100 0 0 0", LabelCounts(await team.PreviewAsync(table, Project)));
-        Assert.Equal("1100 0 0 0", LabelCounts(await team.OkAsync("POST", $"sources?{Project}", table)));
-        Assert.Equal("0 1100 0 0", LabelCounts(await team.OkAsync("POST", $"sources?{Project}", table)));
+        Assert.Equal("9000 0 0 0", LabelCounts(await team.PreviewAsync(table, Project)));
+        Assert.Equal("9000 0 0 0", LabelCounts(await team.OkAsync("POST", $"sources?{Project}", table)));
+        Assert.Equal("0 9000 0 0", LabelCounts(await team.OkAsync("POST", $"sources?{Project}", table)));
+    }
+
+    [Fact]
+    public async Task A_delivery_that_fails_in_the_background_stops_the_import()
+    {
+        var session = new ImportSession("default", "s", (_, _, _) => throw new DeliveryFailedException("No Kafka."));
+        session.TurnLabelsOn(null);
+        var labels = session.Labels!;
+        labels.Add(new ImportedLabel("key", session.ReceivedAt, "ada", "p", new("1", []), "row 2"));
+
+        await Assert.ThrowsAsync<DeliveryFailedException>(() =>
+            labels.AddUnorderedAsync(() => labels.DeliverAsync(TestContext.Current.CancellationToken))
+        );
+        Assert.Equal(0, labels.Counts.Accepted);
     }
 
     [Fact]

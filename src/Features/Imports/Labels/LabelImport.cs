@@ -18,12 +18,14 @@ sealed class LabelImport(ImportSession session, ChunkHandler deliver, LabelHisto
     readonly OrderedDictionary<string, (ImportedEvent Event, DateTimeOffset? AnsweredAt, int Bytes)> _pending = [];
     readonly Dictionary<(string ProjectId, string TaskId), TaskSnapshot> _snapshots = [];
     readonly List<(Guid Id, string UserId, DateTimeOffset At)> _stored = [];
+    Task<ImportSession>? _delivery;
     int? _alreadyKnown = 0;
     int _accepted,
         _rejected,
         _erased,
         _bytes;
     bool _hasWaited,
+        _isUnordered,
         _isUnavailable;
 
     public LabelCounts Counts => new(_accepted, _alreadyKnown, _rejected, _erased);
@@ -31,17 +33,11 @@ sealed class LabelImport(ImportSession session, ChunkHandler deliver, LabelHisto
     /// <summary>Whether the request has <c>labels_only=true</c>, which lets labels replace work.</summary>
     public bool IsRequestedWithoutWork { get; set; }
 
-    /// <summary>
-    /// Set it if no label replaces another of the same import. A chunk then holds several batches, which share their
-    /// queries and are published concurrently.
-    /// </summary>
-    public bool IsUnordered { get; set; }
-
     /// <summary>Whether it is time to call <see cref="DeliverAsync"/>.</summary>
     public bool IsFull =>
         _bytes >= ChunkBytesMax || Math.Max(_pending.Count, _snapshots.Count + _stored.Count) >= ChunkEventsMax;
 
-    int ChunkEventsMax => IsUnordered ? UnorderedChunkEventsMax : ImportSession.ChunkEventsMax;
+    int ChunkEventsMax => _isUnordered ? UnorderedChunkEventsMax : ImportSession.ChunkEventsMax;
 
     public void Add(ImportedLabel label)
     {
@@ -84,6 +80,25 @@ sealed class LabelImport(ImportSession session, ChunkHandler deliver, LabelHisto
                 _hasWaited = true;
                 await compare(history);
             });
+
+    /// <summary>
+    /// Runs a reader whose labels don't replace each other. A chunk then holds several batches, which share their
+    /// queries and are published concurrently, while the next chunk is read.
+    /// </summary>
+    /// <param name="read">Must not use the session's upload, which isn't thread-safe.</param>
+    public async Task AddUnorderedAsync(Func<Task> read)
+    {
+        _isUnordered = true;
+        try
+        {
+            await read();
+        }
+        finally
+        {
+            _isUnordered = false;
+            await TryAsync(FinishDeliveryAsync);
+        }
+    }
 
     public async Task DeliverAsync(CancellationToken cancellationToken)
     {
@@ -138,6 +153,7 @@ sealed class LabelImport(ImportSession session, ChunkHandler deliver, LabelHisto
 
     async Task DeliverPendingAsync(CancellationToken cancellationToken)
     {
+        await FinishDeliveryAsync();
         if (session.Upload is { } upload)
             await upload.AddLabelsAsync(_stored, cancellationToken);
         _alreadyKnown += _stored.Count;
@@ -154,6 +170,7 @@ sealed class LabelImport(ImportSession session, ChunkHandler deliver, LabelHisto
         {
             if (erasures?[e.UserId].Any(erasure => answeredAt is not { } at || erasure.Covers(at)) == true)
             {
+                await FinishDeliveryAsync();
                 if (++_erased == 1 && session.Upload is not null)
                     await session.Upload.RemoveNameAsync(cancellationToken);
                 continue;
@@ -178,7 +195,25 @@ sealed class LabelImport(ImportSession session, ChunkHandler deliver, LabelHisto
             ReceivedAt = session.ReceivedAt,
             Upload = session.Upload,
         };
-        await deliver(own, chunk, cancellationToken);
+        await FinishDeliveryAsync();
+        _delivery = RunAsync();
+        if (!_isUnordered)
+            await FinishDeliveryAsync();
+
+        async Task<ImportSession> RunAsync()
+        {
+            await deliver(own, chunk, cancellationToken);
+            return own;
+        }
+    }
+
+    /// <summary>Waits for the chunk that is being delivered, if any, and counts its labels.</summary>
+    async Task FinishDeliveryAsync()
+    {
+        if (_delivery is not { } delivery)
+            return;
+        _delivery = null;
+        var own = await delivery;
         _accepted += own.Accepted;
         _alreadyKnown += own.AlreadyKnown;
         foreach (var rejection in own.Rejections)

@@ -46,7 +46,6 @@ sealed class LabelRowWriter(ImportSession session, LabelImport labels, AnswerKin
     /// <summary>The second pass over the same rows.</summary>
     public async Task WriteAsync(IAsyncEnumerable<RowLabel> rows, CancellationToken cancellationToken)
     {
-        labels.IsUnordered = true;
         // In the order of the file, so that no row is hashed again.
         var (positions, submissions) = (_last.Values.Select(last => last.Position).ToArray(), _last.Keys.ToArray());
         Array.Sort(positions, submissions);

@@ -54,7 +54,7 @@ sealed record LabelTable(ImportFile File, TableMapping Mapping, TablePlan? Work,
             ReadAsync(session.ReceivedAt, cancellationToken).SelectMany(r => reader.Read(r.Row, r.Work, reports));
         var writer = new LabelRowWriter(session, session.Labels!, Columns.Kind);
         await writer.ScanAsync(Read(reports: false), cancellationToken);
-        await writer.WriteAsync(Read(reports: true), cancellationToken);
+        await session.Labels!.AddUnorderedAsync(() => writer.WriteAsync(Read(reports: true), cancellationToken));
         return null;
     }
 
