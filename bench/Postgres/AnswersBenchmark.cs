@@ -25,9 +25,6 @@ static class AnswersBenchmark
         "people/summary?days=30",
     ];
 
-    /// <summary>Release 0.2.0 doesn't have this route, so it isn't compared.</summary>
-    const string EfficiencyQuery = "efficiency?days=30&bucket=day&group_by=annotation_type";
-
     static readonly string[] DerivedRows =
     [
         "TABLE pipeline.annotation_tasks",
@@ -99,12 +96,11 @@ static class AnswersBenchmark
     static async Task QueryAsync(Report report, params HostProcess[] builds)
     {
         using var http = new HttpClient();
-        foreach (var query in Queries.Append(EfficiencyQuery))
+        foreach (var query in Queries)
         {
-            var hosts = query == EfficiencyQuery ? builds[..1] : builds;
-            var times = Array.ConvertAll(hosts, _ => new List<double>());
+            var times = Array.ConvertAll(builds, _ => new List<double>());
             for (var round = -WarmUpRounds; round < Rounds; round++)
-                foreach (var (build, host) in hosts.Index())
+                foreach (var (build, host) in builds.Index())
                 {
                     var url = new Uri(await host.ListeningAsync(), $"/api/v1/stats/{query}");
                     var clock = Stopwatch.StartNew();
