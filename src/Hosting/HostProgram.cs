@@ -144,6 +144,7 @@ public sealed record HostProgram(string Name, string Version, string[] Sections)
         app.Services.GetRequiredService<MeterProvider>();
         app.UseHstsOnDefaultPort();
         Map(app);
+        app.BuildEndpoints();
         app.Lifetime.ApplicationStarted.Register(() =>
         {
             if (app.Services.GetRequiredService<Exposure>().IsOpenToAll)

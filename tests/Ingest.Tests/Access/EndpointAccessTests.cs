@@ -180,6 +180,8 @@ public sealed partial class EndpointAccessTests
                 Assert.True(rule.Route is not null, $"docs/guides/access.md doesn't list {method} {path}");
                 var documented = rule.Roles.Contains(role) && (tenant is null || !rule.NeedsAllTenants);
                 var response = await ingest.SendAsync(method, path, key);
+                // A handler is compiled on its first request, so this finds one that can't be compiled.
+                Assert.True(response.Status != 500, $"{method} {path} failed for {role}");
                 var allowed =
                     path == "/health"
                         ? response.Json.TryGetProperty("dependencies", out _)
