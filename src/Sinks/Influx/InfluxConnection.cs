@@ -79,7 +79,24 @@ sealed class InfluxConnection : IDisposable
     /// <returns>The major version, or null if the response doesn't name it.</returns>
     /// <exception cref="InfluxUnavailableException">InfluxDB is unavailable.</exception>
     public async Task<int?> PingAsync(CancellationToken cancellationToken) =>
-        await V2.ReadVersionAsync(cancellationToken) is [>= '1' and <= '9' and var major, '.', ..] ? major - '0' : null;
+        await ReadVersionAsync(cancellationToken) is [>= '1' and <= '9' and var major, '.', ..] ? major - '0' : null;
+
+    /// <summary>Calls <c>/ping</c>, which InfluxDB 1, 2 and 3 all have.</summary>
+    /// <returns>The version, such as 2.7.12, or null if the response doesn't include it.</returns>
+    public async Task<string?> ReadVersionAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            using var request = new HttpRequestMessage(HttpMethod.Get, "ping");
+            using var response = await SendAsync(request, cancellationToken);
+            response.Headers.TryGetValues("X-Influxdb-Version", out var values);
+            return values?.First().TrimStart('v') is { Length: > 0 } version ? version : null;
+        }
+        catch (InfluxUnavailableException e) when (e.Status is { } status)
+        {
+            throw new InfluxUnavailableException($"GET /ping returned status {(int)status}.", e);
+        }
+    }
 
     /// <summary>Shortens a response for an error message, without splitting a surrogate pair.</summary>
     public static ReadOnlySpan<char> Truncate(string text)

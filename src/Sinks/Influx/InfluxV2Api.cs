@@ -7,8 +7,8 @@ using FluxFile = InfluxDB.Client.Api.Domain.File;
 namespace Pipeline.Sinks.Influx;
 
 /// <summary>
-/// Every call of the v2 API except the bulk write. This is the only class that uses InfluxDB.Client. A call throws
-/// <see cref="InfluxUnavailableException"/> for every failure, including a response that can't be parsed.
+/// Every call of the v2 API except the bulk write and the ping. This is the only class that uses InfluxDB.Client. A
+/// call throws <see cref="InfluxUnavailableException"/> for every failure, including an invalid response.
 /// </summary>
 sealed class InfluxV2Api : IDisposable
 {
@@ -29,28 +29,6 @@ sealed class InfluxV2Api : IDisposable
                 Timeout = TimeSpan.FromDays(1),
             }
         );
-    }
-
-    /// <summary>Calls <c>/ping</c>, which InfluxDB 1 and 3 also have.</summary>
-    /// <returns>The version, such as 2.7.12, or null if the response doesn't include it.</returns>
-    public async Task<string?> ReadVersionAsync(CancellationToken cancellationToken)
-    {
-        try
-        {
-            // The client's own PingAsync hides the error and can't be canceled.
-            var response = await CallAsync(
-                CreateService<PingService>().GetPingWithIRestResponseAsync,
-                cancellationToken
-            );
-            var header = response.Headers?.FirstOrDefault(h =>
-                "X-Influxdb-Version".Equals(h.Name, StringComparison.OrdinalIgnoreCase)
-            );
-            return header?.Value.TrimStart('v') is { Length: > 0 } version ? version : null;
-        }
-        catch (InfluxUnavailableException e) when (e.Status is { } status)
-        {
-            throw new InfluxUnavailableException($"GET /ping returned status {(int)status}.", e);
-        }
     }
 
     /// <returns>Null if the token isn't allowed to read the bucket.</returns>

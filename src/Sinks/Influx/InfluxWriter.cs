@@ -179,9 +179,9 @@ sealed partial class InfluxWriter(InfluxOptions options) : IDisposable
     /// <exception cref="InfluxUnavailableException">InfluxDB is unavailable.</exception>
     public Task PingAsync(CancellationToken cancellationToken) => _connection.PingAsync(cancellationToken);
 
-    /// <inheritdoc cref="InfluxV2Api.ReadVersionAsync"/>
+    /// <inheritdoc cref="InfluxConnection.ReadVersionAsync"/>
     public Task<string?> ReadVersionAsync(CancellationToken cancellationToken) =>
-        _connection.V2.ReadVersionAsync(cancellationToken);
+        _connection.ReadVersionAsync(cancellationToken);
 
     public void Dispose() => _connection.Dispose();
 }
