@@ -18,6 +18,10 @@ static class AllHosts
         RolesSetting = "Pipeline:Processors:Roles",
         DefaultRoles = "events-postgres,events-influx,failures,analysis,results-postgres,schedules";
 
+    const int StartupThreads = 16;
+
+    static readonly TimeSpan StartupTime = TimeSpan.FromSeconds(5);
+
     static readonly string[] WildcardHosts = ["*", "+", "0.0.0.0", "[::]"],
         AddressKeys = ["urls", "http_ports", "https_ports"],
         EngineSources = ["Pipeline:Analysis:Engines", "Pipeline:Discovery:Dns"];
@@ -51,10 +55,12 @@ static class AllHosts
             return infoExitCode == 0 ? processors.HandleUsageCommands(hostArgs) ?? 0 : infoExitCode;
         // Build the processors first, so that their address is validated before Ingest uses it.
         var processorsApp = processors.Build([.. hostArgs, $"--urls={urls}"]);
+        var processorsReport = Task.Run(() => processors.CheckSettings(processorsApp, hostArgs));
         var ingestApp = ingest.Build(hostArgs);
-        var report = ingest.CheckSettings(ingestApp, hostArgs).Union(processors.CheckSettings(processorsApp, hostArgs));
+        var report = ingest.CheckSettings(ingestApp, hostArgs).Union(await processorsReport);
         if (report.Print(hostArgs.Contains(HostCommands.Validate)) is { } exitCode)
             return exitCode;
+        _ = AddStartupThreadsAsync();
         Task<int>[] hosts =
         [
             Task.Run(() => ingest.RunAsync(ingestApp, hostArgs, stopping.Token)),
@@ -63,6 +69,19 @@ static class AllHosts
         await Task.WhenAny(hosts);
         await stopping.CancelAsync();
         return (await Task.WhenAll(hosts)).Max();
+    }
+
+    /// <summary>
+    /// Enlarges the thread pool while about 60 workers compile their code and connect. With one thread per core, each
+    /// round trip to a server waits behind that work, and the first probe of RabbitMQ times out on a small machine.
+    /// </summary>
+    static async Task AddStartupThreadsAsync()
+    {
+        ThreadPool.GetMinThreads(out var workers, out var completionPorts);
+        if (workers >= StartupThreads || !ThreadPool.SetMinThreads(StartupThreads, completionPorts))
+            return;
+        await Task.Delay(StartupTime, TimeProvider.System);
+        ThreadPool.SetMinThreads(workers, completionPorts);
     }
 
     static (string[] Others, string Urls) ExtractProcessorsUrls(string[] args)
