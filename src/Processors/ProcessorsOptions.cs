@@ -51,7 +51,10 @@ public sealed class ProcessorsOptions : IValidatableObject, ITunableSettings
     /// </summary>
     public string Roles { get; set; } = string.Join(',', Processors.Roles.Default);
 
-    /// <summary>The maximum number of events in a batch. Each batch is one transaction. Default 5,000.</summary>
+    /// <summary>
+    /// The maximum number of events in a batch. Each batch is one transaction. Default 5,000. With 1 GiB of memory or
+    /// more, events-influx doubles the four batch and queue sizes, unless one of them is set or auto-tuning is on.
+    /// </summary>
     [Range(1, 50_000)]
     public int BatchEventsMax { get; set; } = 5000;
 
@@ -129,6 +132,8 @@ public sealed class ProcessorsOptions : IValidatableObject, ITunableSettings
         Roles
             .Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
             .ToHashSet(StringComparer.Ordinal);
+
+    internal ProcessorsOptions Copy() => (ProcessorsOptions)MemberwiseClone();
 
     public IEnumerable<ValidationResult> Validate(ValidationContext validationContext)
     {

@@ -53,12 +53,20 @@ static class ConsumingServices
             );
 
     /// <summary>Adds a hosted service that runs the processor in its own consumer group.</summary>
-    public static void AddConsumer<T>(this IServiceCollection services)
+    /// <param name="chooseOptions">Returns the consumer's options. By default, all consumers share them.</param>
+    public static void AddConsumer<T>(
+        this IServiceCollection services,
+        Func<IServiceProvider, ProcessorsOptions>? chooseOptions = null
+    )
         where T : class, IProcessor
     {
         services.AddSingleton<T>();
         services.AddSingleton<IHostedService>(p =>
-            ActivatorUtilities.CreateInstance<ConsumerHost>(p, p.GetRequiredService<T>())
+            ActivatorUtilities.CreateInstance<ConsumerHost>(
+                p,
+                p.GetRequiredService<T>(),
+                chooseOptions?.Invoke(p) ?? p.GetRequiredService<ProcessorsOptions>()
+            )
         );
     }
 }

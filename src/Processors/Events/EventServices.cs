@@ -81,7 +81,7 @@ static class EventServices
             .AddSingleton<TombstoneReader>()
             .AddSingleton<StoredTimes>()
             .AddSingleton<EventsPostgresState>();
-        services.AddSingleton<PointWriter>().AddConsumer<EventsInfluxProcessor>();
+        services.AddSingleton<PointWriter>().AddConsumer<EventsInfluxProcessor>(InfluxBatchSize.Choose);
         services.AddSingleton<InfluxErasure>().AddErasure<InfluxErasureTarget>();
         services.AddPointRetention();
         services.AddPointRewrites<RowPointWriter>();
