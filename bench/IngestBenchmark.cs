@@ -64,7 +64,9 @@ static class IngestBenchmark
             raw = [],
             peers = [];
         await HttpLoad.RunAsync(ours, requests, BatchEvents, Connections, time);
-        for (var round = 0; round < (quick ? 2 : 5); round++)
+        if (peer is not null)
+            await HttpLoad.RunAsync(theirs, peerRequests, BatchEvents, Connections, time);
+        for (var round = 0; round < (quick ? 3 : 5); round++)
         {
             rates.Add((await HttpLoad.RunAsync(ours, requests, BatchEvents, Connections, time)).EventsPerSecond);
             raw.Add(Raw(servers, topic, trace, (int)(time.TotalSeconds * 100_000)).EventsPerSecond);
@@ -72,6 +74,9 @@ static class IngestBenchmark
                 peers.Add(
                     (await HttpLoad.RunAsync(theirs, peerRequests, BatchEvents, Connections, time)).EventsPerSecond
                 );
+            report.Line(
+                $"  round {round + 1}: {rates[^1]:N0} events/s{(peer is null ? "" : $", peer {peers[^1]:N0}")}"
+            );
         }
         double rate = Report.Median(rates),
             twin = Report.Median(raw);
@@ -81,7 +86,7 @@ static class IngestBenchmark
         if (peers.Count > 0)
         {
             report.Figure("Redpanda Connect", Report.Median(peers), "events/s");
-            report.Ratio("ingest / Redpanda Connect", rate, Report.Median(peers), "≥ 3");
+            report.Ratio("ingest / Redpanda Connect", [.. rates.Zip(peers, (ingest, other) => ingest / other)]);
         }
         await AllocationsAsync(servers, report, topic, trace, ours, requests, time);
         await ClientsAsync(report, ours, requests, rate, time);
@@ -185,7 +190,7 @@ static class IngestBenchmark
         return (delivered / seconds, (GC.GetTotalAllocatedBytes(precise: true) - allocated) / (double)count);
     }
 
-    static int FreePort()
+    public static int FreePort()
     {
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
