@@ -54,7 +54,7 @@ public sealed class LintTests
                 "-m",
                 module,
                 .. arguments,
-                .. SourceTree.Files(["python", "tests", "tools", "examples"], ".py").Select(f => f.Path),
+                .. SourceTree.Files(["python", "tests", "tools", "examples", "bench/Jobs"], ".py").Select(f => f.Path),
             ]
         );
 
