@@ -1037,7 +1037,8 @@ CREATE TABLE rev_1.activity_days (
     fps bytea,
     work_slots bytea,
     other_slots bytea,
-    tool_sums bytea
+    tool_sums bytea,
+    efficiency_sums bytea
 );
 CREATE INDEX activity_days_user ON rev_1.activity_days (tenant, user_id, project_id, day);
 ALTER TABLE rev_1.activity_days REPLICA IDENTITY FULL;
