@@ -38,6 +38,7 @@ public sealed class IdleTests
         ]);
         await pipeline.StoredToTheEndAsync();
         await pipeline.DaysAddedUpAsync();
+        await pipeline.Watch.AssertAlwaysZeroAsync();
 
         // The first windows may still include work from the start.
         await Until.TrueAsync("a window is quiet", 6 * Window, MeasureAsync, cost => cost is (<= 10, 0));
@@ -54,11 +55,10 @@ public sealed class IdleTests
         }
     }
 
-    /// <summary>Leaves out the test's own check of the view <c>conservation</c>.</summary>
     static async Task<(DateTime At, long Statements, long Sessions)> ReadTotalsAsync(TestDatabase database)
     {
         const string Sql = """
-            SELECT now(), (SELECT sum(calls)::bigint FROM pg_stat_statements WHERE query !~ 'conservation|to_regclass'), sessions
+            SELECT now(), (SELECT sum(calls)::bigint FROM pg_stat_statements), sessions
             FROM pg_stat_database WHERE datname = current_database()
             """;
         return (await database.RowsAsync(Sql, r => (r.GetDateTime(0), r.GetInt64(1), r.GetInt64(2))))[0];

@@ -87,6 +87,8 @@ sealed class DemoHosts(string postgres, CancellationToken cancellationToken) : I
             $"*.internal,{Environment.GetEnvironmentVariable("Pipeline__Auth__HostNames")}";
         settings["Logging:LogLevel:Default"] = "Error";
         settings["Pipeline:Kafka:BootstrapServers"] = Kafka;
+        // The embedded broker holds an empty fetch for its whole timeout, even if a record arrives.
+        settings["Pipeline:Kafka:Client:fetch_wait_max_ms"] = "50";
         settings["Pipeline:Postgres:ConnectionString"] = postgres;
         var isolated = host with
         {

@@ -9,14 +9,15 @@ sealed class FetchProgress
     volatile bool _isFetching;
     long _position,
         _receivedCount;
+    long? _reachedEndAtMs;
 
     /// <summary>The offset that the client returns next.</summary>
     public long Position => _position;
 
-    /// <summary>Whether the last fetch reached the end of the partition.</summary>
-    public bool IsAtEnd { get; private set; }
+    /// <summary>Whether the partition has been read to its end, and a whole fetch has found nothing since.</summary>
+    public bool IsQuiet => Environment.TickCount64 - _reachedEndAtMs > KafkaOptions.FetchWaitMs;
 
-    public void Start(long offset) => (_position, _isFetching, IsAtEnd) = (offset, true, false);
+    public void Start(long offset) => (_position, _isFetching, _reachedEndAtMs) = (offset, true, null);
 
     public void Stop() => _isFetching = false;
 
@@ -24,7 +25,7 @@ sealed class FetchProgress
     {
         _position = record.Offset.Value + (record.IsPartitionEOF ? 0 : 1);
         _receivedCount++;
-        IsAtEnd = record.IsPartitionEOF;
+        _reachedEndAtMs = record.IsPartitionEOF ? Environment.TickCount64 : null;
     }
 
     public ClientWait? GetPendingFetch(TopicPartition partition) =>

@@ -201,14 +201,18 @@ sealed class RecordPoller : IRecordSource, IDisposable
     }
 
     /// <summary>
-    /// Pauses a partition whose queue is full. If no other partition has records to fetch, the broker would hold the
+    /// Pauses a partition whose queue is full. If all other partitions are quiet, the broker would hold the
     /// next fetch, and this partition couldn't resume before it ends. So the worker first gets that long to make room.
     /// </summary>
     void PauseUnlessDrained(PartitionWorker worker)
     {
         for (var waiting = Stopwatch.StartNew(); !worker.Queue.IsAtMostHalfFull; RunNextCommand(PollTimeout))
         {
-            if (waiting.Elapsed < FetchWait && _unpaused.All(p => p == worker.Partition || _workers[p].Fetch.IsAtEnd))
+            if (
+                waiting.Elapsed < FetchWait
+                && worker.State == PartitionState.Running
+                && _unpaused.All(p => p == worker.Partition || _workers[p].Fetch.IsQuiet)
+            )
                 continue;
             if (_unpaused.Remove(worker.Partition))
                 _consumer.Pause([worker.Partition]);

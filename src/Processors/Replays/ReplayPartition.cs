@@ -103,8 +103,8 @@ sealed class ReplayPartition(
                 throw new TopicUnavailableException($"Topic {partition.Topic} was recreated or has lost records.");
             if (bounds.Limit > next)
                 return;
-            // The interval grows to a second, because a replay that has caught up may wait all night.
-            var interval = PollInterval * Math.Clamp(polls / 10, 1, 20);
+            // This wait can last all night. The interval grows only a little, because a promotion may wait for it.
+            var interval = PollInterval * Math.Clamp(polls / 10, 1, 5);
             await Task.Delay(next >= bounds.EndsAt ? IdlePollInterval : interval, clock, cancellationToken);
             if (clock.GetElapsedTime(lastCheck) < OrphanCheckInterval)
                 continue;

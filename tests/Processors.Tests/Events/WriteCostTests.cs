@@ -66,6 +66,36 @@ public sealed class WriteCostTests
         }
     }
 
+    [Fact]
+    public async Task Batches_read_only_their_own_rows_although_their_plans_were_cached_for_tiny_tables()
+    {
+        const string RowsRead = """
+            SELECT CASE WHEN max(n_tup_ins) >= $1 THEN sum(seq_tup_read + idx_tup_fetch) ELSE -1 END::bigint
+            FROM pg_stat_user_tables WHERE schemaname = 'rev_1' AND relname IN ('activity', 'objects', 'tasks', 'event_ledger')
+            """;
+        await using var store = await MetricsStore.CreateAsync();
+        var writer = await store.OwnerAsync(partition: 0);
+        var events = TeamQuarter.Of(seed: 1).DistinctBy(e => Convert.ToHexString(e.Bytes)).Take(3000).ToList();
+        await MetricsStore.WriteAsync(writer, 0, events[..2], () => 1);
+        await store.Database.RowsAsync("ANALYZE rev_1.activity, rev_1.objects, rev_1.tasks, rev_1.event_ledger", _ =>
+            0
+        );
+
+        await MetricsStore.WriteAsync(writer, 0, events[2..50], () => 2);
+        await MetricsStore.WriteAsync(writer, 0, events[50..], () => 50);
+        await MetricsStore.WriteAsync(writer, 0, events[..500], () => 50);
+        // A session reports its statistics when it ends.
+        await writer.DisposeAsync();
+
+        var rows = await Until.TrueAsync(
+            "the statistics include all batches",
+            TimeSpan.FromSeconds(30),
+            () => store.Database.ValueAsync<long>(RowsRead, events.Count),
+            read => read >= 0
+        );
+        Assert.InRange(rows, 1, 2 * events.Count);
+    }
+
     static async Task<Cost> TotalsAsync(TestDatabase database) =>
         new(
             GC.GetTotalAllocatedBytes(precise: true),

@@ -37,6 +37,18 @@ sealed class BatchTables
     /// <summary>Returns a statement for a <c>WITH</c> clause that deletes and returns a table's staged rows.</summary>
     public static string DrainSql(string table) => $"DELETE FROM pg_temp.batch_{table} RETURNING *";
 
+    /// <summary>
+    /// Returns a statement that updates each stored row <c>a</c> from its staged row <c>b</c>. The subquery forces one
+    /// index lookup per row, whatever the table's statistics are. The caller must own or have locked the rows.
+    /// </summary>
+    public static string UpdateSql(string table, string assignments, string match) =>
+        $"""
+            WITH b AS ({DrainSql(table)})
+            UPDATE {table} a SET {assignments}
+            FROM b, LATERAL (SELECT a.ctid AS row_id FROM {table} a WHERE {match} OFFSET 0) AS found
+            WHERE a.ctid = found.row_id
+            """;
+
     static string CreateLikeSql(string table) =>
         $"CREATE TEMPORARY TABLE batch_{table} AS SELECT * FROM pipeline.{table} WITH NO DATA";
 }

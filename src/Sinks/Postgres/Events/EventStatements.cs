@@ -21,7 +21,7 @@ static class EventStatements
     /// </summary>
     public static readonly string SetUpSession = $"""
         SET idle_in_transaction_session_timeout = '5s'; SET client_min_messages = warning; SET random_page_cost = 1.1;
-        SET enable_seqscan = off; SET enable_hashjoin = off; SET enable_mergejoin = off; SET jit = off;
+        SET enable_seqscan = off; SET jit = off;
         {BatchTables.CreateSql}
         """;
 

@@ -50,16 +50,16 @@ static class ActivityStatement
 
     static readonly string CopyToStagingSql = $"COPY pg_temp.batch_activity ({Columns}) FROM STDIN (FORMAT binary)";
 
-    static readonly string UpdateSql = $"""
-        WITH b AS ({BatchTables.DrainSql("activity")})
-        UPDATE activity a SET
-            {string.Join(", ", SumColumn.Activity.Select(AddSumSql))},
-            {string.Join(", ", Histograms.Select(c => $"{c} = add_bins(a.{c}, b.{c})"))},
-            stated_times = coalesce(a.stated_times || b.stated_times, a.stated_times, b.stated_times),
-            slots = a.slots | b.slots, first_at = least(a.first_at, b.first_at), last_at = greatest(a.last_at, b.last_at)
-        FROM b WHERE {string.Join(" AND ", KeyColumns.Select(c => $"a.{c} = b.{c}"))}
-            AND a.time_kind IS NOT DISTINCT FROM b.time_kind
-        """;
+    static readonly string UpdateSql = BatchTables.UpdateSql(
+        "activity",
+        $"""
+        {string.Join(", ", SumColumn.Activity.Select(AddSumSql))},
+        {string.Join(", ", Histograms.Select(c => $"{c} = add_bins(a.{c}, b.{c})"))},
+        stated_times = coalesce(a.stated_times || b.stated_times, a.stated_times, b.stated_times),
+        slots = a.slots | b.slots, first_at = least(a.first_at, b.first_at), last_at = greatest(a.last_at, b.last_at)
+        """,
+        $"{string.Join(" AND ", KeyColumns.Select(c => $"a.{c} = b.{c}"))} AND a.time_kind IS NOT DISTINCT FROM b.time_kind"
+    );
 
     static string AddSumSql(SumColumn<ActivitySums> sum) =>
         sum.Stored!.Type == SumType.RequiredBigInt

@@ -24,7 +24,8 @@ sealed class EventLedger
 
     static readonly string SelectKnownSql = $"""
         WITH b AS ({BatchTables.DrainSql("ids")})
-        SELECT b."offset", l.digest, l.log_id, l."offset", l.logged_at FROM b JOIN event_ledger l USING (event_id, tenant)
+        SELECT b."offset", l.digest, l.log_id, l."offset", l.logged_at
+        FROM b, LATERAL (SELECT * FROM event_ledger WHERE event_id = b.event_id AND tenant = b.tenant OFFSET 0) AS l
         WHERE NOT (l.log_id = b.log_id AND l."offset" = b."offset")
         """;
 

@@ -110,5 +110,9 @@ abstract class SubjectTable<TState>
     protected static string DeleteSql(string table) => $"DELETE FROM {table} WHERE key = ANY ($1)";
 
     protected static string UpdateSql(string table, string columns) =>
-        $"WITH b AS ({BatchTables.DrainSql(table)}) UPDATE {table} SET ({columns}) = ({string.Join(", ", columns.Split(", ").Select(c => "b." + c))}) FROM b WHERE {table}.key = b.key";
+        BatchTables.UpdateSql(
+            table,
+            $"({columns}) = ({string.Join(", ", columns.Split(", ").Select(c => "b." + c))})",
+            "a.key = b.key"
+        );
 }
