@@ -63,9 +63,11 @@ static class IngestBenchmark
         List<double> rates = [],
             raw = [],
             peers = [];
-        await HttpLoad.RunAsync(ours, requests, BatchEvents, Connections, time);
+        // On two busy cores, the JIT compiler needs this long, also in a quick run.
+        var warmUp = TimeSpan.FromSeconds(8);
+        await HttpLoad.RunAsync(ours, requests, BatchEvents, Connections, warmUp);
         if (peer is not null)
-            await HttpLoad.RunAsync(theirs, peerRequests, BatchEvents, Connections, time);
+            await HttpLoad.RunAsync(theirs, peerRequests, BatchEvents, Connections, warmUp);
         for (var round = 0; round < (quick ? 3 : 5); round++)
         {
             rates.Add((await HttpLoad.RunAsync(ours, requests, BatchEvents, Connections, time)).EventsPerSecond);
