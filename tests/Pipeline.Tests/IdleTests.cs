@@ -30,7 +30,7 @@ public sealed class IdleTests
             {"event_id":"{{{Guid.NewGuid()}}}","event_type":"annotation","user_id":"ann","project_id":"p",
              "timestamp":"{{{DateTimeOffset.UtcNow.AddDays(
                 -3
-            ):O}}}","data":{"type":"create","annotationType":"box","duration":900}}
+            ):O}}}","data":{"type":"create","annotationType":"box","duration":900,"success":true}}
             """;
         await pipeline.Topic.PublishAsync([
             new TopicRecord([1], System.Text.Encoding.UTF8.GetBytes(annotation)),
