@@ -33,7 +33,9 @@ public sealed class BacklogTests
             broker.Servers
         );
         await Until.TrueAsync("the schema is there", Noticed, host.Database!.HasSchemaAsync);
-        await BacklogAsync(host, b => b.GetProperty("kept_bytes").GetInt64() == RetentionLimits.Embedded.Bytes);
+        await BacklogAsync(host, b =>
+            b.GetProperty("kept_bytes").Deserialize<long?>() == RetentionLimits.Embedded.Bytes
+        );
         var users = Enumerable
             .Range(0, 100)
             .Select(i => $"u{i}")
