@@ -164,7 +164,9 @@ public sealed record HostProgram(string Name, string Version, string[] Sections)
     {
         try
         {
-            await app.StartAsync(cancellationToken);
+            // Cancel through the lifetime. Otherwise .NET would log each canceled background service as a crash.
+            using var registration = cancellationToken.Register(app.Lifetime.StopApplication);
+            await app.StartAsync(CancellationToken.None);
             return true;
         }
         catch (Exception e)
