@@ -37,7 +37,7 @@ public sealed class PlantedBugTests
         Invariant.EverythingIsStoredInTime
     )]
     [InlineData(Bug.DivergenceTooLate, Invariant.NoFalseIncident)]
-    [InlineData(Bug.LostChecksumsKept, Invariant.NoFalseIncident)]
+    [InlineData(Bug.LostChecksumsKept, Invariant.StoredOnce)]
     [InlineData(Bug.IdleOwnerNotChecked, Invariant.EverythingIsStoredInTime)]
     [InlineData(Bug.TopicNotRecorded, Invariant.NothingMissing)]
     internal void A_planted_bug_is_found_by_what_it_breaks(Bug bug, params Invariant[] breaks)
@@ -49,5 +49,6 @@ public sealed class PlantedBugTests
             $"planted {bug}: found by seed {failed.Seed}, {invariant}: {text[..Math.Min(text.Length, 150)]}"
         );
         Assert.Contains(invariant, breaks);
+        Assert.Null(Run.Of(failed.Seed, Bug.None).Violation);
     }
 }
