@@ -211,6 +211,7 @@ sealed class RecordPoller : IRecordSource, IDisposable
             if (
                 waiting.Elapsed < FetchWait
                 && worker.State == PartitionState.Running
+                && _unpaused.Count > 1
                 && _unpaused.All(p => p == worker.Partition || _workers[p].Fetch.IsQuiet)
             )
                 continue;
