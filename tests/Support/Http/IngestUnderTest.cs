@@ -1,6 +1,7 @@
 using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Confluent.Kafka;
 
 namespace Pipeline.Support.Http;
@@ -149,11 +150,15 @@ sealed record Answer(
             answer.Content.Headers
         );
 
+    /// <summary>The parsed properties can throw, so <see cref="Until"/> must not serialize them.</summary>
+    [JsonIgnore]
     public JsonElement Json => JsonDocument.Parse(Text).RootElement;
 
+    [JsonIgnore]
     public string? Code => Json.GetProperty("code").GetString();
 
     /// <summary>Index, verdict and reason of each event that was not accepted.</summary>
+    [JsonIgnore]
     public List<string> Results =>
         [
             .. Json.GetProperty("results")

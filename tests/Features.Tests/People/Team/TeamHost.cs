@@ -38,8 +38,8 @@ public sealed class TeamHost : IAsyncLifetime, ICollectionFixture<TeamHost>
         );
         await Until.DoneAsync(
             "Ingest is ready",
-            () => _ingest.GetAsync("/health/ready"),
-            health => health.Status == 200
+            async () => (await _ingest.GetAsync("/health/ready")).Status,
+            status => status == 200
         );
     }
 
