@@ -51,7 +51,8 @@ public sealed class RedriveCallTests
         await Until.TrueAsync("the schema is there", TimeSpan.FromSeconds(60), host.Database!.HasSchemaAsync);
         await Until.TrueAsync("the retention size is known", TimeSpan.FromSeconds(60), async () =>
             (await host.GetAsync("/health")).Json.GetProperty("backlog") is { ValueKind: JsonValueKind.Object } backlog
-            && backlog.GetProperty("kept_bytes").GetInt64() == RetentionLimits.Embedded.Bytes
+            && backlog.GetProperty("kept_bytes") is { ValueKind: JsonValueKind.Number } keptBytes
+            && keptBytes.GetInt64() == RetentionLimits.Embedded.Bytes
         );
         await host.Database.RowsAsync(
             $"""
