@@ -180,8 +180,9 @@ public sealed class OfferTests
 
     static async Task<IEnumerable<string>> NamesAsync(HostProcess ingest, HostProcess processors)
     {
-        Task<JsonElement> JsonAsync(HostProcess host, string path) =>
-            PipelineUnderTest.Http.GetFromJsonAsync<JsonElement>(new Uri(host.Url, path), Stop);
+        // /health responds with 503 until every dependency has been probed.
+        async Task<JsonElement> JsonAsync(HostProcess host, string path) =>
+            JsonElement.Parse(await PipelineUnderTest.Http.GetStringAnyAsync(new Uri(host.Url, path)));
         Task<string> TextAsync(HostProcess host) =>
             PipelineUnderTest.Http.GetStringAsync(new Uri(host.Url, "metrics"), Stop);
         return
