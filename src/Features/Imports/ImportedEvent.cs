@@ -25,7 +25,7 @@ sealed record ImportedEvent(
         init;
     } = Data!;
 
-    /// <summary>The event id and the data as they are published. Labels have them, so that each is computed once.</summary>
+    /// <summary>The published event id and data. Labels keep them, so that each is computed once.</summary>
     public (Guid Id, byte[] Data)? Encoded { get; init; }
 
     /// <summary>A second key. If an event with that key is stored, this event is a duplicate.</summary>

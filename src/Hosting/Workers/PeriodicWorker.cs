@@ -26,9 +26,9 @@ abstract partial class PeriodicWorker(TimeProvider clock, ILogger log) : Backgro
 
     /// <summary>Returns the delay before the next run.</summary>
     /// <param name="failures">How many runs in a row have failed; 0 after a success.</param>
-    protected virtual TimeSpan NextDelay(TimeSpan elapsed, int failures) => Interval - elapsed;
+    protected virtual TimeSpan NextDelay(TimeSpan elapsed, int failures) => AlignToWholeSecond(Interval - elapsed);
 
-    /// <summary>Postpones the run after a successful one until there is work. It waits in parallel with the delay.</summary>
+    /// <summary>Postpones the run after a successful one until there is work. The delay runs meanwhile.</summary>
     protected virtual Task WaitForWorkAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     protected sealed override async Task ExecuteAsync(CancellationToken stoppingToken)
@@ -73,6 +73,22 @@ abstract partial class PeriodicWorker(TimeProvider clock, ILogger log) : Backgro
                 await Task.Yield();
             await work;
         }
+    }
+
+    /// <summary>
+    /// Shortens a delay by up to 5% of the interval, so that after some runs all workers wake up on a whole second.
+    /// Waking an idle process costs more CPU time than most runs do.
+    /// </summary>
+    TimeSpan AlignToWholeSecond(TimeSpan delay)
+    {
+        // After a timer has fired this much too early, the delay gets longer instead.
+        const long ToleranceTicks = 20 * TimeSpan.TicksPerMillisecond;
+        var interval = Interval;
+        if (interval.Ticks % TimeSpan.TicksPerSecond != 0)
+            return delay;
+        var end = clock.GetElapsedTime(0) + delay;
+        var lateTicks = ((end.Ticks + ToleranceTicks) % TimeSpan.TicksPerSecond) - ToleranceTicks;
+        return delay - TimeSpan.FromTicks(Math.Min(lateTicks, interval.Ticks / 20));
     }
 
     [LoggerMessage(200, LogLevel.Warning, "{Failure} Error: {Reason}")]

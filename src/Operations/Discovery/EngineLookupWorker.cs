@@ -15,7 +15,7 @@ sealed class EngineLookupWorker(
     ILogger<EngineLookupWorker> log
 ) : PeriodicWorker(clock, log)
 {
-    protected override TimeSpan Interval => TimeSpan.FromSeconds(2);
+    protected override TimeSpan Interval => InstanceStore.HeartbeatInterval;
 
     protected override string FailureMessage =>
         "The lookup of analysis engines failed. Ingest keeps using the engines that it knows.";

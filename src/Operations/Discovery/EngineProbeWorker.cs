@@ -21,7 +21,9 @@ sealed partial class EngineProbeWorker(
         Timeout = options.ProbeTimeout,
     };
 
-    protected override TimeSpan Interval => EngineDirectory.ProbeInterval;
+    /// <summary>A lone engine gets every request anyway, so it is probed less often while it is ready.</summary>
+    protected override TimeSpan Interval =>
+        EngineDirectory.ProbeInterval * (directory.Known is [{ Engine.Health: EngineHealth.Ready }] ? 3 : 1);
 
     protected override string FailureMessage => "Probing an analysis engine failed and will be retried.";
 

@@ -64,8 +64,8 @@ sealed class ClockSkew
     }
 
     /// <summary>
-    /// Runs the probe and explains pooler errors. The probe runs every second, so it is the first query to fail if a
-    /// pooler loses prepared statements.
+    /// Runs the probe and explains pooler errors. The probe runs every few seconds, so it is usually the first query to
+    /// fail if a pooler loses prepared statements.
     /// </summary>
     static async Task<NpgsqlDataReader> ExecuteAsync(NpgsqlCommand command, CancellationToken cancellationToken)
     {

@@ -46,7 +46,7 @@ sealed class WorkPoller(NpgsqlDataSource database, TimeProvider clock, ILogger<W
                 waiter.SetResult();
     }
 
-    /// <returns>Null if the query fails or is slow, because a lock on one worker's table must not stop the others.</returns>
+    /// <returns>Null if the query fails or is slow. A lock on one worker's table must not stop the others.</returns>
     async Task<bool[]?> TryCheckAsync(string[] conditions, CancellationToken cancellationToken)
     {
         if (_query is { IsCompleted: false })

@@ -163,6 +163,29 @@ public sealed class StuckClientTests : IAsyncLifetime
         producer.AbortTransaction(Within);
     }
 
+    [Fact]
+    public async Task Checks_become_less_frequent_only_while_no_client_is_waiting()
+    {
+        var position = 1;
+        using var watch = Watchdog.Watch(
+            "consumer",
+            () => [ClientWait.ForRecords(new(_topic.Name, 0), position, 0)],
+            () => { }
+        );
+
+        await CheckAsync(ClientWatchdog.QuietChecks - 1);
+        Assert.False(Watchdog.IsQuiet);
+        await Until.TrueAsync("the watchdog is quiet", Within, async () =>
+        {
+            await CheckAsync(1);
+            return Watchdog.IsQuiet;
+        });
+
+        position = 0;
+        await CheckAsync(1);
+        Assert.False(Watchdog.IsQuiet);
+    }
+
     async Task CheckAsync(int times)
     {
         for (var i = 0; i < times; i++)

@@ -16,11 +16,15 @@ sealed record StuckClient(string Client, string Problem);
 /// </summary>
 sealed partial class ClientWatchdog : PeriodicWorker, IUpkeep
 {
+    /// <summary>After this many checks in a row without a waiting client, the checks become less frequent.</summary>
+    internal const int QuietChecks = 10;
+
     readonly ConcurrentDictionary<Registration, StallCounter> _clients = new();
     readonly ClusterProbe _probe;
     readonly Counter<long> _recreatedCounter;
     readonly Registration _admin;
-    long _adminSuccesses;
+    long _adminSuccesses,
+        _checksWithoutWait;
 
     public ClientWatchdog(ClusterProbe probe, IMeterFactory meters, TimeProvider clock, ILogger<ClientWatchdog> log)
         : base(clock, log)
@@ -44,7 +48,9 @@ sealed partial class ClientWatchdog : PeriodicWorker, IUpkeep
             select new StuckClient(client.Key.Name, $"could not {action}"),
         ];
 
-    protected override TimeSpan Interval => StallCounter.Interval;
+    internal bool IsQuiet => _checksWithoutWait >= QuietChecks;
+
+    protected override TimeSpan Interval => StallCounter.Interval * (IsQuiet ? 3 : 1);
 
     protected override string FailureMessage => "Checking the Kafka clients failed. A stuck client may go unnoticed.";
 
@@ -72,6 +78,10 @@ sealed partial class ClientWatchdog : PeriodicWorker, IUpkeep
             waits[_admin].Add(new ClientWait("read the offsets of all partitions", first, _adminSuccesses));
         else
             _adminSuccesses++;
+        bool MayBeStuck(ClientWait wait) =>
+            !available.TryGetValue(wait.Partition, out var status) || wait.CanProgress(status);
+        var isWaiting = available.Count == 0 || waits.Values.SelectMany(all => all).Any(MayBeStuck);
+        _checksWithoutWait = isWaiting ? 0 : _checksWithoutWait + 1;
         await Task.WhenAll(waits.Select(w => CheckClientAsync(w.Key, w.Value, available))).WaitAsync(cancellationToken);
     }
 

@@ -40,7 +40,7 @@ sealed class DailyRollup(
     /// <summary>How long a day stays open after midnight UTC, because late events keep arriving.</summary>
     static readonly TimeSpan GracePeriod = TimeSpan.FromHours(6);
 
-    /// <summary>An SQL condition that is true if the live revision has days to close or roll up, or objects to recount.</summary>
+    /// <summary>An SQL condition: the live revision has days to close or roll up, or objects to recount.</summary>
     public static readonly string NeedsPass = $"""
         EXISTS (SELECT FROM pipeline.changed_days) OR EXISTS (SELECT FROM pipeline.days_state
             WHERE added_up_before <> noted_before OR objects_page IS NOT NULL

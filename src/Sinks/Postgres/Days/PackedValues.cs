@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace Pipeline.Sinks.Postgres.Days;
 
-/// <summary>Packs values into a <c>bytea</c> in SQL, and reads them. Each read removes its value from the span.</summary>
+/// <summary>Packs values into a <c>bytea</c> in SQL, and reads them. Each read advances the span.</summary>
 static class PackedValues
 {
     static readonly DateTime PostgresEpoch = new(2000, 1, 1, 0, 0, 0, DateTimeKind.Utc);

@@ -1,10 +1,15 @@
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 using Pipeline.Hosting.Workers;
 
 namespace Pipeline.Unit.Tests.Hosting.Workers;
 
 public sealed class PeriodicWorkerTests
 {
+    /// <summary>A fake clock's timestamps are so large that converting them loses some microseconds.</summary>
+    static readonly TimeSpan Rounding = TimeSpan.FromMicroseconds(100);
+
     /// <summary>Each run takes the next step of the script: null succeeds, and a text is the error it fails with.</summary>
     sealed class Scripted(ILogger log, params string?[] script) : PeriodicWorker(TimeProvider.System, log)
     {
@@ -50,6 +55,54 @@ public sealed class PeriodicWorkerTests
             Finished++;
             return Task.CompletedTask;
         }
+    }
+
+    sealed class Timed(TimeProvider clock, TimeSpan interval) : PeriodicWorker(clock, NullLogger.Instance)
+    {
+        protected override TimeSpan Interval => interval;
+
+        protected override string FailureMessage => "The work failed.";
+
+        public TimeSpan DelayAfter(TimeSpan elapsed) => NextDelay(elapsed, 0);
+
+        protected override Task RunOnceAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+    }
+
+    [Theory]
+    [InlineData(1, 900)]
+    [InlineData(3, 1)]
+    [InlineData(60, 500)]
+    public void Runs_move_to_whole_seconds_by_slightly_shorter_intervals(int seconds, int firstRunAtMs)
+    {
+        var (clock, interval, work) = (
+            new FakeTimeProvider(),
+            TimeSpan.FromSeconds(seconds),
+            TimeSpan.FromSeconds(0.1)
+        );
+        using var worker = new Timed(clock, interval);
+        clock.Advance(TimeSpan.FromMilliseconds(firstRunAtMs));
+
+        for (var run = 0; run < 20; run++)
+        {
+            clock.Advance(work);
+            var delay = worker.DelayAfter(work);
+            Assert.InRange(work + delay, 0.95 * interval, interval + Rounding);
+            clock.Advance(delay);
+        }
+
+        Assert.Equal(0, (clock.GetUtcNow() + Rounding).Millisecond);
+    }
+
+    [Theory]
+    [InlineData(1000, 995, 1005)]
+    [InlineData(250, 100, 250)]
+    public void An_early_timer_is_corrected_and_a_short_interval_is_kept(int intervalMs, int runAtMs, int delayMs)
+    {
+        var (clock, interval) = (new FakeTimeProvider(), TimeSpan.FromMilliseconds(intervalMs));
+        using var worker = new Timed(clock, interval);
+        clock.Advance(TimeSpan.FromMilliseconds(runAtMs));
+
+        Assert.Equal(delayMs, worker.DelayAfter(TimeSpan.Zero).TotalMilliseconds, Rounding.TotalMilliseconds);
     }
 
     [Fact]

@@ -55,7 +55,7 @@ sealed class FollowerProgress(NpgsqlConnection session)
         WHERE read_until IS NULL OR read_until < coalesce($1, now()) - {MaxTimeLag}
         """;
 
-    /// <summary>Returns an SQL condition that is true if a partition is pending, or the published time is old.</summary>
+    /// <summary>Returns an SQL condition: a partition is pending, or the published time is old.</summary>
     public static string IsOutdated(string revision) =>
         $"""
             EXISTS (SELECT FROM {revision}.offsets o LEFT JOIN {revision}.followed_logs f USING (log_id)
