@@ -46,12 +46,15 @@ sealed class LiveCopies(NpgsqlDataSource database)
     public async Task ApplyAsync(ConsumerPartition partition, EventBatch batch, CancellationToken cancellationToken)
     {
         await using var session = await database.OpenConnectionAsync(cancellationToken);
-        async Task<HashSet<long>> OffsetsAsync(string sql, params object[] values) =>
-            [
-                .. await session
-                    .Command(sql, [partition.TopicId, partition.Partition, .. values])
-                    .ToListAsync<long>(cancellationToken),
-            ];
+        async Task<HashSet<long>> OffsetsAsync(string sql, params object[] values)
+        {
+            // One array is much cheaper to send and read than a row for each offset.
+            await using var command = session.Command(
+                $"SELECT ARRAY({sql})",
+                [partition.TopicId, partition.Partition, .. values]
+            );
+            return [.. (long[])(await command.ExecuteScalarAsync(cancellationToken))!];
+        }
         Task<HashSet<long>> AmongAsync(string sql, List<EventRow> rows) =>
             OffsetsAsync(
                 sql,
