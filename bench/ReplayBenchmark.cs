@@ -20,17 +20,22 @@ static class ReplayBenchmark
     {
         var backlog = await Backlog.OfTraceAsync(servers, quick ? 200_000 : 400_000);
         report.Line($"  input: {backlog.Description}, {backlog.Count:N0} events");
-        var (rounds, ratios) = (quick ? 1 : 3, new List<double>());
+        var (rounds, ratios, finalRatios) = (quick ? 1 : 5, new List<double>(), new List<double>());
         while (ratios.Count < rounds)
         {
             await using var database = await BenchDatabase.CreateAsync(servers);
             await using var host = ProcessorRun.Start(servers, backlog, database);
             var replays = new ReplayStore(database.Source);
             var liveRate = await Progress.WaitForAsync(backlog.Count, () => Progress.StoredAsync(database.Source));
-            await WaitForTasksAsync(database, "rev_1");
+            var liveSeconds = (backlog.Count / liveRate) + await WaitForTasksAsync(database, "rev_1");
             var (replay, rate) = await ReplayAsync(replays, "alone", backlog.Count);
-            report.Line($"  backlog {liveRate:N0} events/s, replay {rate:N0} events/s");
+            var seconds = (backlog.Count / rate) + await WaitForTasksAsync(database, replay.Revision);
+            report.Line(
+                $"  backlog {liveRate:N0} events/s, final after {liveSeconds:N1} s; "
+                    + $"replay {rate:N0} events/s, final after {seconds:N1} s"
+            );
             ratios.Add(rate / liveRate);
+            finalRatios.Add(liveSeconds / seconds);
             // Live events would add to the backlog of a later round.
             if (ratios.Count < rounds)
                 continue;
@@ -39,12 +44,13 @@ static class ReplayBenchmark
             await CompareLatencyAsync(report, replays, events, rounds: quick ? 2 : 5);
         }
         report.Ratio("replay rate / backlog", ratios);
+        // The task follower pauses for a short backlog, but not for a replay. Only this ratio compares the same work.
+        report.Ratio("replay rate / backlog, with tasks", finalRatios);
         await servers.DropTopicAsync(backlog.Topic);
     }
 
     static async Task PromoteAsync(Report report, BenchDatabase database, Replay replay, LiveEvents events)
     {
-        await WaitForTasksAsync(database, replay.Revision);
         var clock = Stopwatch.StartNew();
         var diff = await new RevisionDiffReader(database.Source).ReadAsync(replay, tolerance: 0, default);
         report.Figure("diff", clock.Elapsed.TotalSeconds, "s", $"{diff!.Compared:N0} buckets, {diff.Differing} differ");
@@ -88,8 +94,10 @@ static class ReplayBenchmark
         return (replay!, rate);
     }
 
-    static async Task WaitForTasksAsync(BenchDatabase database, string revision)
+    /// <returns>The seconds until the states and times of all tasks were final.</returns>
+    static async Task<double> WaitForTasksAsync(BenchDatabase database, string revision)
     {
+        var clock = Stopwatch.StartNew();
         var pending = $"""
             SELECT count(*) + EXISTS (SELECT FROM {revision}.changed_task_days)::int
             FROM {revision}.offsets o LEFT JOIN {revision}.followed_logs f USING (log_id)
@@ -97,5 +105,6 @@ static class ReplayBenchmark
             """;
         while (await database.CountAsync(pending) > 0)
             await Task.Delay(100);
+        return clock.Elapsed.TotalSeconds;
     }
 }

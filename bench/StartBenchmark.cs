@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Formats.Tar;
 using System.IO.Compression;
 using System.Text;
-using Pipeline.Benchmarks.Postgres;
 
 namespace Pipeline.Benchmarks;
 
@@ -29,13 +28,7 @@ static class StartBenchmark
         }
         string[] clones = servers.Before is { } before ? [servers.Repository, before] : [servers.Repository];
         var rounds = quick ? 3 : 5;
-        await CompareAsync(
-            servers,
-            report,
-            "tool",
-            [.. clones.Select(c => $"{c}/src/Cli/bin/Release/net10.0/pipeline")],
-            rounds
-        );
+        await CompareAsync(servers, report, "tool", [.. clones.Select(Installation.BuiltProgram)], rounds);
         var archives = clones.Select(FindArchive).OfType<string>().ToList();
         if (archives.Count < clones.Length)
         {
@@ -75,8 +68,8 @@ static class StartBenchmark
     static async Task CompareAsync(Servers servers, Report report, string kind, string[] programs, int rounds)
     {
         var batch = new Trace(servers.Repository).Batches(100, seed: 1).First();
-        await using var current = await Installation.CreateAsync(servers);
-        await using var earlier = programs.Length > 1 ? await Installation.CreateAsync(servers) : null;
+        await using var current = await Installation.CreateAsync(servers, "start");
+        await using var earlier = programs.Length > 1 ? await Installation.CreateAsync(servers, "start") : null;
         List<Times>[] times =
         [
             [],
@@ -115,17 +108,10 @@ static class StartBenchmark
 
     static async Task<Times> MeasureAsync(string program, Installation installation, string batch)
     {
-        var (ingest, processors) = (
-            $"http://127.0.0.1:{IngestBenchmark.FreePort()}",
-            $"http://127.0.0.1:{IngestBenchmark.FreePort()}"
-        );
+        var (ingest, processors) = (installation.IngestUrl, installation.ProcessorsUrl);
         using var http = new HttpClient { Timeout = Deadline };
         var clock = Stopwatch.StartNew();
-        await using var host = new HostProcess(
-            program,
-            ["all", "--urls", ingest, "--processors-urls", processors],
-            installation.Settings
-        );
+        await using var host = installation.Start(program);
         await Task.WhenAll(WaitForAsync($"{ingest}/health/ready"), WaitForAsync($"{processors}/health/ready"));
         var (ready, cpu) = (clock.Elapsed, host.Cpu);
         using var response = await http.PostAsync(
@@ -157,49 +143,6 @@ static class StartBenchmark
                     await Task.Delay(PollInterval);
                 }
             }
-        }
-    }
-
-    /// <summary>The database, bucket and topics of one build. Disposing deletes them.</summary>
-    sealed class Installation(Servers servers, BenchDatabase database, string bucket, string[] topics)
-        : IAsyncDisposable
-    {
-        public Dictionary<string, string> Settings { get; } =
-            new()
-            {
-                ["Pipeline__Postgres__ConnectionString"] = database.Uri,
-                ["Pipeline__Kafka__BootstrapServers"] = servers.Kafka,
-                ["Pipeline__Kafka__GroupPrefix"] = $"{topics[0]}.",
-                ["Pipeline__Kafka__EventsTopic"] = topics[0],
-                ["Pipeline__Kafka__EventTopics__0__Name"] = topics[0],
-                ["Pipeline__Kafka__RequestsTopic"] = topics[1],
-                ["Pipeline__Kafka__RequestTopics__0__Name"] = topics[1],
-                ["Pipeline__Kafka__ResultsTopic"] = topics[2],
-                ["Pipeline__Influx__Url"] = servers.Influx.ToString(),
-                ["Pipeline__Influx__Token"] = servers.InfluxToken,
-                ["Pipeline__Influx__Org"] = servers.InfluxOrg,
-                ["Pipeline__Influx__Bucket"] = bucket,
-                ["Pipeline__RabbitMq__Uri"] = servers.RabbitMq,
-                // The queues stay empty, so all runs share them.
-                ["Pipeline__RabbitMq__Prefix"] = "bench.start.",
-                ["Pipeline__Analysis__GrpcAddress"] = "127.0.0.1:0",
-                ["Pipeline__Ingest__Operations"] = "true",
-                ["Pipeline__Ingest__StopDelay"] = "00:00:00",
-            };
-
-        public static async Task<Installation> CreateAsync(Servers servers) =>
-            new(
-                servers,
-                await BenchDatabase.CreateAsync(servers),
-                await InfluxBenchmark.NewBucketAsync(servers),
-                await Task.WhenAll(Enumerable.Repeat("start", 3).Select(servers.NewTopicAsync))
-            );
-
-        public async ValueTask DisposeAsync()
-        {
-            await database.DisposeAsync();
-            await InfluxBenchmark.DropBucketAsync(servers, bucket);
-            await Task.WhenAll(topics.Select(servers.DropTopicAsync));
         }
     }
 }

@@ -82,7 +82,7 @@ static class LatencyBenchmark
         }
     }
 
-    /// <returns>The milliseconds from Ingest's response to the first statistics that count a new user's event.</returns>
+    /// <returns>The milliseconds from Ingest's response until the statistics count a new user's event.</returns>
     static async Task<double> TimeUntilCountedAsync(HttpClient http)
     {
         var id = Guid.NewGuid();

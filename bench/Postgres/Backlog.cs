@@ -15,7 +15,7 @@ sealed record Backlog(string Name, string Topic, int Count)
     {
         var (trace, topic) = (new Trace(servers.Repository), await servers.NewTopicAsync("trace"));
         trace.Publish(servers.Kafka, topic, count, seed: 3);
-        return new Backlog(trace.Source, topic, count) { Description = trace.Description };
+        return new Backlog("trace", topic, count) { Description = trace.Description };
     }
 
     /// <summary>The first events of 100 simulated people, as Ingest would have written them.</summary>
