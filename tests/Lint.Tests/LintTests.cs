@@ -35,6 +35,14 @@ public sealed class LintTests
     public async Task Flake8_finds_nothing() => Pass(await PythonAsync("flake8"));
 
     [Fact]
+    public async Task The_chart_shows_the_recorded_benchmark_results()
+    {
+        var run = await RunAsync(Python, "bench/results/draw_chart.py");
+        Pass(run);
+        WrittenPage.Is("docs/pictures/comparisons.svg", run!.Value.Output);
+    }
+
+    [Fact]
     public async Task Shellcheck_finds_nothing()
     {
         var scripts = SourceTree
@@ -54,7 +62,9 @@ public sealed class LintTests
                 "-m",
                 module,
                 .. arguments,
-                .. SourceTree.Files(["python", "tests", "tools", "examples", "bench/Jobs"], ".py").Select(f => f.Path),
+                .. SourceTree
+                    .Files(["python", "tests", "tools", "examples", "bench/Jobs", "bench/results"], ".py")
+                    .Select(f => f.Path),
             ]
         );
 
