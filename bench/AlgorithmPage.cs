@@ -6,15 +6,16 @@ using Pipeline.Analysis;
 namespace Pipeline.Benchmarks;
 
 /// <summary>
-/// The tables of <c>docs/algorithms.md</c>, one for each engine, between markers: what the algorithms say of
-/// themselves, and what was measured of them (<c>docs/algorithms-measured.json</c>). The benchmark writes them, a test
-/// of Processors.Tests compares them.
+/// The tables of <c>docs/reference/algorithms.md</c>, one for each engine, between markers: what the algorithms say of
+/// themselves, and what was measured of them (<c>docs/reference/algorithms-measured.json</c>). The benchmark writes
+/// them, a test of Processors.Tests compares them.
 /// </summary>
 static class AlgorithmPage
 {
-    public static string PathIn(string repository) => Path.Combine(repository, "docs", "algorithms.md");
+    public static string PathIn(string repository) => Path.Combine(repository, "docs/reference/algorithms.md");
 
-    public static string MeasuredIn(string repository) => Path.Combine(repository, "docs", "algorithms-measured.json");
+    public static string MeasuredIn(string repository) =>
+        Path.Combine(repository, "docs/reference/algorithms-measured.json");
 
     public static MeasuredAlgorithms Measured(string repository) =>
         JsonSerializer.Deserialize<MeasuredAlgorithms>(

@@ -14,7 +14,8 @@ namespace Pipeline.Benchmarks;
 
 /// <summary>
 /// What each algorithm takes from the request to its result's JSON, inside the engine. Writes
-/// <c>docs/algorithms-measured.json</c> and the tables of <c>docs/algorithms.md</c>, which show it. Needs no server.
+/// <c>docs/reference/algorithms-measured.json</c> and the tables of <c>docs/reference/algorithms.md</c>, which show it.
+/// Needs no server.
 /// </summary>
 static class AlgorithmsBenchmark
 {
@@ -73,7 +74,7 @@ static class AlgorithmsBenchmark
         using var python = await StartedAsync(Settings(servers));
         await WritePageAsync(servers.Repository, python, AlgorithmPage.Measured(servers.Repository));
         await python.StopAsync(CancellationToken.None);
-        report.Line("wrote docs/algorithms.md");
+        report.Line("wrote docs/reference/algorithms.md");
     }
 
     static async Task WritePageAsync(string repository, PythonEngine python, MeasuredAlgorithms measured)

@@ -5,8 +5,9 @@ using Npgsql;
 namespace Pipeline.Benchmarks;
 
 /// <summary>
-/// The CPU time and the bytes that one event costs in each component, for docs/scaling.md. A simulated team sends two
-/// weeks of work over HTTP. The first week warms up the processes, so it counts for the bytes but not for the CPU time.
+/// The CPU time and the bytes that one event costs in each component, for docs/operate/scaling.md. A simulated team
+/// sends two weeks of work over HTTP. The first week warms up the processes, so it counts for the bytes but not for the
+/// CPU time.
 /// </summary>
 static class EventCostBenchmark
 {

@@ -48,10 +48,10 @@ var known = new Dictionary<string, Func<Task>>
 };
 var removed = new Dictionary<string, string>
 {
-    ["after-kills"] = "docs/failure-handling.md",
-    ["failure-cost"] = "docs/failure-handling.md",
-    ["python-in-host"] = "docs/python-workers.md",
-    ["snapshot-cost"] = "docs/architecture.md",
+    ["after-kills"] = "src/Processors/README.md",
+    ["failure-cost"] = "src/Processors/README.md",
+    ["python-in-host"] = "python/README.md",
+    ["snapshot-cost"] = "docs/internals/architecture.md",
 };
 var usage = Usage.Read(known.Keys);
 if (args.Any(a => a is "--help" or "-h"))

@@ -2,7 +2,7 @@ using Xunit.v3;
 
 namespace Pipeline.Helpers;
 
-/// <summary>Decides which <c>./dev</c> commands run a test, or all tests of a class. See docs/testing.md.</summary>
+/// <summary>Decides which <c>./dev</c> commands run a test, or all tests of a class. See tests/README.md.</summary>
 [AttributeUsage(AttributeTargets.Assembly | AttributeTargets.Class | AttributeTargets.Method)]
 public abstract class TierAttribute(string tier) : Attribute, ITraitAttribute
 {

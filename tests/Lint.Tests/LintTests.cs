@@ -39,7 +39,7 @@ public sealed class LintTests
     {
         var run = await RunAsync(Python, "bench/results/draw_chart.py");
         Pass(run);
-        WrittenPage.Is("docs/pictures/comparisons.svg", run!.Value.Output);
+        GeneratedFile.AssertCurrent("docs/pictures/comparisons.svg", run!.Value.Output, "Lint");
     }
 
     [Fact]

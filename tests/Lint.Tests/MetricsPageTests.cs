@@ -55,7 +55,7 @@ public sealed class MetricsPageTests
     [Fact]
     public void The_page_of_metrics_is_that_of_the_code()
     {
-        const string Path = "docs/telemetry.md",
+        const string Path = "docs/reference/telemetry.md",
             Mark = "<!-- written from the code by the test MetricsPageTests -->\n";
         var page = File.ReadAllText(Repository.PathOf(Path));
         var text = new StringBuilder(page[..(page.IndexOf(Mark, StringComparison.Ordinal) + Mark.Length)]);
@@ -67,6 +67,6 @@ public sealed class MetricsPageTests
                     $"| `{metric.Name}` | {metric.Type} | {metric.Meaning.Replace("|", "\\|", StringComparison.Ordinal)} |\n"
                 );
         }
-        WrittenPage.Is(Path, text.ToString());
+        GeneratedFile.AssertCurrent(Path, text.ToString(), "Lint");
     }
 }

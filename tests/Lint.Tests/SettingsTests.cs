@@ -113,9 +113,10 @@ public sealed partial class SettingsTests
 
     [Fact]
     public void Hosts_know_the_name_of_every_setting() =>
-        WrittenPage.Is(
+        GeneratedFile.AssertCurrent(
             "src/Hosting/Settings.txt",
-            string.Concat(All().Select(s => s.Name).Distinct().Order(StringComparer.Ordinal).Select(n => n + "\n"))
+            string.Concat(All().Select(s => s.Name).Distinct().Order(StringComparer.Ordinal).Select(n => n + "\n")),
+            "Lint"
         );
 
     [Fact]
@@ -125,7 +126,7 @@ public sealed partial class SettingsTests
     [Fact]
     public void The_page_of_settings_is_that_of_the_options()
     {
-        const string Path = "docs/configuration.md",
+        const string Path = "docs/reference/settings.md",
             Mark = "<!-- written from the options by the test SettingsTests -->\n";
         var page = File.ReadAllText(Repository.PathOf(Path));
         var text = new StringBuilder(page[..(page.IndexOf(Mark, StringComparison.Ordinal) + Mark.Length)]);
@@ -143,6 +144,6 @@ public sealed partial class SettingsTests
                     $"| `{setting.Key.Name.Split(':', 3)[2]}` | {string.Join(", ", setting.Select(s => s.Host).Distinct())} | {setting.Key.Meaning} |\n"
                 );
         }
-        WrittenPage.Is(Path, text.ToString());
+        GeneratedFile.AssertCurrent(Path, text.ToString(), "Lint");
     }
 }

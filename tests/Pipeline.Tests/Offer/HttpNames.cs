@@ -56,7 +56,7 @@ static class HttpNames
                 var http = new DefaultHttpContext { RequestServices = app.Services };
                 List<string> details = [""];
                 if (path.StartsWith("/openapi/", StringComparison.Ordinal))
-                    openApi.AddRange(await OpenApiAsync(endpoint, http));
+                    openApi.AddRange(OfferedNames.OfCalls(await OpenApiAsync(endpoint, http)));
                 else if (host != "Ingest" || !HasOpenApiResponse(endpoint) || ReleasedWithoutSchema.Contains(path))
                     details.AddRange(await UndocumentedAsync(endpoint, http, isGet: methods is ["GET"]));
                 routes.AddRange(
@@ -65,6 +65,17 @@ static class HttpNames
             }
         }
         return (routes, openApi);
+    }
+
+    /// <summary>Ingest's OpenAPI document with authentication on, which has the most routes.</summary>
+    public static async Task<JsonElement> OpenApiAsync(PipelineUnderTest pipeline)
+    {
+        await using var app = await BuildAsync("Ingest", ["--Pipeline:Auth:Mode=Keys"], pipeline);
+        var endpoint = app
+            .Services.GetRequiredService<EndpointDataSource>()
+            .Endpoints.OfType<RouteEndpoint>()
+            .Single(e => e.RoutePattern.RawText!.Contains("openapi/", StringComparison.Ordinal));
+        return await OpenApiAsync(endpoint, new DefaultHttpContext { RequestServices = app.Services });
     }
 
     static bool HasOpenApiResponse(Endpoint endpoint) =>
@@ -99,14 +110,14 @@ static class HttpNames
         return built!;
     }
 
-    static async Task<IEnumerable<string>> OpenApiAsync(RouteEndpoint endpoint, HttpContext http)
+    static async Task<JsonElement> OpenApiAsync(RouteEndpoint endpoint, HttpContext http)
     {
         using var body = new MemoryStream();
         http.Request.RouteValues["documentName"] = "v1";
         http.Response.Body = body;
         await endpoint.RequestDelegate!(http);
         await http.Response.CompleteAsync();
-        return OfferedNames.OfCalls(JsonElement.Parse(body.ToArray()));
+        return JsonElement.Parse(body.ToArray());
     }
 
     /// <summary>

@@ -265,7 +265,7 @@ public sealed partial class OracleCountTests
         ];
         var names = new List<string>();
         foreach (
-            var row in File.ReadLines(Path.Combine(Repository.Root, "docs", "metrics.md"))
+            var row in File.ReadLines(Path.Combine(Repository.Root, "docs/reference/work-metrics.md"))
                 .Where(l => l.StartsWith("| `", StringComparison.Ordinal))
         )
         foreach (Match name in Name().Matches(row.Split('|')[1]))

@@ -35,17 +35,12 @@ public sealed partial class MetricCatalogTests
     [Lint]
     public void The_reference_page_lists_the_declared_metrics()
     {
-        var path = Path.Combine(Repository.Root, "docs", "metrics.md");
-        var page = File.ReadAllText(path);
+        const string Page = "docs/reference/work-metrics.md";
+        var page = File.ReadAllText(Repository.PathOf(Page));
         Assert.Equal(Enum.GetNames<MetricGroup>(), GeneratedTable().Matches(page).Select(m => m.Groups["group"].Value));
         var expected = GeneratedTable()
             .Replace(page, m => m.Groups["mark"].Value + Table(Enum.Parse<MetricGroup>(m.Groups["group"].Value)));
-        if (Environment.GetEnvironmentVariable("PIPELINE_WRITE_PAGES") == "1")
-            File.WriteAllText(path, page = expected);
-        Assert.True(
-            page == expected,
-            "docs/metrics.md is out of date. Run PIPELINE_WRITE_PAGES=1 ./dev test MetricCatalog."
-        );
+        GeneratedFile.AssertCurrent(Page, expected, "MetricCatalog");
     }
 
     static string Table(MetricGroup group) =>

@@ -5,8 +5,8 @@ using Pipeline.Contracts.Events;
 namespace Pipeline.Unit.Tests.Contracts.Events;
 
 /// <summary>
-/// The part of <c>docs/events.md</c> that the rules in the code say: each type with its fields, words and an example,
-/// and the table of other clients' words.
+/// The part of <c>docs/reference/event-types.md</c> that the rules in the code say: each type with its fields, words
+/// and an example, and the table of other clients' words.
 /// </summary>
 static class EventPage
 {
@@ -34,7 +34,7 @@ static class EventPage
         {
             text.Append($"\n## {type.Name()}\n\n");
             if (type == EventType.Label)
-                text.Append("[Labels](#labels) explains answers, withdrawals and limits.\n\n");
+                text.Append("[Labels](../rules/valid-events.md#labels) explains answers, withdrawals and limits.\n\n");
             if (EventFields.Of(type).Any())
                 Table(text, EventFields.Of(type));
             else
@@ -88,17 +88,10 @@ static class EventPage
 public sealed class EventPageTests
 {
     [Fact]
-    public async Task The_page_of_events_says_what_the_rules_say()
+    public void The_page_of_events_says_what_the_rules_say()
     {
-        var path = Helpers.Repository.PathOf("docs/events.md");
-        var page = await File.ReadAllTextAsync(path, TestContext.Current.CancellationToken);
-        var wanted = EventPage.With(page);
-        if (Environment.GetEnvironmentVariable("PIPELINE_WRITE_PAGES") == "1")
-            await File.WriteAllTextAsync(path, page = wanted, TestContext.Current.CancellationToken);
-        Assert.True(
-            page == wanted,
-            $"docs/events.md lags behind; PIPELINE_WRITE_PAGES=1 ./dev test Contracts writes it. It lacks:\n{string.Join('\n', wanted.Split('\n').Except(page.Split('\n')))}"
-        );
+        const string Page = "docs/reference/event-types.md";
+        GeneratedFile.AssertCurrent(Page, EventPage.With(File.ReadAllText(Repository.PathOf(Page))), "EventPage");
     }
 
     [Fact]

@@ -38,7 +38,7 @@ public sealed class TokenTests
     )]
     public async Task The_documented_settings_accept_an_issuers_stock_token(string issuer, int blocks, string claims)
     {
-        var page = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs", "guides", "tokens.md"));
+        var page = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs/secure/identity-provider.md"));
         var settings = new Dictionary<string, string>();
         foreach (var block in page.Split($"## {issuer}\n")[1].Split("```sh").Skip(1).Take(blocks))
         foreach (Match line in Regex.Matches(block, @"export Pipeline__Auth__(\w+)=(\S+)"))

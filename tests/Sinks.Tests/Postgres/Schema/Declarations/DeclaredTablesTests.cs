@@ -139,7 +139,11 @@ public sealed partial class DeclaredTablesTests
     [Fact]
     [Lint]
     public void The_table_index_is_up_to_date() =>
-        AssertGenerated("docs/tables.md", TableIndex.Write(DeclaringFiles()));
+        GeneratedFile.AssertCurrent(
+            "docs/reference/database-tables.md",
+            TableIndex.Write(DeclaringFiles()),
+            "DeclaredTables"
+        );
 
     [Fact]
     [Lint]
@@ -149,7 +153,7 @@ public sealed partial class DeclaredTablesTests
         await using var copy = await Store.EmptyAsync();
         var script = await SchemaScript.ReadAsync(store.Database);
 
-        AssertGenerated("docs/schema.sql", script);
+        GeneratedFile.AssertCurrent("docs/reference/schema.sql", script, "DeclaredTables");
         await copy.ExecuteAsync(script);
         Assert.Equal(script, await SchemaScript.ReadAsync(copy.Database));
     }
@@ -161,17 +165,6 @@ public sealed partial class DeclaredTablesTests
             from name in QuotedTableName().Matches(File.ReadAllText(file))
             select (name.Value.Trim('"'), Path.GetRelativePath(Repository.Root, file))
         ).ToDictionary();
-
-    static void AssertGenerated(string file, string expected)
-    {
-        var path = Path.Combine(Repository.Root, file);
-        if (Environment.GetEnvironmentVariable("PIPELINE_WRITE_PAGES") == "1")
-            File.WriteAllText(path, expected);
-        Assert.True(
-            File.ReadAllText(path) == expected,
-            $"{file} is out of date. Run PIPELINE_WRITE_PAGES=1 ./dev test DeclaredTables."
-        );
-    }
 
     [GeneratedRegex(@"""(control|revision)\.\w+""")]
     private static partial Regex QuotedTableName();
