@@ -2,9 +2,9 @@
 # Builds what runs, or everything. dotnet decides what is out of date; two builds of one tree at once would trip over each other.
 
 # Analyzers and nullable analysis don't change the output, so only ./dev test runs them.
-build_product() {
-  build "the hosts (about a minute the first time)" tools/product.slnf -p:RunAnalyzers=false -p:Features=run-nullable-analysis=never
-}
+WITHOUT_ANALYZERS=(-p:RunAnalyzers=false -p:Features=run-nullable-analysis=never)
+
+build_product() { build "the hosts (about a minute the first time)" tools/product.slnf "${WITHOUT_ANALYZERS[@]}"; }
 
 build_solution() { build "everything, including tests and benchmarks (about two minutes the first time)" Pipeline.sln; }
 

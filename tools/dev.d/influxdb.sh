@@ -49,7 +49,7 @@ influx_start() {
 
 influx_start_2() {
   local folder=$STATE/data/influx/2
-  # Collected less often and written to its files in larger pieces, it answers in half the time while points arrive (docs/benchmarks.md), for some hundred megabytes.
+  # Collected less often and written to its files in larger pieces, it answers in half the time while points arrive (docs/internals/benchmarks.md), for some hundred megabytes.
   # The profiler samples allocations all the time, which takes about 15 % of the CPU time of a write.
   INFLUXD_PPROF_DISABLED=${INFLUXD_PPROF_DISABLED:-true} \
     GOGC=${GOGC:-400} INFLUXD_STORAGE_CACHE_SNAPSHOT_MEMORY_SIZE=${INFLUXD_STORAGE_CACHE_SNAPSHOT_MEMORY_SIZE:-134217728} \

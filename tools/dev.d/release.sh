@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# ./dev release: builds the files and images that docs/releases.md describes.
+# ./dev release: builds the files and images that deploy/README.md describes.
 
 RELEASE_KINDS=(archive tool contracts tracker chart sbom images)
 CYCLONEDX_VERSION=6.3.1

@@ -58,6 +58,8 @@ test_environment() {
       ! test_selects Console Deploy Pipeline Tracker || browser_ensure
       ! test_selects Deploy || protoc_ensure
       ! test_selects Pipeline || newest_postgres_find
+      ! test_selects Pipeline || command -v kcat >/dev/null || ! is_root || ! command -v apt-get >/dev/null ||
+        need_package kcat -- "the examples of the README produce with kcat"
       faults_find
     fi
     [ "$tier" = fast ] || ! test_selects Deploy Pipeline || deploy_tools_ensure
