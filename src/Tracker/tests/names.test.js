@@ -88,7 +88,7 @@ test('There is no warning if no value is lost', () => {
 });
 
 test('The page of the tracker publishes the same table', () => {
-  const page = readFileSync(new URL('../../../docs/guides/tracker.md', import.meta.url), 'utf8');
+  const page = readFileSync(new URL('../../../docs/send/tracker.md', import.meta.url), 'utf8');
   const rows = PUBLISHED.map(([name, type, fields]) => {
     const [[field, value]] = Object.entries(fields);
     return `| \`${name}\` | \`${type}\` | \`${field}: ${value}\` |`;

@@ -11,9 +11,9 @@ const compiler = fileURLToPath(new URL('../node_modules/typescript/bin/tsc', imp
 const folder = mkdtempSync(join(tmpdir(), 'tracker-package-'));
 after(() => rmSync(folder, { recursive: true }));
 
-/** The first example of the page, which the tutorial also shows. */
+/** The first example of the page, which the package's README also shows. */
 const example = /```js\n(.*?)```/s;
-const lines = example.exec(readFileSync(join(repository, 'docs/guides/tracker.md'), 'utf8'))[1];
+const lines = example.exec(readFileSync(join(repository, 'docs/send/tracker.md'), 'utf8'))[1];
 
 const run = (command, ...words) =>
   execFileSync(command, words, { cwd: join(folder, 'project'), encoding: 'utf8', stdio: 'pipe' });
@@ -25,9 +25,8 @@ function installed(from) {
   run('npm', 'install', '--no-audit', '--no-fund', from);
 }
 
-for (const page of ['docs/tutorial.md', 'src/Tracker/README.md'])
-  test(`${page} shows the same lines`, () =>
-    assert.equal(example.exec(readFileSync(join(repository, page), 'utf8'))[1], lines));
+test("The package's README shows the same lines", () =>
+  assert.equal(example.exec(readFileSync(join(repository, 'src/Tracker/README.md'), 'utf8'))[1], lines));
 
 for (const [what, address] of [
   ['a package made here', () => packed()],

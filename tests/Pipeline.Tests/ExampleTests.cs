@@ -1,0 +1,130 @@
+using System.Text.RegularExpressions;
+using Pipeline.Support;
+
+namespace Pipeline.Pipeline.Tests;
+
+/// <summary>
+/// Runs every code block of the README and the tutorial in order, and compares the output that they show.
+/// </summary>
+[Slow]
+public sealed partial class ExampleTests
+{
+    static readonly TimeSpan Deadline = TimeSpan.FromMinutes(3);
+
+    /// <summary><see cref="ReadmeTests"/> and the tests of <c>./dev</c> run these.</summary>
+    static readonly string[] TestedElsewhere =
+    [
+        "./dev demo\n./dev test",
+        "./dev up\n. .dev/env",
+        ReadmeTests.Simulate,
+        "./dev down",
+    ];
+
+    [Fact]
+    public async Task The_examples_of_the_README_work()
+    {
+        var (output, outcomes) = await FollowAsync("README.md");
+
+        Assert.Matches("\"request_id\":\"job-1\".*\"value\":520", output);
+        Assert.Matches(@"recount\s+rev_2\s+live", output);
+        Assert.Equal(new Outcomes(Stored: 2), outcomes);
+    }
+
+    [Fact]
+    public async Task Each_step_of_the_tutorial_returns_the_output_that_it_shows()
+    {
+        var (_, outcomes) = await FollowAsync("docs/start/tutorial.md");
+
+        Assert.Equal(4, outcomes.Stored);
+    }
+
+    static async Task<(string Output, Outcomes Outcomes)> FollowAsync(string page)
+    {
+        Assert.SkipUnless((await Bash.RunAsync("command -v kcat", Deadline)).ExitCode == 0, "apt-get install kcat");
+        TestServers.NeedsRealKafka("replays");
+        Chromium.Require();
+        await NodeJs.RequirePackagesAsync("src/Tracker");
+        await using var pipeline = await (await PipelineUnderTest.CreateAsync(2)).WithAnalysisAsync(1);
+        var processors = await pipeline.StartProcessorsAsync(
+            ("Pipeline__Processors__Roles", "events-postgres,engine,analysis,results-postgres,failures"),
+            ("Pipeline__Analysis__Python", "off")
+        );
+        var ingest = await pipeline.StartIngestAsync(
+            ("Pipeline__Analysis__Engines__0", processors.Url.ToString()),
+            ("Pipeline__Ingest__Operations", "true"),
+            ("Pipeline__Ingest__AllowedOrigins__0", "http://127.0.0.1:*")
+        );
+        var url = ingest.Url.ToString().TrimEnd('/');
+
+        var output = "";
+        foreach (Match block in Block().Matches(File.ReadAllText(Repository.PathOf(page))))
+        {
+            var code = block.Groups["code"].Value;
+            if (block.Groups["language"].Value == "html")
+                await OpenPageAsync(code.Replace("http://127.0.0.1:8080", url, StringComparison.Ordinal));
+            else if (block.Groups["language"].Value == "sql")
+                await AssertPanelHasRowsAsync(pipeline, code);
+            else if (!TestedElsewhere.Contains(code))
+                output += await RunAsync(pipeline, url, code, block.Groups["shown"].Value);
+            await pipeline.StoredToTheEndAsync();
+        }
+        return (output, await pipeline.Database.OutcomesAsync());
+    }
+
+    static async Task<string> RunAsync(PipelineUnderTest pipeline, string url, string command, string shown)
+    {
+        var script =
+            $"set -e -o pipefail; export INGEST_URL={url} KAFKA={pipeline.Topic.Servers}; exec 2>&1\n"
+            + command
+                .Replace("./dev pipeline", $"dotnet {HostBuild.Program("Cli")}", StringComparison.Ordinal)
+                .Replace("efficiency.events", pipeline.Topic.Name, StringComparison.Ordinal)
+                .Replace("analysis.requests", pipeline.Requests.Name, StringComparison.Ordinal)
+                .Replace("analysis.results", pipeline.Results.Name, StringComparison.Ordinal);
+        bool HasShownOutput(string output) =>
+            shown.Split('…', '\n').All(part => output.Contains(part, StringComparison.Ordinal));
+        async Task<string> OnceAsync()
+        {
+            var (exitCode, output) = await Bash.RunAsync(script, Deadline);
+            Assert.True(exitCode == 0, $"{command}\n{output}");
+            return output;
+        }
+
+        // A reader takes longer to type the next request than a job or a promotion takes. Resending is safe.
+        var output = command.StartsWith("curl ", StringComparison.Ordinal)
+            ? await Until.DoneAsync($"{command} returns {shown}", OnceAsync, HasShownOutput)
+            : await OnceAsync();
+        Assert.True(HasShownOutput(output), $"{command}\nshould return {shown}:\n{output}");
+        return output;
+    }
+
+    static async Task OpenPageAsync(string html)
+    {
+        var (exitCode, output) = await Bash.RunAsync(
+            $"""
+            page=$(mktemp); trap 'rm "$page"' EXIT
+            cat >"$page" <<'HTML'
+            {html}
+            HTML
+            node tests/Tracker.Tests/Browser/openPage.js {Chromium.HeadlessShell} "$page"
+            """,
+            Deadline
+        );
+        Assert.True(exitCode == 0, output);
+    }
+
+    /// <summary>
+    /// Grafana's macros are replaced as for the range "Last 6 hours". Both pages send 840 and 310 ms.
+    /// </summary>
+    static async Task AssertPanelHasRowsAsync(PipelineUnderTest pipeline, string query)
+    {
+        var sql = query
+            .Replace("$__timeFrom()", "now() - interval '6 hours'", StringComparison.Ordinal)
+            .Replace("$__timeTo()", "now()", StringComparison.Ordinal)
+            .Replace("${__timezone}", "UTC", StringComparison.Ordinal);
+        var values = await pipeline.Database.RowsAsync(sql, row => row.GetDouble(1));
+        Assert.InRange(values.Max(), 800, 840);
+    }
+
+    [GeneratedRegex(@"(?ms)^```(?<language>sh|html|sql)\n(?<code>.*?)\n```$(\n\n```text\n(?<shown>.*?)\n```$)?")]
+    private static partial Regex Block();
+}
