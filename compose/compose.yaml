@@ -1,4 +1,4 @@
-# Runs all of Pipeline: docker compose -f compose/compose.yaml up --build   (docs/guides/compose.md)
+# Runs all of Pipeline: docker compose -f compose/compose.yaml up --build   (docs/install/compose.md)
 # ./dev uses the four servers with its own ports and secrets. This file contains no passwords: the `secrets` service
 # generates them on the first start, unless you set them in variables. All ports are bound to loopback.
 # Mounts of the checkout have the option z, without which SELinux denies containers access to them.
@@ -90,7 +90,7 @@ services:
 
   rabbitmq:
     <<: *lasting
-    # Before you change it, see "Server versions" in docs/guides/compose.md.
+    # Before you change it, see "Server versions" in docs/install/compose.md.
     image: ${RABBITMQ_IMAGE:-rabbitmq:4.4}
     depends_on:
       <<: *after-secrets

@@ -40,7 +40,7 @@ function Invoke-Compose([string[]] $Words) { Invoke-Docker (@('compose') + $opti
 function Invoke-Project([string[]] $Words) { Invoke-Docker (@('compose', '-p', $name) + $Words) }
 
 function Assert-Engine {
-    $podman = 'For Podman, see "Podman" in docs/guides/compose.md.'
+    $podman = 'For Podman, see "Podman" in docs/install/compose.md.'
     $found = Get-Command docker -ErrorAction Ignore
     if ($found) { docker compose version *> $null }
     if (-not $found -or $LASTEXITCODE -ne 0) {

@@ -1,5 +1,5 @@
 """Starts the process that forks Python workers: ``python3 worker.py --socket NAME --algorithms FOLDER``. The host runs
-this command; docs/python-workers.md describes the protocol.
+this command; python/README.md describes the protocol.
 
 ``--check`` prints ``ok`` and the version, or why this interpreter cannot run workers. The host uses it to choose an
 interpreter. With ``--embedded`` it also prints the path of the interpreter's shared library.

@@ -1,7 +1,7 @@
 # Kubernetes, with API keys and servers that you run yourself. Renders for Helm.
 cluster: { cpu: 32, memory: 48Gi }
 
-settings: # For every service. See docs/configuration.md.
+settings: # For every service. See docs/reference/settings.md.
   Pipeline:Auth:Mode: Keys
   Pipeline:Kafka:ReplicationFactor: 3
   # Required with API keys. Allow only Ingest and the processors to write to these topics.

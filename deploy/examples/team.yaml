@@ -2,7 +2,7 @@
 # Renders for Compose and systemd.
 machine: { cpu: 8, memory: 16Gi }
 
-settings: # For every service. See docs/configuration.md.
+settings: # For every service. See docs/reference/settings.md.
   Pipeline:Retention:Rows: 400d
 
 services:

@@ -1,5 +1,5 @@
 # Generated from deploy/helm/pipeline by: PIPELINE_WRITE_PAGES=1 ./dev test --slow plain_manifests
-# See "Install without Helm" in docs/guides/kubernetes.md.
+# See "Install without Helm" in docs/install/kubernetes.md.
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget

@@ -1,5 +1,5 @@
 // Sends three events to the Ingest at INGEST_URL, with the key in PIPELINE_API_KEY if it is set.
-// docs/guides/sending-events.md has the commands that run it.
+// docs/send/http.md has the commands that run it.
 using Pipeline.Contracts.Client;
 using Pipeline.Contracts.Events;
 

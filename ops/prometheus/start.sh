@@ -1,5 +1,5 @@
 #!/bin/sh
-# Starts Prometheus in compose.yaml. If pipeline.key exists (docs/guides/access.md), Prometheus sends it to the hosts.
+# Starts Prometheus in compose.yaml. If pipeline.key exists (docs/secure/api-keys.md), Prometheus sends it to the hosts.
 set -eu
 
 folder=$(cd "$(dirname "$0")" && pwd)
@@ -8,7 +8,7 @@ with_key='/job_name: \(ingest\|processors\)$/a\    authorization: { credentials_
 if [ ! -f "$folder/pipeline.key" ] || grep -q authorization: "$folder/prometheus.yml"; then with_key=''; fi
 sed "$with_key" "$folder/prometheus.yml" >/tmp/prometheus.yml
 
-# An override file with more hosts lists their service names, separated by spaces (docs/guides/deployment-file.md).
+# An override file with more hosts lists their service names, separated by spaces (docs/install/deployment-file.md).
 targets() { echo "$1" | sed 's/[^ ][^ ]*/"&:8080"/g; s/" *"/", "/g'; }
 sed -i -e "s/\"ingest:8080\"/$(targets "${INGEST_HOSTS:-ingest}")/" \
   -e "s/\"processors:8080\"/$(targets "${PROCESSORS_HOSTS:-processors}")/" /tmp/prometheus.yml

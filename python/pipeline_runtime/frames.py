@@ -1,4 +1,4 @@
-"""Frames as both sides write them: 16 bytes, a JSON header, a raw payload. docs/python-workers.md describes them.
+"""Frames as both sides write them: 16 bytes, a JSON header, a raw payload. python/README.md describes them.
 
 ``magic (4) version (u16) type (u16) header length (u32) payload length (u32)``, all little-endian.
 """

@@ -10,7 +10,7 @@ sealed record StoredInput(AnalysisInput Input, AnalysedEvents Events);
 
 /// <summary>
 /// Builds an algorithm's input from stored events: a time series of one metric, individual durations, or a feature
-/// matrix of a project's users. The metric names are those in docs/metrics.md.
+/// matrix of a project's users. The metric names are those in docs/reference/work-metrics.md.
 /// </summary>
 sealed class StoredInputs(
     MetricsReader metrics,

@@ -5,7 +5,7 @@ namespace Pipeline.Hosting;
 
 /// <summary>
 /// Turns an exception that ends the <c>pipeline</c> command or a host into one line on standard error and an exit code.
-/// The codes are documented in docs/commands.md.
+/// The codes are documented in docs/install/packages.md.
 /// </summary>
 static class CommandErrors
 {

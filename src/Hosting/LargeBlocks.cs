@@ -6,7 +6,7 @@ namespace Pipeline.Hosting;
 
 /// <summary>
 /// Provides Kestrel with memory pools of large blocks. Each default block of 4 KiB costs a system call, a thread
-/// wake-up and a copy, which dominates the CPU time for a large body (see docs/analysis-engine.md). A connection that
+/// wake-up and a copy, which dominates the CPU time for a large body (see src/Analysis/README.md). A connection that
 /// is waiting for data holds no block.
 /// </summary>
 public sealed class LargeBlocks(int blockBytes) : IMemoryPoolFactory<byte>

@@ -1,6 +1,6 @@
 namespace Pipeline.Metrics;
 
-/// <summary>The table of docs/metrics.md that lists a metric.</summary>
+/// <summary>The table of docs/reference/work-metrics.md that lists a metric.</summary>
 enum MetricGroup
 {
     Activity,

@@ -82,7 +82,7 @@ static partial class Log
         LogLevel.Critical,
         "{Consumer}: the process is stopping because Pipeline's schema is gone from the database ({Error}). If the "
             + "database was dropped or recreated, restore a backup before you start the hosts again: see "
-            + "docs/guides/backup.md. On an empty database, they store only the events that Kafka still has."
+            + "docs/operate/backup.md. On an empty database, they store only the events that Kafka still has."
     )]
     public static partial void SchemaMissing(this ILogger log, string consumer, string error);
 

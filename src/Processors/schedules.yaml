@@ -1,4 +1,4 @@
-# Scheduled analyses (docs/guides/schedules.md). Each time a schedule is due, it submits one analysis job per project or
+# Scheduled analyses (docs/analyze/schedules.md). Each time a schedule is due, it submits one analysis job per project or
 # user. Times are UTC unless you set time_zone. Changes to this file need no restart.
 
 # Forecasts each project's completed annotations for the next two weeks, based on the last 12 weeks.

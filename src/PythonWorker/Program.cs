@@ -3,7 +3,7 @@ using System.IO.MemoryMappedFiles;
 using System.Text;
 using Python.Runtime;
 
-// This process embeds a Python interpreter and serves the calls of one host (see docs/python-workers.md).
+// This process embeds a Python interpreter and serves the calls of one host (see python/README.md).
 // EmbeddedProcess starts it, and python/pipeline_runtime/embedded.py handles the calls.
 var options = args.Chunk(2).ToDictionary(pair => pair[0], pair => pair[1]);
 var input = Console.OpenStandardInput();

@@ -8,7 +8,7 @@ using Pipeline.Helpers.Algorithms;
 
 namespace Pipeline.Analysis.Tests;
 
-/// <summary>docs/guides/add-an-algorithm.md, step by step, as a reader would follow it.</summary>
+/// <summary>docs/analyze/add-an-algorithm.md, step by step, as a reader would follow it.</summary>
 [Collection(PythonFolder.Collection)]
 public sealed partial class AddAnAlgorithmTests
 {
@@ -16,7 +16,7 @@ public sealed partial class AddAnAlgorithmTests
 
     static CancellationToken Stop => TestContext.Current.CancellationToken;
 
-    static string Guide => File.ReadAllText(Path.Combine(Repository.Root, "docs", "guides", "add-an-algorithm.md"));
+    static string Guide => File.ReadAllText(Path.Combine(Repository.Root, "docs/analyze/add-an-algorithm.md"));
 
     /// <summary>The guide's blocks of one language, without their indent.</summary>
     static List<string> Blocks(string language) =>

@@ -5,7 +5,7 @@ using Pipeline.Benchmarks;
 namespace Pipeline.Analysis.Tests;
 
 /// <summary>
-/// docs/algorithms.md says of the algorithms what they say of themselves, and what was measured of them.
+/// docs/reference/algorithms.md says of the algorithms what they say of themselves, and what was measured of them.
 /// </summary>
 [Collection(PythonFolder.Collection)]
 [Lint]
@@ -38,7 +38,7 @@ public sealed class AlgorithmDocsTests
         var wanted = AlgorithmPage.With(page, engine, algorithms, AlgorithmPage.Measured(Repository.Root));
         Assert.True(
             page == wanted,
-            $"docs/algorithms.md lags behind; ./dev bench algorithm-page writes it. It lacks:\n{string.Join('\n', wanted.Split('\n').Except(page.Split('\n')))}"
+            $"docs/reference/algorithms.md lags behind; ./dev bench algorithm-page writes it. It lacks:\n{string.Join('\n', wanted.Split('\n').Except(page.Split('\n')))}"
         );
     }
 }

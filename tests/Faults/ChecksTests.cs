@@ -62,7 +62,7 @@ public sealed class ChecksTests
     [Fact]
     public void Every_fault_is_told_in_the_documentation()
     {
-        var told = File.ReadAllText(Path.Combine(Repository.Root, "docs", "faults.md"));
+        var told = File.ReadAllText(Path.Combine(Repository.Root, "tests/Faults/README.md"));
         Assert.DoesNotContain(Catalogue.Faults.All.Select(f => f.Name), name =>
             !told.Contains($"| {name} |", StringComparison.Ordinal)
         );

@@ -20,7 +20,7 @@ enum Need
 /// One thing that goes wrong: how it is brought about, how it is taken away, and where it must be visible. Everything
 /// else (load, ledger, invariants) is the same for all of them.
 /// </summary>
-/// <param name="name">A sentence without an end, as it stands in docs/faults.md.</param>
+/// <param name="name">A sentence without an end, as it stands in tests/Faults/README.md.</param>
 /// <param name="usualSeconds">
 /// How long a whole run of it usually takes: what the five-minute selection is made by.
 /// </param>

@@ -5,7 +5,19 @@ namespace Pipeline.Lint.Tests;
 /// <summary>Checks the links between Markdown files, with anchors as GitHub derives them from headings.</summary>
 public sealed partial class LinkTests
 {
-    static readonly string[] Folders = ["docs", "src", "tests", "bench", "tools", "ops", "compose", "python"];
+    static readonly string[] Folders =
+    [
+        "docs",
+        "src",
+        "tests",
+        "bench",
+        "tools",
+        "ops",
+        "compose",
+        "python",
+        "deploy",
+        "examples",
+    ];
 
     [Fact]
     public void Every_relative_link_and_anchor_resolves()
@@ -15,10 +27,36 @@ public sealed partial class LinkTests
             .Select(path => new SourceFile(Path.GetFileName(path), File.ReadAllText(path)))
             .Concat(SourceTree.Files(Folders, ".md"));
         var links = pages.SelectMany(page => Targets(page.Text).Select(target => (page.Path, Target: target))).ToList();
-        Assert.Contains(("README.md", "docs/tutorial.md"), links);
+        Assert.Contains(("README.md", "docs/start/tutorial.md"), links);
         SourceTree.None(
             links.Where(link => !Resolves(link.Path, link.Target)).Select(link => $"{link.Path}: {link.Target}")
         );
+    }
+
+    [Fact]
+    public void The_index_links_to_every_page_of_the_manual()
+    {
+        var listed = Targets(File.ReadAllText(Repository.PathOf("docs/README.md"))).Select(target => $"docs/{target}");
+        SourceTree.None(SourceTree.Files(["docs"], ".md").Select(p => p.Path).Except([.. listed, "docs/README.md"]));
+    }
+
+    /// <summary>A message or comment names a section by its anchor, or in quotes before or after the page.</summary>
+    [Fact]
+    public void Every_page_and_section_that_the_code_names_exists()
+    {
+        var mentions = (
+            from file in SourceTree.Files(Folders, ".cs", ".ts", ".tsx", ".py", ".sh", ".sql", ".yaml", ".yml", ".txt")
+            // Released migrations can't be edited, so they name the pages of their own release.
+            where !Migration().IsMatch(file.Path)
+            from match in Mention().Matches(file.Text)
+            let heading = match.Groups["heading"]
+            select (
+                file.Path,
+                Target: match.Groups["page"].Value + (heading.Success ? $"#{Anchor(heading.Value)}" : "")
+            )
+        ).ToList();
+        Assert.Contains(mentions, mention => mention.Target == "docs/alerts.md#diskfull");
+        SourceTree.None(mentions.Where(m => !Resolves("README.md", m.Target)).Select(m => $"{m.Path}: {m.Target}"));
     }
 
     static IEnumerable<string> Targets(string markdown) =>
@@ -40,9 +78,19 @@ public sealed partial class LinkTests
     static IEnumerable<string> Anchors(string markdown) =>
         Heading()
             .Matches(CodeBlock().Replace(markdown, ""))
-            .Select(match => Punctuation().Replace(match.Groups[1].Value, "").Replace(' ', '-').ToLowerInvariant())
+            .Select(match => Anchor(match.Groups[1].Value))
             .GroupBy(anchor => anchor)
             .SelectMany(group => group.Select((anchor, i) => i == 0 ? anchor : $"{anchor}-{i}"));
+
+    static string Anchor(string heading) => Punctuation().Replace(heading, "").Replace(' ', '-').ToLowerInvariant();
+
+    [GeneratedRegex(
+        """(\\?"(?<heading>[A-Z][^"\\\n]+)\\?" in )?(?<![\w/>])(?<page>(docs|src|tests|python|ops|deploy)/[\w./-]+\.md(#[\w-]+)?)(, \\"(?<heading>[A-Z][^"\\\n]+)\\")?"""
+    )]
+    private static partial Regex Mention();
+
+    [GeneratedRegex(@"/\d{4}_\w+\.sql$")]
+    private static partial Regex Migration();
 
     /// <summary>Inline links and images, link definitions, and HTML attributes.</summary>
     [GeneratedRegex("""(?m)(\]\(|^\[[^\]^]+\]: +|\b(href|src)=")(?<target>[^)"\s]+)""")]

@@ -3,8 +3,9 @@ using System.Text.Json;
 namespace Pipeline.Oracle;
 
 /// <summary>
-/// Every figure of a level and a window, exactly. Each property is a JSON name of docs/metrics.md in Pascal case; the
-/// defaults are what stands over nothing. Null: over nothing, or not offered with a filter by tool or annotation type.
+/// Every figure of a level and a window, exactly. Each property is a JSON name of docs/reference/work-metrics.md in
+/// Pascal case; the defaults are what stands over nothing. Null: over nothing, or not offered with a filter by tool or
+/// annotation type.
 /// </summary>
 public sealed record Figures
 {

@@ -4,8 +4,8 @@ using System.Text.Json;
 namespace Pipeline.Oracle;
 
 /// <summary>
-/// Figures under the names of docs/metrics.md, and how near an answer has to come: percentiles to 1 %, everything else
-/// as near as float64 sums allow.
+/// Figures under the names of docs/reference/work-metrics.md, and how near an answer has to come: percentiles to 1 %,
+/// everything else as near as float64 sums allow.
 /// </summary>
 static class JsonNames
 {

@@ -12,8 +12,8 @@ public sealed record ProjectRow(
 );
 
 /// <summary>
-/// Computes every metric of docs/metrics.md from the events as they entered: plainly, slowly, by the definition, and
-/// without any code of the product, so that the product can be held to it. One oracle knows one tenant.
+/// Computes every metric of docs/reference/work-metrics.md from the events as they entered: plainly, slowly, by the
+/// definition, and without any code of the product, so that the product can be held to it. One oracle knows one tenant.
 /// </summary>
 public sealed class MetricsOracle
 {

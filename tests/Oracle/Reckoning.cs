@@ -2,7 +2,9 @@ using static Pipeline.Oracle.Numbers;
 
 namespace Pipeline.Oracle;
 
-/// <summary>Works out the figures of one question for any window of it, table by table of docs/metrics.md.</summary>
+/// <summary>
+/// Works out the figures of one question for any window of it, table by table of docs/reference/work-metrics.md.
+/// </summary>
 public sealed class Reckoning
 {
     const int ActiveSMin = 60;

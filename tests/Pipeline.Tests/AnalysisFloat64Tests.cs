@@ -114,7 +114,7 @@ public sealed class AnalysisFloat64Tests
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         var engine = await pipeline.StartProcessorsAsync(Engine, NoPython);
         var api = (await pipeline.StartIngestAsync(("Pipeline__Analysis__Engines__0", engine.Url.ToString()))).Url;
-        var typed = Assert.Single(File.ReadLines(Path.Combine(Repository.Root, "docs", "algorithms.md")), l =>
+        var typed = Assert.Single(File.ReadLines(Path.Combine(Repository.Root, "docs/analyze/grpc.md")), l =>
             l.Contains("curl -s --data-binary @-", StringComparison.Ordinal)
         );
         var (exit, answer) = await Bash.RunAsync(

@@ -60,7 +60,7 @@ public sealed class AnalysisGrpcTests
         var example = Regex
             .Match(
                 await File.ReadAllTextAsync(
-                    Path.Combine(Repository.Root, "docs", "algorithms.md"),
+                    Path.Combine(Repository.Root, "docs/analyze/grpc.md"),
                     TestContext.Current.CancellationToken
                 ),
                 "(?s)```js\n(.*?)```"
@@ -92,7 +92,7 @@ public sealed class AnalysisGrpcTests
     public async Task The_health_check_of_the_migration_guide_works_on_the_grpc_port()
     {
         const string Address = "127.0.0.1:50051";
-        var command = File.ReadLines(Path.Combine(Repository.Root, "docs", "guides", "migrating.md"))
+        var command = File.ReadLines(Path.Combine(Repository.Root, "docs/send/migrate-from-xtreme1.md"))
             .Single(line => line.StartsWith("curl ", StringComparison.Ordinal) && line.Contains(Address));
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         var engine = await pipeline.StartProcessorsAsync(Engine, NoPython);

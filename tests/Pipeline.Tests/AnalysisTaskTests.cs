@@ -99,10 +99,11 @@ public sealed class AnalysisTaskTests
         );
     }
 
-    /// <summary>What docs/algorithms.md tells to type.</summary>
+    /// <summary>Runs the requests that the manual shows.</summary>
     static async Task AssertDocumentedCallsAsync(Uri api)
     {
-        var typed = File.ReadLines(Path.Combine(Repository.Root, "docs", "algorithms.md"))
+        var typed = File.ReadLines(Repository.PathOf("docs/analyze/jobs.md"))
+            .Concat(File.ReadLines(Repository.PathOf("docs/analyze/methods.md")))
             .Where(l => l.StartsWith("curl ", StringComparison.Ordinal))
             .ToList();
         Assert.Equal(3, typed.Count);

@@ -154,7 +154,7 @@ public sealed class DoctorCommandTests
     [Theory]
     [InlineData("topic_changed", "--accept new_log events 3")]
     [InlineData("records_expired", "--accept loss events 3")]
-    [InlineData("other", "docs/guides/operating.md")]
+    [InlineData("other", "docs/operate/lost-records.md")]
     public async Task The_fix_for_a_stopped_partition_depends_on_the_code_of_its_error(string code, string fix)
     {
         var builder = WebApplication.CreateSlimBuilder();
@@ -201,7 +201,7 @@ public sealed class DoctorCommandTests
         Assert.Equal(
             [
                 "kafka\tb1:9092 /data has 4 GB of free disk space\tsee docs/alerts.md, \"DiskFull\"",
-                "postgres\tdb:5432 is version 13.9\tupgrade to 14.0 or later; see docs/servers.md, \"Supported versions\"",
+                "postgres\tdb:5432 is version 13.9\tupgrade to 14.0 or later; see docs/install/servers.md, \"Supported versions\"",
                 "rabbitmq\trabbit@a has 0.09 GB of free disk space; below 0.05 GB it blocks publishers\tsee docs/alerts.md, \"DiskFull\"",
                 "rabbitmq\trabbit@c: the node does not run\tstart the node",
                 "rabbitmq\tcannot read the free disk space: the management API answers 401\tcorrect Pipeline:RabbitMq:ManagementUrl, or give its user the monitoring tag",

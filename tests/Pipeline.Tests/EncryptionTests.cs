@@ -7,7 +7,7 @@ using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests;
 
-/// <summary>HTTPS to the hosts, and TLS from them to every server (docs/guides/tls.md).</summary>
+/// <summary>HTTPS to the hosts, and TLS from them to every server (docs/secure/network.md).</summary>
 [Slow]
 public sealed class EncryptionTests
 {

@@ -184,11 +184,11 @@ public sealed partial class SourcesTests
         Assert.Equal((0, 2), (again.GetProperty("accepted").GetInt32(), again.GetProperty("already_known").GetInt32()));
     }
 
-    /// <summary>docs/guides/importing.md, as it stands.</summary>
+    /// <summary>docs/import/spreadsheets.md, as it stands.</summary>
     [Fact]
     public async Task Tables_are_taken_by_the_commands_of_the_page_and_give_the_hours_that_it_names()
     {
-        var page = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs", "guides", "importing.md"), Stop);
+        var page = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs/import/spreadsheets.md"), Stop);
         var commands = CodeBlock()
             .Matches(page[page.IndexOf("## Spreadsheets", StringComparison.Ordinal)..])
             .Select(m => m.Groups[1].Value)

@@ -1,4 +1,4 @@
-# The guide is docs/guides/kubernetes.md. values.schema.json rejects unknown names.
+# The guide is docs/install/kubernetes.md. values.schema.json rejects unknown names.
 
 image:
   # No public image exists. Push the one from `./dev release` to your registry.
@@ -43,7 +43,7 @@ connectors:
   existingSecret: ""
   key: connector-key
 
-# Environment variables of every pod (docs/configuration.md). A group's own `settings` override them.
+# Environment variables of every pod (docs/reference/settings.md). A group's own `settings` override them.
 settings:
   Pipeline__Auth__Mode: Keys
 # Settings whose values are in Secrets. They are mounted as files.

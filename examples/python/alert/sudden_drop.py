@@ -1,4 +1,4 @@
-"""An algorithm whose results are charted and raise alerts. See docs/guides/schedules.md."""
+"""An algorithm whose results are charted and raise alerts. See docs/analyze/schedules.md."""
 
 from statistics import median
 

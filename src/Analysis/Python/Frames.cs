@@ -19,7 +19,7 @@ enum FrameType : ushort
 }
 
 /// <summary>
-/// The first 16 bytes of a frame (see docs/python-workers.md). Its lengths are validated before memory is allocated.
+/// The first 16 bytes of a frame (see python/README.md). Its lengths are validated before memory is allocated.
 /// </summary>
 readonly record struct FramePrefix(FrameType Type, int HeaderBytes, int PayloadBytes)
 {

@@ -259,7 +259,7 @@ sealed class IngestApi(Uri address, string? key, string urlOption) : IDisposable
     async Task<string?> FindDisabledFeatureAsync(string path, CancellationToken cancellationToken)
     {
         const string KeysDisabledMessage =
-            "API keys are disabled in this Ingest. Set Pipeline:Auth:Mode=Keys (see docs/guides/access.md)";
+            "API keys are disabled in this Ingest. Set Pipeline:Auth:Mode=Keys (see docs/secure/api-keys.md)";
         var isKeysRoute = path.Contains(KeysPath, StringComparison.Ordinal);
         if (await HasRouteAsync("api/v1/ops/logs", cancellationToken))
             return isKeysRoute && !await HasRouteAsync(KeysPath, cancellationToken) ? KeysDisabledMessage : null;

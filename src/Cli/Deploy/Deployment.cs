@@ -2,7 +2,7 @@ using Pipeline.Processors;
 
 namespace Pipeline.Cli.Deploy;
 
-/// <summary>The content of a <c>pipeline.yaml</c> (docs/guides/deployment-file.md).</summary>
+/// <summary>The content of a <c>pipeline.yaml</c> (docs/install/deployment-file.md).</summary>
 /// <param name="Capacity">The total cores and memory of the machine or cluster.</param>
 sealed record Deployment(
     IReadOnlyList<Service> Services,
@@ -108,7 +108,7 @@ sealed record Resources(decimal? Cpu, long? Memory, Lines Lines)
     public static string Format(long memory) => memory % 1024 == 0 ? $"{memory / 1024}Gi" : $"{memory}Mi";
 }
 
-/// <param name="Name">The colon-separated name, as in docs/configuration.md.</param>
+/// <param name="Name">The colon-separated name, as in docs/reference/settings.md.</param>
 sealed record Setting(string Name, string Value, int Line, bool IsShared)
 {
     public string VariableName => Name.Replace(":", "__", StringComparison.Ordinal);

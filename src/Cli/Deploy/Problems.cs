@@ -45,7 +45,7 @@ sealed class Problems
         Add(
             line,
             "secret",
-            $"{name} holds a secret. Remove the secret, and store it as described in docs/guides/deployment-file.md#secrets."
+            $"{name} holds a secret. Remove the secret, and store it as described in docs/install/deployment-file.md#secrets."
         );
 
     /// <summary>Quotes text from the file for a message, truncating it and hiding any URL password.</summary>

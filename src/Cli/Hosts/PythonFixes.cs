@@ -7,7 +7,7 @@ namespace Pipeline.Cli.Hosts;
 static class PythonFixes
 {
     const string SettingPrefix = $"{AnalysisSettings.Section}:Python",
-        Guide = "docs/python-workers.md",
+        Guide = "docs/analyze/python.md",
         Packages = "numpy scipy scikit-learn statsmodels";
 
     public static PythonFinding RunAsRoot { get; } =

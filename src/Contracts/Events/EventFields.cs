@@ -2,7 +2,7 @@ using Pipeline.Contracts.Labels;
 
 namespace Pipeline.Contracts.Events;
 
-/// <summary>Describes an event field for docs/events.md and the JSON Schema.</summary>
+/// <summary>Describes an event field for docs/reference/event-types.md and the JSON Schema.</summary>
 /// <param name="Example">An example value, as JSON.</param>
 /// <param name="Words">The allowed values, if the field is an enumeration.</param>
 public sealed record EventField(

@@ -1,6 +1,6 @@
 namespace Pipeline.Contracts.Labels;
 
-/// <summary>Describes the fields of a label event for docs/events.md and the JSON Schema.</summary>
+/// <summary>Describes the fields of a label event for docs/reference/event-types.md and the JSON Schema.</summary>
 static class LabelSchema
 {
     public static readonly EventField Answers = new(

@@ -18,7 +18,7 @@ static class ConnectorFindings
                 yield return new Finding(
                     Host,
                     $"{subject} is failing (last sync: {lastSync}): {error}",
-                    "fix the cause, and the connector catches up; see docs/guides/connectors.md, \"Troubleshooting\""
+                    "fix the cause, and the connector catches up; see docs/import/connectors.md, \"Troubleshooting\""
                 );
             else if (JsonFields.Text(connector, "is_behind") == "true")
                 yield return new Finding(

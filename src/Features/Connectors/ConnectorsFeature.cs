@@ -4,7 +4,7 @@ using Pipeline.Hosting;
 
 namespace Pipeline.Features.Connectors;
 
-/// <summary>Pulls work from Label Studio and CVAT. See docs/guides/connectors.md.</summary>
+/// <summary>Pulls work from Label Studio and CVAT. See docs/import/connectors.md.</summary>
 static class ConnectorsFeature
 {
     public static void AddConnectors(this IServiceCollection services)

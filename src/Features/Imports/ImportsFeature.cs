@@ -14,7 +14,7 @@ using Pipeline.Operations.Replays.Points;
 
 namespace Pipeline.Features.Imports;
 
-/// <summary>Files, webhooks, corrections and undo. See docs/guides/importing.md.</summary>
+/// <summary>Files, webhooks, corrections and undo. See docs/import/files.md.</summary>
 static class ImportsFeature
 {
     /// <summary>The host must also register an <see cref="IImportPublisher"/>.</summary>

@@ -5,7 +5,7 @@ using Pipeline.Sinks.Postgres.Schema.Declarations;
 
 namespace Pipeline.Features.Labels;
 
-/// <summary>Label sources, scheduled scoring and agreement. See docs/label-quality.md.</summary>
+/// <summary>Label sources, scheduled scoring and agreement. See docs/team/label-quality.md.</summary>
 static class LabelsFeature
 {
     public static IDataStep[] Steps => [new LabelErasure(), new LabelUndo(), new LabelRecount()];

@@ -5,7 +5,7 @@ using Pipeline.Sinks.Postgres.Schema.Declarations;
 
 namespace Pipeline.Features.Pay;
 
-/// <summary>Rates, monthly statements and closed months. See docs/team.md.</summary>
+/// <summary>Rates, monthly statements and closed months. See docs/team/pay.md.</summary>
 static class PayFeature
 {
     public static IDataStep[] Steps => [new PayErasure(), new PayRestore()];

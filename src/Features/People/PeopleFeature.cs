@@ -6,7 +6,7 @@ using Pipeline.Operations;
 
 namespace Pipeline.Features.People;
 
-/// <summary>Names, merges, teams, the calendar and invitations. See docs/team.md.</summary>
+/// <summary>Names, merges, teams, the calendar and invitations. See docs/team/people.md.</summary>
 static class PeopleFeature
 {
     public static void AddPeople(this IServiceCollection services)

@@ -2,7 +2,7 @@ namespace Pipeline.Features.Progress;
 
 /// <summary>
 /// Where the data of uploaded files ends. Nothing is known about later days, so they aren't days without work. See
-/// "Imported work" in docs/forecasts.md.
+/// "Imported work" in docs/team/progress.md.
 /// </summary>
 /// <param name="Sources">The time of the latest work in each source's files.</param>
 /// <param name="Projects">The time of the latest work of each project in which that work came from a file.</param>

@@ -13,7 +13,9 @@ using Pipeline.Sinks.NamedEvents;
 
 namespace Pipeline.Features.Statistics;
 
-/// <summary>Metrics by person, project and tool, custom events, timesheets and exports. See docs/metrics.md.</summary>
+/// <summary>
+/// Metrics by person, project and tool, custom events, timesheets and exports. See docs/reference/work-metrics.md.
+/// </summary>
 static class StatisticsFeature
 {
     /// <summary>The host must also register an <see cref="IPendingWork"/>.</summary>

@@ -197,11 +197,11 @@ static class Findings
                 yield return new Finding(
                     Processors,
                     $"cannot write InfluxDB points for tenant {Text(trouble, "tenant")}: {Text(trouble, "problem")}",
-                    "see docs/servers.md, \"Tenant buckets\""
+                    "see docs/install/rabbitmq-and-influxdb.md, \"Tenant buckets\""
                 );
             foreach (var field in (string[])["ledger_held_by", "rows_held_by", "last_error"])
                 if (Text(health["retention"], field) is { Length: > 0 } held)
-                    yield return new Finding(Processors, $"retention: {held}", "see docs/guides/retention.md");
+                    yield return new Finding(Processors, $"retention: {held}", "see docs/operate/retention.md");
         }
     }
 
@@ -216,7 +216,7 @@ static class Findings
                 ? $"if the topic was recreated on purpose, run pipeline process --accept new_log {log}"
             : error.Contains("(records_expired)", StringComparison.Ordinal)
                 ? $"to skip the deleted records and count them as expired, run pipeline process --accept loss {log}"
-            : "see docs/guides/operating.md, \"A partition stopped\"";
+            : "see docs/operate/lost-records.md, \"A partition stopped\"";
     }
 
     static Finding NotResponding(string host, string fix) => new(host, "is not responding", fix);

@@ -98,7 +98,7 @@ static class InstanceFindings
             yield return new Finding(
                 "instances",
                 $"different versions are running: {string.Join("; ", versions)}",
-                "finish the upgrade, processors first; see docs/guides/upgrading.md"
+                "finish the upgrade, processors first; see docs/install/upgrade.md"
             );
     }
 

@@ -12,7 +12,7 @@ static partial class Remedies
             ("influxdb", true) => "check Pipeline:Influx:Token, Org and Bucket",
             ("postgres", true) => "check the user, password and database in Pipeline:Postgres:ConnectionString",
             (Sinks.Postgres.ReadReplica.Key, _) =>
-                "statistics use the primary meanwhile; check the replica and Pipeline:Postgres:ReplicaConnectionString (docs/servers.md, \"Read replica\")",
+                "statistics use the primary meanwhile; check the replica and Pipeline:Postgres:ReplicaConnectionString (docs/install/postgresql.md, \"Read replica\")",
             ("rabbitmq", true) => "check the user and password in Pipeline:RabbitMq:Uri",
             _ => $"start {server}, or correct its address in the host's settings; the host recovers by itself",
         };

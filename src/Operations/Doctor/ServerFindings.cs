@@ -23,7 +23,7 @@ static class ServerFindings
                 yield return new Finding(
                     kind,
                     $"{address} is version {JsonFields.Text(server, "version")}",
-                    $"upgrade to {JsonFields.Text(server, "version_min")} or later; see docs/servers.md, \"Supported versions\""
+                    $"upgrade to {JsonFields.Text(server, "version_min")} or later; see docs/install/servers.md, \"Supported versions\""
                 );
             // Without an address the server is unreachable, which /health reports.
             if (kind == "influxdb" && address.Length > 0 && JsonFields.Text(server, "problem") is { Length: > 0 } error)

@@ -30,18 +30,18 @@ static class IncidentFindings
         var effect = Values("stops_partition").Contains("true")
             ? ", which also resumes the stopped partitions and may store some old events twice"
             : "";
-        const string Stopped = "docs/guides/operating.md#a-partition-stopped";
+        const string Stopped = "docs/operate/lost-records.md#a-partition-stopped";
         var (what, firstStep, guide) = kind switch
         {
             "compaction" => (
                 "has gaps from compaction",
                 "set cleanup.policy=delete on the topic once the processors have caught up, ",
-                "docs/servers.md#compacted-topics"
+                "docs/install/kafka-brokers.md#compacted-topics"
             ),
             "expiry" => ("lost unread records to retention", "", Stopped),
             "first_start" => ("lost accepted events before the processors first read it", "", Stopped),
             "recreation" => ("was replaced by a new topic", "", Stopped),
-            _ => ("lost records", "", "docs/guides/server-restores.md"),
+            _ => ("lost records", "", "docs/operate/lost-records.md"),
         };
         return new Finding(
             "kafka",

@@ -12,6 +12,6 @@ sealed class NoTopicIdsException(string topic)
             ErrorCode.Local_UnsupportedFeature,
             $"The broker reports no id for topic {topic}. Processors need a broker with topic ids, such as Kafka 2.8 or "
                 + "later with inter.broker.protocol.version 2.8 or later, or a Redpanda newer than 25.2. "
-                + "Check Pipeline:Kafka:BootstrapServers, and see docs/managed-services.md."
+                + "Check Pipeline:Kafka:BootstrapServers, and see docs/install/servers.md#managed-services."
         )
     );

@@ -29,7 +29,7 @@ public enum ParseMode
 /// </summary>
 /// <remarks>
 /// This class does no I/O. The crash count and the marks are stored in the partition's <c>offsets</c> row. See
-/// docs/failure-handling.md.
+/// src/Processors/README.md.
 /// </remarks>
 sealed class PoisonGuard(int maxBatchRecords)
 {

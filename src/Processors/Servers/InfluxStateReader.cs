@@ -30,7 +30,7 @@ sealed class InfluxStateReader(
 
     static readonly SettingProblem NotChecked = new(
         "the check for missing points keeps failing or timing out, so a gap in InfluxDB would not be reported",
-        "check that InfluxDB responds quickly to InfluxQL queries; see docs/servers.md#missing-points",
+        "check that InfluxDB responds quickly to InfluxQL queries; see docs/install/rabbitmq-and-influxdb.md#missing-points",
         IsNote: true
     );
 

@@ -54,7 +54,7 @@ static class StoredEventChecks
     static SettingProblem DescribeGaps(string topic) =>
         new(
             $"some offsets of {topic} had no record, which is normal with transactions or after a replay",
-            "resend the topic's events if it was ever compacted (docs/servers.md#compacted-topics)",
+            "resend the topic's events if it was ever compacted (docs/install/kafka-brokers.md#compacted-topics)",
             IsNote: true
         );
 
@@ -68,7 +68,7 @@ static class StoredEventChecks
     static SettingProblem DescribeWeek(RemovedWeek week) =>
         new(
             $"raw events of the week of {week.Monday} were removed by hand. Statistics still count them, but they can't be listed, exported or undone",
-            "restore a backup, or replay if Kafka still has the whole topic; see docs/guides/retention.md#weeks-that-were-removed-by-hand",
+            "restore a backup, or replay if Kafka still has the whole topic; see docs/operate/retention.md#weeks-that-were-removed-by-hand",
             IsNote: !week.IsRecent
         );
 }

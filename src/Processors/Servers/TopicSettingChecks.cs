@@ -82,7 +82,7 @@ sealed class TopicSettingChecks(TopicConfigReader configs, RequiredTopics topics
             Add(
                 "cleanup.policy",
                 "Kafka can delete a key's older records before they are read",
-                "delete once the processors have caught up (docs/servers.md#compacted-topics)",
+                "delete once the processors have caught up (docs/install/kafka-brokers.md#compacted-topics)",
                 !hasEvents
             );
         if (config.GetLimit("retention.ms") is < DayMs and var retentionMs)

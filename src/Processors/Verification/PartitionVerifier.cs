@@ -23,9 +23,9 @@ enum PastHeadAction
 delegate PartitionVerifier PartitionVerifierFactory(TopicPartition partition, PastHeadAction pastHeadAction);
 
 /// <summary>
-/// Verifies the records that one consumer reads against the partition's checksum history (see docs/architecture.md).
-/// Call <see cref="OpenAsync"/> and then <see cref="StartAsync"/> for each acquisition, and <see cref="VerifyAsync"/>
-/// for each batch.
+/// Verifies the records that one consumer reads against the partition's checksum history (see
+/// src/Processors/README.md). Call <see cref="OpenAsync"/> and then <see cref="StartAsync"/> for each acquisition, and
+/// <see cref="VerifyAsync"/> for each batch.
 /// </summary>
 sealed class PartitionVerifier(
     TopicPartition partition,

@@ -119,7 +119,7 @@ sealed class OffsetContinuity(NpgsqlConnection session, OwnershipRules rules)
                 $"{source}: the topic was recreated (its id changed from {stored.TopicId} to {source.TopicId}). "
                     + $"The old topic is stored up to offset {stored.NextOffset}, and its later records are gone. "
                     + $"The new partition has {extent.End - extent.Start} records. If they are mirrored copies, "
-                    + "those without an event_id may be stored twice: see docs/guides/server-restores.md."
+                    + "those without an event_id may be stored twice: see docs/operate/lost-records.md."
             )
             {
                 StoredTopicId = stored.TopicId,

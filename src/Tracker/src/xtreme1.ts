@@ -1,4 +1,4 @@
-// The calls of Xtreme1's efficiency SDK, translated for the tracker. See docs/guides/migrating.md.
+// The calls of Xtreme1's efficiency SDK, translated for the tracker. See docs/send/migrate-from-xtreme1.md.
 import { EfficiencyTracker as Core, type Fields, NAMES, type Options } from './index.js';
 import { textOf, warnOnce } from './warnings.js';
 

@@ -110,7 +110,7 @@ public sealed class FileTests : IDisposable
     [Fact]
     public async Task The_file_in_the_guide_is_valid()
     {
-        var guide = File.ReadAllText(Path.Combine(Repository.Root, "docs/guides/deployment-file.md"));
+        var guide = File.ReadAllText(Path.Combine(Repository.Root, "docs/install/deployment-file.md"));
         var result = await _work.DeployAsync(guide.Split("```yaml\n")[1].Split("```")[0], "check");
         Assert.Contains(result.Succeeded(), guide);
     }

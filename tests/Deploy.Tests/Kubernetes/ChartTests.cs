@@ -235,7 +235,7 @@ public sealed class ChartTests
     [Fact]
     public async Task The_values_in_the_guide_are_valid()
     {
-        var guide = await File.ReadAllTextAsync($"{Repository.Root}/docs/guides/kubernetes.md");
+        var guide = await File.ReadAllTextAsync($"{Repository.Root}/docs/install/kubernetes.md");
         var values = guide.Split("```yaml\n").Skip(1).Select(block => block.Split("```")[0]);
         Assert.Contains("ServiceMonitor/pipeline", await Chart.ObjectsAsync("minimal", string.Concat(values)));
     }
@@ -264,7 +264,7 @@ public sealed class ChartTests
             .Where(line => !Regex.IsMatch(line, "^$|^# Source|managed-by"));
         var expected = $"""
             # Generated from deploy/helm/pipeline by: PIPELINE_WRITE_PAGES=1 ./dev test --slow plain_manifests
-            # See "Install without Helm" in docs/guides/kubernetes.md.
+            # See "Install without Helm" in docs/install/kubernetes.md.
             {string.Join('\n', lines)}
 
             """;

@@ -3,7 +3,7 @@ using Pipeline.Support;
 
 namespace Pipeline.Deploy.Tests.Kubernetes;
 
-/// <summary>Follows docs/guides/kubernetes.md on a real cluster.</summary>
+/// <summary>Follows docs/install/kubernetes.md on a real cluster.</summary>
 [Slow]
 [Collection(Builds.Collection)]
 public sealed partial class ClusterTests(Cluster cluster) : IClassFixture<Cluster>

@@ -23,7 +23,7 @@ sealed record Pod(
 /// <summary>An operator's shell for one installation. Its servers run in a second namespace.</summary>
 sealed partial class Installation : IAsyncDisposable
 {
-    const string Guide = "docs/guides/kubernetes.md";
+    const string Guide = "docs/install/kubernetes.md";
 
     static readonly TimeSpan Deadline = TimeSpan.FromMinutes(20);
 

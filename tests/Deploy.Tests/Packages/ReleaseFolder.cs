@@ -25,7 +25,8 @@ sealed class ReleaseFolder : IDisposable
         return output;
     }
 
-    public Task<string> FollowManualAsync(string heading) => RunAsync(Manual.Commands("docs/releases.md", heading));
+    public Task<string> FollowManualAsync(string heading) =>
+        RunAsync(Manual.Commands("docs/install/packages.md", heading));
 
     public void Dispose() => Directory.Delete(Path, recursive: true);
 }

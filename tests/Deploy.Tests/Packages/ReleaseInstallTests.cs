@@ -2,7 +2,7 @@ using System.Net;
 
 namespace Pipeline.Deploy.Tests.Packages;
 
-/// <summary>The tool, the archive and the images, installed as docs/releases.md describes.</summary>
+/// <summary>The tool, the archive and the images, installed as docs/install/packages.md describes.</summary>
 [Slow]
 [Collection(Builds.Collection)]
 public sealed class ReleaseInstallTests : IDisposable

@@ -121,7 +121,7 @@ sealed class SystemdHost : IAsyncDisposable
                     .Replace("postgres://pipeline:PASSWORD@db.example/pipeline", Postgres, StringComparison.Ordinal)
         );
 
-    public static string Guide(string heading) => Manual.Commands("docs/guides/systemd.md", heading);
+    public static string Guide(string heading) => Manual.Commands("docs/install/systemd.md", heading);
 
     /// <summary>Copies a file or a folder into a folder below the user's home.</summary>
     public Task CopyAsync(string path, string folder) =>

@@ -4,8 +4,8 @@ using Pipeline.Support;
 namespace Pipeline.Faults.Catalogue;
 
 /// <summary>
-/// Every fault there is, in the order in which docs/faults.md tells them. Made anew for each look, because a fault
-/// keeps what it did.
+/// Every fault there is, in the order in which tests/Faults/README.md tells them. Made anew for each look, because a
+/// fault keeps what it did.
 /// </summary>
 static class Faults
 {

@@ -1,7 +1,7 @@
 namespace Pipeline.Faults.Requests;
 
 /// <summary>
-/// Which states may follow each other in a task's row, by docs/algorithms.md and docs/analysis-engine.md, written down
+/// Which states may follow each other in a task's row, by docs/analyze/jobs.md and src/Analysis/README.md, written down
 /// a second time.
 /// </summary>
 static class TaskChain

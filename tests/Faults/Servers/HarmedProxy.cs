@@ -22,7 +22,7 @@ sealed class HarmedProxy : IAsyncDisposable
             (Environment.GetEnvironmentVariable("PATH") ?? "")
                 .Split(Path.PathSeparator)
                 .Any(folder => File.Exists(Path.Combine(folder, Program))),
-            $"The fault suite needs toxiproxy-server on PATH. docs/faults.md says how to install it."
+            $"The fault suite needs toxiproxy-server on PATH. tests/Faults/README.md says how to install it."
         );
 
     public static async Task<HarmedProxy> StartAsync()

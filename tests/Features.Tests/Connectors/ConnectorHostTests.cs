@@ -83,7 +83,9 @@ public sealed class ConnectorHostTests
         (await pipeline.SendAsync(HttpMethod.Delete, $"connectors/{Kind}")).IsProblem(409, "connector_configured");
     }
 
-    /// <summary>The figures in docs/benchmarks.md. <c>PIPELINE_TEST_CONNECTOR_TASKS</c> sets the size.</summary>
+    /// <summary>
+    /// The figures in docs/internals/benchmarks.md. <c>PIPELINE_TEST_CONNECTOR_TASKS</c> sets the size.
+    /// </summary>
     [Fact]
     [ChildProcess("Ingest")]
     public async Task A_large_history_arrives_and_a_poll_without_news_costs_a_few_requests()

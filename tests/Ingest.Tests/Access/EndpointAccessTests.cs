@@ -156,7 +156,7 @@ public sealed partial class EndpointAccessTests
     public async Task Each_role_can_do_exactly_what_the_documented_tables_say()
     {
         var ingest = await GuardedIngest.GetAsync();
-        var page = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs", "guides", "access.md"));
+        var page = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs/secure/api-keys.md"));
         Assert.Equal(
             Rights.Roles.Select(r => (r.Key, Rights.Names(r.Value))),
             Table(page, "| Role |").Select(row => (Quoted(row[0]).Single(), string.Join(", ", Quoted(row[1]))))
@@ -177,7 +177,7 @@ public sealed partial class EndpointAccessTests
             foreach (var (method, path, endpoint) in calls)
             {
                 var rule = rules.Find(r => Matches(r.Route, method, endpoint));
-                Assert.True(rule.Route is not null, $"docs/guides/access.md doesn't list {method} {path}");
+                Assert.True(rule.Route is not null, $"docs/secure/api-keys.md doesn't list {method} {path}");
                 var documented = rule.Roles.Contains(role) && (tenant is null || !rule.NeedsAllTenants);
                 var response = await ingest.SendAsync(method, path, key);
                 // A handler is compiled on its first request, so this finds one that can't be compiled.

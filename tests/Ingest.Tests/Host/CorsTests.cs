@@ -42,14 +42,14 @@ public sealed class CorsTests
         Assert.Equal(answered, answer.Header("Access-Control-Allow-Credentials"));
     }
 
-    /// <summary>What docs/guides/sending-events.md tells to type: the answer that is shown there.</summary>
+    /// <summary>What docs/send/http.md tells to type: the answer that is shown there.</summary>
     [Fact]
     public async Task The_preflight_of_the_manual_is_answered_as_it_says()
     {
         await using var host = await IngestUnderTest.StartAsync(
             new() { ["Pipeline__Ingest__AllowedOrigins__0"] = "https://label.example" }
         );
-        var page = await File.ReadAllLinesAsync(Path.Combine(Repository.Root, "docs/guides/sending-events.md"));
+        var page = await File.ReadAllLinesAsync(Path.Combine(Repository.Root, "docs/send/http.md"));
         var command = Assert.Single(page, l => l.StartsWith("curl -si -X OPTIONS ", StringComparison.Ordinal));
         var shown = page.SkipWhile(l => l != "```text").Skip(1).TakeWhile(l => l != "```").ToList();
         Assert.NotEmpty(shown);

@@ -7,7 +7,9 @@ using static Pipeline.Pipeline.Tests.AnalysisTasks;
 
 namespace Pipeline.Pipeline.Tests.Analyses;
 
-/// <summary>Follows "Alert on a custom event" in docs/guides/schedules.md, in a project without other events.</summary>
+/// <summary>
+/// Follows "Alert on a custom event" in docs/analyze/schedules.md, in a project without other events.
+/// </summary>
 [Slow]
 public sealed class CustomEventScheduleTests : IDisposable
 {
@@ -161,7 +163,7 @@ public sealed class CustomEventScheduleTests : IDisposable
     /// <summary>The guide's schedule and some others, due once during the test.</summary>
     void WriteSchedules()
     {
-        var guide = File.ReadAllText(Path.Combine(Repository.Root, "docs/guides/schedules.md"));
+        var guide = File.ReadAllText(Path.Combine(Repository.Root, "docs/analyze/schedules.md"));
         var example = guide.Split("## Alert on a custom event")[1].Split("```")[1]["yaml".Length..];
         var cron = $"{_now.Minute} * * * *";
         File.WriteAllLines(

@@ -11,7 +11,7 @@ using static Pipeline.Pipeline.Tests.AnalysisTasks;
 
 namespace Pipeline.Pipeline.Tests.Analyses;
 
-/// <summary>Follows docs/guides/schedules.md on an installation without RabbitMQ and InfluxDB.</summary>
+/// <summary>Follows docs/analyze/schedules.md on an installation without RabbitMQ and InfluxDB.</summary>
 [Slow]
 public sealed class ScheduleGuideTests : IDisposable
 {
@@ -178,7 +178,7 @@ public sealed class ScheduleGuideTests : IDisposable
     static string Example(string name)
     {
         var text = File.ReadAllText(Path.Combine(Repository.Root, "examples/python/alert", name));
-        var guide = File.ReadAllText(Path.Combine(Repository.Root, "docs/guides/schedules.md"));
+        var guide = File.ReadAllText(Path.Combine(Repository.Root, "docs/analyze/schedules.md"));
         foreach (var line in text.Split('\n').SkipWhile(l => l.StartsWith('"')))
             Assert.Contains(line, guide, StringComparison.Ordinal);
         return text;

@@ -10,7 +10,7 @@ namespace Pipeline.Pipeline.Tests.Compose;
 [Slow]
 public sealed class ComposeRunTests
 {
-    const string Manual = "docs/guides/compose.md";
+    const string Manual = "docs/install/compose.md";
 
     static readonly string[] Scripts =
     [
@@ -165,7 +165,7 @@ public sealed class ComposeRunTests
 
     static async Task FollowTheTutorialAsync(ComposeCopy compose)
     {
-        Task<string> RunAsync(string heading) => compose.RunAsync(compose.Commands("docs/tutorial.md", heading));
+        Task<string> RunAsync(string heading) => compose.RunAsync(compose.Commands("docs/start/tutorial.md", heading));
 
         Assert.Contains("\"status\":\"success\"", await RunAsync("Send an event"), StringComparison.Ordinal);
         await Until.DoneAsync(
@@ -222,7 +222,7 @@ public sealed class ComposeRunTests
             );
         Assert.Contains(
             "\"total_annotations\":1",
-            await compose.RunAsync(compose.Commands("docs/tutorial.md", "Read the statistics")),
+            await compose.RunAsync(compose.Commands("docs/start/tutorial.md", "Read the statistics")),
             StringComparison.Ordinal
         );
     }
@@ -230,7 +230,7 @@ public sealed class ComposeRunTests
     /// <summary>The manual's section, typed as it stands, gives Prometheus and an operator what they need.</summary>
     static async Task AsksForKeysAsync(ComposeCopy compose)
     {
-        await compose.RunAsync(compose.Commands("docs/guides/access.md", "With Docker Compose"));
+        await compose.RunAsync(compose.Commands("docs/secure/api-keys.md", "With Docker Compose"));
         Assert.Contains(
             "no_key",
             await compose.RunAsync("curl -s \"$INGEST_URL/api/v1/events/stats/user123\""),

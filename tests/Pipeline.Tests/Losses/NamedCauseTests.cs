@@ -50,6 +50,6 @@ public sealed class NamedCauseTests
         await pipeline.Topic.PublishAsync(NumberedEvents.Of("after", 1));
 
         Assert.Equal(1, await processors.EndedAsync());
-        Assert.Contains("docs/guides/backup.md", processors.Output, StringComparison.Ordinal);
+        Assert.Contains("docs/operate/backup.md", processors.Output, StringComparison.Ordinal);
     }
 }

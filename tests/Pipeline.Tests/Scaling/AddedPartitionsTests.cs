@@ -2,7 +2,7 @@ using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Scaling;
 
-/// <summary>The procedure of docs/scaling.md, "Add partitions".</summary>
+/// <summary>The procedure of docs/operate/scaling.md, "Add partitions".</summary>
 [Slow]
 public sealed class AddedPartitionsTests
 {

@@ -1,4 +1,4 @@
-# The dashboards' data sources. Variables come from Grafana's environment and are described in docs/dashboards.md.
+# The dashboards' data sources. Variables come from Grafana's environment and are described in docs/analyze/dashboards.md.
 apiVersion: 1
 
 datasources:

@@ -14,7 +14,7 @@ static class CapacityChecks
     /// <summary>Memory for Python's libraries, the engine's cache and request bodies, as in the Helm chart.</summary>
     const int PythonBaseMemory = 512;
 
-    /// <summary>Unpooled sessions for rollups, retention, erasures and the like (docs/servers.md).</summary>
+    /// <summary>Unpooled sessions for rollups, retention, erasures and the like (docs/install/postgresql.md).</summary>
     const int WorkerSessions = 10;
 
     /// <summary>PostgreSQL's default for superuser_reserved_connections.</summary>

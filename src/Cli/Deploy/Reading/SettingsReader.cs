@@ -89,13 +89,13 @@ static partial class SettingsReader
             problems.Add(
                 line,
                 "unknown_setting",
-                $"{Problems.Quote(name.Split('=')[0])} is not a valid name. Write Name: value, with a name from docs/configuration.md."
+                $"{Problems.Quote(name.Split('=')[0])} is not a valid name. Write Name: value, with a name from docs/reference/settings.md."
             );
         else if (FindNameError(name) is { } error)
             problems.Add(
                 line,
                 "unknown_setting",
-                error.EndsWith('?') ? error : $"{error} Remove it, or see docs/configuration.md."
+                error.EndsWith('?') ? error : $"{error} Remove it, or see docs/reference/settings.md."
             );
         else if (Array.Find(DerivedSettings, d => setting.IsInSection(d.Setting)).Field is { } field)
             problems.Add(line, "invalid_setting", $"{name} is derived from this file. Remove it, and use {field}.");

@@ -22,7 +22,7 @@ static class HelmValues
         List<string> lines =
         [
             Header,
-            "# The Secrets hold the keys postgres, rabbitmq and influx (docs/guides/kubernetes.md).",
+            "# The Secrets hold the keys postgres, rabbitmq and influx (docs/install/kubernetes.md).",
             $"kafka: {{ bootstrapServers: {Quote(kafka?.Address ?? "")}, existingSecret: {Quote(kafka?.Secret ?? "")} }}",
             $"postgres: {{ existingSecret: {Secret(Server.Postgres)} }}",
             $"rabbitmq: {{ existingSecret: {Secret(Server.RabbitMq)} }}",

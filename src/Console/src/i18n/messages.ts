@@ -1,4 +1,4 @@
-// Messages are written in English, in ICU MessageFormat. See docs/translating.md.
+// Messages are written in English, in ICU MessageFormat. See src/Console/README.md#translate-the-console.
 import format, { type CompiledMessage, type FormatOptions, type FormatValues } from 'icu-minify/format';
 import type { ComponentChildren } from 'preact';
 

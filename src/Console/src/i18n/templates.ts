@@ -1,4 +1,4 @@
-// Translates finished English text by matching it against templates such as "{0} is empty." See docs/translating.md.
+// Translates finished English text by matching it against templates such as "{0} is empty." See src/Console/README.md#translate-the-console.
 
 /** The text in each placeholder, and a function for each tag that a translation can use. */
 export type Values = Record<string, string | ((content: unknown) => string)>;

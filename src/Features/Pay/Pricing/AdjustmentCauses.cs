@@ -9,7 +9,7 @@ sealed record AdjustmentPart(string Cause, PayLine Line, decimal? PreviousRate =
 
 /// <summary>
 /// Splits adjustments by cause. Work that leaves one rate and arrives at another on the same day has changed its rate.
-/// What remains is work that was added or taken back. See "What changed" in docs/team.md.
+/// What remains is work that was added or taken back. See "What changed" in src/Features/Pay/README.md.
 /// </summary>
 static class AdjustmentCauses
 {

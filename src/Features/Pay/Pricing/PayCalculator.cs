@@ -3,7 +3,7 @@ using Pipeline.Features.Statistics.PayableHours;
 
 namespace Pipeline.Features.Pay.Pricing;
 
-/// <summary>Computes what is due, and the adjustments. See "Statements" in docs/team.md.</summary>
+/// <summary>Computes what is due, and the adjustments. See "Statements" in src/Features/Pay/README.md.</summary>
 /// <param name="userIds">All ids of the people to include. Null for everyone.</param>
 sealed class PayCalculator(PayTransaction pay, string[]? userIds)
 {

@@ -55,7 +55,7 @@ sealed record PayChange(
 
 sealed record PayDay(DateOnly Date, decimal Quantity);
 
-/// <summary>Why a line has no amount. See "Rates" in docs/team.md.</summary>
+/// <summary>Why a line has no amount. See "Unpaid work" in docs/team/pay.md.</summary>
 static class UnpaidReasons
 {
     public const string NoRate = "no_rate",

@@ -2,7 +2,8 @@ namespace Pipeline.Features.Progress.Plans;
 
 /// <summary>
 /// The finish date, its 80 % range and the chance of meeting a deadline. Each date is the day on which the expected
-/// pace reaches a multiple of the tasks left. docs/forecasts.md has the formulas, and the back-tests of the constants.
+/// pace reaches a multiple of the tasks left. src/Features/Progress/README.md has the formulas, and the back-tests of
+/// the constants.
 /// </summary>
 sealed class FinishEstimate
 {

@@ -2,7 +2,7 @@ using Pipeline.Features.People.Calendar;
 
 namespace Pipeline.Features.Progress.Plans;
 
-/// <summary>Compares a project's history with its plan, as docs/forecasts.md defines it.</summary>
+/// <summary>Compares a project's history with its plan, as docs/team/progress.md defines it.</summary>
 sealed class ProjectOutlook
 {
     public const string Late = "late",

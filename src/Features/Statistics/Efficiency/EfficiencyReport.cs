@@ -32,7 +32,9 @@ sealed record TimePerObject(long Count, double? P50Ms)
         new(microseconds.Count, microseconds.Percentile(0.5) / 1000);
 }
 
-/// <summary>A selection of <see cref="MetricValues"/>, and the values that docs/metrics.md defines for this report.</summary>
+/// <summary>
+/// A selection of <see cref="MetricValues"/>, and the values that docs/rules/time-and-work.md defines for this report.
+/// </summary>
 sealed class EfficiencyValues(MetricValues values, WorkSums work, IEnumerable<MetricValues>? people)
 {
     public double? ActiveTimeS { get; } = values.ActiveTimeS;

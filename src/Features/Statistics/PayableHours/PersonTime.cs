@@ -2,7 +2,7 @@ namespace Pipeline.Features.Statistics.PayableHours;
 
 /// <summary>
 /// Calculates one person's payable time for statements, timesheets and import previews. See "Payable time" in
-/// docs/metrics.md. Times are Unix milliseconds. Only <see cref="Share"/> needs the projects.
+/// docs/rules/time-and-work.md. Times are Unix milliseconds. Only <see cref="Share"/> needs the projects.
 /// </summary>
 sealed class PersonTime
 {

@@ -4,7 +4,7 @@ namespace Pipeline.Features.Statistics.Performance;
 
 /// <summary>
 /// Reads the means of all performance metrics per step, in one query. It uses InfluxQL for every version: InfluxDB 2
-/// supports it too, and needs only two thirds of the time that Flux takes (docs/benchmarks.md).
+/// supports it too, and needs only two thirds of the time that Flux takes (docs/internals/benchmarks.md).
 /// </summary>
 sealed class PerformanceReader : IDisposable
 {

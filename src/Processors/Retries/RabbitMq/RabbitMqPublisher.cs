@@ -23,7 +23,7 @@ readonly record struct OutgoingMessage(
 /// Publishes with the mandatory flag and publisher confirms, so success means that a queue holds the message. After a
 /// timeout, the connection is dropped and the next publish reconnects, because RabbitMQ.Client 7.2 can hang forever in
 /// a publish (its issue 1930). MassTransit isn't used here because it can't drop a connection on demand (see
-/// docs/failure-handling.md).
+/// src/Processors/README.md).
 /// </summary>
 sealed class RabbitMqPublisher(
     RabbitMqConnector connector,

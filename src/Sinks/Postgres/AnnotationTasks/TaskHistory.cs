@@ -1,8 +1,8 @@
 namespace Pipeline.Sinks.Postgres.AnnotationTasks;
 
 /// <summary>
-/// Derives the states, submissions and verdicts of one task, as docs/metrics.md defines them. It is rebuilt from all
-/// steps each time, so their order of arrival doesn't matter.
+/// Derives the states, submissions and verdicts of one task, as docs/rules/annotation-tasks.md defines them. It is
+/// rebuilt from all steps each time, so their order of arrival doesn't matter.
 /// </summary>
 sealed class TaskHistory
 {

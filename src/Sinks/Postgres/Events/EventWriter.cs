@@ -6,7 +6,7 @@ namespace Pipeline.Sinks.Postgres.Events;
 /// <summary>
 /// Writes the events of one Kafka partition through the database session that owns the partition. Each batch is one
 /// transaction: its events, ids, aggregates, dead letters, outcome counts and next offset commit together, and only if
-/// no other writer has acquired the partition. See "The transaction" in docs/architecture.md.
+/// no other writer has acquired the partition. See "The transaction" in src/Sinks/README.md.
 /// </summary>
 sealed class EventWriter(IEventStore store) : IAsyncDisposable
 {

@@ -1,6 +1,8 @@
 namespace Pipeline.Sinks.Postgres.Queues;
 
-/// <summary>A table of pending work that any number of processes share. See docs/background-work.md.</summary>
+/// <summary>
+/// A table of pending work that any number of processes share. See src/Sinks/README.md#background-work.
+/// </summary>
 /// <param name="KeyColumns">
 /// The columns of an index. The first two, such as tenant and project, identify a group of rows. A process claims a
 /// group with an advisory lock before it works on the rows.

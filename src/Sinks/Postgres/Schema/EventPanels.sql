@@ -1,4 +1,4 @@
--- The queries of named events, for the API, analyses and Grafana. See docs/guides/custom-events.md.
+-- The queries of named events, for the API, analyses and Grafana. See docs/send/custom-events.md.
 -- The functions internal_event_* take any tenant, so they run with the caller's rights, which Grafana's roles lack.
 -- They are not a public interface. A key is data.FIELD, user_id, project_id, tool or event_type. Filters are a JSON
 -- object that maps keys to a value, or to an array of allowed values. Event type 4 is user_interaction, and 9 is custom.

@@ -1,4 +1,4 @@
--- The results of scheduled analyses, for Grafana and the alerts. docs/guides/schedules.md defines the fields that these
+-- The results of scheduled analyses, for Grafana and the alerts. docs/analyze/schedules.md defines the fields that these
 -- views read. An algorithm may return any JSON, so a field of another shape is ignored and never fails the query.
 
 -- PostgreSQL rejects a whole document for one character that it can't store, such as NUL.

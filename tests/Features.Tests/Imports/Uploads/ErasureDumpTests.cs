@@ -16,7 +16,7 @@ public sealed class ErasureDumpTests
     const string Eve = "evelyn",
         Labels = "project,worker,task,label\n";
 
-    /// <summary>Each of these is in "Limits of erasure" in docs/storage.md.</summary>
+    /// <summary>Each of these is in "Limits of erasure" in docs/secure/erasure.md.</summary>
     static readonly string[] Kept =
     [
         // Cached analysis results stay until they expire.

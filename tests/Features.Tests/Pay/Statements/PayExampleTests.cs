@@ -4,7 +4,7 @@ using static Pipeline.Features.Tests.Pay.Statements.PayCalls;
 
 namespace Pipeline.Features.Tests.Pay.Statements;
 
-/// <summary>The worked examples of docs/team.md. The team is in Berlin, one hour ahead of UTC in winter.</summary>
+/// <summary>The worked examples of docs/team/pay.md. The team is in Berlin, one hour ahead of UTC in winter.</summary>
 [Slow]
 public sealed class PayExampleTests
 {

@@ -1,6 +1,8 @@
 namespace Pipeline.Features.Tests.Pay.Statements;
 
-/// <summary>Computes pay slot by slot from the definitions in docs/team.md. It shares no code with the product.</summary>
+/// <summary>
+/// Computes pay slot by slot from the definitions in docs/team/pay.md. It shares no code with the product.
+/// </summary>
 sealed class PayModel
 {
     public const string Tracked = "tracked",

@@ -10,7 +10,7 @@ namespace Pipeline.Features.Tests.Progress.Plans;
 
 /// <summary>
 /// Stops a project on a past day, takes the work of the following weeks as what is left, and checks whether the 80 %
-/// range holds the day on which that work was really finished. docs/forecasts.md quotes the results,
+/// range holds the day on which that work was really finished. src/Features/Progress/README.md quotes the results,
 /// so each must stay within two points of its figure.
 /// </summary>
 public sealed class BacktestTests(ITestOutputHelper output)

@@ -246,7 +246,7 @@ public sealed class EventApiTests
                 curl() { command curl -H 'X-API-Key: {{TeamHosts.Keys[
                     "admin"
                 ].Text}}' -H 'X-Tenant: {{team.Tenant}}' "$@"; }
-                {{Manual.Commands("docs/guides/custom-events.md", heading)}}
+                {{Manual.Commands("docs/send/custom-events.md", heading)}}
                 """;
             return (await Bash.RunAsync(script, TimeSpan.FromMinutes(1))).Output;
         }

@@ -8,7 +8,8 @@ namespace Pipeline.Features.Imports.Uploads.Entries;
 
 /// <summary>
 /// Brings back the row of an undone correction. Its events are published again with their own ids and with the
-/// correction's time of receipt, which no tombstone covers. See "Restoring a corrected row" in docs/undo.md.
+/// correction's time of receipt, which no tombstone covers. See "Restoring a corrected row" in
+/// src/Features/Imports/README.md.
 /// </summary>
 /// <param name="session">In the transaction that ends the undo.</param>
 sealed class RowRestore(NpgsqlConnection session, string tenant, Guid correctionId)

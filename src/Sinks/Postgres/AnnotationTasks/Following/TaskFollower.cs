@@ -18,7 +18,7 @@ readonly record struct FollowerPass(long Offsets, int Tasks, int Days, bool IsCa
 
 /// <summary>
 /// Derives the states, verdicts and times of annotation tasks from stored events. Any number of followers can run at the
-/// same time. See docs/background-work.md.
+/// same time. See src/Sinks/README.md#background-work.
 /// </summary>
 /// <param name="session">An unpooled connection.</param>
 /// <param name="onFailpoint">Called at each failpoint. Null in production.</param>
