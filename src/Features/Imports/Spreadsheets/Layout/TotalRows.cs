@@ -6,6 +6,20 @@ namespace Pipeline.Features.Imports.Spreadsheets.Layout;
 /// Recognizes total rows by their labels. If a label is doubtful or missing, the row must also be the sum of rows above
 /// it. Any decision that could be wrong gets a warning.
 /// </summary>
+/// <remarks>
+/// Sums are compared by person, project and date, and since the previous total. A row with a label, and no person or no
+/// date, is skipped. These rows are skipped with the warning <c>total_rows</c>:
+/// <list type="bullet">
+/// <item>A label as the person, and a date.</item>
+/// <item>
+/// A person, a date, and a label in another column, if the row is the sum of that person's rows above it, or if its
+/// project can only be a label, such as 合计. Otherwise it counts, with <c>possible_total</c>. A row with its own id or
+/// time always counts.
+/// </item>
+/// <item>A name such as "All staff", "All projects" or "Week 47", and the sum of several rows above.</item>
+/// <item>Only numbers, which are the sum of rows above.</item>
+/// </list>
+/// </remarks>
 sealed class TotalRows(TableColumns columns, TableMapping mapping, RowNotes notes)
 {
     readonly RunningSums _sums = new(columns, mapping);

@@ -13,7 +13,7 @@ static partial class DateGuesses
 
     public static readonly DateOrder[] Orders = [DateOrder.DayFirst, DateOrder.MonthFirst, DateOrder.YearFirst];
 
-    /// <summary>Chooses the order in which most dates exist, and follow each other most closely.</summary>
+    /// <summary>Chooses the order in which most dates exist, are in the past, and are closest together.</summary>
     public static void SetOrder(MappingDraft draft, ColumnProfile column)
     {
         var times = Read(column);

@@ -4,7 +4,10 @@ using Pipeline.Features.Imports.Suggestions.Profiles;
 
 namespace Pipeline.Features.Imports.Suggestions.Work;
 
-/// <summary>A column that may hold how long the work of a row took.</summary>
+/// <summary>
+/// A column that may hold how long the work of a row took. Its unit is the one that agrees with the start and end, or
+/// else the largest in which most days have at most 16 hours.
+/// </summary>
 /// <param name="Unit">The unit of values that have none.</param>
 /// <param name="Hours">The value in each of the first rows.</param>
 /// <param name="NeedsUnit">Whether some values have no unit of their own.</param>
