@@ -2,9 +2,19 @@ namespace Pipeline.Features.Progress.Plans;
 
 /// <summary>
 /// The finish date, its 80 % range and the chance of meeting a deadline. Each date is the day on which the expected
-/// pace reaches a multiple of the tasks left. src/Features/Progress/README.md has the formulas, and the back-tests of
-/// the constants.
+/// pace reaches a multiple of the tasks left. src/Features/Progress/README.md has the back-tests of the constants.
 /// </summary>
+/// <remarks>
+/// <para>
+/// The time left is the tasks left at the expected pace. Weekdays that aren't working weekdays keep their own, lower
+/// pace. For the expected date, it is multiplied by exp(0.3 × volatility × (age − time left) ÷ (age + time left)),
+/// where the age is the days of the project's pace.
+/// </para>
+/// <para>
+/// The range allows for the sampling error of the pace and for the volatility. At its widest, it reaches from 0.37
+/// times the time left to 1.57 times plus three days. A team that finishes the same number every day gets one date.
+/// </para>
+/// </remarks>
 sealed class FinishEstimate
 {
     /// <summary>In the back-tests, chances beyond these limits came true less often than they claimed.</summary>

@@ -8,6 +8,27 @@ namespace Pipeline.Features.Progress.Plans;
 /// others, so that a weekend neither lowers the pace nor counts as variation. Days off are left out. With a plan in
 /// objects, this class and <see cref="FinishEstimate"/> treat each object as a task.
 /// </summary>
+/// <remarks>
+/// <para>
+/// The tasks finished on a day are the increase of done on that day in the request's time zone, and at least 0. Deleted
+/// tasks and imported labels (prefill by a system user) don't change them.
+/// </para>
+/// <para>
+/// The history is the last 28 whole days that aren't days off, from the first of them with a finished task. Today is
+/// never part of it. A day with over five times the tasks of every other, such as an import, counts as the second
+/// largest.
+/// </para>
+/// <para>
+/// The working weekdays are those of the calendar. If it has none, they are the weekdays whose mean is at least half
+/// the mean of all seven. The pace is the mean number of tasks finished on the working weekdays of the history. The
+/// project's pace is the same mean over at most the last 90 days, without anything before a break of 14 days that
+/// precedes the history.
+/// </para>
+/// <para>
+/// The volatility is the variance of the history's weekly totals, minus that of random (Poisson) counts, divided by the
+/// square of a quarter of their mean. It is limited to 0 to 1.
+/// </para>
+/// </remarks>
 sealed class RecentPace
 {
     /// <summary>A project without progress for this long has stopped.</summary>
