@@ -11,8 +11,8 @@ public sealed partial class ExampleTests
 {
     static readonly TimeSpan Deadline = TimeSpan.FromMinutes(3);
 
-    /// <summary><see cref="ReadmeTests"/> and the tests of <c>./dev</c> run these.</summary>
-    static readonly string[] TestedElsewhere =
+    /// <summary>These start their own installation. <see cref="ReadmeTests"/> runs the demo and the simulation.</summary>
+    static readonly string[] NotRunHere =
     [
         "./dev demo\n./dev test",
         "./dev up\n. .dev/env",
@@ -64,7 +64,7 @@ public sealed partial class ExampleTests
                 await OpenPageAsync(code.Replace("http://127.0.0.1:8080", url, StringComparison.Ordinal));
             else if (block.Groups["language"].Value == "sql")
                 await AssertPanelHasRowsAsync(pipeline, code);
-            else if (!TestedElsewhere.Contains(code))
+            else if (!NotRunHere.Contains(code))
                 output += await RunAsync(pipeline, url, code, block.Groups["shown"].Value);
             await pipeline.StoredToTheEndAsync();
         }
