@@ -6,7 +6,7 @@ namespace Pipeline.Analysis.Grpc;
 /// <summary>
 /// Binds Unix sockets that only the current user can access. Each has a file <c>PATH.lock</c>, which stays locked while
 /// the process runs. The OS releases the lock even if the process is killed, so the next process can distinguish a
-/// stale socket from one that is in use.
+/// stale socket from one that is in use. A socket that Kestrel binds would briefly be open to other users.
 /// </summary>
 sealed class SocketFiles : IDisposable
 {
