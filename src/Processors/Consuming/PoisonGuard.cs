@@ -30,6 +30,18 @@ public enum ParseMode
 /// <remarks>
 /// This class does no I/O. The crash count and the marks are stored in the partition's <c>offsets</c> row. See
 /// src/Processors/README.md.
+/// <para>
+/// A mark covers the offsets from <c>next_offset</c> to <c>trying_before</c>, or the single record in <c>trying</c>,
+/// and ends when <c>next_offset</c> has passed it. The mark, not the number of records, decides how records are read.
+/// Each crash advances one step, so the search always ends. Records that arrive after the partition was acquired aren't
+/// suspected.
+/// </para>
+/// <para>
+/// An owner that didn't release its row is assumed to have crashed. The crash counts only if there was something to
+/// read and the owner set the mark itself (<c>trying_epoch</c>). While <c>tries</c> is 0, owners set no marks, so the
+/// second condition does not apply. Progress resets <c>tries</c> to 0, and so does a graceful release, which also
+/// removes the marks.
+/// </para>
 /// </remarks>
 sealed class PoisonGuard(int maxBatchRecords)
 {

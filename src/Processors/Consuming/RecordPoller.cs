@@ -10,6 +10,11 @@ namespace Pipeline.Processors.Consuming;
 /// queue is full, so that a slow database never blocks the consumer group. Workers change the consumer's state by
 /// queuing commands, which run on this thread between polls.
 /// </summary>
+/// <remarks>
+/// The broker responds to a fetch as soon as it has a record, or else after 400 ms, and a paused partition can't resume
+/// during a fetch. So if all other partitions are quiet, the thread waits up to 400 ms for a full queue to drain before
+/// it pauses the partition. That can delay the next record of the others.
+/// </remarks>
 sealed class RecordPoller : IRecordSource, IDisposable
 {
     static readonly TimeSpan PollTimeout = TimeSpan.FromMilliseconds(20);

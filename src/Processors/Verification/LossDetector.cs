@@ -4,6 +4,17 @@ using Pipeline.Processors.Consuming;
 namespace Pipeline.Processors.Verification;
 
 /// <summary>Compares a partition with its history, and records the offset from which Kafka has lost records.</summary>
+/// <remarks>
+/// <para>
+/// The search must find the exact offset, because the ledger alone can't make a second read harmless. It doesn't know
+/// dead letters, events that a traffic rule dropped, or ids that were derived in an earlier generation.
+/// </para>
+/// <para>
+/// A record without a checksum is compared with its stored row's header or time. Records that have neither are read
+/// again, and the ledger drops their copies. Compaction removes records too, and differently on each replica. So a
+/// missing record is no difference, and an extra one is a difference only if no later record matches.
+/// </para>
+/// </remarks>
 sealed partial class LossDetector(
     RecordScannerFactory createScanner,
     IHistoryStore store,

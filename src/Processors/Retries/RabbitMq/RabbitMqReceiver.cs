@@ -29,6 +29,11 @@ readonly record struct QueueSubscription(
 /// the endpoint fails, the bus is recreated, because MassTransit would wait up to 30 s between attempts, and forever
 /// after some errors.
 /// </summary>
+/// <remarks>
+/// Each consumed queue has its own connection, so a server that blocks publishers still delivers messages. MassTransit
+/// never moves a message to a <c>_skipped</c> or <c>_error</c> queue. The bus is created with <c>Bus.Factory</c>, which
+/// avoids the usage telemetry that comes with <c>AddMassTransit</c>.
+/// </remarks>
 sealed class RabbitMqReceiver(
     RabbitMqConnector connector,
     RabbitMqTopology topology,

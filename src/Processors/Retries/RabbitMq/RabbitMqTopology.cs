@@ -8,6 +8,23 @@ namespace Pipeline.Processors.Retries.RabbitMq;
 /// instead of dropping messages. Dead-lettering is at-least-once, because RabbitMQ's default (at-most-once) lost 100 of
 /// 100 confirmed messages in a test with a missing dead-letter target.
 /// </summary>
+/// <remarks>
+/// <para>
+/// A failed record is published to the fanout exchange <c>pipeline.retry.MS</c>, whose queue has that time to live. It
+/// then moves to the direct exchange <c>pipeline.work</c>, which routes it to its consumer's queue. Long jobs go
+/// through the direct exchange <c>pipeline.jobs</c> to the queues <c>pipeline.jobs.high</c>, <c>.normal</c> and
+/// <c>.low</c>. The routing key is the consumer's name, or the priority of a long job.
+/// </para>
+/// <para>
+/// The topic exchange <c>dead-letters</c> is the alternate exchange of <c>pipeline.work</c>, because an at-least-once
+/// queue stalls when 32 of its messages can't be routed. The dead-letter queue and the job queues have a delivery limit
+/// of 2,000,000,000, because RabbitMQ 4 defaults to 20.
+/// </para>
+/// <para>
+/// The publisher declares all queues on each new connection, and receivers do so before they receive. A deleted queue
+/// is therefore back within seconds, but without its messages.
+/// </para>
+/// </remarks>
 sealed class RabbitMqTopology(
     RabbitMqOptions options,
     IEnumerable<RetryQueueRegistration> consumers,

@@ -3,6 +3,12 @@ namespace Pipeline.Sinks.Postgres.Queues;
 /// <summary>
 /// A table of pending work that any number of processes share. See src/Sinks/README.md#background-work.
 /// </summary>
+/// <remarks>
+/// A sweep handles one page per transaction. It locks table <c>offsets</c> in a mode that excludes erasures and undos,
+/// but not batches. It then claims the page's groups and deletes their rows. The source rows are read in later
+/// statements, so that they include every change whose queue row was deleted. The results commit with the deletion, so
+/// after a crash the queue still has the rows.
+/// </remarks>
 /// <param name="KeyColumns">
 /// The columns of an index. The first two, such as tenant and project, identify a group of rows. A process claims a
 /// group with an advisory lock before it works on the rows.

@@ -20,6 +20,11 @@ readonly record struct FollowerPass(long Offsets, int Tasks, int Days, bool IsCa
 /// Derives the states, verdicts and times of annotation tasks from stored events. Any number of followers can run at the
 /// same time. See src/Sinks/README.md#background-work.
 /// </summary>
+/// <remarks>
+/// A pass reads up to 500,000 stored events, and recomputes up to 100 pages of up to 32 days. If no events were stored
+/// since the last pass, it recomputes queued days without the usual delay. A database from before the task tables is
+/// filled in the same way, starting at its oldest row.
+/// </remarks>
 /// <param name="session">An unpooled connection.</param>
 /// <param name="onFailpoint">Called at each failpoint. Null in production.</param>
 /// <param name="offsetsPerRange">

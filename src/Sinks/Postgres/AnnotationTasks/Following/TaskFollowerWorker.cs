@@ -7,6 +7,11 @@ namespace Pipeline.Sinks.Postgres.AnnotationTasks.Following;
 /// <summary>
 /// Runs the <see cref="TaskFollower"/> in every process that stores events. Task states usually lag by 1 to 2 seconds.
 /// </summary>
+/// <remarks>
+/// For a replay that is behind, the follower doesn't pause, except for 1 second while live events arrive and for up to
+/// 20 seconds during a live backlog. Without work, it runs no pass and waits in <c>WorkPoller</c>, as the daily rollup
+/// does. Both keep to their intervals while a replay runs or a promotion can be rolled back.
+/// </remarks>
 /// <param name="recomputeDelay">How long to defer recomputing the time spent on tasks.</param>
 sealed partial class TaskFollowerWorker(
     TimeSpan recomputeDelay,

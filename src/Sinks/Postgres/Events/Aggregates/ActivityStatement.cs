@@ -7,6 +7,18 @@ namespace Pipeline.Sinks.Postgres.Events.Aggregates;
 /// table. All other rows are inserted with COPY, because checking whether a row exists costs more than writing it.
 /// Queries sum the rows, so several rows with the same key are harmless.
 /// </summary>
+/// <remarks>
+/// <para>
+/// The table has a row per user, project and 15-minute bucket, split further by partition, event type, tool and
+/// annotation type. The keys are the strings themselves, because a dictionary of numeric ids would be one more place to
+/// erase. Empty sums are null, which takes no space. The SQL function <c>add_bins</c> combines a histogram's equal bins
+/// only when its list gets long.
+/// </para>
+/// <para>
+/// The only index is on tenant, user, project and time. With a shorter one, a query would read all of a user's
+/// projects. Queries find a project's users in table <c>members</c>.
+/// </para>
+/// </remarks>
 static class ActivityStatement
 {
     /// <summary>

@@ -7,6 +7,12 @@ namespace Pipeline.Sinks.Postgres.Events.Ledger;
 /// Most batches have only new ids, so a plain COPY is tried first. It looks up each id once, whereas <c>ON CONFLICT</c>
 /// looks it up twice and needs a temporary table. A known id makes the COPY fail and roll back to a savepoint. Batches
 /// then use <c>ON CONFLICT</c> until a batch has only new ids again.
+/// <para>
+/// The ledger's key is <c>(event_id, tenant)</c>, in that order, because the id alone decides nearly every comparison.
+/// It is one table with one B-tree: with 10 million random ids, an 8-byte hash as the key is no faster, and a second
+/// table for recent ids is slower. Time-ordered ids (UUID version 7), which the tracker and the .NET client send, stay
+/// cheap as the ledger grows.
+/// </para>
 /// </remarks>
 sealed class EventLedger
 {

@@ -11,6 +11,10 @@ namespace Pipeline.Sinks.Postgres.Events.Packing;
 /// <remarks>
 /// The replaced parts and their order are a storage format, and must match the arguments in that view. A part is
 /// replaced only if its bytes match exactly, so JSON with another layout shrinks less but is still restored exactly.
+/// <para>
+/// Compact JSON with the fields in the tracker's order saves the most. Compressed blocks of 200 events would be smaller
+/// still. But a typical batch has only a few events, and each erasure or lookup would have to unpack a whole block.
+/// </para>
 /// </remarks>
 ref struct EventPacker
 {

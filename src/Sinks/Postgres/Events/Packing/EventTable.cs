@@ -1,6 +1,10 @@
 namespace Pipeline.Sinks.Postgres.Events.Packing;
 
 /// <summary>Copies a batch's new events into table <c>events</c>.</summary>
+/// <remarks>
+/// If the event names an annotation task, a packed row also has <c>task_id</c>, <c>begun_at</c> and <c>is_change</c>,
+/// so that the task follower need not parse it.
+/// </remarks>
 static class EventTable
 {
     /// <summary>

@@ -10,6 +10,10 @@ namespace Pipeline.Sinks.Postgres.Events.Subjects;
 /// <remarks>
 /// A system user's total is the time that an object already had when it was imported. It isn't credited to anyone. It
 /// replaces the stored total, even a higher one, because an import can reuse the id of a deleted object.
+/// <para>
+/// The increase is stored with the event, in <c>events.grown_us</c>, because erasures and the task follower read the
+/// rows again. Such events have one Kafka key per source, so a replay sees them in the same order.
+/// </para>
 /// </remarks>
 static class RunningTotals
 {
