@@ -42,7 +42,7 @@ static class AlgorithmPage
     static string Table(string engine, IEnumerable<AlgorithmDescription> algorithms, MeasuredAlgorithms measured)
     {
         var table = new StringBuilder(
-            "| name | engine | parameters = default (choices) | definition | reads | source | complexity | takes (n) |\n| --- | --- | --- | --- | --- | --- | --- | --: |\n"
+            "| name | parameters = default (choices) | definition | reads | source | complexity | takes (n) |\n| --- | --- | --- | --- | --- | --- | --: |\n"
         );
         foreach (var one in algorithms.OrderBy(a => a.Name, StringComparer.Ordinal))
         {
@@ -50,7 +50,6 @@ static class AlgorithmPage
             string[] cells =
             [
                 $"`{one.Name}`",
-                engine,
                 Parameters(one.Parameters),
                 one.Summary,
                 string.Join(", ", one.Reads),

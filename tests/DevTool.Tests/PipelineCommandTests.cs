@@ -17,7 +17,7 @@ public sealed class PipelineCommandTests : IDisposable
             $$"""
             set -euo pipefail; exec 2>&1; unset INGEST_URL PROCESSORS_URL
             for piece in lib build simulate pipeline; do . "tools/dev.d/$piece.sh"; done
-            REPO={{_folder}}; cd "$REPO"; mkdir -p bin .dev src/Cli/obj "$(built src/Cli)"
+            REPO={{_folder}}; cd "$REPO"; mkdir -p bin .dev python src/Cli/obj "$(built src/Cli)"; touch Directory.Build.props
             echo 'export INGEST_URL=up' >.dev/env
             printf '#!/bin/sh\necho "$INGEST_URL $2 $3"\n' >bin/dotnet; chmod +x bin/dotnet; PATH=$REPO/bin:$PATH
             build() { echo build; touch "$(built src/Cli)/pipeline.dll"; }

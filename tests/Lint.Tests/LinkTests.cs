@@ -19,6 +19,9 @@ public sealed partial class LinkTests
         "examples",
     ];
 
+    static readonly string[] Endings =
+        ".cs .ts .tsx .js .py .sh .ps1 .sql .proto .props .yaml .yml .txt manage-service".Split(' ');
+
     [Fact]
     public void Every_relative_link_and_anchor_resolves()
     {
@@ -45,7 +48,9 @@ public sealed partial class LinkTests
     public void Every_page_and_section_that_the_code_names_exists()
     {
         var mentions = (
-            from file in SourceTree.Files(Folders, ".cs", ".ts", ".tsx", ".py", ".sh", ".sql", ".yaml", ".yml", ".txt")
+            from file in SourceTree
+                .Files(Folders, Endings)
+                .Append(new("dev", File.ReadAllText(Repository.PathOf("dev"))))
             // Released migrations can't be edited, so they name the pages of their own release.
             where !Migration().IsMatch(file.Path)
             from match in Mention().Matches(file.Text)
@@ -84,8 +89,9 @@ public sealed partial class LinkTests
 
     static string Anchor(string heading) => Punctuation().Replace(heading, "").Replace(' ', '-').ToLowerInvariant();
 
+    /// <summary><c>docs/source</c> is a folder of Label Studio's repository.</summary>
     [GeneratedRegex(
-        """(\\?"(?<heading>[A-Z][^"\\\n]+)\\?" in )?(?<![\w/>])(?<page>(docs|src|tests|python|ops|deploy)/[\w./-]+\.md(#[\w-]+)?)(, \\"(?<heading>[A-Z][^"\\\n]+)\\")?"""
+        """(\\?"(?<heading>[A-Z][^"\\\n]+)\\?" in )?(?<![\w/])(?!docs/source/)(?<page>(docs|src|tests|python|ops|deploy)/[\w./-]+\.md(#[\w-]+)?)(, \\"(?<heading>[A-Z][^"\\\n]+)\\")?"""
     )]
     private static partial Regex Mention();
 

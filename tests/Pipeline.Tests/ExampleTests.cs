@@ -26,7 +26,7 @@ public sealed partial class ExampleTests
         var (output, outcomes) = await FollowAsync("README.md");
 
         Assert.Matches("\"request_id\":\"job-1\".*\"value\":520", output);
-        Assert.Matches(@"recount\s+rev_2\s+live", output);
+        Assert.Matches(@"two-hours\s+rev_2\s+live", output);
         Assert.Equal(new Outcomes(Stored: 2), outcomes);
     }
 
@@ -35,13 +35,12 @@ public sealed partial class ExampleTests
     {
         var (_, outcomes) = await FollowAsync("docs/start/tutorial.md");
 
-        Assert.Equal(4, outcomes.Stored);
+        Assert.Equal(new Outcomes(Stored: 4, Duplicate: 1, DeadLettered: 1), outcomes);
     }
 
     static async Task<(string Output, Outcomes Outcomes)> FollowAsync(string page)
     {
         Assert.SkipUnless((await Bash.RunAsync("command -v kcat", Deadline)).ExitCode == 0, "apt-get install kcat");
-        TestServers.NeedsRealKafka("replays");
         Chromium.Require();
         await NodeJs.RequirePackagesAsync("src/Tracker");
         await using var pipeline = await (await PipelineUnderTest.CreateAsync(2)).WithAnalysisAsync(1);
@@ -66,6 +65,9 @@ public sealed partial class ExampleTests
                 await AssertPanelHasRowsAsync(pipeline, code);
             else if (!NotRunHere.Contains(code))
                 output += await RunAsync(pipeline, url, code, block.Groups["shown"].Value);
+            // The tutorial has the reader send this batch twice.
+            if (code.Contains("older-client-batch.json", StringComparison.Ordinal))
+                await RunAsync(pipeline, url, code, block.Groups["shown"].Value);
             await pipeline.StoredToTheEndAsync();
         }
         return (output, await pipeline.Database.OutcomesAsync());
@@ -89,10 +91,12 @@ public sealed partial class ExampleTests
             return output;
         }
 
-        // A reader takes longer to type the next request than a job or a promotion takes. Resending is safe.
-        var output = command.StartsWith("curl ", StringComparison.Ordinal)
-            ? await Until.DoneAsync($"{command} returns {shown}", OnceAsync, HasShownOutput)
-            : await OnceAsync();
+        // A reader takes longer to type the next request than a job or a promotion takes.
+        var output =
+            command.StartsWith("curl ", StringComparison.Ordinal)
+            && !command.Contains("events/batch", StringComparison.Ordinal)
+                ? await Until.DoneAsync($"{command} returns {shown}", OnceAsync, HasShownOutput)
+                : await OnceAsync();
         Assert.True(HasShownOutput(output), $"{command}\nshould return {shown}:\n{output}");
         return output;
     }

@@ -8,9 +8,8 @@ pipeline_command() {
   if [ ! -f "$program" ] || [ ! -f "$stamp" ] || sources_changed_since "$stamp"; then
     use_state "$REPO/.dev"
     mkdir -p "$REPO/.dev/lock"
-    touch "$stamp.new"
     build "the pipeline command" src/Cli/Cli.csproj "${WITHOUT_ANALYZERS[@]}" >&2
-    mv "$stamp.new" "$stamp"
+    touch "$stamp"
   fi
   for url in INGEST_URL PROCESSORS_URL; do
     [ -n "${!url:-}" ] || [ -z "$(up_address $url)" ] || export "$url=$(up_address $url)"
@@ -19,5 +18,6 @@ pipeline_command() {
 }
 
 sources_changed_since() {
-  [ -n "$(find "$REPO/src" \( -name bin -o -name obj -o -name node_modules \) -prune -o -type f -newer "$1" -print -quit)" ]
+  [ -n "$(find "$REPO"/{src,python,Directory.*} \( -name bin -o -name obj -o -name node_modules -o -name __pycache__ \) \
+    -prune -o -newer "$1" -print -quit)" ]
 }

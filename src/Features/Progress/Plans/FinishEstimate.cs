@@ -12,7 +12,8 @@ namespace Pipeline.Features.Progress.Plans;
 /// </para>
 /// <para>
 /// The range allows for the sampling error of the pace and for the volatility. At its widest, it reaches from 0.37
-/// times the time left to 1.57 times plus three days. A team that finishes the same number every day gets one date.
+/// times that corrected time to 1.57 times plus three days. A team that finishes the same number every day gets one
+/// date.
 /// </para>
 /// </remarks>
 sealed class FinishEstimate

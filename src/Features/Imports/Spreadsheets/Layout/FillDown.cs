@@ -4,8 +4,8 @@ namespace Pipeline.Features.Imports.Spreadsheets.Layout;
 
 /// <summary>Repeats a person, date or project that is written only in the first of its rows.</summary>
 /// <remarks>
-/// A gap counts twice in a row that has a note or a start, but neither a person nor a date. Rows without a person and a
-/// date that follow a total or an empty row are never filled. A date doesn't continue past an empty row below its work.
+/// Rows without a person and a date that follow a total or an empty row are never filled. A date doesn't continue past
+/// an empty row below its work.
 /// Undated rows that occur only at the end of a table may be a footer, so they need a start time or the parameter
 /// <c>fill_down</c>.
 /// </remarks>
