@@ -52,9 +52,6 @@ sealed partial class ComposeCopy : IAsyncDisposable
     /// <summary>Where a published port answers: <c>INGEST_PORT</c> and the like.</summary>
     public Uri Address(string port) => new($"http://127.0.0.1:{_ports[port]}/");
 
-    /// <summary>The commands below a page's heading, as a reader copies them.</summary>
-    public string Commands(string page, string heading) => Manual.Commands(Path.Combine(_folder, page), heading);
-
     /// <summary>What a user types into one shell in the copy's folder. The first command that fails ends the test.</summary>
     public async Task<string> RunAsync(string commands)
     {

@@ -10,7 +10,7 @@ namespace Pipeline.Pipeline.Tests.Compose;
 [Slow]
 public sealed class ComposeRunTests
 {
-    const string Manual = "docs/install/compose.md";
+    const string Guide = "docs/install/compose.md";
 
     static readonly string[] Scripts =
     [
@@ -29,7 +29,7 @@ public sealed class ComposeRunTests
         await using var compose = await ComposeCopy.CreateAsync(previous);
         // Fails before the long build if PowerShell is missing.
         await compose.RunAsync($"{Scripts[1]} --help");
-        await compose.RunAsync(compose.Commands(Manual, "Docker Compose"));
+        await compose.RunAsync(Manual.Commands(Guide, "Docker Compose"));
         await FollowTheTutorialAsync(compose);
 
         await using var sender = new SteadySender(compose.Address("INGEST_PORT"));
@@ -60,8 +60,8 @@ public sealed class ComposeRunTests
 
         // A fresh installation, whose image the upgrade has already built.
         await compose.RunAsync($"{Scripts[1]} start postgres");
-        await compose.RunAsync(compose.Commands(Manual, "Docker Compose"));
-        await compose.RunAsync(compose.Commands(Manual, "Use Xtreme1's ports"));
+        await compose.RunAsync(Manual.Commands(Guide, "Docker Compose"));
+        await compose.RunAsync(Manual.Commands(Guide, "Use Xtreme1's ports"));
         await FollowTheTutorialAsync(compose);
         await AssertFilesAreReadableWithoutRootAsync(compose);
         await AssertHostsAreConfinedAsync(compose);
@@ -165,7 +165,7 @@ public sealed class ComposeRunTests
 
     static async Task FollowTheTutorialAsync(ComposeCopy compose)
     {
-        Task<string> RunAsync(string heading) => compose.RunAsync(compose.Commands("docs/start/tutorial.md", heading));
+        Task<string> RunAsync(string heading) => compose.RunAsync(Manual.Commands("docs/start/tutorial.md", heading));
 
         Assert.Contains("\"status\":\"success\"", await RunAsync("Send an event"), StringComparison.Ordinal);
         await Until.DoneAsync(
@@ -211,9 +211,7 @@ public sealed class ComposeRunTests
             await compose.ComposeAsync("exec -T ingest pipeline ingest --version"),
             StringComparison.Ordinal
         );
-        await compose.RunAsync(
-            compose.Commands(Manual, "Upgrade").Replace("git pull &&", "", StringComparison.Ordinal)
-        );
+        await compose.RunAsync(Manual.Commands(Guide, "Upgrade").Replace("git pull &&", "", StringComparison.Ordinal));
         foreach (var host in (string[])["ingest", "processors"])
             Assert.Contains(
                 version,
@@ -222,7 +220,7 @@ public sealed class ComposeRunTests
             );
         Assert.Contains(
             "\"total_annotations\":1",
-            await compose.RunAsync(compose.Commands("docs/start/tutorial.md", "Read the statistics")),
+            await compose.RunAsync(Manual.Commands("docs/start/tutorial.md", "Read the statistics")),
             StringComparison.Ordinal
         );
     }
@@ -230,7 +228,7 @@ public sealed class ComposeRunTests
     /// <summary>The manual's section, typed as it stands, gives Prometheus and an operator what they need.</summary>
     static async Task AsksForKeysAsync(ComposeCopy compose)
     {
-        await compose.RunAsync(compose.Commands("docs/secure/api-keys.md", "With Docker Compose"));
+        await compose.RunAsync(Manual.Commands("docs/secure/api-keys.md", "With Docker Compose"));
         Assert.Contains(
             "no_key",
             await compose.RunAsync("curl -s \"$INGEST_URL/api/v1/events/stats/user123\""),
