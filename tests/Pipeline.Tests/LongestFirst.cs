@@ -1,5 +1,13 @@
 using Pipeline.Pipeline.Tests;
+using Pipeline.Pipeline.Tests.AnalysisJobs;
+using Pipeline.Pipeline.Tests.Crashes;
+using Pipeline.Pipeline.Tests.DeadLetters;
+using Pipeline.Pipeline.Tests.EventPath;
+using Pipeline.Pipeline.Tests.Losses;
+using Pipeline.Pipeline.Tests.OptionalServers;
+using Pipeline.Pipeline.Tests.Privacy;
 using Pipeline.Pipeline.Tests.Replays;
+using Pipeline.Pipeline.Tests.Schedules;
 using Xunit.Sdk;
 using Xunit.v3;
 
@@ -23,9 +31,9 @@ public sealed class LongestFirst : ITestCollectionOrderer
         typeof(KilledErasureTests),
         typeof(PoisonRecordTests),
         typeof(MissingServersTests),
-        typeof(AnalysisDeathsTests),
+        typeof(JobCrashTests),
         typeof(RequestReplayTests),
-        typeof(BoundedLogTests),
+        typeof(PartitionCapacityTests),
     ];
 
     public IReadOnlyCollection<TCollection> OrderTestCollections<TCollection>(

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # What TypeScript is built and tested with, and a browser to test the tracker in.
 
-# Playwright needs Node.js 20, and Debian 12 has 18. tests/Support/NodeJs.cs checks the same minimum.
+# Playwright needs Node.js 20, and Debian 12 has 18. tests/Support/Programs/NodeJs.cs checks the same minimum.
 NODE_MAJOR_MIN=20
 CONDA_NODE=22
 

@@ -4,7 +4,7 @@ using System.Text;
 using System.Text.Json;
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Analyses;
 
 /// <summary>Analyses as JSON, to Ingest or to an engine.</summary>
 static class AnalysisCalls

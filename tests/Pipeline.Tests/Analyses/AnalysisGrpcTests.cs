@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Analyses;
 
 /// <summary>
 /// The engine of a real processor by gRPC, called by Debian's grpcio and, as the docs show it, by npm's grpc-js.

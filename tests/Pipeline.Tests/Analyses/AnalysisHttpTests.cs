@@ -2,9 +2,9 @@ using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json;
 using Pipeline.Support;
-using static Pipeline.Pipeline.Tests.AnalysisCalls;
+using static Pipeline.Pipeline.Tests.Analyses.AnalysisCalls;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Analyses;
 
 /// <summary>Analyses from the client's body over Ingest to an engine and back, with engines that die.</summary>
 [Slow]

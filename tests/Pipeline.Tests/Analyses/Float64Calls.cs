@@ -6,7 +6,7 @@ using System.Text;
 using System.Text.Json;
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Analyses;
 
 /// <summary>Bodies of raw float64 to Ingest or to an engine, and what an engine holds of them.</summary>
 static class Float64Calls

@@ -2,9 +2,9 @@ using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json;
 using Pipeline.Support;
-using static Pipeline.Pipeline.Tests.Float64Calls;
+using static Pipeline.Pipeline.Tests.Analyses.Float64Calls;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Analyses;
 
 /// <summary>Bodies of raw float64 in pieces: too long, too slow, too many, and engines that go away.</summary>
 [Slow]

@@ -5,7 +5,7 @@ using System.Text.Json;
 using Pipeline.Support;
 using Pipeline.Support.Oracle;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Analyses;
 
 /// <summary>Analyses of stored events: what the statistics say of them is what an algorithm is given.</summary>
 [Slow]

@@ -2,13 +2,13 @@ using System.Net;
 using System.Text;
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.AnalysisJobs;
 
 /// <summary>
 /// Requests whose record comes late, or twice: each is executed once, and an old record answers no new submission.
 /// </summary>
 [Slow]
-public sealed class GivenUpRequestTests
+public sealed class AbandonedJobTests
 {
     const string Body = """{"request_id":"late","algorithm":"sum","input":{"values":[1,1]}}""";
 

@@ -1,8 +1,8 @@
 using System.Text.Json;
 using Pipeline.Support;
-using static Pipeline.Pipeline.Tests.AnalysisTasks;
+using static Pipeline.Pipeline.Tests.AnalysisJobs.JobCalls;
 
-namespace Pipeline.Pipeline.Tests.Analyses;
+namespace Pipeline.Pipeline.Tests.AnalysisJobs;
 
 [Slow]
 public sealed class BuiltInJobTests

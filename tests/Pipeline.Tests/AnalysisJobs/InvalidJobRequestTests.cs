@@ -5,9 +5,9 @@ using System.Text.Json;
 using Pipeline.Helpers.Samples;
 using Pipeline.Support;
 using Pipeline.Support.Http;
-using static Pipeline.Pipeline.Tests.AnalysisTasks;
+using static Pipeline.Pipeline.Tests.AnalysisJobs.JobCalls;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.AnalysisJobs;
 
 [Slow]
 public sealed class InvalidJobRequestTests

@@ -4,10 +4,10 @@ using System.Text;
 using System.Text.Json;
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.AnalysisJobs;
 
 /// <summary>Requests of analyses, by the topic and by HTTP, and how their tasks end.</summary>
-static class AnalysisTasks
+static class JobCalls
 {
     static CancellationToken Stop => TestContext.Current.CancellationToken;
 

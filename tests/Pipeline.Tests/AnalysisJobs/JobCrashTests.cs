@@ -1,14 +1,14 @@
 using System.Net;
 using Pipeline.Support;
-using static Pipeline.Pipeline.Tests.AnalysisTasks;
+using static Pipeline.Pipeline.Tests.AnalysisJobs.JobCalls;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.AnalysisJobs;
 
 /// <summary>
 /// Requests whose processors, workers or queues die on the way: each ends in exactly one final state.
 /// </summary>
 [Slow]
-public sealed class AnalysisDeathsTests
+public sealed class JobCrashTests
 {
     static CancellationToken Stop => TestContext.Current.CancellationToken;
 

@@ -1,12 +1,12 @@
 using System.Net;
 using Pipeline.Support;
-using static Pipeline.Pipeline.Tests.AnalysisTasks;
+using static Pipeline.Pipeline.Tests.AnalysisJobs.JobCalls;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.AnalysisJobs;
 
 /// <summary>Tasks by HTTP: asked for, waited for, listed and cancelled.</summary>
 [Slow]
-public sealed class AnalysisTaskTests
+public sealed class JobHttpTests
 {
     [Fact]
     public async Task An_older_client_computes_and_reads_its_task()

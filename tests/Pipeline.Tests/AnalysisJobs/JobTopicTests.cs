@@ -2,13 +2,13 @@ using System.Net;
 using System.Text;
 using Pipeline.Helpers.Samples;
 using Pipeline.Support;
-using static Pipeline.Pipeline.Tests.AnalysisTasks;
+using static Pipeline.Pipeline.Tests.AnalysisJobs.JobCalls;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.AnalysisJobs;
 
 /// <summary>Requests by the topic: each is answered once, and what cannot be executed holds nobody.</summary>
 [Slow]
-public sealed class AnalysisTopicTests
+public sealed class JobTopicTests
 {
     [Fact]
     public async Task A_request_in_an_envelope_is_the_same_job_as_the_plain_one()

@@ -1,8 +1,8 @@
 using Pipeline.Pipeline.Tests.ServerSettings;
 using Pipeline.Support;
-using static Pipeline.Pipeline.Tests.AnalysisTasks;
+using static Pipeline.Pipeline.Tests.AnalysisJobs.JobCalls;
 
-namespace Pipeline.Pipeline.Tests.Analyses;
+namespace Pipeline.Pipeline.Tests.AnalysisJobs;
 
 /// <summary>Without RabbitMQ, a long job runs while its partition waits.</summary>
 [Slow]

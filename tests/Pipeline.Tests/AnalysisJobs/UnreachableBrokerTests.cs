@@ -5,7 +5,7 @@ using System.Text;
 using System.Text.Json;
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.AnalysisJobs;
 
 /// <summary>
 /// Requests by the topic while Ingest cannot reach the broker, which takes connections and says nothing.

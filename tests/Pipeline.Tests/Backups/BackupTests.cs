@@ -1,5 +1,6 @@
 using System.Text;
-using Pipeline.Pipeline.Tests.Oracle;
+using Pipeline.Pipeline.Tests.Compatibility;
+using Pipeline.Pipeline.Tests.EventPath;
 using Pipeline.Support;
 using Pipeline.Support.Oracle;
 

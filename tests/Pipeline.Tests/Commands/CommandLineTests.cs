@@ -2,7 +2,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Commands;
 
 /// <summary>The program <c>pipeline</c>, as it is typed.</summary>
 [Slow]

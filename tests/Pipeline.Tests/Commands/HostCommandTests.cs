@@ -3,7 +3,7 @@ using System.Text;
 using System.Text.Json;
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Commands;
 
 /// <summary>What an operator types.</summary>
 [Slow]

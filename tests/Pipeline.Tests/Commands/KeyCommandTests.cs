@@ -3,7 +3,7 @@ using System.Text;
 using System.Text.RegularExpressions;
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Commands;
 
 /// <summary>An installation that asks for keys, from the first one on.</summary>
 [Slow]

@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Commands;
 
 /// <summary>The program <c>pipeline</c> as others get it.</summary>
 [Slow]

@@ -3,7 +3,7 @@ using System.Runtime.Versioning;
 using System.Text.Json.Nodes;
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Commands;
 
 /// <summary><c>pipeline doctor --python</c> with real interpreters, and without any host or server.</summary>
 [Slow]

@@ -1,8 +1,8 @@
-using Pipeline.Pipeline.Tests.Oracle;
+using Pipeline.Pipeline.Tests.EventPath;
 using Pipeline.Support;
 using Pipeline.Support.Oracle;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Commands;
 
 /// <summary>
 /// What <c>./dev simulate</c> sends arrives as what it is. Its time is the past, so that the events are never later

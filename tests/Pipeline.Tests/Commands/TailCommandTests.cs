@@ -4,7 +4,7 @@ using System.Text.Json.Nodes;
 using Pipeline.Pipeline.Tests.Replays;
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Commands;
 
 public sealed class TailCommandTests
 {

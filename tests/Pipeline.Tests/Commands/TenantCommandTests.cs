@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 using Npgsql;
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Commands;
 
 /// <summary>What <c>pipeline tenants add</c> makes lets Grafana in, to one tenant.</summary>
 [Slow]

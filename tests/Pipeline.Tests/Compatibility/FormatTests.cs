@@ -5,7 +5,7 @@ using Pipeline.Pipeline.Tests.Metrics;
 using Pipeline.Pipeline.Tests.Replays;
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Compatibility;
 
 /// <summary>A database that an earlier release filled is opened by this one, which answers as that one did.</summary>
 public sealed class FormatTests

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Compatibility;
 
 /// <summary>The documented request of an older client, byte for byte.</summary>
 [Slow]

@@ -1,8 +1,8 @@
-using Pipeline.Pipeline.Tests.Oracle;
+using Pipeline.Pipeline.Tests.EventPath;
 using Pipeline.Support;
 using Pipeline.Support.Oracle;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Crashes;
 
 /// <summary>
 /// PostgreSQL's connections break at any moment: a lost COMMIT is decided by what is stored, never guessed.

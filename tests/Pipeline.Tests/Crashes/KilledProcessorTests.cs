@@ -1,9 +1,9 @@
 using System.Diagnostics;
-using Pipeline.Pipeline.Tests.Oracle;
+using Pipeline.Pipeline.Tests.EventPath;
 using Pipeline.Support;
 using Pipeline.Support.Oracle;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Crashes;
 
 /// <summary>A processor that dies by SIGKILL, anywhere, loses nothing and stores nothing twice.</summary>
 [Slow]

@@ -1,9 +1,9 @@
 using System.Text;
-using Pipeline.Pipeline.Tests.Oracle;
+using Pipeline.Pipeline.Tests.EventPath;
 using Pipeline.Support;
 using Pipeline.Support.Oracle;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Crashes;
 
 /// <summary>
 /// A record that throws, hangs, takes all memory or ends the process that reads it: it alone becomes a dead letter.

@@ -1,15 +1,15 @@
 using Confluent.Kafka;
-using Pipeline.Pipeline.Tests.Oracle;
+using Pipeline.Pipeline.Tests.EventPath;
 using Pipeline.Support;
 using Pipeline.Support.Oracle;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Crashes;
 
 /// <summary>
 /// Partitions wander between processes all the time: nothing is lost, stored twice, or left without an owner.
 /// </summary>
 [Slow]
-public sealed class MembershipTests
+public sealed class RebalanceTests
 {
     static readonly TimeSpan Within = TimeSpan.FromSeconds(60);
     const int Copies = 2,

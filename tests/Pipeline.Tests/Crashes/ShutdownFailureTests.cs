@@ -2,11 +2,11 @@ using System.Diagnostics;
 using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
-using Pipeline.Pipeline.Tests.Oracle;
+using Pipeline.Pipeline.Tests.EventPath;
 using Pipeline.Support;
 using Pipeline.Support.Oracle;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Crashes;
 
 /// <summary>
 /// What a stop promises when something does not go along: readiness first, the budget kept, and an end at the second
@@ -14,7 +14,7 @@ namespace Pipeline.Pipeline.Tests;
 /// </summary>
 [Slow]
 [ChildProcess]
-public sealed class StopInTroubleTests
+public sealed class ShutdownFailureTests
 {
     const int SigInt = 2;
     const string Stopping = "Application is shutting down";

@@ -1,16 +1,16 @@
 using System.Diagnostics;
-using Pipeline.Pipeline.Tests.Oracle;
+using Pipeline.Pipeline.Tests.EventPath;
 using Pipeline.Support;
 using Pipeline.Support.Oracle;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Crashes;
 
 /// <summary>
 /// A processor that stands still past its session timeout and wakes up again: a second one has taken over meanwhile,
 /// and the fence refuses what the first still wants to write.
 /// </summary>
 [Slow]
-public sealed class StoppedProcessorTests
+public sealed class SuspendedProcessorTests
 {
     const int Copies = 2;
 

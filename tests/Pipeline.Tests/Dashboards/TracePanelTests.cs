@@ -1,3 +1,4 @@
+using Pipeline.Pipeline.Tests.EventPath;
 using Pipeline.Support.Oracle;
 
 namespace Pipeline.Pipeline.Tests.Dashboards;

@@ -1,10 +1,10 @@
 using System.Text;
 using Confluent.Kafka;
-using Pipeline.Pipeline.Tests.Oracle;
+using Pipeline.Pipeline.Tests.EventPath;
 using Pipeline.Support;
 using Pipeline.Support.Oracle;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.DeadLetters;
 
 /// <summary>
 /// Whatever is published to the topic directly: it becomes a dead letter with its reason and everything that came with

@@ -2,7 +2,7 @@ using System.Text;
 using Confluent.Kafka;
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.DeadLetters;
 
 /// <summary>A record that can never be stored, and the reason code that its dead letter must have.</summary>
 sealed record BadRecord(string Reason, TopicRecord Record);

@@ -2,7 +2,7 @@ using System.Text;
 using Pipeline.Support;
 using RabbitMQ.Client;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.DeadLetters;
 
 /// <summary>
 /// The retry queues's first user: a processor whose records say how they fail (tests/FailingProcessor).

@@ -3,7 +3,7 @@ using System.Text;
 using System.Text.Json;
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.DeadLetters;
 
 /// <summary>A client whose events all become dead letters is told of, and holds up nobody.</summary>
 [Slow]

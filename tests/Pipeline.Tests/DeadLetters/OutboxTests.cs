@@ -1,6 +1,6 @@
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.DeadLetters;
 
 /// <summary>Dead letters of the consumer of events are told to RabbitMQ, whatever ends in between.</summary>
 [Slow]

@@ -4,7 +4,7 @@ using Confluent.Kafka;
 using Pipeline.Contracts.Events;
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.DeadLetters;
 
 /// <summary>Dead letters that come back through the topic, or are discarded.</summary>
 [Slow]

@@ -1,16 +1,16 @@
 using System.Text;
-using Pipeline.Pipeline.Tests.Oracle;
+using Pipeline.Pipeline.Tests.EventPath;
 using Pipeline.Support;
 using Pipeline.Support.Oracle;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.DeadLetters;
 
 /// <summary>
 /// What PostgreSQL itself refuses as data: here by a trigger, because nothing that passes the contract is refused
 /// otherwise.
 /// </summary>
 [Slow]
-public sealed class RefusedRecordTests
+public sealed class RejectedRecordTests
 {
     const int Events = 300;
 

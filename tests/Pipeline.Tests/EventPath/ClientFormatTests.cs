@@ -4,11 +4,11 @@ using System.Text;
 using System.Text.Json;
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.EventPath;
 
 /// <summary>What ordinary clients write, from the request to the figures.</summary>
 [Slow]
-public sealed class FormsTests
+public sealed class ClientFormatTests
 {
     const string Click =
         """{"event_type":"user_interaction","timestamp":"2026-12-10T10:00:01Z","user_id":"u","project_id":"p","data":{"action":"click"}}""";

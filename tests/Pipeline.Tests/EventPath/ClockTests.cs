@@ -5,7 +5,7 @@ using Confluent.Kafka;
 using Pipeline.Pipeline.Tests.Replays;
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.EventPath;
 
 /// <summary>
 /// Clocks that are wrong, and delays that only look like them: when an event happened is one time, in both stores.

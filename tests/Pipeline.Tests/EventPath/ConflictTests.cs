@@ -1,9 +1,8 @@
 using System.Text;
-using Pipeline.Pipeline.Tests.Oracle;
 using Pipeline.Support;
 using Pipeline.Support.Oracle;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.EventPath;
 
 /// <summary>
 /// The same id with other content is no duplicate: the first committed stays, the other is dead-lettered with its

@@ -10,7 +10,7 @@ using Pipeline.Pipeline.Tests.Metrics;
 using Pipeline.Pipeline.Tests.Replays;
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.EventPath;
 
 /// <summary>Records of Schema Registry serializers, the CloudEvents SDK and Kafka Connect, from Kafka to both stores.</summary>
 [Slow]

@@ -2,7 +2,7 @@ using Npgsql;
 using Pipeline.Support;
 using Pipeline.Support.Oracle;
 
-namespace Pipeline.Pipeline.Tests.Oracle;
+namespace Pipeline.Pipeline.Tests.EventPath;
 
 /// <summary>
 /// What a pipeline must hold: these events, each once, and an outcome for every offset of the log.

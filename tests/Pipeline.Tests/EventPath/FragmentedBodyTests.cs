@@ -3,11 +3,11 @@ using System.Text;
 using System.Text.Json;
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.EventPath;
 
 /// <summary>However the network cuts a request, it is the same request.</summary>
 [Slow]
-public sealed class CutBodyTests
+public sealed class FragmentedBodyTests
 {
     const int Cuts = 1024,
         Events = 6,

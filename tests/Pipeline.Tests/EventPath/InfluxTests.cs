@@ -1,10 +1,9 @@
 using System.Text;
 using Pipeline.Contracts.Events;
-using Pipeline.Pipeline.Tests.Oracle;
 using Pipeline.Support;
 using Pipeline.Support.Oracle;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.EventPath;
 
 /// <summary>
 /// InfluxDB is derived: it never holds up PostgreSQL, catches up by itself, and what it refuses is named.

@@ -1,16 +1,15 @@
 using Confluent.Kafka;
-using Pipeline.Pipeline.Tests.Oracle;
 using Pipeline.Support;
 using Pipeline.Support.Oracle;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.EventPath;
 
 /// <summary>
 /// Producers may use transactions: what was aborted is never stored, and every offset without a record is counted as
 /// absent.
 /// </summary>
 [Slow]
-public sealed class TransactionTests
+public sealed class KafkaTransactionTests
 {
     const int Partitions = 3,
         PerTransaction = 40;

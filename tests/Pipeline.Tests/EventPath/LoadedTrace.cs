@@ -1,7 +1,7 @@
 using Pipeline.Support;
 using Pipeline.Support.Oracle;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.EventPath;
 
 [CollectionDefinition(nameof(LoadedTrace))]
 public sealed class LoadedTraceCollection : ICollectionFixture<LoadedTrace>;

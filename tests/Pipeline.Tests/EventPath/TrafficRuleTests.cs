@@ -3,14 +3,15 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Pipeline.Helpers.Samples;
 using Pipeline.Operations.TrafficRules;
+using Pipeline.Pipeline.Tests.Commands;
 using Pipeline.Pipeline.Tests.Replays;
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.EventPath;
 
 /// <summary>Operators pause consumers and keep events from being stored; nothing of it is lost from the counts.</summary>
 [Slow]
-public sealed class SwitchTests
+public sealed class TrafficRuleTests
 {
     static CancellationToken Stop => TestContext.Current.CancellationToken;
 

@@ -1,11 +1,11 @@
 using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json;
-using Pipeline.Pipeline.Tests.Oracle;
+using Pipeline.Pipeline.Tests.Monitoring;
 using Pipeline.Support;
 using Pipeline.Support.Oracle;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.EventPath;
 
 /// <summary>The whole trace, every event three times in shuffled batches, part of the copies respelled.</summary>
 [Slow]

@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 using Pipeline.Pipeline.Tests.Smoke;
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Imports;
 
 /// <summary><c>pipeline import</c> and the route that recognizes files.</summary>
 [Slow]

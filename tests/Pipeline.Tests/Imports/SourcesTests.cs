@@ -5,7 +5,7 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Imports;
 
 /// <summary>What other tools send and export, from HTTP to the figures.</summary>
 [Slow]

@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Imports;
 
 /// <summary>Tables are compared with the stored events of earlier imports.</summary>
 [Slow]

@@ -2,13 +2,13 @@ using System.Globalization;
 using Confluent.Kafka;
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Losses;
 
 /// <summary>
 /// A consumer that was away for so long that Kafka has forgotten its offsets, which takes a week by default.
 /// </summary>
 [Slow]
-public sealed class ForgottenOffsetsTests
+public sealed class ExpiredOffsetsTests
 {
     static readonly TimeSpan Within = TimeSpan.FromSeconds(60);
 

@@ -1,8 +1,8 @@
-using Pipeline.Pipeline.Tests.Oracle;
+using Pipeline.Pipeline.Tests.EventPath;
 using Pipeline.Support;
 using Pipeline.Support.Oracle;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Losses;
 
 /// <summary>
 /// Records that retention removed before they were stored are named and counted, never skipped in silence.

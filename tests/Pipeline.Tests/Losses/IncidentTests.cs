@@ -1,8 +1,9 @@
 using System.Net;
 using System.Text.Json.Nodes;
+using Pipeline.Pipeline.Tests.Commands;
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Losses;
 
 [Slow]
 public sealed class IncidentTests

@@ -1,4 +1,5 @@
 using Confluent.Kafka;
+using Pipeline.Pipeline.Tests.Commands;
 using Pipeline.Pipeline.Tests.Restores;
 using Pipeline.Pipeline.Tests.ServerSettings;
 using Pipeline.Support;

@@ -1,8 +1,8 @@
 using System.Text.Json;
-using Pipeline.Pipeline.Tests.Oracle;
+using Pipeline.Pipeline.Tests.EventPath;
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Losses;
 
 /// <summary>
 /// Logs that hold less than is sent while PostgreSQL does not answer: the embedded broker's, and Apache Kafka's with
@@ -11,7 +11,7 @@ namespace Pipeline.Pipeline.Tests;
 /// </summary>
 [Slow]
 [ChildProcess("Ingest")]
-public sealed class BoundedLogTests
+public sealed class PartitionCapacityTests
 {
     const int Partitions = 2;
 

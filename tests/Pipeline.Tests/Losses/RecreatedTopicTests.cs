@@ -1,8 +1,8 @@
-using Pipeline.Pipeline.Tests.Oracle;
+using Pipeline.Pipeline.Tests.EventPath;
 using Pipeline.Support;
 using Pipeline.Support.Oracle;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Losses;
 
 /// <summary>
 /// A topic that was deleted and made anew is another log: its offsets mean other records, so an operator decides.

@@ -1,3 +1,4 @@
+using Pipeline.Pipeline.Tests.Commands;
 using Pipeline.Pipeline.Tests.Restores;
 using Pipeline.Pipeline.Tests.ServerSettings;
 using Pipeline.Support;

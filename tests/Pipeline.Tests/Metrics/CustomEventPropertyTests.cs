@@ -7,7 +7,7 @@ using Pipeline.Contracts.Events;
 using Pipeline.Pipeline.Tests.Replays;
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Metrics;
 
 /// <summary>Compares random queries with a calculation over the events that were sent.</summary>
 public sealed class CustomEventPropertyTests

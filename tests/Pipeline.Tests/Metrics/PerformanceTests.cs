@@ -3,7 +3,7 @@ using System.Text;
 using System.Text.Json;
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Metrics;
 
 /// <summary>What a tool measured comes back as the series of its project.</summary>
 [Slow]

@@ -8,7 +8,7 @@ using Pipeline.Operations.Instances;
 using Pipeline.Sinks.Postgres;
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Monitoring;
 
 /// <summary>The status, timesheets, forecasts and the attention list agree on whether work is missing.</summary>
 [Slow]

@@ -1,6 +1,6 @@
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Monitoring;
 
 [Slow]
 public sealed class IdleTests

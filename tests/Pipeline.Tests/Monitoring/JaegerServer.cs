@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Text.Json;
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Monitoring;
 
 /// <summary>A span as Jaeger shows it.</summary>
 /// <param name="Name">The service and the span's own name.</param>

@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Monitoring;
 
 /// <summary>How many series a host shows: none may come of users, projects, ids or whatever a client sends.</summary>
 static partial class SeriesCount

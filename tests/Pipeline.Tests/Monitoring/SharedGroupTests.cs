@@ -1,6 +1,7 @@
+using Pipeline.Pipeline.Tests.Commands;
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Monitoring;
 
 [Slow]
 public sealed class SharedGroupTests

@@ -3,10 +3,11 @@ using System.Globalization;
 using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using Pipeline.Hosting.Http;
+using Pipeline.Pipeline.Tests.Commands;
 using Pipeline.Support;
 using Pipeline.Support.Oracle;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Monitoring;
 
 /// <summary><c>ops/status</c> and <c>ops/findings</c> while processors and servers come and go.</summary>
 [Slow]

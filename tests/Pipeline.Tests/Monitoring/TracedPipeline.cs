@@ -1,7 +1,8 @@
 using System.Text;
+using Pipeline.Pipeline.Tests.AnalysisJobs;
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Monitoring;
 
 /// <summary>Both hosts, all of whose requests are traced, for the tests of one class. Started by the first that asks.</summary>
 public sealed class TracedPipeline : IAsyncDisposable
@@ -45,7 +46,7 @@ public sealed class TracedPipeline : IAsyncDisposable
         await File.WriteAllTextAsync(Path.Combine(algorithms, "waits_for.py"), Algorithm);
         _pipeline = await (await PipelineUnderTest.CreateAsync(1)).WithAnalysisAsync(1);
         Processors = await _pipeline.StartProcessorsAsync(
-            AnalysisTasks.WithPython(
+            JobCalls.WithPython(
                 _queues,
                 [
                     .. _jaeger.Settings,

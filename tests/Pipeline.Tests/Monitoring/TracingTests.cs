@@ -1,11 +1,12 @@
 using System.Diagnostics;
 using System.Text.Json;
+using Pipeline.Pipeline.Tests.AnalysisJobs;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Monitoring;
 
 /// <summary>One trace shows the whole way of an event or a request, in a real Jaeger.</summary>
 [Slow]
-public sealed class TraceTests(TracedPipeline pipeline) : IClassFixture<TracedPipeline>
+public sealed class TracingTests(TracedPipeline pipeline) : IClassFixture<TracedPipeline>
 {
     const string Compute = "ingest: POST /api/v1/compute > processors: process requests > processors: ";
 
@@ -42,7 +43,7 @@ public sealed class TraceTests(TracedPipeline pipeline) : IClassFixture<TracedPi
     public async Task A_request_that_is_tried_again_is_one_trace_from_HTTP_to_its_result()
     {
         await pipeline.ReadyAsync();
-        await AnalysisTasks.PythonAsync(pipeline.Processors);
+        await JobCalls.PythonAsync(pipeline.Processors);
         var file = pipeline.NewFile();
         await pipeline.PostAsync(
             "compute",
@@ -68,7 +69,7 @@ public sealed class TraceTests(TracedPipeline pipeline) : IClassFixture<TracedPi
     {
         await pipeline.ReadyAsync();
         // Until Python's algorithms are known, one that nobody knows may be one of them: it is tried again.
-        await AnalysisTasks.PythonAsync(pipeline.Processors);
+        await JobCalls.PythonAsync(pipeline.Processors);
         await pipeline.PostAsync("compute", """{"request_id":"dead","algorithm":"nothing","input":{"values":[1]}}""");
         const string deadLetter =
             Compute + "publish dead-letters:analysis > processors: process dead-letters > processors: ";

@@ -1,3 +1,4 @@
+using Pipeline.Pipeline.Tests.Commands;
 using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Offer;

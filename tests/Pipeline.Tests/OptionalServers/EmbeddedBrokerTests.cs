@@ -1,10 +1,12 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
+using Pipeline.Pipeline.Tests.AnalysisJobs;
+using Pipeline.Pipeline.Tests.Commands;
 using Pipeline.Pipeline.Tests.Replays;
 using Pipeline.Support;
 using Pipeline.Support.Oracle;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.OptionalServers;
 
 /// <summary>
 /// Features that need broker APIs which the embedded broker lacks. Each test starts its own embedded broker, so it also
@@ -42,7 +44,7 @@ public sealed class EmbeddedBrokerTests
         {
             var ingest = await AddressAsync(hosts, "ingest");
             await pipeline.StoredToTheEndAsync();
-            await AnalysisTasks.EndedAsync(pipeline, 7);
+            await JobCalls.EndedAsync(pipeline, 7);
             await AssertDoctorFindsNothingAsync(ingest, await AddressAsync(hosts, "process"));
 
             Assert.Equal(60, await ReplayEventsAsync(ingest, "--from", from));
@@ -111,7 +113,7 @@ public sealed class EmbeddedBrokerTests
         var events = RealEvents.Sample(70).Skip(first * 10).Take(count * 10);
         await pipeline.Topic.PublishAsync(events.Select((e, i) => new TopicRecord(e.Key, e.Bytes, i % Partitions)));
         await requests.PublishAsync(
-            Enumerable.Range(first, count).Select(i => AnalysisTasks.Record($"r{i}", AnalysisTasks.Sum($"r{i}", i)))
+            Enumerable.Range(first, count).Select(i => JobCalls.Record($"r{i}", JobCalls.Sum($"r{i}", i)))
         );
     }
 

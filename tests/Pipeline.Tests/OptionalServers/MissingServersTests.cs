@@ -4,7 +4,7 @@ using System.Text;
 using System.Text.Json;
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.OptionalServers;
 
 /// <summary>
 /// A machine with PostgreSQL and a broker alone: every role is listed, and neither RabbitMQ nor InfluxDB is configured.

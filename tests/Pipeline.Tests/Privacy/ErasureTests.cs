@@ -3,7 +3,7 @@ using System.Text;
 using System.Text.Json;
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Privacy;
 
 /// <summary>A user asks to be forgotten while their events go on arriving and processors are killed.</summary>
 [Slow]

@@ -3,7 +3,7 @@ using System.Text.Json;
 using Pipeline.Oracle;
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Privacy;
 
 /// <summary>
 /// The processor dies inside an erasure and is started again, while the user goes on working and a client sends again

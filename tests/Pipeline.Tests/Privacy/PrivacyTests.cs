@@ -3,7 +3,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Privacy;
 
 /// <summary>With every option of privacy, an event goes the same way to the same end.</summary>
 [Slow]

@@ -4,7 +4,7 @@ using Confluent.Kafka;
 using Pipeline.Contracts;
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Privacy;
 
 /// <summary>
 /// A user is erased while a redrive has their dead letter in hand: its record comes into the topic after the erasure.

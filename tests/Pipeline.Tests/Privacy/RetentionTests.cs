@@ -2,7 +2,7 @@ using System.Text.Json;
 using Pipeline.Support;
 using Pipeline.Support.Oracle;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Privacy;
 
 /// <summary>What has become old goes while the processors run; what was counted stays.</summary>
 [Slow]

@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Readme;
 
 /// <summary>
 /// Runs every code block of the README and the tutorial in order, and compares the output that they show.

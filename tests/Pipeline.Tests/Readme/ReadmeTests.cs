@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text.RegularExpressions;
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Readme;
 
 /// <summary>The demo and the simulation work as the README and the tutorial show them.</summary>
 /// <remarks>The demo starts four servers and both hosts, and gives up if other tests leave them too little CPU.</remarks>

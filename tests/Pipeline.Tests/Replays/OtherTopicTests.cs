@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json.Nodes;
 using Confluent.Kafka;
+using Pipeline.Pipeline.Tests.Commands;
 using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Replays;

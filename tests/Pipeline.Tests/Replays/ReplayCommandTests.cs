@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Pipeline.Pipeline.Tests.Commands;
 using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Replays;

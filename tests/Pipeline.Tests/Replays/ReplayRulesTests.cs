@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json;
+using Pipeline.Pipeline.Tests.Commands;
 using Pipeline.Pipeline.Tests.Metrics;
 using Pipeline.Support;
 

@@ -1,6 +1,8 @@
 using System.Text.Json.Nodes;
+using Pipeline.Pipeline.Tests.Analyses;
+using Pipeline.Pipeline.Tests.Commands;
 using Pipeline.Support;
-using static Pipeline.Pipeline.Tests.AnalysisTasks;
+using static Pipeline.Pipeline.Tests.AnalysisJobs.JobCalls;
 
 namespace Pipeline.Pipeline.Tests.Replays;
 

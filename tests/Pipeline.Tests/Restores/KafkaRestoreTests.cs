@@ -1,4 +1,5 @@
 using System.Text;
+using Pipeline.Pipeline.Tests.AnalysisJobs;
 using Pipeline.Pipeline.Tests.Replays;
 using Pipeline.Support;
 
@@ -48,7 +49,7 @@ public sealed class KafkaRestoreTests
         await replays.StartAsync("name=before");
         await replays.CaughtUpAsync("before");
         await Until.DoneAsync("the points are written", running.Influx!.PointsAsync, points => points == 30);
-        await AnalysisTasks.EndedAsync(running, 2);
+        await JobCalls.EndedAsync(running, 2);
 
         // Partition 0 grows past the consumers' position before they reach the broker again. Partition 1 stays short.
         relay.Hold();
@@ -68,10 +69,10 @@ public sealed class KafkaRestoreTests
         await StoredAsync(pipeline, All);
         Assert.Equal(new Outcomes(Stored: 48, DeadLettered: 1), await pipeline.Database.OutcomesAsync());
         await Until.DoneAsync("the new points are written", pipeline.Influx!.PointsAsync, points => points == 48);
-        await AnalysisTasks.EndedAsync(pipeline, 4);
+        await JobCalls.EndedAsync(pipeline, 4);
         Assert.Equal(
             ["1", "2", "3", "4"],
-            (await AnalysisTasks.RowsAsync(pipeline)).Select(row => row.Split('|')[^1]).Order()
+            (await JobCalls.RowsAsync(pipeline)).Select(row => row.Split('|')[^1]).Order()
         );
 
         await replays.CaughtUpAsync("before");

@@ -1,4 +1,5 @@
 using Npgsql;
+using Pipeline.Pipeline.Tests.AnalysisJobs;
 using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Restores;
@@ -23,7 +24,7 @@ public sealed class PostgresFailoverTests
             );
         await StartAsync("events-postgres,analysis");
         await pipeline.Topic.PublishAsync(NumberedEvents.Of("early", 5));
-        await pipeline.Requests.PublishAsync([AnalysisTasks.Record("job", AnalysisTasks.Sum("job", 1))]);
+        await pipeline.Requests.PublishAsync([JobCalls.Record("job", JobCalls.Sum("job", 1))]);
         await ReturnsAsync(replica, "SELECT (to_regclass('pipeline.events') IS NOT NULL)::text", "true");
         await ReturnsAsync(replica, NumberedEvents.CountsSql, "early 5/5");
         await ReturnsAsync(replica, JobsSql, "job 4");

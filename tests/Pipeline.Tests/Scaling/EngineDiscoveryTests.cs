@@ -3,6 +3,7 @@ using System.Net.Http.Headers;
 using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json.Nodes;
+using Pipeline.Pipeline.Tests.Commands;
 using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Scaling;

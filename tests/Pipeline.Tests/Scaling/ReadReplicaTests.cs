@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Pipeline.Pipeline.Tests.Commands;
 using Pipeline.Support;
 using static Pipeline.Pipeline.Tests.Scaling.ReplicatedPipeline;
 

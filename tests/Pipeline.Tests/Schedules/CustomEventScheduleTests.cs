@@ -2,10 +2,10 @@ using System.Text.Json;
 using Pipeline.Pipeline.Tests.Dashboards;
 using Pipeline.Pipeline.Tests.ServerSettings;
 using Pipeline.Support;
-using static Pipeline.Pipeline.Tests.AnalysisCalls;
-using static Pipeline.Pipeline.Tests.AnalysisTasks;
+using static Pipeline.Pipeline.Tests.Analyses.AnalysisCalls;
+using static Pipeline.Pipeline.Tests.AnalysisJobs.JobCalls;
 
-namespace Pipeline.Pipeline.Tests.Analyses;
+namespace Pipeline.Pipeline.Tests.Schedules;
 
 /// <summary>
 /// Follows "Alert on a custom event" in docs/analyze/schedules.md, in a project without other events.

@@ -7,9 +7,9 @@ using Pipeline.Pipeline.Tests.Dashboards;
 using Pipeline.Pipeline.Tests.ServerSettings;
 using Pipeline.Support;
 using Pipeline.Support.Http;
-using static Pipeline.Pipeline.Tests.AnalysisTasks;
+using static Pipeline.Pipeline.Tests.AnalysisJobs.JobCalls;
 
-namespace Pipeline.Pipeline.Tests.Analyses;
+namespace Pipeline.Pipeline.Tests.Schedules;
 
 /// <summary>Follows docs/analyze/schedules.md on an installation without RabbitMQ and InfluxDB.</summary>
 [Slow]

@@ -4,7 +4,7 @@ using System.Text;
 using System.Text.Json;
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Schedules;
 
 /// <summary>The shipped examples, due every minute, on work of which the unusual day is known.</summary>
 [Slow]

@@ -1,8 +1,8 @@
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Security;
 
-public sealed class ForeignPageTests
+public sealed class CrossOriginTests
 {
     [Fact]
     public async Task Both_hosts_reject_other_origins_and_unknown_names_but_work_behind_a_gateway()

@@ -1,7 +1,7 @@
 using Npgsql;
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Security;
 
 /// <summary>
 /// Servers that let nobody in without TLS and a password. Their certificates are signed by an authority that the system

@@ -5,7 +5,7 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Security;
 
 /// <summary>HTTPS to the hosts, and TLS from them to every server (docs/secure/network.md).</summary>
 [Slow]

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Security;
 
 /// <summary>
 /// Ids that are injections into SQL, Flux, InfluxQL and the predicate of a delete, from the batch to the answers and to

@@ -7,15 +7,16 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using Pipeline.Helpers.Fuzzing;
+using Pipeline.Pipeline.Tests.Commands;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Security;
 
 /// <summary>
 /// What users wrote comes to an operator's terminal and browser in Ingest's answers. There it is a text, whatever it
 /// holds.
 /// </summary>
 [Slow]
-public sealed partial class StrangeAnswerTests : IAsyncLifetime
+public sealed partial class OutputEscapingTests : IAsyncLifetime
 {
     /// <summary>None begins like a time, which operators are shown in a form of its own.</summary>
     readonly List<string> _texts =

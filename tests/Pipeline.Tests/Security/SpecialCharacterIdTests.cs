@@ -1,16 +1,16 @@
 using System.Text.Json;
-using Pipeline.Pipeline.Tests.Oracle;
+using Pipeline.Pipeline.Tests.EventPath;
 using Pipeline.Support;
 using Pipeline.Support.Oracle;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Security;
 
 /// <summary>
 /// Ids are any text without control characters. Those of users and projects arrive in the one spelling of texts that
 /// look the same, all others as they were sent.
 /// </summary>
 [Slow]
-public sealed class StrangeIdTests
+public sealed class SpecialCharacterIdTests
 {
     static readonly string[] Ids =
     [

@@ -3,7 +3,7 @@ using System.Text.Json;
 using Confluent.Kafka;
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests;
+namespace Pipeline.Pipeline.Tests.Security;
 
 /// <summary>
 /// A topic to which others than Ingest publish: what its headers claim is not believed, and it is seen that they claim

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json.Nodes;
 using Confluent.Kafka;
+using Pipeline.Pipeline.Tests.AnalysisJobs;
 using Pipeline.Pipeline.Tests.Smoke;
 using Pipeline.Support;
 using static Pipeline.Pipeline.Tests.ServerSettings.Steps;
@@ -41,17 +42,17 @@ public sealed class PostgresSettingsTests
         ];
         await pipeline.Topic.PublishAsync([.. rejected, RecordOf(Event("José"))]);
         await pipeline.Requests.PublishAsync([
-            AnalysisTasks.Record("k", AnalysisTasks.Sum("zadanie-ł", 1)),
-            AnalysisTasks.Record("k", AnalysisTasks.Sum("tenant", 1)) with
+            JobCalls.Record("k", JobCalls.Sum("zadanie-ł", 1)),
+            JobCalls.Record("k", JobCalls.Sum("tenant", 1)) with
             {
                 Headers = Tenant("Łódź"),
             },
-            AnalysisTasks.Record("k", Job("algorithm", "średnia", [1])),
-            AnalysisTasks.Record("k", Job("parameter", "sum", [1], new Dictionary<string, int> { ["ł"] = 1 })),
-            AnalysisTasks.Record("k", AnalysisTasks.Sum("valid", 1)),
+            JobCalls.Record("k", Job("algorithm", "średnia", [1])),
+            JobCalls.Record("k", Job("parameter", "sum", [1], new Dictionary<string, int> { ["ł"] = 1 })),
+            JobCalls.Record("k", JobCalls.Sum("valid", 1)),
         ]);
         static TopicRecord Result(string id, byte[]? tenant) =>
-            AnalysisTasks.Record(id, $$$"""{"request_id":"{{{id}}}","status":"completed","result":{}}""") with
+            JobCalls.Record(id, $$$"""{"request_id":"{{{id}}}","status":"completed","result":{}}""") with
             {
                 Headers = [new Header(Contracts.Topics.TenantHeaderName, tenant)],
             };
@@ -86,7 +87,7 @@ public sealed class PostgresSettingsTests
             });
         }
 
-        Assert.Equal(422, (await PostAsync(ingest, "compute", AnalysisTasks.Sum("ł", 1))).Status);
+        Assert.Equal(422, (await PostAsync(ingest, "compute", JobCalls.Sum("ł", 1))).Status);
         await DoctorReportsAsync(ingest, processors, "server_encoding is LATIN1");
         await processors.LoggedAsync("server_encoding is LATIN1", TimeSpan.FromSeconds(30));
     }

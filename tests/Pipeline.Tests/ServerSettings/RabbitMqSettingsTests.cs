@@ -1,4 +1,5 @@
 using Confluent.Kafka;
+using Pipeline.Pipeline.Tests.AnalysisJobs;
 using Pipeline.Support;
 using static Pipeline.Pipeline.Tests.ServerSettings.Steps;
 
@@ -23,18 +24,18 @@ public sealed class RabbitMqSettingsTests
             new(null, new byte[60_000], Headers: large),
         ]);
         await pipeline.Requests.PublishAsync([
-            AnalysisTasks.Record("invalid", Noise(100_000)),
-            AnalysisTasks.Record("long", Job("long", "median", Enumerable.Repeat(1.0, 50_000))),
-            AnalysisTasks.Record("small", AnalysisTasks.Sum("small", 1)) with
+            JobCalls.Record("invalid", Noise(100_000)),
+            JobCalls.Record("long", Job("long", "median", Enumerable.Repeat(1.0, 50_000))),
+            JobCalls.Record("small", JobCalls.Sum("small", 1)) with
             {
                 Headers = large,
             },
-            AnalysisTasks.Record("unreadable", "{") with
+            JobCalls.Record("unreadable", "{") with
             {
                 Headers = large,
             },
-            AnalysisTasks.Record("wrong-1", Job("wrong-1", "unknown", Enumerable.Repeat(1.0, 50_000))),
-            AnalysisTasks.Record("wrong-2", Job("wrong-2", "unknown", [1])) with
+            JobCalls.Record("wrong-1", Job("wrong-1", "unknown", Enumerable.Repeat(1.0, 50_000))),
+            JobCalls.Record("wrong-2", Job("wrong-2", "unknown", [1])) with
             {
                 Headers = large,
             },

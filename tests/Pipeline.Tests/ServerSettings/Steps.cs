@@ -1,5 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Pipeline.Pipeline.Tests.AnalysisJobs;
+using Pipeline.Pipeline.Tests.Commands;
 using Pipeline.Pipeline.Tests.Smoke;
 using Pipeline.Support;
 
@@ -45,7 +47,7 @@ static class Steps
 
     public static async Task<(int Status, JsonElement Body)> PostAsync(HostProcess ingest, string path, string json)
     {
-        var (status, body) = await AnalysisTasks.SendAsync(
+        var (status, body) = await JobCalls.SendAsync(
             HttpMethod.Post,
             new Uri(ingest.Url, $"api/v1/{path}"),
             json

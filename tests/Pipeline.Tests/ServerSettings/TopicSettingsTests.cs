@@ -1,5 +1,7 @@
 using System.Text.Json;
 using Confluent.Kafka;
+using Pipeline.Pipeline.Tests.AnalysisJobs;
+using Pipeline.Pipeline.Tests.Commands;
 using Pipeline.Support;
 using static Pipeline.Pipeline.Tests.ServerSettings.Steps;
 
@@ -19,7 +21,7 @@ public sealed class TopicSettingsTests
         );
         var ingest = await pipeline.StartIngestAsync();
         await Until.TrueAsync("Ingest has read the topic's settings", TimeSpan.FromSeconds(15), async () =>
-            (await AnalysisTasks.SendAsync(HttpMethod.Get, new Uri(ingest.Url, "health"), null)).Item2.TryGetProperty(
+            (await JobCalls.SendAsync(HttpMethod.Get, new Uri(ingest.Url, "health"), null)).Item2.TryGetProperty(
                 "backlog",
                 out var backlog
             )

@@ -2,6 +2,8 @@ using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Pipeline.Pipeline.Tests.AnalysisJobs;
+using Pipeline.Pipeline.Tests.Commands;
 using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Smoke;
@@ -75,7 +77,7 @@ public sealed class SmokePipeline : IAsyncDisposable
 
     public async Task<(int Status, JsonElement Body)> PostAsync(string path, string json)
     {
-        var (status, body) = await AnalysisTasks.SendAsync(
+        var (status, body) = await JobCalls.SendAsync(
             HttpMethod.Post,
             new Uri(Ingest.Url, $"api/v1/{path}"),
             json

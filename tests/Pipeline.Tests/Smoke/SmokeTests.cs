@@ -1,7 +1,10 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using Pipeline.Pipeline.Tests.AnalysisJobs;
 using Pipeline.Pipeline.Tests.Backups;
+using Pipeline.Pipeline.Tests.Commands;
+using Pipeline.Pipeline.Tests.Imports;
 using Pipeline.Pipeline.Tests.Replays;
 using Pipeline.Support;
 
@@ -155,7 +158,7 @@ public sealed class AllServersSmokeTests(SmokePipeline pipeline) : SmokeTests(pi
                 return work;
             }),
         ]);
-        await AnalysisTasks.PythonAsync(Shared.Processors);
+        await JobCalls.PythonAsync(Shared.Processors);
         Task<(int Status, JsonElement Body)> AnalyzeAsync(string algorithm, string parameters, string more = "") =>
             Shared.PostAsync(
                 "analyze",
@@ -198,7 +201,7 @@ public sealed class AllServersSmokeTests(SmokePipeline pipeline) : SmokeTests(pi
     [Fact]
     public async Task A_float64_analysis_is_cached_for_its_own_tenant_only()
     {
-        await AnalysisTasks.PythonAsync(Shared.Processors);
+        await JobCalls.PythonAsync(Shared.Processors);
         async Task<bool> IsCachedAsync(string tenant)
         {
             const string Query = """algorithm=kmeans&parameters={"k":1}&options={"include_metadata":true}""";
@@ -417,7 +420,7 @@ public abstract class SmokeTests(SmokePipeline pipeline, bool bare, bool unusual
     [Fact]
     public async Task A_Python_analysis_returns_its_result()
     {
-        await AnalysisTasks.PythonAsync(pipeline.Processors);
+        await JobCalls.PythonAsync(pipeline.Processors);
         var (status, body) = await pipeline.PostAsync(
             "analyze",
             """{"algorithm":"kmeans","parameters":{"n_clusters":2},"input":{"values":[1,1,9,9]}}"""
