@@ -3,8 +3,8 @@
 
 TEST_IMAGE=pipeline-test
 NEXT_VERSION=77.0.0
-# Release 0.3.0, from which every upgrade test starts.
-PREVIOUS_COMMIT=0ebc95b7a07571b6c0a878d16cd9b0e61d1ad473
+# Release 0.4.0, from which every upgrade test starts.
+PREVIOUS_COMMIT=e20deaff8e1d6c203a62aeb6f5918a44bf6e3354
 
 deploy_test_engine() {
   git -C "$REPO" cat-file -e "$PREVIOUS_COMMIT" ||

@@ -73,6 +73,7 @@ public sealed class FormatTests
     [InlineData("format-2")]
     [InlineData("format-3")]
     [InlineData("format-4")]
+    [InlineData("format-5")]
     [Smoke]
     public async Task A_database_gives_the_answers_that_its_release_gave(string format)
     {
@@ -82,10 +83,12 @@ public sealed class FormatTests
         await pipeline.Database.RowsAsync("UPDATE pipeline.offsets SET topic = $1", _ => 0, pipeline.Topic.Name);
 
         await AssertRecordedAsync(ingest, format);
+        // Since format 5, interactions are stored so that they can be queried without a replay.
         Assert.Equal(
-            await pipeline.Database.ValueAsync<bool>(
-                "SELECT EXISTS (SELECT FROM pipeline.events WHERE event_type = 4)"
-            ),
+            format is "format-2" or "format-3" or "format-4"
+                && await pipeline.Database.ValueAsync<bool>(
+                    "SELECT EXISTS (SELECT FROM pipeline.events WHERE event_type = 4)"
+                ),
             $"{await StatisticsApiTests.AskAsync(ingest, "stats/events")}".Contains(
                 "replay_needed",
                 StringComparison.Ordinal
@@ -98,6 +101,7 @@ public sealed class FormatTests
     [Slow]
     [InlineData("format-3")]
     [InlineData("format-4")]
+    [InlineData("format-5")]
     public async Task Importing_the_files_of_a_database_again_adds_nothing(string format)
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1, isEmpty: true);
@@ -151,6 +155,7 @@ public sealed class FormatTests
     [InlineData("format-2")]
     [InlineData("format-3")]
     [InlineData("format-4")]
+    [InlineData("format-5")]
     public async Task A_database_is_migrated_in_place_while_events_arrive(string format)
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(2, isEmpty: true);
