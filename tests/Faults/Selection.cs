@@ -1,15 +1,15 @@
 namespace Pipeline.Faults;
 
 /// <summary>
-/// Which faults this run has, decided at run time. <c>PIPELINE_FAULTS=all</c>: every one. A text: those whose name
-/// contains it. Else a seeded selection that fits five minutes, and the seeds that failed once.
+/// Selects the faults of a run. <c>PIPELINE_FAULTS</c> is <c>all</c>, or a list of texts to find in the faults' names.
+/// Without it, the run has the seeds that once failed, and a seeded sample that fits in three minutes.
 /// </summary>
 static class Selection
 {
     const int Lanes = 2;
-    static readonly TimeSpan Budget = TimeSpan.FromMinutes(5);
+    static readonly TimeSpan Budget = TimeSpan.FromMinutes(3);
 
-    /// <summary>Servers are started while the first fault waits for them.</summary>
+    /// <summary>The time that the first fault waits for the servers to start.</summary>
     const int StartSeconds = 25;
 
     public static int Seed { get; } =
@@ -17,25 +17,25 @@ static class Selection
             ? given
             : Environment.TickCount & 0xFFFFFF;
 
-    /// <summary>The faults of one lane, which runs beside the others.</summary>
+    /// <summary>The faults of one lane. The lanes run in parallel.</summary>
     public static IEnumerable<(Fault Fault, int Seed)> Of(int lane) => Divided[lane];
 
     static readonly IReadOnlyList<(Fault Fault, int Seed)>[] Divided = Divide(Chosen());
 
-    public static bool IsAll => Wish == "all";
+    public static bool IsAll => Filter == "all";
 
-    static string Wish => Environment.GetEnvironmentVariable("PIPELINE_FAULTS") ?? "";
+    static string Filter => Environment.GetEnvironmentVariable("PIPELINE_FAULTS") ?? "";
 
     static List<(Fault, int)> Chosen()
     {
         if (IsAll)
             return [.. Catalogue.Faults.All.Select(f => (f, Seed))];
-        if (Wish.Length > 0)
+        if (Filter.Length > 0)
             return
             [
                 .. Catalogue
                     .Faults.All.Where(f =>
-                        Wish.Split(',').Any(w => f.Name.Contains(w.Trim(), StringComparison.OrdinalIgnoreCase))
+                        Filter.Split(',').Any(w => f.Name.Contains(w.Trim(), StringComparison.OrdinalIgnoreCase))
                     )
                     .Select(f => (f, Seed)),
             ];
@@ -78,7 +78,7 @@ static class Selection
         : null;
 }
 
-/// <summary>Seeds that once failed: each is run again in every selection.</summary>
+/// <summary>Seeds that once failed. Every sample runs them again.</summary>
 static class FailingSeeds
 {
     public static IReadOnlyList<(string Fault, int Seed)> All { get; } =

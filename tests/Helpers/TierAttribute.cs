@@ -4,9 +4,10 @@ namespace Pipeline.Helpers;
 
 /// <summary>Decides which <c>./dev</c> commands run a test, or all tests of a class. See tests/README.md.</summary>
 [AttributeUsage(AttributeTargets.Assembly | AttributeTargets.Class | AttributeTargets.Method)]
-public abstract class TierAttribute(string tier) : Attribute, ITraitAttribute
+public abstract class TierAttribute(params string[] tiers) : Attribute, ITraitAttribute
 {
-    public IReadOnlyCollection<KeyValuePair<string, string>> GetTraits() => [new("Tier", tier)];
+    public IReadOnlyCollection<KeyValuePair<string, string>> GetTraits() =>
+        [.. tiers.Select(tier => KeyValuePair.Create("Tier", tier))];
 }
 
 /// <summary>A smoke or compatibility test, which <c>./dev test</c> runs although it needs servers.</summary>
@@ -17,3 +18,9 @@ public sealed class LintAttribute() : TierAttribute("Lint");
 
 /// <summary>A test that starts its own hosts or servers, kills processes, builds packages or drives a browser.</summary>
 public sealed class SlowAttribute() : TierAttribute("Slow");
+
+/// <summary>
+/// A slow test that <c>.ci/run</c> leaves out: a long or repeated crash test, a server variant, packaging, or a browser
+/// test outside the main journeys. It must pass before a release, and after a change to the code that it tests.
+/// </summary>
+public sealed class ReleaseAttribute() : TierAttribute("Slow", "Release");

@@ -16,7 +16,11 @@ test_run() {
   else
     test_side_by_side
   fi
-  [ -z "$costs" ] || test_print_costs
+  if [ -n "$costs" ]; then
+    test_print_costs
+  elif [ "$tier" = ci ] && [ -z "$coverage" ]; then
+    test_print_costs 10
+  fi
   say "Tests ($tier) took $((SECONDS - build_started)) s, including the build and excluding installs."
   devtool test-summary "${reports[@]}" || exit 1
 }
@@ -52,7 +56,7 @@ test_project() {
     *!=*) options+=(-trait- "${condition/!/}") ;;
     *=*) options+=(-trait "$condition") ;;
   esac
-  [ -z "$costs" ] || export PIPELINE_TEST_COSTS=$STATE/results/$1/costs.txt
+  [[ -z $costs && $tier != ci ]] || export PIPELINE_TEST_COSTS=$STATE/results/$1/costs.txt
   : >"$log"
   (cd "$(built "tests/$1")" && PIPELINE_DEV_PART="$STATE#tests" exec dotnet "Pipeline.$1.dll" -noLogo -noColor -reporter verbose \
     -xml "$report" "${options[@]}" 9>&-) </dev/null >"$log" 2>&1 &
@@ -62,10 +66,14 @@ test_project() {
   printf '%-18s %4d s  %s\n' "$1" $((SECONDS - started)) "$(devtool test-summary "$report" 2>/dev/null | tail -n 1)"
 }
 
+# test_print_costs [COUNT]: prints all classes, or this many of the most expensive ones, and the total of all.
 test_print_costs() {
   say "  CPU s elapsed s processes in process  class"
   find "$STATE/results" -name costs.txt -exec cat {} + | sort -rn |
-    awk '{ print; for (i = 1; i <= 4; i++) sum[i] += $i } END { printf "%7.1f %9.1f %9d %10d  total\n", sum[1], sum[2], sum[3], sum[4] }'
+    awk -v count="${1:-0}" '
+      !count || NR <= count { print }
+      { for (i = 1; i <= 4; i++) sum[i] += $i }
+      END { printf "%7.1f %9.1f %9d %10d  total\n", sum[1], sum[2], sum[3], sum[4] }'
 }
 
 # Coverage comes from the collector that Microsoft.NET.Test.Sdk brings along; it needs VSTest to run the tests.

@@ -64,6 +64,7 @@ test_has_match() {
     fast/Unit.Tests | lint/Lint.Tests) ;;
     fast/*) test_files_contain '[Smoke]' || return 1 ;;
     lint/*) test_files_contain '[Lint]' || return 1 ;;
+    release/*) test_files_contain '[Release]' || return 1 ;;
   esac
   [ ${#words[@]} -gt 0 ] || return 0
   for word in "${words[@]}"; do test_files_contain "${word##*.}" && return; done
@@ -89,7 +90,9 @@ test_tier_filter() {
     fast/Unit.Tests) echo 'Tier!=Slow' ;;
     fast/*) echo Tier=Smoke ;;
     lint/*) echo Tier=Lint ;;
+    ci/*) echo 'Tier!=Release' ;;
     slow/*) echo Tier=Slow ;;
+    release/*) echo Tier=Release ;;
   esac
 }
 

@@ -8,8 +8,7 @@ test_command() {
   local tier=${preset_tier:-} coverage='' costs='' verbose='' faults='' compose='' deploy='' filters=() options=() projects=() words=() folders=()
   while [ $# -gt 0 ]; do
     case $1 in
-      --slow) tier=slow ;;
-      --all) tier=all ;;
+      --ci | --slow | --release | --all) tier=${1#--} ;;
       --coverage) coverage=yes ;;
       --costs) costs=yes ;;
       --verbose) verbose=yes ;;
@@ -18,7 +17,7 @@ test_command() {
       --compose) compose=yes && TEST_SERVERS=() ;;
       --deploy) deploy=yes && TEST_SERVERS=(postgres kafka) ;;
       --) shift && options=("$@") verbose=yes && break ;;
-      -*) die "unknown option $1. test accepts --slow, --all, --coverage, --costs, --verbose, --faults, --compose and --deploy; test runner options go after --" ;;
+      -*) die "unknown option $1. test accepts --ci, --slow, --release, --all, --coverage, --costs, --verbose, --faults, --compose and --deploy; test runner options go after --" ;;
       *) filters+=("$1") ;;
     esac
     shift
@@ -54,7 +53,7 @@ test_environment() {
   servers_find "${TEST_SERVERS[@]}"
   if [ "$1" = test ] && [ -n "$faults$compose${TEST_SERVERS[*]}" ]; then
     own_servers_find
-    if [[ $tier == @(slow|all) && -z $compose$deploy ]]; then
+    if [[ $tier == @(ci|slow|release|all) && -z $compose$deploy ]]; then
       ! test_selects Console Deploy Pipeline Tracker || browser_ensure
       ! test_selects Deploy || protoc_ensure
       ! test_selects Pipeline || newest_postgres_find
