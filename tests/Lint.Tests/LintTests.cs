@@ -4,14 +4,14 @@ using System.Diagnostics;
 namespace Pipeline.Lint.Tests;
 
 /// <summary>
-/// Formatters and linters over all sources, tests too. The compiler's analyzers run with every build.
+/// Runs the formatters and linters on all sources, including tests. The compiler's analyzers run in every build.
 /// </summary>
 public sealed class LintTests
 {
     const string Python = "/usr/bin/python3";
 
     [Fact]
-    public async Task CSharpier_has_nothing_to_change()
+    public async Task CSharp_files_are_formatted_with_CSharpier()
     {
         await RunAsync("dotnet", "tool", "restore");
         Pass(await RunAsync("dotnet", "csharpier", "check", "src", "tests", "bench", "tools", "examples"));
@@ -28,7 +28,7 @@ public sealed class LintTests
         );
 
     [Fact]
-    public async Task Black_has_nothing_to_change() =>
+    public async Task Python_files_are_formatted_with_Black() =>
         Pass(await PythonAsync("black", "--check", "--quiet", "--diff", "--config", "python/pyproject.toml"));
 
     [Fact]
@@ -77,7 +77,7 @@ public sealed class LintTests
         Assert.True(run!.Value.Exit == 0, run.Value.Output);
     }
 
-    /// <returns>Null where there is no such program.</returns>
+    /// <returns>Null if the program isn't installed.</returns>
     static async Task<(int Exit, string Output)?> RunAsync(string program, params string[] arguments)
     {
         var start = new ProcessStartInfo(program, arguments)

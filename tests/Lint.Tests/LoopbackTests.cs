@@ -5,8 +5,8 @@ namespace Pipeline.Lint.Tests;
 public sealed partial class LoopbackTests
 {
     [Fact]
-    public void Tests_speak_to_this_machine_only() =>
-        SourceTree.None(
+    public void Tests_use_only_loopback_and_reserved_addresses() =>
+        SourceTree.AssertNone(
             from file in SourceTree.Files(["tests", "bench"], ".cs", ".sh", ".json", ".yaml", ".yml")
             where Path.GetFileName(file.Path) != "LoopbackTests.cs"
             from line in file.Lines.Index()

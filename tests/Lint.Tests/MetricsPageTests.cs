@@ -5,7 +5,7 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace Pipeline.Lint.Tests;
 
-/// <summary>The page of metrics, from where the code makes them.</summary>
+/// <summary>Generates the page of Prometheus metrics from the code that creates them.</summary>
 public sealed class MetricsPageTests
 {
     sealed record Metric(string Project, string Name, string Type, string Meaning);
@@ -24,7 +24,7 @@ public sealed class MetricsPageTests
             texts.Count > 1 ? texts[^1] : ""
         );
 
-    /// <summary>Those that are made by the platform's own methods, or by one of ours that makes a histogram.</summary>
+    /// <summary>Finds the metrics that are created by a method of <c>Meter</c> or by our histogram helper.</summary>
     static string? TypeOf(InvocationExpressionSyntax call)
     {
         var name = call.Expression switch
@@ -50,10 +50,10 @@ public sealed class MetricsPageTests
 
     [Fact]
     public void Every_metric_has_a_description() =>
-        SourceTree.None(All().Where(m => m.Meaning.Length == 0).Select(m => m.Name));
+        SourceTree.AssertNone(All().Where(m => m.Meaning.Length == 0).Select(m => m.Name));
 
     [Fact]
-    public void The_page_of_metrics_is_that_of_the_code()
+    public void The_metrics_page_matches_the_code()
     {
         const string Path = "docs/reference/telemetry.md",
             Mark = "<!-- written from the code by the test MetricsPageTests -->\n";

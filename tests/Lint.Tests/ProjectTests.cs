@@ -29,7 +29,7 @@ public sealed class ProjectTests
         {
             var name = Path.GetFileNameWithoutExtension(project.Path);
             Assert.Contains(name, Allowed.Keys);
-            SourceTree.None(References(project).Except(Allowed[name]).Select(r => $"{name} refers to {r}"));
+            SourceTree.AssertNone(References(project).Except(Allowed[name]).Select(r => $"{name} refers to {r}"));
         }
     }
 
@@ -40,7 +40,7 @@ public sealed class ProjectTests
         var files = SourceTree.Files(["src/Features"], ".cs").Where(f => f.Path.Count('/') > 2).ToList();
         Assert.Equal(order.Order(), files.Select(f => f.Path.Split('/')[2]).Distinct().Order());
 
-        SourceTree.None(
+        SourceTree.AssertNone(
             from file in files
             from later in order.Skip(order.IndexOf(file.Path.Split('/')[2]) + 1)
             where file.Text.Contains($"Features.{later}", StringComparison.Ordinal)
@@ -49,7 +49,7 @@ public sealed class ProjectTests
     }
 
     [Fact]
-    public void The_contract_refers_to_nothing_but_the_platform() =>
+    public void Contracts_references_no_package() =>
         Assert.Empty(
             XDocument
                 .Parse(SourceTree.Files(["src/Contracts"], ".csproj").Single().Text)
@@ -66,15 +66,15 @@ public sealed class ProjectTests
     }
 
     [Fact]
-    public void Only_hosts_know_a_broker() =>
-        SourceTree.None(
+    public void Only_hosts_use_the_Kafka_and_RabbitMQ_clients() =>
+        SourceTree.AssertNone(
             SourceTree
                 .Files(
                     [.. Allowed.Keys.Except(["Ingest", "Processors", "Cli"]).Select(name => $"src/{name}")],
                     ".cs",
                     ".csproj"
                 )
-                // What both hosts need of the broker.
+                // This folder has the Kafka code that both hosts share.
                 .Where(f => !f.Path.StartsWith("src/Hosting/Kafka", StringComparison.Ordinal))
                 .Where(f =>
                     f.Text.Contains("using Confluent.Kafka", StringComparison.Ordinal)
@@ -84,8 +84,8 @@ public sealed class ProjectTests
         );
 
     [Fact]
-    public void Versions_stand_in_one_file() =>
-        SourceTree.None(
+    public void No_project_file_specifies_a_package_version() =>
+        SourceTree.AssertNone(
             SourceTree
                 .Files(["src", "tests", "tools"], ".csproj")
                 .Where(f =>

@@ -6,8 +6,8 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 namespace Pipeline.Lint.Tests;
 
 /// <summary>
-/// The page of settings and the list by which hosts know a misspelt one, both from the options' own declarations and
-/// comments. With PIPELINE_WRITE_PAGES=1 they are written anew.
+/// Generates the settings page, and the list with which hosts detect misspelled settings, from the options classes.
+/// <c>PIPELINE_WRITE_PAGES=1</c> rewrites both.
 /// </summary>
 public sealed partial class SettingsTests
 {
@@ -112,7 +112,7 @@ public sealed partial class SettingsTests
     }
 
     [Fact]
-    public void Hosts_know_the_name_of_every_setting() =>
+    public void The_list_of_known_settings_matches_the_options() =>
         GeneratedFile.AssertCurrent(
             "src/Hosting/Settings.txt",
             string.Concat(All().Select(s => s.Name).Distinct().Order(StringComparer.Ordinal).Select(n => n + "\n")),
@@ -120,11 +120,11 @@ public sealed partial class SettingsTests
         );
 
     [Fact]
-    public void Every_setting_says_what_it_is() =>
-        SourceTree.None(All().Where(s => s.Meaning.Length == 0).Select(s => s.Name));
+    public void Every_setting_has_a_description() =>
+        SourceTree.AssertNone(All().Where(s => s.Meaning.Length == 0).Select(s => s.Name));
 
     [Fact]
-    public void The_page_of_settings_is_that_of_the_options()
+    public void The_settings_page_matches_the_options()
     {
         const string Path = "docs/reference/settings.md",
             Mark = "<!-- written from the options by the test SettingsTests -->\n";

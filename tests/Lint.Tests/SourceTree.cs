@@ -3,7 +3,7 @@ using Microsoft.CodeAnalysis.CSharp;
 
 namespace Pipeline.Lint.Tests;
 
-/// <summary>One file of the repository as the tidy tests see it.</summary>
+/// <summary>A source file, with its path relative to the repository.</summary>
 sealed record SourceFile(string Path, string Text)
 {
     public string[] Lines { get; } = Text.Split('\n');
@@ -16,8 +16,8 @@ sealed record SourceFile(string Path, string Text)
 
 static class SourceTree
 {
-    /// <summary>Fails with every offender on a line of its own.</summary>
-    public static void None(IEnumerable<string> offenders)
+    /// <summary>Fails if there are any offenders, and prints one per line.</summary>
+    public static void AssertNone(IEnumerable<string> offenders)
     {
         var list = offenders.ToList();
         Assert.True(list.Count == 0, string.Join('\n', list));
@@ -25,10 +25,7 @@ static class SourceTree
 
     static readonly string[] Skipped = ["obj", "bin", "node_modules", "dist", ".venv", "__pycache__"];
 
-    /// <summary>
-    /// Files with one of these endings in one of these folders of the repository; folders that do not exist yet hold
-    /// none.
-    /// </summary>
+    /// <summary>The files in these folders that have one of these endings. A missing folder is skipped.</summary>
     public static IEnumerable<SourceFile> Files(string[] folders, params string[] endings) =>
         from folder in folders
         let root = Repository.PathOf(folder)

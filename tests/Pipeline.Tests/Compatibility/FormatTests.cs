@@ -7,16 +7,15 @@ using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Compatibility;
 
-/// <summary>A database that an earlier release filled is opened by this one, which answers as that one did.</summary>
+/// <summary>Opens databases that earlier releases wrote, and compares the responses with the recorded ones.</summary>
 public sealed class FormatTests
 {
     const double FloatTolerance = 1e-12;
 
-    static readonly TimeSpan Within = TimeSpan.FromSeconds(120);
+    static readonly TimeSpan RecountTimeout = TimeSpan.FromSeconds(120);
 
     /// <summary>
-    /// What this release answers otherwise, and why. The value is then that of the definitions, over the events that
-    /// are stored.
+    /// Fields whose recorded values were wrong, and why. They are compared with the oracle's values instead.
     /// </summary>
     static readonly Dictionary<string, string> Corrected = new()
     {
@@ -34,14 +33,14 @@ public sealed class FormatTests
 
     [Fact]
     [Smoke]
-    public async Task A_database_of_format_1_gives_the_answers_that_its_release_gave()
+    public async Task A_database_of_format_1_returns_the_recorded_responses()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1, isEmpty: true);
         await RestoreAsync(pipeline.Database, Repository.Fixture("format-1/postgres.dump"));
-        using var told = JsonDocument.Parse(await File.ReadAllBytesAsync(Repository.Fixture("format-1/answers.json")));
+        using var recordedFile = JsonDocument.Parse(await File.ReadAllBytesAsync(Repository.Fixture("format-1/answers.json")));
         var ingest = await pipeline.StartIngestAsync(("Pipeline__Ingest__Operations", "true"));
         await pipeline.StartProcessorsAsync(("Pipeline__Processors__DaysInterval", "00:00:01"));
-        await Until.TrueAsync("known objects are recounted", Within, async () =>
+        await Until.TrueAsync("known objects are recounted", RecountTimeout, async () =>
             await pipeline.Database.HasSchemaAsync()
             && await pipeline.Database.ValueAsync<long>(
                 "SELECT count(*) FROM information_schema.columns WHERE table_schema = 'rev_1' AND column_name = 'objects_page'"
@@ -49,9 +48,9 @@ public sealed class FormatTests
             && await pipeline.Database.ValueAsync<bool>("SELECT objects_page IS NULL FROM rev_1.days_state")
         );
 
-        await AssertAnswersAsync(pipeline, ingest, told);
+        await AssertRecordedOrCorrectedAsync(pipeline, ingest, recordedFile);
         foreach (
-            var (outcome, n) in told
+            var (outcome, n) in recordedFile
                 .RootElement.GetProperty("outcomes")
                 .EnumerateObject()
                 .Select(o => (o.Name, o.Value.GetString()))
@@ -75,7 +74,7 @@ public sealed class FormatTests
     [InlineData("format-4")]
     [InlineData("format-5")]
     [Smoke]
-    public async Task A_database_gives_the_answers_that_its_release_gave(string format)
+    public async Task A_database_of_each_release_returns_the_recorded_responses(string format)
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1, isEmpty: true);
         var ingest = await OpenAsync(pipeline, format);
@@ -207,22 +206,22 @@ public sealed class FormatTests
         await pipeline.Watch.AssertAlwaysZeroAsync();
     }
 
-    /// <summary>Of its logs Kafka has nothing: all that a replay reads are rows.</summary>
+    /// <summary>Kafka has none of the database's events, so the replay reads only rows.</summary>
     [Fact]
     [Slow]
-    public async Task A_database_of_format_1_is_replayed_and_then_counted_by_the_definitions_of_today()
+    public async Task Replaying_a_database_of_format_1_applies_the_current_metric_definitions()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(3, isEmpty: true);
         await RestoreAsync(pipeline.Database, Repository.Fixture("format-1/postgres.dump"));
-        using var told = JsonDocument.Parse(await File.ReadAllBytesAsync(Repository.Fixture("format-1/answers.json")));
-        // As if this topic were the one of then, made anew.
+        using var recordedFile = JsonDocument.Parse(await File.ReadAllBytesAsync(Repository.Fixture("format-1/answers.json")));
+        // Pretends that the database was filled from this topic, which has since been recreated.
         await pipeline.Database.RowsAsync("UPDATE rev_1.offsets SET topic = $1", r => 0, pipeline.Topic.Name);
         var ingest = await pipeline.StartIngestAsync(ReplayCalls.Operations);
         await pipeline.StartProcessorsAsync(("Pipeline__Kafka__AcceptNewLogs", "true"));
         await Until.DoneAsync(
-            "the schema is today's",
+            "the schema is migrated",
             () => pipeline.Database.ValueAsync<bool>("SELECT to_regclass('control.replays') IS NOT NULL"),
-            so => so
+            exists => exists
         );
         var replays = new ReplayCalls(ingest);
         await replays.StartAsync("name=again");
@@ -230,16 +229,16 @@ public sealed class FormatTests
         await replays.PromoteAsync("again", force: true);
         await pipeline.TasksFollowedAsync();
         var (oracle, compared) = (await StoredAsync(pipeline.Database), 0);
-        foreach (var path in told.RootElement.GetProperty("answers").EnumerateObject().Select(a => a.Name))
-            if (OfOracle(oracle, path) is { } figures)
+        foreach (var path in recordedFile.RootElement.GetProperty("answers").EnumerateObject().Select(a => a.Name))
+            if (ExpectedMetrics(oracle, path) is { } metrics)
             {
                 Assert.Empty(
-                    figures.DifferencesTo(await StatisticsApiTests.AskAsync(ingest, path["/api/v1/".Length..]))
+                    metrics.DifferencesTo(await StatisticsApiTests.AskAsync(ingest, path["/api/v1/".Length..]))
                 );
                 compared++;
             }
-        Assert.True(compared > 5, $"{compared} answers were compared");
-        // What was erased has no row any more.
+        Assert.True(compared > 5, $"{compared} responses were compared");
+        // Erased events have no rows, so the replay doesn't count them.
         Assert.Equal(
             await pipeline.Database.ValueAsync<long>("SELECT count(*) FROM rev_1.events"),
             await pipeline.Database.ValueAsync<long>(
@@ -266,16 +265,16 @@ public sealed class FormatTests
         );
         var differences = new List<string>();
         foreach (
-            var answer in recorded.RootElement.GetProperty("answers").EnumerateObject().Where(a => a.Name != except)
+            var recording in recorded.RootElement.GetProperty("answers").EnumerateObject().Where(a => a.Name != except)
         )
         {
-            var now = await StatisticsApiTests.AskAsync(ingest, answer.Name["/api/v1/".Length..]);
+            var now = await StatisticsApiTests.AskAsync(ingest, recording.Name["/api/v1/".Length..]);
             // Stored label results open as they are. They stay outdated, because no host has the role analysis.
-            var hasLabels = answer.Name.EndsWith("/agreement", StringComparison.Ordinal);
+            var hasLabels = recording.Name.EndsWith("/agreement", StringComparison.Ordinal);
             if (hasLabels)
                 Assert.False(now.GetProperty("is_current").GetBoolean());
             differences.AddRange(
-                Differences(answer.Name, answer.Value, now)
+                Differences(recording.Name, recording.Value, now)
                     .Where(d => !hasLabels || d.Field != "is_current")
                     .Where(d => format != "format-1" || !Corrected.ContainsKey(d.Field))
                     .Select(d => d.Text)
@@ -284,11 +283,11 @@ public sealed class FormatTests
         Assert.True(differences.Count == 0, string.Join('\n', differences));
     }
 
-    static async Task AssertAnswersAsync(PipelineUnderTest pipeline, HostProcess ingest, JsonDocument told)
+    static async Task AssertRecordedOrCorrectedAsync(PipelineUnderTest pipeline, HostProcess ingest, JsonDocument recordedFile)
     {
         var (oracle, differences, corrected) = (await StoredAsync(pipeline.Database), new List<string>(), 0);
         foreach (
-            var (path, before) in told
+            var (path, before) in recordedFile
                 .RootElement.GetProperty("answers")
                 .EnumerateObject()
                 .Select(a => (a.Name, a.Value))
@@ -298,21 +297,19 @@ public sealed class FormatTests
             foreach (var difference in Differences(path, before, now))
                 if (
                     Corrected.ContainsKey(difference.Field)
-                    && OfOracle(oracle, path) is { } figures
-                    && !figures.DifferencesTo(now).Any(d => d.StartsWith(difference.Field, StringComparison.Ordinal))
+                    && ExpectedMetrics(oracle, path) is { } metrics
+                    && !metrics.DifferencesTo(now).Any(d => d.StartsWith(difference.Field, StringComparison.Ordinal))
                 )
                     corrected++;
                 else
                     differences.Add(difference.Text);
         }
         Assert.True(differences.Count == 0, string.Join('\n', differences));
-        Seeds.Say($"{corrected} figures are corrected");
+        Seeds.Say($"{corrected} values were corrected");
         Assert.True(corrected > 0);
     }
 
-    /// <summary>
-    /// What the earlier answer has and the later one lacks or has otherwise. Whatever is new is no difference.
-    /// </summary>
+    /// <summary>The recorded fields that are now missing or have another value. New fields are allowed.</summary>
     static IEnumerable<(string Field, string Text)> Differences(
         string path,
         JsonElement before,
@@ -326,7 +323,7 @@ public sealed class FormatTests
                 .SelectMany(p =>
                     now.TryGetProperty(p.Name, out var value)
                         ? Differences($"{path}/{p.Name}", p.Value, value, p.Name)
-                        : [(p.Name, $"{path}/{p.Name} is not there")]
+                        : [(p.Name, $"{path}/{p.Name} is missing")]
                 );
         if (
             before.ValueKind == JsonValueKind.Array
@@ -347,7 +344,7 @@ public sealed class FormatTests
             ? Math.Abs(before.GetDouble() - now.GetDouble()) <= FloatTolerance * Math.Abs(before.GetDouble())
             : JsonElement.DeepEquals(before, now);
 
-    static Figures? OfOracle(MetricsOracle oracle, string path) =>
+    static Figures? ExpectedMetrics(MetricsOracle oracle, string path) =>
         path.Split('/')[^2] switch
         {
             "stats" => oracle.User(path.Split('/')[^1]).ForOlderClients(),
@@ -376,7 +373,7 @@ public sealed class FormatTests
             [
                 "--no-owner",
                 "--no-privileges",
-                // Seen whole or not at all: conservation is watched meanwhile.
+                // The conservation check runs meanwhile, and must not see a partly restored database.
                 "--single-transaction",
                 "-h",
                 uri.Host,

@@ -10,7 +10,7 @@ public sealed class OlderClientTests
     [Theory]
     [InlineData("application/json")]
     [InlineData("text/plain;charset=UTF-8")]
-    public async Task Its_request_works_unchanged_and_its_tool_shows_in_both_stores(string contentType)
+    public async Task An_older_clients_batch_is_stored_once_with_its_tool_in_both_stores(string contentType)
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(2, withInflux: true);
         await pipeline.StartProcessorsAsync();
@@ -22,12 +22,12 @@ public sealed class OlderClientTests
                 await File.ReadAllBytesAsync(Repository.Fixture("older-client-batch.json"))
             );
             content.Headers.TryAddWithoutValidation("Content-Type", contentType);
-            using var answer = await PipelineUnderTest.Http.PostAsync(
+            using var response = await PipelineUnderTest.Http.PostAsync(
                 new Uri(ingest.Url, "api/v1/events/batch"),
                 content
             );
-            Assert.Equal(200, (int)answer.StatusCode);
-            using var json = JsonDocument.Parse(await answer.Content.ReadAsStringAsync());
+            Assert.Equal(200, (int)response.StatusCode);
+            using var json = JsonDocument.Parse(await response.Content.ReadAsStringAsync());
             Assert.Equal("success", json.RootElement.GetProperty("status").GetString());
             Assert.Equal("batch_001", json.RootElement.GetProperty("batch_id").GetString());
             Assert.Equal(1, json.RootElement.GetProperty("processed_count").GetInt32());

@@ -34,8 +34,8 @@ public sealed class OfferTests
 
     public static TheoryData<string> KindNames => [.. Kinds.Keys];
 
-    /// <summary>Some gauges appear at their first look.</summary>
-    static readonly TimeSpan Shown = TimeSpan.FromSeconds(60);
+    /// <summary>Some gauges appear only after their first measurement.</summary>
+    static readonly TimeSpan GaugeTimeout = TimeSpan.FromSeconds(60);
 
     static CancellationToken Stop => TestContext.Current.CancellationToken;
 
@@ -81,7 +81,7 @@ public sealed class OfferTests
     [InlineData("Ingest")]
     [InlineData("Processors")]
     [Smoke]
-    public async Task Every_setting_is_taken(string host)
+    public async Task Each_host_accepts_the_released_settings(string host)
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         var settings = (await File.ReadAllLinesAsync(Repository.Fixture($"offer/{host}.env"), Stop))
@@ -126,8 +126,8 @@ public sealed class OfferTests
         var before = await File.ReadAllLinesAsync(Repository.Fixture("offer/running-hosts.txt"), Stop);
         var now = new SortedSet<string>(StringComparer.Ordinal);
         await Until.TrueAsync(
-            "every name is there",
-            Shown,
+            "every recorded name is reported",
+            GaugeTimeout,
             async () =>
             {
                 now.UnionWith(
@@ -187,8 +187,8 @@ public sealed class OfferTests
             PipelineUnderTest.Http.GetStringAsync(new Uri(host.Url, "metrics"), Stop);
         return
         [
-            .. OfferedNames.OfAnswer(await JsonAsync(ingest, "health"), "ingest /health"),
-            .. OfferedNames.OfAnswer(await JsonAsync(processors, "health"), "processors /health"),
+            .. OfferedNames.OfResponse(await JsonAsync(ingest, "health"), "ingest /health"),
+            .. OfferedNames.OfResponse(await JsonAsync(processors, "health"), "processors /health"),
             .. OfferedNames.OfMetrics(await TextAsync(ingest)),
             .. OfferedNames.OfMetrics(await TextAsync(processors)),
         ];

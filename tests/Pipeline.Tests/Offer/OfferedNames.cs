@@ -3,13 +3,13 @@ using System.Text.RegularExpressions;
 
 namespace Pipeline.Pipeline.Tests.Offer;
 
-/// <summary>Names that programs, dashboards and configurations of others hold, a line each.</summary>
+/// <summary>Lists the names that users' programs, dashboards and configurations depend on.</summary>
 static partial class OfferedNames
 {
     const int LevelsMax = 8;
 
     /// <summary>
-    /// Calls with their parameters, and the fields of bodies and of good answers, from the API's description.
+    /// The routes in an OpenAPI document, with their parameters and the fields of requests and successful responses.
     /// </summary>
     public static IEnumerable<string> OfCalls(JsonElement api)
     {
@@ -35,17 +35,17 @@ static partial class OfferedNames
         }
     }
 
-    /// <summary>The fields of an answer, whatever their values.</summary>
-    public static IEnumerable<string> OfAnswer(JsonElement json, string path) =>
+    /// <summary>The field names of a response.</summary>
+    public static IEnumerable<string> OfResponse(JsonElement json, string path) =>
         json.ValueKind switch
         {
             JsonValueKind.Object => json.EnumerateObject()
-                .SelectMany(p => OfAnswer(p.Value, $"{path}.{p.Name}").Prepend($"{path}.{p.Name}")),
-            JsonValueKind.Array => json.EnumerateArray().SelectMany(e => OfAnswer(e, path + "[]")),
+                .SelectMany(p => OfResponse(p.Value, $"{path}.{p.Name}").Prepend($"{path}.{p.Name}")),
+            JsonValueKind.Array => json.EnumerateArray().SelectMany(e => OfResponse(e, path + "[]")),
             _ => [],
         };
 
-    /// <summary>Metrics of ours with their types and labels, from a scraped page.</summary>
+    /// <summary>Pipeline's metrics with their types and labels, from the response of <c>/metrics</c>.</summary>
     public static IEnumerable<string> OfMetrics(string page)
     {
         foreach (var line in page.Split('\n').Where(l => l.Contains("pipeline_", StringComparison.Ordinal)))
