@@ -7,7 +7,7 @@ using Pipeline.Support.Http;
 
 namespace Pipeline.Features.Tests.Connectors;
 
-/// <summary>Ingest and the processors for tests of connectors. Tests that share them use different names.</summary>
+/// <summary>Runs Ingest and the processors for connector tests. Tests that share them use different names.</summary>
 public sealed class ConnectedPipeline : IAsyncDisposable
 {
     static readonly Lazy<Task<ConnectedPipeline>> Shared = new(() => StartAsync());
@@ -18,7 +18,7 @@ public sealed class ConnectedPipeline : IAsyncDisposable
 
     internal HostProcess Processors { get; private set; } = null!;
 
-    /// <summary>For keys and tokens. It is deleted at the end.</summary>
+    /// <summary>A temporary folder for keys and tokens.</summary>
     internal string Folder { get; private set; } = null!;
 
     internal static Task<ConnectedPipeline> GetAsync() => Shared.Value;
@@ -132,7 +132,7 @@ public sealed class ConnectedPipeline : IAsyncDisposable
             projectId
         );
 
-    /// <returns>Empty if it has no name.</returns>
+    /// <returns>The display name, or an empty string if there is none.</returns>
     internal Task<string> NameAsync(string kind, string id) =>
         Stores.Database.ValueAsync<string>(
             "SELECT coalesce(min(name), '') FROM pipeline.names WHERE kind = $1 AND id = $2",
@@ -170,7 +170,7 @@ public sealed class ConnectedPipeline : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        // The fixture itself has no hosts, and stops the shared ones.
+        // The assembly fixture has no hosts of its own. It only stops the shared ones.
         if (Stores is not null)
         {
             await Stores.DisposeAsync();

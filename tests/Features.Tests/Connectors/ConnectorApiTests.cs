@@ -43,7 +43,7 @@ public sealed class ConnectorApiTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_new_address_needs_the_token_again_and_no_token_is_stored_or_shown()
+    public async Task Changing_the_URL_requires_the_token_again_and_the_token_is_never_exposed()
     {
         _tool.IgnoresInclude = true;
         await _pipeline.ConnectAsync("secret", Kind, _tool.Server.Url, Token);

@@ -13,7 +13,7 @@ public sealed class ConnectorHostTests
 
     [Fact]
     [ChildProcess("Ingest")]
-    public async Task Another_Ingest_continues_after_a_kill_and_one_without_the_key_asks_for_the_token()
+    public async Task A_second_Ingest_resumes_a_sync_after_a_crash_and_needs_the_token_again_if_it_lacks_the_key()
     {
         await using var pipeline = await ConnectedPipeline.StartAsync();
         await using var tool = await LabelStudioServer.StartAsync();
@@ -84,11 +84,11 @@ public sealed class ConnectorHostTests
     }
 
     /// <summary>
-    /// The figures in docs/internals/benchmarks.md. <c>PIPELINE_TEST_CONNECTOR_TASKS</c> sets the size.
+    /// Produces the numbers in docs/internals/benchmarks.md. <c>PIPELINE_TEST_CONNECTOR_TASKS</c> sets the size.
     /// </summary>
     [Fact]
     [ChildProcess("Ingest")]
-    public async Task A_large_history_arrives_and_a_poll_without_news_costs_a_few_requests()
+    public async Task A_large_history_is_pulled_and_an_idle_poll_costs_four_requests()
     {
         var tasks = int.Parse(Environment.GetEnvironmentVariable("PIPELINE_TEST_CONNECTOR_TASKS") ?? "2000", null);
         await using var pipeline = await ConnectedPipeline.StartAsync();
@@ -108,7 +108,7 @@ public sealed class ConnectorHostTests
         Report("start");
         await pipeline.SaveAsync("large", Kind, tool.Server.Url, Token, intervalS: 1);
         await Until.DoneAsync(
-            "the history is in",
+            "the history is stored",
             () => pipeline.GetAsync("connectors/large"),
             status =>
             {
@@ -125,7 +125,7 @@ public sealed class ConnectorHostTests
         Report("stored");
         Assert.Equal((tasks, tasks / 10), (await pipeline.TasksAsync("large:1"), await pipeline.ToDoAsync("large:1")));
 
-        // The token, the projects, their counts and the changed tasks.
+        // The requests are for the token, the projects, their counts and the changed tasks.
         await Until.DoneAsync(
             "a poll costs 4 requests",
             () => pipeline.GetAsync("connectors/large"),

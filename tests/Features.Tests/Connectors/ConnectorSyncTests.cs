@@ -55,7 +55,7 @@ public sealed class ConnectorSyncTests : IAsyncLifetime
         var undo = await _pipeline.SendAsync(HttpMethod.Delete, $"imports/{upload.Json.GetProperty("import_id")}");
 
         Assert.InRange(before, 1, undo.Json.GetProperty("events_removed").GetInt64());
-        await Until.DoneAsync("the annotations are back", AnnotationsAsync, count => count == before);
+        await Until.DoneAsync("the annotations are stored again", AnnotationsAsync, count => count == before);
 
         Task<long> AnnotationsAsync() =>
             _pipeline.Stores.Database.ValueAsync<long>(
@@ -66,7 +66,7 @@ public sealed class ConnectorSyncTests : IAsyncLifetime
     [Theory]
     [InlineData("pulled")]
     [InlineData("pushed-uploaded-pulled")]
-    public async Task The_recordings_count_once_and_have_the_tools_tasks(string source)
+    public async Task Recorded_work_counts_once_and_the_task_counts_match_the_tool(string source)
     {
         var folders = Directory.GetDirectories(LabelStudioServer.Recordings).Order().ToList();
         foreach (var tasks in folders.Select(f => Path.Combine(f, "tasks.json")).Where(File.Exists))
@@ -97,18 +97,18 @@ public sealed class ConnectorSyncTests : IAsyncLifetime
             if (source == "pulled" && !Data.Projects.ContainsKey(project))
                 continue;
             foreach (
-                var (user, right) in ((source == "pulled" ? expected!["export"] : null) ?? expected)![
+                var (user, expectedWork) in ((source == "pulled" ? expected!["export"] : null) ?? expected)![
                     "users"
                 ]!.AsObject()
             )
             {
                 var (completed, seconds) = await _pipeline.WorkAsync($"{source}:{user}", $"{source}:{project}");
                 Assert.Equal(
-                    (name, user, (long?)right!["annotations_completed"] ?? completed),
+                    (name, user, (long?)expectedWork!["annotations_completed"] ?? completed),
                     (name, user, completed)
                 );
                 Assert.True(
-                    Math.Abs(((double?)right["seconds"] ?? seconds) - seconds) <= 3,
+                    Math.Abs(((double?)expectedWork["seconds"] ?? seconds) - seconds) <= 3,
                     $"{name}, user {user}: {seconds} s"
                 );
             }
@@ -118,7 +118,7 @@ public sealed class ConnectorSyncTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task To_do_is_the_tools_number_after_changes_that_a_pull_cannot_see()
+    public async Task The_to_do_count_matches_the_tool_after_changes_that_an_incremental_pull_misses()
     {
         _tool.PageSizeMax = 4;
         Data.Import(2, 3);
@@ -138,11 +138,11 @@ public sealed class ConnectorSyncTests : IAsyncLifetime
 
         Data.DeleteProject(2);
         Data.Delete(4, 7, 14, 15);
-        // Task 14 comes back, a setting reopens task 5, and task 8 gets a moved annotation.
+        // Task 14 is recreated, a setting reopens task 5, and an annotation is moved to task 8.
         Data.Import(1, 1, "Roads");
         Data.Change(5, t => t with { IsLabeled = false });
         Data.Change(8, t => t with { IsLabeled = true });
-        // An import commits long after its times.
+        // An import is committed long after the timestamps of its tasks.
         Data.Now -= TimeSpan.FromDays(1);
         Data.Import(1, 3);
         Data.Label(17, user: 3);
@@ -184,7 +184,7 @@ public sealed class ConnectorSyncTests : IAsyncLifetime
         Data.Import(1, 4);
         Data.Label(1);
         await ConnectAsync("erased");
-        // Work that Pipeline has never seen, so no stored id rejects it.
+        // Pipeline has never seen this work, so it can't be dropped as a duplicate.
         Data.Label(2);
         Data.Label(3, user: 3);
         Assert.InRange((await _pipeline.SendAsync(HttpMethod.Delete, "events/events/erased:2")).Status, 200, 202);
@@ -205,7 +205,7 @@ public sealed class ConnectorSyncTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_hanging_tool_delays_no_other_and_removing_its_connector_ends_the_request()
+    public async Task A_hanging_tool_delays_no_other_connector_and_removing_its_connector_aborts_the_request()
     {
         await using var slow = await LabelStudioServer.StartAsync();
         slow.Data.Import(1, 1);
@@ -238,6 +238,6 @@ public sealed class ConnectorSyncTests : IAsyncLifetime
 
         foreach (var name in (string[])["polling", "hanging"])
             Assert.Equal(200, (await _pipeline.SendAsync(HttpMethod.Delete, $"connectors/{name}")).Status);
-        await Until.TrueAsync("the request ends", TimeSpan.FromSeconds(5), () => aborted.IsCancellationRequested);
+        await Until.TrueAsync("the request is aborted", TimeSpan.FromSeconds(5), () => aborted.IsCancellationRequested);
     }
 }

@@ -9,7 +9,7 @@ namespace Pipeline.Features.Tests.Labels;
 public class AgreementApiTests
 {
     [Fact]
-    public async Task A_person_who_guesses_is_named_beside_their_time_per_task()
+    public async Task A_person_who_guesses_is_flagged_and_their_time_per_task_is_reported()
     {
         var team = await Team.CreateAsync();
         await team.TrackAsync(
@@ -35,7 +35,7 @@ public class AgreementApiTests
             (await team.SendAsync("GET", "stats/projects/p/consensus?format=csv&bom=true")).Text,
             StringComparison.Ordinal
         );
-        async Task<IEnumerable<string>> NamedAsync(string to) =>
+        async Task<IEnumerable<string>> FlaggedAsync(string to) =>
             from item in (
                 await Until.DoneAsync(
                     "the checks run",
@@ -45,8 +45,8 @@ public class AgreementApiTests
             )["items"]!.AsArray()
             where item["question"] is not null
             select Team.Fields(item, "kind user_id project_id");
-        Assert.Equal(["low_agreement cy p"], await NamedAsync("2025-11-04"));
-        Assert.Empty(await NamedAsync("2025-12-04"));
+        Assert.Equal(["low_agreement cy p"], await FlaggedAsync("2025-11-04"));
+        Assert.Empty(await FlaggedAsync("2025-12-04"));
     }
 
     [Fact]
@@ -59,7 +59,7 @@ public class AgreementApiTests
     }
 
     [Fact]
-    public async Task A_project_past_a_limit_reports_the_limit()
+    public async Task A_project_that_exceeds_a_limit_reports_the_limit()
     {
         var team = await Team.CreateAsync();
         await team.TrackAsync(

@@ -33,7 +33,7 @@ public class AgreementExampleTests
     [InlineData("aaaaaaaaaa aaaaaaaaab", 10, 0.9, 0.0, null)]
     [InlineData("ab ba", 2, 0.0, -0.5, null)]
     [InlineData("112 11- -12", 3, 1.0, 1.0, null)]
-    public async Task Agreement_and_alpha_of_choices(
+    public async Task Agreement_and_alpha_of_choices_match_the_worked_examples(
         string people,
         int tasks,
         double? agreement,
@@ -95,7 +95,7 @@ public class AgreementExampleTests
     }
 
     [Fact]
-    public async Task Empty_is_an_answer_and_a_skip_is_not()
+    public async Task An_empty_label_is_an_answer_and_a_skip_is_not()
     {
         var question = await QuestionAsync(
             new Label("1", []).By("ada"),

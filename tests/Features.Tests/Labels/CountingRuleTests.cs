@@ -18,7 +18,7 @@ public class CountingRuleTests
             Role = role,
         };
 
-    /// <summary>Such as "ada 1 -, ben 0 1": each person's agreement and accuracy.</summary>
+    /// <summary>Returns each person's agreement and accuracy, such as "ada 1 -, ben 0 1".</summary>
     static async Task<string> PeopleAfterAsync(Team team, params object[] events)
     {
         if (events.Length > 0)
@@ -52,7 +52,7 @@ public class CountingRuleTests
     }
 
     [Fact]
-    public async Task Nobody_is_measured_against_gold_that_was_made_from_their_label()
+    public async Task A_person_is_not_measured_against_gold_that_was_made_from_their_own_label()
     {
         var team = await Team.CreateAsync();
         await team.TrackAsync(Version("cat", "a").By("ada"), Version("dog", "b").By("ben"));

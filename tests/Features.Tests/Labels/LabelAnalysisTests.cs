@@ -7,7 +7,7 @@ using static Pipeline.Features.Tests.Labels.LabelCalls;
 
 namespace Pipeline.Features.Tests.Labels;
 
-/// <summary>The label algorithms through Ingest, Kafka and an engine. The steps share their hosts.</summary>
+/// <summary>Runs the label algorithms through Ingest, Kafka and an engine. The steps share their hosts.</summary>
 [Slow]
 public class LabelAnalysisTests
 {
@@ -15,7 +15,7 @@ public class LabelAnalysisTests
     const string Annotator = "producer";
 
     [Fact]
-    public async Task Given_and_stored_labels_are_analyzed_at_once_and_as_jobs()
+    public async Task Inline_and_stored_labels_are_analyzed_synchronously_and_as_jobs()
     {
         await using var queues = RabbitQueues.Create(consumer: "analysis");
         await using var stores = await (await PipelineUnderTest.CreateAsync(1)).WithAnalysisAsync(1);
@@ -116,13 +116,13 @@ public class LabelAnalysisTests
             ["ada", "ben"],
             stored["result"]!["workers"]!.AsObject().Select(w => w.Key).Order(StringComparer.Ordinal)
         );
-        var given = await JobAsync(team, Request("krippendorff_alpha", JsonNode.Parse("[[1,1,1],[1,2,2]]")!));
-        Assert.Equal("0 0", Team.Fields(given["result"], "agreement alpha"));
+        var inline = await JobAsync(team, Request("krippendorff_alpha", JsonNode.Parse("[[1,1,1],[1,2,2]]")!));
+        Assert.Equal("0 0", Team.Fields(inline["result"], "agreement alpha"));
 
         await team.EraseAsync("ada2");
 
         Assert.Equal(404, (await team.SendAsync("GET", $"task/{stored["task_id"]}")).Status);
-        Assert.Equal(200, (await team.SendAsync("GET", $"task/{given["task_id"]}")).Status);
+        Assert.Equal(200, (await team.SendAsync("GET", $"task/{inline["task_id"]}")).Status);
     }
 
     static async Task AMillionLabelsFitIntoARequestAsync(Team team)

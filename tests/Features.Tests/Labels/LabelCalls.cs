@@ -11,11 +11,14 @@ static class LabelCalls
     public static Label Choice(object task, params string[] choices) =>
         new($"{task}", [new("q", AnswerKind.Choices) { Choices = choices }]);
 
-    /// <summary>The event of a label, some minutes after 2025-11-03 09:00.</summary>
+    /// <summary>Creates a label event at the given number of minutes after 2025-11-03 09:00.</summary>
     public static object By(this Label label, string user, int minute = 0, string project = "p") =>
         PayCalls.Event(user, project, PayCalls.At("11-03T09:00").AddMinutes(minute), "label", label.ToJson());
 
-    /// <summary>Runs the job itself instead of waiting for its schedule. Other tests' erasures can outdate a run.</summary>
+    /// <summary>
+    /// Runs the job directly instead of waiting for its schedule. It retries, because another test's erasure can
+    /// invalidate a run.
+    /// </summary>
     public static Task<JsonNode> AgreementAsync(this Team team, string project = "p") =>
         Until.DoneAsync(
             "the labels are analyzed",

@@ -6,7 +6,7 @@ using static Pipeline.Features.Tests.Labels.LabelCalls;
 
 namespace Pipeline.Features.Tests.Labels;
 
-/// <summary>What label events change in the rest of the API.</summary>
+/// <summary>How label events affect the rest of the API.</summary>
 public class LabelEventTests
 {
     static readonly string[] Reports =
@@ -67,7 +67,7 @@ public class LabelEventTests
     }
 
     [Fact]
-    public async Task Rejected_labels_cost_no_work_and_do_not_look_like_missing_work()
+    public async Task Rejected_labels_do_not_affect_work_events_and_are_counted_as_invalid_labels()
     {
         var team = await Team.CreateAsync();
         object[] events =

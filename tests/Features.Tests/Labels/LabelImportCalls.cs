@@ -67,7 +67,7 @@ sealed record ReadLabels(ImportSession Session, List<ImportedEvent> Labels, List
 {
     public int WorkEvents => Work.Count;
 
-    /// <summary>Each label as its user, task, role and answers.</summary>
+    /// <summary>Lists the user, task, role and answers of each label.</summary>
     public string Text => Problem ?? string.Join("; ", Labels.Select(Describe));
 
     static string Describe(ImportedEvent e)

@@ -10,7 +10,7 @@ namespace Pipeline.Features.Tests.Labels;
 public class LabelSourceTests
 {
     [Fact]
-    public async Task The_switch_applies_at_once_to_one_source_of_one_tenant()
+    public async Task The_label_setting_applies_immediately_to_one_source_of_one_tenant()
     {
         const string Table = "worker,task,label,project\nada,1,cat,p";
         var (team, other) = (await TeamWithLabelsAsync("crowd"), await Team.CreateAsync());
@@ -30,7 +30,7 @@ public class LabelSourceTests
     }
 
     [Fact]
-    public async Task A_webhook_has_labels_while_PostgreSQL_does_not_respond()
+    public async Task A_webhooks_labels_are_accepted_while_PostgreSQL_is_unresponsive()
     {
         var team = await Team.CreateAsync();
         var (relay, address) = Relay.Before(team.Stores.Database.Uri);
@@ -55,7 +55,7 @@ public class LabelSourceTests
     }
 
     [Fact, Slow]
-    public async Task Turning_labels_on_makes_the_connector_pull_those_of_earlier_work()
+    public async Task Turning_labels_on_makes_the_connector_pull_the_labels_of_earlier_work()
     {
         var pipeline = await ConnectedPipeline.GetAsync();
         await using var tool = await LabelStudioServer.StartAsync();

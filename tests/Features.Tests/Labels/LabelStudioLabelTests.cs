@@ -51,7 +51,7 @@ public class LabelStudioLabelTests
         ];
 
     [Fact]
-    public async Task The_worked_examples_pass_from_JSON_to_the_agreement()
+    public async Task Exports_of_the_worked_examples_give_the_expected_agreement()
     {
         var described =
             $"{Box(id: "r")},{Result("choices", $"{Position},'choices':['Red']", "r", "color")},"
@@ -149,7 +149,7 @@ public class LabelStudioLabelTests
     }
 
     [Fact]
-    public async Task An_unreadable_prediction_rejects_no_work()
+    public async Task An_unreadable_prediction_does_not_reject_the_work()
     {
         const string Fields = """ "predictions":[{"result":[],"\ud83d field":1}],"data" """;
 
@@ -175,7 +175,7 @@ public class LabelStudioLabelTests
     [InlineData("10", "4 -imported_gold", 1)]
     [InlineData("11", "2 3", 1)]
     [InlineData("13", "3", 1)]
-    public async Task All_routes_give_the_same_labels(string number, string authors, int inWebhooks)
+    public async Task Pulls_exports_and_webhooks_give_the_same_labels(string number, string authors, int inWebhooks)
     {
         static HashSet<string> Whole(ReadLabels read) =>
             [.. read.Labels.Select(e => $"{e.SourceKey} {e.UserId} {e.At:O} {e.Data}")];
@@ -202,7 +202,7 @@ public class LabelStudioLabelTests
     }
 
     [Fact]
-    public async Task A_changed_mark_gets_a_new_key()
+    public async Task Marking_a_label_as_ground_truth_gives_it_a_new_key()
     {
         const string Key = "label:s:7:1:0:2025-11-03T09:00:00.000000Z";
         var marked = Export(Box())
@@ -221,7 +221,7 @@ public class LabelStudioLabelTests
     [InlineData("{'image':'/data/upload/2/ec1f822e-a.png'}", "{'$undefined$':'upload/31/0123abcd-a.png'}", true)]
     [InlineData("{'image':'/data/upload/2/ec1f822e-a.png'}", "{'image':'/data/upload/2/ec1f822e-b.png'}", false)]
     [InlineData("{'a':'x','b':'y'}", "{'a':'y','b':'x'}", false)]
-    public void The_hash_depends_only_on_the_data(string first, string second, bool isSame)
+    public void The_task_hash_depends_only_on_the_task_data(string first, string second, bool isSame)
     {
         static string? Hash(string data) =>
             TaskHash.Of(new(JsonElement.Parse($"{{'data':{data}}}".Replace('\'', '"'))));

@@ -65,7 +65,7 @@ public class LabelTableTests
     [InlineData("""{"labels":["x"],"user":"a","task":1,"date":"2025-11-03","hours":1}""", "a 1 label=x")]
     [InlineData("user,task,date,hours,response\na,1,2025-11-03,1,hello", "")]
     [InlineData("user,task,date,hours,label\na,1,2025-11-03,0.5,it is red\na,2,2025-11-03,0.5,it is big", "")]
-    public async Task A_work_table_remains_work(string table, string expected)
+    public async Task A_work_table_is_still_imported_as_work(string table, string expected)
     {
         var read = await ReadAsync(Importer(), table);
 
@@ -77,14 +77,14 @@ public class LabelTableTests
     [InlineData(Header + "a,1,1\nb,1,-1", "")]
     [InlineData(Header + "a,1,N/A", "blank_label")]
     [InlineData("worker,id,label,date\na,1,x,2025-11-03", "labels_not_read")]
-    public async Task What_may_be_misread_gets_a_warning(string table, string expected) =>
+    public async Task A_label_table_that_may_be_misread_gets_a_warning(string table, string expected) =>
         Assert.Equal(
             expected,
             string.Join(' ', (await ReadAsync(Importer(), table)).Session.Warnings.Select(w => w.Reason))
         );
 
     [Fact]
-    public async Task A_workbook_has_labels_too()
+    public async Task Labels_are_read_from_a_workbook()
     {
         var workbook = TestWorkbook.Of(
             TestWorkbook.Row("worker", "task", "label"),
@@ -97,7 +97,7 @@ public class LabelTableTests
     static IEnumerable<string> Rows(params string[] lines) => lines.Select(line => TestWorkbook.Row(line.Split(',')));
 
     [Fact]
-    public async Task A_later_sheet_with_work_wins_over_labels()
+    public async Task A_later_sheet_with_work_takes_precedence_over_a_sheet_with_labels()
     {
         var workbook = new TestWorkbook()
             .Sheet("Tasks", Rows("user,task,category", "a,1,x"))
@@ -223,7 +223,7 @@ public class LabelTableTests
     }
 
     [Fact]
-    public async Task Undo_and_replace_take_back_the_labels_that_no_other_file_has()
+    public async Task Undo_and_replace_remove_the_labels_that_no_other_file_has()
     {
         var team = await TeamWithLabelsAsync("table");
         var first = await team.ImportAsync($"{Header}ada,1,cat\nben,1,cat", Project);

@@ -22,8 +22,9 @@ public sealed class MisreadLabelTests
                         $"w{i % 3},{i / 3},{label(i)},{new DateTime(2025, 11, 6).AddSeconds(20 * (i + 1)):s},15\n"
                     )
             );
-        // 0.3.0 took the label from another row than the person, task and time, skipped rows, and joined the halves of
-        // two rows. Label ids are derived as they were then, so this file stores such labels.
+        // Release 0.3.0 read the label from a different row than the person, task and time. It also skipped rows and
+        // joined the halves of two rows. Label ids are still derived the same way, so this file reproduces those
+        // labels.
         var misread =
             Table(i =>
                 i < 1900 ? Label(i)

@@ -7,10 +7,10 @@ using static Pipeline.Features.Tests.Labels.LabelImportCalls;
 
 namespace Pipeline.Features.Tests.Labels;
 
-/// <summary>No answer disappears without a reason.</summary>
+/// <summary>Every answer is either compared or reported with the reason why it isn't.</summary>
 public class NotComparedTests
 {
-    /// <summary>A project with two tasks, all of it done under one login.</summary>
+    /// <summary>A project with two tasks, both annotated under the same login.</summary>
     static string Copy(int project, string secondClass) =>
         string.Join(
             '\n',
@@ -41,7 +41,7 @@ public class NotComparedTests
     }
 
     [Fact]
-    public async Task Copies_under_one_login_get_a_reason_whose_advice_works()
+    public async Task Project_copies_under_one_login_are_compared_only_after_importing_them_as_separate_sources()
     {
         var team = await TeamWithLabelsAsync("label-studio");
         var import = await team.ImportAsync($"{Copy(1, "dog")}\n{Copy(2, "cat")}");
@@ -66,7 +66,7 @@ public class NotComparedTests
     }
 
     [Fact]
-    public async Task Only_a_file_with_labels_warns_that_they_are_off()
+    public async Task Only_a_file_with_labels_gets_the_labels_off_warning()
     {
         var polygons = Copy(1, "dog").Replace("choices", "polygonlabels", StringComparison.Ordinal);
         var webhook = File.ReadAllLines(RecordingPath("06", "webhooks.ndjson"))[2];

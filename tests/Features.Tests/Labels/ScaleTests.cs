@@ -7,7 +7,7 @@ using static Pipeline.Features.Tests.Labels.LabelImportCalls;
 
 namespace Pipeline.Features.Tests.Labels;
 
-/// <summary>The scale of a question, from a file or a lead's choice to the response.</summary>
+/// <summary>How a question's scale is detected from a file or set by a lead, and how the API reports it.</summary>
 public class ScaleTests
 {
     const string Settings = "projects/p/label-settings",
@@ -22,7 +22,7 @@ public class ScaleTests
         Assert.Equal(expected, (double)question["alpha"]!, 2);
 
     [Fact]
-    public async Task The_name_of_a_column_tells_ratings_from_class_codes()
+    public async Task The_column_name_distinguishes_ratings_from_class_codes()
     {
         var team = await TeamWithLabelsAsync("table");
         await team.PreviewAsync(Table("rating"), "default_project_id=codes");
@@ -40,7 +40,7 @@ public class ScaleTests
     }
 
     [Fact]
-    public async Task Ratings_that_cannot_be_recorded_as_such_are_imported_and_get_a_note()
+    public async Task Ratings_are_imported_with_a_scale_note_if_their_scale_cannot_be_stored()
     {
         var team = await TeamWithLabelsAsync("table");
         // The import's insert waits for this transaction, and times out.
@@ -61,7 +61,7 @@ public class ScaleTests
     [Theory]
     [InlineData("rating", 5, "ordinal")]
     [InlineData("number", 500, "interval")]
-    public async Task Label_Studio_declares_its_ratings_and_numbers(string type, int value, string scale)
+    public async Task Label_Studio_ratings_are_ordinal_and_its_numbers_are_on_an_interval_scale(string type, int value, string scale)
     {
         var team = await TeamWithLabelsAsync("label-studio");
         string Annotation(int user, int number) =>
@@ -78,7 +78,7 @@ public class ScaleTests
     }
 
     [Fact]
-    public async Task A_lead_chooses_a_scale_which_survives_other_changes()
+    public async Task A_scale_that_a_lead_sets_survives_other_changes_to_the_settings()
     {
         var team = await Team.CreateAsync();
         await team.TrackAsync(

@@ -8,7 +8,7 @@ public sealed class PayableHoursPropertyTests
         Days = 8,
         OutlierLimitSeconds = 60;
 
-    /// <summary>The days include a change of clocks in Berlin, a Monday and a new month.</summary>
+    /// <summary>The range includes a daylight saving change in Berlin, a Monday and the start of a month.</summary>
     static readonly DateTime Origin = new(2025, 10, 25, 0, 0, 0, DateTimeKind.Utc);
 
     static readonly string[] Users = ["ada", "bo", "tracked"],

@@ -9,7 +9,7 @@ public sealed class PayableHoursTests
         November = "from=2025-11-01&to=2025-11-30";
 
     [Fact]
-    public async Task Stated_hours_are_paid_exactly_and_invented_times_are_marked()
+    public async Task Stated_hours_are_paid_exactly_and_assumed_times_are_marked_as_unknown()
     {
         await using var pipeline = await PayPipeline.StartAsync();
         Task<JsonNode> PayAsync(string query) => pipeline.GetAsync($"stats/timesheet/summary?rate=30&{query}");
@@ -27,7 +27,7 @@ public sealed class PayableHoursTests
         Assert.Equal(28_810 / 3600.0, (double)ada["total"]!["active_hours"]!);
         Assert.Equal("16 480", Total(await PayAsync($"{November}&user_id=bo")));
         Assert.Equal("0 0", Total(await PayAsync("from=2025-12-01&to=2025-12-31")));
-        await AssertInventedTimesAreMarkedAsync(pipeline);
+        await AssertAssumedTimesAreMarkedAsync(pipeline);
         ada = await PayAsync($"{November}&user_id=ada");
         Assert.Equal("8.25 247.5", Total(ada));
         Assert.Equal("4 1", $"{ada["duration_outliers"]} {ada["unpaid_duration_outliers"]}");
@@ -52,7 +52,7 @@ public sealed class PayableHoursTests
     }
 
     /// <summary>Ada has a row of 8 hours. This adds 15 minutes of tracked work, with one outlier.</summary>
-    static async Task AssertInventedTimesAreMarkedAsync(PayPipeline pipeline)
+    static async Task AssertAssumedTimesAreMarkedAsync(PayPipeline pipeline)
     {
         async Task AssertLatestAsync(bool isUnknown)
         {

@@ -11,7 +11,7 @@ using Pipeline.Support.Http;
 
 namespace Pipeline.Features.Tests.Imports.Accounting;
 
-/// <summary>What a file's report promises is what the timesheet shows afterwards.</summary>
+/// <summary>The totals in a file's preview match the timesheet after the import.</summary>
 [Slow]
 public sealed class PreviewTests : IAsyncLifetime
 {
@@ -170,7 +170,7 @@ public sealed class PreviewTests : IAsyncLifetime
     [InlineData("gb18030", "张三", "李四,道路标注")]
     [InlineData("shift_jis", "田中", "佐藤,アノテーション")]
     [InlineData("windows-1251", "Иван", "Мария,Дороги")]
-    public async Task Rows_that_were_stored_with_garbled_names_keep_them(string encoding, string first, string second)
+    public async Task Rows_that_were_stored_with_garbled_names_are_not_imported_again(string encoding, string first, string second)
     {
         var query = $"default_project_id=街道-{encoding}";
         var table = $"Name,Project,Date,Boxes,Hours\r\n{first},,2026/11/16,12,6\r\n{second},2026/11/16,9,5\r\n";
@@ -197,7 +197,7 @@ public sealed class PreviewTests : IAsyncLifetime
 
     static string Fixture(string path) => File.ReadAllText(Repository.Fixture(path));
 
-    /// <param name="prefix">How the ids of the file's people start.</param>
+    /// <param name="prefix">The prefix of all user ids in the file.</param>
     async Task<Reconciliation> CheckAsync(string file, string query, string prefix)
     {
         var bytes = Encoding.UTF8.GetBytes(file);

@@ -18,12 +18,12 @@ public sealed class CvatStoredTests
         Ben = 8,
         Manager = 1;
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Theory, Slow]
     [InlineData("")]
     [InlineData("5555555555555555555555555555555555555555555555555555555555555555")]
-    public async Task Handovers_uploads_and_deletions_count_once_whatever_the_order_of_requests(string pseudonymKey)
+    public async Task Handovers_uploads_and_deletions_count_once_regardless_of_request_order(string pseudonymKey)
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(2);
         var api = (await pipeline.StartIngestAsync(("Pipeline__Privacy__PseudonymKey", pseudonymKey))).Url;
@@ -47,7 +47,7 @@ public sealed class CvatStoredTests
         ];
         await PostAsync(api, "?dry_run=true", Lines(events));
         Assert.Equal(0, await pipeline.Database.ValueAsync<long>("SELECT count(*) FROM control.import_notes"));
-        // No event is stored yet when the next one arrives.
+        // The processors aren't running yet, so no event is stored when the next one arrives.
         foreach (var e in events)
             await PostAsync(api, "", Lines(e));
         await PostAsync(api, "", Export(",", events));
@@ -89,37 +89,37 @@ public sealed class CvatStoredTests
     }
 
     [Fact]
-    public async Task An_erased_user_leaves_the_notes_and_a_repeated_import_does_not_restore_them()
+    public async Task An_erasure_removes_the_user_from_import_notes_and_a_reimport_does_not_restore_them()
     {
         await using var store = await Store.MigratedAsync();
         var notes = new ImportNoteStore(store.Pool, new Pseudonyms(new PrivacyOptions()), TimeProvider.System);
         var saves = Lines(Save(Ben, 10), Save(Ada, 20));
         await ReadAsync(saves, notes);
         var requests = new ErasureRequests(store.Pool);
-        await requests.CreateAsync("default", "cvat:7", null, null, Stop);
-        var request = Assert.Single(await requests.PendingAsync(ErasureRequests.Postgres, Stop));
+        await requests.CreateAsync("default", "cvat:7", null, null, Cancellation);
+        var request = Assert.Single(await requests.PendingAsync(ErasureRequests.Postgres, Cancellation));
         var erasure = new PostgresErasure(store.Sessions, AllFeatures.Catalog);
-        Assert.Equal("control.import_notes", Assert.Single(await erasure.FindAsync(request, Stop)).Key);
-        await erasure.EraseAsync(request, Stop);
-        Assert.Empty(await erasure.FindAsync(request, Stop));
+        Assert.Equal("control.import_notes", Assert.Single(await erasure.FindAsync(request, Cancellation)).Key);
+        await erasure.EraseAsync(request, Cancellation);
+        Assert.Empty(await erasure.FindAsync(request, Cancellation));
 
-        // Ben saved earlier, but the submission isn't his.
+        // Ben saved the job before the erased user did, but the submission must not be attributed to him.
         var again = await ReadAsync(saves + Lines(JobChange("stage", "validation", Manager, 30)), notes);
         Assert.DoesNotContain(again.Events, e => (string?)e.Data["type"] == "complete");
         Assert.Equal(0, await store.CountAsync("control.import_notes WHERE user_id = 'cvat:7'"));
     }
 
     [Fact]
-    public async Task An_erasure_clears_only_the_notes_of_its_tenant_and_time_range()
+    public async Task An_erasure_clears_only_the_import_notes_of_its_tenant_and_time_range()
     {
         await using var store = await Store.MigratedAsync();
         var notes = new ImportNoteStore(store.Pool, new Pseudonyms(new PrivacyOptions()), TimeProvider.System);
         await ReadAsync(Lines(Save(Ada, 10), Save(Ada, 20), Save(Ada, 30)), notes);
         var requests = new ErasureRequests(store.Pool);
-        await requests.CreateAsync("other", "cvat:7", null, null, Stop);
-        await requests.CreateAsync("default", "cvat:7", At(20), At(30), Stop);
-        foreach (var request in await requests.PendingAsync(ErasureRequests.Postgres, Stop))
-            await new PostgresErasure(store.Sessions, AllFeatures.Catalog).EraseAsync(request, Stop);
+        await requests.CreateAsync("other", "cvat:7", null, null, Cancellation);
+        await requests.CreateAsync("default", "cvat:7", At(20), At(30), Cancellation);
+        foreach (var request in await requests.PendingAsync(ErasureRequests.Postgres, Cancellation))
+            await new PostgresErasure(store.Sessions, AllFeatures.Catalog).EraseAsync(request, Cancellation);
         Assert.Equal(
             ["cvat:7", "", "cvat:7"],
             await store.Database.RowsAsync(
@@ -132,7 +132,7 @@ public sealed class CvatStoredTests
     }
 
     [Fact, Slow]
-    public async Task Notes_expire_by_the_time_of_their_import()
+    public async Task Import_notes_expire_based_on_the_time_of_the_import()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         var api = (await pipeline.StartIngestAsync()).Url;
@@ -145,12 +145,12 @@ public sealed class CvatStoredTests
             ("Pipeline__Retention__Rows", "2.00:00:00"),
             ("Pipeline__Retention__Interval", "00:00:01")
         );
-        var left = await Until.DoneAsync(
+        var remaining = await Until.DoneAsync(
             "a note has expired",
             () => pipeline.Database.RowsAsync("SELECT user_id FROM control.import_notes", r => r.GetString(0)),
             users => users.Count < 2
         );
-        Assert.Equal(["cvat:8"], left);
+        Assert.Equal(["cvat:8"], remaining);
     }
 
     [Fact]
@@ -165,7 +165,7 @@ public sealed class CvatStoredTests
     }
 
     [Fact]
-    public async Task With_pseudonyms_a_handover_has_the_user_id_of_the_file()
+    public async Task A_handover_keeps_the_user_id_from_the_file_when_pseudonyms_are_enabled()
     {
         await using var store = await Store.MigratedAsync();
         var pseudonyms = new Pseudonyms(new PrivacyOptions { PseudonymKey = new string('5', 64) });
@@ -177,7 +177,7 @@ public sealed class CvatStoredTests
     }
 
     [Fact]
-    public async Task Without_the_notes_a_file_is_imported_with_a_warning()
+    public async Task A_file_is_imported_with_a_warning_if_import_notes_are_unavailable()
     {
         await using var store = await Store.EmptyAsync();
         var notes = new ImportNoteStore(store.Pool, new Pseudonyms(new PrivacyOptions()), TimeProvider.System);
@@ -193,12 +193,12 @@ public sealed class CvatStoredTests
     static IEnumerable<JsonObject> Job(int id, params JsonObject[] events) =>
         events.Prepend(Event("create:job", "server", id)).Select(e => e.With("job_id", id));
 
-    /// <summary>Without the name of the importer, so that the format must be recognized.</summary>
+    /// <summary>Omits the importer's name, so that Ingest has to detect the format.</summary>
     static async Task<JsonElement> PostAsync(Uri api, string query, string body)
     {
         using var content = new StringContent(body);
         using var response = await PipelineUnderTest.Http.PostAsync(new Uri(api, $"api/v1/sources{query}"), content);
-        var report = await response.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonElement>(Stop);
+        var report = await response.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonElement>(Cancellation);
         Assert.StartsWith("CVAT events", report.GetProperty("format").GetString());
         Assert.Equal(0, report.GetProperty("refused").GetInt32());
         return report;

@@ -12,7 +12,7 @@ using Pipeline.Helpers.Imports;
 
 namespace Pipeline.Features.Tests.Imports.Files;
 
-/// <summary>Readers buffer 1 to 64 KB, so a small file can hide a fault at the end of a buffer.</summary>
+/// <summary>Readers buffer 1 to 64 KB, so a small file can hide a bug at a buffer boundary.</summary>
 public sealed class FileSizeTests
 {
     static readonly string[] Header = ["worker", "task", "label", "timestamp", "seconds", "note"];
@@ -128,7 +128,9 @@ public sealed class FileSizeTests
         }
     }
 
-    /// <summary>Numbers of rows. The last makes each format larger than every buffer of its readers.</summary>
+    /// <summary>
+    /// Returns row counts. The last makes a file of any format larger than all of its readers' buffers.
+    /// </summary>
     static int[] Sizes(Random random) => [random.Next(1, 4), random.Next(4, 60), random.Next(300, 400)];
 
     static bool IsCreation(ImportedEvent e) => $"{e.Data["type"]}" == "create";

@@ -91,7 +91,7 @@ public sealed class TableHistoryTests
     /// The ids in the fixture come from running the first release with table imports. Never edit them.
     /// </summary>
     [Fact]
-    public async Task Nothing_that_the_first_release_imported_is_added_again()
+    public async Task Rows_that_the_first_release_imported_are_not_added_again()
     {
         await using var store = await Store.MigratedAsync();
         var path = Repository.Fixture("legacy-table-ids.ndjson");

@@ -19,7 +19,7 @@ public sealed class EntryTests
     [InlineData(8, 0)]
     [InlineData(13, 3)]
     [InlineData(13.37, 977)]
-    public async Task A_correction_stays_on_its_day_and_outlasts_another_import_of_the_file(double hours, int objects)
+    public async Task A_correction_stays_on_its_day_and_survives_a_reimport_of_the_file(double hours, int objects)
     {
         var team = await CreateAsync();
         await team.ImportAsync(Sheet);
@@ -32,7 +32,7 @@ public sealed class EntryTests
     }
 
     [Fact]
-    public async Task A_correction_can_be_corrected_and_gives_way_to_the_corrected_file()
+    public async Task A_correction_can_be_corrected_and_is_replaced_by_the_corrected_file()
     {
         var team = await CreateAsync();
         await team.ImportAsync(Sheet);
@@ -67,12 +67,12 @@ public sealed class EntryTests
     }
 
     [Fact]
-    public async Task An_invalid_correction_takes_nothing_back()
+    public async Task An_invalid_correction_is_rejected_and_changes_nothing()
     {
         var team = await CreateAsync();
         await team.ImportAsync(Sheet);
         var replaces = await ReplacesAsync(team);
-        (string, JsonNode?)[] faults =
+        (string, JsonNode?)[] invalidFields =
         [
             ("hours", 15),
             ("hours", -1),
@@ -89,10 +89,10 @@ public sealed class EntryTests
             ("time_zone", "Mars"),
             ("hour", 1),
         ];
-        foreach (var fault in faults)
+        foreach (var invalidField in invalidFields)
             Assert.Equal(
-                (fault, 400),
-                (fault, (await team.SendAsync("POST", Entries, Entry(2, replaces, fault))).Status)
+                (invalidField, 400),
+                (invalidField, (await team.SendAsync("POST", Entries, Entry(2, replaces, invalidField))).Status)
             );
         Assert.Equal((14, 1), (await team.HoursAsync(), (await team.ListAsync("imports")).Length));
     }

@@ -8,25 +8,30 @@ using static Pipeline.Features.Tests.Pay.Statements.PayCalls;
 
 namespace Pipeline.Features.Tests.Imports.Uploads;
 
-/// <summary>Searches the whole database for an erased id, without the tables' declarations.</summary>
+/// <summary>Searches the whole database for an erased id, without relying on the tables' declarations.</summary>
 [Slow]
 public sealed class ErasureDumpTests
 {
-    /// <summary>The merged id and the display name contain it too.</summary>
+    /// <summary>The id to erase. The merged id and the display name also contain it.</summary>
     const string Eve = "evelyn",
         Labels = "project,worker,task,label\n";
 
-    /// <summary>Each of these is in "Limits of erasure" in docs/secure/erasure.md.</summary>
+    /// <summary>
+    /// The columns that keep the id. Each is listed under "Limits of erasure" in docs/secure/erasure.md.
+    /// </summary>
     static readonly string[] Kept =
     [
         // Cached analysis results stay until they expire.
         "control.cached_results.result",
-        // Another person's metadata, which the receipt counts under kept.
+        // The id is in another person's event metadata, which the receipt counts under "kept".
         "pipeline.events.value",
         "rev_1.events.packed",
     ];
 
-    /// <summary>These show that the test has used the features, and that the search works.</summary>
+    /// <summary>
+    /// The columns that must contain the id before the erasure. They prove that the test has used each feature and that
+    /// the search works.
+    /// </summary>
     static readonly string[] Planted =
     [
         "control.imports.file",
@@ -51,7 +56,7 @@ public sealed class ErasureDumpTests
     ];
 
     [Fact]
-    public async Task After_every_feature_was_used_an_erased_id_is_only_where_the_limits_say()
+    public async Task An_erased_id_remains_only_in_the_documented_columns_after_every_feature_was_used()
     {
         await using var queues = RabbitQueues.Create(consumer: "analysis");
         await using var stores = await (await PipelineUnderTest.CreateAsync(1)).WithAnalysisAsync(1);
@@ -99,7 +104,7 @@ public sealed class ErasureDumpTests
     }
 
     [Fact]
-    public async Task What_an_earlier_release_missed_is_removed_when_a_processor_starts()
+    public async Task Ids_that_an_earlier_release_failed_to_erase_are_removed_when_a_processor_starts()
     {
         await using var stores = await PipelineUnderTest.CreateAsync(1);
         var ingest = await stores.StartIngestAsync(("Pipeline__Ingest__Operations", "true"));
@@ -241,7 +246,7 @@ public sealed class ErasureDumpTests
         );
     }
 
-    /// <returns>The columns of all tables, and of the unpacked events, that have the id as text or as bytes.</returns>
+    /// <returns>The columns that contain the id as text or bytes, in all tables and in the unpacked events.</returns>
     static async Task<List<string>> SearchAsync(TestDatabase database, string id)
     {
         var tables = await database.RowsAsync(

@@ -22,7 +22,7 @@ public sealed class ProducerReportTests
         FlatExport = LabelImportCalls.Recording("02", "export.csv"),
         CvatExport = CvatBody.Export(",", CvatBody.Event("load:job").With("duration", 5000));
 
-    /// <summary>For each of these, a lead's report depends on the planted data.</summary>
+    /// <summary>For each of these requests, the report that a lead gets depends on the tenant's stored data.</summary>
     static readonly (string Path, string Body)[] Probes =
     [
         ("sources/table?", "project,task,gold\npets,1,dog"),
@@ -68,7 +68,7 @@ public sealed class ProducerReportTests
             () => Assert.True(leaks is [], string.Join('\n', leaks)),
             () => Assert.Empty(ineffective),
             () => Assert.Equal(byLead, byProducer),
-            // The sender isn't told about these rows, so a lead must see them.
+            // The producer's report doesn't mention these rows, so a lead must see them.
             () =>
                 Assert.Equal(
                     ["ben possible_correction", "ben too_long", "cy possible_correction", "dee possible_correction"],
@@ -98,7 +98,7 @@ public sealed class ProducerReportTests
     }
 
     [Fact]
-    public async Task A_producer_still_learns_what_is_wrong_with_its_own_file()
+    public async Task A_producers_report_still_lists_the_errors_in_its_own_file()
     {
         var team = await CreateAsync();
         var report = await (team with { Role = "producer" }).OkAsync("POST", "sources", BensDay + "bo,pets,never,1");
@@ -244,7 +244,7 @@ public sealed class ProducerReportTests
         return team;
     }
 
-    /// <summary>The status and the body, in which only the random ids are replaced.</summary>
+    /// <summary>Returns the status and the body, with random ids replaced by a constant.</summary>
     static async Task<string> ResponseAsync(Team team, string path, string body)
     {
         var response = await team.SendAsync("POST", path, body);
@@ -255,7 +255,7 @@ public sealed class ProducerReportTests
         return $"{path} {response.Status} {json.ToJsonString()}";
     }
 
-    /// <summary>The time of a label from a table is that of its import.</summary>
+    /// <summary>Omits recent timestamps, because a label from a table gets the time of its import.</summary>
     static Task<List<string>> StoredAsync(Team team) =>
         team.Stores.Database.RowsAsync(
             """

@@ -16,7 +16,7 @@ public sealed class ReplaceTests
     [InlineData(Hours, "ada,p,2025-11-03,9.5", "ada,p,2025-11-03,9", 9.5)]
     [InlineData(WithIds, "a,ada,p,2025-11-03,9.5,0", "a,ada,p,2025-11-03,4,0", 9.5)]
     [InlineData(Shifts, "ada,p,2025-11-03 09:00,2025-11-03 12:00,0", "ada,p,2025-11-03 10:00,2025-11-03 14:00,0", 5)]
-    public async Task A_preview_has_the_hours_that_count_if_both_versions_are_kept(
+    public async Task A_preview_reports_the_hours_that_count_if_both_versions_are_kept(
         string header,
         string before,
         string after,
@@ -91,7 +91,7 @@ public sealed class ReplaceTests
         "0 0 1 0",
         "adds_to_earlier_rows"
     )]
-    public async Task A_file_of_the_same_name_is_proposed_only_if_rows_differ(
+    public async Task A_file_with_the_same_name_is_proposed_as_a_replacement_only_if_rows_differ(
         string before,
         string after,
         string counts,
@@ -122,7 +122,7 @@ public sealed class ReplaceTests
     }
 
     [Fact]
-    public async Task Unlisted_rows_are_compared_and_can_be_taken_back_by_person_and_day()
+    public async Task Unlisted_rows_are_compared_and_can_be_undone_by_person_and_day()
     {
         var team = await CreateAsync();
         const string Ada = WithIds + "7,ada,streets,2025-11-03,";
@@ -150,11 +150,11 @@ public sealed class ReplaceTests
     }
 
     [Fact]
-    public async Task An_upload_whose_events_have_expired_stays_as_it_is()
+    public async Task An_upload_whose_events_have_expired_cannot_be_undone_or_replaced()
     {
         var team = await CreateAsync();
         var id = await team.ImportAsync(Hours + Twelve + "bob,streets,2025-11-03,80");
-        // Retention leaves the ledger and the aggregates.
+        // Retention deletes the events but keeps the ledger and the aggregates.
         await team.Stores.Database.RowsAsync("DELETE FROM rev_1.events WHERE tenant = $1", _ => 0, team.Tenant);
 
         (await team.SendAsync("DELETE", $"imports/{id}")).IsProblem(409, "rows_expired");
@@ -169,7 +169,7 @@ public sealed class ReplaceTests
     }
 
     [Fact]
-    public async Task An_upload_that_breaks_off_is_unfinished_and_can_be_undone()
+    public async Task An_upload_that_fails_partway_is_unfinished_and_can_be_undone()
     {
         var team = await CreateAsync();
         var tasks = Enumerable
@@ -247,7 +247,7 @@ public sealed class ReplaceTests
     }
 
     [Fact]
-    public async Task A_replacement_that_fails_after_its_undo_marks_the_month_until_it_is_repeated()
+    public async Task A_replacement_that_fails_after_its_undo_marks_the_month_incomplete_until_it_is_retried()
     {
         var team = await CreateAsync();
         var id = await team.ImportAsync(Hours + Twelve);
@@ -262,7 +262,7 @@ public sealed class ReplaceTests
     }
 
     [Fact]
-    public async Task Ids_that_start_again_in_the_next_month_warn_but_propose_nothing()
+    public async Task Row_ids_that_restart_in_the_next_month_get_a_warning_but_no_proposed_replacement()
     {
         const string File = WithIds + "1,ada,streets,2025-11-03,8,5\n2,ada,streets,2025-11-04,8,5";
         var team = await CreateAsync();
@@ -321,7 +321,7 @@ public sealed class ReplaceTests
     }
 
     [Fact]
-    public async Task The_same_amounts_in_several_imports_propose_none_of_them()
+    public async Task No_replacement_is_proposed_if_several_imports_have_the_same_amounts()
     {
         static string File(string cells) =>
             Hours + $"{cells},2025-11-03,7.5\n{cells},2025-11-04,6\n{cells},2025-11-05,8";

@@ -7,7 +7,7 @@ using static Pipeline.Features.Tests.Imports.Uploads.Team;
 
 namespace Pipeline.Features.Tests.Imports.Uploads;
 
-/// <summary>Undoing a correction brings back the row that it corrected.</summary>
+/// <summary>Undoing a correction restores the row that it corrected.</summary>
 [Slow]
 public sealed class RestoreTests
 {
@@ -24,7 +24,7 @@ public sealed class RestoreTests
         Assert.Equal((hours, uncounted), (await team.HoursAsync(), (await team.ListAsync("imports/uncounted")).Length));
 
     [Fact]
-    public async Task A_removed_row_counts_again_belongs_to_its_file_and_leaves_no_adjustment()
+    public async Task A_restored_row_counts_again_belongs_to_its_file_and_causes_no_adjustment()
     {
         const string File = Shifts + "ada,streets,2025-11-03 08:00,2025-11-03 18:30,1200";
         var team = await PayCalls.CreateTeamAsync();
@@ -65,7 +65,7 @@ public sealed class RestoreTests
     }
 
     [Fact]
-    public async Task A_row_whose_day_is_full_is_listed_as_uncounted_and_an_entry_for_it_keeps_it_out()
+    public async Task A_row_that_no_longer_fits_its_day_is_listed_as_uncounted_and_stays_out_once_resolved()
     {
         var team = await CreateAsync();
         await team.ImportAsync(Sheet);
@@ -93,7 +93,7 @@ public sealed class RestoreTests
     }
 
     [Fact]
-    public async Task Objects_that_only_an_undone_file_had_do_not_come_back()
+    public async Task Objects_that_only_an_undone_file_had_are_not_restored()
     {
         const string Row = "row id,user,project,date,hours,objects\n7,ada,streets,2025-11-03,2,";
         var team = await CreateAsync();
@@ -109,7 +109,7 @@ public sealed class RestoreTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task An_erased_row_or_one_of_an_undone_file_stays_away(bool isErased)
+    public async Task A_row_is_not_restored_if_it_was_erased_or_its_file_was_undone(bool isErased)
     {
         var team = await CreateAsync();
         var id = await team.ImportAsync(Sheet);
@@ -125,7 +125,7 @@ public sealed class RestoreTests
     }
 
     [Fact]
-    public async Task A_row_moves_past_later_work_and_survives_a_crash_and_a_replay()
+    public async Task A_restored_row_moves_past_later_work_and_survives_a_crash_and_a_replay()
     {
         await using var stores = await PipelineUnderTest.CreateAsync(1);
         var processors = await stores.StartProcessorsAsync();

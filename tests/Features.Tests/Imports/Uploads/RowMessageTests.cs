@@ -6,7 +6,7 @@ namespace Pipeline.Features.Tests.Imports.Uploads;
 public sealed class RowMessageTests
 {
     [Fact]
-    public async Task Overlapping_shifts_in_two_files_are_not_a_file_that_was_saved_again()
+    public async Task Overlapping_shifts_in_two_files_are_not_reported_as_a_file_that_was_saved_again()
     {
         const string Header = "Name,Project,Date,Start,End\n";
         var team = await CreateAsync();
@@ -16,7 +16,7 @@ public sealed class RowMessageTests
     }
 
     [Fact]
-    public async Task Negative_hours_are_named_as_the_reason()
+    public async Task A_row_with_negative_hours_is_rejected_with_that_reason()
     {
         var team = await CreateAsync();
         var report = await team.PreviewAsync(Hours + "ada,a,2025-11-03,8\nada,a,2025-11-04,-2");

@@ -9,7 +9,7 @@ using Pipeline.Support.Http;
 
 namespace Pipeline.Features.Tests.Imports.Uploads;
 
-/// <summary>The processors and an Ingest that requires keys. Each test has its own tenant in them.</summary>
+/// <summary>Runs the processors and an Ingest that requires API keys. Each test uses its own tenant.</summary>
 public sealed class TeamHosts : IAsyncDisposable
 {
     internal static readonly Dictionary<string, NewKeyText> Keys = (
@@ -41,7 +41,7 @@ public sealed class TeamHosts : IAsyncDisposable
     }
 }
 
-/// <summary>One tenant's view of the API.</summary>
+/// <summary>An API client for one tenant.</summary>
 sealed record Team(PipelineUnderTest Stores, Uri Url, string Tenant, string Role = "admin")
 {
     public const string Hours = "Name,Project,Date,Hours\n",
@@ -49,7 +49,7 @@ sealed record Team(PipelineUnderTest Stores, Uri Url, string Tenant, string Role
         Shifts = "user,project,start,end,objects\n",
         November = "from=2025-11-01&to=2025-11-30";
 
-    /// <summary>Replaces the key of the role.</summary>
+    /// <summary>Overrides the role's API key.</summary>
     public string? Key { get; init; }
 
     public static async Task<Team> CreateAsync()
@@ -107,7 +107,7 @@ sealed record Team(PipelineUnderTest Stores, Uri Url, string Tenant, string Role
         return (string)report["import_id"]!;
     }
 
-    /// <summary>Leaves the events without any record of their upload, as earlier releases did.</summary>
+    /// <summary>Imports a file and deletes the record of its upload, because earlier releases stored none.</summary>
     public async Task ImportUnlistedAsync(string file)
     {
         var id = Guid.Parse(await ImportAsync(file));
@@ -117,7 +117,7 @@ sealed record Team(PipelineUnderTest Stores, Uri Url, string Tenant, string Role
 
     public Task<JsonNode> UndoAsync(string id) => OkAsync("DELETE", $"imports/{id}");
 
-    /// <summary>The array in a list's response.</summary>
+    /// <summary>Returns the items of a list endpoint.</summary>
     public async Task<JsonNode[]> ListAsync(string path) =>
         [.. (await OkAsync("GET", path)).AsObject().First().Value!.AsArray().OfType<JsonNode>()];
 
@@ -144,7 +144,7 @@ sealed record Team(PipelineUnderTest Stores, Uri Url, string Tenant, string Role
         return entry;
     }
 
-    /// <summary>The values of some fields, with spaces between them.</summary>
+    /// <summary>Joins the values of the named fields with spaces.</summary>
     public static string Fields(JsonNode? node, string names) =>
         string.Join(' ', names.Split(' ').Select(name => node![name]?.ToString() ?? "null"));
 

@@ -21,7 +21,7 @@ public sealed class TeamZoneTests
     [InlineData("user,project,from (UTC + 8),to (UTC＋8),objects\n" + LateShift, "start=3&timestamp=4", 8)]
     [InlineData("user,project,date,hours,exported_at_utc\nada,p,2025-11-30,10,2025-12-01 03:00", "", 10)]
     [InlineData(Shifts + "ben,p,2025-11-30 06:00 PST,2025-11-30 14:00 PST,0", "", 2)]
-    public async Task A_table_is_in_the_zone_of_the_team_unless_it_has_its_own(string table, string query, double hours)
+    public async Task A_table_uses_the_teams_time_zone_unless_it_specifies_its_own(string table, string query, double hours)
     {
         var team = await CreateAsync();
         await team.SetZoneAsync(Shanghai);
@@ -32,7 +32,7 @@ public sealed class TeamZoneTests
     }
 
     [Fact]
-    public async Task A_producer_gets_the_zone_of_the_team_and_learns_nothing_about_stored_zones()
+    public async Task A_producers_file_uses_the_teams_time_zone_and_its_report_reveals_no_stored_zones()
     {
         var team = await CreateAsync();
         await team.ImportAsync(Shifts + LateShift);
@@ -61,7 +61,7 @@ public sealed class TeamZoneTests
     }
 
     [Fact]
-    public async Task An_entry_is_in_the_zone_of_the_team()
+    public async Task An_entry_uses_the_teams_time_zone()
     {
         var team = await CreateAsync();
         await team.SetZoneAsync(Shanghai);
@@ -99,10 +99,10 @@ public sealed class TeamZoneTests
     [Theory]
     [InlineData(Hours + "ada,p,2025-11-30,10", false)]
     [InlineData(Hours + "ada,p,2025-11-30,10", true)]
-    // In Berlin, this night has an hour more.
+    // In Berlin, this night is one hour longer because clocks go back.
     [InlineData(Shifts + "ada,p,2025-10-25 22:00,2025-10-26 06:00,0", false)]
     [InlineData("id," + Shifts + "a1,ada,p,2025-10-25 22:00,2025-10-26 06:00,0", true)]
-    public async Task A_file_that_was_imported_in_UTC_adds_nothing(string table, bool isUnlisted)
+    public async Task A_file_that_was_imported_in_UTC_adds_nothing_after_the_time_zone_changes(string table, bool isUnlisted)
     {
         var team = await CreateAsync();
         await (isUnlisted ? team.ImportUnlistedAsync(table) : team.ImportAsync(table));
@@ -116,7 +116,7 @@ public sealed class TeamZoneTests
     [Theory]
     [InlineData("true")]
     [InlineData("false")]
-    public async Task Labels_that_were_imported_in_UTC_are_known_and_can_be_corrected(string isLabelsOnly)
+    public async Task Labels_that_were_imported_in_UTC_are_recognized_and_can_be_corrected(string isLabelsOnly)
     {
         var query = $"default_project_id=p&labels_only={isLabelsOnly}";
         static string Table(string label) =>
@@ -151,7 +151,7 @@ public sealed class TeamZoneTests
     }
 
     [Fact]
-    public async Task Without_PostgreSQL_only_a_table_that_needs_the_zone_of_the_team_fails()
+    public async Task Without_PostgreSQL_only_imports_that_need_the_teams_time_zone_fail()
     {
         var team = await CreateAsync();
         await team.SetZoneAsync(Shanghai);

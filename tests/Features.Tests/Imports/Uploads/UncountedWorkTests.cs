@@ -10,7 +10,7 @@ public sealed class UncountedWorkTests
     const string Good = Hours + "bob,streets,2025-11-03,2\n",
         Sheet = Good + "ada,streets,2025-11-03,80\n";
 
-    /// <summary>The open items, which the timesheet must count too.</summary>
+    /// <summary>Returns the open items, and checks that the timesheet reports the same number.</summary>
     static async Task<JsonNode[]> OpenAsync(Team team)
     {
         var items = await team.ListAsync($"imports/uncounted?{November}");
@@ -47,7 +47,7 @@ public sealed class UncountedWorkTests
     [InlineData("ada,streets,2025-11-03,lots")]
     [InlineData("ada,streets,someday,8")]
     [InlineData("ada,streets,2062-11-03,8")]
-    public async Task The_fixed_row_or_an_entry_closes_it_until_that_is_undone(string rejected)
+    public async Task A_fixed_row_or_an_entry_closes_the_item_and_undoing_the_fix_reopens_it(string rejected)
     {
         var team = await CreateAsync();
         await team.ImportAsync(Good + rejected);
@@ -67,7 +67,7 @@ public sealed class UncountedWorkTests
     }
 
     [Fact]
-    public async Task Other_work_of_the_same_day_closes_nothing()
+    public async Task Other_work_on_the_same_day_closes_no_item()
     {
         var team = await CreateAsync();
         const string Morning = Hours + "cy,streets,2025-11-03,4";
@@ -79,7 +79,7 @@ public sealed class UncountedWorkTests
     }
 
     [Fact]
-    public async Task Rows_without_a_person_stay_apart_and_an_undo_ends_their_dismissal()
+    public async Task Rows_without_a_person_are_separate_items_and_an_undo_resets_their_dismissal()
     {
         var team = await CreateAsync();
         static string File(string note) =>
@@ -162,7 +162,7 @@ public sealed class UncountedWorkTests
     }
 
     [Fact]
-    public async Task Work_during_a_written_break_is_listed_until_an_entry_pays_it()
+    public async Task Work_during_a_recorded_break_is_listed_until_an_entry_pays_it()
     {
         const string File = """
             Name,Project,Date,Start,Lunch start,Lunch end,End

@@ -10,7 +10,7 @@ public sealed class UploadListTests
         Bob = "bob,streets,2025-11-03,2\n";
 
     [Fact]
-    public async Task An_upload_is_listed_and_its_undo_keeps_what_another_one_has()
+    public async Task An_upload_is_listed_and_undoing_it_keeps_the_rows_that_another_upload_has()
     {
         var team = await CreateAsync();
         var first = await team.ImportAsync(Hours + Ada + Bob, "file_name=week%001.csv");
@@ -54,7 +54,7 @@ public sealed class UploadListTests
     }
 
     [Fact]
-    public async Task A_preview_expects_an_undo_to_remove_what_it_then_removes()
+    public async Task A_preview_predicts_the_events_that_an_undo_removes()
     {
         const string Own = "cy,streets,2025-11-03,1\n",
             Inherited = "di,streets,2025-11-03,0.5\n";
@@ -127,7 +127,7 @@ public sealed class UploadListTests
     }
 
     [Fact]
-    public async Task No_record_names_a_person_under_pseudonyms_or_after_an_erasure()
+    public async Task No_import_record_contains_a_user_id_with_pseudonyms_or_after_an_erasure()
     {
         const string File = Hours + "zoe,streets,2025-11-03,3\nzoe,streets,2025-11-04,ask zoe";
         var plain = await CreateAsync();
@@ -135,8 +135,8 @@ public sealed class UploadListTests
             ("Pipeline__Auth__Mode", "Keys"),
             ("Pipeline__Privacy__PseudonymKey", new string('5', 64))
         );
-        var hidden = await CreateAsync() with { Url = ingest.Url };
-        foreach (var team in new[] { plain, hidden })
+        var pseudonymized = await CreateAsync() with { Url = ingest.Url };
+        foreach (var team in new[] { plain, pseudonymized })
         {
             await team.ImportAsync(File, "file_name=zoe.csv");
             await team.OkAsync(
@@ -145,19 +145,19 @@ public sealed class UploadListTests
                 Entry(1, ("user_id", "zoe"), ("reason", "Zoe's training"), ("date", "2025-11-05"))
             );
         }
-        var pseudonym = (await hidden.ListAsync("imports/entries?user_id=zoe"))[0]["user_id"];
-        await hidden.OkAsync("POST", "imports/entries", Entry(2, ("user_id", pseudonym)));
-        Assert.Equal(6, await hidden.HoursAsync($"{November}&user_id=zoe"));
-        Assert.Equal((0, 5), (await NamingAsync(hidden), await NamingAsync(plain)));
+        var pseudonym = (await pseudonymized.ListAsync("imports/entries?user_id=zoe"))[0]["user_id"];
+        await pseudonymized.OkAsync("POST", "imports/entries", Entry(2, ("user_id", pseudonym)));
+        Assert.Equal(6, await pseudonymized.HoursAsync($"{November}&user_id=zoe"));
+        Assert.Equal((0, 5), (await CountMentionsAsync(pseudonymized), await CountMentionsAsync(plain)));
 
         await plain.OkAsync("DELETE", "events/events/zoe?from=2025-11-05T00:00:00Z&to=2025-11-06T00:00:00Z");
-        await Until.DoneAsync("the entry is erased", () => NamingAsync(plain), rows => rows == 3);
+        await Until.DoneAsync("the entry is erased", () => CountMentionsAsync(plain), rows => rows == 3);
         await plain.OkAsync("DELETE", "events/events/zoe");
-        await Until.DoneAsync("everything is erased", () => NamingAsync(plain), rows => rows == 0);
+        await Until.DoneAsync("everything is erased", () => CountMentionsAsync(plain), rows => rows == 0);
         await plain.ImportAsync(File, "file_name=zoe.csv");
-        Assert.Equal(0, await NamingAsync(plain));
+        Assert.Equal(0, await CountMentionsAsync(plain));
 
-        static Task<long> NamingAsync(Team team) =>
+        static Task<long> CountMentionsAsync(Team team) =>
             team.Stores.Database.ValueAsync<long>(
                 """
                 SELECT count(*) FROM (SELECT tenant, t::text FROM control.imports t

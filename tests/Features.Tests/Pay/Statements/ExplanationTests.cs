@@ -14,7 +14,8 @@ public sealed class ExplanationTests
         Namesakes = "user_id,user_name,project,date,hours\nE01,张伟,a,2025-11-03,2\nE02,张伟,a,2025-11-03,3\n";
 
     /// <summary>
-    /// Such as "rate 20>22 1 = 2 on 11-03:1". It also checks that the changes add up to the adjustments.
+    /// Formats each change, such as "rate 20>22 1 hour = 2 on 11-03:1", and checks that the changes add up to the
+    /// adjustments.
     /// </summary>
     static string[] Changes(JsonNode statement)
     {
@@ -42,7 +43,7 @@ public sealed class ExplanationTests
     }
 
     [Fact]
-    public async Task A_person_has_hours_and_each_line_has_its_days()
+    public async Task A_statement_lists_each_persons_hours_and_each_lines_first_and_last_day()
     {
         var team = await CreateTeamAsync();
         await team.SetRateAsync(20, "project_id=a");
@@ -148,7 +149,7 @@ public sealed class ExplanationTests
     }
 
     [Fact]
-    public async Task People_with_one_name_are_told_apart_and_not_proposed_for_a_merge()
+    public async Task People_with_the_same_name_get_distinct_labels_and_no_merge_suggestion()
     {
         var team = await CreateTeamAsync("rmb");
         await team.SetRateAsync(10);
@@ -201,7 +202,7 @@ public sealed class ExplanationTests
             return [.. XDocument.Load(xml).Descendants().Where(element => element.Name.LocalName == name)];
         }
 
-        // Text has an apostrophe before it.
+        // Text cells get a leading apostrophe, to distinguish them from numbers.
         string[] Rows(int sheet) =>
             [
                 .. from row in Find($"worksheets/sheet{sheet}", "row")

@@ -4,7 +4,9 @@ using Pipeline.Features.Tests.Imports.Uploads;
 
 namespace Pipeline.Features.Tests.Pay.Statements;
 
-/// <summary>What a lead and the team's tools send. Months and dates are in 2025, and times are in UTC.</summary>
+/// <summary>
+/// Requests that a lead and the team's tools send. Months and dates are in 2025, and times are in UTC.
+/// </summary>
 static class PayCalls
 {
     public static async Task<Team> CreateTeamAsync(string currency = "EUR")
@@ -62,7 +64,7 @@ static class PayCalls
             data,
         };
 
-    /// <summary>Heartbeats that occupy exactly the slots of this time.</summary>
+    /// <summary>Creates heartbeats that occupy exactly the slots of the given interval.</summary>
     public static IEnumerable<object> Stint(string user, string project, DateTime start, int seconds) =>
         from part in Enumerable.Range(0, seconds).Chunk(1200)
         select Event(
@@ -104,7 +106,7 @@ static class PayCalls
     public static Task TrackAsync(this Team team, params IEnumerable<object> events) =>
         team.OkAsync("POST", "events/batch", new { events });
 
-    /// <summary>Waits for the submissions and verdicts of all events that are stored now.</summary>
+    /// <summary>Waits until the submissions and verdicts of all events stored so far are counted.</summary>
     public static async Task TasksCountedAsync(this Team team)
     {
         var database = team.Stores.Database;
@@ -113,13 +115,13 @@ static class PayCalls
             $"SELECT log_id, next_offset FROM {live}.offsets WHERE next_offset > first_offset",
             row => (row.GetInt32(0), row.GetInt64(1))
         );
-        foreach (var (log, end) in ends)
+        foreach (var (logId, end) in ends)
             await Until.DoneAsync(
                 "the tasks are counted",
                 () =>
                     database.ValueAsync<long>(
                         $"SELECT coalesce(max(next_offset), 0) FROM {live}.followed_logs WHERE log_id = $1",
-                        log
+                        logId
                     ),
                 followed => followed >= end
             );
@@ -153,7 +155,7 @@ static class PayCalls
         );
     }
 
-    /// <summary>Such as "ada a 3600 × 20 = 20 for 2025-11", with seconds for hours.</summary>
+    /// <summary>Formats each line, such as "ada a 3600 × 20 = 20 for 2025-11". Time is given in seconds.</summary>
     public static string[] Lines(JsonNode? lines) =>
         [
             .. from line in lines!.AsArray()

@@ -33,7 +33,7 @@ public sealed class PayExampleTests
     }
 
     [Fact]
-    public async Task Seconds_are_divided_last()
+    public async Task Seconds_are_multiplied_by_the_rate_before_they_are_converted_to_hours()
     {
         var team = await CreateTeamAsync();
         await team.SetRateAsync(100);
@@ -46,7 +46,7 @@ public sealed class PayExampleTests
     [Theory]
     [InlineData("JPY", 4.5, 1499)]
     [InlineData("KWD", 0.0045, 1.499)]
-    public async Task Amounts_have_the_decimals_of_the_currency_which_closing_fixes(
+    public async Task Amounts_use_the_decimals_of_the_currency_and_closing_a_month_locks_the_currency(
         string currency,
         decimal rate,
         decimal total
@@ -127,9 +127,9 @@ public sealed class PayExampleTests
         await team.WorkAsync("11-04 08:00", 60);
         await team.CloseAsync(12);
 
-        var question = await team.SendAsync("PUT", "pay/rates?start_date=2025-11-01", new { amount = 22 });
-        question.IsProblem(409, "confirmation_required");
-        Assert.Equal(22, question.Json.GetProperty("effect").GetProperty("total").GetDecimal());
+        var unconfirmed = await team.SendAsync("PUT", "pay/rates?start_date=2025-11-01", new { amount = 22 });
+        unconfirmed.IsProblem(409, "confirmation_required");
+        Assert.Equal(22, unconfirmed.Json.GetProperty("effect").GetProperty("total").GetDecimal());
         await team.ExpectAsync(13, 0);
         await team.SetRateAsync(22, "confirm=true", "11-01");
         await team.ExpectAsync(11, 200, "ada a 36000 × 20 = 200");

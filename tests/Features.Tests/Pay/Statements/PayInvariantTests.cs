@@ -92,7 +92,9 @@ public sealed class PayInvariantTests
     static DateTime Midnight(DateTime day, TimeZoneInfo zone) =>
         TimeZoneInfo.ConvertTimeToUtc(new DateTime(day.Ticks), zone);
 
-    /// <summary>Work crowds around the midnights at which months and rates start, so that much of it overlaps.</summary>
+    /// <summary>
+    /// Work is clustered around the midnights at which months and rates start, so much of it overlaps.
+    /// </summary>
     PayModel.Work NewWork(string kind, int seconds = 10)
     {
         var midnight = Midnight(At($"{Pick(Days)} 00:00"), TimeZoneInfo.FindSystemTimeZoneById(Pick(Zones)));
@@ -132,7 +134,7 @@ public sealed class PayInvariantTests
         }
         await _team.TrackAsync(events);
 
-        // Its event also occupies a slot.
+        // The event of a counted item also occupies a slot.
         PayModel.Work Count(PayModel.Work work)
         {
             _model.Works.AddRange(work, work with { Kind = PayModel.Tracked });

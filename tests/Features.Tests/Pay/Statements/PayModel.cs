@@ -52,7 +52,7 @@ sealed class PayModel
             .FirstOrDefault(rate => rate.Amount is not null);
     }
 
-    /// <summary>Each paid slot, and each thing that is counted.</summary>
+    /// <summary>Returns one item for each paid slot and for each counted unit.</summary>
     static IEnumerable<(string Unit, string Project, DateTime At)> Items(
         IEnumerable<Work> works,
         Func<string, DateTime, (string? Unit, decimal? Amount)> rateOf
@@ -63,8 +63,8 @@ sealed class PayModel
             from slot in Bridged(active).Concat(Slots(Clocked))
             let rate = rateOf(slot.Project, slot.At)
             orderby rate.Unit == "hour" ? rate.Amount : null descending, rate.Unit is null, slot.Project
-            group slot by slot.At into rivals
-            select rivals.First();
+            group slot by slot.At into overlapping
+            select overlapping.First();
         return shared
             .Concat(Slots(DateOnly))
             .Select(slot => ("hour", slot.Project, slot.At))

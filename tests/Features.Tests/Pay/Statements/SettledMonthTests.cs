@@ -7,7 +7,7 @@ namespace Pipeline.Features.Tests.Pay.Statements;
 public sealed class SettledMonthTests
 {
     [Fact]
-    public async Task A_month_is_computed_again_after_each_kind_of_change_and_only_then()
+    public async Task A_closed_month_is_recomputed_after_each_kind_of_change_and_only_then()
     {
         var team = await CreateTeamAsync();
         await team.SetRateAsync(3600);
@@ -21,7 +21,7 @@ public sealed class SettledMonthTests
         var month = 1;
         await team.RolledUpAsync();
 
-        // The same number of events in the same slot, so the rollup has the same values.
+        // The new file has the same number of events in the same slot, so the rollup's values don't change.
         await AdjustsAsync(1, async () =>
         {
             await team.UndoAsync(sheet);
@@ -33,7 +33,7 @@ public sealed class SettledMonthTests
         await AdjustsAsync(-70, () => team.MergeAsync("bo", "ada"));
         await AdjustsAsync(2, () => team.SetRateAsync(9, "project_id=b&confirm=true", unit: "accepted_task"));
         await AdjustsAsync(2, () => team.ChangeAsync("POST", $"pay/months/{Month(--month)}/reopen"));
-        // Computing January would find this change, which bypasses the rollups.
+        // This change bypasses the rollups, so it would cause an adjustment only if January were recomputed.
         await AdjustsAsync(0, () =>
             team.Stores.Database.RowsAsync(
                 "UPDATE rev_1.activity SET stated_times = NULL WHERE tenant = $1",

@@ -3,7 +3,7 @@ using Pipeline.Support.Http;
 
 namespace Pipeline.Features.Tests.People.Calendar;
 
-/// <summary>A zone changes all responses of the tenant, so these tests have their own host.</summary>
+/// <summary>A time zone affects all of a tenant's responses, so these tests have their own host.</summary>
 public sealed class CalendarHost : IAsyncLifetime
 {
     internal IngestUnderTest Ingest { get; private set; } = null!;

@@ -75,8 +75,8 @@ public sealed class NameTests
     [InlineData("""[{"kind":"user","id":"1","name":"\ud83d"}]""", "unpaired UTF-16 surrogate")]
     [InlineData("""[{"kind":"user",""", "not valid JSON")]
     [InlineData("PK\u0003\u0004", "XLSX")]
-    public void An_invalid_table_is_rejected_with_the_line_or_item(string table, string why) =>
-        Assert.Contains(why, NameTableParser.Read(Utf8(table), out _)!.Detail, StringComparison.Ordinal);
+    public void An_invalid_table_is_rejected_with_the_line_or_item(string table, string detail) =>
+        Assert.Contains(detail, NameTableParser.Read(Utf8(table), out _)!.Detail, StringComparison.Ordinal);
 
     [Fact]
     public async Task An_import_keeps_names_that_were_set_and_skips_users_without_events()
@@ -118,7 +118,7 @@ public sealed class NameTests
                 .GetInt32()
         );
         foreach (
-            var (call, name) in ((string, string)[])
+            var (path, name) in ((string, string)[])
                 [
                     ("users", "=1+1"),
                     ("projects", "Streets"),
@@ -134,7 +134,7 @@ public sealed class NameTests
         )
             Assert.Contains(
                 $"{name}",
-                (await host.GetAsync($"/api/v1/{call}")).Text.Replace("\\u002B", "+", StringComparison.Ordinal),
+                (await host.GetAsync($"/api/v1/{path}")).Text.Replace("\\u002B", "+", StringComparison.Ordinal),
                 StringComparison.Ordinal
             );
         // A spreadsheet shows the formula and doesn't run it.
@@ -153,11 +153,11 @@ public sealed class NameTests
             (await host.GetAsync("/api/v1/users?search=nobody")).Text,
             StringComparison.Ordinal
         );
-        await using var closed = await StatisticsHost.StartAsync();
+        await using var withoutOperations = await StatisticsHost.StartAsync();
         Assert.Equal(
             405,
             (
-                await closed.SendAsync(
+                await withoutOperations.SendAsync(
                     new HttpRequestMessage(HttpMethod.Put, "/api/v1/names") { Content = new StringContent("x") }
                 )
             ).Status

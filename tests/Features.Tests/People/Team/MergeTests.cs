@@ -48,7 +48,7 @@ public sealed class MergeTests(TeamHost host)
     }
 
     [Fact]
-    public async Task A_bound_key_may_name_its_persons_other_ids_until_the_merge_is_undone()
+    public async Task A_user_bound_key_can_query_the_persons_other_ids_until_the_merge_is_undone()
     {
         var team = await host.AddPeopleAsync("a", "b", "c");
         var own = await team.AsReaderAsync("user_id=a");
@@ -76,7 +76,7 @@ public sealed class MergeTests(TeamHost host)
     }
 
     [Fact]
-    public async Task An_erasure_of_any_id_names_and_covers_the_whole_person()
+    public async Task Erasing_any_id_of_a_person_lists_and_erases_all_of_their_ids()
     {
         var team = await host.AddPeopleAsync("a", "b", "c", "d");
         await team.MergeAsync("b", "a");

@@ -8,11 +8,11 @@ public sealed class MergedReportTests(TeamHost host)
 {
     const string Window = "from=2025-03-03&to=2025-03-05&tz=Asia/Kathmandu";
 
-    /// <summary>Other people sort between them.</summary>
+    /// <summary>Other people's ids sort between these.</summary>
     static readonly string[] IdsOfBen = ["ben", "alt:7", "dup:7"];
 
     [Fact]
-    public async Task A_merge_gives_the_reports_of_one_id_and_undoing_it_restores_them()
+    public async Task Merged_ids_give_the_same_reports_as_a_single_id_and_an_undo_restores_the_originals()
     {
         var (single, split) = (await AddTeamAsync(["ben"]), await AddTeamAsync(IdsOfBen));
         var paths = await PathsAsync(single);
@@ -42,7 +42,7 @@ public sealed class MergedReportTests(TeamHost host)
     }
 
     [Fact]
-    public async Task A_key_for_a_project_learns_nothing_about_ids_outside_it()
+    public async Task A_project_bound_key_reveals_nothing_about_ids_outside_its_project()
     {
         var team = await host.AddTeamAsync(
             TeamHost.Box("ben", "fields"),
@@ -98,7 +98,7 @@ public sealed class MergedReportTests(TeamHost host)
             new() { ["name"] = "loaded", ["points"] = points }
         );
 
-    /// <summary>Every report in the OpenAPI document, for everyone and for Ben.</summary>
+    /// <summary>Returns the path of every report in the OpenAPI document, unfiltered and filtered to Ben.</summary>
     static async Task<List<string>> PathsAsync(TeamClient team) =>
         [
             .. from route in (await team.GetAsync("../../openapi/v1.json")).GetProperty("paths").EnumerateObject()

@@ -8,7 +8,7 @@ public sealed class ProfileTests(TeamHost host)
     const string Window = "from=2025-03-01&to=2025-03-31";
 
     [Fact]
-    public async Task A_team_has_the_reports_that_it_would_have_alone()
+    public async Task Reports_filtered_by_team_equal_those_of_a_tenant_with_only_that_team()
     {
         var (alone, all) = (await host.AddPeopleAsync("a", "b"), await host.AddPeopleAsync("a", "b", "c"));
         await alone.MergeAsync("b", "a");

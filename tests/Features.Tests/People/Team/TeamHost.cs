@@ -10,7 +10,9 @@ using Pipeline.Support.Http;
 
 namespace Pipeline.Features.Tests.People.Team;
 
-/// <summary>An Ingest with keys, on a database that is filled through the write path. Each team is a tenant.</summary>
+/// <summary>
+/// Runs an Ingest that requires API keys, on a database that is filled through the write path. Each team is a tenant.
+/// </summary>
 [CollectionDefinition(nameof(TeamHost))]
 public sealed class TeamHost : IAsyncLifetime, ICollectionFixture<TeamHost>
 {
@@ -98,7 +100,7 @@ sealed record TeamClient(IngestUnderTest Ingest, string Tenant, string Key)
 
     public Task MergeAsync(string id, string into) => SucceedAsync("PUT", $"team/merges/{id}", new { into });
 
-    /// <summary>One field of each item in a list, separated by spaces.</summary>
+    /// <summary>Joins one field of each item in a list with spaces.</summary>
     public async Task<string> ListAsync(string path, string list, string field = "user_id") =>
         string.Join(
             ' ',

@@ -48,7 +48,7 @@ public sealed class AnnotationTaskEndpointsTests
     }
 
     [Fact]
-    public async Task Tasks_are_found_by_state_and_person_page_by_page()
+    public async Task The_task_list_is_filtered_by_state_and_person_and_is_paginated()
     {
         var host = await Host.Value;
         async Task<(string Ids, string? Next)> ListAsync(string query)
@@ -68,7 +68,7 @@ public sealed class AnnotationTaskEndpointsTests
         Assert.Equal(("a/1", null), await ListAsync("search=A/"));
         var (first, next) = await ListAsync("limit=2");
         Assert.Equal("c b\"2", first);
-        // Older versions read and write the same format during an upgrade.
+        // The cursor format must not change, because older versions read and write it during an upgrade.
         Assert.Equal(
             $"task\n{new DateTime(2026, 12, 1, 9, 0, 0).Ticks}\nb\"2",
             Encoding.UTF8.GetString(Base64Url.DecodeFromChars(next))
@@ -84,7 +84,7 @@ public sealed class AnnotationTaskEndpointsTests
     }
 
     [Fact]
-    public async Task A_task_has_its_history_and_a_project_its_remaining_tasks()
+    public async Task A_task_reports_its_history_and_a_project_reports_its_remaining_tasks()
     {
         var host = await Host.Value;
         var details = (await host.GetAsync("/api/v1/projects/listed/tasks/a%2F1")).Json;
@@ -113,7 +113,7 @@ public sealed class AnnotationTaskEndpointsTests
     }
 
     [Fact]
-    public async Task Submissions_at_one_time_are_one_item_and_reviews_at_that_time_have_no_wait()
+    public async Task Simultaneous_submissions_are_one_item_and_immediate_reviews_have_no_wait_time()
     {
         var host = await Host.Value;
         var day = (

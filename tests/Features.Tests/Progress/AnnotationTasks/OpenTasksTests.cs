@@ -45,7 +45,7 @@ public sealed class OpenTasksTests
         Assert.Equal(expected, CommentOf(data));
 
     [Fact]
-    public void A_long_comment_is_cut_between_characters()
+    public void A_long_comment_is_truncated_at_a_character_boundary()
     {
         var start = new string('a', 1999);
         Assert.Equal($"{start}…", CommentOf($$"""{"comment":"{{start}}😀"}"""));
@@ -64,7 +64,7 @@ public sealed class OpenTasksTests
 
     /// <summary>
     /// Stores rows like those that Processors writes. Ann and Ben both annotated "shared", and only Ann's work was
-    /// returned. Ben resubmitted Ann's "taken-over", and was returned too. Ben has no events in open-3 yet.
+    /// returned. Ben resubmitted Ann's "taken-over", and his work was returned too. Ben has no events in open-3 yet.
     /// </summary>
     static async Task<IngestUnderTest> StoreAsync()
     {

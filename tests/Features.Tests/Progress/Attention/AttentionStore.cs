@@ -14,7 +14,7 @@ using Pipeline.Support;
 
 namespace Pipeline.Features.Tests.Progress.Attention;
 
-/// <summary>An event as a sender writes it.</summary>
+/// <summary>An event in the format that a client sends.</summary>
 sealed record PlainEvent(
     string EventType,
     DateTime Timestamp,
@@ -47,7 +47,7 @@ public sealed class AttentionStore : IAsyncDisposable
     Store? _store;
     EventWriter? _writer;
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     internal NpgsqlDataSource Database => _store!.Pool;
     internal Store Store => _store!;
@@ -64,12 +64,12 @@ public sealed class AttentionStore : IAsyncDisposable
         {
             var first = _writer.NextOffset;
             var rows = chunk.Select((e, i) => RowOf(e, tenant, first + i));
-            await _writer.WriteAsync(Rows.Batch(first, first + chunk.Length, rows), Stop);
+            await _writer.WriteAsync(Rows.Batch(first, first + chunk.Length, rows), Cancellation);
         }
-        await using var session = await _store.Sessions.OpenConnectionAsync(Stop);
+        await using var session = await _store.Sessions.OpenConnectionAsync(Cancellation);
         var follower = new TaskFollower(session);
         // The checks don't read task times, so those need not be up to date.
-        while (await follower.RunPassAsync(TimeSpan.FromHours(1), Stop) is { IsCaughtUp: false }) { }
+        while (await follower.RunPassAsync(TimeSpan.FromHours(1), Cancellation) is { IsCaughtUp: false }) { }
         return tenant;
     }
 
@@ -89,11 +89,11 @@ public sealed class AttentionStore : IAsyncDisposable
             TimeZoneInfo.FindSystemTimeZoneById(zone),
             reasons: [],
             labels: [],
-            Stop
+            Cancellation
         );
 
     internal Task PlanAsync(string tenant, string projectId, Plan plan) =>
-        new PlanStore(_store!.Pool).SetAsync(tenant, projectId, plan, Stop);
+        new PlanStore(_store!.Pool).SetAsync(tenant, projectId, plan, Cancellation);
 
     public ValueTask DisposeAsync() => _store?.DisposeAsync() ?? default;
 
@@ -106,7 +106,7 @@ public sealed class AttentionStore : IAsyncDisposable
         var id = plain.Data.ContainsKey("statedMs")
             ? EventIdentity.OfSource("table", $"{offset}")
             : Rows.Id((int)offset);
-        var occasion = new EventContext(offset, id, at, at, at, tenant, null, default);
-        return EventRowFactory.Create(parsed, value, occasion, Encoding.UTF8.GetString);
+        var context = new EventContext(offset, id, at, at, at, tenant, null, default);
+        return EventRowFactory.Create(parsed, value, context, Encoding.UTF8.GetString);
     }
 }

@@ -22,7 +22,7 @@ public sealed class AttentionTests(AttentionStore store) : IClassFixture<Attenti
     }
 
     [Fact]
-    public async Task Reviews_that_stop_are_a_backlog_until_they_catch_up()
+    public async Task Stalled_reviews_are_a_backlog_until_the_reviewer_catches_up()
     {
         var team = await store.AddTeamAsync(
             Work()
@@ -150,7 +150,7 @@ public sealed class AttentionTests(AttentionStore store) : IClassFixture<Attenti
     [InlineData("eve", 135, 150, 24, 40, "acceptance_drop")]
     [InlineData("eve", 0, 0, 12, 40, "low_acceptance")]
     [InlineData("import:nobody", 135, 150, 12, 40, null)]
-    public async Task A_person_is_named_only_if_chance_does_not_explain_their_rate(
+    public async Task A_person_is_flagged_only_if_chance_does_not_explain_their_acceptance_rate(
         string user,
         int acceptedBefore,
         int judgedBefore,
@@ -298,7 +298,7 @@ public sealed class AttentionTests(AttentionStore store) : IClassFixture<Attenti
     }
 
     [Fact]
-    public async Task The_list_has_five_items_and_room_for_every_kind()
+    public async Task The_list_is_limited_to_five_items_and_keeps_room_for_every_kind()
     {
         var stuck =
             from project in Enumerable.Range(3, 6)

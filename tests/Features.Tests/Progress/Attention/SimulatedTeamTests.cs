@@ -55,7 +55,7 @@ public sealed class SimulatedTeamTests(AttentionStore store) : IClassFixture<Att
         Seeds.Say($"Missed: {string.Join(", ", missed)}");
         Assert.InRange(incidents, 1, checks / 8);
         Assert.InRange(alarms, 0, checks / 50);
-        // A day of a small project can have too few events to tell a problem from chance.
+        // One day of a small project can have too few events to distinguish a problem from chance.
         Assert.InRange(missed.Count, 0, 2);
     }
 

@@ -9,9 +9,9 @@ using Pipeline.Features.Progress.Plans;
 namespace Pipeline.Features.Tests.Progress.Plans;
 
 /// <summary>
-/// Stops a project on a past day, takes the work of the following weeks as what is left, and checks whether the 80 %
-/// range holds the day on which that work was really finished. src/Features/Progress/README.md quotes the results,
-/// so each must stay within two points of its figure.
+/// Cuts a project's history off at a past day, treats the work of the following weeks as remaining, and checks whether
+/// the 80% range contains the day on which that work was actually finished. src/Features/Progress/README.md quotes the
+/// results, so each must stay within two percentage points of the quoted value.
 /// </summary>
 public sealed class BacktestTests(ITestOutputHelper output)
 {
@@ -21,12 +21,12 @@ public sealed class BacktestTests(ITestOutputHelper output)
     static readonly DateOnly Monday = new(2026, 1, 5);
 
     /// <summary>
-    /// Each line of the fixture is a public repository's commits: its first date, and its events on each day from then
-    /// on. The trace has no tasks, so an event counts as one. The range is sized for annotation projects, and
-    /// repositories pause for longer, so it holds fewer of the distant dates.
+    /// Each line of the fixture holds a public repository's commits: its first date, then its number of events on each
+    /// day. The trace has no tasks, so each event counts as a task. The range is calibrated for annotation projects.
+    /// Repositories pause for longer, so the range contains fewer of the distant finish dates.
     /// </summary>
     [Fact, Slow]
-    public void The_range_holds_70_to_77_percent_of_the_true_dates_of_the_public_trace()
+    public void The_range_contains_70_to_77_percent_of_the_actual_finish_dates_of_the_public_trace()
     {
         using var file = File.OpenRead(Repository.Fixture("activity-by-day.csv.gz"));
         using var text = new StreamReader(new GZipStream(file, CompressionMode.Decompress));
@@ -39,11 +39,11 @@ public sealed class BacktestTests(ITestOutputHelper output)
             ))
             .ToList();
         foreach (var (weeks, share) in new[] { (2, 0.77), (4, 0.73), (8, 0.70) })
-            Assert.Equal(share, Coverage(projects, weeks, firstStop: 28, step: 30), Tolerance);
+            Assert.Equal(share, Coverage(projects, weeks, firstCutoff: 28, step: 30), Tolerance);
     }
 
     [Fact, Slow]
-    public void The_range_holds_over_80_percent_of_the_true_dates_of_simulated_teams()
+    public void The_range_contains_over_80_percent_of_the_actual_finish_dates_of_simulated_teams()
     {
         const int days = 180;
         var options = new SimulationOptions
@@ -66,7 +66,7 @@ public sealed class BacktestTests(ITestOutputHelper output)
             projects[id].Days[(simulated.OccurredAtMs - options.FromMs) / 86_400_000]++;
         }
         foreach (var (weeks, share) in new[] { (2, 0.89), (4, 0.89), (8, 0.85) })
-            Assert.Equal(share, Coverage(projects.Values, weeks, firstStop: 28, step: 9), Tolerance);
+            Assert.Equal(share, Coverage(projects.Values, weeks, firstCutoff: 28, step: 9), Tolerance);
     }
 
     /// <summary>The range includes its first and last day in full, which adds the most to a short range.</summary>
@@ -75,7 +75,7 @@ public sealed class BacktestTests(ITestOutputHelper output)
     [InlineData(28, 2, 0.93)]
     [InlineData(28, 4, 0.89)]
     [InlineData(28, 8, 0.87)]
-    public void The_range_holds_over_80_percent_with_independent_days(int historyDays, int weeks, double share)
+    public void The_range_contains_over_80_percent_of_the_actual_finish_dates_if_days_are_independent(int historyDays, int weeks, double share)
     {
         var random = new Random(Seed);
         long Tasks(int day) => day % 7 < 5 ? (long)(40 * LogNormal.Sample(random, 0, 0.3)) : 0;
@@ -85,22 +85,22 @@ public sealed class BacktestTests(ITestOutputHelper output)
         Assert.Equal(share, Coverage(projects, weeks, historyDays, step: 1), Tolerance);
     }
 
-    /// <returns>The share of the forecasts whose range holds the true date.</returns>
-    double Coverage(IEnumerable<Work> projects, int weeks, int firstStop, int step)
+    /// <returns>The share of forecasts whose range contains the actual finish date.</returns>
+    double Coverage(IEnumerable<Work> projects, int weeks, int firstCutoff, int step)
     {
         var random = new Random(Seed);
         var (within, early, late, withoutForecast) = (0, 0, 0, 0);
         foreach (var (first, days) in projects)
-            for (var stop = firstStop; stop + (7 * weeks) <= days.Length; stop += step)
+            for (var cutoff = firstCutoff; cutoff + (7 * weeks) <= days.Length; cutoff += step)
             {
-                var future = days[stop..(stop + (7 * weeks))];
+                var future = days[cutoff..(cutoff + (7 * weeks))];
                 var lastDay = Array.FindLastIndex(future, tasks => tasks > 0);
                 if (lastDay < 0)
                     continue;
                 // A project ends at some time during its last day.
                 var left = future.Sum() - random.NextInt64(future[lastDay]);
-                var today = first.AddDays(stop);
-                long[] finished = [.. days[..stop], 0];
+                var today = first.AddDays(cutoff);
+                long[] finished = [.. days[..cutoff], 0];
                 var history = new ProjectHistory("p", null, new((int)left), false, true, 0, 0, [0], finished, -1);
                 var forecast = new ProjectOutlook(history, today).Progress().Forecast;
                 if (forecast.Code != "ok")

@@ -21,7 +21,7 @@ public sealed class ForecastTests
     [InlineData("2025-03-21", "late", 0.1, 14)]
     [InlineData("2025-03-16", "late", 0.0, null)]
     [InlineData(null, "no_deadline", null, null)]
-    public async Task A_steady_team_finishes_on_the_working_day_that_its_pace_gives(
+    public async Task A_steady_teams_finish_date_follows_from_its_pace_on_working_days(
         string? due,
         string status,
         double? chance,
@@ -45,7 +45,7 @@ public sealed class ForecastTests
     }
 
     [Fact]
-    public async Task Work_of_today_is_done_but_is_not_part_of_the_pace()
+    public async Task Todays_work_counts_as_done_but_is_not_part_of_the_pace()
     {
         await WorkAsync("today", null, Accepted);
         await MoveAsync("today", "2025-03-17T08:00Z", 4, null, Accepted);
@@ -83,7 +83,7 @@ public sealed class ForecastTests
     [Theory]
     [InlineData("2025-03-05", "2025-03-25")]
     [InlineData("2025-03-17", "2025-03-26")]
-    public async Task An_import_is_done_but_does_not_change_the_pace(string day, string finish)
+    public async Task Imported_tasks_count_as_done_but_do_not_change_the_pace(string day, string finish)
     {
         var id = $"import {day}";
         await WorkAsync(id, null, Accepted);
@@ -110,7 +110,7 @@ public sealed class ForecastTests
     }
 
     [Fact]
-    public async Task Without_a_plan_the_total_is_the_created_tasks_and_a_reopened_task_is_left_again()
+    public async Task Without_a_plan_the_total_is_the_created_tasks_and_a_reopened_task_counts_as_remaining()
     {
         await MoveAsync("created", "2025-03-01T09:00Z", 130, null, ToDo);
         await WorkAsync("created", ToDo, Skipped);
@@ -134,7 +134,7 @@ public sealed class ForecastTests
     [InlineData(200, "2025-03-28", "no_progress", "at_risk")]
     [InlineData(200, "2025-12-31", "no_progress", "late")]
     [InlineData(90, "2025-12-31", "nothing_left", "finished")]
-    public async Task A_code_says_why_there_is_no_date(int total, string to, string code, string status)
+    public async Task The_forecast_code_explains_a_missing_finish_date(int total, string to, string code, string status)
     {
         var id = $"code {total} {to}";
         await WorkAsync(id, null, Accepted);
@@ -149,7 +149,7 @@ public sealed class ForecastTests
     [InlineData("Asia/Kathmandu", 0, 3)]
     [InlineData("America/New_York", 3, 3)]
     [InlineData("Europe/Berlin", 1, 3)]
-    public async Task Days_are_those_of_the_time_zone(string zone, int bySunday, int byMonday)
+    public async Task Days_follow_the_requested_time_zone(string zone, int bySunday, int byMonday)
     {
         // In Berlin, Sunday has 23 hours and ends at 22:00 UTC. In Kathmandu it ends at 18:15 UTC.
         await MoveAsync(zone, "2025-03-01T12:00Z", 3, null, InWork);
@@ -190,7 +190,7 @@ public sealed class ForecastTests
     }
 
     [Fact]
-    public async Task A_goal_that_is_centuries_away_is_late_and_a_future_end_is_now()
+    public async Task A_goal_that_would_take_centuries_is_late_and_a_future_end_time_means_now()
     {
         await WorkAsync("endless", null, Accepted);
         await PlanAsync("endless", 1_000_000_000, "2030-01-01");

@@ -12,10 +12,10 @@ namespace Pipeline.Features.Tests.Progress.Plans;
 [Slow]
 public sealed class HolidayTests(AttentionStore store) : IClassFixture<AttentionStore>
 {
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_Christmas_break_makes_a_project_late_and_is_no_silent_source()
+    public async Task A_Christmas_break_makes_a_project_late_and_is_not_reported_as_a_silent_source()
     {
         var now = new DateTime(2026, 12, 28, 6, 0, 0, DateTimeKind.Utc);
         var team = await store.AddTeamAsync(
@@ -40,14 +40,14 @@ public sealed class HolidayTests(AttentionStore store) : IClassFixture<Attention
     }
 
     [Fact]
-    public async Task A_free_day_is_not_unusually_quiet()
+    public async Task A_day_off_is_not_reported_as_unusually_quiet()
     {
         var team = await store.AddTeamAsync(Work().Where(e => e.Timestamp.Day != 25));
         Assert.Equal(["unusual_day"], await KindsAsync(team, March(27)));
 
         await SetAsync(team, Days(25, 25));
         Assert.Empty(await KindsAsync(team, March(27)));
-        await CalendarTable.WriteAsync(store.Database, team, new(null, ["monday", "wednesday"], []), Stop);
+        await CalendarTable.WriteAsync(store.Database, team, new(null, ["monday", "wednesday"], []), Cancellation);
         Assert.Empty(await KindsAsync(team, March(27)));
     }
 
@@ -78,17 +78,17 @@ public sealed class HolidayTests(AttentionStore store) : IClassFixture<Attention
     }
 
     [Fact]
-    public async Task The_worker_stores_the_forecast_of_the_API_in_the_zone_of_the_team()
+    public async Task The_worker_stores_the_same_forecast_as_the_API_in_the_teams_time_zone()
     {
         const string zone = "Pacific/Honolulu";
         var team = await store.AddTeamAsync(Work(lastDay: 19));
-        await CalendarTable.WriteAsync(store.Database, team, new(zone, null, [Days(20, 40)]), Stop);
+        await CalendarTable.WriteAsync(store.Database, team, new(zone, null, [Days(20, 40)]), Cancellation);
         await store.PlanAsync(team, "streets", new(1500, new(2025, 5, 14)));
         await store.PlanAsync(team, "typo", new(1));
         var clock = new FakeTimeProvider(March(38));
         var forecasts = new StoredForecasts(store.Database, clock);
         var query = $"FROM pipeline.panel_finish_forecasts WHERE tenant = '{team}'";
-        Task<long> CountAsync() => store.Database.Command($"SELECT count(*) {query}").SingleAsync<long>(Stop);
+        Task<long> CountAsync() => store.Database.Command($"SELECT count(*) {query}").SingleAsync<long>(Cancellation);
 
         using var worker = new ForecastWorker(
             forecasts,
@@ -96,30 +96,30 @@ public sealed class HolidayTests(AttentionStore store) : IClassFixture<Attention
             clock,
             NullLogger<ForecastWorker>.Instance
         );
-        await worker.StartAsync(Stop);
+        await worker.StartAsync(Cancellation);
         await Until.TrueAsync("both forecasts are stored", TimeSpan.FromSeconds(60), async () =>
             await CountAsync() == 2
         );
-        await worker.StopAsync(Stop);
-        Assert.DoesNotContain(team, await forecasts.FindOutdatedAsync(TimeSpan.FromMinutes(1), Stop));
+        await worker.StopAsync(Cancellation);
+        Assert.DoesNotContain(team, await forecasts.FindOutdatedAsync(TimeSpan.FromMinutes(1), Cancellation));
         clock.Advance(TimeSpan.FromMinutes(1));
-        Assert.Contains(team, await forecasts.FindOutdatedAsync(TimeSpan.FromMinutes(1), Stop));
+        Assert.Contains(team, await forecasts.FindOutdatedAsync(TimeSpan.FromMinutes(1), Cancellation));
 
-        await new PlanStore(store.Database).RemoveAsync(team, "typo", Stop);
-        await Task.WhenAll(forecasts.RefreshAsync(team, Stop), forecasts.RefreshAsync(team, Stop));
+        await new PlanStore(store.Database).RemoveAsync(team, "typo", Cancellation);
+        await Task.WhenAll(forecasts.RefreshAsync(team, Cancellation), forecasts.RefreshAsync(team, Cancellation));
         var expected = await ForecastAsync(team, March(38), zone);
         Assert.Equal("ok", expected.Forecast.Code);
         Assert.Equal(
             expected.Forecast,
             await store
                 .Database.Command($"SELECT code, finish_p10, finish_p50, finish_p90, on_time_chance {query}")
-                .SingleAsync<Forecast>(Stop)
+                .SingleAsync<Forecast>(Cancellation)
         );
         Assert.Equal(
             (expected.Status, expected.Done, 1500, expected.Pace!.PerDay, "2025-05-14"),
             await store
                 .Database.Command($"SELECT status, done, total, per_day, due_date::text {query}")
-                .SingleAsync<(string, long, long, double, string)>(Stop)
+                .SingleAsync<(string, long, long, double, string)>(Cancellation)
         );
     }
 
@@ -127,7 +127,7 @@ public sealed class HolidayTests(AttentionStore store) : IClassFixture<Attention
         new(DateOnly.FromDateTime(March(from)), DateOnly.FromDateTime(March(to)));
 
     Task SetAsync(string team, params SpecialDays[] days) =>
-        CalendarTable.WriteAsync(store.Database, team, new(null, null, days), Stop);
+        CalendarTable.WriteAsync(store.Database, team, new(null, null, days), Cancellation);
 
     async Task<List<string>> KindsAsync(string team, DateTime now) =>
         [.. (await store.FindAsync(team, now)).Items.Select(item => item.Kind)];
@@ -135,7 +135,7 @@ public sealed class HolidayTests(AttentionStore store) : IClassFixture<Attention
     async Task<ProjectProgress> ForecastAsync(string team, DateTime now, string? zone = null)
     {
         Assert.Null(new ForecastQuery { Zone = zone, Clock = new FakeTimeProvider(now) }.Read(out var moment));
-        var histories = await new ProgressReader(store.Database).ReadAsync(team, "streets", moment, Stop);
+        var histories = await new ProgressReader(store.Database).ReadAsync(team, "streets", moment, Cancellation);
         return new ProjectOutlook(histories.Single(), moment.Today).Progress();
     }
 }

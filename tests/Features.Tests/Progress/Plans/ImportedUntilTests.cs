@@ -28,7 +28,7 @@ public sealed class ImportedUntilTests
     }
 
     [Fact]
-    public async Task Days_that_are_not_imported_give_no_verdict()
+    public async Task The_status_is_unknown_if_it_depends_on_days_that_are_not_imported_yet()
     {
         var team = await Team.CreateAsync();
         await team.ImportAsync(Sheet);
@@ -57,13 +57,13 @@ public sealed class ImportedUntilTests
         var attention = await team.OkAsync("GET", "stats/attention?to=2025-12-04");
         Assert.Equal("[] 2025-11-30", Team.Fields(attention, "items data_until"));
 
-        // The file says nothing about other people's project, even if its source has the same name.
+        // The file doesn't affect another person's project, even if that project's source has the same name.
         var box = PayCalls.Box("e", "lanes", PayCalls.At("11-10 09:00"), "car");
         await team.OkAsync("POST", "events/batch", new { metadata = new { tool = "table" }, events = new[] { box } });
         var lanes = await team.OkAsync("GET", "projects/lanes/forecast?to=2025-12-31");
         Assert.Equal("null", Team.Fields(lanes["project"], "data_until"));
 
-        // A tool that reports by itself has no days that are still to be imported.
+        // A tool that sends its own events has no days that still need to be imported.
         await team.TrackAsync(PayCalls.Box("a", "streets", PayCalls.At("12-03 09:00"), "car"));
         Assert.Equal(
             "at_risk null",

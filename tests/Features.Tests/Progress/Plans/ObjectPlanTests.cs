@@ -10,14 +10,14 @@ namespace Pipeline.Features.Tests.Progress.Plans;
 [Slow]
 public sealed class ObjectPlanTests(AttentionStore store) : IClassFixture<AttentionStore>
 {
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     static IEnumerable<PlainEvent> Boxes => Work(14).Where(e => e.Is("submit")).Select(e => Box(e.Timestamp, e.UserId));
 
     [Theory]
     [InlineData("UTC", 45)]
     [InlineData("Pacific/Kiritimati", 21)]
-    public async Task All_objects_that_people_completed_are_done_and_the_recent_ones_are_the_pace(
+    public async Task All_objects_that_people_completed_count_as_done_and_the_recent_ones_set_the_pace(
         string zone,
         int doneByMonday
     )
@@ -47,7 +47,7 @@ public sealed class ObjectPlanTests(AttentionStore store) : IClassFixture<Attent
     {
         var team = await store.AddTeamAsync(Boxes);
         await store.PlanAsync(team, "streets", new(DueDate: new(2025, 3, 21), TotalObjects: 640));
-        await new StoredForecasts(store.Database, new FakeTimeProvider(March(17))).RefreshAsync(team, Stop);
+        await new StoredForecasts(store.Database, new FakeTimeProvider(March(17))).RefreshAsync(team, Cancellation);
 
         Assert.Equal(
             [440, 480, 520, 560, 600, 600, 600, 640],
@@ -57,12 +57,12 @@ public sealed class ObjectPlanTests(AttentionStore store) : IClassFixture<Attent
             "SELECT unit, status, done, per_day, finish_p50::text FROM pipeline.panel_finish_forecasts WHERE tenant = $1";
         Assert.Equal(
             ("objects", "late", 400, 40, "2025-03-24"),
-            await store.Database.Command(Sql, team).SingleAsync<(string, string, long, double, string)>(Stop)
+            await store.Database.Command(Sql, team).SingleAsync<(string, string, long, double, string)>(Cancellation)
         );
     }
 
     [Fact]
-    public async Task A_project_is_silent_until_it_has_its_objects_even_if_no_task_is_left()
+    public async Task A_project_is_a_silent_source_until_it_reaches_its_object_total_even_if_no_task_is_left()
     {
         var team = await store.AddTeamAsync([
             .. Boxes,
@@ -83,9 +83,9 @@ public sealed class ObjectPlanTests(AttentionStore store) : IClassFixture<Attent
         var team = await store.AddTeamAsync(Boxes);
         await store.PlanAsync(team, "streets", new(TotalObjects: 400));
         Assert.Empty((await store.FindAsync(team, March(19))).Items);
-        await store.Database.Command("UPDATE control.plans SET total_tasks = 7 WHERE tenant = $1", team).RunAsync(Stop);
+        await store.Database.Command("UPDATE control.plans SET total_tasks = 7 WHERE tenant = $1", team).RunAsync(Cancellation);
 
-        Assert.Equal(new Plan(7), await new PlanStore(store.Database).ReadAsync(team, "streets", Stop));
+        Assert.Equal(new Plan(7), await new PlanStore(store.Database).ReadAsync(team, "streets", Cancellation));
         Assert.True((await OutlookAsync(team)).Progress() is { Unit: "tasks", Left: 7 });
         Assert.Single((await store.FindAsync(team, March(19))).Items);
     }
@@ -110,7 +110,7 @@ public sealed class ObjectPlanTests(AttentionStore store) : IClassFixture<Attent
     {
         Assert.Null(new ForecastQuery { Zone = zone, Clock = new FakeTimeProvider(March(17)) }.Read(out var moment));
         var reader = new ProgressReader(store.Database);
-        var histories = await reader.ReadAsync(team, "streets", moment, Stop);
+        var histories = await reader.ReadAsync(team, "streets", moment, Cancellation);
         return new ProjectOutlook(histories.Single(), moment.Today);
     }
 }

@@ -71,7 +71,7 @@ public sealed class EventApiTests
     }
 
     [Fact]
-    public async Task Any_value_is_stored_and_counted_as_what_it_is()
+    public async Task Any_JSON_value_is_stored_and_counted_according_to_its_type()
     {
         var team = await Team.CreateAsync();
         string[] values =
@@ -112,7 +112,7 @@ public sealed class EventApiTests
     [InlineData("=1,\"a\"\\,{b}\\")]
     [InlineData("雷达 😀")]
     [InlineData("NULL")]
-    public async Task Names_fields_and_values_stay_text(string text)
+    public async Task Names_fields_and_values_are_treated_as_plain_text(string text)
     {
         var team = await Team.CreateAsync();
         var json = JsonSerializer.Serialize(text);
@@ -207,7 +207,7 @@ public sealed class EventApiTests
     }
 
     [Fact]
-    public async Task Text_that_the_database_cannot_encode_makes_no_dead_letter()
+    public async Task Text_that_the_database_cannot_encode_is_escaped_instead_of_dead_lettered()
     {
         await using var stores = await PipelineUnderTest.CreateAsync(
             1,
@@ -239,7 +239,7 @@ public sealed class EventApiTests
     public async Task The_commands_of_the_guide_send_an_event_and_measure_it()
     {
         var team = await Team.CreateAsync();
-        async Task<string> FollowAsync(string heading)
+        async Task<string> RunGuideSectionAsync(string heading)
         {
             var script = $$"""
                 INGEST_URL={{team.Url.GetLeftPart(UriPartial.Authority)}}
@@ -251,11 +251,11 @@ public sealed class EventApiTests
             return (await Bash.RunAsync(script, TimeSpan.FromMinutes(1))).Output;
         }
 
-        await FollowAsync("Send an event");
+        await RunGuideSectionAsync("Send an event");
         await team.Stores.StoredToTheEndAsync();
 
-        Assert.Matches("\"data.sensor\":\"front\".*\"p95\":120000", await FollowAsync("Query it"));
-        Assert.Equal("""{"is_readable":true}""", await FollowAsync("Query interactions"));
+        Assert.Matches("\"data.sensor\":\"front\".*\"p95\":120000", await RunGuideSectionAsync("Query it"));
+        Assert.Equal("""{"is_readable":true}""", await RunGuideSectionAsync("Query interactions"));
     }
 
     [Theory]
@@ -264,7 +264,7 @@ public sealed class EventApiTests
     [InlineData("2.0", "2 1")]
     [InlineData("1.10", "1.10 1")]
     [InlineData("9007199254740993", "9007199254740993 1")]
-    public async Task A_filter_finds_any_spelling_of_a_number_but_only_the_same_text(string filter, string row)
+    public async Task A_filter_matches_any_notation_of_a_number_but_only_the_exact_text(string filter, string row)
     {
         var team = await Team.CreateAsync();
         string[] values = ["0.00001", "2", "\"1.1\"", "\"1.10\"", "9007199254740992", "9007199254740993"];

@@ -12,7 +12,7 @@ public sealed class EfficiencyTests(TeamHost host)
     const string Report = "stats/efficiency?from=2025-03-10&to=2025-03-11";
 
     [Fact]
-    public async Task Work_is_reported_by_local_day_and_by_type_beside_the_previous_window()
+    public async Task Work_is_reported_by_local_day_and_by_type_together_with_the_previous_window()
     {
         var team = await host.AddTeamAsync(
             Work(March(9, 9), 115, "old"),

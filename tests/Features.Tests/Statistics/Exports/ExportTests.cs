@@ -13,18 +13,18 @@ public sealed class ExportTests
     const int Members = 2500,
         Hours = 24;
 
-    /// <summary>40 MB: less than the large export below.</summary>
+    /// <summary>40 MB, which is less than the size of the large export below.</summary>
     const string HeapBytesMax = "0x2800000";
 
     [Fact]
-    public async Task Csv_and_json_hold_the_same_rows_and_every_metric()
+    public async Task CSV_and_JSON_exports_contain_the_same_rows_and_every_metric()
     {
         var host = await StatisticsHost.GetAsync();
         const string project = "ex,\"port\"";
         await StatisticsHost.StoreAsync(host, "=é\"", project, "2024-03-30T22:45Z", 6, activeSlots: 36);
         await StatisticsHost.StoreAsync(host, "=é\"", project, "2024-03-31T21:45Z", 5, completed: 4);
         await StatisticsHost.StoreAsync(host, "not in the window", project, "2023-01-01T00:00Z", 5);
-        // Berlin's 31st of March has 23 hours; the 1st of April is empty and left out.
+        // In Berlin, March 31 has 23 hours. April 1 has no events, so it's omitted.
         var query =
             $"project_id={Uri.EscapeDataString(project)}&from=2024-03-29T23:00:00Z&to=2024-04-01T22:00:00Z&bucket=day&tz=Europe/Berlin";
         var csv = await host.GetAsync($"/api/v1/stats/export?{query}");
@@ -102,7 +102,7 @@ public sealed class ExportTests
     public void An_id_stays_text_in_a_spreadsheet(string id, string cell) => Assert.Equal(cell, Formulas.Escape(id));
 
     [Fact]
-    public async Task Columns_are_chosen_and_a_browser_gets_a_table_for_its_spreadsheet()
+    public async Task Columns_can_be_selected_and_a_browser_gets_a_CSV_that_is_formatted_for_spreadsheets()
     {
         var host = await StatisticsHost.GetAsync();
         await StatisticsHost.StoreAsync(
@@ -118,18 +118,18 @@ public sealed class ExportTests
             "UPDATE rev_1.activity SET succeeded = 2, duration_us = 10000000 WHERE user_id = '@José García'",
             _ => 0
         );
-        const string call =
+        const string exportPath =
             "/api/v1/stats/export?project_id=columns&columns=success_rate,user_id,avg_annotation_time,annotations_per_hour,%20net_annotations,fps_p5";
-        const string head = "success_rate,user_id,avg_annotation_time,annotations_per_hour,net_annotations,fps_p5\r\n";
-        const string table = $"\uFEFF{head}0.2857,'@José García,1428.6,29.19,0,\r\n";
+        const string header = "success_rate,user_id,avg_annotation_time,annotations_per_hour,net_annotations,fps_p5\r\n";
+        const string table = $"\uFEFF{header}0.2857,'@José García,1428.6,29.19,0,\r\n";
         var exact = string.Create(
             CultureInfo.InvariantCulture,
-            $"{head}{2 / 7.0},@José García,{10_000 / 7.0},{3 * 3600 / 370.0},0,\r\n"
+            $"{header}{2 / 7.0},@José García,{10_000 / 7.0},{3 * 3600 / 370.0},0,\r\n"
         );
-        Assert.Equal(exact, await BytesAsync(call, "*/*"));
-        Assert.Equal(table, await BytesAsync(call, "text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8"));
-        Assert.Equal(table, await BytesAsync(call + "&bom=true", "*/*"));
-        Assert.Equal(exact, await BytesAsync(call + "&bom=false", "text/html"));
+        Assert.Equal(exact, await BytesAsync(exportPath, "*/*"));
+        Assert.Equal(table, await BytesAsync(exportPath, "text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8"));
+        Assert.Equal(table, await BytesAsync(exportPath + "&bom=true", "*/*"));
+        Assert.Equal(exact, await BytesAsync(exportPath + "&bom=false", "text/html"));
         Assert.Equal(
             $$"""[{"success_rate":{{2 / 7.0}},"user_id":"@Jos\u00E9 Garc\u00EDa"}]""",
             await BytesAsync(
@@ -158,7 +158,7 @@ public sealed class ExportTests
     [InlineData("tz=../etc/passwd", "tz", "invalid_parameter")]
     [InlineData("from=2024-01-01T00:01:00Z", "from", "unaligned_time")]
     [InlineData("bucket=hour&from=2000-01-01T00:00:00Z&to=2024-01-01T00:00:00Z", "bucket", "too_many_buckets")]
-    public async Task An_invalid_parameter_is_rejected_by_name(string query, string parameter, string code)
+    public async Task An_invalid_parameter_is_rejected_and_named_in_the_error(string query, string parameter, string code)
     {
         var response = await (await StatisticsHost.GetAsync()).GetAsync($"/api/v1/stats/export?{query}");
         response.IsProblem(400, code);
@@ -166,7 +166,7 @@ public sealed class ExportTests
     }
 
     [Fact]
-    public async Task An_export_may_exceed_the_heap_and_a_database_failure_breaks_the_connection()
+    public async Task An_export_can_be_larger_than_the_heap_and_a_database_failure_aborts_the_connection()
     {
         await using var host = await StatisticsHost.StartAsync(
             new() { ["DOTNET_GCHeapHardLimit"] = HeapBytesMax, ["DOTNET_gcServer"] = "0" }
@@ -179,7 +179,7 @@ public sealed class ExportTests
         using var response = await host.Http.GetAsync(path, HttpCompletionOption.ResponseHeadersRead);
         await using var stream = await response.Content.ReadAsStreamAsync();
         await stream.ReadExactlyAsync(new byte[1]);
-        // The first bytes have arrived. Ingest doesn't query the remaining pages until the client reads on.
+        // The first bytes have arrived. Ingest doesn't query the remaining pages until the client continues reading.
         await host.Database!.RowsAsync("ALTER VIEW pipeline.members RENAME TO members_gone", _ => 0);
         await Assert.ThrowsAnyAsync<IOException>(() => stream.CopyToAsync(Stream.Null));
         await host.Process.LoggedAsync("An export failed", TimeSpan.FromSeconds(10));
@@ -197,7 +197,7 @@ public sealed class ExportTests
         var (bytes, rows) = (0L, 0);
         for (int read; (read = await stream.ReadAsync(buffer)) > 0; bytes += read)
             rows += buffer.AsSpan(0, read).Count((byte)'{');
-        Seeds.Say($"an export of {bytes} bytes and {rows} rows through a heap of {HeapBytesMax}");
+        Seeds.Say($"Exported {bytes} bytes and {rows} rows with a heap limit of {HeapBytesMax}.");
         return (bytes > Convert.ToInt64(HeapBytesMax, 16), rows);
     }
 

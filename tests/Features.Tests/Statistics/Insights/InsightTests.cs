@@ -55,7 +55,7 @@ public sealed class InsightTests
             response.GetProperty("by_weekday").EnumerateArray().Select(d => Number(d, "active_time_s"))
         );
         Assert.Equal("monday", response.GetProperty("by_weekday")[0].GetProperty("weekday").GetString());
-        // A run is split at the start of an hour and clipped at the end of the window.
+        // A continuous period of activity is split at each full hour and clipped at the end of the window.
         await StatisticsHost.StoreAsync(host, "across", "an", "2024-01-01T09:45Z", 1, activeSlots: 90);
         await StatisticsHost.StoreAsync(host, "across", "an", "2024-01-01T10:00Z", 1, activeSlots: 180);
         var across = await GetAsync(host, "user-behavior/across?from=2024-01-01T00:00:00Z&to=2024-01-01T10:15:00Z");
@@ -118,8 +118,8 @@ public sealed class InsightTests
             .GetProperty("trends")
             .EnumerateArray()
             .Single(t => t.GetProperty("metric").GetString() == "annotations_per_hour");
-        // Pairs of 100, 200, none, 400, 9000: 100, 100, 100, 8900/4, 8800/3, 8600; the median of six lies between 100
-        // and 8900/4.
+        // The daily values are 100, 200, none, 400 and 9000, so the pairwise slopes are 100, 100, 100, 8900/4, 8800/3
+        // and 8600. Their median is the mean of 100 and 8900/4.
         Assert.Equal((100 + (8900 / 4.0)) / 2, Number(trend, "slope"), 9);
         Assert.Equal(
             (4, "1/h for each bucket", 7),
@@ -145,10 +145,10 @@ public sealed class InsightTests
             30,
             31
         );
-        var half = await GetAsync(host, "efficiency-trends/trend?to=2024-01-08T00:00:00Z");
+        var withEndOnly = await GetAsync(host, "efficiency-trends/trend?to=2024-01-08T00:00:00Z");
         Assert.Equal(
             (30, "2023-12-09T00:00:00Z"),
-            (half.GetProperty("series").GetArrayLength(), half.GetProperty("window").GetProperty("from").GetString())
+            (withEndOnly.GetProperty("series").GetArrayLength(), withEndOnly.GetProperty("window").GetProperty("from").GetString())
         );
     }
 
@@ -203,7 +203,7 @@ public sealed class InsightTests
     }
 
     [Fact]
-    public async Task Recommendations_are_rules_with_their_value_their_threshold_and_their_formula()
+    public async Task Each_recommendation_reports_its_value_threshold_and_formula()
     {
         var host = await StatisticsHost.GetAsync();
         await StatisticsHost.StoreAsync(host, "advice", "an", "2024-01-01T00:00Z", 10, activeSlots: 36);
@@ -234,7 +234,7 @@ public sealed class InsightTests
     }
 
     [Fact]
-    public async Task Raw_counts_are_those_of_stored_events()
+    public async Task Raw_counts_match_the_stored_events()
     {
         var host = await StatisticsHost.GetAsync();
         await StatisticsHost.StoreAsync(host, "raw", "p1", "2024-01-01T00:00Z", 5, tool: "brush", type: "mask");
@@ -282,18 +282,18 @@ public sealed class InsightTests
     [InlineData("$1 OR true")]
     [InlineData("a/b")]
     [InlineData("{user_id}")]
-    public async Task An_unknown_user_is_not_an_error_and_an_id_is_only_text(string user)
+    public async Task An_unknown_user_is_not_an_error_and_an_id_is_treated_as_plain_text(string user)
     {
         var host = await StatisticsHost.GetAsync();
-        foreach (var call in Kinds.Select(k => $"analysis/{k}").Append("raw-stats"))
+        foreach (var endpoint in Kinds.Select(k => $"analysis/{k}").Append("raw-stats"))
         {
             var response = await host.GetAsync(
-                $"/api/v1/events/{call}/{Uri.EscapeDataString(user)}?{Week}&project_id={Uri.EscapeDataString(user)}"
+                $"/api/v1/events/{endpoint}/{Uri.EscapeDataString(user)}?{Week}&project_id={Uri.EscapeDataString(user)}"
             );
             Assert.Equal(
-                (call, 200, user, false),
+                (endpoint, 200, user, false),
                 (
-                    call,
+                    endpoint,
                     response.Status,
                     response.Json.GetProperty("user_id").GetString(),
                     response.Json.GetProperty("known").GetBoolean()
@@ -313,7 +313,7 @@ public sealed class InsightTests
     [InlineData("operation-patterns/u?from=x", "from", "invalid_time")]
     [InlineData("efficiency-trends/u?bucket=hour&" + Week, "bucket", "invalid_parameter")]
     [InlineData("comparison/u?to=2024-01-01T00:01:00Z", "to", "unaligned_time")]
-    public async Task An_invalid_parameter_is_rejected_by_name(string path, string parameter, string code)
+    public async Task An_invalid_parameter_is_rejected_and_named_in_the_error(string path, string parameter, string code)
     {
         var response = await (await StatisticsHost.GetAsync()).GetAsync($"/api/v1/events/analysis/{path}");
         response.IsProblem(400, code);

@@ -11,7 +11,7 @@ namespace Pipeline.Features.Tests.Statistics.Performance;
 /// <summary>Runs against a real server with every API that it supports. InfluxDB 2 supports both.</summary>
 public sealed class PerformanceReaderTests : IAsyncLifetime
 {
-    static readonly CancellationToken Stop = TestContext.Current.CancellationToken;
+    static readonly CancellationToken Cancellation = TestContext.Current.CancellationToken;
     static readonly DateTime Noon = new(2024, 5, 1, 12, 0, 0, DateTimeKind.Utc);
     static readonly TimeSpan Step = TimeSpan.FromMinutes(5);
 
@@ -44,7 +44,7 @@ public sealed class PerformanceReaderTests : IAsyncLifetime
     async Task WriteAsync(params string[] lines)
     {
         using var writer = new InfluxWriter(Settings(TestServers.InfluxIsV1 ? InfluxApi.V1 : InfluxApi.V2));
-        await writer.WriteAsync(Encoding.UTF8.GetBytes(string.Join('\n', lines)), Stop);
+        await writer.WriteAsync(Encoding.UTF8.GetBytes(string.Join('\n', lines)), Cancellation);
     }
 
     static string Line(
@@ -62,21 +62,21 @@ public sealed class PerformanceReaderTests : IAsyncLifetime
     async Task<PerformanceSeries> ReadAsync(InfluxApi api, PerformanceQuery query)
     {
         using var reader = new PerformanceReader(Settings(api));
-        return await reader.ReadAsync(query, Stop);
+        return await reader.ReadAsync(query, Cancellation);
     }
 
     static PerformanceQuery Hour(string project = "p") => new(project, Noon, Noon.AddHours(1), Step);
 
     [Theory]
     [MemberData(nameof(Apis))]
-    internal async Task Known_points_give_exactly_their_means_per_step_over_all_users_and_tools(InfluxApi api)
+    internal async Task Each_step_has_the_mean_of_its_points_over_all_users_and_tools(InfluxApi api)
     {
         await WriteAsync(
             Line(
                 Noon,
                 """{"fps":60,"memory_usage":100,"cpu_usage":1,"render_time":2,"network_latency":3,"load_time":4}"""
             ),
-            // One step, three series, one of them with two values: a mean of means would be 40.
+            // This step has three series, one of them with two values. A mean of the series' means would be wrong.
             Line(Noon.AddMinutes(5), """{"fps":60}"""),
             Line(Noon.AddMinutes(6), """{"fps":30}""", user: "v"),
             Line(Noon.AddMinutes(7), """{"fps":10}""", user: "v"),
@@ -247,17 +247,17 @@ public sealed class PerformanceReaderTests : IAsyncLifetime
 
     [Theory]
     [MemberData(nameof(Apis))]
-    internal async Task A_missing_bucket_is_not_an_empty_series(InfluxApi api)
+    internal async Task A_missing_bucket_throws_instead_of_returning_an_empty_series(InfluxApi api)
     {
         var settings = Settings(api);
         settings.Bucket = "missing-" + Guid.NewGuid().ToString("N");
         using var reader = new PerformanceReader(settings);
-        await Assert.ThrowsAsync<InfluxUnavailableException>(() => reader.ReadAsync(Hour(), Stop));
+        await Assert.ThrowsAsync<InfluxUnavailableException>(() => reader.ReadAsync(Hour(), Cancellation));
     }
 
     [Theory]
     [MemberData(nameof(Apis))]
-    internal async Task A_wrong_token_is_not_an_empty_series(InfluxApi api)
+    internal async Task A_wrong_token_throws_instead_of_returning_an_empty_series(InfluxApi api)
     {
         // The shared InfluxDB 1.x accepts any credentials.
         await using var own = TestServers.InfluxIsV1 ? await OwnInflux.StartAsync() : null;
@@ -265,7 +265,7 @@ public sealed class PerformanceReaderTests : IAsyncLifetime
         settings.Url = own?.Url ?? TestServers.InfluxUrl;
         settings.Token = "wrong:wrong";
         using var reader = new PerformanceReader(settings);
-        var error = await Assert.ThrowsAsync<InfluxUnavailableException>(() => reader.ReadAsync(Hour(), Stop));
+        var error = await Assert.ThrowsAsync<InfluxUnavailableException>(() => reader.ReadAsync(Hour(), Cancellation));
         Assert.Equal(HttpStatusCode.Unauthorized, error.Status);
     }
 
@@ -293,11 +293,11 @@ public sealed class PerformanceReaderTests : IAsyncLifetime
     [Theory]
     [InlineData(InfluxApi.V2)]
     [InlineData(InfluxApi.V1)]
-    internal async Task A_closed_port_and_a_silent_server_are_unavailable_but_a_cancellation_is_not(InfluxApi api)
+    internal async Task A_closed_port_or_a_timeout_is_reported_as_unavailable_but_a_cancellation_is_not(InfluxApi api)
     {
-        using var silent = new TcpListener(IPAddress.Loopback, 0);
-        silent.Start();
-        var url = new Uri($"http://{silent.LocalEndpoint}/");
+        using var unresponsive = new TcpListener(IPAddress.Loopback, 0);
+        unresponsive.Start();
+        var url = new Uri($"http://{unresponsive.LocalEndpoint}/");
         using (
             var reader = new PerformanceReader(
                 new InfluxOptions
@@ -309,14 +309,14 @@ public sealed class PerformanceReaderTests : IAsyncLifetime
             )
         )
         {
-            await Assert.ThrowsAsync<InfluxUnavailableException>(() => reader.ReadAsync(Hour(), Stop));
-            await Assert.ThrowsAsync<InfluxUnavailableException>(() => reader.PingAsync(Stop));
+            await Assert.ThrowsAsync<InfluxUnavailableException>(() => reader.ReadAsync(Hour(), Cancellation));
+            await Assert.ThrowsAsync<InfluxUnavailableException>(() => reader.PingAsync(Cancellation));
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
                 reader.ReadAsync(Hour(), new CancellationToken(canceled: true))
             );
         }
-        silent.Stop();
+        unresponsive.Stop();
         using var closed = new PerformanceReader(new InfluxOptions { Url = url, Api = api });
-        await Assert.ThrowsAsync<InfluxUnavailableException>(() => closed.ReadAsync(Hour(), Stop));
+        await Assert.ThrowsAsync<InfluxUnavailableException>(() => closed.ReadAsync(Hour(), Cancellation));
     }
 }

@@ -12,7 +12,7 @@ namespace Pipeline.Features.Tests.Statistics.Performance;
 
 public sealed class PerformanceTests
 {
-    const string Nothing =
+    const string EmptySeries =
         """{"fps":[],"memory_usage":[],"cpu_usage":[],"render_time":[],"network_latency":[],"load_time":[]}""";
 
     /// <summary>Queries don't need Kafka.</summary>
@@ -39,7 +39,7 @@ public sealed class PerformanceTests
         (await (await SharedHost.GetAsync()).GetAsync($"/api/v1/events/performance/{id}")).IsProblem(400, "invalid_id");
 
     [Fact]
-    public async Task Without_InfluxDB_configured_the_response_is_501_and_health_does_not_name_it()
+    public async Task Without_InfluxDB_configured_the_endpoint_returns_501_and_health_omits_InfluxDB()
     {
         var host = await SharedHost.GetAsync();
         (await host.GetAsync("/api/v1/events/performance/p")).IsProblem(501, "influx_not_configured");
@@ -69,7 +69,7 @@ public sealed class PerformanceTests
         var response = await host.GetAsync("/api/v1/events/performance/p");
         response.IsProblem(503, "store_unavailable");
         Assert.Equal("2", response.Header("Retry-After"));
-        await Until.TrueAsync("health names it", TimeSpan.FromSeconds(20), async () =>
+        await Until.TrueAsync("health lists InfluxDB", TimeSpan.FromSeconds(20), async () =>
             (await host.GetAsync("/health")).Json.GetProperty("dependencies").TryGetProperty("influxdb", out var state)
             && state.ValueKind == JsonValueKind.Object
         );
@@ -83,21 +83,21 @@ public sealed class PerformanceTests
     }
 
     [Fact]
-    public async Task A_query_that_times_out_is_a_503()
+    public async Task A_query_that_times_out_returns_503()
     {
-        using var silent = new TcpListener(IPAddress.Loopback, 0);
-        silent.Start();
+        using var unresponsive = new TcpListener(IPAddress.Loopback, 0);
+        unresponsive.Start();
         await using var host = await IngestUnderTest.StartAsync(
             new()
             {
-                ["Pipeline__Influx__Url"] = $"http://{silent.LocalEndpoint}",
+                ["Pipeline__Influx__Url"] = $"http://{unresponsive.LocalEndpoint}",
                 ["Pipeline__Influx__QueryTimeout"] = "00:00:00.5",
             },
             kafka: NoKafka
         );
         var started = TimeProvider.System.GetTimestamp();
         (await host.GetAsync("/api/v1/events/performance/p")).IsProblem(503, "store_unavailable");
-        Assert.True(TimeProvider.System.GetElapsedTime(started).TotalSeconds >= 0.4, "rejected before the timeout");
+        Assert.True(TimeProvider.System.GetElapsedTime(started).TotalSeconds >= 0.4, "The query failed before its timeout.");
     }
 
     [Fact]
@@ -132,12 +132,12 @@ public sealed class PerformanceTests
                     .GetDouble()
             );
             Assert.Equal(
-                Nothing,
+                EmptySeries,
                 (await host.GetAsync(path + "&tool=hammer")).Json.GetProperty("metrics").GetRawText()
             );
         }
         Assert.Equal(
-            $$"""{"project_id":"unknown","time_range":"24h","step_s":300,"metrics":{{Nothing}}}""",
+            $$"""{"project_id":"unknown","time_range":"24h","step_s":300,"metrics":{{EmptySeries}}}""",
             (await host.GetAsync("/api/v1/events/performance/unknown/")).Text
         );
         await Until.TrueAsync("InfluxDB is healthy", TimeSpan.FromSeconds(20), async () =>

@@ -6,7 +6,7 @@ namespace Pipeline.Features.Tests.Statistics.Quality;
 public sealed class QualityTests
 {
     [Fact]
-    public async Task Quality_counts_add_up_over_partitions_and_buckets()
+    public async Task Quality_counts_are_summed_over_partitions_and_buckets()
     {
         var host = await StatisticsHost.GetAsync();
         await host.Database!.RowsAsync(
@@ -55,13 +55,13 @@ public sealed class QualityTests
                 tenant.GetProperty("series")[1].GetProperty("duplicates").GetInt32()
             )
         );
-        var nothing = await GetQualityAsync(host, $"{window}&project_id={Uri.EscapeDataString("' OR 1=1;--")}");
+        var unknownProject = await GetQualityAsync(host, $"{window}&project_id={Uri.EscapeDataString("' OR 1=1;--")}");
         Assert.Equal(
             (0, JsonValueKind.Null, JsonValueKind.Null),
             (
-                nothing.GetProperty("received").GetInt32(),
-                nothing.GetProperty("late_share").ValueKind,
-                nothing.GetProperty("delivery_p95_ms").ValueKind
+                unknownProject.GetProperty("received").GetInt32(),
+                unknownProject.GetProperty("late_share").ValueKind,
+                unknownProject.GetProperty("delivery_p95_ms").ValueKind
             )
         );
     }
@@ -83,11 +83,11 @@ public sealed class QualityTests
         // This session started before the window, so it does not count.
         await SlotsAsync(host, "early", "c1", "2032-12-31T23:00Z", [300, 359], []);
         await SlotsAsync(host, "early", "c1", "2033-01-01T00:00Z", [10], [10]);
-        // Two sessions, one covered: 1,810 s between them.
+        // These slots are 1,810 s apart, so they are two sessions. Only the second has a performance event.
         await SlotsAsync(host, "twice", "c1", "2033-01-01T00:00Z", [0, 181], [181]);
         const string window = "from=2033-01-01T00:00:00Z&to=2033-01-01T01:00:00Z";
         Assert.Equal((3, 2), await SessionsAsync(host, window));
-        // In one project alone there are hours without a slot, and sessions are shorter.
+        // Filtering by project leaves hours without activity, which makes the sessions shorter.
         Assert.Equal((3, 1), await SessionsAsync(host, window + "&project_id=c1"));
         Assert.Equal((0, 0), await SessionsAsync(host, "from=2033-01-01T01:00:00Z&to=2033-01-02T00:00:00Z"));
         var series = (await GetQualityAsync(host, "from=2032-12-31T00:00:00Z&to=2033-01-02T00:00:00Z&bucket=day"))
@@ -102,7 +102,7 @@ public sealed class QualityTests
     [InlineData("bucket=day", "bucket")]
     [InlineData("bucket=minute&from=2024-01-01T00:00:00Z&to=2024-01-02T00:00:00Z", "bucket")]
     [InlineData("tz=nowhere", "tz")]
-    public async Task An_invalid_parameter_is_rejected_by_name(string query, string parameter)
+    public async Task An_invalid_parameter_is_rejected_and_named_in_the_error(string query, string parameter)
     {
         var response = await (await StatisticsHost.GetAsync()).GetAsync($"/api/v1/stats/quality?{query}");
         response.IsProblem(400, "invalid_parameter");
@@ -125,7 +125,7 @@ public sealed class QualityTests
         return response.Json;
     }
 
-    /// <param name="present">Slots, counted from the start of the hour.</param>
+    /// <param name="present">The occupied slots, counted from the start of the hour.</param>
     static async Task SlotsAsync(
         IngestUnderTest host,
         string user,
@@ -142,7 +142,7 @@ public sealed class QualityTests
             user
         );
         foreach (var (type, slots) in ((int, int[])[])[(4, present), (5, performance)])
-        foreach (var quarter in slots.GroupBy(s => s / 90))
+        foreach (var bucket in slots.GroupBy(s => s / 90))
             await host.Database.RowsAsync(
                 """
                 INSERT INTO rev_1.activity (log_id, tenant, user_id, project_id, bucket, event_type, tool, annotation_type, events, succeeded, durations, duration_us, duration_outliers, slots, first_at, last_at)
@@ -152,10 +152,10 @@ public sealed class QualityTests
                 user,
                 project,
                 hour,
-                quarter.Key,
+                bucket.Key,
                 (short)type,
                 new string([
-                    .. Enumerable.Range(-180, 270).Select(i => quarter.Contains((quarter.Key * 90) + i) ? '1' : '0'),
+                    .. Enumerable.Range(-180, 270).Select(i => bucket.Contains((bucket.Key * 90) + i) ? '1' : '0'),
                 ])
             );
     }

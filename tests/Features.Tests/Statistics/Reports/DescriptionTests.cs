@@ -37,10 +37,10 @@ public sealed class DescriptionTests
         );
         foreach (var path in paths)
         {
-            var call = path.Value.GetProperty("get");
-            Assert.NotEmpty(call.GetProperty("summary").GetString()!);
+            var operation = path.Value.GetProperty("get");
+            Assert.NotEmpty(operation.GetProperty("summary").GetString()!);
             Assert.True(
-                call.GetProperty("responses")
+                operation.GetProperty("responses")
                     .GetProperty("200")
                     .GetProperty("content")
                     .EnumerateObject()
@@ -48,9 +48,9 @@ public sealed class DescriptionTests
                     .Value.TryGetProperty("schema", out _),
                 path.Name
             );
-            Assert.True(call.GetProperty("responses").TryGetProperty("400", out _), path.Name);
+            Assert.True(operation.GetProperty("responses").TryGetProperty("400", out _), path.Name);
             foreach (
-                var parameter in call.GetProperty("parameters")
+                var parameter in operation.GetProperty("parameters")
                     .EnumerateArray()
                     .Where(p => p.GetProperty("in").GetString() == "query")
             )

@@ -22,13 +22,13 @@ public sealed class ErasureRangeTests
                 ]
         )
         {
-            var refused = await host.SendAsync(
+            var rejected = await host.SendAsync(
                 new HttpRequestMessage(HttpMethod.Delete, $"/api/v1/events/events/u{range}")
             );
-            refused.IsProblem(409, "rows_expired");
+            rejected.IsProblem(409, "rows_expired");
             Assert.Contains(
                 "2024-01-09T01:00:00Z",
-                refused.Json.GetProperty("detail").GetString(),
+                rejected.Json.GetProperty("detail").GetString(),
                 StringComparison.Ordinal
             );
         }

@@ -16,9 +16,9 @@ public sealed class KnownParametersTests
     [InlineData("events/analysis/comparison/u?gap=60", "gap", "gap_s")]
     [InlineData("events/analysis/efficiency-trends/u?timezone=UTC", "timezone", null)]
     [InlineData("events/performance/p?ranges=1h", "ranges", "range")]
-    public async Task An_unknown_parameter_is_rejected_with_a_suggestion(string call, string name, string? meant)
+    public async Task An_unknown_parameter_is_rejected_with_a_suggestion(string path, string name, string? suggestion)
     {
-        var response = await (await StatisticsHost.GetAsync()).GetAsync($"/api/v1/{call}");
+        var response = await (await StatisticsHost.GetAsync()).GetAsync($"/api/v1/{path}");
         response.IsProblem(400, "invalid_parameter");
         Assert.Equal(name, response.Json.GetProperty("parameter").GetString());
         var detail = response.Json.GetProperty("detail").GetString()!;
@@ -27,16 +27,16 @@ public sealed class KnownParametersTests
             detail,
             StringComparison.Ordinal
         );
-        if (meant is not null)
+        if (suggestion is not null)
             Assert.StartsWith(
-                meant,
+                suggestion,
                 detail[(detail.IndexOf(" mean ", StringComparison.Ordinal) + 6)..],
                 StringComparison.Ordinal
             );
     }
 
     [Fact]
-    public async Task An_endpoint_without_parameters_says_so_and_a_long_name_is_truncated()
+    public async Task The_error_reports_if_an_endpoint_takes_no_parameters_and_truncates_a_long_name()
     {
         var host = await StatisticsHost.GetAsync();
         Assert.EndsWith(

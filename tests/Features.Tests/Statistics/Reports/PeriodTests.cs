@@ -41,7 +41,7 @@ public sealed class PeriodTests
     [InlineData("2026-03-01 00:00", "2026-05-01 00:00", "01-01 00:00 to 03-01 00:00")]
     [InlineData("2026-03-10 00:00", "2026-03-13 00:00", "03-07 00:00 to 03-10 00:00")]
     [InlineData("2026-03-10 08:00", "2026-03-10 10:30", "03-10 05:30 to 03-10 08:00")]
-    public void A_range_is_compared_with_as_many_months_days_or_minutes_before_it(
+    public void The_previous_window_of_a_range_has_the_same_number_of_months_days_or_minutes(
         string from,
         string to,
         string expected
@@ -52,7 +52,7 @@ public sealed class PeriodTests
     [InlineData("period=LAST_MONTH")]
     [InlineData("period=today&days=3")]
     [InlineData("period=today&from=2026-01-01")]
-    public async Task An_unknown_period_or_one_beside_dates_is_rejected(string query)
+    public async Task A_period_is_rejected_if_it_is_unknown_or_combined_with_dates(string query)
     {
         var response = await (await StatisticsHost.GetAsync()).GetAsync($"/api/v1/stats/people?{query}");
 
@@ -61,7 +61,7 @@ public sealed class PeriodTests
     }
 
     [Fact]
-    public async Task Last_month_in_weeks_does_not_reach_back_to_a_Monday()
+    public async Task Last_month_in_weekly_buckets_starts_on_the_first_and_not_on_a_Monday()
     {
         var response = await (await StatisticsHost.GetAsync()).GetAsync(
             "/api/v1/stats/projects/p/throughput?period=last_month&bucket=week"

@@ -5,7 +5,7 @@ namespace Pipeline.Features.Tests.Statistics.Reports;
 
 public sealed class TeamTests
 {
-    const string Quarter = "2024-01-01T00:00Z";
+    const string Bucket = "2024-01-01T00:00Z";
 
     /// <summary>In UTF-8 byte order, where the emoji is last. In UTF-16 it would come before U+FF41.</summary>
     static readonly string[] Members = ["B", "a", "b,\"c\"", "é", "ａ", "😀"];
@@ -15,7 +15,7 @@ public sealed class TeamTests
     {
         var host = await StatisticsHost.GetAsync();
         foreach (var user in Members)
-            await StatisticsHost.StoreAsync(host, user, "paged", Quarter, user.Length, activeSlots: 36);
+            await StatisticsHost.StoreAsync(host, user, "paged", Bucket, user.Length, activeSlots: 36);
         var seen = new List<string>();
         string? cursor = null;
         do
@@ -33,7 +33,7 @@ public sealed class TeamTests
             // One user sorts before the page that was read, and one after it.
             if (seen.Count == 2)
                 foreach (var late in (string[])["A", "zz"])
-                    await StatisticsHost.StoreAsync(host, late, "paged", Quarter, 1);
+                    await StatisticsHost.StoreAsync(host, late, "paged", Bucket, 1);
         } while (cursor is not null);
         Assert.Equal([.. Members[..3], "zz", .. Members[3..]], seen);
     }
@@ -42,9 +42,9 @@ public sealed class TeamTests
     public async Task A_members_metrics_cover_only_the_project_and_the_window()
     {
         var host = await StatisticsHost.GetAsync();
-        await StatisticsHost.StoreAsync(host, "ann", "team", Quarter, 6, activeSlots: 36);
+        await StatisticsHost.StoreAsync(host, "ann", "team", Bucket, 6, activeSlots: 36);
         await StatisticsHost.StoreAsync(host, "ann", "team", "2024-01-02T00:00Z", 7);
-        await StatisticsHost.StoreAsync(host, "ann", "another", Quarter, 100, activeSlots: 90);
+        await StatisticsHost.StoreAsync(host, "ann", "another", Bucket, 100, activeSlots: 90);
         await StatisticsHost.StoreAsync(host, "bob", "team", "2024-01-02T00:00Z", 2);
         var team = (
             await host.GetAsync("/api/v1/stats/projects/team/users?from=2024-01-01T00:00:00Z&to=2024-01-02T00:00:00Z")
@@ -76,14 +76,14 @@ public sealed class TeamTests
     }
 
     [Fact]
-    public async Task A_leaderboard_shares_ranks_puts_nulls_last_and_says_what_it_ranks()
+    public async Task A_leaderboard_shares_ranks_on_ties_puts_nulls_last_and_describes_its_metric()
     {
         var host = await StatisticsHost.GetAsync();
         foreach (
             var (user, annotations, slots) in ((string, int, int)[])
                 [("a", 3, 36), ("b", 9, 36), ("c", 3, 36), ("d", 1, 36), ("e", 50, 0)]
         )
-            await StatisticsHost.StoreAsync(host, user, "ranked", Quarter, annotations, slots);
+            await StatisticsHost.StoreAsync(host, user, "ranked", Bucket, annotations, slots);
         Assert.Equal("1 e 50, 2 b 9, 3 a 3, 3 c 3, 5 d 1", await RanksAsync(host, ""));
         Assert.Equal("1 d 1, 2 a 3, 2 c 3, 4 b 9, 5 e 50", await RanksAsync(host, "?order=asc"));
         Assert.Equal("1 b 90, 2 a 30, 2 c 30, 4 d 10,  e ", await RanksAsync(host, "?metric=annotations_per_hour"));
@@ -114,9 +114,9 @@ public sealed class TeamTests
     public async Task A_member_without_a_value_has_no_rank()
     {
         var host = await StatisticsHost.GetAsync();
-        await StatisticsHost.StoreAsync(host, "works", "means", Quarter, 1, activeSlots: 9);
-        await StatisticsHost.StoreAsync(host, "clicks", "means", Quarter, 1, activeSlots: 9);
-        await StatisticsHost.StoreAsync(host, "too long", "means", Quarter, 1);
+        await StatisticsHost.StoreAsync(host, "works", "means", Bucket, 1, activeSlots: 9);
+        await StatisticsHost.StoreAsync(host, "clicks", "means", Bucket, 1, activeSlots: 9);
+        await StatisticsHost.StoreAsync(host, "too long", "means", Bucket, 1);
         await host.Database!.RowsAsync(
             "UPDATE rev_1.activity SET event_type = 4, durations = 0, duration_us = 0, completed = 0 WHERE user_id = 'clicks' AND project_id = 'means'",
             _ => 0
@@ -179,7 +179,7 @@ public sealed class TeamTests
     [InlineData("leaderboard?order=up", "order")]
     [InlineData("leaderboard?limit=501", "limit")]
     [InlineData("leaderboard?metric=active_time_s&tool=brush", "metric")]
-    public async Task An_invalid_parameter_is_rejected_by_name(string path, string parameter)
+    public async Task An_invalid_parameter_is_rejected_and_named_in_the_error(string path, string parameter)
     {
         var response = await (await StatisticsHost.GetAsync()).GetAsync($"/api/v1/stats/projects/p/{path}");
         response.IsProblem(400, "invalid_parameter");
@@ -196,9 +196,9 @@ public sealed class TeamTests
     {
         var host = await StatisticsHost.GetAsync();
         var path = $"/api/v1/stats/projects/{Uri.EscapeDataString(project)}";
-        foreach (var call in (string[])["users", "leaderboard"])
+        foreach (var endpoint in (string[])["users", "leaderboard"])
         {
-            var unknown = (await host.GetAsync($"{path}/{call}")).Json;
+            var unknown = (await host.GetAsync($"{path}/{endpoint}")).Json;
             Assert.Equal(
                 (project, false, 0),
                 (
@@ -208,10 +208,10 @@ public sealed class TeamTests
                 )
             );
         }
-        await StatisticsHost.StoreAsync(host, "u", project, Quarter, 1);
-        foreach (var call in (string[])["users", "leaderboard", "users/"])
+        await StatisticsHost.StoreAsync(host, "u", project, Bucket, 1);
+        foreach (var endpoint in (string[])["users", "leaderboard", "users/"])
         {
-            var known = (await host.GetAsync($"{path}/{call}")).Json;
+            var known = (await host.GetAsync($"{path}/{endpoint}")).Json;
             Assert.Equal(
                 (project, true, "u"),
                 (

@@ -39,24 +39,24 @@ public sealed class UserStatisticsTests
     }
 
     [Fact]
-    public async Task A_users_metrics_have_the_compatible_names()
+    public async Task A_users_metrics_have_Xtreme1s_field_names()
     {
         var host = await SharedHost.GetAsync();
         await StoreAsync(host, "figures");
-        var figures = (await host.GetAsync("/api/v1/events/stats/figures")).Json;
+        var statistics = (await host.GetAsync("/api/v1/events/stats/figures")).Json;
         Assert.Equal(
             (5, 1500.5, 500.1666666666667, 2),
             (
-                figures.GetProperty("total_annotations").GetInt32(),
-                figures.GetProperty("total_time").GetDouble(),
-                figures.GetProperty("avg_annotation_time").GetDouble(),
-                figures.GetProperty("projects_count").GetInt32()
+                statistics.GetProperty("total_annotations").GetInt32(),
+                statistics.GetProperty("total_time").GetDouble(),
+                statistics.GetProperty("avg_annotation_time").GetDouble(),
+                statistics.GetProperty("projects_count").GetInt32()
             )
         );
         Assert.Equal(
             """[{"project_id":"p","total_annotations":3,"total_time":1500.5,"avg_annotation_time":500.1666666666667,"last_activity":"2024-01-01T00:10:00Z","project_name":null},"""
                 + """{"project_id":"q","total_annotations":2,"total_time":0,"avg_annotation_time":0,"last_activity":"2024-01-01T00:29:00Z","project_name":null}]""",
-            figures.GetProperty("projects").GetRawText()
+            statistics.GetProperty("projects").GetRawText()
         );
         Assert.Equal(["q"], await ProjectsAsync(host, "figures?project_id=q"));
         Assert.Equal(["p"], await ProjectsAsync(host, "figures?to=2024-01-01T00:15:00Z"));
@@ -110,7 +110,7 @@ public sealed class UserStatisticsTests
         (await (await SharedHost.GetAsync()).GetAsync($"/api/v1/events/stats/{path}")).IsProblem(400, "invalid_id");
 
     [Fact]
-    public async Task A_nul_in_a_path_is_rejected_by_the_server_itself() =>
+    public async Task A_NUL_character_in_the_path_is_rejected_by_the_web_server() =>
         Assert.Equal(400, (await (await SharedHost.GetAsync()).GetAsync("/api/v1/events/stats/a%00b")).Status);
 
     [Fact]
@@ -146,7 +146,7 @@ public sealed class UserStatisticsTests
     [InlineData("to=2024-1-1")]
     [InlineData("from=0001-01-01T00:00:00%2B00:15")]
     [InlineData("to=9999-12-31T23:45:00-00:15")]
-    public async Task A_time_that_is_malformed_or_outside_the_calendar_is_rejected(string query) =>
+    public async Task A_malformed_or_out_of_range_time_is_rejected(string query) =>
         (await (await SharedHost.GetAsync()).GetAsync($"/api/v1/events/stats/u?{query}")).IsProblem(
             400,
             "invalid_time"
@@ -156,7 +156,7 @@ public sealed class UserStatisticsTests
     [InlineData("from=0001-01-01T00:00:00Z")]
     [InlineData("to=9999-12-31T23:45:00Z")]
     [InlineData("from=2024-01-01T00:00:00Z&to=2024-01-01T00:00:00Z")]
-    public async Task The_ends_of_the_calendar_and_an_empty_window_are_accepted(string query) =>
+    public async Task The_earliest_and_latest_times_and_an_empty_window_are_accepted(string query) =>
         Assert.Equal(200, (await (await SharedHost.GetAsync()).GetAsync($"/api/v1/events/stats/u?{query}")).Status);
 
     [Fact]
@@ -181,11 +181,11 @@ public sealed class UserStatisticsTests
         ];
     }
 
-    /// <summary>Aggregates as the processors would have written them.</summary>
+    /// <summary>Stores aggregates like those that the processors write.</summary>
     static async Task StoreAsync(IngestUnderTest host, string user)
     {
-        await Until.TrueAsync("the schema is there", TimeSpan.FromSeconds(30), host.Database!.HasSchemaAsync);
-        var log = Interlocked.Increment(ref _stored);
+        await Until.TrueAsync("the schema exists", TimeSpan.FromSeconds(30), host.Database!.HasSchemaAsync);
+        var logId = Interlocked.Increment(ref _stored);
         await host.Database.RowsAsync(
             """
             INSERT INTO rev_1.activity (log_id, tenant, user_id, project_id, bucket, event_type, tool, annotation_type, events, succeeded, durations, duration_us, duration_outliers, first_at, last_at)
@@ -194,7 +194,7 @@ public sealed class UserStatisticsTests
                    ($1, 'default', $2, 'r', '2024-01-01T00:15Z', 2, '', '', 9, 9, 9, 9, 0, '2024-01-01T00:16Z', '2024-01-01T00:29Z')
             """,
             _ => 0,
-            log,
+            logId,
             user
         );
     }

@@ -8,8 +8,8 @@ namespace Pipeline.Features.Tests.Statistics.Reports;
 /// <summary>The ways in which callers specify a window.</summary>
 public sealed class WindowTests
 {
-    /// <summary>Every endpoint that takes a window.</summary>
-    public static TheoryData<string> Calls =>
+    /// <summary>Endpoints that take a window.</summary>
+    public static TheoryData<string> Endpoints =>
         [
             "events/stats/u",
             "events/raw-stats/u",
@@ -26,11 +26,11 @@ public sealed class WindowTests
             "stats/quality",
         ];
 
-    [Theory, MemberData(nameof(Calls))]
-    public async Task A_window_whose_ends_are_swapped_is_rejected_and_both_are_named(string call)
+    [Theory, MemberData(nameof(Endpoints))]
+    public async Task A_window_whose_from_is_after_to_is_rejected_with_both_times(string path)
     {
         var response = await (await StatisticsHost.GetAsync()).GetAsync(
-            $"/api/v1/{call}?from=2026-12-02T00:00:00Z&to=2026-12-01T00:00:00Z"
+            $"/api/v1/{path}?from=2026-12-02T00:00:00Z&to=2026-12-01T00:00:00Z"
         );
         response.IsProblem(400, "invalid_range");
         Assert.Equal(
@@ -46,7 +46,7 @@ public sealed class WindowTests
         "2026-12-01T11:00:00Z",
         "2026-12-01T10:45:00Z"
     )]
-    public async Task Swapped_ends_are_reported_as_they_were_parsed(string query, string from, string to)
+    public async Task The_error_for_a_reversed_window_shows_the_parsed_times(string query, string from, string to)
     {
         var response = await (await StatisticsHost.GetAsync()).GetAsync(
             $"/api/v1/stats/projects/p/leaderboard?{query}"
@@ -64,11 +64,11 @@ public sealed class WindowTests
     [InlineData("2026-12-07", "America/New_York", "2026-12-07T05:00:00Z")]
     // That day had no midnight: clocks went from 00:00 to 01:00.
     [InlineData("2024-04-26", "Africa/Cairo", "2024-04-25T22:00:00Z")]
-    // That one had two: clocks went from 01:00 back to 00:00.
+    // That day had two midnights: clocks went from 01:00 back to 00:00.
     [InlineData("2024-11-03", "America/Havana", "2024-11-03T04:00:00Z")]
-    // There was no such day: Samoa left it out.
+    // Samoa skipped this day.
     [InlineData("2011-12-30", "Pacific/Apia", "2011-12-30T10:00:00Z")]
-    public async Task A_date_is_its_midnight_in_the_zone(string date, string zone, string from)
+    public async Task A_date_means_midnight_in_the_requested_time_zone(string date, string zone, string from)
     {
         Assert.Equal(
             from,
@@ -89,11 +89,11 @@ public sealed class WindowTests
     // These 14 days include one of 23 hours.
     [InlineData("stats/projects/p/throughput?to=2026-03-31&tz=Europe/Berlin", "2026-03-17T23:00:00Z")]
     [InlineData("events/analysis/efficiency-trends/u?bucket=week&to=2026-12-10", "2026-11-09T00:00:00Z")]
-    // A start that the request names is kept.
+    // An explicit start is kept.
     [InlineData("stats/projects/p/throughput?bucket=month&from=2026-11-20&to=2026-12-10", "2026-11-20T00:00:00Z")]
-    public async Task A_default_window_starts_with_a_whole_bucket(string call, string start)
+    public async Task A_default_window_starts_with_a_whole_bucket(string path, string start)
     {
-        var response = (await (await StatisticsHost.GetAsync()).GetAsync($"/api/v1/{call}")).Json;
+        var response = (await (await StatisticsHost.GetAsync()).GetAsync($"/api/v1/{path}")).Json;
         Assert.Equal(start, response.GetProperty("window").GetProperty("from").GetString());
         Assert.Equal(start, response.GetProperty("series")[0].GetProperty("start").GetString());
     }
@@ -101,16 +101,16 @@ public sealed class WindowTests
     [Theory]
     [InlineData("stats/projects/p/throughput")]
     [InlineData("events/analysis/efficiency-trends/u")]
-    public async Task Weeks_up_to_now_start_on_a_local_Monday(string call)
+    public async Task Weeks_up_to_now_start_on_a_local_Monday(string path)
     {
         var host = await StatisticsHost.GetAsync();
-        var series = (await host.GetAsync($"/api/v1/{call}?bucket=week&tz=Asia/Kathmandu")).Json.GetProperty("series");
+        var series = (await host.GetAsync($"/api/v1/{path}?bucket=week&tz=Asia/Kathmandu")).Json.GetProperty("series");
         var start = series[0].GetProperty("start").GetDateTimeOffset().ToOffset(new TimeSpan(5, 45, 0));
         Assert.Equal((DayOfWeek.Monday, TimeSpan.Zero), (start.DayOfWeek, start.TimeOfDay));
     }
 
     [Fact]
-    public async Task A_trend_leaves_out_the_unfinished_bucket_unless_the_request_names_an_end()
+    public async Task A_trend_omits_the_unfinished_bucket_unless_the_request_specifies_an_end()
     {
         var host = await StatisticsHost.GetAsync();
         var today = DateTime.UtcNow.Date;
@@ -123,26 +123,26 @@ public sealed class WindowTests
                 5,
                 activeSlots: 36
             );
-        const string call = "/api/v1/events/analysis/efficiency-trends/unfinished";
-        var open = (await host.GetAsync(call)).Json;
+        const string path = "/api/v1/events/analysis/efficiency-trends/unfinished";
+        var open = (await host.GetAsync(path)).Json;
         var last = open.GetProperty("series").EnumerateArray().Last().GetProperty("start").GetDateTime();
         // If midnight has passed meanwhile, all three days are finished.
         Assert.Equal(last == today ? 2 : 3, Buckets(open));
-        Assert.Equal(3, Buckets((await host.GetAsync($"{call}?to=now")).Json));
+        Assert.Equal(3, Buckets((await host.GetAsync($"{path}?to=now")).Json));
 
         static int Buckets(JsonElement response) => response.GetProperty("trends")[0].GetProperty("buckets").GetInt32();
     }
 
     [Fact]
-    public async Task Days_end_now_and_can_be_cut_into_buckets()
+    public async Task The_days_parameter_selects_a_window_that_ends_now_and_supports_buckets()
     {
         var host = await StatisticsHost.GetAsync();
-        var quarter = new DateTime(
+        var currentHour = new DateTime(
             DateTime.UtcNow.Ticks / TimeSpan.TicksPerHour * TimeSpan.TicksPerHour,
             DateTimeKind.Utc
         );
-        await StatisticsHost.StoreAsync(host, "lately", "lately", $"{quarter.AddDays(-29):O}", 2);
-        await StatisticsHost.StoreAsync(host, "lately", "lately", $"{quarter.AddDays(-31):O}", 40);
+        await StatisticsHost.StoreAsync(host, "lately", "lately", $"{currentHour.AddDays(-29):O}", 2);
+        await StatisticsHost.StoreAsync(host, "lately", "lately", $"{currentHour.AddDays(-31):O}", 40);
         var response = (
             await host.GetAsync("/api/v1/stats/projects/lately?days=30&bucket=day&_cb=1734540000&_rand=0.5&_t=x")
         ).Json;
@@ -166,9 +166,9 @@ public sealed class WindowTests
     [InlineData("events/performance/p?days=1&range=24h", "days")]
     [InlineData("events/stats/u?cb=1", "cb")]
     [InlineData("events/raw-stats/u?tz=Asia/Nowhere", "tz")]
-    public async Task An_error_names_the_parameter_that_was_sent(string call, string parameter)
+    public async Task An_error_names_the_parameter_that_was_sent(string path, string parameter)
     {
-        var response = await (await StatisticsHost.GetAsync()).GetAsync($"/api/v1/{call}");
+        var response = await (await StatisticsHost.GetAsync()).GetAsync($"/api/v1/{path}");
         response.IsProblem(400, "invalid_parameter");
         Assert.Equal(parameter, response.Json.GetProperty("parameter").GetString());
     }
@@ -196,7 +196,7 @@ public sealed class WindowTests
     /// Simulates a system without the old zone names (Debian 13 without tzdata-legacy) and one that lacks a new name.
     /// </summary>
     [Fact]
-    public async Task A_zone_is_known_by_the_name_that_browsers_report_whatever_the_system_calls_it()
+    public async Task Time_zone_names_from_browsers_are_accepted_even_if_the_system_has_only_an_alias()
     {
         var zones = Directory.CreateTempSubdirectory("zones-");
         foreach (var name in (string[])["Asia/Kolkata", "Europe/Kiev", "Asia/Ho_Chi_Minh"])
@@ -233,7 +233,7 @@ public sealed class WindowTests
         var host = await StatisticsHost.GetAsync();
         await StatisticsHost.StoreAsync(host, "older", "older", "2024-01-01T00:00Z", 12, activeSlots: 36);
         await StatisticsHost.StoreAsync(host, "older", "older", "2024-01-02T00:00Z", 24, activeSlots: 36);
-        // Bins of 20, 60 and 1000 fps, in millionths. The last is implausible and is ignored.
+        // Histogram bins for 20, 60 and 1000 fps, in millionths. The last is implausible and is ignored.
         await host.Database!.RowsAsync(
             """
             INSERT INTO rev_1.activity (log_id, tenant, user_id, project_id, bucket, event_type, tool, annotation_type, events, succeeded, durations, duration_us, duration_outliers, fps, first_at, last_at)
@@ -253,13 +253,13 @@ public sealed class WindowTests
             DateTime.UtcNow.AddMinutes(-5),
             DateTime.UtcNow.AddMinutes(5)
         );
-        var nobody = (await host.GetAsync("/api/v1/events/raw-stats/nobody-older")).Json;
+        var unknownUser = (await host.GetAsync("/api/v1/events/raw-stats/nobody-older")).Json;
         Assert.Equal(
             (0, "{}", JsonValueKind.Null),
             (
-                nobody.GetProperty("total_events").GetInt32(),
-                nobody.GetProperty("event_distribution").GetRawText(),
-                nobody.GetProperty("avg_fps").ValueKind
+                unknownUser.GetProperty("total_events").GetInt32(),
+                unknownUser.GetProperty("event_distribution").GetRawText(),
+                unknownUser.GetProperty("avg_fps").ValueKind
             )
         );
 
@@ -269,7 +269,8 @@ public sealed class WindowTests
             (await host.GetAsync($"/api/v1/events/stats/older?{window}")).Text,
             behavior.GetProperty("basic_stats").GetRawText()
         );
-        // 120 and 240 an hour, the third day without a value: a slope of 120 a day, over two steps, by a median of 180.
+        // The rates are 120 and 240 per hour, and the third day has no value. The improvement is the slope of 120 per
+        // day, times two steps, divided by the median of 180.
         Assert.Equal(
             120 * 2 / 180.0,
             behavior.GetProperty("efficiency_trend").GetProperty("improvement_rate").GetDouble(),

@@ -6,7 +6,7 @@ namespace Pipeline.Features.Tests.Statistics.UserActivity;
 public sealed class UserSummaryTests
 {
     [Fact]
-    public async Task A_window_comes_with_the_one_before_it_and_the_last_event()
+    public async Task The_summary_includes_the_previous_window_and_the_last_event()
     {
         var host = await StatisticsHost.GetAsync();
         await StatisticsHost.StoreAsync(host, "sum/ada", "sum-1", "2021-01-31T22:45Z", 1, activeSlots: 1);
@@ -27,13 +27,13 @@ public sealed class UserSummaryTests
     }
 
     [Fact]
-    public async Task Today_this_week_and_this_month_are_the_named_periods_of_the_zone()
+    public async Task Today_this_week_and_this_month_match_the_named_periods_in_the_time_zone()
     {
         var host = await StatisticsHost.GetAsync();
         for (var days = 0; days < 33; days++)
             await StatisticsHost.StoreAsync(host, "sum-ben", "sum-3", $"{DateTime.UtcNow.Date.AddDays(-days):O}", 1, 6);
 
-        // The two responses differ once if the day ends between them.
+        // Retry, because the two responses differ if the day ends between them.
         foreach (var period in (string[])["today", "this_week", "this_month"])
             await Until.DoneAsync(
                 $"{period} equals the user's statistics",
@@ -52,7 +52,7 @@ public sealed class UserSummaryTests
     [InlineData("")]
     [InlineData("from=2021-01-01")]
     [InlineData("from=2001-01-01&to=9998-12-31")]
-    public async Task An_open_window_has_no_previous_one_and_an_unknown_user_is_no_error(string window)
+    public async Task An_open_window_has_no_previous_window_and_an_unknown_user_is_not_an_error(string window)
     {
         var host = await StatisticsHost.GetAsync();
         var summary = (await host.GetAsync($"/api/v1/stats/users/unheard-of/summary?{window}")).Json;

@@ -27,7 +27,7 @@ public sealed class PeopleTests
     }
 
     [Fact]
-    public async Task People_are_one_table_with_time_counted_once_and_totals()
+    public async Task The_people_report_counts_overlapping_time_once_and_supports_totals_and_sorting()
     {
         var host = await HostAsync();
         var all = (await host.GetAsync($"/api/v1/stats/people?{Week}")).Json;
@@ -64,7 +64,7 @@ public sealed class PeopleTests
     }
 
     [Fact]
-    public async Task A_timesheet_has_the_days_of_its_zone_and_opens_in_any_spreadsheet()
+    public async Task A_timesheet_uses_local_days_and_can_be_exported_as_CSV_or_XLSX()
     {
         var host = await HostAsync();
         var plain = Csv.Read((await host.GetAsync($"/api/v1/stats/timesheet?{Week}")).Text);
@@ -197,15 +197,15 @@ public sealed class PeopleTests
     public async Task A_window_may_use_dates_and_the_response_repeats_it(string query, string from, string to)
     {
         var host = await HostAsync();
-        foreach (var call in (string[])["events/stats/u", "stats/projects/p", "stats/people", "stats/projects/p/users"])
+        foreach (var path in (string[])["events/stats/u", "stats/projects/p", "stats/people", "stats/projects/p/users"])
         {
-            var window = (await host.GetAsync($"/api/v1/{call}?{query}")).Json.GetProperty("window");
+            var window = (await host.GetAsync($"/api/v1/{path}?{query}")).Json.GetProperty("window");
             Assert.Equal((from, to), (window.GetProperty("from").GetString(), window.GetProperty("to").GetString()));
         }
     }
 
     [Fact]
-    public async Task A_series_may_end_now_and_have_months()
+    public async Task A_series_can_end_now_and_have_monthly_buckets()
     {
         var host = await HostAsync();
         var year = DateTime.UtcNow.Year - 1;

@@ -51,25 +51,25 @@ public sealed class SummaryTests
 
     static string Values(JsonElement json) => string.Join(' ', json.EnumerateObject().Select(p => p.Value));
 
-    static string[] People(Answer answer, Func<JsonElement, object> read) =>
-        [.. answer.Json.GetProperty("people").EnumerateArray().Select(p => $"{p.GetProperty("user_id")}: {read(p)}")];
+    static string[] People(Answer response, Func<JsonElement, object> read) =>
+        [.. response.Json.GetProperty("people").EnumerateArray().Select(p => $"{p.GetProperty("user_id")}: {read(p)}")];
 
     [Fact]
-    public async Task People_of_both_periods_are_compared()
+    public async Task The_comparison_includes_the_people_of_both_periods()
     {
-        var answer = await GetAsync($"people/summary?{Week}&compare=previous");
-        // Active users, seconds, submitted, judged, returned, reviewed, objects and objects per hour.
+        var response = await GetAsync($"people/summary?{Week}&compare=previous");
+        // The values are active users, seconds, submitted, judged, returned, reviewed, objects and objects per hour.
         Assert.Equal(
             [
                 "=emil: 1 900 0 0 0 3 2 8 | 0 0 0 0 0 0 0 ",
                 "dora: 1 360 7 3 1 0 6 60 | 1 180 0 0 0 0 1 20",
                 "finn: 0 0 0 0 0 0 0  | 1 90 0 0 0 0 1 40",
             ],
-            People(answer, p => $"{Values(p.GetProperty("current"))} | {Values(p.GetProperty("previous"))}")
+            People(response, p => $"{Values(p.GetProperty("current"))} | {Values(p.GetProperty("previous"))}")
         );
-        Assert.Equal($"2 1260 7 3 1 3 8 {8 / 0.35}", Values(answer.Json.GetProperty("total")));
-        Assert.Equal($"2 270 0 0 0 0 2 {2 / 0.075}", Values(answer.Json.GetProperty("previous_total")));
-        Assert.Equal("2021-03-14T23:00:00Z 2021-03-21T23:00:00Z", Values(answer.Json.GetProperty("previous_window")));
+        Assert.Equal($"2 1260 7 3 1 3 8 {8 / 0.35}", Values(response.Json.GetProperty("total")));
+        Assert.Equal($"2 270 0 0 0 0 2 {2 / 0.075}", Values(response.Json.GetProperty("previous_total")));
+        Assert.Equal("2021-03-14T23:00:00Z 2021-03-21T23:00:00Z", Values(response.Json.GetProperty("previous_window")));
         Assert.Equal(
             ["dora: Dora"],
             People(await GetAsync($"people/summary?{Week}&project_id=pay-2"), p => p.GetProperty("user_name"))
@@ -82,14 +82,14 @@ public sealed class SummaryTests
     [InlineData("UTC", "[0,720,0,0,0,0,270]")]
     public async Task Hours_by_day_follow_the_time_zone(string zone, string expected)
     {
-        var answer = await GetAsync($"people/summary?from=2021-03-22&to=2021-03-28&tz={zone}&bucket=day");
+        var response = await GetAsync($"people/summary?from=2021-03-22&to=2021-03-28&tz={zone}&bucket=day");
         Assert.Equal(
             Enumerable.Range(22, 7).Select(day => $"2021-03-{day}"),
-            answer.Json.GetProperty("dates").EnumerateArray().Select(date => date.GetString())
+            response.Json.GetProperty("dates").EnumerateArray().Select(date => date.GetString())
         );
         Assert.Equal(
             [$"=emil: {expected}", "dora: [360,0,0,0,0,0,0]"],
-            People(answer, p => p.GetProperty("active_time_by_date_s"))
+            People(response, p => p.GetProperty("active_time_by_date_s"))
         );
     }
 
@@ -103,9 +103,9 @@ public sealed class SummaryTests
     [InlineData("rate=0.1&pay_by=review", "0.3", "0", "0.3")]
     public async Task Amounts_are_rounded_half_up_for_each_person(string pay, string emil, string dora, string total)
     {
-        var answer = await GetAsync($"timesheet/summary?{Week}&{pay}");
-        Assert.Equal([$"=emil: {emil}", $"dora: {dora}"], People(answer, p => p.GetProperty("amount")));
-        Assert.Equal($"0.35 7 1 1 1 3 8 {total} 0.35", Values(answer.Json.GetProperty("total")));
+        var response = await GetAsync($"timesheet/summary?{Week}&{pay}");
+        Assert.Equal([$"=emil: {emil}", $"dora: {dora}"], People(response, p => p.GetProperty("amount")));
+        Assert.Equal($"0.35 7 1 1 1 3 8 {total} 0.35", Values(response.Json.GetProperty("total")));
     }
 
     [Fact]

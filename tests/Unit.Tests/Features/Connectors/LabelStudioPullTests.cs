@@ -72,7 +72,7 @@ public sealed class LabelStudioPullTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_legacy_token_works_if_it_is_switched_on()
+    public async Task A_legacy_token_works_if_legacy_tokens_are_enabled()
     {
         _tool.AllowsLegacyTokens = true;
         Data.Import(1, 2);
@@ -84,7 +84,7 @@ public sealed class LabelStudioPullTests : IAsyncLifetime
     [InlineData(1, false)]
     [InlineData(7, true)]
     [InlineData(1000, false)]
-    public async Task The_history_arrives_whatever_the_page_size_and_although_the_access_token_expires(
+    public async Task The_history_is_pulled_with_any_page_size_even_if_the_access_token_expires(
         int pageSize,
         bool ignoresInclude
     )
@@ -169,7 +169,7 @@ public sealed class LabelStudioPullTests : IAsyncLifetime
     [InlineData(502)]
     [InlineData(504)]
     [InlineData(null)]
-    public async Task A_failed_page_shrinks_at_once_stays_small_in_the_next_sync_and_grows_later(int? status)
+    public async Task The_page_size_shrinks_after_a_failure_stays_small_in_the_next_sync_and_grows_later(int? status)
     {
         Data.Import(1, 15);
         _tool.Server.Intercept = async http =>
@@ -189,7 +189,7 @@ public sealed class LabelStudioPullTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_smallest_page_is_retried_and_a_Retry_After_shrinks_no_page()
+    public async Task The_smallest_page_is_retried_and_Retry_After_does_not_shrink_the_page_size()
     {
         Data.Import(1, 1);
         _tool.Server.Fail("/api/tasks/", 503, retryAfter: "0");
@@ -218,7 +218,7 @@ public sealed class LabelStudioPullTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_cursor_without_a_page_size_is_continued()
+    public async Task A_pull_resumes_from_a_cursor_without_a_page_size()
     {
         Data.Import(1, 3);
         var cursor = JsonNode.Parse(
@@ -230,7 +230,7 @@ public sealed class LabelStudioPullTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_role_Annotator_fails_the_check_or_only_its_project()
+    public async Task The_Annotator_role_fails_the_check_in_all_projects_and_otherwise_only_the_affected_ones()
     {
         Data.Import(1, 0);
         Data.Import(2, 1);
@@ -286,7 +286,7 @@ public sealed class LabelStudioPullTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_poll_without_news_costs_a_few_requests_and_every_project_gets_its_turn()
+    public async Task An_idle_poll_costs_a_few_requests_and_rotates_through_all_projects()
     {
         _tool.PageSizeMax = 10;
         for (var project = 1; project <= 30; project++)
@@ -314,7 +314,7 @@ public sealed class LabelStudioPullTests : IAsyncLifetime
             Data.Import(project, 1);
         Data.Label(30);
         await PollAsync();
-        // It replaces the annotation, so no count changes.
+        // This replaces the annotation, so no count changes.
         Data.Label(30, user: 3);
         _clock.Advance(TimeSpan.FromMinutes(15));
         await PollAsync();
@@ -344,7 +344,7 @@ public sealed class LabelStudioPullTests : IAsyncLifetime
     [Theory]
     [InlineData("/api/projects/counts/", 404, null)]
     [InlineData("/api/users/", 403, "names_unavailable")]
-    public async Task Work_arrives_although_an_optional_route_fails(string path, int status, string? warning)
+    public async Task Work_is_pulled_even_if_an_optional_endpoint_fails(string path, int status, string? warning)
     {
         Data.Import(1, 2);
         Data.Label(1);

@@ -5,7 +5,7 @@ using Pipeline.Hosting.Http;
 
 namespace Pipeline.Unit.Tests.Features.Connectors;
 
-/// <summary>Runs the pulls of a client without Kafka and PostgreSQL, and keeps what they have committed.</summary>
+/// <summary>Runs a client's pulls without Kafka and PostgreSQL, and keeps the committed results in memory.</summary>
 sealed class PullInMemory(string source) : IPull
 {
     readonly List<ImportedEvent> _uncommitted = [];

@@ -38,7 +38,7 @@ public sealed class ToolHttpTests
     }
 
     [Fact]
-    public async Task A_short_Retry_After_is_waited_for_and_a_long_one_ends_the_sync()
+    public async Task A_short_Retry_After_is_honored_and_a_long_one_fails_the_sync()
     {
         await using var server = await StartAsync();
         server.Fail("/api", 429, retryAfter: "2");
@@ -57,7 +57,7 @@ public sealed class ToolHttpTests
     [Theory]
     [InlineData(302)]
     [InlineData(307)]
-    public async Task A_redirect_to_another_origin_is_named_and_not_followed(int status)
+    public async Task A_redirect_to_another_origin_is_reported_and_not_followed(int status)
     {
         await using var other = await StartAsync();
         await using var server = await ToolServer.StartAsync(http =>
@@ -131,7 +131,7 @@ public sealed class ToolHttpTests
     }
 
     [Fact]
-    public async Task A_response_past_the_limit_is_not_read()
+    public async Task A_response_that_exceeds_the_size_limit_is_not_read()
     {
         await using var server = await ToolServer.StartAsync(async http =>
         {

@@ -31,7 +31,7 @@ public sealed class EventIdTests
         );
     }
 
-    /// <summary>The ids are those that commit c51b9c4 stored, which didn't know these words.</summary>
+    /// <summary>These are the ids that commit c51b9c4 stored. It didn't recognize these statuses yet.</summary>
     [Fact]
     public async Task Ids_of_statuses_that_became_task_actions_are_stable()
     {

@@ -38,7 +38,7 @@ public sealed class ImportTotalsTests
     }
 
     [Fact]
-    public async Task People_past_the_limit_are_added_up()
+    public async Task People_beyond_the_limit_are_combined_into_one_total()
     {
         var rows = Enumerable.Range(0, ImportTotals.PeopleMax + 30).Select(i => $"u{i},p,2026-12-01,1\n");
         var result = await TableUnderTest.ImportAsync("Name,Project,Date,Boxes\n" + string.Concat(rows));

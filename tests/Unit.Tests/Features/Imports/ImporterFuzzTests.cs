@@ -101,7 +101,7 @@ public sealed class ImporterFuzzTests
             var (file, _) = await ImportFile.ReadAsync(new MemoryStream(body), 100_000_000, default);
             if (file is null)
                 return false;
-            await using var closed = file;
+            await using var ownedFile = file;
             try
             {
                 var problem = await importer.ReadAsync(file, session, default);

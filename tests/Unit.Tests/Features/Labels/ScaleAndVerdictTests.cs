@@ -41,7 +41,7 @@ public class ScaleAndVerdictTests
     static IEnumerable<string[]> Tasks(int count, Func<int, string[]> votes) =>
         Enumerable.Range(0, count).Select(votes);
 
-    /// <param name="values">Each is paired with the next one on a task.</param>
+    /// <param name="values">Each task gets one value and the next one as its two labels.</param>
     [Theory]
     [InlineData("label", "0 1 1 0", "nominal")]
     [InlineData("label", "0 1 2 3 4", "nominal")]
@@ -80,7 +80,7 @@ public class ScaleAndVerdictTests
     }
 
     [Fact]
-    public void Words_stay_classes_on_a_chosen_scale()
+    public void Text_labels_stay_nominal_even_if_an_ordinal_scale_is_set()
     {
         var question = Analyze([Votes("low", "high")], scale: "ordinal").Questions[0];
 
@@ -89,7 +89,7 @@ public class ScaleAndVerdictTests
     }
 
     [Fact]
-    public void Close_ratings_are_good_and_only_the_person_who_guesses_is_named()
+    public void Close_ratings_have_high_agreement_and_only_the_person_who_guesses_is_flagged()
     {
         var random = new Random(1);
         // The first two people round to tens, so they match exactly far more often than the next two.
@@ -116,7 +116,7 @@ public class ScaleAndVerdictTests
     }
 
     [Fact]
-    public void Many_distinct_ratings_on_one_task_need_no_pairs()
+    public void Many_distinct_ratings_on_one_task_are_analyzed_without_comparing_each_pair()
     {
         var votes = Votes(Enumerable.Range(0, 50_000).Select(object (i) => i / 8.0));
 
@@ -130,7 +130,7 @@ public class ScaleAndVerdictTests
     [InlineData("boxes", "[[0,0,10,10,'car']]", "[[50,50,10,10,'car']]")]
     [InlineData("spans", "[[0,10,'name']]", "[[20,30,'name']]")]
     [InlineData("choices", "['tax']", "['law']")]
-    public void A_verdict_never_rests_on_empty_tasks(string kind, string one, string other)
+    public void A_verdict_is_never_based_on_empty_tasks(string kind, string one, string other)
     {
         QuestionAgreement Of(int empty, int same, int different) =>
             Analyze(
@@ -152,7 +152,7 @@ public class ScaleAndVerdictTests
     }
 
     [Fact]
-    public void A_count_that_was_stored_without_a_reason_still_opens()
+    public void A_count_that_was_stored_without_a_reason_can_still_be_deserialized()
     {
         const string Stored = """{"not_compared": [{"question": "q", "count": 2}]}""";
 

@@ -38,22 +38,22 @@ public class SimulatedLabelTests
         );
     }
 
-    static string Named(QuestionAgreement question) =>
+    static string Flagged(QuestionAgreement question) =>
         string.Join(' ', question.People.Where(p => p.NeedsHelp is not null).Select(p => p.UserId));
 
     [Theory]
     [InlineData(2, 0)]
     [InlineData(3, 0)]
     [InlineData(3, 100)]
-    public void Only_the_person_who_guesses_is_named(int overlap, int goldTasks)
+    public void Only_the_person_who_guesses_is_flagged(int overlap, int goldTasks)
     {
         var seeds = Enumerable.Range(0, 30).ToList();
 
-        var named = seeds.ConvertAll(seed => Named(Simulate(seed, overlap, goldTasks, firstSkill: 1 / 3.0)));
+        var flagged = seeds.ConvertAll(seed => Flagged(Simulate(seed, overlap, goldTasks, firstSkill: 1 / 3.0)));
 
-        Assert.Equal(["0"], named.Except([""]));
-        Assert.InRange(named.Count(n => n == "0"), 27, 30);
-        Assert.All(seeds, seed => Assert.Empty(Named(Simulate(seed, overlap, goldTasks, firstSkill: 0.85))));
+        Assert.Equal(["0"], flagged.Except([""]));
+        Assert.InRange(flagged.Count(n => n == "0"), 27, 30);
+        Assert.All(seeds, seed => Assert.Empty(Flagged(Simulate(seed, overlap, goldTasks, firstSkill: 0.85))));
     }
 
     [Fact]
@@ -61,12 +61,12 @@ public class SimulatedLabelTests
     {
         static IEnumerable<(int, int)> Labels(int _) => [(0, 0), (1, 1), (2, 1)];
 
-        Assert.Equal("0", Named(Analyze(100, goldTasks: 0, Labels)));
-        Assert.Equal("1 2", Named(Analyze(100, goldTasks: 50, Labels)));
+        Assert.Equal("0", Flagged(Analyze(100, goldTasks: 0, Labels)));
+        Assert.Equal("1 2", Flagged(Analyze(100, goldTasks: 50, Labels)));
     }
 
     [Fact]
-    public void A_person_whose_right_labels_became_gold_is_not_named_for_the_rest()
+    public void A_person_whose_correct_labels_became_gold_is_not_flagged_for_the_rest()
     {
         var project = new ProjectLabels(PersonMap.Empty, isImportedGoldConfirmed: false);
         for (var task = 0; task < 300; task++)
@@ -85,14 +85,14 @@ public class SimulatedLabelTests
             project.AddTask("p", $"{task}", [Label(0), Label(1), Label(2)]);
         }
 
-        Assert.Empty(Named(ProjectAnalysis.Run(project, CancellationToken.None).Result.Questions.Single()));
+        Assert.Empty(Flagged(ProjectAnalysis.Run(project, CancellationToken.None).Result.Questions.Single()));
     }
 
     [Fact]
-    public void Nobody_is_named_for_few_tasks_or_in_a_team_of_two()
+    public void No_person_is_flagged_with_few_tasks_or_in_a_team_of_two()
     {
-        Assert.Empty(Named(Analyze(19, goldTasks: 19, _ => [(0, 1), (1, 0), (2, 0)])));
-        Assert.Empty(Named(Analyze(500, goldTasks: 0, _ => [(0, 1), (1, 0)])));
+        Assert.Empty(Flagged(Analyze(19, goldTasks: 19, _ => [(0, 1), (1, 0), (2, 0)])));
+        Assert.Empty(Flagged(Analyze(500, goldTasks: 0, _ => [(0, 1), (1, 0)])));
     }
 
     [Fact]

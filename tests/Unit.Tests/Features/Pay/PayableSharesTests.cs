@@ -14,7 +14,7 @@ public sealed class PayableSharesTests
     [InlineData(1)]
     [InlineData(7)]
     [InlineData(97)]
-    public void Shares_add_up_to_any_hundredth_of_an_hour(int objects)
+    public void The_shares_of_a_row_add_up_exactly_for_any_duration_in_hundredths_of_an_hour(int objects)
     {
         for (var hundredths = 1; hundredths <= 1600; hundredths++)
         {

@@ -6,14 +6,14 @@ using static Pipeline.Helpers.Connectors.CvatServer;
 
 namespace Pipeline.Unit.Tests.Features.Connectors.Cvat;
 
-/// <summary>The connector's check of the account, and its lists of projects and jobs.</summary>
+/// <summary>How the connector checks the account and lists projects and jobs.</summary>
 public sealed class CvatClientTests : IAsyncLifetime
 {
     static readonly ToolProject Streets = new("3", "Streets", null, null);
 
     CvatServer _cvat = null!;
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     public async ValueTask InitializeAsync() => _cvat = await StartAsync();
 
@@ -36,27 +36,27 @@ public sealed class CvatClientTests : IAsyncLifetime
     {
         (_cvat.Group, _cvat.Role) = (group, role);
         var expected = new ToolAccount("root", "2.77.0", ownWorkOnly);
-        Assert.Equal(expected, await Client(organization).CheckAsync(Stop));
+        Assert.Equal(expected, await Client(organization).CheckAsync(Cancellation));
         _cvat.Server.Fail("/api/memberships", 404);
-        Assert.Equal(expected, await Client(organization).CheckAsync(Stop));
+        Assert.Equal(expected, await Client(organization).CheckAsync(Cancellation));
     }
 
     [Fact]
     public async Task The_check_works_without_information_about_the_server()
     {
         _cvat.Server.Fail("/api/server", 404, times: 2);
-        Assert.Equal(new ToolAccount("root", null, false), await Client().CheckAsync(Stop));
+        Assert.Equal(new ToolAccount("root", null, false), await Client().CheckAsync(Cancellation));
     }
 
     [Fact]
     public async Task A_server_that_exports_events_needs_no_log_viewer()
     {
         _cvat.HasLogViewer = false;
-        Assert.Equal(new ToolAccount("root", "2.77.0", false), await Client().CheckAsync(Stop));
+        Assert.Equal(new ToolAccount("root", "2.77.0", false), await Client().CheckAsync(Cancellation));
     }
 
     [Fact]
-    public async Task Each_cause_of_a_failed_check_has_its_error()
+    public async Task Each_cause_of_a_failed_check_has_its_own_error_code()
     {
         Assert.Equal("no_such_organization", (await FailAsync(Client("acne"))).Code);
         _cvat.Server.Fail("/", 404);
@@ -74,7 +74,7 @@ public sealed class CvatClientTests : IAsyncLifetime
         Assert.Equal(ToolException.TokenRejected, (await FailAsync(Client())).Code);
 
         static Task<ToolException> FailAsync(CvatClient client) =>
-            Assert.ThrowsAsync<ToolException>(() => client.CheckAsync(Stop));
+            Assert.ThrowsAsync<ToolException>(() => client.CheckAsync(Cancellation));
     }
 
     [Fact]
@@ -83,17 +83,17 @@ public sealed class CvatClientTests : IAsyncLifetime
         _cvat.Tasks.Add(Item(6, "Night"));
         _cvat.Jobs.AddRange([Job(1), Job(2).With("project_id", null).With("task_id", 6)]);
         var night = new ToolProject("task-6", "Night", null, null);
-        Assert.Equal([Streets, night], await Client().ListProjectsAsync(Stop));
+        Assert.Equal([Streets, night], await Client().ListProjectsAsync(Cancellation));
         Assert.Equal(2, Assert.Single(await JobsAsync(night)).Number);
         foreach (var id in new[] { "3", "task-6", "../users", "task-" })
-            Assert.False(await Client().IsDeletedAsync(id, Stop), id);
+            Assert.False(await Client().IsDeletedAsync(id, Cancellation), id);
         foreach (var id in new[] { "4", "task-5", "task-7" })
         {
-            Assert.True(await Client().IsDeletedAsync(id, Stop), id);
-            Assert.False(await Client(projects: [3]).IsDeletedAsync(id, Stop), id);
+            Assert.True(await Client().IsDeletedAsync(id, Cancellation), id);
+            Assert.False(await Client(projects: [3]).IsDeletedAsync(id, Cancellation), id);
         }
         _cvat.Server.Fail("/api/projects", 404);
-        Assert.False(await Client().IsDeletedAsync("4", Stop));
+        Assert.False(await Client().IsDeletedAsync("4", Cancellation));
     }
 
     [Theory]
@@ -113,7 +113,7 @@ public sealed class CvatClientTests : IAsyncLifetime
     public async Task The_jobs_of_a_large_project_are_counted()
     {
         _cvat.Jobs.AddRange(Enumerable.Range(1, 5000).Select(id => Job(id, id <= 30 ? "validation" : "annotation")));
-        Assert.Equal([Streets with { Tasks = 5000, ToDo = 4970 }], await Client().ListProjectsAsync(Stop));
+        Assert.Equal([Streets with { Tasks = 5000, ToDo = 4970 }], await Client().ListProjectsAsync(Cancellation));
     }
 
     [Theory]
@@ -137,5 +137,5 @@ public sealed class CvatClientTests : IAsyncLifetime
         new(_cvat.Server.Connect(CvatClient.Kind, Token, projects, organization));
 
     ValueTask<List<ToolTask>> JobsAsync(ToolProject project) =>
-        Client().ListTasksAsync(project, Stop).SelectMany(page => page).ToListAsync(Stop);
+        Client().ListTasksAsync(project, Cancellation).SelectMany(page => page).ToListAsync(Cancellation);
 }

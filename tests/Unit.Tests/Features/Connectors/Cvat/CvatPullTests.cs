@@ -7,7 +7,7 @@ using static Pipeline.Helpers.Imports.CvatBody;
 
 namespace Pipeline.Unit.Tests.Features.Connectors.Cvat;
 
-/// <summary>The connector's exports of events. The server's clock is three days after the first event.</summary>
+/// <summary>How the connector exports events. The server's clock is three days after the first event.</summary>
 public sealed class CvatPullTests : IAsyncLifetime
 {
     const int Day = 86_400,
@@ -48,7 +48,7 @@ public sealed class CvatPullTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_task_that_is_older_than_its_project_starts_the_history()
+    public async Task The_history_starts_at_a_task_that_is_older_than_its_project()
     {
         _cvat.Projects[0]["created_date"] = CvatServer.Morning.AddDays(2);
         await PullAsync();
@@ -56,7 +56,7 @@ public sealed class CvatPullTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_poll_reads_minutes_again_and_a_sweep_reads_a_day_again()
+    public async Task A_poll_rereads_the_last_minutes_and_a_sweep_rereads_the_last_day()
     {
         await PullAsync();
         var known = _pull.Events.Count;
@@ -81,7 +81,7 @@ public sealed class CvatPullTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_pull_that_fails_in_the_middle_continues_with_that_day()
+    public async Task A_failed_pull_resumes_at_the_day_that_failed()
     {
         _cvat.Server.Intercept = _ =>
         {
@@ -113,7 +113,7 @@ public sealed class CvatPullTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_broken_download_is_repeated()
+    public async Task An_interrupted_download_is_retried()
     {
         _cvat.Server.Intercept = async http =>
         {
@@ -131,7 +131,7 @@ public sealed class CvatPullTests : IAsyncLifetime
     [Theory, Helpers.Slow]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_failed_export_is_repeated_and_never_skipped(bool isCurrent)
+    public async Task A_failed_export_is_retried_and_never_skipped(bool isCurrent)
     {
         (_cvat.HasPostApi, _cvat.HasGetApi, _cvat.ExportsToFail) = (isCurrent, !isCurrent, int.MaxValue);
         Assert.Equal("export_failed", (await Assert.ThrowsAsync<ToolException>(() => PullAsync())).Code);
@@ -142,7 +142,7 @@ public sealed class CvatPullTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_login_page_is_not_an_empty_day()
+    public async Task A_login_page_is_an_error_and_not_an_empty_day()
     {
         _cvat.Server.Intercept = async http =>
         {

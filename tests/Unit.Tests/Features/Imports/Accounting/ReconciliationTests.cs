@@ -114,7 +114,7 @@ public sealed class ReconciliationTests
     }
 
     [Fact]
-    public async Task Rows_with_only_a_date_name_their_time_zone_without_a_warning()
+    public async Task Rows_with_only_a_date_report_their_time_zone_without_a_warning()
     {
         var import = await ImportAsync("Date,Hours\n2026-11-30,9", Ada);
         Assert.Contains("08:00 in UTC", import.Column("start").ToString(), StringComparison.Ordinal);

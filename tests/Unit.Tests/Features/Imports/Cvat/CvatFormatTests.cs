@@ -47,7 +47,7 @@ public sealed class CvatFormatTests
             CvatBody.Event("send:exception").With("payload", """{"message":"no canvas"}"""),
             CvatBody.Event("send:exception").With("payload", """{"message":"no mask"}""")
         );
-        // The change of stage also hands the job over.
+        // The stage change also produces a handover event.
         Assert.Equal(13, objects.Events.Count);
         Assert.Equal(13, objects.Events.Select(e => e.SourceKey).Distinct().Count());
     }
@@ -153,11 +153,11 @@ public sealed class CvatFormatTests
     [InlineData("[1,2]", "'1'")]
     [InlineData("name,annotator\nstreet.jpg,ada\n", "name, annotator")]
     [InlineData("<html>Log in</html>", "<html>")]
-    public async Task A_file_from_another_tool_is_rejected_and_quoted(string body, string seen)
+    public async Task A_file_from_another_tool_is_rejected_and_the_error_quotes_its_content(string body, string excerpt)
     {
         var result = await CvatBody.ReadAsync(body);
         Assert.Equal((400, "not_of_cvat"), (result.Problem!.Status, result.Problem.Code));
-        Assert.Contains(seen, result.Problem.Detail);
+        Assert.Contains(excerpt, result.Problem.Detail);
         Assert.Empty(result.Events);
     }
 
@@ -184,7 +184,7 @@ public sealed class CvatFormatTests
             ",",
             [.. Enumerable.Range(0, 9).Select(i => CvatBody.Event("draw:object", after: i).With("payload", null))]
         );
-        // The last cell of the third event.
+        // Opens a quote in the last cell of the third event.
         var open = rows.Split("\r\n");
         open[3] += "\"open";
         var small = await CvatBody.ReadAsync(string.Join("\r\n", open));
@@ -219,11 +219,11 @@ public sealed class CvatFormatTests
     public async Task A_large_export_is_read_in_chunks()
     {
         var line = CvatBody.Event("draw:object").ToJsonString();
-        var many = 3 * ImportSession.ChunkEventsMax + 1;
+        var eventCount = 3 * ImportSession.ChunkEventsMax + 1;
         var result = await CvatBody.ReadAsync(
-            new string('\n', 100_000) + string.Join("\n", Enumerable.Repeat(line, many))
+            new string('\n', 100_000) + string.Join("\n", Enumerable.Repeat(line, eventCount))
         );
-        Assert.Equal(many, result.Events.Count);
+        Assert.Equal(eventCount, result.Events.Count);
     }
 
     static string Text(ImportedEvent e) =>

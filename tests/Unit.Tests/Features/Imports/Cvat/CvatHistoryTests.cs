@@ -5,7 +5,9 @@ using static Pipeline.Helpers.Imports.CvatBody;
 
 namespace Pipeline.Unit.Tests.Features.Imports.Cvat;
 
-/// <summary>Uploads, handovers and deletions, within one file. <see cref="CvatStoredTests"/> uses several.</summary>
+/// <summary>
+/// Uploads, handovers and deletions within one file. <see cref="CvatStoredTests"/> spreads them over several requests.
+/// </summary>
 public sealed class CvatHistoryTests
 {
     const int Ada = 7,
@@ -68,12 +70,12 @@ public sealed class CvatHistoryTests
     public async Task A_job_that_its_annotator_never_completed_is_submitted_at_the_last_save(
         string property,
         string value,
-        string own
+        string managerStep
     )
     {
         JsonObject[] events = [Save(Ben, 10), Save(Ada, 20), JobChange(property, value, Manager, 90)];
-        Assert.Equal($"complete 7 20, {own}", await StepsAsync(events));
-        Assert.Equal($"complete 7 20, {own}", await StepsAsync([.. events.Reverse()]));
+        Assert.Equal($"complete 7 20, {managerStep}", await StepsAsync(events));
+        Assert.Equal($"complete 7 20, {managerStep}", await StepsAsync([.. events.Reverse()]));
     }
 
     [Fact]
@@ -147,7 +149,7 @@ public sealed class CvatHistoryTests
     [Theory]
     [InlineData(Ben, "complete 7 10, mark_invalid 8 20, ")]
     [InlineData(Ada, "mark_invalid 7 20, ")]
-    public async Task A_rejection_by_another_user_judges_work_that_was_never_completed(int user, string steps) =>
+    public async Task A_rejection_by_another_user_also_submits_work_that_was_never_completed(int user, string steps) =>
         Assert.Equal(steps, await StepsAsync(Save(Ada, 10), JobChange("state", "rejected", user, 20)));
 
     [Fact]
@@ -169,7 +171,7 @@ public sealed class CvatHistoryTests
     }
 
     [Fact]
-    public async Task An_upload_is_not_a_save() =>
+    public async Task Uploaded_annotations_do_not_count_as_a_save() =>
         Assert.Equal(
             "complete 7 10, ",
             await StepsAsync(
@@ -182,7 +184,7 @@ public sealed class CvatHistoryTests
         );
 
     [Fact]
-    public async Task The_review_of_a_job_that_no_person_annotated_is_not_an_item() =>
+    public async Task Reviewing_a_job_that_no_person_annotated_adds_no_submission() =>
         Assert.Equal(
             "prefill nobody 30, ",
             await StepsAsync(JobChange("stage", "validation", Manager, 30), JobChange("state", "completed", Ben, 40))
@@ -191,7 +193,7 @@ public sealed class CvatHistoryTests
     [Theory]
     [InlineData("null", "prefill", "cvat:nobody")]
     [InlineData("\"Mozilla/5.0\"", "complete", "cvat:1")]
-    public async Task A_consensus_merge_is_no_submission_and_has_the_key_of_a_completion(
+    public async Task A_consensus_merge_is_not_a_submission_and_has_the_key_of_a_completion(
         string agent,
         string type,
         string user
@@ -219,7 +221,7 @@ public sealed class CvatHistoryTests
     }
 
     [Fact]
-    public async Task A_new_job_with_a_used_id_has_no_earlier_saves() =>
+    public async Task A_new_job_with_a_reused_id_ignores_earlier_saves() =>
         Assert.Equal(
             "delete 7 20, create 7 30, complete 8 40, ",
             await StepsAsync(

@@ -124,7 +124,7 @@ public sealed class CvatMappingTests
     }
 
     [Fact]
-    public async Task A_job_is_created_assigned_and_unassigned()
+    public async Task Job_creation_assignment_and_unassignment_become_task_statuses()
     {
         var result = await CvatBody.ReadAsync(
             CvatBody.Event("create:job", "server").With("obj_id", 12),
@@ -153,7 +153,7 @@ public sealed class CvatMappingTests
     [InlineData("client", """{"message":"no canvas","line":3}""", "browser", "no canvas")]
     [InlineData("server", """{"message":"ValueError: no frames"}""", "server", "ValueError: no frames")]
     [InlineData("server", "broken", "server", "send:exception")]
-    public async Task Exceptions_are_errors(string source, string payload, string type, string message)
+    public async Task Exceptions_become_error_events(string source, string payload, string type, string message)
     {
         var result = await CvatBody.ReadAsync(CvatBody.Event("send:exception", source).With("payload", payload));
         Assert.Equal(EventType.Error, result.One.Type);

@@ -8,7 +8,8 @@ using Pipeline.Hosting.Http;
 namespace Pipeline.Unit.Tests.Features.Imports.LabelStudio;
 
 /// <summary>
-/// Counts events as events-postgres does: each id once, and the increase of a running total for the user who caused it.
+/// Counts events as events-postgres does. Each id counts once, and an increase of a running total is credited to the
+/// user who caused it.
 /// </summary>
 sealed class CountedEvents
 {

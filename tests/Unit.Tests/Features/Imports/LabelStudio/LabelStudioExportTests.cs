@@ -27,7 +27,7 @@ public sealed class LabelStudioExportTests
     const string Fields =
         "\"id\":17,\"task\":1,\"created_at\":\"2026-12-01T09:00:00Z\",\"lead_time\":4.5,\"completed_by\":5,\"result\":[]";
 
-    static string Described(LabelStudioResult result) =>
+    static string Describe(LabelStudioResult result) =>
         string.Join(
             '\n',
             result.Events.Select(e => $"{e.SourceKey} {e.UserId} {e.ProjectId} {e.TotalMs} {e.Data.ToJsonString()}")
@@ -43,7 +43,7 @@ public sealed class LabelStudioExportTests
             e.SourceKey.StartsWith("task:")
         );
         Assert.Equal("3", Assert.Single(created).TaskId);
-        // The snapshot leaves skipped annotations out, but the task counts them.
+        // The snapshot omits skipped annotations, but the task's counter includes them.
         var skipped = """[{"id":4,"project":7,"data":{},"annotations":[],"cancelled_annotations":1}]""";
         Assert.Empty((await LabelStudioResult.ReadAsync(skipped)).Events);
     }
@@ -52,23 +52,23 @@ public sealed class LabelStudioExportTests
     public async Task A_single_task_and_NDJSON_are_read_like_an_array()
     {
         var export = _tool.Export(allTasks: true);
-        var whole = Described(await LabelStudioResult.ReadAsync(export));
+        var whole = Describe(await LabelStudioResult.ReadAsync(export));
         var lines = JsonNode.Parse(export)!.AsArray().Select(t => t!.ToJsonString()).ToList();
-        Assert.Equal(whole, Described(await LabelStudioResult.ReadAsync(string.Join("\r\n", lines) + "\r\n\r\n")));
-        Assert.StartsWith(Described(await LabelStudioResult.ReadAsync(lines[0])), whole, StringComparison.Ordinal);
+        Assert.Equal(whole, Describe(await LabelStudioResult.ReadAsync(string.Join("\r\n", lines) + "\r\n\r\n")));
+        Assert.StartsWith(Describe(await LabelStudioResult.ReadAsync(lines[0])), whole, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Windows_encodings_are_supported()
     {
         var export = _tool.Export().Replace("0.png", "Zoë.png", StringComparison.Ordinal);
-        var clean = Described(await LabelStudioResult.ReadAsync(export));
+        var clean = Describe(await LabelStudioResult.ReadAsync(export));
         foreach (
             var encoding in (Encoding[])[Encoding.UTF8, Encoding.Unicode, Encoding.BigEndianUnicode, Encoding.Latin1]
         )
         {
             var body = new MemoryStream([.. encoding.GetPreamble(), .. encoding.GetBytes(export)]);
-            Assert.Equal(clean, Described(await LabelStudioResult.ReadAsync(body)));
+            Assert.Equal(clean, Describe(await LabelStudioResult.ReadAsync(body)));
         }
     }
 
@@ -101,8 +101,8 @@ public sealed class LabelStudioExportTests
     [InlineData("\"task\":1,", "")]
     public async Task Equivalent_notations_produce_the_same_events(string field, string replacement) =>
         Assert.Equal(
-            Described(await LabelStudioResult.ReadAsync(Task(Fields))),
-            Described(
+            Describe(await LabelStudioResult.ReadAsync(Task(Fields))),
+            Describe(
                 await LabelStudioResult.ReadAsync(Task(Fields.Replace(field, replacement, StringComparison.Ordinal)))
             )
         );
@@ -110,7 +110,7 @@ public sealed class LabelStudioExportTests
     [Theory]
     [InlineData("\"lead_time\":null")]
     [InlineData("\"lead_time\":-3")]
-    public async Task Without_a_lead_time_there_is_no_total(string leadTime)
+    public async Task An_annotation_without_a_valid_lead_time_has_no_running_total(string leadTime)
     {
         var result = await LabelStudioResult.ReadAsync(
             Task(Fields.Replace("\"lead_time\":4.5", leadTime, StringComparison.Ordinal))
@@ -181,7 +181,7 @@ public sealed class LabelStudioExportTests
     [InlineData("\"submitted\"", "create 61, submit 61")]
     [InlineData("\"updated\"", "create 61, submit 61, update 61, resubmit 61")]
     [InlineData("null", "create 61, submit 61, update 62, resubmit 62")]
-    public async Task The_last_action_tells_a_ground_truth_mark_from_an_edit(string lastAction, string expected)
+    public async Task The_last_action_field_distinguishes_a_ground_truth_mark_from_an_edit(string lastAction, string expected)
     {
         var file = await File.ReadAllTextAsync(Repository.Fixture("imports/06-ground-truth.json"));
         var task = JsonNode.Parse(file.Replace("\"submitted\"", lastAction))![0]!;
@@ -199,8 +199,8 @@ public sealed class LabelStudioExportTests
         var stored =
             $$"""{{{Fields.Replace("\"task\":1", "\"task\":{\"id\":1,\"data\":{}}", StringComparison.Ordinal)}},"project":7}""";
         Assert.Equal(
-            Described(await LabelStudioResult.ReadAsync(Task(Fields))),
-            Described(await LabelStudioResult.ReadAsync(stored))
+            Describe(await LabelStudioResult.ReadAsync(Task(Fields))),
+            Describe(await LabelStudioResult.ReadAsync(stored))
         );
     }
 

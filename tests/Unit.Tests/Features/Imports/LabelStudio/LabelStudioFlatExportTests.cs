@@ -3,7 +3,7 @@ using Pipeline.Features.Imports.LabelStudio;
 
 namespace Pipeline.Unit.Tests.Features.Imports.LabelStudio;
 
-/// <summary>JSON-MIN, CSV and TSV, and other input that doesn't name its project.</summary>
+/// <summary>JSON-MIN, CSV and TSV exports, and other input that doesn't specify its project.</summary>
 public sealed class LabelStudioFlatExportTests
 {
     const string Header = "annotation_id,annotator,created_at,id,lead_time,text\n",
@@ -80,7 +80,7 @@ public sealed class LabelStudioFlatExportTests
         );
 
     [Fact]
-    public async Task A_row_without_a_lead_time_was_not_made_in_the_editor()
+    public async Task A_row_without_a_lead_time_is_imported_as_prefilled()
     {
         var result = await ReadAsync(Header + Row.Replace("10.5", "", StringComparison.Ordinal));
         Assert.Equal(["create", "prefill"], result.Types);
@@ -113,7 +113,7 @@ public sealed class LabelStudioFlatExportTests
     [Theory]
     [InlineData("annotations", "\"2026-12-01T10:00:00Z\"", "7")]
     [InlineData("completions", "1796119200", "label-studio:7")]
-    public async Task A_parameter_names_the_project_of_a_task_that_has_none(
+    public async Task A_parameter_supplies_the_project_of_a_task_that_has_none(
         string field,
         string created,
         string project

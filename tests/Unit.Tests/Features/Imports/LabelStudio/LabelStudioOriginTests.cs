@@ -2,7 +2,9 @@ using System.Text.Json.Nodes;
 
 namespace Pipeline.Unit.Tests.Features.Imports.LabelStudio;
 
-/// <summary>Whose work an annotation is, and when it was done. Its task was created at 09:00.</summary>
+/// <summary>
+/// How the importer determines an annotation's author and time. In all cases, the task was created at 09:00.
+/// </summary>
 public sealed class LabelStudioOriginTests
 {
     const string Edited = "'updated_by':6,'updated_at':'2026-12-01T12:00:00Z'";
@@ -35,7 +37,7 @@ public sealed class LabelStudioOriginTests
         "'updated_by':null,'lead_time':20,'draft_created_at':'2026-11-01T09:00:00Z'",
         "create nobody, prefill nobody, start nobody"
     )]
-    // Made by a person soon after the import, and marked as ground truth at once.
+    // Created by a person soon after the import, and immediately marked as ground truth.
     [InlineData(
         "09:00:40",
         "'updated_by':6,'updated_at':'2026-12-01T09:00:50Z','lead_time':20,'ground_truth':true",
@@ -48,9 +50,9 @@ public sealed class LabelStudioOriginTests
     [InlineData("09:00:40", Edited + ",'ground_truth':true", "create nobody, prefill nobody, update 6, submit 6")]
     // Sent through the API right after its task.
     [InlineData("09:00:00.050", "'updated_by':5,'lead_time':20", "create 5, submit 5")]
-    // Made before Label Studio had updated_by.
+    // Created before Label Studio had the updated_by field.
     [InlineData("10:00:00", "'updated_by':null,'lead_time':20", "create 5, submit 5")]
-    // Made by a person soon after the import, and then edited.
+    // Created by a person soon after the import, and then edited.
     [InlineData("09:00:10", Edited + ",'lead_time':20", "create 5, submit 5, update 6, resubmit 6")]
     [InlineData(
         "09:00:40",
@@ -64,7 +66,7 @@ public sealed class LabelStudioOriginTests
         Edited + ",'parent_prediction':3,'lead_time':20,'draft_created_at':'2026-12-01T09:59:55Z'",
         "create 5, submit 5, update 6, resubmit 6"
     )]
-    public async Task Only_what_a_person_made_is_a_submission(string created, string fields, string expected)
+    public async Task Only_an_annotation_that_a_person_created_or_edited_is_a_submission(string created, string fields, string expected)
     {
         var result = await ReadAsync(created, fields);
         Assert.Equal(
@@ -78,7 +80,7 @@ public sealed class LabelStudioOriginTests
     [InlineData("'updated_by':null,'lead_time':600", 600)]
     [InlineData("'updated_by':6,'updated_at':'2026-12-01T09:00:30Z','lead_time':620", 590)]
     [InlineData("'updated_by':6,'updated_at':'2026-12-01T09:00:30Z','lead_time':20", 0)]
-    public async Task The_time_that_an_import_brings_along_is_the_baseline_for_edits(string fields, int seconds) =>
+    public async Task An_imported_lead_time_is_the_baseline_for_later_edits(string fields, int seconds) =>
         Assert.Equal(seconds * 1000, (await ReadAsync("09:00:00", fields)).Events[0].TotalMs);
 
     [Fact]

@@ -6,7 +6,7 @@ using Pipeline.Features.Imports.Notes;
 
 namespace Pipeline.Unit.Tests.Features.Imports.LabelStudio;
 
-/// <summary>Which tasks exist, and which are still to do.</summary>
+/// <summary>How the importer determines which tasks exist and which are still to do.</summary>
 public sealed class LabelStudioTaskTests
 {
     const string Annotation = "{'id':17,'completed_by':5,'created_at':'2026-12-01T10:00:00Z','lead_time':20}",
@@ -20,7 +20,7 @@ public sealed class LabelStudioTaskTests
     [InlineData("'annotations':[],'updated_at':'2026-12-01T09:00:00.00004Z'", "create")]
     [InlineData($"'annotations':[],{Changed}", "create reopen")]
     [InlineData($"'annotations':[{Annotation}],{Changed}", "create submit")]
-    // Tasks of the API have is_labeled.
+    // Tasks from the API have the is_labeled field.
     [InlineData($"'annotations':[{Annotation}],{Changed},'is_labeled':true", "create create submit")]
     [InlineData($"'annotations':[{Annotation}],{Changed},'is_labeled':false", "create create submit reopen")]
     [InlineData($"'annotations':[{Imported}],'is_labeled':false", "create create prefill reopen")]
@@ -57,12 +57,12 @@ public sealed class LabelStudioTaskTests
         Assert.Equal(first, await KeysAsync(deleted));
         Assert.Empty(first.Intersect(await KeysAsync(replaced, deleted)));
         Assert.Equal(first, await KeysAsync(created, deleted));
-        var elsewhere = deleted.Replace(
+        var inOtherProject = deleted.Replace(
             "\"project\": {\"id\": 13",
             "\"project\": {\"id\": 14",
             StringComparison.Ordinal
         );
-        Assert.Empty(first.Intersect(await KeysAsync(elsewhere)));
+        Assert.Empty(first.Intersect(await KeysAsync(inOtherProject)));
 
         async Task<string[]> KeysAsync(params string[] bodies)
         {

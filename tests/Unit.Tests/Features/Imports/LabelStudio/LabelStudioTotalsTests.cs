@@ -56,7 +56,7 @@ public sealed class LabelStudioTotalsTests
     [InlineData(2, "2 created, 1 updated, 3 submitted, 1 skipped, 125 s")]
     [InlineData(3, "2 created, 2 updated, 4 submitted, 1 skipped, 125 s")]
     [InlineData(4, "2 created, 2 updated, 4 submitted, 1 skipped, 125 s")]
-    public async Task An_export_fills_what_a_webhook_missed(int missed, string totals)
+    public async Task An_export_fills_in_the_events_of_a_missed_webhook(int missed, string totals)
     {
         await _counted.AddAsync([.. Work().Where((_, i) => i != missed), _tool.Export()]);
         Assert.Equal(totals, _counted.Totals);

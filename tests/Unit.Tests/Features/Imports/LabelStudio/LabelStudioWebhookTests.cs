@@ -45,7 +45,7 @@ public sealed class LabelStudioWebhookTests
     }
 
     [Fact]
-    public async Task A_skip_takes_time_and_completes_nothing()
+    public async Task A_skip_records_time_but_completes_nothing()
     {
         var result = await LabelStudioResult.ReadAsync(_tool.Skip(1, 5, 12));
         Assert.Equal(["start", "skip"], result.Events.Select(e => (string?)e.Data["type"]));
@@ -109,7 +109,7 @@ public sealed class LabelStudioWebhookTests
         Assert.Equal(["create", "prefill", "create", "prefill"], result.Types);
         Assert.All(result.Events, e => Assert.Equal("label-studio:nobody", e.UserId));
 
-        // After a correction, it looks as if a person had created it. Its submission must be a duplicate.
+        // After a correction, the annotation looks as if a person had created it. Its submission must be a duplicate.
         var corrected = JsonNode.Parse(webhooks[0])!["annotation"]!.ToJsonString();
         var later = await LabelStudioResult.ReadAsync(
             $$"""{"action":"ANNOTATION_UPDATED","annotation":{{corrected}},"project":{"id":7} }"""
@@ -143,7 +143,7 @@ public sealed class LabelStudioWebhookTests
     [InlineData("PROJECT_DELETED")]
     [InlineData("LABEL_LINK_CREATED")]
     [InlineData("REVIEW_CREATED")]
-    public async Task Other_actions_are_counted_by_name(string action)
+    public async Task Unsupported_actions_are_ignored_and_counted_by_name(string action)
     {
         var result = await LabelStudioResult.ReadAsync($$"""{"action":"{{action}}","tasks":[{"id":1}]}""");
         Assert.Null(result.Problem);

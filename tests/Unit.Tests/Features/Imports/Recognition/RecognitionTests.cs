@@ -46,7 +46,7 @@ public sealed class RecognitionTests
         );
 
     [Fact]
-    public Task Any_file_is_recognized_or_not() =>
+    public Task Format_detection_never_throws_on_a_damaged_file() =>
         Fuzz.StreamAsync(
             [Encoding.UTF8.GetBytes(Export), Encoding.UTF8.GetBytes(Flat), Encoding.Unicode.GetBytes("\uFEFF" + Flat)],
             async file => await FormatAsync(file) is not null

@@ -44,7 +44,7 @@ public sealed class TableCellTests
     [InlineData("14:05", "14:05:00")]
     [InlineData("2:05 pm", "14:05:00")]
     [InlineData("0.5868055556", "14:05:00")]
-    public void A_time_is_read_as_spreadsheets_and_programs_write_it(string text, string time)
+    public void Times_are_parsed_in_the_formats_that_spreadsheets_and_programs_write(string text, string time)
     {
         var read = ParsedTime.Parse(text)!;
         Assert.Equal(
@@ -129,7 +129,7 @@ public sealed class TableCellTests
     [InlineData("1h30", "", 90)]
     [InlineData("1 hr, 29 min. 60 s", "", 90)]
     [InlineData("1.5 hours", "", 90)]
-    public void A_duration_is_read_as_people_write_it(string text, string unit, double minutes) =>
+    public void Durations_are_parsed_in_the_formats_that_people_write(string text, string unit, double minutes) =>
         Assert.Equal(
             minutes * 60_000,
             ParsedDuration.Parse(text)!.Milliseconds(DurationUnit.Find(unit), DecimalSign.Unknown)

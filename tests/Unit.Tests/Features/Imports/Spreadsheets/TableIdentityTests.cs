@@ -84,7 +84,7 @@ public sealed class TableIdentityTests
     [InlineData("1.000;10,5", "", 1000)]
     [InlineData("1.000;10.5", "", 1)]
     [InlineData("1,000;10", "", 1000)]
-    public async Task The_decimal_sign_decides_on_thousands_and_the_first_object_keeps_its_key(
+    public async Task The_decimal_sign_determines_the_thousands_separator_and_the_first_object_keeps_its_key(
         string row,
         string query,
         int objects
@@ -134,7 +134,7 @@ public sealed class TableIdentityTests
     }
 
     [Fact]
-    public async Task Rows_dated_today_keep_their_keys_later()
+    public async Task Rows_dated_today_keep_their_keys_in_a_later_import()
     {
         const string Today = Header + "ada,streets,2026-12-31,3,300,\nada,parks,2026-12-31,2,180,\n";
         async Task<string[]> IdsAtAsync(string now) =>

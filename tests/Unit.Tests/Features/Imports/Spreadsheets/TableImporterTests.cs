@@ -24,7 +24,7 @@ public sealed class TableImporterTests
             )
         );
         Assert.Equal(90, Time(table).TotalMinutes, 0.001);
-        // They fill the time from 08:00 on, one after another.
+        // The objects follow each other without gaps, starting at 08:00.
         Assert.Equal(
             (At("2026-12-01T08:00Z") + (TimeSpan.FromMinutes(90) / 35), At("2026-12-01T09:30Z")),
             (table.Events[0].At, table.Events[^1].At)

@@ -10,7 +10,7 @@ public sealed class TableLayoutTests
     const string Streets = "default_project_id=streets&";
 
     [Theory]
-    // Written once
+    // Values that are written once and apply to the following rows
     [InlineData(
         "Name,Date,Note,Hours\nada,2026-11-16,a,2\n,,b,1\n,,c,3\nbo,2026-11-17,a,1\n,,b,4\n,,,11",
         "",
@@ -189,7 +189,7 @@ public sealed class TableLayoutTests
     )]
     [InlineData("Name,30,31\nada,8,8", "month=2026-11", "ada 30 8h 0", "day_columns unreadable_time")]
     [InlineData("Name,1,2\nada,8,\nName,1,2\nada,7,", "month=2026-11", "ada 1 8h 0", "day_columns unreadable_row")]
-    // Chinese
+    // Chinese tables
     [InlineData("2026年11月工时\n姓名,日期,工时\nada,11月16日,8\nada,5月16日,8", "", "ada 16 8h 0", "unreadable_time")]
     [InlineData(
         "姓名,日期,上班,下班\nada,2026-11-16,9:00,12:00\nada,2026-11-17,休,休\nada,2026-11-18,/,/",
@@ -215,7 +215,7 @@ public sealed class TableLayoutTests
     )]
     [InlineData("姓名,日期,数量\n王五,2026-11-16,2万\n王五,2026-11-16,3个", "", "王五 16 0h 3", "unreadable_number")]
     [InlineData("Name,Date,Hours,工时\nada,2026-11-16,2,2", "", "ada 16 2h 0", "earlier_rules redundant_column")]
-    // Rows that are not work, or not all of it
+    // Rows that aren't work or are only partly work
     [InlineData(
         "Name,Date,Hours,Status\nada,2026-11-16,8,Approved\nada,2026-11-17,8,Sick leave",
         "",
@@ -265,7 +265,7 @@ public sealed class TableLayoutTests
         "day_columns total_rows"
     )]
     [InlineData("night-shift", "ivy 16 3h 0, ivy 17 8h 0, ivy 18 5.5h 0", "")]
-    public async Task A_workbook_is_read_like_its_text(string name, string work, string reasons)
+    public async Task A_workbook_is_read_with_the_same_layout_rules_as_CSV(string name, string work, string reasons)
     {
         var file = await File.ReadAllBytesAsync(Repository.Fixture($"workbooks/{name}.xlsx"));
         var result = await ImportAsync(file, Streets + "default_user_id=ada");
@@ -355,7 +355,7 @@ public sealed class TableLayoutTests
     [InlineData("x")]
     [InlineData("框")]
     [InlineData("🚲")]
-    public async Task Long_task_texts_count_and_stay_apart(string character)
+    public async Task Long_task_texts_are_shortened_and_stay_distinct(string character)
     {
         var row = "\nada,2026-11-16,2," + string.Concat(Enumerable.Repeat(character, 200));
         var result = await ImportAsync($"Name,Date,Hours,Task{row}a{row}b", Streets);
@@ -405,7 +405,7 @@ public sealed class TableLayoutTests
         Assert.Equal("team 16 8h 0, team 17 2h 0", WorkIn(await ImportAsync(workbook, Streets + "sheet=1")));
     }
 
-    /// <summary>The person, day of the month, hours and objects.</summary>
+    /// <summary>Lists the hours and objects for each person and day of the month.</summary>
     static string WorkIn(Imported result) =>
         string.Join(
             ", ",

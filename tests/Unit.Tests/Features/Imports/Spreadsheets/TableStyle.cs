@@ -8,7 +8,7 @@ namespace Pipeline.Unit.Tests.Features.Imports.Spreadsheets;
 /// <summary>One row of a team's spreadsheet.</summary>
 sealed record ListedWork(string User, string Project, DateTime At, string Type, int Count, double Minutes);
 
-/// <summary>Writes a table in a random one of the many styles that people and programs use.</summary>
+/// <summary>Writes a table in a style that is chosen at random from the many that people and programs use.</summary>
 sealed class TableStyle(Random random)
 {
     static readonly string[][] Headers =
@@ -68,10 +68,10 @@ sealed class TableStyle(Random random)
             Line(
                 text,
                 [
-                    Around(w.User),
+                    Pad(w.User),
                     w.Project,
                     _hasSeparateTime ? at.Date : $"{at.Date} {at.Clock}".Trim(),
-                    Around(w.Type),
+                    Pad(w.Type),
                     Number(w.Count),
                     Duration(w.Minutes),
                     .. _hasSeparateTime ? [at.Clock] : (string[])[],
@@ -85,7 +85,7 @@ sealed class TableStyle(Random random)
         return Encode(text.ToString());
     }
 
-    string Around(string text) => random.Next(6) == 0 ? $" {text}  " : text;
+    string Pad(string text) => random.Next(6) == 0 ? $" {text}  " : text;
 
     byte[] Encode(string text)
     {

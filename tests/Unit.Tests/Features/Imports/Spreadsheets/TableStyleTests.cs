@@ -8,7 +8,7 @@ namespace Pipeline.Unit.Tests.Features.Imports.Spreadsheets;
 public sealed class TableStyleTests
 {
     [Fact]
-    public async Task A_table_written_in_any_style_reads_as_the_clean_one()
+    public async Task A_table_in_any_style_gives_the_same_events_as_the_plain_table()
     {
         for (var seed = 0; seed < 300; seed++)
         {
@@ -30,7 +30,7 @@ public sealed class TableStyleTests
     [Fact]
     public async Task A_damaged_table_is_imported_or_rejected_without_an_unexpected_exception()
     {
-        var signs = "\",;\n\t'=:/-. 09eE{}[]"u8.ToArray();
+        var specialCharacters = "\",;\n\t'=:/-. 09eE{}[]"u8.ToArray();
         for (var seed = 0; seed < 800; seed++)
         {
             var random = new Random(seed);
@@ -39,7 +39,7 @@ public sealed class TableStyleTests
                 table[random.Next(table.Length)] = random.Next(3) switch
                 {
                     0 => (byte)random.Next(256),
-                    1 => signs[random.Next(signs.Length)],
+                    1 => specialCharacters[random.Next(specialCharacters.Length)],
                     _ => table[random.Next(table.Length)],
                 };
             try

@@ -3,13 +3,13 @@ using static Pipeline.Helpers.Imports.TableUnderTest;
 
 namespace Pipeline.Unit.Tests.Features.Imports.Spreadsheets;
 
-/// <summary>Tables as people really write them give the right hours and objects.</summary>
+/// <summary>Real-world timesheet formats give the correct hours and objects.</summary>
 public sealed class TimesheetTests
 {
     const string Ada = "default_user_id=ada&default_project_id=streets&";
 
     [Theory]
-    // Columns of midnights
+    // Columns that contain only midnight
     [InlineData("Date,Start,End,Boxes\n2026-12-01,16:00,00:00,40", 8, 40, "12-01 23:59")]
     [InlineData("Date,Start,End\n2026-12-01,00:00,08:00", 8, 0, "12-01 08:00")]
     [InlineData(
@@ -134,7 +134,7 @@ public sealed class TimesheetTests
         "similar_names",
         "Ada and ada., Ada and ADA"
     )]
-    public async Task A_doubtful_reading_gets_one_warning_that_says_what_to_do(
+    public async Task An_uncertain_interpretation_gets_one_warning_that_explains_what_to_do(
         string table,
         string query,
         double hours,
@@ -176,7 +176,7 @@ public sealed class TimesheetTests
     [InlineData("IST", "Asia/Kolkata", "04:30")]
     [InlineData("PST", "Asia/Manila", "02:00")]
     [InlineData("PST", "Europe/Berlin", "18:00")]
-    public async Task The_time_zone_decides_what_a_zone_name_means(string name, string zone, string utc)
+    public async Task The_time_zone_parameter_resolves_an_ambiguous_zone_abbreviation(string name, string zone, string utc)
     {
         var result = await ImportAsync($"finished at\n2026-12-01 10:00 {name}", $"{Ada}time_zone={zone}");
         Assert.Equal(utc, Assert.Single(result.Events).At.UtcDateTime.ToString("HH:mm"));

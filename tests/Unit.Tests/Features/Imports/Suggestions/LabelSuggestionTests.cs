@@ -171,13 +171,13 @@ public sealed class LabelSuggestionTests
     [Theory]
     [InlineData("rater,item,overall_score,tone_score\na,1,5,x\nb,1,5,y\na,2,3,x\nb,2,3,x", "overall_score")]
     [InlineData("rater,item_no,condition,rating\na,1,tone,5\nb,1,tone,4\nc,1,sense,1", "condition")]
-    public async Task An_unused_column_that_could_change_the_result_is_a_doubt(string table, string column) =>
+    public async Task An_unused_column_that_could_change_the_result_is_listed_as_a_doubt(string table, string column) =>
         Assert.Contains((await ImportAsync(table)).Suggestion!.Doubts, doubt =>
             doubt.Detail.Contains(column, StringComparison.Ordinal)
         );
 
     [Fact]
-    public async Task An_empty_person_does_not_turn_sessions_into_people()
+    public async Task An_empty_worker_cell_does_not_make_sessions_count_as_people()
     {
         var result = await ImportAsync(
             "worker,session_id,item,val\na,s1,1,x\na,s1,2,y\na,s2,3,x\na,s2,4,y\nb,s3,1,x\n,s4,2,y"
@@ -187,7 +187,7 @@ public sealed class LabelSuggestionTests
     }
 
     [Fact]
-    public async Task Answers_without_a_task_are_not_asked_for_a_timestamp()
+    public async Task The_error_for_answers_without_a_task_asks_for_the_task_and_not_for_a_timestamp()
     {
         var result = await ImportAsync("worker,label\na,x\nb,y\na,y\nb,y");
 
@@ -203,7 +203,7 @@ public sealed class LabelSuggestionTests
     }
 
     [Fact]
-    public async Task Column_numbers_do_not_take_the_first_row_for_a_header()
+    public async Task Selecting_columns_by_number_does_not_treat_the_first_row_as_a_header()
     {
         const string Table = "w7,23,0,1\nw8,23,1,1\nw7,24,0,0\nw8,24,0,0";
 
@@ -265,7 +265,7 @@ public sealed class LabelSuggestionTests
         Assert.Equal(rows.Count, result.Session.Account.Reconcile().InFile.Rows);
     }
 
-    /// <summary>Each label as its person, task and answer.</summary>
+    /// <summary>Lists the person, task and answer of each label.</summary>
     static string LabelsIn(Imported result) =>
         result.Problem is not null
             ? result.Text

@@ -4,13 +4,16 @@ using static Pipeline.Helpers.Imports.TestWorkbook;
 
 namespace Pipeline.Unit.Tests.Features.Imports.Suggestions;
 
-/// <summary>A timesheet that its names don't explain gets one suggestion, with which it is read correctly.</summary>
+/// <summary>
+/// A timesheet whose column names aren't recognized gets one suggestion, and the suggested parameters import it
+/// correctly.
+/// </summary>
 public sealed class WorkSuggestionTests
 {
     const string Streets = "default_project_id=streets";
 
     [Theory]
-    // Names in other languages
+    // Column names in other languages
     [InlineData("Person;Datum;Dauer (h)\nada;16.11.2026;4,00\nada;17.11.2026;7,50", "ada 11.5")]
     [InlineData("Kto,Dzień,Godziny,Opis\nada,2026-11-16,2,a\nbo,2026-11-16,3,b", "ada 2, bo 3")]
     [InlineData("Nombre,Fecha,Entrada,Salida\nada,16/11/2026,9:00,17:30", "ada 8.5")]
@@ -18,7 +21,7 @@ public sealed class WorkSuggestionTests
     [InlineData("Wer;Tag;Von;Bis;Pause\nada;16.11.2026;9.00;17.00;30\nada;17.11.2026;8.30;12.00;", "ada 11")]
     [InlineData("氏名,日付,開始,終了,休憩\nada,2026/11/16,9:00,18:00,1:00", "ada 8")]
     [InlineData("Nom;Date;Temps\nada;2026-11-16;2 heures\nada;2026-11-17;1h30\nada;2026-11-18;30 mn", "ada 4")]
-    // No telling names
+    // Meaningless or missing column names
     [InlineData("a,b,c\nada,2026-11-16,2.5\nada,2026-11-17,4\nbo,2026-11-16,1\nbo,2026-11-17,8", "ada 6.5, bo 9")]
     [InlineData("ada,2026-11-16,09:00,12:00\nada,2026-11-17,22:00,02:00\nbo,2026-11-16,08:00,09:00", "ada 7, bo 1")]
     [InlineData("a,b,c,d,e,f\nada,2026-11-16,08:00,12:00,13:00,17:30", "ada 8.5")]
@@ -50,7 +53,7 @@ public sealed class WorkSuggestionTests
     [InlineData("Name,Date,Stunden\nada,2026-11-16,4\nada,2026-11-17,7.5", "ada 11.5")]
     [InlineData("Name,Date,Task,Stunden\nada,2026-11-16,lanes,4", "ada 4")]
     [InlineData("Wer,Date,Type,Hours\nada,2026-11-16,Remote,4", "ada 4")]
-    // What the cells leave open
+    // Ambiguous or missing values
     [InlineData("date,hours,note\n2026-11-16,2,drew the first lanes\n2026-11-17,3,drew some more lanes", "Unknown 5")]
     [InlineData("user,date,hours\nada,11/2/2026,2\nada,11/3/2026,3", "ada 5")]
     [InlineData("user,date,hours\nada,11/2,2\nada,11/30,3", "ada 5")]
@@ -110,7 +113,7 @@ public sealed class WorkSuggestionTests
     }
 
     [Fact]
-    public async Task An_unsorted_list_of_annotations_is_not_taken_for_punches()
+    public async Task An_unsorted_list_of_annotations_is_not_mistaken_for_clock_punches()
     {
         var random = new Random(1);
         var rows = Enumerable
@@ -125,11 +128,11 @@ public sealed class WorkSuggestionTests
     [Theory]
     [InlineData("Wer,Datum,Stunden\nada,2026-11-16,1\nada & bo,2026-11-17,2")]
     [InlineData("2026-11-16;1.5;MEET;Ada,Bo\n2026-11-17;2;CODE;Ada\n2026-11-18;2;CODE;Bo")]
-    public async Task A_row_of_several_people_is_a_doubt(string table) =>
+    public async Task A_row_with_several_people_is_listed_as_a_doubt(string table) =>
         Assert.Contains((await ImportAsync(table)).Suggestion!.Doubts, doubt => doubt.Reason == "shared_rows");
 
     [Fact]
-    public async Task Punches_are_recognized_by_their_spacing()
+    public async Task Clock_punches_are_recognized_by_their_spacing()
     {
         const string Header = "Employee,Date/Time\n";
         static string Rows(string first, string second) =>
@@ -146,13 +149,13 @@ public sealed class WorkSuggestionTests
     [InlineData("user,date,hours\nada,2026-11-16,2", "default_project_id")]
     [InlineData("First name,Last name,Date,Start,End,Lunch\nAda,Ng,2026-11-16,9:00,17:00,30", "default_project_id")]
     [InlineData("user,project,date,hours\nada,p,1/2/2026,2", "date_order")]
-    public async Task Columns_that_their_names_explain_get_no_parameter_that_could_change_row_keys(
+    public async Task Recognized_columns_get_no_suggested_parameter_that_could_change_row_keys(
         string table,
         string parameter
     ) => Assert.Equal([parameter], (await ImportAsync(table)).Suggestion!.Parameters.Keys);
 
     [Fact]
-    public async Task Each_guess_is_a_doubt_and_the_request_wins()
+    public async Task Each_guess_is_listed_as_a_doubt_and_request_parameters_take_precedence()
     {
         const string Table = "a,b,c,d\nada,1/2/2026,2,3.5\nada,2/2/2026,4,1";
 
@@ -198,7 +201,7 @@ public sealed class WorkSuggestionTests
     [InlineData(2, 40)]
     [InlineData(3, 40)]
     [InlineData(4, 5200)]
-    public async Task Content_alone_explains_a_random_timesheet(int seed, int rows)
+    public async Task The_columns_of_a_random_timesheet_are_inferred_from_their_content_alone(int seed, int rows)
     {
         var random = new Random(seed);
         int[] order = [0, 1, 2, 3];

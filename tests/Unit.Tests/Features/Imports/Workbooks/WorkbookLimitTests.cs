@@ -38,7 +38,7 @@ public sealed class WorkbookLimitTests
 
     [Theory]
     [MemberData(nameof(BombNames))]
-    public void A_bomb_is_rejected_with_little_memory(string name)
+    public void A_decompression_bomb_is_rejected_without_allocating_much_memory(string name)
     {
         var bomb = new MemoryStream(Bombs[name]());
         var before = GC.GetAllocatedBytesForCurrentThread();
@@ -85,7 +85,7 @@ public sealed class WorkbookLimitTests
 
     [Theory]
     [MemberData(nameof(OtherNames))]
-    public async Task Another_kind_of_file_is_named(string name)
+    public async Task The_error_for_an_unsupported_file_names_its_format(string name)
     {
         var problem = (await TableUnderTest.ImportAsync(OtherFiles[name]())).Problem;
         Assert.Equal("unsupported_file", problem?.Code);

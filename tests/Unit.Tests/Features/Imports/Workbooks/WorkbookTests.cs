@@ -82,7 +82,7 @@ public sealed class WorkbookTests
     [Theory]
     [InlineData("1")]
     [InlineData("true")]
-    public async Task Dates_can_count_from_1904(string attribute)
+    public async Task The_1904_date_system_is_supported(string attribute)
     {
         var workbook = new TestWorkbook { Date1904 = attribute }.Sheet(
             "Week",
@@ -158,7 +158,7 @@ public sealed class WorkbookTests
     [InlineData("sheet=december", "bob", "November")]
     [InlineData("sheet=5", "bob", "Old")]
     [InlineData("sheet=Old", "old", "Notes")]
-    public async Task One_sheet_is_read_and_the_others_are_named(string query, string person, string other)
+    public async Task One_sheet_is_read_and_a_warning_lists_the_others(string query, string person, string other)
     {
         var result = await ImportAsync(SeveralSheets(), query);
         Assert.Equal([person], People(result));

@@ -15,7 +15,7 @@ public sealed class CalendarForecastTests
     [InlineData(18, 18, true, 25, 7)]
     [InlineData(15, 15, true, 25, 7)]
     [InlineData(-20, 16, false, 25, 7)]
-    public void Special_days_move_the_finish_and_leave_the_pace(
+    public void Special_days_move_the_finish_date_but_do_not_change_the_pace(
         int from,
         int to,
         bool isWorking,

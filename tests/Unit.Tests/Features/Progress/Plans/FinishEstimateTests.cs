@@ -32,7 +32,7 @@ public sealed class FinishEstimateTests
     }
 
     [Fact]
-    public void The_last_week_is_a_third_of_the_expected_pace_and_the_whole_project_the_rest()
+    public void The_expected_pace_weights_the_last_week_by_one_third_and_the_whole_project_by_two_thirds()
     {
         // The project's mean is 70, so the expected pace is 80.
         long[] work = [.. Days(28, 40), .. Days(28, 100)];

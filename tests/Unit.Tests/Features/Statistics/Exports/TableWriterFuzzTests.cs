@@ -33,7 +33,7 @@ public sealed partial class TableWriterFuzzTests
     ];
 
     [Fact]
-    public Task A_program_reads_each_text_of_a_CSV_as_it_is() =>
+    public Task A_CSV_for_programs_preserves_any_text() =>
         Fuzz.StreamAsync(
             Ids.Select(Encoding.UTF8.GetBytes),
             async bytes =>
@@ -75,7 +75,7 @@ public sealed partial class TableWriterFuzzTests
         );
 
     [Fact]
-    public Task A_sheet_shows_each_text_as_it_is_and_has_no_formula() =>
+    public Task An_XLSX_sheet_preserves_any_text_and_has_no_formula() =>
         Fuzz.StreamAsync(
             Ids.Select(Encoding.UTF8.GetBytes),
             async bytes =>
@@ -92,7 +92,7 @@ public sealed partial class TableWriterFuzzTests
         );
 
     [Fact]
-    public Task JSON_has_each_text_as_it_is() => Fuzz.StreamAsync(Ids.Select(Encoding.UTF8.GetBytes), async bytes =>
+    public Task JSON_preserves_any_text() => Fuzz.StreamAsync(Ids.Select(Encoding.UTF8.GetBytes), async bytes =>
         {
             if (IdOf(bytes) is not { } id)
                 return false;
@@ -162,7 +162,7 @@ public sealed partial class TableWriterFuzzTests
         return cells;
     }
 
-    /// <summary>A number with a sign is a number.</summary>
+    /// <summary>A signed number isn't a formula.</summary>
     static bool IsFormula(string cell) =>
         cell.Trim(' ', '\t', '\r', '\n') is ['=' or '+' or '-' or '@' or '＝' or '＋' or '－' or '＠', ..] text
         && !double.TryParse(text.Replace(',', '.'), NumberStyles.Float, CultureInfo.InvariantCulture, out _);

@@ -32,7 +32,7 @@ public sealed class SeriesWindowTests
     }
 
     [Fact]
-    public void From_and_to_are_taken_as_they_are()
+    public void From_and_to_are_used_without_rounding()
     {
         Assert.Null(
             SeriesWindow.Read(null, "2024-05-01T14:00:00.5+02:00", "2024-05-01T13:00:00Z", Now, out var window)
