@@ -10,9 +10,9 @@ static class RecordedAnswers
     public static async Task AssertAsync(Func<string, Task<JsonNode>> request, params string[] changing)
     {
         var file = Repository.Fixture($"{Builds.PreviousFormat}/answers.json");
-        foreach (var (path, answer) in JsonNode.Parse(await File.ReadAllTextAsync(file))!["answers"]!.AsObject())
+        foreach (var (path, response) in JsonNode.Parse(await File.ReadAllTextAsync(file))!["answers"]!.AsObject())
             if (!changing.Any(prefix => path.StartsWith(prefix, StringComparison.Ordinal)))
-                AssertIncludes(path, answer, await FinalAsync(path));
+                AssertIncludes(path, response, await FinalAsync(path));
 
         // After a restore, the task follower and label quality have to catch up.
         Task<JsonNode> FinalAsync(string path) =>

@@ -139,7 +139,7 @@ public sealed class DemoTests
     }
 
     [Fact]
-    public async Task A_user_who_may_not_create_databases_gets_an_empty_one_back_and_keeps_one_with_data()
+    public async Task Without_CREATEDB_the_demo_cleans_up_an_empty_database_and_rejects_one_with_data()
     {
         await using var database = await TestDatabase.CreateAsync(_name);
         await database.RowsAsync(

@@ -25,7 +25,7 @@ public sealed class ProducerTests(RunningPipeline running) : IClassFixture<Runni
     }
 
     [Fact]
-    public async Task Every_field_arrives_as_it_was_given()
+    public async Task Every_field_is_stored_as_it_was_sent()
     {
         var (_, ingest) = await running.GetAsync();
         var sent = new PipelineEvent
@@ -141,11 +141,11 @@ public sealed class ProducerTests(RunningPipeline running) : IClassFixture<Runni
         // The key may send 20 events at once.
         var events = Events(26);
 
-        var refused = await new PipelineProducer(http, "wrong-key").SendAsync(events);
-        var result = await new PipelineProducer(http, key + "\r\n").SendAsync(refused.Unsent);
+        var rejected = await new PipelineProducer(http, "wrong-key").SendAsync(events);
+        var result = await new PipelineProducer(http, key + "\r\n").SendAsync(rejected.Unsent);
 
-        Assert.Equal(events, refused.Unsent);
-        Assert.StartsWith("HTTP 401 ", refused.Error, StringComparison.Ordinal);
+        Assert.Equal(events, rejected.Unsent);
+        Assert.StartsWith("HTTP 401 ", rejected.Error, StringComparison.Ordinal);
         Assert.Single(observer.Statuses, HttpStatusCode.Unauthorized);
         Assert.True(observer.Statuses.Count(s => s == HttpStatusCode.OK) > 1, "Some events had the verdict retry.");
         Assert.False(observer.WasEarly);

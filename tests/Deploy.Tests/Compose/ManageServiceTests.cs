@@ -48,7 +48,7 @@ public sealed class ManageServiceTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Scripts))]
-    public async Task Rebuild_leaves_Ingest_alone_and_shows_the_log_if_the_processors_fail(string script)
+    public async Task Rebuild_does_not_touch_Ingest_and_shows_the_log_if_the_processors_fail(string script)
     {
         Write("containers", "secrets exited  0\nprocessors running unhealthy 0\ningest running healthy 0\n");
 
@@ -97,7 +97,7 @@ public sealed class ManageServiceTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Scripts))]
-    public async Task The_menu_continues_after_a_mistake_and_ends_with_the_input(string script)
+    public async Task The_menu_continues_after_a_mistake_and_exits_at_the_end_of_input(string script)
     {
         var run = await RunAsync(script, "", input: "9\n\nclean ingest\nrestart ingest\r\n2");
 

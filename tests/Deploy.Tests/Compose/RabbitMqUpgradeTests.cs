@@ -51,7 +51,7 @@ public sealed class RabbitMqUpgradeTests : IDisposable
     [InlineData("4.4.1", "['rabbitmq_4.3.0'].", 0)]
     [InlineData("4.2.5", Flags313, 0)]
     [InlineData("", Flags313, 0)]
-    public async Task A_server_that_cannot_read_the_data_is_stopped_with_the_next_command(
+    public async Task A_server_that_cannot_read_the_data_exits_and_prints_the_command_to_run_next(
         string version,
         string flags,
         int expected

@@ -87,7 +87,7 @@ public sealed class CheckTests : IDisposable
         );
 
     [Fact]
-    public Task Connections_memory_and_cores_must_add_up() =>
+    public Task Connections_memory_and_cores_must_fit_their_limits() =>
         AssertFixesAsync(
             """
             cluster:

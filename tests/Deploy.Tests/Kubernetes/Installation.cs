@@ -205,11 +205,11 @@ sealed partial class Installation : IAsyncDisposable
         ];
     }
 
-    public Task<List<Pod>> WaitForPodsAsync(string what, Func<List<Pod>, bool> isSo) =>
-        WaitAsync(what, PodsAsync, isSo);
+    public Task<List<Pod>> WaitForPodsAsync(string what, Func<List<Pod>, bool> condition) =>
+        WaitAsync(what, PodsAsync, condition);
 
     /// <summary>Polls once a second, because each poll starts a process.</summary>
-    public static Task<T> WaitAsync<T>(string what, Func<Task<T>> poll, Func<T, bool> isSo)
+    public static Task<T> WaitAsync<T>(string what, Func<Task<T>> poll, Func<T, bool> condition)
     {
         var isFirst = true;
         return Until.TrueAsync(
@@ -221,7 +221,7 @@ sealed partial class Installation : IAsyncDisposable
                 isFirst = false;
                 return await poll();
             },
-            isSo
+            condition
         );
     }
 

@@ -30,7 +30,7 @@ public sealed class InstallTests
             await PythonIsIsolatedAsync(host);
             await BadSettingsLeaveTheServiceRunningAsync(host);
             await TheServiceCanBeManagedAsync(host);
-            await OldBackupsGoOnlyAfterANewOneAsync(host);
+            await OldBackupsAreDeletedOnlyAfterANewOneAsync(host);
             await host.AssertAllStoredAsync(sender);
         }
         await RemoteAccessNeedsKeysAsync(host);
@@ -135,7 +135,7 @@ public sealed class InstallTests
         await host.RunAsync($"sudo pipeline backup {SystemdHost.Quote(Odd)} && sudo test -s {SystemdHost.Quote(Odd)}");
     }
 
-    static async Task OldBackupsGoOnlyAfterANewOneAsync(SystemdHost host)
+    static async Task OldBackupsAreDeletedOnlyAfterANewOneAsync(SystemdHost host)
     {
         const string Count = "sudo find /var/backups/pipeline -name 'pipeline-*.dump' | wc -l";
         await host.RunAsync(

@@ -2,7 +2,7 @@ using Pipeline.Support;
 
 namespace Pipeline.Deploy.Tests.Systemd;
 
-/// <summary>What the scripts answer before they touch the machine.</summary>
+/// <summary>The help and usage errors that the scripts print before they change the machine.</summary>
 public sealed class ScriptUsageTests
 {
     [Theory]

@@ -13,7 +13,7 @@ public sealed class UpgradeTests
         HasNextSchema = "SELECT to_regclass('control.next_release') IS NOT NULL";
 
     [Fact(Explicit = true)]
-    public async Task No_accepted_event_is_lost_or_doubled_from_the_previous_release_to_the_next()
+    public async Task No_accepted_event_is_lost_or_duplicated_from_the_previous_release_to_the_next()
     {
         var archive = Builds.CurrentArchive;
         await using var host = await SystemdHost.StartAsync("postgresql-client");
@@ -41,7 +41,7 @@ public sealed class UpgradeTests
         }
 
         await host.AssertAllStoredAsync(sender);
-        await AssertRecordedAnswersAsync(host);
+        await AssertRecordedResponsesAsync(host);
     }
 
     static async Task InstallPreviousAsync(SystemdHost host)
@@ -63,7 +63,7 @@ public sealed class UpgradeTests
     static async Task UpgradeAsync(SystemdHost host)
     {
         await DeployAsync(host, "Upgrade", "current", Builds.CurrentVersion);
-        await AssertRecordedAnswersAsync(host);
+        await AssertRecordedResponsesAsync(host);
     }
 
     static async Task DeployAsync(SystemdHost host, string heading, string folder, string version)
@@ -75,7 +75,7 @@ public sealed class UpgradeTests
         );
     }
 
-    static async Task AssertRecordedAnswersAsync(SystemdHost host)
+    static async Task AssertRecordedResponsesAsync(SystemdHost host)
     {
         using var http = new HttpClient { BaseAddress = await host.AddressAsync(SystemdHost.ProxyPort) };
         // The three lists gain the sender's users and project, and the job's result expires.

@@ -3,24 +3,26 @@ using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Alerts;
 
-/// <summary>Every alert can fire, can rest, builds on metrics that exist, and tells whom it wakes what to do.</summary>
+/// <summary>
+/// Every alert is tested both firing and not firing, uses metrics that exist, and links to a runbook section.
+/// </summary>
 public sealed partial class AlertRulesTests
 {
-    /// <summary>A machine that others share takes minutes.</summary>
+    /// <summary>promtool can take minutes on a shared machine.</summary>
     static readonly TimeSpan Deadline = TimeSpan.FromMinutes(10);
 
     static readonly string Rules = string.Concat(
-        Directory.GetFiles(Of("ops/prometheus/rules"), "*.yml").Select(File.ReadAllText)
+        Directory.GetFiles(PathOf("ops/prometheus/rules"), "*.yml").Select(File.ReadAllText)
     );
 
     public static TheoryData<string, string> Alerts { get; } =
         new(Alert().Matches(Rules).Select(a => (a.Groups["name"].Value, a.Groups["severity"].Value)));
 
     public static TheoryData<string> RuleTests { get; } =
-        new(Directory.GetFiles(Of("ops/prometheus/tests"), "*.yml").Select(f => Path.GetFileName(f)!));
+        new(Directory.GetFiles(PathOf("ops/prometheus/tests"), "*.yml").Select(f => Path.GetFileName(f)!));
 
     [Fact]
-    public Task Prometheus_takes_the_configuration_and_its_rules() =>
+    public Task Promtool_accepts_the_configuration_and_its_rules() =>
         PassAsync("promtool check config ops/prometheus/prometheus.yml");
 
     [Theory]
@@ -31,41 +33,41 @@ public sealed partial class AlertRulesTests
 
     [Theory]
     [MemberData(nameof(Alerts))]
-    public void Each_alert_has_a_test_that_it_fires_and_one_that_it_rests(string name, string severity)
+    public void Each_alert_has_a_firing_test_and_a_non_firing_test(string name, string severity)
     {
-        var tests = string.Concat(Directory.GetFiles(Of("ops/prometheus/tests")).Select(File.ReadAllText));
+        var tests = string.Concat(Directory.GetFiles(PathOf("ops/prometheus/tests")).Select(File.ReadAllText));
         Assert.Contains($"- name: {name} fires ", tests, StringComparison.Ordinal);
-        // The heartbeat is there to fire always.
+        // The heartbeat alert always fires, by design.
         if (severity != "heartbeat")
             Assert.Contains($"- name: {name} rests ", tests, StringComparison.Ordinal);
     }
 
     [Theory]
     [MemberData(nameof(Alerts))]
-    public void Each_alert_links_to_a_section_that_says_whom_it_wakes_and_what_to_do(string name, string severity)
+    public void Each_alert_links_to_a_runbook_section_that_says_who_is_notified_and_what_to_do(string name, string severity)
     {
         Assert.Contains($"runbook_url: docs/alerts.md#{name.ToLowerInvariant()}\n", Rules, StringComparison.Ordinal);
-        var section = File.ReadAllText(Of("docs/alerts.md"))
+        var section = File.ReadAllText(PathOf("docs/alerts.md"))
             .Split("\n## ")
             .SingleOrDefault(s => s.StartsWith(name + "\n", StringComparison.Ordinal));
         Assert.True(section is not null, $"docs/alerts.md has no section {name}");
-        var wakes = severity switch
+        var notification = severity switch
         {
             "page" => "**Pages the on-call operator.**",
             "escalation" => "**Pages a second person.**",
             "ticket" => "**Notifies during working hours.**",
             _ => "**Notifies only your heartbeat service.**",
         };
-        Assert.Contains(wakes, section, StringComparison.Ordinal);
+        Assert.Contains(notification, section, StringComparison.Ordinal);
         Assert.Contains("**What to do**", section, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void Each_metric_of_ours_that_a_rule_uses_exists()
+    public void Each_Pipeline_metric_that_a_rule_uses_exists_in_the_code()
     {
         var code = string.Concat(
             Directory
-                .EnumerateFiles(Of("src"), "*.cs", SearchOption.AllDirectories)
+                .EnumerateFiles(PathOf("src"), "*.cs", SearchOption.AllDirectories)
                 .Where(f => f.Contains("Metrics") || File.ReadAllText(f).Contains("\"pipeline_"))
                 .Select(File.ReadAllText)
         );
@@ -75,7 +77,7 @@ public sealed partial class AlertRulesTests
     }
 
     [Fact]
-    public async Task The_platform_counts_requests_and_processor_time_as_the_rules_read_them()
+    public async Task The_built_in_request_and_CPU_metrics_have_the_names_and_labels_that_the_rules_use()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         var ingest = await pipeline.StartIngestAsync();
@@ -101,12 +103,12 @@ public sealed partial class AlertRulesTests
         Assert.True(exit == 0, output);
     }
 
-    static string Of(string path) => Path.Combine(Repository.Root, path);
+    static string PathOf(string path) => Path.Combine(Repository.Root, path);
 
     [GeneratedRegex(@"- alert: (?<name>\w+)\n.*?severity: (?<severity>\w+)", RegexOptions.Singleline)]
     private static partial Regex Alert();
 
-    /// <summary>The exporter adds the endings to the instrument's name.</summary>
+    /// <summary>The exporter appends these suffixes to the instrument's name.</summary>
     [GeneratedRegex(@"\b(?<instrument>pipeline_[a-z_]+?)(?:_total|_bucket|_count|_sum)?\b")]
     private static partial Regex Metric();
 }

@@ -6,7 +6,9 @@ using YamlDotNet.RepresentationModel;
 
 namespace Pipeline.Pipeline.Tests.Alerts;
 
-/// <summary>Debian's Alertmanager with our configuration, which tells a web server of the test.</summary>
+/// <summary>
+/// Runs Debian's Alertmanager with our configuration. It sends its notifications to the test's web server.
+/// </summary>
 [Slow]
 public sealed class AlertmanagerTests
 {
@@ -16,16 +18,16 @@ public sealed class AlertmanagerTests
     static readonly TimeSpan Within = TimeSpan.FromSeconds(60);
 
     [Fact]
-    public async Task An_alert_that_wakes_somebody_goes_to_the_webhook_and_to_Slack_whatever_the_hour()
+    public async Task A_paging_alert_goes_to_the_webhook_and_Slack_even_at_night()
     {
         await using var receiver = new Receiver();
         await using var alertmanager = await StartAsync(receiver, hour: 3);
         await RaiseAsync(alertmanager, "Heartbeat", "heartbeat");
         await RaiseAsync(alertmanager, "IngestDown", "page");
 
-        await Until.TrueAsync("the webhook is told", Within, () => receiver.Has("/webhook", "\"IngestDown\""));
-        await Until.TrueAsync("Slack is told", Within, () => receiver.Has("/slack", "IngestDown (page)"));
-        await Until.TrueAsync("a service outside hears it", Within, () => receiver.Has("/heartbeat", "\"Heartbeat\""));
+        await Until.TrueAsync("the webhook is notified", Within, () => receiver.Has("/webhook", "\"IngestDown\""));
+        await Until.TrueAsync("Slack is notified", Within, () => receiver.Has("/slack", "IngestDown (page)"));
+        await Until.TrueAsync("the heartbeat service is notified", Within, () => receiver.Has("/heartbeat", "\"Heartbeat\""));
         Assert.False(receiver.Has("/webhook", "\"Heartbeat\""));
         Assert.True(receiver.Has("/slack", "docs/alerts.md in the Pipeline repository"));
     }
@@ -33,7 +35,7 @@ public sealed class AlertmanagerTests
     [Theory]
     [InlineData(3, false)]
     [InlineData(13, true)]
-    public async Task An_alert_that_can_wait_is_told_in_working_hours_of_the_place(int hour, bool isTold)
+    public async Task A_ticket_alert_is_sent_only_during_local_working_hours(int hour, bool isSent)
     {
         await using var receiver = new Receiver();
         await using var alertmanager = await StartAsync(receiver, hour);
@@ -42,16 +44,16 @@ public sealed class AlertmanagerTests
         await RaiseAnomaliesAsync(alertmanager, "daily", "ada", bucket: "day");
         await RaiseAnomaliesAsync(alertmanager, "hourly", "ada");
         Assert.Contains($"\nChart: {Chart}ada\n", (await ReadSlackTextAsync(receiver, "hourly")).GetString());
-        if (isTold)
+        if (isSent)
         {
-            await Until.TrueAsync("dead letters are told", Within, () => receiver.Has("/webhook", "\"DeadLetters\""));
-            await Until.TrueAsync("silence is told", Within, () => receiver.Has("/webhook", "\"NoEvents\""));
+            await Until.TrueAsync("the DeadLetters alert is sent", Within, () => receiver.Has("/webhook", "\"DeadLetters\""));
+            await Until.TrueAsync("the NoEvents alert is sent", Within, () => receiver.Has("/webhook", "\"NoEvents\""));
             await ReadSlackTextAsync(receiver, "daily");
             return;
         }
-        // What is raised later is told, and they are not.
+        // An alert that is raised later is delivered, which shows that the earlier ones are being held back.
         await RaiseAsync(alertmanager, "IngestRefuses", "page");
-        await Until.TrueAsync("the later one is told", Within, () => receiver.Has("/webhook", "\"IngestRefuses\""));
+        await Until.TrueAsync("the later alert is sent", Within, () => receiver.Has("/webhook", "\"IngestRefuses\""));
         Assert.False(receiver.Has("/webhook", "\"DeadLetters\""));
         Assert.False(receiver.Has("/webhook", "\"NoEvents\""));
         Assert.False(receiver.Has("/webhook", "daily"));
@@ -63,7 +65,7 @@ public sealed class AlertmanagerTests
     [InlineData("ALERT_EMAIL_TO=a@example.com ALERT_EMAIL_FROM=b@example.com ALERT_SMTP=mail.example.com:25", "email")]
     [InlineData("ALERT_SLACK_URL=https://example.com/a ALERT_WEBHOOK_URL=", "slack")]
     [InlineData("ALERT_WEBHOOK_URL=\"https://example.com/?a='b'&c=#d\" ALERT_SLACK_URL=", "webhook")]
-    public async Task A_receiver_without_its_secrets_is_left_out(string settings, string kinds)
+    public async Task A_receiver_is_omitted_when_its_secrets_are_missing(string settings, string kinds)
     {
         var file = Path.GetTempFileName();
         try
@@ -153,7 +155,7 @@ public sealed class AlertmanagerTests
         return JsonElement.Parse(receiver.Find("/slack", part)!).GetProperty("attachments")[0].GetProperty("text");
     }
 
-    /// <param name="hour">What the clocks show now at the place whose working hours count.</param>
+    /// <param name="hour">The current hour in the time zone that defines working hours.</param>
     static async Task<OwnProcess> StartAsync(Receiver receiver, int hour, string template = "pipeline.text")
     {
         Assert.SkipWhen(
@@ -162,10 +164,10 @@ public sealed class AlertmanagerTests
         );
         var process = await OwnProcess.NewAsync();
         foreach (var file in Directory.GetFiles(Path.Combine(Repository.Root, "ops/alertmanager")))
-            await process.WriteAsync(Path.GetFileName(file), Soon(await File.ReadAllTextAsync(file)));
+            await process.WriteAsync(Path.GetFileName(file), WithoutDelays(await File.ReadAllTextAsync(file)));
         var (exit, configuration) = await Bash.RunAsync(
             $"ALERT_WEBHOOK_URL={receiver.Url}webhook ALERT_SLACK_URL={receiver.Url}slack "
-                + $"ALERT_HEARTBEAT_URL={receiver.Url}heartbeat ALERT_PLACE={Place(hour)} "
+                + $"ALERT_HEARTBEAT_URL={receiver.Url}heartbeat ALERT_PLACE={TimeZoneAt(hour)} "
                 + $"sh {process.Folder}/configure.sh",
             Within
         );
@@ -182,14 +184,19 @@ public sealed class AlertmanagerTests
         return process;
     }
 
-    /// <summary>No test waits half a minute for other alerts, and it may be Sunday.</summary>
-    static string Soon(string configuration) =>
+    /// <summary>
+    /// Shortens the group wait of 30 seconds, and makes every day a working day so that tests also pass on weekends.
+    /// </summary>
+    static string WithoutDelays(string configuration) =>
         configuration
             .Replace("group_wait: 30s", "group_wait: 1s", StringComparison.Ordinal)
             .Replace("monday:friday", "sunday:saturday", StringComparison.Ordinal);
 
-    /// <summary>The names of these zones have the sign of POSIX: Etc/GMT-5 is five hours ahead.</summary>
-    static string Place(int hour)
+    /// <summary>
+    /// Returns a time zone in which it is now this hour. The names use the POSIX sign: Etc/GMT-5 is five hours ahead of
+    /// UTC.
+    /// </summary>
+    static string TimeZoneAt(int hour)
     {
         var ahead = (hour - TimeProvider.System.GetUtcNow().Hour + 36) % 24 - 12;
         return ahead > 0 ? $"Etc/GMT-{ahead}" : $"Etc/GMT+{-ahead}";
@@ -207,7 +214,7 @@ public sealed class AlertmanagerTests
         }
     }
 
-    /// <summary>As Prometheus does it.</summary>
+    /// <summary>Posts an alert the way Prometheus does.</summary>
     static async Task RaiseAsync(OwnProcess alertmanager, string name, string severity)
     {
         var alert = new
@@ -220,8 +227,8 @@ public sealed class AlertmanagerTests
                 runbook_url = "docs/alerts.md",
             },
         };
-        var answer = await PipelineUnderTest.Http.PostAsJsonAsync(Url(alertmanager, "api/v2/alerts"), new[] { alert });
-        answer.EnsureSuccessStatusCode();
+        var response = await PipelineUnderTest.Http.PostAsJsonAsync(Url(alertmanager, "api/v2/alerts"), new[] { alert });
+        response.EnsureSuccessStatusCode();
     }
 
     static async Task RaiseAnomaliesAsync(

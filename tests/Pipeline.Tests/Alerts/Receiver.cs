@@ -3,7 +3,7 @@ using System.Net;
 
 namespace Pipeline.Pipeline.Tests.Alerts;
 
-/// <summary>A web server on loopback that takes whatever it is sent and keeps it.</summary>
+/// <summary>A loopback web server that accepts and records every request.</summary>
 sealed class Receiver : IAsyncDisposable
 {
     readonly HttpListener _listener = new();

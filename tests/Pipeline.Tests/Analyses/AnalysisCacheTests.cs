@@ -6,16 +6,16 @@ using static Pipeline.Pipeline.Tests.Analyses.AnalysisCalls;
 
 namespace Pipeline.Pipeline.Tests.Analyses;
 
-/// <summary>Results that engines remember, alone and for each other, and how an operator empties them.</summary>
+/// <summary>The engines' in-memory and shared result caches, and how an operator purges them.</summary>
 [Slow]
 public sealed class AnalysisCacheTests
 {
     static readonly (string, string) Engine = ("Pipeline__Processors__Roles", "engine");
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task What_one_engine_computed_another_remembers()
+    public async Task A_result_computed_by_one_engine_is_a_cache_hit_on_another()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         (string, string)[] settings =
@@ -40,16 +40,16 @@ public sealed class AnalysisCacheTests
                     .GetBoolean()
             );
         Assert.Equal([false, true, true], cached);
-        var looks = (await PipelineUnderTest.Http.GetStringAsync(new Uri(engines[1].Url, "metrics"), Stop))
+        var lookups = (await PipelineUnderTest.Http.GetStringAsync(new Uri(engines[1].Url, "metrics"), Cancellation))
             .Split('\n')
             .Where(l => l.StartsWith("pipeline_analysis_cache_looks_total", StringComparison.Ordinal))
             .ToList();
-        Assert.Contains(looks, l =>
+        Assert.Contains(lookups, l =>
             l.Contains("level=\"shared\"", StringComparison.Ordinal)
             && l.Contains("outcome=\"hit\"", StringComparison.Ordinal)
             && l.Split(' ')[^1] == "1"
         );
-        Assert.Contains(looks, l =>
+        Assert.Contains(lookups, l =>
             l.Contains("level=\"memory\"", StringComparison.Ordinal)
             && l.Contains("outcome=\"hit\"", StringComparison.Ordinal)
             && l.Split(' ')[^1] == "1"
@@ -58,7 +58,7 @@ public sealed class AnalysisCacheTests
 
     [Fact]
     [ChildProcess("Processors")]
-    public async Task An_operator_empties_the_cache_of_every_engine_and_of_the_store_and_is_told_who_did_not_answer()
+    public async Task Purge_clears_the_shared_cache_and_every_engine_and_reports_unreachable_engines()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         (string, string)[] settings =
@@ -89,15 +89,15 @@ public sealed class AnalysisCacheTests
                 "analysis/analyze"
             );
 
-        await AssertFiguresAsync(api);
+        await AssertStatisticsAsync(api);
         Assert.Equal("""True 3 1: 1,1""", Purged(await CacheAsync(HttpMethod.Delete, api, "?algorithm=std")));
         Assert.Equal("""True 0 0: 0,0""", Purged(await CacheAsync(HttpMethod.Delete, api, "?algorithm=std")));
-        var (_, made) = await PostAsync(
+        var (_, recomputed) = await PostAsync(
             engines[1].Url,
             """{"algorithm":"std","input":{"values":[1,2,4]},"options":{"include_metadata":true}}""",
             "analysis/analyze"
         );
-        Assert.False(made.GetProperty("metadata").GetProperty("cached").GetBoolean());
+        Assert.False(recomputed.GetProperty("metadata").GetProperty("cached").GetBoolean());
 
         engines[0].Signal(HostProcess.SigKill);
         await engines[0].ExitAsync(TimeSpan.FromSeconds(10));
@@ -125,26 +125,28 @@ public sealed class AnalysisCacheTests
             )
         );
 
-        await AssertWrongQueriesAreRefusedAsync(api);
+        await AssertInvalidQueriesAreRejectedAsync(api);
     }
 
-    /// <summary>The first look of a process into the store compiles it, and may take longer than a look may.</summary>
+    /// <summary>
+    /// A process's first lookup in the shared cache includes JIT compilation, and may exceed the lookup timeout.
+    /// </summary>
     static async Task WarmUpAsync(HostProcess[] engines)
     {
         foreach (var (i, engine) in engines.Index())
             await PostAsync(engine.Url, $$$"""{"algorithm":"sum","input":{"values":[{{{i}}}]}}""", "analysis/analyze");
     }
 
-    /// <summary>The second engine found in the store what the first had made.</summary>
-    static async Task AssertFiguresAsync(Uri api)
+    /// <summary>Checks that the second engine found the first engine's results in the shared cache.</summary>
+    static async Task AssertStatisticsAsync(Uri api)
     {
-        var figures = await CacheAsync(HttpMethod.Get, api);
-        Assert.True(figures.GetProperty("complete").GetBoolean());
-        Assert.Equal(2, figures.GetProperty("store").GetProperty("entries").GetInt32());
-        Assert.True(figures.GetProperty("store").GetProperty("bytes").GetInt64() > 0);
+        var statistics = await CacheAsync(HttpMethod.Get, api);
+        Assert.True(statistics.GetProperty("complete").GetBoolean());
+        Assert.Equal(2, statistics.GetProperty("store").GetProperty("entries").GetInt32());
+        Assert.True(statistics.GetProperty("store").GetProperty("bytes").GetInt64() > 0);
         Assert.Equal(
             ["2 0 3 0 3", "2 0 3 2 1"],
-            figures
+            statistics
                 .GetProperty("engines")
                 .EnumerateArray()
                 .Select(e => e.GetProperty("cache"))
@@ -159,40 +161,40 @@ public sealed class AnalysisCacheTests
         );
     }
 
-    static async Task AssertWrongQueriesAreRefusedAsync(Uri api)
+    static async Task AssertInvalidQueriesAreRejectedAsync(Uri api)
     {
-        using var refused = await PipelineUnderTest.Http.DeleteAsync(
+        using var rejected = await PipelineUnderTest.Http.DeleteAsync(
             new Uri(api, "api/v1/ops/analysis/cache?algorithms=std"),
-            Stop
+            Cancellation
         );
         Assert.Equal(
             (HttpStatusCode.BadRequest, "invalid_parameter"),
             (
-                refused.StatusCode,
-                (await refused.Content.ReadFromJsonAsync<JsonElement>(Stop)).GetProperty("code").GetString()
+                rejected.StatusCode,
+                (await rejected.Content.ReadFromJsonAsync<JsonElement>(Cancellation)).GetProperty("code").GetString()
             )
         );
         using var empty = await PipelineUnderTest.Http.DeleteAsync(
             new Uri(api, "api/v1/ops/analysis/cache?algorithm="),
-            Stop
+            Cancellation
         );
         Assert.Equal(HttpStatusCode.BadRequest, empty.StatusCode);
     }
 
-    static string Purged(JsonElement answer) =>
-        $"{answer.GetProperty("complete").GetBoolean()} {answer.GetProperty("removed")} {answer.GetProperty("store").GetProperty("removed")}: "
+    static string Purged(JsonElement response) =>
+        $"{response.GetProperty("complete").GetBoolean()} {response.GetProperty("removed")} {response.GetProperty("store").GetProperty("removed")}: "
         + string.Join(
             ',',
-            answer.GetProperty("engines").EnumerateArray().Select(e => e.GetProperty("removed").ToString())
+            response.GetProperty("engines").EnumerateArray().Select(e => e.GetProperty("removed").ToString())
         );
 
     static async Task<JsonElement> CacheAsync(HttpMethod method, Uri api, string query = "")
     {
-        using var answer = await PipelineUnderTest.Http.SendAsync(
+        using var response = await PipelineUnderTest.Http.SendAsync(
             new HttpRequestMessage(method, new Uri(api, "api/v1/ops/analysis/cache" + query)),
-            Stop
+            Cancellation
         );
-        Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
-        return await answer.Content.ReadFromJsonAsync<JsonElement>(Stop);
+        Assert.Equal(HttpStatusCode.OK, response.StatusCode);
+        return await response.Content.ReadFromJsonAsync<JsonElement>(Cancellation);
     }
 }

@@ -6,10 +6,10 @@ using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Analyses;
 
-/// <summary>Analyses as JSON, to Ingest or to an engine.</summary>
+/// <summary>Posts JSON analysis requests to Ingest or to an engine.</summary>
 static class AnalysisCalls
 {
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     public static async Task<(HttpStatusCode Status, JsonElement Body)> PostAsync(
         Uri api,
@@ -17,11 +17,11 @@ static class AnalysisCalls
         string path = "api/v1/analyze"
     )
     {
-        using var answer = await PipelineUnderTest.Http.PostAsync(
+        using var response = await PipelineUnderTest.Http.PostAsync(
             new Uri(api, path),
             new StringContent(json, Encoding.UTF8, "application/json"),
-            Stop
+            Cancellation
         );
-        return (answer.StatusCode, await answer.Content.ReadFromJsonAsync<JsonElement>(Stop));
+        return (response.StatusCode, await response.Content.ReadFromJsonAsync<JsonElement>(Cancellation));
     }
 }

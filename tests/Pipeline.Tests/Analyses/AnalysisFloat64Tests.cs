@@ -7,15 +7,16 @@ using static Pipeline.Pipeline.Tests.Analyses.Float64Calls;
 namespace Pipeline.Pipeline.Tests.Analyses;
 
 /// <summary>
-/// Bodies of raw float64, through Ingest and directly: the answers are those of the same numbers as JSON.
+/// A raw float64 body gives the same response as the same numbers in JSON, both through Ingest and directly from an
+/// engine.
 /// </summary>
 [Slow]
 public sealed class AnalysisFloat64Tests
 {
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_million_numbers_have_the_figures_of_the_same_numbers_as_JSON_on_every_road()
+    public async Task A_million_float64_values_give_the_same_result_as_JSON_on_every_transport()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         var socket = $"/tmp/pipeline-test-{Guid.NewGuid():N}.sock";
@@ -34,8 +35,8 @@ public sealed class AnalysisFloat64Tests
             .GetProperty("result")
             .GetRawText();
 
-        using var byHttp2 = new HttpClient();
-        using var bySocket = ClientOf(socket);
+        using var http2Client = new HttpClient();
+        using var socketClient = ClientOf(socket);
         var body = Bytes(values);
         foreach (
             var (host, client, isChunked) in ((Uri, HttpClient?, bool)[])
@@ -44,21 +45,21 @@ public sealed class AnalysisFloat64Tests
                     (api, null, true),
                     (engine.Url, null, false),
                     (engine.Url, null, true),
-                    (await engine.GrpcAsync(), byHttp2, false),
-                    (new Uri("http://localhost"), bySocket, false),
+                    (await engine.GrpcAsync(), http2Client, false),
+                    (new Uri("http://localhost"), socketClient, false),
                 ]
         )
         {
-            var (status, answer) = await PostAsync(host, "algorithm=summary&request_id=r1", body, client, isChunked);
+            var (status, response) = await PostAsync(host, "algorithm=summary&request_id=r1", body, client, isChunked);
             Assert.Equal(
                 (200, "r1", expected),
-                (status, answer.GetProperty("request_id").GetString(), answer.GetProperty("result").GetRawText())
+                (status, response.GetProperty("request_id").GetString(), response.GetProperty("result").GetRawText())
             );
         }
 
         await AssertQueryIsReadAsync(api, values);
-        await NothingHeldAsync(engine);
-        // A killed one would leave its socket.
+        await WaitUntilIdleAsync(engine);
+        // Stop the engine gracefully, because a killed engine leaves its socket file behind.
         Assert.Equal(0, await engine.StopAsync(TimeSpan.FromSeconds(30)));
     }
 
@@ -66,10 +67,10 @@ public sealed class AnalysisFloat64Tests
         new(
             new SocketsHttpHandler
             {
-                ConnectCallback = async (_, stop) =>
+                ConnectCallback = async (_, cancellationToken) =>
                 {
                     var client = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-                    await client.ConnectAsync(new UnixDomainSocketEndPoint(socket), stop);
+                    await client.ConnectAsync(new UnixDomainSocketEndPoint(socket), cancellationToken);
                     return new NetworkStream(client, ownsSocket: true);
                 },
             }
@@ -77,7 +78,7 @@ public sealed class AnalysisFloat64Tests
 
     static async Task AssertQueryIsReadAsync(Uri api, double[] values)
     {
-        // Two columns, one after the other, and everything else that the query can say.
+        // Covers two consecutive columns and the remaining query parameters.
         var (left, right) = (values[..5000], values[5000..10_000]);
         var r = (
             await JsonAsync(
@@ -109,19 +110,19 @@ public sealed class AnalysisFloat64Tests
     }
 
     [Fact]
-    public async Task What_the_documentation_tells_to_type_is_answered_and_identity_is_no_encoding()
+    public async Task The_documented_curl_command_works_and_only_the_identity_encoding_is_accepted()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         var engine = await pipeline.StartProcessorsAsync(Engine, NoPython);
         var api = (await pipeline.StartIngestAsync(("Pipeline__Analysis__Engines__0", engine.Url.ToString()))).Url;
-        var typed = Assert.Single(File.ReadLines(Path.Combine(Repository.Root, "docs/analyze/grpc.md")), l =>
+        var command = Assert.Single(File.ReadLines(Path.Combine(Repository.Root, "docs/analyze/grpc.md")), l =>
             l.Contains("curl -s --data-binary @-", StringComparison.Ordinal)
         );
-        var (exit, answer) = await Bash.RunAsync(
-            $"INGEST_URL={api.ToString().TrimEnd('/')}; {typed}",
+        var (exit, response) = await Bash.RunAsync(
+            $"INGEST_URL={api.ToString().TrimEnd('/')}; {command}",
             TimeSpan.FromSeconds(30)
         );
-        Assert.True(exit == 0 && answer.Contains("\"count\":1000000", StringComparison.Ordinal), answer);
+        Assert.True(exit == 0 && response.Contains("\"count\":1000000", StringComparison.Ordinal), response);
         foreach (
             var (host, encoding, status) in ((Uri, string, int)[])
                 [
@@ -139,17 +140,17 @@ public sealed class AnalysisFloat64Tests
                 Headers = { ContentType = new("application/x-float64") },
             };
             content.Headers.TryAddWithoutValidation("Content-Encoding", encoding);
-            using var told = await PipelineUnderTest.Http.PostAsync(
+            using var encodedResponse = await PipelineUnderTest.Http.PostAsync(
                 new Uri(host, $"{Analyze}?algorithm=sum"),
                 content,
-                Stop
+                Cancellation
             );
-            Assert.Equal((encoding, status), (encoding, (int)told.StatusCode));
+            Assert.Equal((encoding, status), (encoding, (int)encodedResponse.StatusCode));
         }
     }
 
     [Fact]
-    public async Task Python_is_given_the_same_numbers()
+    public async Task Python_algorithms_give_the_same_result_for_float64_and_JSON()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         var engine = await pipeline.StartProcessorsAsync(Engine);
@@ -160,14 +161,14 @@ public sealed class AnalysisFloat64Tests
             p => p.GetProperty("status").GetString() != "starting"
         );
         Assert.SkipWhen(python.GetProperty("status").GetString() == "unavailable", python.ToString());
-        // More than goes into a frame, so that it goes through the shared memory.
+        // The input is too large for a frame, so it is passed through shared memory.
         var random = Seeds.Next();
         var values = Enumerable
             .Range(0, 20_000)
             .Select(i => (i < 10_000 ? 0 : 100) + random.Next(10))
             .Select(v => (double)v)
             .ToArray();
-        var (status, answer) = await Until.TrueAsync(
+        var (status, response) = await Until.TrueAsync(
             "kmeans is found",
             TimeSpan.FromSeconds(60),
             () => PostAsync(engine.Url, "algorithm=kmeans&parameters=%7B%22k%22%3A2%7D", Bytes(values)),
@@ -178,10 +179,10 @@ public sealed class AnalysisFloat64Tests
             engine.Url,
             $$$"""{"algorithm":"kmeans","parameters":{"k":2},"input":{"values":[{{{Join(values)}}}] } }"""
         );
-        Assert.Equal(expected.GetProperty("result").GetRawText(), answer.GetProperty("result").GetRawText());
+        Assert.Equal(expected.GetProperty("result").GetRawText(), response.GetProperty("result").GetRawText());
     }
 
-    static readonly (string Query, int Bytes, int Status, string Code)[] Refused =
+    static readonly (string Query, int Bytes, int Status, string Code)[] InvalidRequests =
     [
         ("algorithm=mean", 12, 400, "invalid_request"),
         ("algorithm=correlation&columns=a,b", 24, 400, "invalid_request"),
@@ -198,7 +199,7 @@ public sealed class AnalysisFloat64Tests
     ];
 
     [Fact]
-    public async Task What_is_no_number_meets_the_algorithms_policy_and_what_is_no_request_is_refused()
+    public async Task Non_finite_values_follow_the_nan_parameter_and_invalid_requests_are_rejected()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         var engine = await pipeline.StartProcessorsAsync(Engine, NoPython);
@@ -206,10 +207,10 @@ public sealed class AnalysisFloat64Tests
         foreach (var host in (Uri[])[api, engine.Url])
         {
             await AssertPoliciesAsync(host);
-            foreach (var (query, bytes, status, code) in Refused)
+            foreach (var (query, bytes, status, code) in InvalidRequests)
             {
-                var (answered, body) = await PostAsync(host, query, new byte[bytes]);
-                Assert.Equal((query, status, code), (query, answered, Code(body)));
+                var (actualStatus, body) = await PostAsync(host, query, new byte[bytes]);
+                Assert.Equal((query, status, code), (query, actualStatus, Code(body)));
             }
         }
         foreach (var host in (Uri[])[api, engine.Url])
@@ -223,10 +224,10 @@ public sealed class AnalysisFloat64Tests
             Assert.StartsWith("HTTP/1.1 413", await tooLong.ReadAsync("\r\n\r\n"), StringComparison.Ordinal);
         }
         Assert.Equal(200, (await PostAsync(api, "algorithm=max", new byte[64 << 20])).Status);
-        await NothingHeldAsync(engine);
+        await WaitUntilIdleAsync(engine);
     }
 
-    /// <summary>NaN and the infinities, by the algorithm's parameter <c>nan</c>.</summary>
+    /// <summary>The algorithm's <c>nan</c> parameter determines how NaN and infinity are handled.</summary>
     static async Task AssertPoliciesAsync(Uri host)
     {
         Assert.Equal("invalid_input", Code((await PostAsync(host, "algorithm=mean", Bytes(1, double.NaN, 4))).Body));

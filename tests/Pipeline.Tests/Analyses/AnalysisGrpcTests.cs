@@ -4,7 +4,7 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests.Analyses;
 
 /// <summary>
-/// The engine of a real processor by gRPC, called by Debian's grpcio and, as the docs show it, by npm's grpc-js.
+/// Calls a real processor's engine over gRPC, with Debian's grpcio and, as the docs show, with npm's grpc-js.
 /// </summary>
 [Slow]
 public sealed class AnalysisGrpcTests
@@ -15,7 +15,7 @@ public sealed class AnalysisGrpcTests
         NoPython = ("Pipeline__Analysis__Python", "off");
 
     [Fact]
-    public async Task The_older_call_works_as_it_did_by_tcp_and_by_a_unix_socket()
+    public async Task The_legacy_call_works_unchanged_over_TCP_and_a_Unix_socket()
     {
         await SkipWithoutGrpcioAsync();
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
@@ -30,7 +30,7 @@ public sealed class AnalysisGrpcTests
     }
 
     [Fact]
-    public async Task What_cannot_be_done_has_its_status_and_an_engine_that_is_full_says_when_to_come_again()
+    public async Task Failed_calls_get_a_matching_status_and_a_busy_engine_reports_when_to_retry()
     {
         await SkipWithoutGrpcioAsync();
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
@@ -39,7 +39,7 @@ public sealed class AnalysisGrpcTests
             NoPython,
             ("Pipeline__Analysis__GrpcMessageBytesMax", $"{1 << 20}")
         );
-        await Until.TrueAsync("it is ready", TimeSpan.FromSeconds(60), async () =>
+        await Until.TrueAsync("the engine is ready", TimeSpan.FromSeconds(60), async () =>
             (await PipelineUnderTest.Http.GetAsync(new Uri(engine.Url, "health/ready"))).IsSuccessStatusCode
         );
         await CallAsync((await engine.GrpcAsync()).Authority, "refusals");
@@ -108,10 +108,10 @@ public sealed class AnalysisGrpcTests
         Assert.Contains("\"status\":", output, StringComparison.Ordinal);
     }
 
-    static async Task CallAsync(string address, string what)
+    static async Task CallAsync(string address, string scenario)
     {
         var (exit, output) = await Bash.RunAsync(
-            $"{Python} -B {Repository.Fixture("grpc/engine.py")} {address} {what}",
+            $"{Python} -B {Repository.Fixture("grpc/engine.py")} {address} {scenario}",
             TimeSpan.FromMinutes(3)
         );
         Assert.True(exit == 0 && output.TrimEnd().EndsWith("all is well", StringComparison.Ordinal), output);
@@ -126,7 +126,7 @@ public sealed class AnalysisGrpcTests
         Assert.SkipWhen(exit != 0, $"apt-get install python3-grpcio: {output.TrimEnd().Split('\n')[^1]}");
     }
 
-    /// <summary>Python starts while the host answers already.</summary>
+    /// <summary>Waits for Python first, because the host already serves requests while Python is starting.</summary>
     static async Task SkipWithoutAlgorithmsAsync(HostProcess engine)
     {
         var health = await Until.TrueAsync(

@@ -6,16 +6,16 @@ using static Pipeline.Pipeline.Tests.Analyses.AnalysisCalls;
 
 namespace Pipeline.Pipeline.Tests.Analyses;
 
-/// <summary>Analyses from the client's body over Ingest to an engine and back, with engines that die.</summary>
+/// <summary>Analysis requests that Ingest forwards to an engine, including engine crashes.</summary>
 [Slow]
 public sealed class AnalysisHttpTests
 {
     static readonly (string, string) Engine = ("Pipeline__Processors__Roles", "engine");
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_request_is_answered_and_what_is_wrong_with_it_is_told()
+    public async Task Analyze_returns_results_for_valid_requests_and_error_codes_for_invalid_ones()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         var engine = await pipeline.StartProcessorsAsync(Engine, ("Pipeline__Analysis__Python", "off"));
@@ -44,13 +44,13 @@ public sealed class AnalysisHttpTests
 
         await AssertAlgorithmsAsync(api);
         await AssertBatchAsync(api);
-        await AssertRefusedAsync(api);
+        await AssertRejectedAsync(api);
     }
 
     static async Task AssertAlgorithmsAsync(Uri api)
     {
         var algorithms = (
-            await PipelineUnderTest.Http.GetFromJsonAsync<JsonElement>(new Uri(api, "api/v1/algorithms"), Stop)
+            await PipelineUnderTest.Http.GetFromJsonAsync<JsonElement>(new Uri(api, "api/v1/algorithms"), Cancellation)
         )
             .GetProperty("algorithms")
             .EnumerateArray()
@@ -90,7 +90,7 @@ public sealed class AnalysisHttpTests
         );
     }
 
-    static async Task AssertRefusedAsync(Uri api)
+    static async Task AssertRejectedAsync(Uri api)
     {
         foreach (
             var (request, expected, code) in ((string, int, string)[])
@@ -106,11 +106,11 @@ public sealed class AnalysisHttpTests
                 ]
         )
         {
-            var (refused, body) = await PostAsync(api, request);
+            var (actualStatus, body) = await PostAsync(api, request);
             Assert.Equal(
                 (expected, code, code),
                 (
-                    (int)refused,
+                    (int)actualStatus,
                     body.GetProperty("error").GetProperty("code").GetString(),
                     body.GetProperty("code").GetString()
                 )
@@ -135,7 +135,7 @@ public sealed class AnalysisHttpTests
     }
 
     [Fact]
-    public async Task Python_answers_too()
+    public async Task Analyze_runs_Python_algorithms()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         var engine = await pipeline.StartProcessorsAsync(Engine);
@@ -146,7 +146,7 @@ public sealed class AnalysisHttpTests
             async () =>
                 await PipelineUnderTest.Http.GetFromJsonAsync<JsonElement>(
                     new Uri(engine.Url, "analysis/workers"),
-                    Stop
+                    Cancellation
                 ),
             a => a.GetProperty("python").GetProperty("status").GetString() != "starting"
         );
@@ -177,13 +177,13 @@ public sealed class AnalysisHttpTests
 
     [Fact]
     [ChildProcess("Processors")]
-    public async Task An_engine_that_dies_costs_no_request_while_another_lives()
+    public async Task No_request_fails_when_one_of_two_engines_is_killed()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
-        var without = ("Pipeline__Analysis__Python", "off");
+        var noPython = ("Pipeline__Analysis__Python", "off");
         var engines = await Task.WhenAll(
-            pipeline.StartProcessorsAsync(Engine, without),
-            pipeline.StartProcessorsAsync(Engine, without)
+            pipeline.StartProcessorsAsync(Engine, noPython),
+            pipeline.StartProcessorsAsync(Engine, noPython)
         );
         var api = (
             await pipeline.StartIngestAsync(
@@ -191,29 +191,29 @@ public sealed class AnalysisHttpTests
                 ("Pipeline__Analysis__Engines__1", engines[1].Url.ToString())
             )
         ).Url;
-        var asked = 0;
-        using var enough = new CancellationTokenSource();
+        var completed = 0;
+        using var stopClients = new CancellationTokenSource();
         var clients = Enumerable
             .Range(0, 4)
             .Select(async _ =>
             {
-                while (!enough.IsCancellationRequested)
+                while (!stopClients.IsCancellationRequested)
                 {
                     Assert.Equal(
                         HttpStatusCode.OK,
                         (await PostAsync(api, """{"algorithm":"mean","input":{"values":[1,2,3]}}""")).Status
                     );
-                    Interlocked.Increment(ref asked);
+                    Interlocked.Increment(ref completed);
                 }
             })
             .ToList();
-        await Until.TrueAsync("requests flow", TimeSpan.FromSeconds(30), () => Volatile.Read(ref asked) > 100);
+        await Until.TrueAsync("requests succeed", TimeSpan.FromSeconds(30), () => Volatile.Read(ref completed) > 100);
         engines[0].Signal(HostProcess.SigKill);
-        var before = Volatile.Read(ref asked);
-        await Until.TrueAsync("requests flow on", TimeSpan.FromSeconds(30), () =>
-            Volatile.Read(ref asked) > before + 100
+        var before = Volatile.Read(ref completed);
+        await Until.TrueAsync("requests still succeed", TimeSpan.FromSeconds(30), () =>
+            Volatile.Read(ref completed) > before + 100
         );
-        await enough.CancelAsync();
+        await stopClients.CancelAsync();
         await Task.WhenAll(clients);
 
         engines[1].Signal(HostProcess.SigKill);
@@ -226,7 +226,7 @@ public sealed class AnalysisHttpTests
     }
 
     [Fact]
-    public async Task Without_an_engine_it_says_so()
+    public async Task Analyze_returns_501_when_no_engine_is_configured()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         var api = (await pipeline.StartIngestAsync()).Url;

@@ -8,13 +8,15 @@ using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Analyses;
 
-/// <summary>Bodies of raw float64 to Ingest or to an engine, and what an engine holds of them.</summary>
+/// <summary>
+/// Posts raw float64 bodies to Ingest or to an engine, and reads how many of their bytes an engine has in flight.
+/// </summary>
 static class Float64Calls
 {
     public const string Analyze = "/api/v1/analyze",
         Float64 = "Content-Type: application/x-float64\r\n";
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     public static readonly (string, string) Engine = ("Pipeline__Processors__Roles", "engine"),
         NoPython = ("Pipeline__Analysis__Python", "off");
@@ -38,19 +40,19 @@ static class Float64Calls
             (request.Version, request.VersionPolicy) = (HttpVersion.Version20, HttpVersionPolicy.RequestVersionExact);
         if (isChunked)
             request.Headers.TransferEncodingChunked = true;
-        using var answer = await (client ?? PipelineUnderTest.Http).SendAsync(request, Stop);
-        return ((int)answer.StatusCode, await answer.Content.ReadFromJsonAsync<JsonElement>(Stop));
+        using var response = await (client ?? PipelineUnderTest.Http).SendAsync(request, Cancellation);
+        return ((int)response.StatusCode, await response.Content.ReadFromJsonAsync<JsonElement>(Cancellation));
     }
 
     public static async Task<JsonElement> JsonAsync(Uri api, string request)
     {
-        using var answer = await PipelineUnderTest.Http.PostAsync(
+        using var response = await PipelineUnderTest.Http.PostAsync(
             new Uri(api, Analyze),
             new StringContent(request, Encoding.UTF8, "application/json"),
-            Stop
+            Cancellation
         );
-        Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
-        return await answer.Content.ReadFromJsonAsync<JsonElement>(Stop);
+        Assert.Equal(HttpStatusCode.OK, response.StatusCode);
+        return await response.Content.ReadFromJsonAsync<JsonElement>(Cancellation);
     }
 
     public static string Code(JsonElement body) =>
@@ -62,15 +64,15 @@ static class Float64Calls
     public static async Task<JsonElement> AnalysisAsync(HostProcess engine) =>
         (
             await (
-                await PipelineUnderTest.Http.GetAsync(new Uri(engine.Url, "health"), Stop)
-            ).Content.ReadFromJsonAsync<JsonElement>(Stop)
+                await PipelineUnderTest.Http.GetAsync(new Uri(engine.Url, "health"), Cancellation)
+            ).Content.ReadFromJsonAsync<JsonElement>(Cancellation)
         ).GetProperty("analysis");
 
     public static async Task<long> InFlightAsync(HostProcess engine) =>
         (await AnalysisAsync(engine)).GetProperty("bytes_in_flight").GetInt64();
 
-    public static Task NothingHeldAsync(HostProcess engine) =>
-        Until.TrueAsync("nothing is held", TimeSpan.FromSeconds(60), async () =>
+    public static Task WaitUntilIdleAsync(HostProcess engine) =>
+        Until.TrueAsync("the engine is idle", TimeSpan.FromSeconds(60), async () =>
             await InFlightAsync(engine) == 0 && (await AnalysisAsync(engine)).GetProperty("running").GetInt32() == 0
         );
 }

@@ -6,14 +6,16 @@ using static Pipeline.Pipeline.Tests.Analyses.Float64Calls;
 
 namespace Pipeline.Pipeline.Tests.Analyses;
 
-/// <summary>Bodies of raw float64 in pieces: too long, too slow, too many, and engines that go away.</summary>
+/// <summary>
+/// Streamed float64 bodies that are too large, too slow or over the in-flight limit, and engines that crash.
+/// </summary>
 [Slow]
 public sealed class Float64LimitsTests
 {
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_body_that_is_too_long_too_slow_or_one_too_many_is_refused_while_it_comes_and_nothing_of_it_stays()
+    public async Task Oversized_slow_and_excess_bodies_are_rejected_while_streaming_and_their_memory_is_released()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         (string, string)[] small =
@@ -41,25 +43,26 @@ public sealed class Float64LimitsTests
             );
             await endless.SendAsync(new byte[(1 << 20) + 8]);
             Assert.StartsWith("HTTP/1.1 413", await endless.ReadAsync("\r\n\r\n"), StringComparison.Ordinal);
-            await NothingHeldAsync(engine);
+            await WaitUntilIdleAsync(engine);
 
-            // Of a million bytes a few: while they are waited for nobody else has room.
+            // Send only a few of a million declared bytes. While the engine waits for the rest, it has no capacity for
+            // other requests.
             using var slow = await RawHttp.BeginAsync(
                 host,
                 $"{Analyze}?algorithm=max",
                 $"{Float64}Content-Length: 1000000",
                 new byte[80]
             );
-            await Until.TrueAsync("it is being read", TimeSpan.FromSeconds(30), async () =>
+            await Until.TrueAsync("the engine is reading the body", TimeSpan.FromSeconds(30), async () =>
                 await InFlightAsync(engine) > 0
             );
             var (status, body) = await PostAsync(host, "algorithm=max", new byte[8000]);
             Assert.Equal((429, "overloaded"), (status, Code(body)));
             Assert.StartsWith("HTTP/1.1 408", await slow.ReadAsync("\r\n\r\n"), StringComparison.Ordinal);
-            await NothingHeldAsync(engine);
+            await WaitUntilIdleAsync(engine);
             Assert.Equal(200, (await PostAsync(host, "algorithm=max", new byte[8000])).Status);
 
-            // A client that goes in the middle.
+            // The client disconnects in the middle of the body.
             using (
                 await RawHttp.BeginAsync(
                     host,
@@ -68,16 +71,16 @@ public sealed class Float64LimitsTests
                     new byte[500_000]
                 )
             )
-                await Until.TrueAsync("it is being read", TimeSpan.FromSeconds(30), async () =>
+                await Until.TrueAsync("the engine is reading the body", TimeSpan.FromSeconds(30), async () =>
                     await InFlightAsync(engine) > 0
                 );
-            await NothingHeldAsync(engine);
+            await WaitUntilIdleAsync(engine);
         }
     }
 
     [Fact]
     [ChildProcess("Processors")]
-    public async Task An_engine_that_is_full_costs_no_body_and_one_that_dies_in_the_middle_is_told()
+    public async Task Ingest_skips_a_full_engine_and_returns_503_when_an_engine_dies_mid_body()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         (string, string)[] small =
@@ -103,25 +106,25 @@ public sealed class Float64LimitsTests
             )
         )
         {
-            await Until.TrueAsync("the first is full", TimeSpan.FromSeconds(30), async () =>
+            await Until.TrueAsync("the first engine is full", TimeSpan.FromSeconds(30), async () =>
                 await InFlightAsync(engines[0]) > 0
             );
             for (var i = 0; i < 4; i++)
                 Assert.Equal(200, (await PostAsync(ingest.Url, "algorithm=max", new byte[8000])).Status);
         }
-        await Task.WhenAll(engines.Select(NothingHeldAsync));
+        await Task.WhenAll(engines.Select(WaitUntilIdleAsync));
 
-        using var cut = await RawHttp.BeginAsync(
+        using var interrupted = await RawHttp.BeginAsync(
             ingest.Url,
             $"{Analyze}?algorithm=max",
             $"{Float64}Content-Length: 1000000\r\nExpect: 100-continue",
             default
         );
         // Ingest asks for the body once an engine has accepted it. Until then, it would try the other engine.
-        Assert.StartsWith("HTTP/1.1 100", await cut.ReadAsync("\r\n\r\n"), StringComparison.Ordinal);
-        await cut.SendAsync(new byte[500_000]);
-        var taken = await Until.TrueAsync(
-            "one of them reads it",
+        Assert.StartsWith("HTTP/1.1 100", await interrupted.ReadAsync("\r\n\r\n"), StringComparison.Ordinal);
+        await interrupted.SendAsync(new byte[500_000]);
+        var readingEngine = await Until.TrueAsync(
+            "an engine is reading the body",
             TimeSpan.FromSeconds(30),
             async () =>
                 await InFlightAsync(engines[0]) > 0 ? 0
@@ -129,17 +132,17 @@ public sealed class Float64LimitsTests
                 : -1,
             i => i >= 0
         );
-        engines[taken].Signal(HostProcess.SigKill);
-        await engines[taken].ExitAsync(TimeSpan.FromSeconds(10));
-        await cut.SendAsync(new byte[300_000]);
-        var answer = await cut.ReadAsync("engine_lost");
-        Assert.StartsWith("HTTP/1.1 503", answer, StringComparison.Ordinal);
-        Assert.Contains("engine_lost", answer, StringComparison.Ordinal);
+        engines[readingEngine].Signal(HostProcess.SigKill);
+        await engines[readingEngine].ExitAsync(TimeSpan.FromSeconds(10));
+        await interrupted.SendAsync(new byte[300_000]);
+        var response = await interrupted.ReadAsync("engine_lost");
+        Assert.StartsWith("HTTP/1.1 503", response, StringComparison.Ordinal);
+        Assert.Contains("engine_lost", response, StringComparison.Ordinal);
         for (var i = 0; i < 3; i++)
             Assert.Equal(200, (await PostAsync(ingest.Url, "algorithm=max", new byte[8000])).Status);
         var health = await (
-            await PipelineUnderTest.Http.GetAsync(new Uri(ingest.Url, "health"), Stop)
-        ).Content.ReadFromJsonAsync<JsonElement>(Stop);
+            await PipelineUnderTest.Http.GetAsync(new Uri(ingest.Url, "health"), Cancellation)
+        ).Content.ReadFromJsonAsync<JsonElement>(Cancellation);
         Assert.All(health.GetProperty("engines").EnumerateArray(), e =>
             Assert.Equal(0, e.GetProperty("pending").GetInt32())
         );

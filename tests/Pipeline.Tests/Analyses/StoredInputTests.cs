@@ -7,11 +7,11 @@ using Pipeline.Support.Oracle;
 
 namespace Pipeline.Pipeline.Tests.Analyses;
 
-/// <summary>Analyses of stored events: what the statistics say of them is what an algorithm is given.</summary>
+/// <summary>Analyses of stored events. An algorithm receives the same values that the statistics API reports.</summary>
 [Slow]
 public sealed class StoredInputTests
 {
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     static async Task<(HttpStatusCode Status, JsonElement Body)> AnalyzeAsync(
         Uri api,
@@ -20,23 +20,23 @@ public sealed class StoredInputTests
         string parameters = "{}"
     )
     {
-        using var answer = await PipelineUnderTest.Http.PostAsync(
+        using var response = await PipelineUnderTest.Http.PostAsync(
             new Uri(api, "api/v1/analyze"),
             new StringContent(
                 $$$"""{"algorithm":"{{{algorithm}}}","parameters":{{{parameters}}},"input":{"events":{{{events}}}},"timeout_seconds":60}""",
                 Encoding.UTF8,
                 "application/json"
             ),
-            Stop
+            Cancellation
         );
-        return (answer.StatusCode, await answer.Content.ReadFromJsonAsync<JsonElement>(Stop));
+        return (response.StatusCode, await response.Content.ReadFromJsonAsync<JsonElement>(Cancellation));
     }
 
     static Task<JsonElement> GetAsync(Uri api, string path) =>
-        PipelineUnderTest.Http.GetFromJsonAsync<JsonElement>(new Uri(api, path), Stop);
+        PipelineUnderTest.Http.GetFromJsonAsync<JsonElement>(new Uri(api, path), Cancellation);
 
     [Fact]
-    public async Task Series_durations_and_features_are_those_of_the_statistics()
+    public async Task Series_durations_and_features_match_the_stored_statistics()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(4);
         var engine = await pipeline.StartProcessorsAsync(
@@ -78,10 +78,10 @@ public sealed class StoredInputTests
         await AssertMonthsAsync(api, window, statistics.GetProperty("total_annotations").GetDouble());
         await AssertDurationsAsync(pipeline, api, project, window);
         await AssertFeaturesAsync(pipeline, api, project, window);
-        await AssertRefusedAsync(api);
+        await AssertRejectedAsync(api);
     }
 
-    /// <summary>By the clocks of a zone: the same events in months that begin at other instants.</summary>
+    /// <summary>With a time zone, months start at different instants, but the total is the same.</summary>
     static async Task AssertMonthsAsync(Uri api, string window, double total)
     {
         var months = await AnalyzeAsync(
@@ -138,7 +138,7 @@ public sealed class StoredInputTests
             Assert.Equal("too_few_values", features.Body.GetProperty("error").GetProperty("code").GetString());
     }
 
-    static readonly (string Events, string Path, string Text)[] Refused =
+    static readonly (string Events, string Path, string Text)[] InvalidInputs =
     [
         ("""{"metric":"total_annotation","project_id":"p"}""", "/input/events/metric", "total_annotations"),
         ("""{"metric":"items","project_id":"raods"}""", "/input/events/project_id", "raods"),
@@ -158,15 +158,16 @@ public sealed class StoredInputTests
     ];
 
     /// <summary>
-    /// Twenty times each: what is wrong with requests says nothing of the store, whose breaker stays closed.
+    /// Sends each request 20 times, because invalid requests must not count as store failures and open the circuit
+    /// breaker.
     /// </summary>
-    static async Task AssertRefusedAsync(Uri api)
+    static async Task AssertRejectedAsync(Uri api)
     {
         for (var i = 0; i < 20; i++)
-            foreach (var (events, path, text) in Refused)
+            foreach (var (events, path, text) in InvalidInputs)
             {
-                var (refused, body) = await AnalyzeAsync(api, "sum", events);
-                Assert.InRange((int)refused, 400, 422);
+                var (actualStatus, body) = await AnalyzeAsync(api, "sum", events);
+                Assert.InRange((int)actualStatus, 400, 422);
                 Assert.Equal(path, body.GetProperty("error").GetProperty("path").GetString());
                 Assert.Contains(
                     text,
@@ -176,9 +177,11 @@ public sealed class StoredInputTests
             }
     }
 
-    /// <summary>The stored bytes are the sender's: a mark before them, a number as a text.</summary>
+    /// <summary>
+    /// Events are stored as they were sent, so they can contain a byte order mark or a number in a string.
+    /// </summary>
     [Fact]
-    public async Task Durations_are_read_however_their_sender_writes_them_and_an_analysis_names_its_user_as_ids_are_stored()
+    public async Task Durations_are_read_in_any_JSON_notation_and_user_ids_are_normalized()
     {
         await using var pipeline = await (await PipelineUnderTest.CreateAsync(1)).WithAnalysisAsync(1);
         var engine = await pipeline.StartProcessorsAsync(
@@ -236,13 +239,13 @@ public sealed class StoredInputTests
     }
 
     /// <summary>
-    /// Three days, work on one of them: the other two have no mean, and whoever only clicked has no rank.
+    /// Only one of three days has annotations. The other two have no mean, and a user who only clicked has no rank.
     /// </summary>
     [Theory]
     [InlineData("avg_annotation_time", "5000")]
     [InlineData("time_per_object_mean_ms", "5000")]
     [InlineData("success_rate", "1")]
-    public async Task A_day_without_work_has_no_mean_that_could_lower_anothers(string metric, string value)
+    public async Task Days_without_annotations_do_not_lower_the_mean(string metric, string value)
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         var engine = await pipeline.StartProcessorsAsync(
@@ -261,7 +264,7 @@ public sealed class StoredInputTests
                 Encoding.UTF8,
                 "application/json"
             ),
-            Stop
+            Cancellation
         );
         Assert.Equal(HttpStatusCode.OK, sent.StatusCode);
         await pipeline.StoredToTheEndAsync();
@@ -291,37 +294,38 @@ public sealed class StoredInputTests
     }
 
     /// <summary>
-    /// More of them than a pool has connections, so that what stood behind them would be refused after five seconds.
+    /// There are more slow queries than a pool has connections, so anything that queued behind them would time out
+    /// after five seconds.
     /// </summary>
     [Fact]
-    public async Task Questions_that_the_store_is_slow_to_answer_hold_up_no_request_and_no_health()
+    public async Task Slow_queries_do_not_block_analysis_jobs_or_health_checks()
     {
-        const int Questions = 40;
+        const int Queries = 40;
         await using var queues = RabbitQueues.Create(consumer: "analysis");
         await using var pipeline = await (await PipelineUnderTest.CreateAsync(1)).WithAnalysisAsync(1);
         var engine = await pipeline.StartProcessorsAsync([
             .. queues.Settings,
             ("Pipeline__Processors__Roles", "engine,analysis,results-postgres,failures"),
             ("Pipeline__Analysis__Python", "off"),
-            // Those that are slow wait until the end of the test.
+            // The slow queries must stay blocked until the end of the test.
             ("Pipeline__Postgres__CommandTimeout", "00:01:00"),
         ]);
         var ingest = await pipeline.StartIngestAsync(("Pipeline__Analysis__Engines__0", engine.Url.ToString()));
-        await Until.TrueAsync("the schema is there", TimeSpan.FromSeconds(60), pipeline.Database.HasSchemaAsync);
+        await Until.TrueAsync("the schema exists", TimeSpan.FromSeconds(60), pipeline.Database.HasSchemaAsync);
         await pipeline.Database.RowsAsync(
             "INSERT INTO pipeline.members (tenant, project_id, user_id) VALUES ('default', 'p', 'u')",
             _ => 0
         );
-        var slow = await pipeline.Database.LockAsync("pipeline.activity");
+        var tableLock = await pipeline.Database.LockAsync("pipeline.activity");
         var statistics = Enumerable
-            .Range(0, Questions)
-            .Select(_ => PipelineUnderTest.Http.GetAsync(new Uri(ingest.Url, "api/v1/stats/projects/p"), Stop))
+            .Range(0, Queries)
+            .Select(_ => PipelineUnderTest.Http.GetAsync(new Uri(ingest.Url, "api/v1/stats/projects/p"), Cancellation))
             .ToList();
         var inputs = Enumerable
-            .Range(0, Questions)
+            .Range(0, Queries)
             .Select(_ => AnalyzeAsync(ingest.Url, "sum", """{"metric":"events","project_id":"p"}"""))
             .ToList();
-        await Until.TrueAsync("both kinds stand before the lock", TimeSpan.FromSeconds(30), async () =>
+        await Until.TrueAsync("both kinds of query wait for the lock", TimeSpan.FromSeconds(30), async () =>
             await pipeline.Database.ValueAsync<long>(
                 """
                 SELECT count(DISTINCT application_name) FROM pg_stat_activity WHERE datname = current_database() AND wait_event_type = 'Lock'
@@ -329,7 +333,7 @@ public sealed class StoredInputTests
             ) == 2
         );
 
-        // Long enough for whoever stands behind them to give up.
+        // This runs long enough for anything that is queued behind the slow queries to time out.
         for (var i = 0; i < 8; i++)
         {
             using var accepted = await PipelineUnderTest.Http.PostAsync(
@@ -339,7 +343,7 @@ public sealed class StoredInputTests
                     Encoding.UTF8,
                     "application/json"
                 ),
-                Stop
+                Cancellation
             );
             Assert.Equal(HttpStatusCode.Accepted, accepted.StatusCode);
             Assert.Equal(
@@ -354,13 +358,13 @@ public sealed class StoredInputTests
                         .GetProperty("healthy")
                         .GetBoolean()
                 );
-            await Task.Delay(TimeSpan.FromSeconds(1), Stop);
+            await Task.Delay(TimeSpan.FromSeconds(1), Cancellation);
         }
         Assert.DoesNotContain(inputs, i => i.IsCompleted);
 
-        await slow.DisposeAsync();
+        await tableLock.DisposeAsync();
         Assert.All(await Task.WhenAll(inputs), i => Assert.Equal(HttpStatusCode.OK, i.Status));
-        // Those that found no place in time are told so; they are asked again.
+        // Requests that didn't get a connection in time return 503, and the client can retry them.
         Assert.All(await Task.WhenAll(statistics), s =>
             Assert.Contains(s.StatusCode, (HttpStatusCode[])[HttpStatusCode.OK, HttpStatusCode.ServiceUnavailable])
         );

@@ -6,10 +6,10 @@ using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.AnalysisJobs;
 
-/// <summary>Requests of analyses, by the topic and by HTTP, and how their tasks end.</summary>
+/// <summary>Submits analysis jobs through the topic or over HTTP, and reads their final states.</summary>
 static class JobCalls
 {
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     public static (string, string)[] Settings(RabbitQueues queues, params (string, string)[] more) =>
         [
@@ -28,7 +28,7 @@ static class JobCalls
 
     public static Task EndedAsync(PipelineUnderTest pipeline, int count) =>
         Until.DoneAsync(
-            $"{count} tasks have ended",
+            $"{count} jobs have finished",
             async () =>
                 await pipeline.Database.HasSchemaAsync()
                     ? await pipeline.Database.ValueAsync<long>("SELECT count(*) FROM control.tasks WHERE state >= 7")
@@ -44,7 +44,9 @@ static class JobCalls
             r => r.GetString(0)
         );
 
-    /// <summary>Both hosts, with the schema there: until then compute says 503.</summary>
+    /// <summary>
+    /// Starts both hosts and waits for the schema, because <c>compute</c> returns 503 until it exists.
+    /// </summary>
     public static async Task<(HostProcess Processors, Uri Api)> StartAsync(
         PipelineUnderTest pipeline,
         (string, string)[] processors,
@@ -53,7 +55,7 @@ static class JobCalls
     {
         var host = await pipeline.StartProcessorsAsync(processors);
         var api = (await pipeline.StartIngestAsync(ingest)).Url;
-        await Until.DoneAsync("the schema is there", pipeline.Database.HasSchemaAsync, there => there);
+        await Until.DoneAsync("the schema exists", pipeline.Database.HasSchemaAsync, exists => exists);
         return (host, api);
     }
 
@@ -69,7 +71,7 @@ static class JobCalls
         );
 
     public static async Task<JsonElement> WorkersAsync(HostProcess host) =>
-        await PipelineUnderTest.Http.GetFromJsonAsync<JsonElement>(new Uri(host.Url, "analysis/workers"), Stop);
+        await PipelineUnderTest.Http.GetFromJsonAsync<JsonElement>(new Uri(host.Url, "analysis/workers"), Cancellation);
 
     public static async Task PythonAsync(HostProcess host)
     {
@@ -82,8 +84,8 @@ static class JobCalls
             Assert.Skip(state.GetProperty("reason").GetString()!);
     }
 
-    public static (HttpStatusCode, string?) Code((HttpStatusCode Status, JsonElement Body) answer) =>
-        (answer.Status, answer.Body.GetProperty("code").GetString());
+    public static (HttpStatusCode, string?) Code((HttpStatusCode Status, JsonElement Body) response) =>
+        (response.Status, response.Body.GetProperty("code").GetString());
 
     public static async Task<(HttpStatusCode Status, JsonElement Body)> SendAsync(
         HttpMethod method,
@@ -95,7 +97,7 @@ static class JobCalls
         {
             Content = body is null ? null : new StringContent(body, Encoding.UTF8, "application/json"),
         };
-        using var answer = await PipelineUnderTest.Http.SendAsync(request, Stop);
-        return (answer.StatusCode, await answer.Content.ReadFromJsonAsync<JsonElement>(Stop));
+        using var response = await PipelineUnderTest.Http.SendAsync(request, Cancellation);
+        return (response.StatusCode, await response.Content.ReadFromJsonAsync<JsonElement>(Cancellation));
     }
 }

@@ -5,23 +5,23 @@ using static Pipeline.Pipeline.Tests.AnalysisJobs.JobCalls;
 namespace Pipeline.Pipeline.Tests.AnalysisJobs;
 
 /// <summary>
-/// Requests whose processors, workers or queues die on the way: each ends in exactly one final state.
+/// Every analysis job reaches exactly one final state, even if processors, workers or RabbitMQ crash.
 /// </summary>
 [Slow]
 public sealed class JobCrashTests
 {
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
     [ChildProcess("Processors")]
-    public async Task Killed_at_any_moment_processors_leave_every_accepted_request_with_one_final_state()
+    public async Task Every_job_gets_exactly_one_final_state_while_processors_are_killed_at_random()
     {
         await using var queues = RabbitQueues.Create(consumer: "analysis");
         await using var pipeline = await (await PipelineUnderTest.CreateAsync(1)).WithAnalysisAsync(4);
         const int count = 4000;
         (string, string)[] settings = Settings(queues, ("Pipeline__Analysis__LongFrom", "00:00:00.0000102"));
         var hosts = new[] { pipeline.LaunchProcessors(settings), pipeline.LaunchProcessors(settings) };
-        // Of every ten one is long by this measure, a median of a hundred values, and one fails for good.
+        // One job in ten counts as long with this threshold (a median of 101 values), and one in ten fails permanently.
         var loading = pipeline.Requests.PublishOverAsync(
             [
                 .. Enumerable
@@ -42,7 +42,7 @@ public sealed class JobCrashTests
         var kills = 0;
         while (!loading.IsCompleted)
         {
-            await Task.Delay(random.Next(500, 2500), Stop);
+            await Task.Delay(random.Next(500, 2500), Cancellation);
             var which = random.Next(hosts.Length);
             hosts[which].Signal(HostProcess.SigKill);
             await hosts[which].ExitAsync(TimeSpan.FromSeconds(10));
@@ -67,7 +67,7 @@ public sealed class JobCrashTests
                 "SELECT count(*) FROM control.tasks WHERE state = 7 AND (result ->> 'value')::int = request_id::int + 1 AND request_id::int % 10 NOT IN (3, 7)"
             )
         );
-        // Exactly one final state each, and nothing after it.
+        // Each job has exactly one final state, which is also its last state.
         Assert.Equal(
             0,
             await pipeline.Database.ValueAsync<long>(
@@ -84,7 +84,7 @@ public sealed class JobCrashTests
     }
 
     [Fact]
-    public async Task RabbitMQ_ends_in_the_middle_and_every_request_ends_all_the_same()
+    public async Task Every_job_finishes_when_RabbitMQ_is_killed_and_restarted_under_load()
     {
         await using var rabbit = await OwnRabbit.StartAsync();
         await using var queues = RabbitQueues.Create(rabbit, consumer: "analysis");
@@ -110,7 +110,7 @@ public sealed class JobCrashTests
             TimeSpan.FromSeconds(12)
         );
         await Until.DoneAsync(
-            "some have ended",
+            "some jobs have finished",
             async () =>
                 await pipeline.Database.HasSchemaAsync()
                     ? await pipeline.Database.ValueAsync<long>("SELECT count(*) FROM control.tasks WHERE state >= 7")
@@ -141,7 +141,7 @@ public sealed class JobCrashTests
     }
 
     [Fact]
-    public async Task A_request_that_ends_every_process_is_abandoned_and_a_dead_letter_and_the_others_are_answered()
+    public async Task A_job_that_crashes_every_processor_is_abandoned_and_dead_lettered_and_the_others_complete()
     {
         await using var queues = RabbitQueues.Create(consumer: "analysis");
         await using var pipeline = await (await PipelineUnderTest.CreateAsync(1)).WithAnalysisAsync(2);
@@ -158,12 +158,12 @@ public sealed class JobCrashTests
             ("Pipeline__RabbitMq__DeliveryLimit", "2")
         );
         var host = pipeline.LaunchProcessors(settings);
-        var lives = 0;
+        var crashes = 0;
         await Until.DoneAsync(
-            "all have ended",
+            "all jobs have finished",
             async () =>
             {
-                if (host.HasExited && ++lives > 0)
+                if (host.HasExited && ++crashes > 0)
                     host = pipeline.LaunchProcessors(settings);
                 return await pipeline.Database.HasSchemaAsync()
                     ? await pipeline.Database.ValueAsync<long>("SELECT count(*) FROM control.tasks WHERE state >= 7")
@@ -171,8 +171,8 @@ public sealed class JobCrashTests
             },
             n => n == 40
         );
-        Seeds.Say($"{lives} processes ended");
-        Assert.InRange(lives, 2, 8);
+        Seeds.Say($"{crashes} processes crashed");
+        Assert.InRange(crashes, 2, 8);
         Assert.Equal(
             ["20|8|killed_processor"],
             await pipeline.Database.RowsAsync(
@@ -191,13 +191,14 @@ public sealed class JobCrashTests
     }
 
     [Fact]
-    public async Task A_worker_that_dies_each_time_costs_its_request_every_attempt_and_nobody_else_one()
+    public async Task A_job_that_always_crashes_its_worker_exhausts_its_attempts_without_affecting_other_jobs()
     {
         await using var queues = RabbitQueues.Create(consumer: "analysis");
         await using var pipeline = await (await PipelineUnderTest.CreateAsync(1)).WithAnalysisAsync(2);
         var (host, api) = await StartAsync(pipeline, WithPython(queues));
         await PythonAsync(host);
-        // One that was taken for short and is not goes on among the long ones, and holds its partition no further.
+        // A job that was estimated as short but runs long moves to the queue for long jobs, and no longer blocks its
+        // partition.
         await SendAsync(
             HttpMethod.Post,
             new Uri(api, "api/v1/compute"),

@@ -4,12 +4,12 @@ using static Pipeline.Pipeline.Tests.AnalysisJobs.JobCalls;
 
 namespace Pipeline.Pipeline.Tests.AnalysisJobs;
 
-/// <summary>Tasks by HTTP: asked for, waited for, listed and cancelled.</summary>
+/// <summary>Submits, awaits, lists and cancels analysis jobs over HTTP.</summary>
 [Slow]
 public sealed class JobHttpTests
 {
     [Fact]
-    public async Task An_older_client_computes_and_reads_its_task()
+    public async Task A_legacy_client_submits_a_job_and_reads_its_result()
     {
         await using var queues = RabbitQueues.Create(consumer: "analysis");
         await using var pipeline = await (await PipelineUnderTest.CreateAsync(1)).WithAnalysisAsync(2);
@@ -39,14 +39,14 @@ public sealed class JobHttpTests
             task.GetProperty("transitions").EnumerateArray().Select(t => t.GetProperty("sequence").GetInt32())
         );
 
-        await AssertOneTaskAnIdAsync(api);
-        await AssertRefusedAsync(api);
+        await AssertOneJobPerIdAsync(api);
+        await AssertRejectedAsync(api);
         await AssertDocumentedCallsAsync(api);
         await AssertListsAsync(api, id);
     }
 
-    /// <summary>The same id with the same request is the same task, with another one a conflict.</summary>
-    static async Task AssertOneTaskAnIdAsync(Uri api)
+    /// <summary>Reusing an id returns the same job if the request is the same, and a conflict otherwise.</summary>
+    static async Task AssertOneJobPerIdAsync(Uri api)
     {
         foreach (var expected in (HttpStatusCode[])[HttpStatusCode.Accepted, HttpStatusCode.Accepted])
             Assert.Equal(
@@ -69,7 +69,7 @@ public sealed class JobHttpTests
         );
     }
 
-    static async Task AssertRefusedAsync(Uri api)
+    static async Task AssertRejectedAsync(Uri api)
     {
         Assert.Equal(
             (HttpStatusCode.NotFound, "no_such_task"),
@@ -102,17 +102,17 @@ public sealed class JobHttpTests
     /// <summary>Runs the requests that the manual shows.</summary>
     static async Task AssertDocumentedCallsAsync(Uri api)
     {
-        var typed = File.ReadLines(Repository.PathOf("docs/analyze/jobs.md"))
+        var commands = File.ReadLines(Repository.PathOf("docs/analyze/jobs.md"))
             .Concat(File.ReadLines(Repository.PathOf("docs/analyze/methods.md")))
             .Where(l => l.StartsWith("curl ", StringComparison.Ordinal))
             .ToList();
-        Assert.Equal(3, typed.Count);
+        Assert.Equal(3, commands.Count);
         // Jobs go through Kafka, but the last call needs an engine, which Ingest finds by polling the registry.
         await Until.TrueAsync("Ingest has found the engine", TimeSpan.FromSeconds(60), async () =>
             (await SendAsync(HttpMethod.Get, new Uri(api, "api/v1/algorithms"))).Status == HttpStatusCode.OK
         );
         foreach (
-            var (line, text) in typed.Zip(
+            var (line, text) in commands.Zip(
                 (string[])["\"task_id\":\"try-1\"", "\"result\":{\"value\":2,\"n\":3}", "\"consensus\":{\"1\":\"cat\"}"]
             )
         )
@@ -125,8 +125,8 @@ public sealed class JobHttpTests
             );
     }
 
-    /// <summary>The monitor's lists.</summary>
-    /// <param name="id">The task that is there beside those of the steps before.</param>
+    /// <summary>Checks the job lists of the operations API.</summary>
+    /// <param name="id">The job that exists in addition to those from the previous steps.</param>
     static async Task AssertListsAsync(Uri api, string id)
     {
         var (_, list) = await SendAsync(HttpMethod.Get, new Uri(api, "api/v1/ops/tasks?limit=1"));
@@ -139,13 +139,13 @@ public sealed class JobHttpTests
             ["mine", id],
             rest.GetProperty("tasks").EnumerateArray().Select(t => t.GetProperty("task_id").GetString())
         );
-        var figures = (await SendAsync(HttpMethod.Get, new Uri(api, "api/v1/ops/tasks/algorithms")))
+        var statistics = (await SendAsync(HttpMethod.Get, new Uri(api, "api/v1/ops/tasks/algorithms")))
             .Body.GetProperty("algorithms")
             .EnumerateArray()
             .ToList();
         Assert.Equal(
             [("matrix_multiply", 1, 0.0), ("median", 1, 0.0), ("sum", 1, 0.0)],
-            figures.Select(f =>
+            statistics.Select(f =>
                 (
                     f.GetProperty("algorithm").GetString(),
                     f.GetProperty("completed").GetInt32(),
@@ -164,7 +164,7 @@ public sealed class JobHttpTests
     }
 
     [Fact]
-    public async Task Long_requests_wait_in_queues_of_their_priority()
+    public async Task Long_jobs_of_every_priority_are_queued_and_complete()
     {
         await using var queues = RabbitQueues.Create(consumer: "analysis");
         await using var pipeline = await (await PipelineUnderTest.CreateAsync(1)).WithAnalysisAsync(2);
@@ -197,7 +197,7 @@ public sealed class JobHttpTests
     [Theory]
     [InlineData("00:00:10")]
     [InlineData("00:00:00")]
-    public async Task A_cancelled_request_ends_at_once_whether_it_runs_or_waits(string longFrom)
+    public async Task Cancel_immediately_ends_both_running_and_waiting_jobs(string longFrom)
     {
         await using var queues = RabbitQueues.Create(consumer: "analysis");
         await using var pipeline = await (await PipelineUnderTest.CreateAsync(1)).WithAnalysisAsync(1);
@@ -213,9 +213,9 @@ public sealed class JobHttpTests
                 new Uri(api, "api/v1/compute"),
                 $$$"""{"request_id":"{{{id}}}","algorithm":"sleeps","input":{"values":[600]},"timeout_seconds":600}"""
             );
-        // Which one is the partitions' business.
+        // Which job runs first depends on the partitioning.
         var running = await Until.DoneAsync(
-            "one runs",
+            "one job is running",
             () =>
                 pipeline.Database.ValueAsync<string>(
                     "SELECT coalesce(min(request_id), '') FROM control.tasks WHERE state = 4"
@@ -232,7 +232,7 @@ public sealed class JobHttpTests
             async () => (await WorkersAsync(host)).GetProperty("running").GetInt32(),
             running => running == 0
         );
-        // The partition, or the job's place, goes on with others.
+        // The partition, or the slot for long jobs, is free for other jobs again.
         await SendAsync(HttpMethod.Post, new Uri(api, "api/v1/compute"), Sum("next", 1));
         Assert.Equal(
             "completed",

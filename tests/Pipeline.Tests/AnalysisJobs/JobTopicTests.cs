@@ -6,7 +6,9 @@ using static Pipeline.Pipeline.Tests.AnalysisJobs.JobCalls;
 
 namespace Pipeline.Pipeline.Tests.AnalysisJobs;
 
-/// <summary>Requests by the topic: each is answered once, and what cannot be executed holds nobody.</summary>
+/// <summary>
+/// Jobs that are submitted through the topic. Each gets one result, and an invalid job doesn't block the others.
+/// </summary>
 [Slow]
 public sealed class JobTopicTests
 {
@@ -34,7 +36,7 @@ public sealed class JobTopicTests
     }
 
     [Fact]
-    public async Task Every_request_of_the_topic_is_answered_once_and_what_cannot_be_executed_is_a_dead_letter_too()
+    public async Task Every_job_from_the_topic_gets_one_final_state_and_failed_jobs_are_also_dead_lettered()
     {
         await using var queues = RabbitQueues.Create(consumer: "analysis");
         await using var pipeline = await (await PipelineUnderTest.CreateAsync(1)).WithAnalysisAsync(2);
@@ -64,7 +66,8 @@ public sealed class JobTopicTests
             rows.Where(r => r.Length < 40)
         );
         Assert.EndsWith("|8|0|malformed_request", Assert.Single(rows, r => r.Length >= 40), StringComparison.Ordinal);
-        // Each has its bytes and its cause among the dead letters; the second request of one id is there alone.
+        // Each dead letter has the record's bytes and the cause. The conflicting request for id "a" has only a dead
+        // letter, and no job row.
         await Until.DoneAsync(
             "the dead letters are stored",
             () =>
@@ -91,14 +94,14 @@ public sealed class JobTopicTests
     }
 
     [Fact]
-    public async Task Strange_records_end_no_role_and_hold_nobody()
+    public async Task Unusual_records_neither_stop_a_consumer_nor_block_other_jobs()
     {
         await using var queues = RabbitQueues.Create(consumer: "analysis");
         await using var pipeline = await (await PipelineUnderTest.CreateAsync(1)).WithAnalysisAsync(1);
         var (_, api) = await StartAsync(pipeline, Settings(queues, ("Pipeline__Analysis__LongFrom", "00:00:01")));
         await PublishStrangeResultsAsync(pipeline);
-        // Another producer's request has the id of Ingest's, and comes before and behind it; an id of astral
-        // characters; a time outside the calendar.
+        // Another producer reuses the id of a job that Ingest accepted, both before and after Ingest's record. Then
+        // come an id with non-BMP characters and an out-of-range time.
         var emoji = string.Concat(Enumerable.Repeat("😀", 100));
         await pipeline.Database.RowsAsync(
             "INSERT INTO control.tasks (tenant, request_id, digest, algorithm, priority, state, states, entered, submitted_at) VALUES ('default', 'mine', sha256($1), 'sum', 2, 1, '{1}', ARRAY[now()], now()) RETURNING 1",
@@ -139,7 +142,8 @@ public sealed class JobTopicTests
     }
 
     /// <summary>
-    /// Results that nobody of ours wrote: no JSON, a tenant and an id that no table holds, a task that is none.
+    /// Publishes results that Pipeline didn't write: invalid JSON, a tenant and an id that PostgreSQL can't store, and
+    /// an unknown job.
     /// </summary>
     static Task PublishStrangeResultsAsync(PipelineUnderTest pipeline) =>
         pipeline.Results.PublishAsync([
@@ -154,7 +158,7 @@ public sealed class JobTopicTests
             Record("none", """{"request_id":"none","status":"completed","result":{}}"""),
         ]);
 
-    /// <summary>Ids that a path cannot say plainly.</summary>
+    /// <summary>Checks ids that must be escaped in a URL path, and ids that aren't allowed.</summary>
     static async Task AssertStrangeIdsAsync(Uri api)
     {
         foreach (var id in (string[])["a/b", "50%20off", "a b", "ü?x=1"])

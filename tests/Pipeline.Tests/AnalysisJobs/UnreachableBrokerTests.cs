@@ -7,9 +7,7 @@ using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.AnalysisJobs;
 
-/// <summary>
-/// Requests by the topic while Ingest cannot reach the broker, which takes connections and says nothing.
-/// </summary>
+/// <summary>Submits analysis jobs while Ingest's broker accepts connections but never responds.</summary>
 [Slow]
 public sealed class UnreachableBrokerTests
 {
@@ -18,10 +16,10 @@ public sealed class UnreachableBrokerTests
     static readonly TimeSpan DeliveryTimeout = TimeSpan.FromSeconds(2),
         Within = TimeSpan.FromSeconds(60);
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_request_is_rejected_and_leaves_no_row_and_asked_again_when_the_broker_is_back_it_is_completed_once()
+    public async Task Submit_returns_503_without_a_row_while_Kafka_hangs_and_a_later_retry_completes_once()
     {
         await using var queues = RabbitQueues.Create(consumer: "analysis");
         await using var pipeline = await (await PipelineUnderTest.CreateAsync(1)).WithAnalysisAsync(1);
@@ -39,16 +37,16 @@ public sealed class UnreachableBrokerTests
                 ("Pipeline__Kafka__DeliveryTimeout", $"{DeliveryTimeout}")
             )
         ).Url;
-        await Until.TrueAsync("the schema is there", Within, pipeline.Database.HasSchemaAsync);
+        await Until.TrueAsync("the schema exists", Within, pipeline.Database.HasSchemaAsync);
 
-        // Twice: what was refused is in nobody's way.
+        // Submit twice, to show that a rejected request doesn't block its retry.
         for (var i = 0; i < 2; i++)
         {
-            var asked = Stopwatch.GetTimestamp();
+            var started = Stopwatch.GetTimestamp();
             var (status, problem) = await ComputeAsync(api);
             Assert.Equal((503, "broker_unavailable"), (status, problem.GetProperty("code").GetString()));
             Assert.Contains("timed out", problem.GetProperty("detail").GetString(), StringComparison.Ordinal);
-            Assert.True(Stopwatch.GetElapsedTime(asked) >= DeliveryTimeout / 2, "rejected before the timeout");
+            Assert.True(Stopwatch.GetElapsedTime(started) >= DeliveryTimeout / 2, "rejected before the timeout");
             Assert.Equal(0, await pipeline.Database.ValueAsync<long>("SELECT count(*) FROM control.tasks"));
         }
 
@@ -61,7 +59,7 @@ public sealed class UnreachableBrokerTests
         );
         var task = await PipelineUnderTest.Http.GetFromJsonAsync<JsonElement>(
             new Uri(api, "api/v1/task/a?wait=30"),
-            Stop
+            Cancellation
         );
         Assert.Equal(
             ("completed", 2),
@@ -80,11 +78,11 @@ public sealed class UnreachableBrokerTests
 
     static async Task<(int Status, JsonElement Body)> ComputeAsync(Uri api)
     {
-        using var answer = await PipelineUnderTest.Http.PostAsync(
+        using var response = await PipelineUnderTest.Http.PostAsync(
             new Uri(api, "api/v1/compute"),
             new StringContent(Request, Encoding.UTF8, "application/json"),
-            Stop
+            Cancellation
         );
-        return ((int)answer.StatusCode, await answer.Content.ReadFromJsonAsync<JsonElement>(Stop));
+        return ((int)response.StatusCode, await response.Content.ReadFromJsonAsync<JsonElement>(Cancellation));
     }
 }

@@ -3,14 +3,16 @@ using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Backups;
 
-/// <summary>A folder of backups of one pipeline, and what is typed about it.</summary>
+/// <summary>
+/// A temporary folder for one pipeline's backups, with helpers that run the backup and restore commands.
+/// </summary>
 sealed class BackupFolder(PipelineUnderTest pipeline) : IDisposable
 {
     public string Name { get; } = Directory.CreateTempSubdirectory("pipeline-backups-").FullName;
 
     public string List => Path.Combine(Name, "erasures.json");
 
-    /// <returns>The file.</returns>
+    /// <returns>The path of the backup file.</returns>
     public async Task<string> BackUpAsync(params (string Name, string Value)[] settings)
     {
         TestServers.NeedsPostgresClient();
@@ -19,17 +21,17 @@ sealed class BackupFolder(PipelineUnderTest pipeline) : IDisposable
         return Directory.GetFiles(Name, "*.dump").Order(StringComparer.Ordinal).Last();
     }
 
-    /// <returns>What it printed, as JSON.</returns>
+    /// <returns>The command's JSON output.</returns>
     public async Task<JsonNode> RestoreAsync(string file, params (string Name, string Value)[] settings)
     {
         var (code, output) = await pipeline.CommandAsync("Cli", ["restore", file, "--json"], settings);
         Assert.True(code == 0, output);
-        // Each line begins with its time.
+        // Each line of output starts with a timestamp.
         var lines = output.Split('\n').Select(l => l.TrimStart().Split(' ', 2)[^1]);
         return JsonNode.Parse(string.Concat(lines))![0]!;
     }
 
-    /// <summary>The server is lost, and another one has an empty database of the same name.</summary>
+    /// <summary>Simulates replacing a lost server with one that has an empty database of the same name.</summary>
     public Task LoseDatabaseAsync() =>
         pipeline.Database.RowsAsync("DROP SCHEMA control, pipeline, rev_1 CASCADE", _ => 0);
 

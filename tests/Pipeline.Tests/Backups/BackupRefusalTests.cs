@@ -3,19 +3,19 @@ using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Backups;
 
-/// <summary>What is typed wrongly, is missing or is broken changes nothing and is told.</summary>
+/// <summary>Backup and restore report wrong arguments and missing or damaged files, and change nothing.</summary>
 [Slow]
 public sealed class BackupRefusalTests
 {
     [Fact]
-    public async Task A_file_that_is_damaged_or_none_a_list_that_is_missing_and_a_database_in_use_are_refused()
+    public async Task Restore_rejects_a_bad_backup_a_bad_erasure_list_and_a_database_that_is_not_empty()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1, isEmpty: true);
         using var folder = new BackupFolder(pipeline);
-        await RefusedAsync(pipeline, "has no Pipeline schema", "backup", folder.Name);
+        await AssertRejectedAsync(pipeline, "has no Pipeline schema", "backup", folder.Name);
         Assert.Empty(Directory.GetFiles(folder.Name));
         Assert.Equal(0, (await pipeline.CommandAsync("Processors", ["--migrate"])).ExitCode);
-        // What a host makes that starts on an empty database is no obstacle.
+        // The rows that a host creates when it starts on an empty database don't prevent a restore.
         var file = await folder.BackUpAsync();
         await folder.RestoreAsync(file);
 
@@ -23,7 +23,7 @@ public sealed class BackupRefusalTests
             "INSERT INTO control.names (tenant, kind, id, name) VALUES ('default', 'user', 'ann', 'Ann')",
             _ => 0
         );
-        await RefusedAsync(pipeline, "is not empty: it has rows in control.names", "restore", file);
+        await AssertRejectedAsync(pipeline, "is not empty: it has rows in control.names", "restore", file);
         Assert.Equal(1, await pipeline.Database.ValueAsync<long>("SELECT count(*) FROM control.names"));
         await folder.LoseDatabaseAsync();
 
@@ -32,23 +32,23 @@ public sealed class BackupRefusalTests
             folder.List,
             list.Replace("\"database\": \"", "\"database\": \"0", StringComparison.Ordinal)
         );
-        await RefusedAsync(pipeline, "list of another database", "restore", file);
+        await AssertRejectedAsync(pipeline, "list of another database", "restore", file);
         await File.WriteAllTextAsync(folder.List, list[..^10]);
-        await RefusedAsync(pipeline, "is not a valid erasure list", "restore", file);
+        await AssertRejectedAsync(pipeline, "is not a valid erasure list", "restore", file);
         File.Delete(folder.List);
-        await RefusedAsync(pipeline, "does not exist. Restoring without it", "restore", file);
+        await AssertRejectedAsync(pipeline, "does not exist. Restoring without it", "restore", file);
 
         var bytes = await File.ReadAllBytesAsync(file);
         bytes[^(bytes.Length / 3)] ^= 1;
         await File.WriteAllBytesAsync(file, bytes);
-        await RefusedAsync(pipeline, "is damaged", "restore", file, "--without-erasures");
+        await AssertRejectedAsync(pipeline, "is damaged", "restore", file, "--without-erasures");
         await File.WriteAllBytesAsync(file, bytes[..(bytes.Length / 2)]);
         File.Delete(file + ".sha256");
-        await RefusedAsync(pipeline, "pg_restore failed", "restore", file, "--without-erasures");
+        await AssertRejectedAsync(pipeline, "pg_restore failed", "restore", file, "--without-erasures");
         await File.WriteAllTextAsync(file, "SELECT 1;");
-        await RefusedAsync(pipeline, "is not a backup", "restore", file, "--without-erasures");
-        await RefusedAsync(pipeline, "does not exist", "restore", file + "x");
-        await RefusedAsync(
+        await AssertRejectedAsync(pipeline, "is not a backup", "restore", file, "--without-erasures");
+        await AssertRejectedAsync(pipeline, "does not exist", "restore", file + "x");
+        await AssertRejectedAsync(
             pipeline,
             "pipeline backup did not write it",
             "restore",
@@ -74,7 +74,7 @@ public sealed class BackupRefusalTests
                 + "VALUES (gen_random_uuid(), 'default', sha256('eve'), now(), now())",
             _ => 0
         );
-        await RefusedAsync(pipeline, "newer than the list", "restore", file, "--replace");
+        await AssertRejectedAsync(pipeline, "newer than the list", "restore", file, "--replace");
         Assert.Equal("before,later", await pipeline.Database.ValueAsync<string>(Names));
         Assert.Equal(0, (await pipeline.CommandAsync("Cli", ["backup", folder.Name, "--erasures"])).ExitCode);
 
@@ -86,20 +86,20 @@ public sealed class BackupRefusalTests
         await folder.LoseDatabaseAsync();
         Assert.Equal(0, (await pipeline.CommandAsync("Processors", ["--migrate"])).ExitCode);
         await pipeline.Database.RowsAsync(AddName, _ => 0, "other");
-        await RefusedAsync(pipeline, "is not empty", "restore", file, "--replace");
+        await AssertRejectedAsync(pipeline, "is not empty", "restore", file, "--replace");
         Assert.Equal("other", await pipeline.Database.ValueAsync<string>(Names));
     }
 
     [Fact]
-    public async Task Without_pg_dump_or_a_folder_there_is_no_backup_and_nothing_is_left_of_one()
+    public async Task Backup_fails_and_leaves_no_partial_file_without_pg_dump_a_folder_or_a_server()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         using var folder = new BackupFolder(pipeline);
         Assert.Equal(0, (await pipeline.CommandAsync("Processors", ["--migrate"])).ExitCode);
         var file = Path.GetTempFileName();
-        await RefusedAsync(pipeline, file, "backup", file);
+        await AssertRejectedAsync(pipeline, file, "backup", file);
         File.Delete(file);
-        // Only .NET is found.
+        // This PATH contains only .NET, so pg_dump isn't found.
         var path = Path.GetFullPath(Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "..", "..", ".."));
         var (code, output) = await pipeline.CommandAsync("Cli", ["backup", folder.Name], ("PATH", path));
         Assert.Equal(1, code);
@@ -119,9 +119,9 @@ public sealed class BackupRefusalTests
         Assert.DoesNotContain("secret", output, StringComparison.Ordinal);
     }
 
-    static async Task RefusedAsync(PipelineUnderTest pipeline, string says, params string[] args)
+    static async Task AssertRejectedAsync(PipelineUnderTest pipeline, string message, params string[] args)
     {
         var (code, output) = await pipeline.CommandAsync("Cli", args);
-        Assert.True(code == 1 && output.Contains(says, StringComparison.Ordinal), $"{code}, not \"{says}\":\n{output}");
+        Assert.True(code == 1 && output.Contains(message, StringComparison.Ordinal), $"{code}, not \"{message}\":\n{output}");
     }
 }

@@ -6,16 +6,16 @@ using Pipeline.Support.Oracle;
 
 namespace Pipeline.Pipeline.Tests.Backups;
 
-/// <summary>PostgreSQL is lost, and what was backed up goes on.</summary>
+/// <summary>After PostgreSQL is lost, the pipeline resumes from a backup.</summary>
 [Slow]
 public sealed class BackupTests
 {
     const int Partitions = 3;
 
-    /// <summary>Known only from events that came after the backup.</summary>
+    /// <summary>A user who appears only in events that arrive after the backup.</summary>
     const string Late = "late";
 
-    /// <summary>Known only from another person's event.</summary>
+    /// <summary>A user who appears only in another user's event.</summary>
     const string Assignee = "only-an-assignee";
 
     static readonly Guid AssignmentId = Guid.NewGuid();
@@ -29,14 +29,14 @@ public sealed class BackupTests
 
     [Fact]
     [ChildProcess("Processors")]
-    public async Task Restored_from_a_backup_taken_amid_events_it_reads_on_and_whoever_was_erased_since_stays_away()
+    public async Task A_backup_taken_under_load_restores_resumes_consuming_and_reapplies_later_erasures()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(Partitions);
         using var folder = new BackupFolder(pipeline);
         var events = RealEvents.Sample(12_000);
         var records = Load.Records(events, 2, Partitions, Seeds.Next()).ToArray();
         var erased = events.GroupBy(e => e.UserId).MaxBy(u => u.Count())!;
-        // All of the erased user's are received before the wish, most of them after the backup.
+        // All events of the erased user are received before the erasure request, most of them after the backup.
         var isLater = records
             .Index()
             .ToLookup(
@@ -64,7 +64,7 @@ public sealed class BackupTests
         Assert.Equal(0, (await pipeline.CommandAsync("Cli", ["backup", folder.Name, "--erasures"])).ExitCode);
         Assert.DoesNotContain(Late, await File.ReadAllTextAsync(folder.List), StringComparison.Ordinal);
 
-        // Ingest takes events all the time.
+        // Ingest keeps running throughout the restore.
         Task<string> StatisticsAsync(string user) =>
             PipelineUnderTest.Http.GetStringAsync(
                 new Uri(ingest.Url, $"api/v1/events/stats/{Uri.EscapeDataString(user)}")
@@ -93,7 +93,7 @@ public sealed class BackupTests
         await pipeline.StoredToTheEndAsync();
         await ErasedAsync(pipeline);
         Assert.Contains("\"known\":false", await StatisticsAsync(erased.Key), StringComparison.Ordinal);
-        // A client that sends the erased ones once more.
+        // A client resends the erased user's events.
         await pipeline.Topic.PublishAsync([.. isLater[true], .. Spread(erased)]);
         await pipeline.StoredToTheEndAsync();
         Assert.Equal(
@@ -110,9 +110,12 @@ public sealed class BackupTests
         await pipeline.Watch.AssertAlwaysZeroAsync();
     }
 
-    /// <summary>Kafka is lost too: what was accepted after the backup is gone, and new logs are accepted as ever.</summary>
+    /// <summary>
+    /// Kafka is lost too. Events accepted after the backup are gone, and the operator accepts the recreated topic as
+    /// usual.
+    /// </summary>
     [Fact]
-    public async Task On_empty_servers_it_goes_on_with_new_logs()
+    public async Task A_restore_on_empty_servers_resumes_once_the_recreated_topic_is_accepted()
     {
         TestServers.NeedsRealKafka("deleting topics");
         await using var pipeline = await PipelineUnderTest.CreateAsync(Partitions);
@@ -139,7 +142,7 @@ public sealed class BackupTests
     }
 
     [Fact]
-    public async Task A_backup_of_an_earlier_release_is_brought_up_to_date()
+    public async Task Restore_migrates_a_backup_from_an_earlier_release()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1, isEmpty: true);
         using var folder = new BackupFolder(pipeline);
@@ -174,16 +177,16 @@ public sealed class BackupTests
 
     static async Task EraseAsync(PipelineUnderTest pipeline, HostProcess ingest, string user)
     {
-        using var answer = await PipelineUnderTest.Http.DeleteAsync(
+        using var response = await PipelineUnderTest.Http.DeleteAsync(
             new Uri(ingest.Url, $"api/v1/events/events/{Uri.EscapeDataString(user)}")
         );
-        Assert.Equal(202, (int)answer.StatusCode);
+        Assert.Equal(202, (int)response.StatusCode);
         await ErasedAsync(pipeline);
     }
 
     static Task ErasedAsync(PipelineUnderTest pipeline) =>
         Until.DoneAsync(
-            "every erasure is carried out",
+            "every erasure has finished",
             () => pipeline.Database.ValueAsync<long>("SELECT count(*) FROM control.erasures WHERE finished_at IS NULL"),
             open => open == 0
         );

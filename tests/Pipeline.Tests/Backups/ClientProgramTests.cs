@@ -6,7 +6,9 @@ using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Backups;
 
-/// <summary>PostgreSQL's own programs do a part of it: they go on without us, and may be later ones than the server.</summary>
+/// <summary>
+/// Backup and restore use PostgreSQL's client programs, which can outlive the command and can be newer than the server.
+/// </summary>
 [Slow]
 public sealed class ClientProgramTests
 {
@@ -16,11 +18,11 @@ public sealed class ClientProgramTests
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         using var folder = new BackupFolder(pipeline);
-        var file = await LostAsync(pipeline, folder);
+        var file = await BackUpAndLoseDatabaseAsync(pipeline, folder);
         Task<JsonNode> again;
         await using (var held = new NpgsqlConnection(TestServers.PostgresSettings(Name(pipeline)).ConnectionString))
         {
-            // psql, which has read all by then, waits for this one's end.
+            // psql has already read all its input when it blocks on this transaction.
             await held.OpenAsync(TestContext.Current.CancellationToken);
             await using var transaction = await held.BeginTransactionAsync(TestContext.Current.CancellationToken);
             await using var create = new NpgsqlCommand("CREATE SCHEMA control", held);
@@ -31,26 +33,26 @@ public sealed class ClientProgramTests
                 "restore",
                 file
             );
-            await WaitsAsync(pipeline, "transactionid");
+            await WaitUntilRestoreBlocksAsync(pipeline, "transactionid");
             await killed.KillAsync();
             again = folder.RestoreAsync(file);
-            await WaitsAsync(pipeline, "advisory");
+            await WaitUntilRestoreBlocksAsync(pipeline, "advisory");
         }
         Assert.Equal("rev_1", (string?)(await again)["revision"]);
         Assert.Equal("rev_1", await pipeline.Database.ValueAsync<string>("SELECT revision FROM control.live"));
     }
 
-    /// <summary>From release 17 on, pg_restore begins with a setting that earlier servers refuse.</summary>
+    /// <summary>Since version 17, pg_restore's output starts with a setting that older servers reject.</summary>
     [Fact]
-    public async Task Programs_of_a_later_release_than_the_servers_restore_too()
+    public async Task Restore_works_with_client_programs_that_are_newer_than_the_server()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         using var folder = new BackupFolder(pipeline);
-        var file = await LostAsync(pipeline, folder);
+        var file = await BackUpAndLoseDatabaseAsync(pipeline, folder);
         var programs = Directory.CreateDirectory(Path.Combine(folder.Name, "bin")).FullName;
-        var later = Path.Combine(programs, "pg_restore");
+        var newerProgram = Path.Combine(programs, "pg_restore");
         await File.WriteAllTextAsync(
-            later,
+            newerProgram,
             """
             #!/bin/sh
             PATH="${PATH#*:}"
@@ -59,16 +61,16 @@ public sealed class ClientProgramTests
             TestContext.Current.CancellationToken
         );
         if (!OperatingSystem.IsWindows())
-            File.SetUnixFileMode(later, UnixFileMode.UserRead | UnixFileMode.UserExecute);
+            File.SetUnixFileMode(newerProgram, UnixFileMode.UserRead | UnixFileMode.UserExecute);
         var path = $"{programs}:{Environment.GetEnvironmentVariable("PATH")}";
         Assert.Equal("rev_1", (string?)(await folder.RestoreAsync(file, ("PATH", path)))["revision"]);
     }
 
-    /// <summary>The connection string names no certificate: the system trusts the server's.</summary>
+    /// <summary>The connection string names no root certificate, so the system's trust store must be used.</summary>
     [Theory]
     [InlineData("verify-ca")]
     [InlineData("verify-full")]
-    public async Task They_trust_the_servers_certificate_where_hosts_do(string mode)
+    public async Task Backup_and_restore_trust_the_same_server_certificates_as_the_hosts(string mode)
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         using var folder = new BackupFolder(pipeline);
@@ -88,7 +90,7 @@ public sealed class ClientProgramTests
                     $"postgres://postgres@localhost:{server.Port}/{database}?sslmode={mode}"
                 ),
                 ("SSL_CERT_FILE", trusted),
-                // Where nobody has certificates of PostgreSQL's own.
+                // This home folder has no PostgreSQL-specific certificates.
                 ("HOME", folder.Name),
             ];
         await Until.DoneAsync(
@@ -100,7 +102,7 @@ public sealed class ClientProgramTests
         Assert.Equal("restored", (string?)(await folder.RestoreAsync(file, Settings("restored")))["database"]);
     }
 
-    /// <returns>Its own authority, and its key.</returns>
+    /// <returns>A self-signed certificate and its private key.</returns>
     static (string Certificate, string Key) Certificate(string host)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
@@ -115,8 +117,8 @@ public sealed class ClientProgramTests
         return (signed.ExportCertificatePem(), key.ExportPkcs8PrivateKeyPem());
     }
 
-    /// <returns>The backup of what was lost.</returns>
-    static async Task<string> LostAsync(PipelineUnderTest pipeline, BackupFolder folder)
+    /// <returns>The path of the backup.</returns>
+    static async Task<string> BackUpAndLoseDatabaseAsync(PipelineUnderTest pipeline, BackupFolder folder)
     {
         Assert.Equal(0, (await pipeline.CommandAsync("Processors", ["--migrate"])).ExitCode);
         var file = await folder.BackUpAsync();
@@ -124,7 +126,7 @@ public sealed class ClientProgramTests
         return file;
     }
 
-    static Task WaitsAsync(PipelineUnderTest pipeline, string lockType) =>
+    static Task WaitUntilRestoreBlocksAsync(PipelineUnderTest pipeline, string lockType) =>
         Until.DoneAsync(
             $"a restore waits ({lockType})",
             () =>

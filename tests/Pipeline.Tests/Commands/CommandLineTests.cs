@@ -4,12 +4,12 @@ using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Commands;
 
-/// <summary>The program <c>pipeline</c>, as it is typed.</summary>
+/// <summary>Runs the <c>pipeline</c> command as a user would.</summary>
 [Slow]
 public sealed class CommandLineTests
 {
     [Fact]
-    public async Task One_process_takes_events_stores_them_and_answers_what_operators_ask()
+    public async Task A_single_process_ingests_and_stores_events_and_serves_the_operator_commands()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(2);
         await using var all = pipeline.LaunchAll(
@@ -19,52 +19,52 @@ public sealed class CommandLineTests
         var ingest = Address(await all.LoggedAsync("pipeline ingest: ", TimeSpan.FromMinutes(2)));
         var processors = Address(await all.LoggedAsync("pipeline process: ", TimeSpan.FromMinutes(2)));
 
-        // A table, as somebody saves it.
+        // A CSV file as a spreadsheet program would save it.
         var table = Path.GetTempFileName();
         await File.WriteAllTextAsync(
             table,
             "user_id;project_id;timestamp;count\nann;streets;2026-03-02 10:00;12\nann;streets;;3\n"
         );
-        var (code, said) = await RunAsync(ingest, "import", table, "--dry-run");
-        Assert.Equal((1, true), (code, said.Contains("1 rejected", StringComparison.Ordinal)));
-        (code, said) = await RunAsync(ingest, "import", table);
-        Assert.Equal((1, true), (code, said.Contains("accepted", StringComparison.Ordinal)));
+        var (code, printed) = await RunAsync(ingest, "import", table, "--dry-run");
+        Assert.Equal((1, true), (code, printed.Contains("1 rejected", StringComparison.Ordinal)));
+        (code, printed) = await RunAsync(ingest, "import", table);
+        Assert.Equal((1, true), (code, printed.Contains("accepted", StringComparison.Ordinal)));
         File.Delete(table);
 
-        // A dead letter whose text would steer a terminal.
+        // This dead letter contains a terminal escape sequence.
         await pipeline.Topic.PublishAsync([new TopicRecord("k"u8.ToArray(), Encoding.UTF8.GetBytes("{\u001b[31m"))]);
         await pipeline.StoredToTheEndAsync();
         Assert.True(await pipeline.Database.ValueAsync<long>("SELECT count(*) FROM pipeline.events") > 0);
-        (code, said) = await RunAsync(ingest, "dlq", "list", "--json");
-        var deadLetter = Assert.Single(JsonNode.Parse(said)!.AsArray())!;
+        (code, printed) = await RunAsync(ingest, "dlq", "list", "--json");
+        var deadLetter = Assert.Single(JsonNode.Parse(printed)!.AsArray())!;
         Assert.Equal((0, "malformed_json"), (code, (string?)deadLetter["reason"]));
-        (code, said) = await RunAsync(ingest, "dlq", "show", (string)deadLetter["place"]!, "--value");
-        Assert.Equal((0, "{\u001b[31m"), (code, said));
-        (code, said) = await RunAsync(ingest, "dlq", "list");
+        (code, printed) = await RunAsync(ingest, "dlq", "show", (string)deadLetter["place"]!, "--value");
+        Assert.Equal((0, "{\u001b[31m"), (code, printed));
+        (code, printed) = await RunAsync(ingest, "dlq", "list");
         Assert.Equal(
             (0, 2, false),
-            (code, said.Trim().Split('\n').Length, said.Contains('\u001b', StringComparison.Ordinal))
+            (code, printed.Trim().Split('\n').Length, printed.Contains('\u001b', StringComparison.Ordinal))
         );
-        (code, said) = await RunAsync(ingest, "dlq", "groups", "--reason", "no_such");
-        Assert.Equal((0, 1), (code, said.Trim().Split('\n').Length));
+        (code, printed) = await RunAsync(ingest, "dlq", "groups", "--reason", "no_such");
+        Assert.Equal((0, 1), (code, printed.Trim().Split('\n').Length));
 
-        await MendAsync(pipeline, ingest, (string)deadLetter["place"]!);
+        await RedriveAndDiscardAsync(pipeline, ingest, (string)deadLetter["place"]!);
 
-        // Where each of them is.
+        // The trail command reports where each record is.
         var stored = await pipeline.Database.ValueAsync<Guid>("SELECT event_id FROM pipeline.events LIMIT 1");
-        (code, said) = await RunAsync(ingest, "trail", $"{stored}");
-        Assert.Equal((0, "stored"), (code, said.Split('\n')[0]));
+        (code, printed) = await RunAsync(ingest, "trail", $"{stored}");
+        Assert.Equal((0, "stored"), (code, printed.Split('\n')[0]));
         Assert.All((string[])["occurred", "received", "logged"], step =>
-            Assert.Contains($"\t{step}\t", said, StringComparison.Ordinal)
+            Assert.Contains($"\t{step}\t", printed, StringComparison.Ordinal)
         );
         var (partition, offset) = ((int)deadLetter["partition"]!, (long)deadLetter["offset"]!);
-        (code, said) = await RunAsync(ingest, "trail", $"{pipeline.Topic.Name}/{partition}/{offset}");
-        Assert.Equal((0, "dead_letter"), (code, said.Split('\n')[0]));
-        (code, said) = await RunAsync(ingest, "trail", $"{pipeline.Topic.Name}/{partition}/{offset + 1000}");
-        Assert.Equal((0, "in_flight"), (code, said.Split('\n')[0]));
+        (code, printed) = await RunAsync(ingest, "trail", $"{pipeline.Topic.Name}/{partition}/{offset}");
+        Assert.Equal((0, "dead_letter"), (code, printed.Split('\n')[0]));
+        (code, printed) = await RunAsync(ingest, "trail", $"{pipeline.Topic.Name}/{partition}/{offset + 1000}");
+        Assert.Equal((0, "in_flight"), (code, printed.Split('\n')[0]));
         Assert.Equal(1, (await RunAsync(ingest, "trail", $"{Guid.NewGuid()}")).Code);
 
-        // Two hosts in a process, and each counts its own.
+        // The two hosts share a process, but each exposes only its own metrics.
         var (own, other) = (await MetricsAsync(ingest), await MetricsAsync(processors));
         Assert.Contains("pipeline_ingest_events_total", own, StringComparison.Ordinal);
         Assert.DoesNotContain("pipeline_process_offsets_total", own, StringComparison.Ordinal);
@@ -74,11 +74,13 @@ public sealed class CommandLineTests
         Assert.Equal(0, await all.StopAsync(TimeSpan.FromSeconds(60)));
     }
 
-    /// <summary>Three events without a project are mended, and the record that cannot be is discarded.</summary>
-    static async Task MendAsync(PipelineUnderTest pipeline, Uri ingest, string malformed)
+    /// <summary>
+    /// Patches and redrives three events that lack a project, and discards the record that can't be fixed.
+    /// </summary>
+    static async Task RedriveAndDiscardAsync(PipelineUnderTest pipeline, Uri ingest, string malformed)
     {
-        var mend = Path.GetTempFileName();
-        await File.WriteAllTextAsync(mend, """[{"op":"add","path":"/project_id","value":"streets"}]""");
+        var patchFile = Path.GetTempFileName();
+        await File.WriteAllTextAsync(patchFile, """[{"op":"add","path":"/project_id","value":"streets"}]""");
         await pipeline.Topic.PublishAsync([
             .. Enumerable
                 .Range(0, 3)
@@ -90,25 +92,25 @@ public sealed class CommandLineTests
                 )),
         ]);
         await pipeline.StoredToTheEndAsync();
-        var (code, said) = await RunAsync(ingest, "dlq", "redrive", "--all", "--patch", "@" + mend, "--dry-run");
+        var (code, printed) = await RunAsync(ingest, "dlq", "redrive", "--all", "--patch", "@" + patchFile, "--dry-run");
         Assert.Equal(1, code);
-        Assert.Equal(["refused", "ready", "ready", "ready"], said.Trim().Split('\n').Select(l => l.Split('\t')[0]));
-        string[] redrive = ["dlq", "redrive", "--reason", "missing_field", "--patch", "@" + mend, "--yes"];
-        (code, said) = await RunAsync(ingest, [.. redrive, "--limit", "1", "--json"]);
-        Assert.Equal((0, "produced"), (code, (string?)Assert.Single(JsonNode.Parse(said)!.AsArray())!["outcome"]));
+        Assert.Equal(["refused", "ready", "ready", "ready"], printed.Trim().Split('\n').Select(l => l.Split('\t')[0]));
+        string[] redrive = ["dlq", "redrive", "--reason", "missing_field", "--patch", "@" + patchFile, "--yes"];
+        (code, printed) = await RunAsync(ingest, [.. redrive, "--limit", "1", "--json"]);
+        Assert.Equal((0, "produced"), (code, (string?)Assert.Single(JsonNode.Parse(printed)!.AsArray())!["outcome"]));
         await pipeline.StoredToTheEndAsync();
-        (code, said) = await RunAsync(ingest, [.. redrive, "--rate", "1"]);
-        Assert.Equal((0, 2), (code, said.Trim().Split('\n').Length));
+        (code, printed) = await RunAsync(ingest, [.. redrive, "--rate", "1"]);
+        Assert.Equal((0, 2), (code, printed.Trim().Split('\n').Length));
         await pipeline.StoredToTheEndAsync();
         Assert.Equal(
             3,
             await pipeline.Database.ValueAsync<long>("SELECT count(*) FROM pipeline.events WHERE user_id = 'eve'")
         );
-        File.Delete(mend);
-        // In a pipe there is nobody to ask.
+        File.Delete(patchFile);
+        // Without a terminal, the command can't prompt for confirmation.
         Assert.Equal(2, (await RunAsync(ingest, "dlq", "discard", "--all")).Code);
-        (code, said) = await RunAsync(ingest, "dlq", "discard", "--reason", "malformed_json", "--yes");
-        Assert.Equal((0, $"discarded\t{malformed}\t\n"), (code, said));
+        (code, printed) = await RunAsync(ingest, "dlq", "discard", "--reason", "malformed_json", "--yes");
+        Assert.Equal((0, $"discarded\t{malformed}\t\n"), (code, printed));
         Assert.Equal("[]", (await RunAsync(ingest, "dlq", "list", "--json")).Said.Trim());
     }
 
@@ -127,15 +129,15 @@ public sealed class CommandLineTests
     [InlineData(0, "compdef _pipeline pipeline", "completion", "zsh")]
     [InlineData(0, "Examples:", "--help")]
     [InlineData(0, "Pipeline:Postgres", "process", "--help")]
-    public async Task It_says_what_is_wrong_and_how_it_ended(int exitCode, string said, params string[] args)
+    public async Task A_command_prints_the_expected_message_and_exit_code(int exitCode, string printed, params string[] args)
     {
         await using var process = new HostProcess("Cli", [], args);
         Assert.Equal(exitCode, await process.EndedAsync());
-        Assert.Contains(said, process.Output, StringComparison.Ordinal);
+        Assert.Contains(printed, process.Output, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task A_shell_is_told_what_may_come_next()
+    public async Task Shell_completion_suggests_the_subcommands()
     {
         await using var process = new HostProcess("Cli", [], "[suggest:13]", "pipeline dlq ");
         Assert.Equal(0, await process.EndedAsync());
@@ -149,7 +151,7 @@ public sealed class CommandLineTests
 
     static Task<string> MetricsAsync(Uri host) => PipelineUnderTest.Http.GetStringAsync(new Uri(host, "metrics"));
 
-    /// <returns>What a pipe gets, byte for byte.</returns>
+    /// <returns>The exit code and the exact standard output.</returns>
     internal static async Task<(int Code, string Said)> RunAsync(Uri ingest, params string[] args)
     {
         var (exitCode, output, error) = await PipelineCommand.RunAsync(args, ("INGEST_URL", ingest.ToString()));

@@ -8,13 +8,13 @@ using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Commands;
 
-/// <summary><c>pipeline doctor</c> and <c>pipeline lag</c>, asked at night.</summary>
+/// <summary><c>pipeline doctor</c> and <c>pipeline lag</c> during an incident.</summary>
 [Slow]
 public sealed class DoctorCommandTests
 {
     [Fact]
     [ChildProcess("Processors")]
-    public async Task It_names_the_server_that_is_away_and_what_is_still_to_be_stored()
+    public async Task Doctor_names_the_unavailable_server_and_lag_shows_the_backlog()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         var (relay, uri) = Relay.Before(pipeline.Database.Uri);
@@ -26,9 +26,9 @@ public sealed class DoctorCommandTests
         var ingest = await pipeline.StartIngestAsync(("Pipeline__Ingest__Operations", "true"));
         await pipeline.Topic.PublishAsync(Load.Records(Support.Oracle.RealEvents.Sample(100), 1, 1, Seeds.Next()));
         await pipeline.StoredToTheEndAsync();
-        async Task<(int Code, string Findings)> AskAsync()
+        async Task<(int Code, string Findings)> RunDoctorAsync()
         {
-            var (code, said) = await CommandLineTests.RunAsync(
+            var (code, stdout) = await CommandLineTests.RunAsync(
                 ingest.Url,
                 "doctor",
                 "--processors-url",
@@ -37,10 +37,10 @@ public sealed class DoctorCommandTests
             );
             return (
                 code,
-                string.Join('\n', JsonNode.Parse(said)!.AsArray().Select(f => $"{f!["host"]}: {f["finding"]}"))
+                string.Join('\n', JsonNode.Parse(stdout)!.AsArray().Select(f => $"{f!["host"]}: {f["finding"]}"))
             );
         }
-        await Until.DoneAsync("nothing is wrong", AskAsync, a => a is (0, ""));
+        await Until.DoneAsync("doctor has no findings", RunDoctorAsync, a => a is (0, ""));
 
         var (code, table) = await CommandLineTests.RunAsync(
             ingest.Url,
@@ -61,20 +61,20 @@ public sealed class DoctorCommandTests
 
         relay.Hold();
         await pipeline.Topic.PublishAsync(Load.Records(Support.Oracle.RealEvents.Sample(50), 1, 1, Seeds.Next()));
-        await Until.DoneAsync("it says who is away", AskAsync, a =>
+        await Until.DoneAsync("doctor reports that PostgreSQL is unavailable", RunDoctorAsync, a =>
             a.Code == 1 && a.Findings.Contains("processors: postgres is unavailable", StringComparison.Ordinal)
         );
         await Until.DoneAsync(
-            "it says what waits",
+            "lag shows the backlog",
             async () => (await CommandLineTests.RunAsync(ingest.Url, "lag")).Said.Split('\n')[1],
             line => line == "0\t0\t100\t150\t50"
         );
         await processors.KillAsync();
-        Assert.Contains("processors: is not responding", (await AskAsync()).Findings, StringComparison.Ordinal);
+        Assert.Contains("processors: is not responding", (await RunDoctorAsync()).Findings, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task It_names_a_token_that_InfluxDB_rejects_before_any_event_arrives()
+    public async Task Doctor_reports_a_token_that_InfluxDB_rejects_before_any_event_arrives()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1, withInflux: true);
         if (pipeline.Influx!.Settings["Pipeline__Influx__Api"] == "v1")
@@ -93,7 +93,7 @@ public sealed class DoctorCommandTests
     }
 
     [Fact]
-    public async Task It_blames_PostgreSQL_instead_of_the_key_when_hosts_cannot_read_the_keys()
+    public async Task Doctor_blames_PostgreSQL_instead_of_the_key_when_hosts_cannot_read_the_keys()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         (string, string)[] settings =
@@ -123,7 +123,7 @@ public sealed class DoctorCommandTests
 
     /// <summary>A stub stands in for both hosts, because these states last only seconds in real ones.</summary>
     [Fact]
-    public async Task It_names_the_cause_of_retries_open_breakers_and_unavailable_engines()
+    public async Task Doctor_names_the_cause_of_retries_open_breakers_and_unavailable_engines()
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
@@ -172,9 +172,9 @@ public sealed class DoctorCommandTests
         Assert.Contains(fix, output, StringComparison.Ordinal);
     }
 
-    /// <summary>No disk is filled for it: a page answers as both hosts do.</summary>
+    /// <summary>A stub responds for both hosts, so that the test doesn't have to fill a disk.</summary>
     [Fact]
-    public async Task Servers_that_are_too_old_or_nearly_full_are_named_with_what_helps()
+    public async Task Doctor_reports_outdated_and_nearly_full_servers_with_a_fix()
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
@@ -196,7 +196,7 @@ public sealed class DoctorCommandTests
             ));
         await hosts.StartAsync(TestContext.Current.CancellationToken);
         var url = new Uri(hosts.Urls.Single());
-        var (code, said) = await CommandLineTests.RunAsync(url, "doctor", "--processors-url", $"{url}");
+        var (code, stdout) = await CommandLineTests.RunAsync(url, "doctor", "--processors-url", $"{url}");
         Assert.Equal(1, code);
         Assert.Equal(
             [
@@ -206,7 +206,7 @@ public sealed class DoctorCommandTests
                 "rabbitmq\trabbit@c: the node does not run\tstart the node",
                 "rabbitmq\tcannot read the free disk space: the management API answers 401\tcorrect Pipeline:RabbitMq:ManagementUrl, or give its user the monitoring tag",
             ],
-            said.Trim().Split('\n')[1..]
+            stdout.Trim().Split('\n')[1..]
         );
     }
 }

@@ -5,7 +5,7 @@ using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Commands;
 
-/// <summary>What an operator types.</summary>
+/// <summary>The command-line options of the two hosts.</summary>
 [Slow]
 public sealed class HostCommandTests
 {
@@ -13,11 +13,11 @@ public sealed class HostCommandTests
     [InlineData("Ingest", "pipeline-ingest ")]
     [InlineData("Processors", "pipeline-processors ")]
     [ChildProcess]
-    public async Task Version_needs_no_settings(string host, string begins)
+    public async Task Version_needs_no_settings(string host, string prefix)
     {
         await using var process = new HostProcess(host, [], "--version");
         Assert.Equal(0, await process.ExitAsync(TimeSpan.FromSeconds(30)));
-        Assert.Matches(begins + @"\d+\.\d+\.\d+", process.Output);
+        Assert.Matches(prefix + @"\d+\.\d+\.\d+", process.Output);
     }
 
     [Theory]
@@ -57,20 +57,20 @@ public sealed class HostCommandTests
     [InlineData("Processors", "unknown command start", "start")]
     [InlineData("Processors", "unknown command --acept. Did you mean --accept?", "--acept", "--validate")]
     [ChildProcess]
-    public async Task A_word_that_is_no_command_and_no_setting_starts_nothing(
+    public async Task An_unknown_command_exits_with_2_without_starting_the_host(
         string host,
-        string says,
+        string message,
         params string[] arguments
     )
     {
         await using var process = new HostProcess(host, [], arguments);
         Assert.Equal(2, await process.ExitAsync(TimeSpan.FromSeconds(30)));
-        Assert.Contains(says, process.Output, StringComparison.Ordinal);
+        Assert.Contains(message, process.Output, StringComparison.Ordinal);
         Assert.DoesNotContain("configuration:", process.Output, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task The_command_migrate_makes_the_schema_and_then_finds_it_up_to_date()
+    public async Task Migrate_creates_the_schema_and_then_reports_it_as_up_to_date()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1, isEmpty: true);
         var (exitCode, output) = await pipeline.CommandAsync("Cli", ["migrate"]);
@@ -83,7 +83,7 @@ public sealed class HostCommandTests
     [Theory]
     [InlineData("Ingest")]
     [InlineData("Processors")]
-    public async Task Validate_accepts_good_settings_and_names_every_error_of_bad_ones_at_once(string host)
+    public async Task Validate_accepts_valid_settings_and_reports_all_errors_at_once(string host)
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1, isEmpty: true);
         var (exitCode, output) = await pipeline.CommandAsync(host, ["--validate"]);
@@ -128,7 +128,7 @@ public sealed class HostCommandTests
     [Theory]
     [InlineData("Ingest")]
     [InlineData("Processors")]
-    public async Task Migrate_applies_once_says_so_and_may_run_twice_at_a_time(string host)
+    public async Task Concurrent_migrate_commands_apply_the_schema_only_once(string host)
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1, isEmpty: true);
         var both = await Task.WhenAll(
@@ -147,7 +147,7 @@ public sealed class HostCommandTests
     }
 
     [Fact]
-    public async Task Accept_explains_itself_and_finds_nothing_to_accept_where_all_is_well()
+    public async Task Accept_prints_its_usage_for_bad_arguments_and_fails_when_there_is_nothing_to_accept()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         Assert.Equal(0, (await pipeline.CommandAsync("Processors", ["--migrate"])).ExitCode);
@@ -161,10 +161,11 @@ public sealed class HostCommandTests
     }
 
     /// <summary>
-    /// A scene of four hours counts from the change on; what was stored before stays as it was counted.
+    /// After the limit is raised, a four-hour annotation counts in full. Events that were stored earlier aren't
+    /// recounted.
     /// </summary>
     [Fact]
-    public async Task The_longest_duration_that_counts_changes_for_what_comes_later()
+    public async Task Changing_the_longest_duration_affects_only_later_events()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         var ingest = await pipeline.StartIngestAsync();
@@ -190,18 +191,18 @@ public sealed class HostCommandTests
                 .GetProperty("active_time_s")
                 .GetDouble();
         }
-        async Task<double> InForceAsync() =>
+        async Task<double> CurrentLimitAsync() =>
             (await GetAsync("api/v1/metrics/definitions"))
                 .GetProperty("thresholds")
                 .GetProperty("duration_ms_max")
                 .GetDouble();
 
-        Assert.Equal((1_800_000, 10), (await InForceAsync(), await TimeOfAsync("before")));
-        foreach (var refused in (string[])["08:00:01", "00:00:59", "9h", "05:00", "-01:00:00"])
+        Assert.Equal((1_800_000, 10), (await CurrentLimitAsync(), await TimeOfAsync("before")));
+        foreach (var invalid in (string[])["08:00:01", "00:00:59", "9h", "05:00", "-01:00:00"])
         {
-            var (code, says) = await pipeline.CommandAsync("Processors", ["--longest-duration", refused]);
+            var (code, message) = await pipeline.CommandAsync("Processors", ["--longest-duration", invalid]);
             Assert.Equal(2, code);
-            Assert.Contains("from 00:01:00 to 08:00:00", says, StringComparison.Ordinal);
+            Assert.Contains("from 00:01:00 to 08:00:00", message, StringComparison.Ordinal);
         }
         var (exitCode, output) = await pipeline.CommandAsync("Processors", ["--longest-duration", "04:00:00"]);
         Assert.Equal(0, exitCode);
@@ -212,7 +213,7 @@ public sealed class HostCommandTests
             StringComparison.Ordinal
         );
 
-        Assert.Equal((14_400_000, 14_410), (await InForceAsync(), await TimeOfAsync("after")));
+        Assert.Equal((14_400_000, 14_410), (await CurrentLimitAsync(), await TimeOfAsync("after")));
         Assert.Equal(
             10,
             (await GetAsync("api/v1/events/stats/before?from=2024-03-05&to=2024-03-06"))

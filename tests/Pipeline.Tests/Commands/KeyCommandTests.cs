@@ -5,11 +5,11 @@ using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Commands;
 
-/// <summary>An installation that asks for keys, from the first one on.</summary>
+/// <summary>An installation that requires API keys, starting with the creation of the first key.</summary>
 [Slow]
 public sealed class KeyCommandTests
 {
-    static readonly (string, string)[] Guarded =
+    static readonly (string, string)[] KeySettings =
     [
         ("Pipeline__Auth__Mode", "Keys"),
         ("Pipeline__Kafka__EventTopics__0__TrustHeaders", "true"),
@@ -20,13 +20,13 @@ public sealed class KeyCommandTests
     ];
 
     [Fact]
-    public async Task From_the_first_key_to_a_tenants_own_figures()
+    public async Task Keys_created_with_the_CLI_are_audited_and_see_only_their_own_tenant()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(2, withInflux: true);
-        var processors = await pipeline.StartProcessorsAsync(Guarded);
+        var processors = await pipeline.StartProcessorsAsync(KeySettings);
         var ingest = await pipeline.StartIngestAsync([
-            Guarded[0],
-            Guarded[^1],
+            KeySettings[0],
+            KeySettings[^1],
             ("Pipeline__Analysis__Engines__0", processors.Url.ToString()),
         ]);
 
@@ -36,24 +36,24 @@ public sealed class KeyCommandTests
             await pipeline.CommandAsync(
                 "Cli",
                 words,
-                Guarded[^1],
+                KeySettings[^1],
                 ("INGEST_URL", ingest.Url.ToString()),
                 ("PIPELINE_API_KEY", key ?? "")
             );
-        async Task<string> MadeAsync(string? key, params string[] words)
+        async Task<string> CreateKeyAsync(string? key, params string[] words)
         {
             var (code, output) = await KeysAsync(key, words);
             Assert.True(code == 0, output);
             return Regex.Match(output, "plk_[0-9a-f]{12}_[0-9A-Za-z_-]{43}").Value;
         }
 
-        var admin = await MadeAsync(null, "init");
+        var admin = await CreateKeyAsync(null, "init");
         Assert.Equal(1, (await KeysAsync(null, "init")).Code);
-        var (refused, why) = await KeysAsync(null, "list");
-        Assert.Equal((1, true), (refused, why.Contains("PIPELINE_API_KEY", StringComparison.Ordinal)));
-        var producer = await MadeAsync(admin, "add", "tool", "--role", "producer", "--tenant", "acme");
-        var analyst = await MadeAsync(admin, "add", "wall", "--role", "analyst", "--tenant", "acme");
-        var other = await MadeAsync(admin, "add", "wall", "--role", "analyst", "--tenant", "other");
+        var (listExitCode, listOutput) = await KeysAsync(null, "list");
+        Assert.Equal((1, true), (listExitCode, listOutput.Contains("PIPELINE_API_KEY", StringComparison.Ordinal)));
+        var producer = await CreateKeyAsync(admin, "add", "tool", "--role", "producer", "--tenant", "acme");
+        var analyst = await CreateKeyAsync(admin, "add", "wall", "--role", "analyst", "--tenant", "acme");
+        var other = await CreateKeyAsync(admin, "add", "wall", "--role", "analyst", "--tenant", "other");
 
         const string Event = """
             {"batch_id":"b","events":[{"event_type":"annotation","timestamp":"2026-03-02T10:00:00Z","user_id":"ann","project_id":"streets",
@@ -62,34 +62,36 @@ public sealed class KeyCommandTests
             """;
         Assert.Equal(HttpStatusCode.OK, await PostAsync(ingest.Url, "api/v1/events/batch", producer, Event));
         await pipeline.StoredToTheEndAsync();
-        const string Figures = "api/v1/events/stats/ann",
+        const string Statistics = "api/v1/events/stats/ann",
             Performance = "api/v1/events/performance/streets?from=2026-03-02T00:00:00Z&to=2026-03-03T00:00:00Z";
         Assert.Contains(
             "\"total_annotations\":1",
-            await GetAsync(ingest.Url, analyst, Figures),
+            await GetAsync(ingest.Url, analyst, Statistics),
             StringComparison.Ordinal
         );
         Assert.Contains(
             "\"total_annotations\":0",
-            await GetAsync(ingest.Url, other, Figures),
+            await GetAsync(ingest.Url, other, Statistics),
             StringComparison.Ordinal
         );
         await Until.DoneAsync(
-            "its tenant has the point",
+            "the tenant's point is in InfluxDB",
             () => GetAsync(ingest.Url, analyst, Performance),
             text => text.Contains("48.5", StringComparison.Ordinal)
         );
         Assert.Contains("\"fps\":[]", await GetAsync(ingest.Url, other, Performance), StringComparison.Ordinal);
 
-        await AssertAnalysedApartAsync(ingest.Url, processors.Url, analyst, other);
-        await AssertEnteredAsync(pipeline, words => RunAsync(admin, words));
+        await AssertAnalysesAreIsolatedAsync(ingest.Url, processors.Url, analyst, other);
+        await AssertAuditedAsync(pipeline, words => RunAsync(admin, words));
 
         var (_, created) = await KeysAsync(admin, "add", "op", "--role", "operator");
         Assert.Contains("--tenant '*'", created, StringComparison.Ordinal);
     }
 
-    /// <summary>An engine reads the events of the caller's tenant, and asks strangers for a key by itself.</summary>
-    static async Task AssertAnalysedApartAsync(Uri ingest, Uri processors, string analyst, string other)
+    /// <summary>
+    /// An engine reads only the events of the caller's tenant, and rejects unauthenticated callers itself.
+    /// </summary>
+    static async Task AssertAnalysesAreIsolatedAsync(Uri ingest, Uri processors, string analyst, string other)
     {
         const string Analysis = """
             {"algorithm":"sum","input":{"events":{"metric":"total_annotations","project_id":"streets","from":"2026-03-02T00:00:00Z","to":"2026-03-03T00:00:00Z"}}}
@@ -105,20 +107,22 @@ public sealed class KeyCommandTests
         {
             Headers = { { "X-API-Key", key } },
         };
-        using var answer = await PipelineUnderTest.Http.SendAsync(request);
-        return await answer.Content.ReadAsStringAsync();
+        using var response = await PipelineUnderTest.Http.SendAsync(request);
+        return await response.Content.ReadAsStringAsync();
     }
 
     static async Task<string> AnalyzeAsync(Uri ingest, string key, string body)
     {
         using var request = Post(ingest, "api/v1/analyze", key, body);
-        using var answer = await PipelineUnderTest.Http.SendAsync(request);
-        var text = await answer.Content.ReadAsStringAsync();
+        using var response = await PipelineUnderTest.Http.SendAsync(request);
+        var text = await response.Content.ReadAsStringAsync();
         return System.Text.Json.Nodes.JsonNode.Parse(text)!["result"]?.ToJsonString() ?? text;
     }
 
-    /// <summary>Four keys were made, each an entry with its outcome.</summary>
-    static async Task AssertEnteredAsync(
+    /// <summary>
+    /// Checks that the audit log records the four created keys, and that <c>audit verify</c> detects tampering.
+    /// </summary>
+    static async Task AssertAuditedAsync(
         PipelineUnderTest pipeline,
         Func<string[], Task<(int Code, string Output)>> runAsync
     )
@@ -139,7 +143,7 @@ public sealed class KeyCommandTests
     }
 
     [Fact]
-    public async Task Processors_do_not_start_with_keys_while_nobody_says_whose_headers_count()
+    public async Task Processor_settings_are_invalid_with_keys_unless_TrustHeaders_is_set()
     {
         await using var process = new HostProcess(
             "Processors",
@@ -168,7 +172,7 @@ public sealed class KeyCommandTests
     static async Task<HttpStatusCode> PostAsync(Uri host, string path, string? key, string body)
     {
         using var request = Post(host, path, key, body);
-        using var answer = await PipelineUnderTest.Http.SendAsync(request);
-        return answer.StatusCode;
+        using var response = await PipelineUnderTest.Http.SendAsync(request);
+        return response.StatusCode;
     }
 }

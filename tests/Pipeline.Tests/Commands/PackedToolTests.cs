@@ -3,12 +3,12 @@ using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Commands;
 
-/// <summary>The program <c>pipeline</c> as others get it.</summary>
+/// <summary>The <c>pipeline</c> command as it is published for users.</summary>
 [Slow]
 public sealed class PackedToolTests
 {
     [Fact]
-    public async Task The_folder_that_holds_everything_runs_where_dotnet_is_not()
+    public async Task The_self_contained_build_runs_without_dotnet()
     {
         await using var database = await TestDatabase.CreateAsync($"folder_{Guid.NewGuid():N}");
         var folder = Directory.CreateTempSubdirectory("pipeline-folder-").FullName;

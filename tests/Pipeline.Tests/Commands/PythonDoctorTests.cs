@@ -63,7 +63,7 @@ public sealed class PythonDoctorTests : IDisposable
     }
 
     [Fact]
-    public async Task Missing_packages_are_told_apart_from_packages_that_the_user_cannot_read()
+    public async Task Missing_packages_are_distinguished_from_packages_that_the_user_cannot_read()
     {
         Assert.Equal(0, (await RunAsync(await InterpreterAsync(), "-m", "venv", "--without-pip", _folder)).Code);
         var setting = $"{Setting}Interpreter={_folder}/bin/python";

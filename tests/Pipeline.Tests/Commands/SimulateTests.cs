@@ -5,8 +5,8 @@ using Pipeline.Support.Oracle;
 namespace Pipeline.Pipeline.Tests.Commands;
 
 /// <summary>
-/// What <c>./dev simulate</c> sends arrives as what it is. Its time is the past, so that the events are never later
-/// than the machine's clock.
+/// The events from <c>./dev simulate</c> are stored unchanged. The simulated period is in the past, so that no event is
+/// ahead of the machine's clock.
 /// </summary>
 [Slow]
 public sealed class SimulateTests : IDisposable
@@ -16,7 +16,7 @@ public sealed class SimulateTests : IDisposable
     readonly string _file = Path.Combine(Path.GetTempPath(), $"simulate-{Guid.NewGuid():N}.ndjson");
 
     [Fact]
-    public async Task Published_to_the_topic_it_is_stored_exactly_once_and_late_where_it_was()
+    public async Task Events_published_to_the_topic_are_stored_once_with_their_simulated_delays()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(withInflux: true);
         await pipeline.StartProcessorsAsync();
@@ -24,21 +24,21 @@ public sealed class SimulateTests : IDisposable
         var events = await WrittenAsync(options);
         await SimulateAsync($"{options} --to topic --topic {pipeline.Topic.Name}", $"KAFKA={TestServers.Kafka}");
 
-        var once = events.DistinctBy(e => e.Id).ToList();
-        Assert.InRange(events.Count - once.Count, once.Count / 25, once.Count / 16);
-        await new Expected(once, events.Count).AssertStoredAsync(pipeline);
+        var distinct = events.DistinctBy(e => e.Id).ToList();
+        Assert.InRange(events.Count - distinct.Count, distinct.Count / 25, distinct.Count / 16);
+        await new Expected(distinct, events.Count).AssertStoredAsync(pipeline);
         await Until.TrueAsync(
-            $"InfluxDB holds {once.Count} points",
+            $"InfluxDB holds {distinct.Count} points",
             TimeSpan.FromSeconds(60),
             pipeline.Influx!.PointsAsync,
-            points => points == Points.Of(once)
+            points => points == Points.Of(distinct)
         );
-        // The header tells the receipt of the past: but for the late ones events came within seconds, and none from the
-        // day of this run.
+        // The header holds the simulated receipt time. All events except the late ones arrive within seconds, and none
+        // gets the date of this test run.
         var late = await pipeline.Database.ValueAsync<long>(
             "SELECT count(*) FROM rev_1.events WHERE received_at - occurred_at > interval '5 min'"
         );
-        Assert.InRange(late, once.Count / 25, once.Count / 16);
+        Assert.InRange(late, distinct.Count / 25, distinct.Count / 16);
         Assert.Equal(
             0,
             await pipeline.Database.ValueAsync<long>(
@@ -48,7 +48,7 @@ public sealed class SimulateTests : IDisposable
     }
 
     [Fact]
-    public async Task Sent_by_HTTP_from_wrong_clocks_it_is_stored_at_the_times_at_which_it_happened()
+    public async Task Events_sent_over_HTTP_with_skewed_clocks_are_stored_with_corrected_times()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(3);
         await pipeline.StartProcessorsAsync();
@@ -62,35 +62,35 @@ public sealed class SimulateTests : IDisposable
         var stored = await pipeline.Database.RowsAsync("SELECT event_id, occurred_at FROM rev_1.events", r =>
             (Id: r.GetGuid(0), At: r.GetDateTime(1))
         );
-        var off = stored.Select(s => (s.At - happened[s.Id]).TotalSeconds).ToList();
-        // As far off as the request was long, and not by the minutes to hours of the clocks.
-        Assert.All(off, seconds => Assert.InRange(seconds, 0, 20));
-        Assert.InRange(off.Count(seconds => seconds > 0), events.Count / 5, events.Count * 4 / 5);
+        var errorsInSeconds = stored.Select(s => (s.At - happened[s.Id]).TotalSeconds).ToList();
+        // The remaining error is the request's latency, and not the clock skew of minutes to hours.
+        Assert.All(errorsInSeconds, seconds => Assert.InRange(seconds, 0, 20));
+        Assert.InRange(errorsInSeconds.Count(seconds => seconds > 0), events.Count / 5, events.Count * 4 / 5);
     }
 
     [Fact]
-    public async Task It_ends_when_everything_is_stored_so_that_the_figures_are_whole()
+    public async Task Simulate_exits_only_after_every_event_is_stored()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(3);
         await pipeline.StartProcessorsAsync();
         var ingest = await pipeline.StartIngestAsync();
         var events = await WrittenAsync(Work);
-        var books = $"--topic {pipeline.Topic.Name} --postgres {pipeline.Database.Uri}";
-        var said = await SimulateAsync($"{Work} {books}", $"INGEST_URL={ingest.Url} KAFKA={TestServers.Kafka}");
+        var storageOptions = $"--topic {pipeline.Topic.Name} --postgres {pipeline.Database.Uri}";
+        var printed = await SimulateAsync($"{Work} {storageOptions}", $"INGEST_URL={ingest.Url} KAFKA={TestServers.Kafka}");
         Assert.Equal(new Outcomes(Stored: events.Count), await pipeline.Database.OutcomesAsync());
         Assert.Contains(
             $"all events have arrived in PostgreSQL: {events.Count} stored",
-            said,
+            printed,
             StringComparison.Ordinal
         );
-        var example = said.Split('\n').Single(line => line.StartsWith("try: ", StringComparison.Ordinal))[
+        var example = printed.Split('\n').Single(line => line.StartsWith("try: ", StringComparison.Ordinal))[
             "try: ".Length..
         ];
-        var (_, figures) = await Bash.RunAsync(example, TimeSpan.FromSeconds(30));
-        Assert.Contains("\"known\":true", figures, StringComparison.Ordinal);
+        var (_, statistics) = await Bash.RunAsync(example, TimeSpan.FromSeconds(30));
+        Assert.Contains("\"known\":true", statistics, StringComparison.Ordinal);
 
         var tool = $"dotnet '{HostBuild.Program("DevTool")}'";
-        var (exitCode, week) = await Bash.RunAsync($"{tool} week --url {ingest.Url} {books}", TimeSpan.FromSeconds(30));
+        var (exitCode, week) = await Bash.RunAsync($"{tool} week --url {ingest.Url} {storageOptions}", TimeSpan.FromSeconds(30));
         Seeds.Say(week);
         Assert.Equal(0, exitCode);
         Assert.Contains("conservation difference: 0, so no event is missing", week, StringComparison.Ordinal);

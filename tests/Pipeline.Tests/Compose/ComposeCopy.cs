@@ -5,14 +5,14 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests.Compose;
 
 /// <summary>
-/// A copy of the working tree whose Compose project has a name, an image and ports of its own. A test may change it, and
-/// a Pipeline that runs on the same machine stays as it is. Only the owner can read its files, as with umask 077.
+/// A copy of the working tree with its own Compose project name, image and ports. A test can change it without
+/// affecting a Pipeline that runs on the same machine. Only the owner can read its files, as with umask 077.
 /// </summary>
 sealed partial class ComposeCopy : IAsyncDisposable
 {
     public const string Compose = "docker compose -f compose/compose.yaml";
 
-    /// <summary>Only ends what hangs: the first start fetches every image.</summary>
+    /// <summary>This only guards against hangs. It's long because the first start pulls every image.</summary>
     static readonly TimeSpan Deadline = TimeSpan.FromMinutes(45);
 
     readonly string _folder,
@@ -22,7 +22,7 @@ sealed partial class ComposeCopy : IAsyncDisposable
 
     ComposeCopy(string composeFile)
     {
-        // In the working tree, because some engines cannot mount folders of /tmp.
+        // The copy is inside the working tree, because some container engines can't mount folders from /tmp.
         _folder = Path.Combine(Repository.Root, ".dev", _name);
         _ports = Port().Matches(composeFile).ToDictionary(p => p.Groups[1].Value, _ => Ports.Free());
     }
@@ -49,18 +49,20 @@ sealed partial class ComposeCopy : IAsyncDisposable
                 + $" tar -C '{Repository.Root}' --null --ignore-failed-read -T - -c | tar -x; chmod -R go= ."
         );
 
-    /// <summary>Where a published port answers: <c>INGEST_PORT</c> and the like.</summary>
+    /// <summary>Returns the address of a published port, given its variable, such as <c>INGEST_PORT</c>.</summary>
     public Uri Address(string port) => new($"http://127.0.0.1:{_ports[port]}/");
 
-    /// <summary>What a user types into one shell in the copy's folder. The first command that fails ends the test.</summary>
+    /// <summary>
+    /// Runs the commands in one shell in the copy's folder. The first command that fails also fails the test.
+    /// </summary>
     public async Task<string> RunAsync(string commands)
     {
         var (exitCode, output) = await TryAsync(commands);
-        Assert.True(exitCode == 0, $"{commands}\nended with {exitCode}:\n{output}");
+        Assert.True(exitCode == 0, $"{commands}\nexited with {exitCode}:\n{output}");
         return output;
     }
 
-    /// <summary>The same for commands that may fail.</summary>
+    /// <summary>Like <see cref="RunAsync"/>, but returns the exit code instead of failing the test.</summary>
     public async Task<(int ExitCode, string Output)> TryAsync(string commands)
     {
         var variables = _ports
@@ -76,11 +78,13 @@ sealed partial class ComposeCopy : IAsyncDisposable
 
     public Task<string> ComposeAsync(string words) => RunAsync($"{Compose} {words}");
 
-    /// <summary>The answer of PostgreSQL in one line.</summary>
+    /// <summary>Runs a query in PostgreSQL and returns its result as text.</summary>
     public async Task<string> QueryAsync(string sql) =>
         (await ComposeAsync($"exec -T postgres psql -U pipeline -AtF ' ' -c \"{sql}\"")).Trim();
 
-    /// <summary>Says how the containers were, which is printed when the test failed, and deletes all of them.</summary>
+    /// <summary>
+    /// Records the containers' status and logs, which are printed if the test failed, and then deletes the containers.
+    /// </summary>
     public async ValueTask DisposeAsync()
     {
         Seeds.Say((await TryAsync($"{Compose} ps --all; {Compose} logs --tail 20")).Output);

@@ -6,7 +6,7 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests.Compose;
 
 /// <summary>
-/// What compose/ promises, as far as it needs no Docker engine. Its scripts run here with folders of the test's own.
+/// Checks the parts of compose/ that need no Docker engine. The scripts run against the test's temporary folders.
 /// </summary>
 public sealed partial class ComposeFileTests : IDisposable
 {
@@ -19,7 +19,7 @@ public sealed partial class ComposeFileTests : IDisposable
     {
         var text = await File.ReadAllTextAsync(Path.Combine(Sources, "compose.yaml"));
         var ports = Port().Matches(text).ToDictionary(p => p.Groups[1].Value, p => p.Groups[2].Value);
-        // Nothing that looks like a published port but is none of these.
+        // Every published port must match the loopback pattern.
         Assert.Equal(ports.Count, PublishedPort().Count(text));
         Assert.Equal(
             ("5432", "5672", "9092", "8086", "8080", "50051"),
@@ -37,24 +37,24 @@ public sealed partial class ComposeFileTests : IDisposable
     }
 
     [Fact]
-    public async Task The_first_start_makes_passwords_and_later_starts_keep_them()
+    public async Task The_first_start_generates_passwords_and_later_starts_keep_them()
     {
-        await KeepSecretsAsync();
+        await RunSecretsScriptAsync();
         var first = Secrets();
         Assert.Equal(9, first.Count);
         Assert.All(first.Values, s => Assert.True(s.Length >= 30, s));
         Assert.Equal(first.Count, first.Values.Distinct().Count());
-        await KeepSecretsAsync();
+        await RunSecretsScriptAsync();
         Assert.Equal(first, Secrets());
     }
 
     [Fact]
-    public async Task A_given_password_is_taken_and_kept_whatever_its_characters()
+    public async Task A_supplied_password_with_special_characters_is_used_and_kept()
     {
         const string Password = "a b@/é%";
-        await KeepSecretsAsync();
-        await KeepSecretsAsync($"POSTGRES_PASSWORD='{Password}' ");
-        await KeepSecretsAsync();
+        await RunSecretsScriptAsync();
+        await RunSecretsScriptAsync($"POSTGRES_PASSWORD='{Password}' ");
+        await RunSecretsScriptAsync();
         var secrets = Secrets();
         Assert.Equal(Password, secrets["secrets/postgres"]);
         var user = new Uri(secrets["secrets/postgres-uri"]).UserInfo;
@@ -62,7 +62,7 @@ public sealed partial class ComposeFileTests : IDisposable
     }
 
     [Fact]
-    public async Task The_image_starts_the_host_that_is_named_and_else_the_command()
+    public async Task The_entrypoint_starts_the_named_host_or_else_the_CLI()
     {
         Directory.CreateDirectory(Path.Combine(_folder, "app", "Ingest"));
         var dotnet = Path.Combine(_folder, "dotnet");
@@ -100,7 +100,7 @@ public sealed partial class ComposeFileTests : IDisposable
     [Theory]
     [InlineData("no_proxy")]
     [InlineData("NO_PROXY")]
-    public async Task The_hosts_and_Grafana_add_the_services_that_they_call_to_the_exceptions_of_a_proxy(
+    public async Task The_hosts_and_Grafana_add_the_services_that_they_call_to_no_proxy(
         string variable
     )
     {
@@ -175,7 +175,7 @@ public sealed partial class ComposeFileTests : IDisposable
     [Theory]
     [InlineData("", "--storage.tsdb.retention.time=35d")]
     [InlineData("--storage.tsdb.retention.time=90d", "--storage.tsdb.retention.time=90d")]
-    public async Task Prometheus_keeps_more_than_the_30_days_of_the_objectives_unless_told_otherwise(
+    public async Task Prometheus_retention_exceeds_the_30_day_objective_window_unless_overridden(
         string arguments,
         string expected
     )
@@ -216,7 +216,7 @@ public sealed partial class ComposeFileTests : IDisposable
         return output;
     }
 
-    async Task KeepSecretsAsync(string given = "")
+    async Task RunSecretsScriptAsync(string given = "")
     {
         foreach (var volume in (string[])["secrets", "grafana"])
             Directory.CreateDirectory(Path.Combine(_folder, volume));
@@ -228,7 +228,7 @@ public sealed partial class ComposeFileTests : IDisposable
         Assert.True(exitCode == 0, output);
     }
 
-    /// <summary>By volume and name.</summary>
+    /// <summary>Returns the secrets, keyed by volume and file name.</summary>
     SortedDictionary<string, string> Secrets() =>
         new(
             Directory

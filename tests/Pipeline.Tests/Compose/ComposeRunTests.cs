@@ -4,8 +4,8 @@ using RabbitMQ.Client;
 namespace Pipeline.Pipeline.Tests.Compose;
 
 /// <summary>
-/// The whole product as Docker Compose runs it, by the manual's own commands. It needs an engine that may fetch images,
-/// and half an hour. Therefore only <c>./dev test --compose</c> runs it.
+/// Runs the whole product in Docker Compose with the manual's own commands. This takes half an hour and needs a
+/// container engine that can pull images, so only <c>./dev test --compose</c> runs it.
 /// </summary>
 [Slow]
 public sealed class ComposeRunTests
@@ -19,7 +19,7 @@ public sealed class ComposeRunTests
     ];
 
     [Fact(Explicit = true)]
-    public async Task No_event_is_lost_while_parts_are_killed_upgraded_and_made_anew()
+    public async Task No_event_is_lost_while_containers_are_killed_upgraded_and_recreated()
     {
         var previous = Environment.GetEnvironmentVariable("PIPELINE_TEST_PREVIOUS_COMMIT");
         Assert.SkipWhen(
@@ -36,13 +36,13 @@ public sealed class ComposeRunTests
         await sender.WaitForProgressAsync();
         await UpgradeAsync(compose);
         await sender.WaitForProgressAsync();
-        foreach (var part in (string[])["processors", "ingest", "kafka", "postgres", "rabbitmq", "influx"])
+        foreach (var service in (string[])["processors", "ingest", "kafka", "postgres", "rabbitmq", "influx"])
         {
-            await compose.ComposeAsync($"kill {part}");
+            await compose.ComposeAsync($"kill {service}");
             await compose.ComposeAsync("up -d --wait");
             await AssertNothingIsMissingAsync(compose);
         }
-        await StartsAgainByItselfAsync(compose);
+        await AssertRestartsAutomaticallyAsync(compose);
         foreach (var script in Scripts)
             await ManageAsync(compose, script);
         await compose.ComposeAsync("down");
@@ -66,7 +66,7 @@ public sealed class ComposeRunTests
         await AssertFilesAreReadableWithoutRootAsync(compose);
         await AssertHostsAreConfinedAsync(compose);
         await AssertProcessorsReachAlertmanagerAsync(compose);
-        await AsksForKeysAsync(compose);
+        await AssertKeysAreRequiredAsync(compose);
         await CleanAsync(compose, Scripts[1]);
     }
 
@@ -189,8 +189,11 @@ public sealed class ComposeRunTests
     static async Task AssertNothingIsMissingAsync(ComposeCopy compose) =>
         Assert.Equal("t", await compose.QueryAsync("SELECT bool_and(difference = 0) FROM pipeline.conservation"));
 
-    /// <summary>Unlike what was killed by a command, which the engine leaves as it is.</summary>
-    static async Task StartsAgainByItselfAsync(ComposeCopy compose)
+    /// <summary>
+    /// The engine restarts a container whose process exits, unlike one that was stopped with <c>docker compose
+    /// kill</c>.
+    /// </summary>
+    static async Task AssertRestartsAutomaticallyAsync(ComposeCopy compose)
     {
         const string Started = "exec -T processors stat -c %Z /proc/1";
         var before = await compose.ComposeAsync(Started);
@@ -225,8 +228,8 @@ public sealed class ComposeRunTests
         );
     }
 
-    /// <summary>The manual's section, typed as it stands, gives Prometheus and an operator what they need.</summary>
-    static async Task AsksForKeysAsync(ComposeCopy compose)
+    /// <summary>The manual's commands, run verbatim, give Prometheus and an operator the keys that they need.</summary>
+    static async Task AssertKeysAreRequiredAsync(ComposeCopy compose)
     {
         await compose.RunAsync(Manual.Commands("docs/secure/api-keys.md", "With Docker Compose"));
         Assert.Contains(
@@ -249,7 +252,7 @@ public sealed class ComposeRunTests
                     curl -sG "http://127.0.0.1:$PROMETHEUS_PORT/api/v1/query" --data-urlencode 'query=sum(up{job=~"ingest|processors"})' || true
                     """
                 ),
-            answer => answer.Contains("\"2\"", StringComparison.Ordinal)
+            response => response.Contains("\"2\"", StringComparison.Ordinal)
         );
     }
 }

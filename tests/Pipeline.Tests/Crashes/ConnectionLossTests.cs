@@ -5,7 +5,8 @@ using Pipeline.Support.Oracle;
 namespace Pipeline.Pipeline.Tests.Crashes;
 
 /// <summary>
-/// PostgreSQL's connections break at any moment: a lost COMMIT is decided by what is stored, never guessed.
+/// PostgreSQL connections can break at any moment. The outcome of an interrupted COMMIT is read from the database,
+/// never guessed.
 /// </summary>
 [Slow]
 public sealed class ConnectionLossTests
@@ -13,13 +14,13 @@ public sealed class ConnectionLossTests
     const int Copies = 2;
 
     [Fact]
-    public async Task All_sessions_of_the_processors_are_cut_again_and_again_while_loading()
+    public async Task Every_event_is_stored_once_while_PostgreSQL_sessions_are_repeatedly_terminated()
     {
         var random = Seeds.Next();
         await using var pipeline = await PipelineUnderTest.CreateAsync();
         var events = RealEvents.Sample(15_000);
         var processor = await pipeline.StartProcessorsAsync(("Pipeline__Processors__BatchEventsMax", "200"));
-        // The load begins when the processor is at work, however long its start took.
+        // Start the load only once the processor is consuming, however long it takes to start.
         var records = Load.Records(events, Copies, pipeline.Topic.Partitions, random);
         await pipeline.Topic.PublishAsync(records.Take(100));
         await pipeline.PassedAtLeastAsync(1);
@@ -33,8 +34,8 @@ public sealed class ConnectionLossTests
             await Task.WhenAny(Task.Delay(random.Next(50, 700)), loading);
         }
         await loading;
-        Seeds.Say($"{sessions} sessions were cut in {cuts} rounds");
-        Assert.True(sessions > cuts, "hardly anything was cut");
+        Seeds.Say($"{sessions} sessions were terminated in {cuts} rounds");
+        Assert.True(sessions > cuts, "too few sessions were terminated");
         await new Expected(events, (long)events.Count * Copies).AssertStoredAsync(pipeline);
         Assert.Equal(0, await processor.StopAsync(TimeSpan.FromSeconds(30)));
     }

@@ -7,12 +7,14 @@ using Pipeline.Support.Oracle;
 
 namespace Pipeline.Pipeline.Tests.Crashes;
 
-/// <summary>SIGTERM under load: the host ends in order, within its budget, and the next one goes on.</summary>
+/// <summary>
+/// On SIGTERM under load, a host shuts down gracefully within its stop budget, and the next host continues.
+/// </summary>
 [Slow]
 [ChildProcess]
 public sealed class GracefulStopTests
 {
-    /// <summary>Both hosts' default budget is 15 s; without anything that hangs the end comes much sooner.</summary>
+    /// <summary>The default stop budget of both hosts is 15 s. They exit much sooner unless something hangs.</summary>
     static readonly TimeSpan Budget = TimeSpan.FromSeconds(20);
 
     [Fact]
@@ -46,7 +48,7 @@ public sealed class GracefulStopTests
     }
 
     [Fact]
-    public async Task Ingest_answers_what_it_has_taken_and_nothing_accepted_is_missing()
+    public async Task Ingest_loses_no_accepted_batch_when_it_is_stopped_under_load()
     {
         const int batchEvents = 50;
         await using var pipeline = await PipelineUnderTest.CreateAsync(4);
@@ -57,7 +59,7 @@ public sealed class GracefulStopTests
         );
         var first = await pipeline.StartIngestAsync();
         ConcurrentBag<int> accepted = [],
-            open = [];
+            unacknowledged = [];
         var sending = Task.WhenAll(
             Enumerable
                 .Range(0, 4)
@@ -65,14 +67,14 @@ public sealed class GracefulStopTests
                     Task.Run(async () =>
                     {
                         while (batches.TryDequeue(out var batch))
-                            (await TryPostAsync(first, batch.Body) ? accepted : open).Add(batch.Number);
+                            (await TryPostAsync(first, batch.Body) ? accepted : unacknowledged).Add(batch.Number);
                     })
                 )
         );
         await Until.TrueAsync("some batches were accepted", TimeSpan.FromSeconds(30), () => accepted.Count > 20);
         Assert.Equal(0, await first.StopAsync(Budget));
         await sending;
-        Seeds.Say($"{accepted.Count} batches accepted, {open.Count} not, when Ingest had stopped");
+        Seeds.Say($"{accepted.Count} batches accepted, {unacknowledged.Count} not, when Ingest had stopped");
 
         await pipeline.StoredToTheEndAsync();
         var stored = (
@@ -82,9 +84,9 @@ public sealed class GracefulStopTests
             Assert.Contains(Guid.Parse(e.Id!), stored)
         );
 
-        // A client sends again what was not answered; what had come through after all is recognised.
+        // The client resends the unacknowledged batches. Events that did get through are recognized as duplicates.
         var second = await pipeline.StartIngestAsync();
-        foreach (var number in open)
+        foreach (var number in unacknowledged)
             Assert.True(
                 await TryPostAsync(second, Body(number, [.. events.Skip(number * batchEvents).Take(batchEvents)]))
             );
@@ -104,13 +106,13 @@ public sealed class GracefulStopTests
         {
             using var content = new ByteArrayContent(body);
             content.Headers.ContentType = new("application/json");
-            using var answer = await PipelineUnderTest.Http.PostAsync(
+            using var response = await PipelineUnderTest.Http.PostAsync(
                 new Uri(ingest.Url, "api/v1/events/batch"),
                 content
             );
-            if (!answer.IsSuccessStatusCode)
+            if (!response.IsSuccessStatusCode)
                 return false;
-            using var json = JsonDocument.Parse(await answer.Content.ReadAsStringAsync());
+            using var json = JsonDocument.Parse(await response.Content.ReadAsStringAsync());
             return json.RootElement.GetProperty("status").GetString() == "success";
         }
         catch (HttpRequestException)

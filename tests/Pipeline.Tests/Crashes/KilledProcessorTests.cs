@@ -5,7 +5,7 @@ using Pipeline.Support.Oracle;
 
 namespace Pipeline.Pipeline.Tests.Crashes;
 
-/// <summary>A processor that dies by SIGKILL, anywhere, loses nothing and stores nothing twice.</summary>
+/// <summary>A processor that is killed with SIGKILL at any point loses no event and stores none twice.</summary>
 [Slow]
 public sealed class KilledProcessorTests
 {
@@ -13,16 +13,16 @@ public sealed class KilledProcessorTests
     const int SigKillExit = 128 + HostProcess.SigKill;
 
     /// <summary>
-    /// Batches small enough that the armed pass comes in the middle of the load and a kill of chance finds one open.
+    /// With small batches, the armed fault triggers in the middle of the load, and a random kill hits an open batch.
     /// </summary>
     static readonly (string, string) SmallBatches = ("Pipeline__Processors__BatchEventsMax", "200");
 
-    /// <summary>6 s until the group gives up the dead member, and a start of a process on a busy machine.</summary>
-    static readonly TimeSpan GoesOnWithin = TimeSpan.FromSeconds(20);
+    /// <summary>Allows 6 s for the group to evict the dead member, plus a process start on a busy machine.</summary>
+    static readonly TimeSpan ResumeTimeout = TimeSpan.FromSeconds(20);
 
     [Fact]
     [ChildProcess("Processors")]
-    public async Task Killed_at_random_moments_while_loading_it_ends_with_every_event_stored_once()
+    public async Task Every_event_is_stored_once_when_processors_are_killed_at_random_under_load()
     {
         const int kills = 3;
         var random = Seeds.Next();
@@ -51,7 +51,7 @@ public sealed class KilledProcessorTests
     [InlineData("InsideCopy:KILL:2")]
     [InlineData("BeforeCommit:KILL:3")]
     [InlineData("AfterCommit:KILL:3")]
-    public async Task Killed_at_an_armed_point_its_successor_goes_on_from_the_last_commit(string armed)
+    public async Task The_next_processor_resumes_from_the_last_commit_after_a_kill_at_a_fault_point(string armed)
     {
         var random = Seeds.Next();
         await using var pipeline = await PipelineUnderTest.CreateAsync();
@@ -60,13 +60,13 @@ public sealed class KilledProcessorTests
         var killed = await pipeline.StartProcessorsAsync(SmallBatches, ("PIPELINE_ARMED", armed));
         Assert.Equal(SigKillExit, await killed.EndedAsync(async () => $"{await pipeline.PassedAsync()}"));
         var passed = await pipeline.PassedAsync();
-        // Several batches are under way at a time: the pass that kills may come before the first commit, never after
-        // the last.
+        // Several batches are in flight at once, so the kill may come before the first commit, but never after the
+        // last.
         Assert.InRange(passed, 0, (events.Count * Copies) - 1);
         var started = Stopwatch.GetTimestamp();
         await pipeline.StartProcessorsAsync(SmallBatches);
-        await pipeline.PassedAtLeastAsync(passed + 1, GoesOnWithin);
-        Seeds.Say($"went on {Stopwatch.GetElapsedTime(started).TotalSeconds:F1} s after the successor was started");
+        await pipeline.PassedAtLeastAsync(passed + 1, ResumeTimeout);
+        Seeds.Say($"resumed {Stopwatch.GetElapsedTime(started).TotalSeconds:F1} s after the successor was started");
         await new Expected(events, (long)events.Count * Copies).AssertStoredAsync(pipeline);
     }
 }

@@ -6,7 +6,7 @@ using Pipeline.Support.Oracle;
 namespace Pipeline.Pipeline.Tests.Crashes;
 
 /// <summary>
-/// A record that throws, hangs, takes all memory or ends the process that reads it: it alone becomes a dead letter.
+/// If a record makes the processor throw, hang, run out of memory or crash, only that record becomes a dead letter.
 /// </summary>
 [Slow]
 public sealed class PoisonRecordTests
@@ -16,7 +16,7 @@ public sealed class PoisonRecordTests
     const int Poisoned = 437;
 
     [Fact]
-    public async Task One_that_throws_is_dead_lettered_at_once_and_the_process_lives()
+    public async Task A_record_that_throws_is_dead_lettered_without_crashing_the_processor()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(Partitions);
         await PublishAsync(pipeline);
@@ -26,7 +26,7 @@ public sealed class PoisonRecordTests
     }
 
     [Fact]
-    public async Task Where_too_many_throw_the_process_stops_and_nothing_of_the_batch_counts()
+    public async Task The_processor_exits_without_committing_when_too_many_records_throw()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         await pipeline.Topic.PublishAsync(All.Select(e => new TopicRecord(e.Key, e.Bytes, 0)));
@@ -44,7 +44,7 @@ public sealed class PoisonRecordTests
     [InlineData("KILL")]
     [InlineData("HANG", "Pipeline__Processors__ProcessingDeadline", "00:00:03")]
     [InlineData("MEMORY", "DOTNET_GCHeapHardLimit", "0x14000000")]
-    public async Task One_that_ends_the_process_is_found_and_not_read_again(
+    public async Task A_record_that_crashes_the_processor_is_isolated_and_dead_lettered(
         string action,
         string? setting = null,
         string value = ""
@@ -61,7 +61,7 @@ public sealed class PoisonRecordTests
         var stored = pipeline.StoredToTheEndAsync();
         while (!stored.IsCompleted)
         {
-            // As a supervisor would: another one at once.
+            // Restart the processor immediately, as a supervisor would.
             var processor = await pipeline.StartProcessorsAsync(settings);
             if (await Task.WhenAny(stored, processor.ExitAsync(Patience.OfWork.InAll)) != stored)
                 died++;
@@ -79,7 +79,7 @@ public sealed class PoisonRecordTests
     }
 
     [Fact]
-    public async Task With_both_consumers_in_the_process_it_is_found_all_the_same_and_the_others_become_points()
+    public async Task A_poison_record_is_isolated_when_the_PostgreSQL_and_InfluxDB_consumers_share_a_process()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1, withInflux: true);
         await pipeline.Topic.PublishAsync(All.Select(e => new TopicRecord(e.Key, e.Bytes, 0)));

@@ -6,7 +6,8 @@ using Pipeline.Support.Oracle;
 namespace Pipeline.Pipeline.Tests.Crashes;
 
 /// <summary>
-/// Partitions wander between processes all the time: nothing is lost, stored twice, or left without an owner.
+/// While partitions keep moving between processes, no event is lost or stored twice, and no partition is left without
+/// an owner.
 /// </summary>
 [Slow]
 public sealed class RebalanceTests
@@ -19,7 +20,7 @@ public sealed class RebalanceTests
 
     [Fact]
     [ChildProcess("Processors")]
-    public async Task Two_and_three_processors_join_and_leave_every_second_while_loading()
+    public async Task Every_event_is_stored_once_while_processors_join_and_leave_every_second()
     {
         var random = Seeds.Next();
         await using var pipeline = await PipelineUnderTest.CreateAsync();
@@ -53,20 +54,20 @@ public sealed class RebalanceTests
 
     [Fact]
     [ChildProcess("Processors")]
-    public async Task A_processor_says_that_its_group_waits_for_a_member_that_hangs()
+    public async Task A_processor_reports_a_rebalance_that_waits_for_a_suspended_member()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync();
-        var (stays, hangs) = (await pipeline.StartProcessorsAsync(), await pipeline.StartProcessorsAsync());
+        var (healthy, suspended) = (await pipeline.StartProcessorsAsync(), await pipeline.StartProcessorsAsync());
         await Until.TrueAsync(
-            "each has its share",
+            "each processor has half of the partitions",
             Within,
-            () => stays.GroupAsync(),
+            () => healthy.GroupAsync(),
             g => g.JoinState == "steady" && g.Assigned == pipeline.Topic.Partitions / 2
         );
-        var before = (await stays.GroupAsync()).Rebalances;
-        // Somebody joins, and the group waits for the one that hangs until its session has timed out.
+        var before = (await healthy.GroupAsync()).Rebalances;
+        // A new member joins, and the rebalance waits for the suspended member until its session times out.
         using (
-            var joins = new ConsumerBuilder<byte[], byte[]>(
+            var newMember = new ConsumerBuilder<byte[], byte[]>(
                 new ConsumerConfig
                 {
                     BootstrapServers = TestServers.Kafka,
@@ -77,32 +78,32 @@ public sealed class RebalanceTests
             ).Build()
         )
         {
-            hangs.Signal(HostProcess.SigStop);
-            joins.Subscribe(pipeline.Topic.Name);
-            joins.Consume(TimeSpan.FromMilliseconds(100));
+            suspended.Signal(HostProcess.SigStop);
+            newMember.Subscribe(pipeline.Topic.Name);
+            newMember.Consume(TimeSpan.FromMilliseconds(100));
             await Until.TrueAsync(
-                "the group is seen to wait",
+                "the processor reports the rebalance",
                 Within,
-                () => stays.GroupAsync(),
+                () => healthy.GroupAsync(),
                 g => g.JoinState != "steady"
             );
             Assert.Contains(
                 "pipeline_process_group_joining{road=\"events-postgres\"}",
-                await PipelineUnderTest.Http.GetStringAsync(new Uri(stays.Url, "metrics")),
+                await PipelineUnderTest.Http.GetStringAsync(new Uri(healthy.Url, "metrics")),
                 StringComparison.Ordinal
             );
-            joins.Close();
+            newMember.Close();
         }
         await Until.TrueAsync(
-            "it has every partition",
+            "the healthy processor has every partition",
             Within,
-            () => stays.GroupAsync(),
+            () => healthy.GroupAsync(),
             g => g.JoinState == "steady" && g.Assigned == pipeline.Topic.Partitions
         );
-        Assert.True((await stays.GroupAsync()).Rebalances > before);
+        Assert.True((await healthy.GroupAsync()).Rebalances > before);
     }
 
-    /// <summary>A process that has not come up yet cannot leave in order.</summary>
+    /// <summary>Waits for the host to start first, because it can't shut down gracefully before then.</summary>
     static async Task<int> LeaveAsync(HostProcess host)
     {
         await host.ListeningAsync();

@@ -9,8 +9,8 @@ using Pipeline.Support.Oracle;
 namespace Pipeline.Pipeline.Tests.Crashes;
 
 /// <summary>
-/// What a stop promises when something does not go along: readiness first, the budget kept, and an end at the second
-/// signal.
+/// Shutdown guarantees that hold even if a dependency or client hangs: readiness fails first, the stop budget is met,
+/// and a second signal exits immediately.
 /// </summary>
 [Slow]
 [ChildProcess]
@@ -19,16 +19,19 @@ public sealed class ShutdownFailureTests
     const int SigInt = 2;
     const string Stopping = "Application is shutting down";
 
-    /// <summary>Above the budget: 5 s to close, 2 s until the process ends itself, and a busy machine.</summary>
-    static readonly TimeSpan Closing = TimeSpan.FromSeconds(9);
+    /// <summary>
+    /// The time allowed beyond the stop budget: 5 s to close, 2 s until the process forces its exit, and a margin for a
+    /// busy machine.
+    /// </summary>
+    static readonly TimeSpan ExitMargin = TimeSpan.FromSeconds(9);
 
-    /// <summary>"At once" on a busy machine.</summary>
+    /// <summary>The limit for something that should happen immediately, on a busy machine.</summary>
     static readonly TimeSpan AtOnce = TimeSpan.FromSeconds(3);
 
-    static readonly (string, string)[] KafkaIsAway = [("Pipeline__Kafka__BootstrapServers", "127.0.0.1:1")];
+    static readonly (string, string)[] UnavailableKafka = [("Pipeline__Kafka__BootstrapServers", "127.0.0.1:1")];
 
     [Fact]
-    public async Task Ingest_says_that_it_is_not_ready_while_it_still_answers()
+    public async Task Ingest_reports_not_ready_but_still_accepts_events_during_the_stop_delay()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         var ingest = await pipeline.StartIngestAsync(("Pipeline__Ingest__StopDelay", "00:00:08"));
@@ -36,15 +39,15 @@ public sealed class ShutdownFailureTests
         await Until.TrueAsync("readiness is false", AtOnce, async () =>
             await StatusAsync(ingest, "health/ready") == (503, "stopping")
         );
-        using var answer = await PostAsync(ingest);
-        Assert.True(answer.IsSuccessStatusCode);
+        using var response = await PostAsync(ingest);
+        Assert.True(response.IsSuccessStatusCode);
         Assert.Equal((503, "stopping"), await StatusAsync(ingest, "health/ready"));
         Assert.Equal(0, await ingest.ExitAsync(TimeSpan.FromSeconds(20)));
         Assert.Equal(1, (await pipeline.Topic.EndsAsync()).Values.Sum());
     }
 
     [Fact]
-    public async Task Processors_say_that_they_are_not_ready_while_they_still_store()
+    public async Task Processors_report_not_ready_but_still_store_events_during_the_stop_delay()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(2);
         var processor = await pipeline.StartProcessorsAsync(("Pipeline__Processors__StopDelay", "00:00:09"));
@@ -66,11 +69,11 @@ public sealed class ShutdownFailureTests
     [Theory]
     [InlineData(HostProcess.SigTerm)]
     [InlineData(SigInt)]
-    public async Task A_second_signal_ends_Ingest_at_once_while_it_waits_for_a_broker_that_is_away(int signal)
+    public async Task A_second_signal_terminates_Ingest_while_it_waits_for_an_unavailable_broker(int signal)
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
-        var ingest = await pipeline.LaunchIngestAsync(KafkaIsAway);
-        await LookedAsync(ingest);
+        var ingest = await pipeline.LaunchIngestAsync(UnavailableKafka);
+        await WaitForBacklogProbeAsync(ingest);
         var waiting = PostAsync(ingest);
         await InFlightAsync(ingest, 1);
         ingest.Signal(HostProcess.SigTerm);
@@ -82,18 +85,18 @@ public sealed class ShutdownFailureTests
     }
 
     [Fact]
-    public async Task Without_a_broker_Ingest_answers_every_request_that_it_has_and_keeps_its_budget()
+    public async Task Ingest_returns_503_for_pending_requests_and_stops_within_its_budget_while_Kafka_is_down()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         var ingest = await pipeline.LaunchIngestAsync([
-            .. KafkaIsAway,
+            .. UnavailableKafka,
             ("Pipeline__Kafka__DeliveryTimeout", "00:00:03"),
             ("Pipeline__Ingest__StopBudget", "00:00:05"),
         ]);
-        await LookedAsync(ingest);
+        await WaitForBacklogProbeAsync(ingest);
         var waiting = Enumerable.Range(0, 4).Select(_ => PostAsync(ingest)).ToArray();
         await InFlightAsync(ingest, 4);
-        // A client that never ends its body cannot hold the stop.
+        // A client that never finishes its body must not block the shutdown.
         using var slow = new TcpClient();
         await slow.ConnectAsync("127.0.0.1", ingest.Url.Port);
         await slow.GetStream()
@@ -102,14 +105,14 @@ public sealed class ShutdownFailureTests
                     "POST /api/v1/events/batch HTTP/1.1\r\nHost: a\r\nContent-Type: application/json\r\nContent-Length: 50000\r\n\r\n{"
                 )
             );
-        Assert.Equal(0, await ingest.StopAsync(TimeSpan.FromSeconds(1 + 5) + Closing));
-        foreach (var answer in await Task.WhenAll(waiting))
-            using (answer)
-                Assert.Equal((503, true), ((int)answer.StatusCode, answer.Headers.RetryAfter is not null));
+        Assert.Equal(0, await ingest.StopAsync(TimeSpan.FromSeconds(1 + 5) + ExitMargin));
+        foreach (var response in await Task.WhenAll(waiting))
+            using (response)
+                Assert.Equal((503, true), ((int)response.StatusCode, response.Headers.RetryAfter is not null));
     }
 
     [Fact]
-    public async Task When_PostgreSQL_hangs_the_processors_keep_their_budget_and_nothing_of_the_broken_batch_counts()
+    public async Task Processors_stop_within_their_budget_and_lose_nothing_while_PostgreSQL_hangs()
     {
         var random = Seeds.Next();
         await using var pipeline = await PipelineUnderTest.CreateAsync(4);
@@ -127,14 +130,14 @@ public sealed class ShutdownFailureTests
         relay.Hold();
         await pipeline.Topic.PublishAsync(records.Skip(2_000));
         var started = Stopwatch.GetTimestamp();
-        Assert.Equal(0, await processor.StopAsync(TimeSpan.FromSeconds(2) + Closing));
+        Assert.Equal(0, await processor.StopAsync(TimeSpan.FromSeconds(2) + ExitMargin));
         Seeds.Say($"stopped after {Stopwatch.GetElapsedTime(started).TotalSeconds:F1} s");
         await pipeline.StartProcessorsAsync();
         await new Expected(events, events.Count).AssertStoredAsync(pipeline);
     }
 
     [Fact]
-    public async Task A_second_signal_ends_processors_at_once_that_wait_for_a_lock()
+    public async Task A_second_signal_terminates_processors_that_wait_for_a_lock()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         var processor = await pipeline.StartProcessorsAsync();
@@ -161,8 +164,10 @@ public sealed class ShutdownFailureTests
         return PipelineUnderTest.Http.PostAsync(new Uri(ingest.Url, "api/v1/events/batch"), content);
     }
 
-    /// <summary>Only from its first look at the log on does it hold a body until the delivery is late.</summary>
-    static Task LookedAsync(HostProcess ingest) =>
+    /// <summary>
+    /// Waits for Ingest's first backlog probe. Only after that does Ingest hold a request until the delivery times out.
+    /// </summary>
+    static Task WaitForBacklogProbeAsync(HostProcess ingest) =>
         ingest.LoggedAsync("Measuring the backlog of the events topic failed", TimeSpan.FromSeconds(60));
 
     /// <summary>Waits until this many bodies await the broker.</summary>
@@ -178,10 +183,10 @@ public sealed class ShutdownFailureTests
 
     static async Task<(int Status, string? Reason)> StatusAsync(HostProcess host, string path)
     {
-        using var answer = await PipelineUnderTest.Http.GetAsync(new Uri(host.Url, path));
-        using var json = JsonDocument.Parse(await answer.Content.ReadAsStringAsync());
+        using var response = await PipelineUnderTest.Http.GetAsync(new Uri(host.Url, path));
+        using var json = JsonDocument.Parse(await response.Content.ReadAsStringAsync());
         return (
-            (int)answer.StatusCode,
+            (int)response.StatusCode,
             json.RootElement.TryGetProperty("reason", out var reason) ? reason.GetString() : null
         );
     }

@@ -6,8 +6,8 @@ using Pipeline.Support.Oracle;
 namespace Pipeline.Pipeline.Tests.Crashes;
 
 /// <summary>
-/// A processor that stands still past its session timeout and wakes up again: a second one has taken over meanwhile,
-/// and the fence refuses what the first still wants to write.
+/// A processor is suspended for longer than its session timeout, and then resumes. Another processor has taken over by
+/// then, and the fence rejects the first one's pending write.
 /// </summary>
 [Slow]
 public sealed class SuspendedProcessorTests
@@ -15,14 +15,15 @@ public sealed class SuspendedProcessorTests
     const int Copies = 2;
 
     /// <summary>
-    /// 6 s session timeout, 5 s for a transaction that holds the row, and a start of a process on a busy machine.
+    /// Allows 6 s for the session timeout, 5 s for a transaction that holds the row lock, and a process start on a busy
+    /// machine.
     /// </summary>
     static readonly TimeSpan TakeOverWithin = TimeSpan.FromSeconds(40);
 
     [Theory]
     [InlineData("InsideCopy:STOP:2")]
     [InlineData("BeforeCommit:STOP:2")]
-    public async Task Stopped_at_an_armed_point_it_is_replaced_and_its_late_write_is_refused(string armed)
+    public async Task A_processor_suspended_mid_batch_is_replaced_and_its_late_write_is_rejected(string armed)
     {
         var random = Seeds.Next();
         await using var pipeline = await PipelineUnderTest.CreateAsync();
@@ -34,7 +35,7 @@ public sealed class SuspendedProcessorTests
             ("Pipeline__Processors__BatchEventsMax", "200"),
             ("PIPELINE_ARMED", armed)
         );
-        await Until.TrueAsync("the first processor stands still", TimeSpan.FromSeconds(60), () => zombie.IsStopped);
+        await Until.TrueAsync("the first processor is suspended", TimeSpan.FromSeconds(60), () => zombie.IsStopped);
         var before = zombie.Output.Length;
 
         var started = Stopwatch.GetTimestamp();
@@ -45,31 +46,31 @@ public sealed class SuspendedProcessorTests
         );
 
         zombie.Signal(HostProcess.SigCont);
-        await Until.TrueAsync("the first processor says that its write was refused", TimeSpan.FromSeconds(30), () =>
-            WasRefused(zombie.Output[before..])
+        await Until.TrueAsync("the first processor logs that its write was rejected", TimeSpan.FromSeconds(30), () =>
+            WasRejected(zombie.Output[before..])
         );
         await pipeline.Topic.PublishAsync(records.Skip(half));
         await new Expected(events, (long)events.Count * Copies).AssertStoredAsync(pipeline);
-        Assert.False(zombie.HasExited, "the fence is never fatal");
-        await BothStopInOrderAsync(zombie);
+        Assert.False(zombie.HasExited, "a fenced write must not crash the processor");
+        await AssertStopsGracefullyAsync(zombie);
     }
 
     /// <summary>
-    /// Either the fence raised, or the session had been ended by the new owner or the server's own timeout. A
-    /// client inside COPY writes to the closed socket before it reads the server's message.
+    /// Either the fence raised an error, or the new owner or a server timeout terminated the session. A client inside
+    /// COPY writes to the closed socket before it reads the server's message.
     /// </summary>
-    static bool WasRefused(string output) =>
+    static bool WasRejected(string output) =>
         output.Contains("PL001", StringComparison.Ordinal)
         || output.Contains("terminating connection", StringComparison.Ordinal)
         || output.Contains("waiting to retry: Exception while writing to stream", StringComparison.Ordinal)
         || output.Contains("the connection was lost during COMMIT", StringComparison.Ordinal);
 
-    static async Task BothStopInOrderAsync(HostProcess host) =>
+    static async Task AssertStopsGracefullyAsync(HostProcess host) =>
         Assert.Equal(0, await host.StopAsync(TimeSpan.FromSeconds(30)));
 
     [Fact]
     [ChildProcess("Processors")]
-    public async Task Stopped_with_SIGSTOP_between_batches_it_joins_again_and_no_partition_is_stranded()
+    public async Task A_processor_suspended_with_SIGSTOP_resumes_and_no_partition_is_stranded()
     {
         var random = Seeds.Next();
         await using var pipeline = await PipelineUnderTest.CreateAsync();

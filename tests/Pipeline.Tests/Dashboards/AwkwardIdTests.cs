@@ -4,7 +4,9 @@ using Pipeline.Oracle;
 
 namespace Pipeline.Pipeline.Tests.Dashboards;
 
-/// <summary>Ids that look like numbers, or contain quotes and the separators of a URL, stay as they are.</summary>
+/// <summary>
+/// Ids that look like numbers, or contain quotes or URL separators, are passed on and shown unchanged.
+/// </summary>
 [Collection(nameof(LoadedQuarter))]
 [Slow]
 public sealed class AwkwardIdTests(LoadedQuarter quarter)

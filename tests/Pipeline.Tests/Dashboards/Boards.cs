@@ -2,17 +2,17 @@ using System.Text.Json;
 
 namespace Pipeline.Pipeline.Tests.Dashboards;
 
-/// <summary>A question that a panel or a variable asks.</summary>
+/// <summary>The query of a panel or a variable.</summary>
 /// <param name="Source">sql, influxql or promql.</param>
 sealed record BoardQuery(string Board, string Title, string Source, string Text)
 {
     public override string ToString() => $"{Board}: {Title}";
 }
 
-/// <summary>The dashboards as they are committed.</summary>
+/// <summary>The dashboards' checked-in JSON files.</summary>
 static class Boards
 {
-    /// <summary>What a URL holds for the option "All".</summary>
+    /// <summary>The value of the option "All" in a URL.</summary>
     public const string AllValue = "$__all";
 
     public static string Folder => Path.Combine(Repository.Root, "ops", "grafana");

@@ -5,11 +5,13 @@ using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Dashboards;
 
-/// <summary>What a reader needs of every panel, and that nothing in a dashboard leads nowhere.</summary>
+/// <summary>
+/// Every panel has the texts that a reader needs, and no link, variable or metric reference is broken.
+/// </summary>
 public sealed partial class DashboardTests
 {
-    /// <summary>ASP.NET's and the runtime's own.</summary>
-    static readonly string[] Others =
+    /// <summary>The metrics that Prometheus, ASP.NET Core and the .NET runtime provide.</summary>
+    static readonly string[] BuiltInMetrics =
     [
         "up",
         "http_server_request_duration_bucket",
@@ -22,20 +24,20 @@ public sealed partial class DashboardTests
 
     [Fact]
     [Lint]
-    public async Task The_JSON_is_what_the_sources_make()
+    public async Task The_checked_in_JSON_matches_what_the_sources_generate()
     {
         await NodeJs.RequirePackagesAsync("ops/grafana");
-        var made = Directory.CreateTempSubdirectory("dashboards");
+        var generated = Directory.CreateTempSubdirectory("dashboards");
         try
         {
-            using var node = Process.Start("node", [Path.Combine(Boards.Folder, "tools", "build.js"), made.FullName]);
+            using var node = Process.Start("node", [Path.Combine(Boards.Folder, "tools", "build.js"), generated.FullName]);
             await node.WaitForExitAsync(TestContext.Current.CancellationToken);
             Assert.Equal(0, node.ExitCode);
-            Assert.Equal(Files(Path.Combine(Boards.Folder, "dashboards")), Files(made.FullName));
+            Assert.Equal(Files(Path.Combine(Boards.Folder, "dashboards")), Files(generated.FullName));
         }
         finally
         {
-            made.Delete(recursive: true);
+            generated.Delete(recursive: true);
         }
     }
 
@@ -65,9 +67,9 @@ public sealed partial class DashboardTests
             .ToDictionary(p => Path.GetRelativePath(folder, p), File.ReadAllText);
 
     [Fact]
-    public void Every_panel_has_a_question_a_definition_a_unit_and_says_why_it_is_empty()
+    public void Every_panel_has_a_question_as_title_a_description_a_unit_and_an_empty_state()
     {
-        var faults = new List<string>();
+        var problems = new List<string>();
         foreach (var (uid, board) in Boards.All)
         {
             Assert.Equal(uid, Boards.Text(board, "uid"));
@@ -76,14 +78,14 @@ public sealed partial class DashboardTests
             {
                 var defaults = panel.GetProperty("fieldConfig").GetProperty("defaults");
                 if (!Boards.Text(panel, "title").EndsWith('?'))
-                    faults.Add($"{uid}: {Boards.Text(panel, "title")} is no question");
+                    problems.Add($"{uid}: {Boards.Text(panel, "title")} is not a question");
                 if (Boards.Text(panel, "description").Length < 30)
-                    faults.Add($"{uid}: {Boards.Text(panel, "title")} has no definition");
+                    problems.Add($"{uid}: {Boards.Text(panel, "title")} has no definition");
                 if (Boards.Text(defaults, "unit").Length == 0 || Boards.Text(defaults, "noValue").Length == 0)
-                    faults.Add($"{uid}: {Boards.Text(panel, "title")} lacks a unit or its empty state");
+                    problems.Add($"{uid}: {Boards.Text(panel, "title")} lacks a unit or its empty state");
             }
         }
-        Assert.Empty(faults);
+        Assert.Empty(problems);
         Assert.Equal(Boards.All.Count, Boards.All.Values.Select(b => Boards.Text(b, "title")).Distinct().Count());
     }
 
@@ -93,9 +95,9 @@ public sealed partial class DashboardTests
         foreach (var (uid, board) in Boards.All)
         {
             var taken = new HashSet<(int, int)>();
-            foreach (var place in Boards.Panels(board).Select(p => p.GetProperty("gridPos")))
+            foreach (var position in Boards.Panels(board).Select(p => p.GetProperty("gridPos")))
             {
-                int Of(string name) => place.GetProperty(name).GetInt32();
+                int Of(string name) => position.GetProperty(name).GetInt32();
                 Assert.True(Of("x") + Of("w") <= 24, uid);
                 foreach (var x in Enumerable.Range(Of("x"), Of("w")))
                 foreach (var y in Enumerable.Range(Of("y"), Of("h")))
@@ -106,7 +108,7 @@ public sealed partial class DashboardTests
     }
 
     [Fact]
-    public void Every_data_source_is_a_variable_and_every_variable_is_there()
+    public void Every_data_source_is_a_variable_and_every_variable_is_both_defined_and_used()
     {
         foreach (var (uid, board) in Boards.All)
         {
@@ -122,12 +124,12 @@ public sealed partial class DashboardTests
             )
                 Assert.Matches(@"^\$\{(postgres|influx|prometheus)\}$", source);
             foreach (var name in known)
-                Assert.True(text.Contains($"${{{name}", StringComparison.Ordinal), $"{uid}: nobody uses {name}");
+                Assert.True(text.Contains($"${{{name}", StringComparison.Ordinal), $"{uid}: {name} is unused");
         }
     }
 
     [Fact]
-    public void Links_lead_to_dashboards_that_know_their_variables()
+    public void Links_point_to_existing_dashboards_and_pass_only_variables_that_they_define()
     {
         var links = 0;
         foreach (var (uid, board) in Boards.All)
@@ -143,7 +145,7 @@ public sealed partial class DashboardTests
     }
 
     [Fact]
-    public void Links_to_a_dashboard_that_shows_days_to_come_do_not_end_now()
+    public void Links_to_a_dashboard_that_shows_future_days_use_its_time_range()
     {
         var later = Boards
             .All.Where(b => Boards.Text(b.Value.GetProperty("time"), "to") != "now")
@@ -158,7 +160,7 @@ public sealed partial class DashboardTests
                         link.Value,
                         StringComparison.Ordinal
                     );
-            // A list of dashboards gives each of them the time of this one.
+            // A link that lists dashboards by tag passes this dashboard's time range to each of them.
             foreach (var list in board.GetProperty("links").EnumerateArray().Where(l => Boards.Text(l, "url") == ""))
                 Assert.DoesNotContain(later.Keys, other => Tags(list).Intersect(Tags(Boards.All[other])).Any());
         }
@@ -169,7 +171,7 @@ public sealed partial class DashboardTests
 
     /// <summary>Prometheus 3 writes le="10.0" where Prometheus 2 has le="10".</summary>
     [Fact]
-    public void Buckets_are_found_by_either_notation()
+    public void Histogram_queries_match_both_notations_of_a_bucket_bound()
     {
         var buckets = Boards.Queries("promql").Where(q => q.Text.Contains(",le", StringComparison.Ordinal)).ToList();
         Assert.NotEmpty(buckets);
@@ -177,7 +179,7 @@ public sealed partial class DashboardTests
     }
 
     [Fact]
-    public void Every_metric_in_PromQL_is_one_that_the_code_has()
+    public void Every_metric_in_a_PromQL_query_exists_in_the_code()
     {
         var code = Directory
             .EnumerateFiles(Path.Combine(Repository.Root, "src"), "*.cs", SearchOption.AllDirectories)
@@ -191,7 +193,7 @@ public sealed partial class DashboardTests
                     _ => (string[])[i.Item2],
                 }
             )
-            .Concat(Others)
+            .Concat(BuiltInMetrics)
             .Concat(
                 File.ReadLines(Path.Combine(Repository.Root, "ops", "prometheus", "rules", "objectives.yml"))
                     .Select(line => line.Split("- record: ")[^1])

@@ -2,7 +2,7 @@ using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Dashboards;
 
-/// <summary>The dashboards at the first start.</summary>
+/// <summary>The dashboards of a new installation that has no data yet.</summary>
 public sealed class EmptyDatabaseTests
 {
     [Fact]

@@ -29,7 +29,7 @@ public sealed class HeadlineTests(LoadedQuarter quarter)
             .. Tasks("queue", "ada", day: 13, count: 9, "submit"),
             .. Tasks("rework", "bo", day: 12, count: 2, "submit", "mark_valid"),
             .. Tasks("rework", "bo", day: 13, count: 8, "submit", "mark_invalid"),
-            // Half of these come back, but two verdicts prove nothing.
+            // Half of these are returned, but two verdicts are too few to be significant.
             .. Tasks("rework", "cy", day: 14, count: 1, "submit", "mark_valid"),
             .. Tasks("rework", "cy", day: 15, count: 1, "submit", "mark_invalid"),
             .. Tasks("stalled", "ada", day: 1, count: 1, "submit", "mark_valid"),
@@ -101,7 +101,7 @@ public sealed class HeadlineTests(LoadedQuarter quarter)
     }
 
     [Fact]
-    public async Task Few_verdicts_give_a_wide_range_and_single_nobody_out()
+    public async Task A_person_with_few_verdicts_gets_a_wide_range_and_is_not_highlighted()
     {
         var page = await Viewer.OpenAsync("pipeline-people");
         Assert.Equal(("bo", "orange"), (page.Panels[0].Stat.Text, page.Panels[0].Stat.Color));

@@ -9,12 +9,13 @@ using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Dashboards;
 
-/// <summary>Tests of one quarter: it takes half a minute to load.</summary>
+/// <summary>These tests share one fixture, because it takes half a minute to load.</summary>
 [CollectionDefinition(nameof(LoadedQuarter))]
 public sealed class QuarterTests : ICollectionFixture<LoadedQuarter>;
 
 /// <summary>
-/// A quarter of a team that went through topic and processors, with something for every panel. Asked as Grafana asks.
+/// Three months of a team's events, loaded through the topic and the processors, with data for every panel. Tests query
+/// it the way Grafana does.
 /// </summary>
 public sealed class LoadedQuarter : IAsyncLifetime
 {
@@ -24,8 +25,8 @@ public sealed class LoadedQuarter : IAsyncLifetime
 
     static readonly DateTime Begin = new(2026, 7, 1, 0, 0, 0, DateTimeKind.Utc);
 
-    /// <summary>What processes of other roles write.</summary>
-    const string Others = """
+    /// <summary>Rows that processors with other roles would write.</summary>
+    const string ExtraRows = """
         INSERT INTO control.ingest_counts VALUES ('2026-08-05 09:00Z', 3, 'default', 'rejected', 'invalid_timestamp'), ('2026-08-05 09:00Z', 2, 'default', 'read_otherwise', 'batch_id');
         INSERT INTO rev_1.unknown_words (day, events, log_id, tenant, project_id, field, word) VALUES ('2026-08-05 00:00Z', 4, 1, 'default', 'quarter', 'type', 'paint');
         INSERT INTO control.dead_letters (consumer, topic_id, partition, "offset", topic, tenant, stage, kind, reason, message, fingerprint, header_names, header_values, value, logged_at, failed_first, failed_last)
@@ -49,7 +50,7 @@ public sealed class LoadedQuarter : IAsyncLifetime
 
     public HostProcess Ingest { get; private set; } = null!;
 
-    /// <summary>As Grafana's role.</summary>
+    /// <summary>Connects with Grafana's role.</summary>
     public NpgsqlDataSource Grafana { get; private set; } = null!;
 
     internal Viewer Viewer => new(Pipeline.Database.Uri);
@@ -69,7 +70,7 @@ public sealed class LoadedQuarter : IAsyncLifetime
         Ingest = await Pipeline.StartIngestAsync();
         await Pipeline.StoredToTheEndAsync();
         await Pipeline.TasksFollowedAsync();
-        await Pipeline.Database.RowsAsync(Others, _ => 0);
+        await Pipeline.Database.RowsAsync(ExtraRows, _ => 0);
         await LabelPanelTests.AnalyzeAsync(Pipeline.Database);
         if (Pipeline.Influx is not null)
             await Until.DoneAsync(
@@ -79,7 +80,7 @@ public sealed class LoadedQuarter : IAsyncLifetime
                 async () => $"; {await Pipeline.Influx!.PointsAsync()} of {events.Count}"
             );
         var settings = TestServers.PostgresSettings(new Uri(Pipeline.Database.Uri).AbsolutePath.TrimStart('/'));
-        // Processors would take up to a minute to store it.
+        // Refresh the forecasts now, because the processors would take up to a minute.
         await using (var owner = NpgsqlDataSource.Create(settings.ConnectionString))
             await new StoredForecasts(owner, TimeProvider.System).RefreshAsync(
                 "default",
@@ -89,7 +90,7 @@ public sealed class LoadedQuarter : IAsyncLifetime
         Grafana = NpgsqlDataSource.Create(settings);
     }
 
-    /// <summary>What the tool measured, each working hour, and a task that nobody judges.</summary>
+    /// <summary>Tool measurements for every working hour, and a task that is never reviewed.</summary>
     static IEnumerable<TraceEvent> Tools()
     {
         yield return Of("2026-09-30T15:00:00Z", "task_status", """{"type":"submit","taskId":"waits"}""", "5");

@@ -5,15 +5,18 @@ using Pipeline.Pipeline.Tests.Metrics;
 namespace Pipeline.Pipeline.Tests.Dashboards;
 
 /// <summary>
-/// What panels show is what the API answers for the same window and time zone: a column against the figure of its name.
+/// Panels show the same values as the API for the same window and time zone. Each column is compared with the API's
+/// metric of the same name.
 /// </summary>
 [Collection(nameof(LoadedQuarter))]
 [Slow]
 public sealed class PanelFiguresTests(LoadedQuarter quarter)
 {
-    /// <summary>Exact over exact, and within 1 % where either comes from a histogram.</summary>
-    const double RatioOff = 1e-9,
-        PercentileOff = 0.01;
+    /// <summary>
+    /// Exact values must be equal up to rounding. Percentiles may differ by 1%, because they can come from a histogram.
+    /// </summary>
+    const double ExactTolerance = 1e-9,
+        PercentileTolerance = 0.01;
 
     static readonly string[] Functions =
     [
@@ -23,7 +26,7 @@ public sealed class PanelFiguresTests(LoadedQuarter quarter)
         "panel_tasks({0}, '', '{1}')",
     ];
 
-    /// <summary>Clocks of Santiago are put forward at midnight of 6 September, which it has not.</summary>
+    /// <summary>Santiago's clocks go forward at midnight on September 6, so that day has no 00:00.</summary>
     [Theory]
     [InlineData("day", "Europe/Berlin")]
     [InlineData("day", "America/Santiago")]
@@ -31,20 +34,20 @@ public sealed class PanelFiguresTests(LoadedQuarter quarter)
     [InlineData("week", "Asia/Kathmandu")]
     [InlineData("month", "Europe/Berlin")]
     [InlineData("hour", "Asia/Kathmandu")]
-    public async Task A_project_s_series_are_the_API_s(string bucket, string zone)
+    public async Task Project_series_match_the_API(string bucket, string zone)
     {
         var (from, to) = bucket switch
         {
-            // Whole weeks; and as many hours as are allowed.
+            // Use whole weeks, and stay within the limit on hourly buckets.
             "week" => ("2026-07-06", "2026-09-27"),
             "hour" => ("2026-09-01", "2026-09-30"),
             _ => ("2026-07-01", "2026-09-30"),
         };
-        var answer = await StatisticsApiTests.AskAsync(
+        var response = await StatisticsApiTests.AskAsync(
             quarter.Ingest,
             $"stats/projects/{LoadedQuarter.Project}?from={from}&to={to}&bucket={bucket}&tz={zone}"
         );
-        var buckets = answer.GetProperty("series").EnumerateArray().ToDictionary(b => Start(b));
+        var buckets = response.GetProperty("series").EnumerateArray().ToDictionary(b => Start(b));
         foreach (var function in Functions)
             AssertSame(buckets, await RowsAsync(function, (from, to, bucket, zone), "", "starts"), function);
         var throughput = await StatisticsApiTests.AskAsync(
@@ -61,20 +64,20 @@ public sealed class PanelFiguresTests(LoadedQuarter quarter)
     [Theory]
     [InlineData(LoadedQuarter.Project, "day", "Europe/Berlin")]
     [InlineData("", "week", "Asia/Kathmandu")]
-    public async Task How_events_came_is_what_the_API_says(string project, string bucket, string zone)
+    public async Task Data_quality_series_match_the_API(string project, string bucket, string zone)
     {
         var (from, to) = ("2026-07-06", "2026-09-27");
-        var answer = await StatisticsApiTests.AskAsync(
+        var response = await StatisticsApiTests.AskAsync(
             quarter.Ingest,
             $"stats/quality?from={from}&to={to}&bucket={bucket}&tz={zone}{(project.Length > 0 ? $"&project_id={project}" : "")}"
         );
-        var buckets = answer.GetProperty("series").EnumerateArray().ToDictionary(b => Start(b));
+        var buckets = response.GetProperty("series").EnumerateArray().ToDictionary(b => Start(b));
         foreach (var function in (string[])["panel_quality({0})", "panel_coverage({0})"])
             AssertSame(buckets, await RowsAsync(function, (from, to, bucket, zone), "", "starts", project), function);
     }
 
     [Fact]
-    public async Task People_s_rows_are_the_API_s_before_and_after_days_are_added_up()
+    public async Task Per_person_rows_match_the_API_before_and_after_the_daily_rollup()
     {
         await CompareAsync();
         await quarter.Pipeline.DaysAddedUpAsync();
@@ -82,11 +85,11 @@ public sealed class PanelFiguresTests(LoadedQuarter quarter)
 
         async Task CompareAsync()
         {
-            var answer = await StatisticsApiTests.AskAsync(
+            var response = await StatisticsApiTests.AskAsync(
                 quarter.Ingest,
                 $"stats/people?project_id={LoadedQuarter.Project}&from=2026-07-10&to=2026-09-20&tz=Europe/Berlin"
             );
-            var people = answer
+            var people = response
                 .GetProperty("people")
                 .EnumerateArray()
                 .ToDictionary(p => p.GetProperty("user_id").GetString()!);
@@ -109,18 +112,20 @@ public sealed class PanelFiguresTests(LoadedQuarter quarter)
 
     static string Text(DateTime time) => time.ToString("yyyy-MM-dd HH:mm", CultureInfo.InvariantCulture);
 
-    /// <summary>Rows by their key; the window is asked for by noons, because ranges widen to whole days.</summary>
+    /// <summary>
+    /// Returns the rows by key. The window is given from noon to noon, because ranges are widened to whole days.
+    /// </summary>
     async Task<Dictionary<string, Dictionary<string, double?>>> RowsAsync(
         string function,
-        (string From, string To, string Bucket, string Zone) asked,
+        (string From, string To, string Bucket, string Zone) query,
         string split,
         string key,
         string project = LoadedQuarter.Project
     )
     {
         var window =
-            $"timestamp '{asked.From} 12:00' AT TIME ZONE '{asked.Zone}', timestamp '{asked.To} {(asked.Bucket == "hour" ? "23:30" : "12:00")}' AT TIME ZONE '{asked.Zone}', '{asked.Bucket}', '{asked.Zone}', '{project}'";
-        if (asked.Bucket == "hour")
+            $"timestamp '{query.From} 12:00' AT TIME ZONE '{query.Zone}', timestamp '{query.To} {(query.Bucket == "hour" ? "23:30" : "12:00")}' AT TIME ZONE '{query.Zone}', '{query.Bucket}', '{query.Zone}', '{project}'";
+        if (query.Bucket == "hour")
             window = window.Replace("12:00", "00:10", StringComparison.Ordinal);
         await using var command = quarter.Grafana.CreateCommand(
             $"SELECT * FROM pipeline.{string.Format(CultureInfo.InvariantCulture, function, window, split)}"
@@ -142,7 +147,7 @@ public sealed class PanelFiguresTests(LoadedQuarter quarter)
         return rows;
     }
 
-    /// <summary>Where nothing happened there is no row, and the API says 0 or null.</summary>
+    /// <summary>A bucket without activity has no row, and the API returns 0 or null for it.</summary>
     static void AssertSame(
         Dictionary<string, JsonElement> expected,
         Dictionary<string, Dictionary<string, double?>> rows,
@@ -151,37 +156,37 @@ public sealed class PanelFiguresTests(LoadedQuarter quarter)
     {
         Assert.NotEmpty(rows);
         Assert.Empty(rows.Keys.Except(expected.Keys));
-        var (faults, compared) = (new List<string>(), 0);
-        foreach (var (key, figures) in expected)
+        var (mismatches, compared) = (new List<string>(), 0);
+        foreach (var (key, metrics) in expected)
         foreach (var name in rows.Values.First().Keys)
         {
-            var figure = name.StartsWith("left_", StringComparison.Ordinal)
-                ? figures.GetProperty("left").GetProperty(name["left_".Length..])
-                : figures.GetProperty(name);
-            double? wanted = figure.ValueKind switch
+            var metric = name.StartsWith("left_", StringComparison.Ordinal)
+                ? metrics.GetProperty("left").GetProperty(name["left_".Length..])
+                : metrics.GetProperty(name);
+            double? wanted = metric.ValueKind switch
             {
                 JsonValueKind.Null => null,
-                // By reason.
-                JsonValueKind.Object => figure.EnumerateObject().Sum(f => f.Value.GetDouble()),
-                _ => figure.GetDouble(),
+                // The API splits this metric by reason.
+                JsonValueKind.Object => metric.EnumerateObject().Sum(f => f.Value.GetDouble()),
+                _ => metric.GetDouble(),
             };
-            var given =
+            var actual =
                 rows.TryGetValue(key, out var row) ? row[name]
                 : (wanted ?? 0) == 0 ? wanted
                 : double.NaN;
             compared += wanted > 0 ? 1 : 0;
-            if (!IsNear(wanted, given, name))
-                faults.Add(
-                    $"{what} {key} {name}: {wanted?.ToString() ?? "null"} expected, {given?.ToString() ?? "null"} given"
+            if (!IsNear(wanted, actual, name))
+                mismatches.Add(
+                    $"{what} {key} {name}: {wanted?.ToString() ?? "null"} expected, {actual?.ToString() ?? "null"} found"
                 );
         }
-        Assert.True(compared > 10, $"{what}: {compared} figures above 0");
-        Assert.True(faults.Count == 0, string.Join("\n", faults));
+        Assert.True(compared > 10, $"{what}: {compared} values above 0");
+        Assert.True(mismatches.Count == 0, string.Join("\n", mismatches));
     }
 
-    static bool IsNear(double? wanted, double? given, string name) =>
-        wanted is not { } w || given is not { } g
-            ? wanted is null && given is null
+    static bool IsNear(double? wanted, double? actual, string name) =>
+        wanted is not { } w || actual is not { } g
+            ? wanted is null && actual is null
             : Math.Abs(w - g)
-                <= Math.Abs(w) * (name.Contains("_p", StringComparison.Ordinal) ? PercentileOff : RatioOff);
+                <= Math.Abs(w) * (name.Contains("_p", StringComparison.Ordinal) ? PercentileTolerance : ExactTolerance);
 }

@@ -6,7 +6,7 @@ using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Dashboards;
 
-/// <summary>Every query of every panel, asked as Grafana would, and the figures against the API's.</summary>
+/// <summary>Runs every query of every panel the way Grafana would.</summary>
 [Collection(nameof(LoadedQuarter))]
 [Slow]
 public sealed class PanelQueryTests(LoadedQuarter quarter)
@@ -14,7 +14,7 @@ public sealed class PanelQueryTests(LoadedQuarter quarter)
     [Theory]
     [InlineData(LoadedQuarter.Project, "day")]
     [InlineData(Boards.AllValue, "week")]
-    public async Task Every_SQL_answers_Grafana_s_role_with_what_its_panel_shows(string project, string bucket)
+    public async Task Every_SQL_query_returns_values_in_the_shape_of_its_panel_for_the_Grafana_role(string project, string bucket)
     {
         var pages = new List<Page>();
         foreach (var uid in Boards.All.Keys)
@@ -36,7 +36,10 @@ public sealed class PanelQueryTests(LoadedQuarter quarter)
             f.Name is not ("time" or "caption") && f.Values.Any(v => v.ValueKind != JsonValueKind.Null)
         );
 
-    /// <summary>Times in ascending order and on the axis, numbers, and no text but the one that names the series.</summary>
+    /// <summary>
+    /// Times must be ascending and within the axis. All other fields must be numbers, labeled only with the series
+    /// name.
+    /// </summary>
     static void AssertSeries(Frame frame, Page page, BoardQuery query)
     {
         Assert.True(frame.Fields[0] is { Name: "time", Type: "time" }, $"{query} does not begin with time");
@@ -48,9 +51,9 @@ public sealed class PanelQueryTests(LoadedQuarter quarter)
         );
     }
 
-    /// <summary>It shows days, of which a function answers only so many.</summary>
+    /// <summary>The dashboard uses daily buckets, and the panel functions limit the number of buckets.</summary>
     [Fact]
-    public async Task The_forecast_can_be_looked_at_beside_many_years()
+    public async Task The_forecast_dashboard_works_with_a_range_of_ten_years()
     {
         var page = await (quarter.Viewer with { From = quarter.Viewer.To.AddYears(-10) }).OpenAsync(
             "pipeline-forecast"
@@ -61,32 +64,32 @@ public sealed class PanelQueryTests(LoadedQuarter quarter)
     [Theory]
     [InlineData(LoadedQuarter.Project)]
     [InlineData(Boards.AllValue)]
-    public async Task Every_InfluxQL_answers_with_series(string project)
+    public async Task Every_InfluxQL_query_returns_series(string project)
     {
         foreach (var query in Boards.Queries("influxql"))
         {
-            var result = await AskInfluxAsync(query, project);
+            var result = await QueryInfluxAsync(query, project);
             Assert.True(result.TryGetProperty("series", out var series), $"{query}: {result}");
             Assert.True(series[0].GetProperty("values").GetArrayLength() > 100, query.ToString());
         }
     }
 
-    /// <summary>Ids are the senders' texts.</summary>
+    /// <summary>Clients choose the ids, so an id can contain any text.</summary>
     [Theory]
     [InlineData(@"trailing\")]
     [InlineData(@"x\' OR 'a' = 'a")]
     [InlineData("x$/ OR \"tool\" =~ /.*")]
     [InlineData(".*")]
-    public async Task No_project_s_id_is_read_as_InfluxQL(string project)
+    public async Task A_project_id_cannot_inject_InfluxQL(string project)
     {
         foreach (var query in Boards.Queries("influxql"))
         {
-            var result = await AskInfluxAsync(query, project);
+            var result = await QueryInfluxAsync(query, project);
             Assert.False(result.TryGetProperty("series", out _) || result.TryGetProperty("error", out _), $"{result}");
         }
     }
 
-    async Task<JsonElement> AskInfluxAsync(BoardQuery panel, string project)
+    async Task<JsonElement> QueryInfluxAsync(BoardQuery panel, string project)
     {
         _ = TestServers.InfluxUrl;
         var query = (await new Viewer(null).OpenAsync(panel.Board, ("project", project)))[panel.Title].Queries.Single();
@@ -98,9 +101,9 @@ public sealed class PanelQueryTests(LoadedQuarter quarter)
         request.Headers.Authorization = influx.IsV1
             ? new AuthenticationHeaderValue("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes(influx.Token)))
             : new AuthenticationHeaderValue("Token", influx.Token);
-        using var answer = await PipelineUnderTest.Http.SendAsync(request, TestContext.Current.CancellationToken);
-        var text = await answer.Content.ReadAsStringAsync(TestContext.Current.CancellationToken);
-        Assert.True(answer.IsSuccessStatusCode, $"{query}: {text}");
+        using var response = await PipelineUnderTest.Http.SendAsync(request, TestContext.Current.CancellationToken);
+        var text = await response.Content.ReadAsStringAsync(TestContext.Current.CancellationToken);
+        Assert.True(response.IsSuccessStatusCode, $"{query}: {text}");
         using var json = JsonDocument.Parse(text);
         return json.RootElement.GetProperty("results")[0].Clone();
     }
@@ -119,12 +122,12 @@ public sealed class PanelQueryTests(LoadedQuarter quarter)
     [InlineData("SELECT answers FROM pipeline.labels")]
     [InlineData("SELECT consensus FROM control.label_results")]
     [InlineData("DELETE FROM pipeline.names")]
-    public async Task Grafana_s_role_reads_no_event_and_no_byte_of_a_dead_letter(string sql)
+    public async Task The_Grafana_role_cannot_read_raw_or_confidential_data_or_delete_rows(string sql)
     {
         await using var command = quarter.Grafana.CreateCommand(sql);
-        var refused = await Assert.ThrowsAsync<PostgresException>(() =>
+        var exception = await Assert.ThrowsAsync<PostgresException>(() =>
             command.ExecuteNonQueryAsync(TestContext.Current.CancellationToken)
         );
-        Assert.Equal(PostgresErrorCodes.InsufficientPrivilege, refused.SqlState);
+        Assert.Equal(PostgresErrorCodes.InsufficientPrivilege, exception.SqlState);
     }
 }

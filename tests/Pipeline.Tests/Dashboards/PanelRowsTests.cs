@@ -2,13 +2,13 @@ using Npgsql;
 
 namespace Pipeline.Pipeline.Tests.Dashboards;
 
-/// <summary>What stands in panels, and what does not, of days and names that are no everyday ones.</summary>
+/// <summary>Which rows the panels show and omit for edge cases of dates and names.</summary>
 [Collection(nameof(LoadedQuarter))]
 [Slow]
 public sealed class PanelRowsTests(LoadedQuarter quarter)
 {
     [Fact]
-    public async Task What_was_stored_is_not_among_what_never_was() =>
+    public async Task The_never_stored_panel_excludes_events_that_were_stored() =>
         Assert.Equal(
             ["rejected", "invalid_timestamp", "3"],
             Assert
@@ -17,14 +17,14 @@ public sealed class PanelRowsTests(LoadedQuarter quarter)
         );
 
     [Fact]
-    public async Task Words_of_a_day_are_there_for_some_of_its_hours()
+    public async Task Unrecognized_values_are_shown_when_the_range_covers_only_part_of_their_day()
     {
         var page = await quarter.Viewer.Between("2026-08-05T15:00Z", "2026-08-05T21:00Z").OpenAsync("pipeline-quality");
         Assert.Contains(page["Which field values are unrecognized?"].Column("Value"), cell => cell.Text == "paint");
     }
 
     [Fact]
-    public async Task A_project_where_work_waits_and_nobody_works_needs_attention()
+    public async Task An_inactive_project_with_waiting_tasks_needs_attention()
     {
         var page = await quarter
             .Viewer.Between("2026-10-10T12:00Z", "2026-10-12T12:00Z")
@@ -33,18 +33,18 @@ public sealed class PanelRowsTests(LoadedQuarter quarter)
     }
 
     [Fact]
-    public async Task A_project_s_forecast_is_not_a_person_s_nor_another_schedule_s()
+    public async Task The_project_forecast_ignores_forecasts_for_a_person_or_from_another_schedule()
     {
         var chart = (await quarter.Viewer.OpenAsync("pipeline-forecast"))[
             "How much will be done in the next two weeks?"
         ];
         Assert.Equal([5, 6.5], chart.Fields.Single(f => f.Name == "Forecast").Values.Select(v => v.GetDouble()));
-        // Weekends are 0, or the line would bridge them.
+        // Weekends must be 0, or the line would be drawn across them.
         Assert.Equal(92, chart.Fields.Single(f => f.Name == "Done").Values.Length);
     }
 
     [Fact]
-    public async Task A_forecast_has_the_buckets_of_its_result_or_else_days() =>
+    public async Task A_forecast_uses_the_buckets_of_its_result_and_defaults_to_days() =>
         Assert.Equal(
             ["throughput-forecast 08-05", "throughput-forecast 08-06", "weeks-ahead 08-03"],
             await quarter.Pipeline.Database.RowsAsync(
@@ -65,12 +65,12 @@ public sealed class PanelRowsTests(LoadedQuarter quarter)
         Assert.EndsWith("&var-person=5", Assert.Single(days.Column("Person")).Href, StringComparison.Ordinal);
     }
 
-    /// <summary>Grafana takes the width of all bars from the two closest points.</summary>
+    /// <summary>Grafana derives the width of all bars from the two closest points.</summary>
     [Theory]
     [InlineData("month", "2026-08-31T21:00Z", "2026-09-30T12:00Z", 2, 14 * 24)]
     [InlineData("month", "2026-08-10T12:00Z", "2026-08-12T12:00Z", 1, 0)]
     [InlineData("day", "2026-08-10T21:59Z", "2026-08-12T22:01Z", 4, 12)]
-    public async Task A_bucket_that_the_range_cuts_is_on_the_axis_and_apart_from_the_next(
+    public async Task A_partial_bucket_is_drawn_within_the_axis_and_apart_from_its_neighbor(
         string bucket,
         string from,
         string to,
@@ -85,9 +85,9 @@ public sealed class PanelRowsTests(LoadedQuarter quarter)
         Assert.All(times.Zip(times.Skip(1)), pair => Assert.True(pair.Second - pair.First >= hoursApart * 3_600_000L));
     }
 
-    /// <summary>Grafana shows one of several entries with the same text.</summary>
+    /// <summary>Grafana shows only one of several options with the same text.</summary>
     [Fact]
-    public async Task People_of_one_name_are_told_apart_in_the_list()
+    public async Task People_with_the_same_name_get_distinct_options_in_the_list()
     {
         var texts = (await quarter.Viewer.OpenAsync("pipeline-annotator")).Variable("person")!.Options;
         Assert.Distinct(texts);
@@ -96,7 +96,7 @@ public sealed class PanelRowsTests(LoadedQuarter quarter)
     }
 
     [Fact]
-    public async Task A_role_s_setting_says_whose_figures_it_sees()
+    public async Task The_tenant_setting_of_a_role_selects_the_data_that_it_sees()
     {
         var role = $"grafana_{Guid.NewGuid():N}";
         await quarter.Pipeline.Database.RowsAsync(
@@ -112,16 +112,16 @@ public sealed class PanelRowsTests(LoadedQuarter quarter)
                 Password = role,
                 Pooling = false,
             };
-            await using var theirs = NpgsqlDataSource.Create(settings);
+            await using var tenantDataSource = NpgsqlDataSource.Create(settings);
             var address = new UriBuilder(quarter.Pipeline.Database.Uri) { UserName = role, Password = role };
             var page = await new Viewer(address.Uri.AbsoluteUri).OpenAsync("pipeline-project");
             Assert.Equal([LoadedQuarter.TheirProject], page.Variable("project")!.Options);
             Assert.Equal(
                 [LoadedQuarter.TheirProject, 1L],
                 Assert.Single(
-                    await AskAsync(
+                    await QueryAsync(
                         "SELECT part, events FROM pipeline.panel_work('2026-07-01', '2026-10-01', 'window', 'UTC', '', '', 'project', '')",
-                        theirs
+                        tenantDataSource
                     )
                 )
             );
@@ -132,17 +132,17 @@ public sealed class PanelRowsTests(LoadedQuarter quarter)
         }
     }
 
-    /// <summary>Browsers report the older ones, which a server may not have, and the other way round.</summary>
+    /// <summary>Browsers report the older names, which a server may not know, and vice versa.</summary>
     [Theory]
     [InlineData("Asia/Calcutta", "Asia/Kolkata")]
     [InlineData("Europe/Kyiv", "Europe/Kiev")]
     [InlineData("US/Pacific", "America/Los_Angeles")]
     [InlineData("", "UTC")]
-    public async Task A_time_zone_is_known_by_each_of_its_names(string one, string other) =>
+    public async Task Aliases_of_a_time_zone_give_the_same_buckets(string one, string other) =>
         Assert.Equal(await EdgesAsync(one), await EdgesAsync(other));
 
     [Fact]
-    public async Task A_time_zone_that_nobody_knows_is_named() =>
+    public async Task The_error_for_an_unknown_time_zone_names_it() =>
         Assert.Contains(
             "Mars/Base",
             (await Assert.ThrowsAsync<PostgresException>(() => EdgesAsync("Mars/Base"))).MessageText,
@@ -151,11 +151,11 @@ public sealed class PanelRowsTests(LoadedQuarter quarter)
 
     async Task<DateTime[]> EdgesAsync(string zone) =>
         (DateTime[])
-            (await AskAsync($"SELECT pipeline.panel_edges('2026-07-01 12:00Z', '2026-07-03 12:00Z', 'day', '{zone}')"))[
+            (await QueryAsync($"SELECT pipeline.panel_edges('2026-07-01 12:00Z', '2026-07-03 12:00Z', 'day', '{zone}')"))[
                 0
             ][0]!;
 
-    async Task<List<object?[]>> AskAsync(string sql, NpgsqlDataSource? grafana = null)
+    async Task<List<object?[]>> QueryAsync(string sql, NpgsqlDataSource? grafana = null)
     {
         await using var command = (grafana ?? quarter.Grafana).CreateCommand(sql);
         await using var reader = await command.ExecuteReaderAsync(TestContext.Current.CancellationToken);

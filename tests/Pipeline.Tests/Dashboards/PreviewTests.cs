@@ -2,7 +2,7 @@ using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Dashboards;
 
-/// <summary>The pictures that somebody looks at who has no Grafana.</summary>
+/// <summary>Preview images of the dashboards, for readers who don't have Grafana.</summary>
 [Collection(nameof(LoadedQuarter))]
 [Slow]
 public sealed class PreviewTests(LoadedQuarter quarter)
@@ -10,32 +10,32 @@ public sealed class PreviewTests(LoadedQuarter quarter)
     static readonly TimeSpan Deadline = TimeSpan.FromMinutes(4);
 
     [Fact]
-    public async Task A_dashboard_is_drawn_from_the_answers_of_PostgreSQL()
+    public async Task The_preview_renders_dashboards_with_data_from_PostgreSQL()
     {
         var preview = Path.Combine(Boards.Folder, "preview");
         await NodeJs.RequirePackagesAsync("ops/grafana");
         await NodeJs.RequirePackagesAsync("ops/grafana/preview");
-        var made = Directory.CreateTempSubdirectory("preview");
+        var folder = Directory.CreateTempSubdirectory("preview");
         try
         {
             var (exitCode, output) = await Bash.RunAsync(
                 $"""
                 (cd {preview} && export POSTGRES='{quarter.Pipeline.Database.Uri}'
-                npm run -s ask -- --data {made}/answers.json --from 2026-07-01 --to 2026-09-30 --choose project={LoadedQuarter.Project} project people &&
-                npm run -s draw -- --data {made}/answers.json --out {made})
+                npm run -s ask -- --data {folder}/answers.json --from 2026-07-01 --to 2026-09-30 --choose project={LoadedQuarter.Project} project people &&
+                npm run -s draw -- --data {folder}/answers.json --out {folder})
                 """,
                 Deadline
             );
             if (output.Contains("Chromium is not on PATH", StringComparison.Ordinal))
                 Assert.Skip(output);
             Assert.True(exitCode == 0, output);
-            // Without answers the pictures have half of these bytes.
+            // Without data, the images are about half this size.
             foreach (var (name, bytes) in new[] { ("project", 100_000), ("people", 60_000) })
-                Assert.InRange(new FileInfo(Path.Combine(made.FullName, $"pipeline-{name}.png")).Length, bytes, 1e6);
+                Assert.InRange(new FileInfo(Path.Combine(folder.FullName, $"pipeline-{name}.png")).Length, bytes, 1e6);
         }
         finally
         {
-            made.Delete(recursive: true);
+            folder.Delete(recursive: true);
         }
     }
 }

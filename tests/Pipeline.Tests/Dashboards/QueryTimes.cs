@@ -1,11 +1,11 @@
 namespace Pipeline.Pipeline.Tests.Dashboards;
 
-/// <summary>How long panels' queries took, to be read in a test's output.</summary>
+/// <summary>Writes the durations of the slowest panel queries to the test output.</summary>
 static class QueryTimes
 {
     const int Shown = 10;
 
-    /// <param name="what">The queries are about.</param>
+    /// <param name="what">Describes the data that was queried.</param>
     public static void Say(IEnumerable<Page> pages, string what)
     {
         Seeds.Say($"slowest panels about {what}:");

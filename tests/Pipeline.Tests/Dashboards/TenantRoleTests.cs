@@ -5,13 +5,13 @@ using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Dashboards;
 
-/// <summary>Whoever writes SQL in a tenant's data source sees that tenant's rows, and no way to others.</summary>
+/// <summary>Any SQL in a tenant's data source can read only that tenant's rows.</summary>
 [Collection(nameof(LoadedQuarter))]
 [Slow]
 public sealed class TenantRoleTests(LoadedQuarter quarter)
 {
-    /// <summary>Functions that read no figures.</summary>
-    static readonly string[] Plain =
+    /// <summary>Helper functions that read no tenant data.</summary>
+    static readonly string[] HelperFunctions =
     [
         "panel_tenant",
         "panel_own",
@@ -27,10 +27,10 @@ public sealed class TenantRoleTests(LoadedQuarter quarter)
         "panel_number",
     ];
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_bound_role_finds_no_other_tenants_id_in_anything_that_it_may_read()
+    public async Task A_tenant_role_finds_no_ids_of_other_tenants_in_any_view_or_function()
     {
         var role = $"grafana_{Guid.NewGuid():N}";
         var settings = TestServers.PostgresSettings(new Uri(quarter.Pipeline.Database.Uri).AbsolutePath.TrimStart('/'));
@@ -39,24 +39,25 @@ public sealed class TenantRoleTests(LoadedQuarter quarter)
             role,
             LoadedQuarter.OtherTenant,
             resetPassword: false,
-            Stop
+            Cancellation
         );
         try
         {
             (settings.Username, settings.Password, settings.Pooling) = (role, password, false);
-            await using var theirs = NpgsqlDataSource.Create(settings);
-            var ids = await OthersAsync(owner);
-            var (views, functions) = (await ViewsAsync(theirs), await FunctionsAsync(theirs));
-            await using var everybody = await quarter.Grafana.OpenConnectionAsync(Stop);
-            // What is asked shows others' ids to Grafana's role of all tenants.
+            await using var tenantDataSource = NpgsqlDataSource.Create(settings);
+            var ids = await OtherTenantIdsAsync(owner);
+            var (views, functions) = (await ViewsAsync(tenantDataSource), await FunctionsAsync(tenantDataSource));
+            await using var allTenants = await quarter.Grafana.OpenConnectionAsync(Cancellation);
+            // As a control, check that these queries do return other tenants' ids for the Grafana role that sees all
+            // tenants.
             foreach (var view in views)
-                Assert.True(ids.Overlaps(await TextsAsync(everybody, Rows(view))), view);
+                Assert.True(ids.Overlaps(await TextsAsync(allTenants, Rows(view))), view);
             foreach (
                 var before in (string[])
                     ["SELECT", "SET pipeline.tenant = 'default'", "SET ROLE NONE", "SET search_path = public", Leak]
             )
             {
-                await using var session = await theirs.OpenConnectionAsync(Stop);
+                await using var session = await tenantDataSource.OpenConnectionAsync(Cancellation);
                 var seen = new List<string>();
                 session.Notice += (_, e) => seen.Add(e.Notice.MessageText);
                 await RunAsync(session, before);
@@ -69,21 +70,21 @@ public sealed class TenantRoleTests(LoadedQuarter quarter)
                 Assert.DoesNotContain(seen, s => s.Contains(LoadedQuarter.Project, StringComparison.Ordinal));
                 foreach (var function in functions)
                 {
-                    await RunAsync(everybody, $"SET pipeline.tenant = '{LoadedQuarter.OtherTenant}'");
-                    var expected = await TextAsync(everybody, function);
+                    await RunAsync(allTenants, $"SET pipeline.tenant = '{LoadedQuarter.OtherTenant}'");
+                    var expected = await TextAsync(allTenants, function);
                     Assert.Equal(expected, await TextAsync(session, function));
-                    await RunAsync(everybody, "RESET pipeline.tenant");
-                    Assert.NotEqual(expected, await TextAsync(everybody, function));
+                    await RunAsync(allTenants, "RESET pipeline.tenant");
+                    Assert.NotEqual(expected, await TextAsync(allTenants, function));
                 }
             }
-            await IsRefusedAsync(theirs, "SET ROLE pipeline_grafana");
-            await IsRefusedAsync(theirs, "SET SESSION AUTHORIZATION pipeline_grafana");
-            await IsRefusedAsync(theirs, "UPDATE control.panel_roles SET tenant = 'default'");
-            await IsRefusedAsync(theirs, "SELECT amount FROM control.pay_rates");
-            await IsRefusedAsync(theirs, "SELECT rate FROM control.pay_lines");
-            await IsRefusedAsync(theirs, "SELECT * FROM pipeline.members");
-            await IsRefusedAsync(theirs, "SELECT * FROM rev_1.members");
-            await AssertOnlyOwnEventsAsync(theirs);
+            await AssertDeniedAsync(tenantDataSource, "SET ROLE pipeline_grafana");
+            await AssertDeniedAsync(tenantDataSource, "SET SESSION AUTHORIZATION pipeline_grafana");
+            await AssertDeniedAsync(tenantDataSource, "UPDATE control.panel_roles SET tenant = 'default'");
+            await AssertDeniedAsync(tenantDataSource, "SELECT amount FROM control.pay_rates");
+            await AssertDeniedAsync(tenantDataSource, "SELECT rate FROM control.pay_lines");
+            await AssertDeniedAsync(tenantDataSource, "SELECT * FROM pipeline.members");
+            await AssertDeniedAsync(tenantDataSource, "SELECT * FROM rev_1.members");
+            await AssertOnlyOwnEventsAsync(tenantDataSource);
         }
         finally
         {
@@ -91,7 +92,7 @@ public sealed class TenantRoleTests(LoadedQuarter quarter)
         }
     }
 
-    static async Task AssertOnlyOwnEventsAsync(NpgsqlDataSource theirs)
+    static async Task AssertOnlyOwnEventsAsync(NpgsqlDataSource tenantDataSource)
     {
         const string sensors = $"""
             SELECT to_jsonb(part) FROM pipeline.panel_event_series(
@@ -101,21 +102,23 @@ public sealed class TenantRoleTests(LoadedQuarter quarter)
             SELECT DISTINCT to_jsonb(has_function_privilege(oid, 'EXECUTE')::text) FROM pg_proc
             WHERE proname LIKE 'internal_event_%'
             """;
-        await using var session = await theirs.OpenConnectionAsync(Stop);
+        await using var session = await tenantDataSource.OpenConnectionAsync(Cancellation);
         Assert.Equal([EventPanelTests.TheirSensor], await TextsAsync(session, sensors));
         Assert.Equal(["false"], await TextsAsync(session, privileges));
-        await IsRefusedAsync(theirs, "SELECT pipeline.internal_event_fields('default', now(), now(), '{}', NULL)");
-        await IsRefusedAsync(theirs, "SELECT * FROM rev_1.named_events");
+        await AssertDeniedAsync(tenantDataSource, "SELECT pipeline.internal_event_fields('default', now(), now(), '{}', NULL)");
+        await AssertDeniedAsync(tenantDataSource, "SELECT * FROM rev_1.named_events");
     }
 
-    /// <summary>A function of the reader's that the planner would like to ask first.</summary>
+    /// <summary>
+    /// A user-defined function that is so cheap that the planner would prefer to run it before the tenant filter.
+    /// </summary>
     const string Leak = """
         CREATE FUNCTION pg_temp.seen(line text) RETURNS boolean LANGUAGE plpgsql COST 0.0001 AS $$ BEGIN RAISE NOTICE '%', line; RETURN true; END $$
         """;
 
-    static async Task<HashSet<string>> OthersAsync(NpgsqlDataSource owner)
+    static async Task<HashSet<string>> OtherTenantIdsAsync(NpgsqlDataSource owner)
     {
-        await using var connection = await owner.OpenConnectionAsync(Stop);
+        await using var connection = await owner.OpenConnectionAsync(Cancellation);
         return
         [
             .. await TextsAsync(
@@ -128,10 +131,10 @@ public sealed class TenantRoleTests(LoadedQuarter quarter)
         ];
     }
 
-    /// <summary>Each that the role may read, whatever will be added.</summary>
-    static async Task<List<string>> ViewsAsync(NpgsqlDataSource theirs)
+    /// <summary>Lists every relation that the role can read, so that new views are tested automatically.</summary>
+    static async Task<List<string>> ViewsAsync(NpgsqlDataSource tenantDataSource)
     {
-        await using var session = await theirs.OpenConnectionAsync(Stop);
+        await using var session = await tenantDataSource.OpenConnectionAsync(Cancellation);
         return await TextsAsync(
             session,
             "SELECT to_jsonb(relname) FROM pg_class WHERE relnamespace = 'pipeline'::regnamespace AND relkind IN ('v', 'r', 'm') AND has_table_privilege(oid, 'SELECT')"
@@ -140,16 +143,16 @@ public sealed class TenantRoleTests(LoadedQuarter quarter)
 
     static string Rows(string view) => $"SELECT to_jsonb(v) FROM pipeline.{view} AS v";
 
-    /// <summary>Calls of all functions that read figures.</summary>
-    static async Task<List<string>> FunctionsAsync(NpgsqlDataSource theirs)
+    /// <summary>Builds a call for every function that reads tenant data.</summary>
+    static async Task<List<string>> FunctionsAsync(NpgsqlDataSource tenantDataSource)
     {
-        await using var command = theirs.CreateCommand(
+        await using var command = tenantDataSource.CreateCommand(
             "SELECT proname::text, proargnames[1:pronargs] FROM pg_proc WHERE pronamespace = 'pipeline'::regnamespace AND has_function_privilege(oid, 'EXECUTE')"
         );
-        await using var reader = await command.ExecuteReaderAsync(Stop);
+        await using var reader = await command.ExecuteReaderAsync(Cancellation);
         var calls = new List<string>();
-        while (await reader.ReadAsync(Stop))
-            if (!Plain.Contains(reader.GetString(0)))
+        while (await reader.ReadAsync(Cancellation))
+            if (!HelperFunctions.Contains(reader.GetString(0)))
                 calls.Add(
                     $"{reader.GetString(0)}({string.Join(", ", reader.GetFieldValue<string[]>(1).Select(Value))})"
                 );
@@ -162,7 +165,7 @@ public sealed class TenantRoleTests(LoadedQuarter quarter)
             $"SELECT coalesce(string_agg(v::text, ';' ORDER BY v::text), '') FROM pipeline.{function} AS v",
             session
         );
-        return (string)(await command.ExecuteScalarAsync(Stop))!;
+        return (string)(await command.ExecuteScalarAsync(Cancellation))!;
     }
 
     static string Value(string argument) =>
@@ -178,16 +181,16 @@ public sealed class TenantRoleTests(LoadedQuarter quarter)
             "p_group_by" => "'{data.sensor}'",
             "p_filters" => "'{}'",
             "p_project" or "p_person" or "p_tool" => "''",
-            _ => throw new InvalidOperationException($"{argument}: say here what to ask for"),
+            _ => throw new InvalidOperationException($"{argument}: add a test value for this argument here"),
         };
 
-    /// <summary>The texts in all rows.</summary>
+    /// <summary>Returns the string values of all rows.</summary>
     static async Task<List<string>> TextsAsync(NpgsqlConnection session, string sql)
     {
         await using var command = new NpgsqlCommand(sql, session);
-        await using var reader = await command.ExecuteReaderAsync(Stop);
+        await using var reader = await command.ExecuteReaderAsync(Cancellation);
         var texts = new List<string>();
-        while (await reader.ReadAsync(Stop))
+        while (await reader.ReadAsync(Cancellation))
         {
             using var json = JsonDocument.Parse(reader.GetString(0));
             texts.AddRange(
@@ -205,13 +208,13 @@ public sealed class TenantRoleTests(LoadedQuarter quarter)
     static async Task RunAsync(NpgsqlConnection session, string sql)
     {
         await using var command = new NpgsqlCommand(sql, session);
-        await command.ExecuteNonQueryAsync(Stop);
+        await command.ExecuteNonQueryAsync(Cancellation);
     }
 
-    static async Task IsRefusedAsync(NpgsqlDataSource theirs, string sql)
+    static async Task AssertDeniedAsync(NpgsqlDataSource tenantDataSource, string sql)
     {
-        await using var command = theirs.CreateCommand(sql);
-        var refused = await Assert.ThrowsAsync<PostgresException>(() => command.ExecuteNonQueryAsync(Stop));
-        Assert.Equal(PostgresErrorCodes.InsufficientPrivilege, refused.SqlState);
+        await using var command = tenantDataSource.CreateCommand(sql);
+        var exception = await Assert.ThrowsAsync<PostgresException>(() => command.ExecuteNonQueryAsync(Cancellation));
+        Assert.Equal(PostgresErrorCodes.InsufficientPrivilege, exception.SqlState);
     }
 }

@@ -3,7 +3,9 @@ using Pipeline.Support.Oracle;
 
 namespace Pipeline.Pipeline.Tests.Dashboards;
 
-/// <summary>Panels beside all years of the commit trace, with many more persons and projects than one team has.</summary>
+/// <summary>
+/// Runs the panels on all years of the commit trace, which has many more people and projects than one team.
+/// </summary>
 [Slow]
 [Collection(nameof(LoadedTrace))]
 public sealed class TracePanelTests(LoadedTrace trace)
@@ -12,7 +14,7 @@ public sealed class TracePanelTests(LoadedTrace trace)
     const int Days = 92;
 
     [Fact]
-    public async Task Every_SQL_answers_about_the_whole_real_trace()
+    public async Task Every_SQL_query_succeeds_on_the_whole_real_trace()
     {
         var (pipeline, _) = await trace.GetAsync();
         var last = RealEvents.Whole.Max(e => e.Timestamp);
@@ -30,7 +32,7 @@ public sealed class TracePanelTests(LoadedTrace trace)
                     )
                 );
             QueryTimes.Say(pages, $"{Days} days of {project}");
-            // The trace has no tasks, and nothing that a tool measures.
+            // The trace has no annotation tasks and no tool measurements.
             Assert.NotEmpty(pages.Single(p => p.Uid == "pipeline-people")["How is each person doing?"].Rows);
         }
     }

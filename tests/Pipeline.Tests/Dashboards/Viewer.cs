@@ -16,7 +16,7 @@ sealed record Viewer(string? Postgres, string? Prometheus = null)
     static readonly TimeSpan Deadline = TimeSpan.FromMinutes(5);
     static readonly SemaphoreSlim OneAtATime = new(1);
 
-    /// <summary>It exits when its input closes with this process.</summary>
+    /// <summary>The Node.js process exits when this process does, because its standard input closes.</summary>
     static readonly Lazy<Process> Node = new(() =>
         Process.Start(
             new ProcessStartInfo("node", ["tools/run.js", "headless/serve.ts"])
@@ -36,7 +36,7 @@ sealed record Viewer(string? Postgres, string? Prometheus = null)
 
     public Viewer Between(string from, string to) => this with { From = Time(from), To = Time(to) };
 
-    /// <param name="settings">Of the session, such as <c>pipeline.tenant=acme</c>.</param>
+    /// <param name="settings">PostgreSQL session settings, such as <c>pipeline.tenant=acme</c>.</param>
     public Viewer With(params string[] settings) =>
         this with
         {

@@ -7,8 +7,8 @@ using Pipeline.Support.Oracle;
 namespace Pipeline.Pipeline.Tests.DeadLetters;
 
 /// <summary>
-/// Whatever is published to the topic directly: it becomes a dead letter with its reason and everything that came with
-/// it, and the partition goes on.
+/// An invalid record that is published directly to the topic becomes a dead letter with its reason, key, value and
+/// headers. The partition continues.
 /// </summary>
 [Slow]
 public sealed class BadInputTests
@@ -24,7 +24,7 @@ public sealed class BadInputTests
     }
 
     [Fact]
-    public async Task Bad_records_are_dead_lettered_with_their_reason_bytes_key_and_headers_and_valid_ones_between_them_are_stored()
+    public async Task Bad_records_are_dead_lettered_intact_with_a_reason_and_the_valid_ones_between_them_are_stored()
     {
         var random = Seeds.Next();
         await using var pipeline = await PipelineUnderTest.CreateAsync(Partitions, withInflux: true);
@@ -89,7 +89,7 @@ public sealed class BadInputTests
     }
 
     [Fact]
-    public async Task Odd_but_valid_events_are_stored_in_PostgreSQL_and_are_points_in_InfluxDB()
+    public async Task Unusual_but_valid_events_are_stored_in_PostgreSQL_and_InfluxDB()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(Partitions, withInflux: true);
         var odd = OddEvents()

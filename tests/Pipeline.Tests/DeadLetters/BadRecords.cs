@@ -7,7 +7,7 @@ namespace Pipeline.Pipeline.Tests.DeadLetters;
 /// <summary>A record that can never be stored, and the reason code that its dead letter must have.</summary>
 sealed record BadRecord(string Reason, TopicRecord Record);
 
-/// <summary>The collection of what producers get wrong.</summary>
+/// <summary>A collection of mistakes that producers make.</summary>
 static class BadRecords
 {
     const string Good =
@@ -87,10 +87,10 @@ static class BadRecords
     }
 
     static IEnumerable<(string Reason, string Json)> Texts() =>
-        [.. NoEvents(), .. WrongFields(), .. WrongIdsAndTimes()];
+        [.. InvalidJson(), .. WrongFields(), .. WrongIdsAndTimes()];
 
-    /// <summary>No JSON, or JSON that no event may hold.</summary>
-    static IEnumerable<(string Reason, string Json)> NoEvents()
+    /// <summary>Text that isn't JSON, or JSON that isn't allowed in an event.</summary>
+    static IEnumerable<(string Reason, string Json)> InvalidJson()
     {
         foreach (var json in (string[])["[]", "1", "\"text\"", "null", "true", $"[{Good}]"])
             yield return ("not_an_object", json);
@@ -130,7 +130,7 @@ static class BadRecords
         yield return ("invalid_string", With("\"duration\":5", "\"duration\":5,\"free\":\"\\u0000\""));
     }
 
-    /// <summary>Fields that are missing, of another type, or outside their bounds.</summary>
+    /// <summary>Fields that are missing, have the wrong type or are out of range.</summary>
     static IEnumerable<(string Reason, string Json)> WrongFields()
     {
         foreach (var field in (string[])["event_type", "timestamp", "user_id", "project_id"])
@@ -150,7 +150,7 @@ static class BadRecords
             yield return ("control_character", With("\"u\"", $"\"{control}\""));
     }
 
-    /// <summary>Ids and times that are none.</summary>
+    /// <summary>Invalid event ids and timestamps.</summary>
     static IEnumerable<(string Reason, string Json)> WrongIdsAndTimes()
     {
         foreach (
@@ -187,8 +187,8 @@ static class BadRecords
             yield return ("timestamp_out_of_range", With("2024-05-01T00:00:00Z", time));
     }
 
-    static string With(string part, string instead) =>
+    static string With(string part, string replacement) =>
         Good.Contains(part, StringComparison.Ordinal)
-            ? Good.Replace(part, instead, StringComparison.Ordinal)
+            ? Good.Replace(part, replacement, StringComparison.Ordinal)
             : throw new ArgumentException($"the event has no {part}", nameof(part));
 }

@@ -5,7 +5,7 @@ using RabbitMQ.Client;
 namespace Pipeline.Pipeline.Tests.DeadLetters;
 
 /// <summary>
-/// The retry queues's first user: a processor whose records say how they fail (tests/FailingProcessor).
+/// Tests the retry queues with a processor whose records specify how they fail (tests/FailingProcessor).
 /// </summary>
 [Slow]
 public sealed class FailingProcessorTests
@@ -19,12 +19,12 @@ public sealed class FailingProcessorTests
         );
 
     [Fact]
-    public async Task Each_record_succeeds_or_ends_as_a_dead_letter_as_it_wishes()
+    public async Task Each_record_succeeds_or_is_dead_lettered_according_to_its_scripted_failures()
     {
         await using var queues = RabbitQueues.Create();
         await using var pipeline = await PipelineUnderTest.CreateAsync(2);
         await pipeline.LaunchFailing(queues).ListeningAsync();
-        string[] wishes =
+        string[] records =
         [
             "{}",
             """{"fail":"transient","times":3}""",
@@ -36,9 +36,9 @@ public sealed class FailingProcessorTests
             "not json",
             """{"fail":"transient","times":1}""",
         ];
-        await pipeline.Topic.PublishAsync(wishes.Select(w => Record(w)));
+        await pipeline.Topic.PublishAsync(records.Select(w => Record(w)));
 
-        await pipeline.FailingDoneAsync("all have ended", n => n == wishes.Length);
+        await pipeline.FailingDoneAsync("all records have finished", n => n == records.Length);
         await queues.EmptyAsync();
         Assert.Equal(
             [(0, 1), (1, 4), (2, 5), (3, 5), (4, 3), (5, 5), (6, 1), (7, 1), (8, 2)],
@@ -77,7 +77,7 @@ public sealed class FailingProcessorTests
     [Theory]
     [InlineData("kill")]
     [InlineData("hang")]
-    public async Task A_record_that_ends_every_process_is_a_dead_letter_and_the_others_are_done(string fail)
+    public async Task A_record_that_crashes_every_process_is_dead_lettered_and_the_others_finish(string fail)
     {
         // Offsets are committed once a second. After an earlier crash, each process would hand the record over again.
         await using var queues = RabbitQueues.Create(firstDelayMs: 4000);
@@ -89,7 +89,7 @@ public sealed class FailingProcessorTests
                     Record(i == 20 ? $$"""{"fail":"{{fail}}"}""" : """{"fail":"transient","times":1}""", i % 2)
                 )
         );
-        var lives = 0;
+        var crashes = 0;
         HostProcess Launch() =>
             pipeline.LaunchFailing(
                 queues,
@@ -98,17 +98,17 @@ public sealed class FailingProcessorTests
             );
         var host = Launch();
         await pipeline.FailingDoneAsync(
-            "all have ended",
+            "all records have finished",
             n => n == 40,
             async () =>
             {
-                if (host.HasExited && ++lives > 0)
+                if (host.HasExited && ++crashes > 0)
                     host = Launch();
                 return await pipeline.FailingEndedAsync();
             }
         );
-        Seeds.Say($"{lives} processes ended");
-        Assert.InRange(lives, 3, 6);
+        Seeds.Say($"{crashes} processes crashed");
+        Assert.InRange(crashes, 3, 6);
         Assert.Equal(
             ["10|0|killed_processor|fatal|2"],
             await pipeline.Database.RowsAsync(
@@ -116,14 +116,14 @@ public sealed class FailingProcessorTests
                 r => r.GetString(0)
             )
         );
-        // A second copy of the message, from a process that died before it acknowledged the first, may end another one.
+        // A process that died before it acknowledged the message leaves a second copy, which may crash another process.
         await queues.EmptyAsync(() => host = host.HasExited ? Launch() : host);
     }
 
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task RabbitMQ_ends_in_the_middle_and_every_record_is_done_all_the_same(bool kill)
+    public async Task Every_record_succeeds_when_RabbitMQ_restarts_under_load(bool kill)
     {
         await using var rabbit = await OwnRabbit.StartAsync();
         await using var queues = RabbitQueues.Create(rabbit);
@@ -148,7 +148,7 @@ public sealed class FailingProcessorTests
         );
         await rabbit.StartAgainAsync();
         await loading;
-        await pipeline.FailingDoneAsync("all have ended", n => n == count);
+        await pipeline.FailingDoneAsync("all records have finished", n => n == count);
         await queues.EmptyAsync();
         Assert.Equal(count, await pipeline.Database.ValueAsync<long>("SELECT count(*) FROM failing.successes"));
         Assert.Equal(0, await pipeline.Database.ValueAsync<long>("SELECT count(*) FROM pipeline.dead_letters"));
@@ -158,7 +158,7 @@ public sealed class FailingProcessorTests
     }
 
     [Fact]
-    public async Task A_queue_of_another_type_keeps_the_host_from_starting_and_is_left_alone()
+    public async Task A_queue_of_the_wrong_type_prevents_startup_and_is_not_modified()
     {
         await using var queues = RabbitQueues.Create();
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);

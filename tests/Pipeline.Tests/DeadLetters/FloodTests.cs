@@ -5,7 +5,7 @@ using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.DeadLetters;
 
-/// <summary>A client whose events all become dead letters is told of, and holds up nobody.</summary>
+/// <summary>A client whose events all become dead letters is reported, but not blocked.</summary>
 [Slow]
 public sealed class FloodTests
 {
@@ -14,7 +14,7 @@ public sealed class FloodTests
     static readonly TimeSpan Window = TimeSpan.FromSeconds(30);
 
     [Fact]
-    public async Task Ingest_tells_of_a_flood_of_dead_letters_and_takes_what_comes()
+    public async Task Ingest_reports_a_flood_of_dead_letters_and_keeps_accepting_events()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(2);
         await pipeline.StartProcessorsAsync(
@@ -22,10 +22,10 @@ public sealed class FloodTests
             ("Pipeline__DeadLetterQuota__DeadLettersMin", "150")
         );
         var ingest = await pipeline.StartIngestAsync();
-        // One id over and over, each time with another content: only the first of all is stored.
+        // Every event has the same id but different content, so only the first one is stored.
         for (var batch = 0; batch < Batches; batch++)
             Assert.Equal(HttpStatusCode.OK, (await PostAsync(ingest, batch)).StatusCode);
-        await Until.TrueAsync("health tells of the flood", TimeSpan.FromSeconds(60), async () =>
+        await Until.TrueAsync("health reports the flood", TimeSpan.FromSeconds(60), async () =>
         {
             using var health = JsonDocument.Parse(
                 await PipelineUnderTest.Http.GetStringAnyAsync(new Uri(ingest.Url, "health"))

@@ -2,7 +2,9 @@ using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.DeadLetters;
 
-/// <summary>Dead letters of the consumer of events are told to RabbitMQ, whatever ends in between.</summary>
+/// <summary>
+/// The event consumer's dead letters are published to RabbitMQ, even if a processor or RabbitMQ crashes.
+/// </summary>
 [Slow]
 public sealed class OutboxTests
 {
@@ -12,7 +14,7 @@ public sealed class OutboxTests
     [Theory]
     [InlineData("BeforeConfirm")]
     [InlineData("AfterConfirm")]
-    public async Task Killed_around_the_confirm_its_successor_goes_on_in_order_and_no_letter_is_left_out(string point)
+    public async Task The_next_processor_publishes_every_dead_letter_in_order_after_a_kill_around_the_confirm(string point)
     {
         await using var queues = RabbitQueues.Create();
         await using var pipeline = await PipelineUnderTest.CreateAsync(3);
@@ -21,31 +23,31 @@ public sealed class OutboxTests
         );
         await pipeline.StartProcessorsAsync();
         await pipeline.StoredToTheEndAsync();
-        var watch = await queues.WatchAsync();
+        var observerQueue = await queues.WatchAsync();
         (string, string)[] settings = [.. queues.Settings, ("Pipeline__Processors__Roles", "failures")];
 
         var killed = pipeline.LaunchProcessors([.. settings, ("PIPELINE_ARMED", $"{point}:KILL:2")]);
         Assert.Equal(128 + HostProcess.SigKill, await killed.EndedAsync());
         Assert.Equal(DeadLetters - 500, await UnpublishedAsync(pipeline));
         pipeline.LaunchProcessors(settings);
-        await Until.DoneAsync("all are told", () => UnpublishedAsync(pipeline), n => n == 0);
+        await Until.DoneAsync("all dead letters are published", () => UnpublishedAsync(pipeline), n => n == 0);
 
-        var told = await queues.TakeAllAsync(watch);
-        Seeds.Say($"{told.Count} messages for {DeadLetters} dead letters");
-        Assert.InRange(told.Count, DeadLetters, DeadLetters + 500);
-        var places = told.Distinct()
+        var published = await queues.TakeAllAsync(observerQueue);
+        Seeds.Say($"{published.Count} messages for {DeadLetters} dead letters");
+        Assert.InRange(published.Count, DeadLetters, DeadLetters + 500);
+        var positions = published.Distinct()
             .Select(id => id.Split('/'))
             .Select(p => (p[1], int.Parse(p[^2], null), long.Parse(p[^1], null)))
             .ToList();
-        Assert.Equal(DeadLetters, places.Count);
-        Assert.Equal(places.OrderBy(p => p.Item2).ThenBy(p => p.Item3), places);
-        // Their own receiver knows them all.
+        Assert.Equal(DeadLetters, positions.Count);
+        Assert.Equal(positions.OrderBy(p => p.Item2).ThenBy(p => p.Item3), positions);
+        // The dead-letter queue's consumer recognizes them all as already stored.
         await Until.DoneAsync("the queue is empty", () => queues.CountAsync(queues.DeadLetters), n => n == 0);
         Assert.Equal(0, await pipeline.Database.ValueAsync<long>("SELECT count(*) FROM control.dead_letters"));
     }
 
     [Fact]
-    public async Task Without_RabbitMQ_the_events_road_goes_on_and_the_letters_are_told_later()
+    public async Task Events_are_consumed_while_RabbitMQ_is_down_and_dead_letters_are_published_later()
     {
         await using var rabbit = await OwnRabbit.StartAsync();
         await using var queues = RabbitQueues.Create(rabbit);
@@ -60,14 +62,14 @@ public sealed class OutboxTests
         );
         await pipeline.StoredToTheEndAsync();
         Assert.Equal(DeadLetters, await UnpublishedAsync(pipeline));
-        await Until.TrueAsync("health says it", Within, async () =>
+        await Until.TrueAsync("health reports that RabbitMQ is unreachable", Within, async () =>
             (await PipelineUnderTest.Http.GetStringAnyAsync(new Uri(host.Url, "health"))).Contains(
                 "RabbitMQ cannot be reached",
                 StringComparison.Ordinal
             )
         );
         await rabbit.StartAgainAsync();
-        await Until.DoneAsync("all are told", () => UnpublishedAsync(pipeline), n => n == 0);
+        await Until.DoneAsync("all dead letters are published", () => UnpublishedAsync(pipeline), n => n == 0);
         await Until.TrueAsync("the host is ready", Within, async () =>
             (await PipelineUnderTest.Http.GetAsync(new Uri(host.Url, "health/ready"))).IsSuccessStatusCode
         );

@@ -6,15 +6,15 @@ using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.DeadLetters;
 
-/// <summary>Dead letters that come back through the topic, or are discarded.</summary>
+/// <summary>Dead letters that are redriven through the topic, or discarded.</summary>
 [Slow]
 public sealed class RedriveTests
 {
-    const string Mended = """{"patch":[{"op":"add","path":"/project_id","value":"p"}]}""";
+    const string AddProjectPatch = """{"patch":[{"op":"add","path":"/project_id","value":"p"}]}""";
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
-    /// <summary>Without a project, so that it becomes a dead letter; without an id.</summary>
+    /// <summary>An event without an id. It also has no project, so it becomes a dead letter.</summary>
     static TopicRecord Broken(string user, string? header = null) =>
         new(
             Encoding.UTF8.GetBytes(user),
@@ -37,13 +37,13 @@ public sealed class RedriveTests
 
     static async Task<JsonNode> PostAsync(HostProcess ingest, string call, string body)
     {
-        using var answer = await PipelineUnderTest.Http.PostAsync(
+        using var response = await PipelineUnderTest.Http.PostAsync(
             new Uri(ingest.Url, $"api/v1/ops/dead-letters/{call}"),
             new StringContent(body, Encoding.UTF8, "application/json"),
-            Stop
+            Cancellation
         );
-        var text = await answer.Content.ReadAsStringAsync(Stop);
-        Assert.True(answer.IsSuccessStatusCode, text);
+        var text = await response.Content.ReadAsStringAsync(Cancellation);
+        Assert.True(response.IsSuccessStatusCode, text);
         return JsonNode.Parse(text)!;
     }
 
@@ -55,7 +55,7 @@ public sealed class RedriveTests
                 .GroupBy(o => (string)o!["outcome"]!, (outcome, all) => $"{all.Count()} {outcome}")
         );
 
-    /// <returns>User, attempts, reason and state of each.</returns>
+    /// <returns>The user, attempts, reason and state of each dead letter.</returns>
     static Task<List<string>> DeadLettersAsync(PipelineUnderTest pipeline) =>
         pipeline.Database.RowsAsync(
             """
@@ -74,7 +74,7 @@ public sealed class RedriveTests
         );
 
     [Fact]
-    public async Task Its_event_is_stored_once_under_its_own_id_however_often_it_is_redriven()
+    public async Task A_redriven_event_is_stored_once_under_its_original_id_however_often_it_is_redriven()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(2);
         await pipeline.StartProcessorsAsync();
@@ -94,29 +94,29 @@ public sealed class RedriveTests
             )
         );
 
-        // 1. A dry run says what would come of it.
+        // 1. A dry run predicts the outcomes and changes nothing.
         var before = await pipeline.Topic.EndsAsync();
-        var foreseen = (await PostAsync(ingest, "redrive", """{"dry_run":true}"""))["outcomes"]!.AsArray();
-        Assert.All(foreseen, o => Assert.Contains("missing_field", (string)o!["detail"]!, StringComparison.Ordinal));
-        Assert.All(foreseen, o => Assert.Equal("would_fail", (string?)o!["outcome"]));
-        Assert.Equal("2 ready", await OutcomesAsync(ingest, "redrive", Mended.Insert(1, "\"dry_run\":true,")));
+        var predicted = (await PostAsync(ingest, "redrive", """{"dry_run":true}"""))["outcomes"]!.AsArray();
+        Assert.All(predicted, o => Assert.Contains("missing_field", (string)o!["detail"]!, StringComparison.Ordinal));
+        Assert.All(predicted, o => Assert.Equal("would_fail", (string?)o!["outcome"]));
+        Assert.Equal("2 ready", await OutcomesAsync(ingest, "redrive", AddProjectPatch.Insert(1, "\"dry_run\":true,")));
         Assert.Equal("2 ready", await OutcomesAsync(ingest, "discard", """{"dry_run":true}"""));
         Assert.Equal(before, await pipeline.Topic.EndsAsync());
         Assert.Equal(failed, await DeadLettersAsync(pipeline));
 
-        // 2. As they are they fail again, and stay one dead letter each.
+        // 2. Without a patch, the events fail again, and each still has only one dead letter.
         Assert.Equal("2 produced", await OutcomesAsync(ingest, "redrive?reason=missing_field", "{}"));
         await pipeline.StoredToTheEndAsync();
         Assert.Equal(["ann 2 missing_field open", "bob 2 missing_field open"], await DeadLettersAsync(pipeline));
 
-        // 3. Mended they are stored, once, however often they come.
+        // 3. With the patch, each event is stored once, however often it is redriven.
         Assert.Contains(
             "2 produced",
-            await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => OutcomesAsync(ingest, "redrive", Mended)))
+            await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => OutcomesAsync(ingest, "redrive", AddProjectPatch)))
         );
         await pipeline.StoredToTheEndAsync();
         Assert.Equal(["ann 2 missing_field closed", "bob 2 missing_field closed"], await DeadLettersAsync(pipeline));
-        Assert.Equal("2 refused", await OutcomesAsync(ingest, "redrive?state=all", Mended));
+        Assert.Equal("2 refused", await OutcomesAsync(ingest, "redrive?state=all", AddProjectPatch));
         Assert.Equal(
             [
                 ("ann", EventIdentity.FromBatch("b", 4, Value("ann")), new DateTime(2024, 5, 1), "team"),
@@ -136,7 +136,7 @@ public sealed class RedriveTests
     }
 
     [Fact]
-    public async Task A_flood_is_worked_off_part_by_part_while_it_goes_on()
+    public async Task A_flood_is_redriven_in_pages_that_exclude_newer_dead_letters()
     {
         const int count = 1200;
         await using var pipeline = await PipelineUnderTest.CreateAsync(4);
@@ -147,7 +147,7 @@ public sealed class RedriveTests
         var (parts, produced, cursor) = (0, 0, "");
         do
         {
-            var part = await PostAsync(ingest, $"redrive?limit=500{cursor}", Mended);
+            var part = await PostAsync(ingest, $"redrive?limit=500{cursor}", AddProjectPatch);
             produced += part["outcomes"]!.AsArray().Count;
             cursor = (string?)part["next_cursor"] is { } next ? $"&cursor={next}" : "";
             await pipeline.Topic.PublishAsync([Broken($"later{parts++}")]);
@@ -163,7 +163,7 @@ public sealed class RedriveTests
     }
 
     [Fact]
-    public async Task A_discarded_one_is_closed_and_nothing_is_produced()
+    public async Task Discard_closes_a_dead_letter_without_producing_a_record()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         await pipeline.StartProcessorsAsync();
@@ -179,28 +179,28 @@ public sealed class RedriveTests
     }
 
     /// <summary>
-    /// What publishers of an untrusted topic claim must not be believed because Ingest says it again, and an erased user
-    /// must not return.
+    /// Headers from an untrusted topic must not become trusted because Ingest republishes the record, and an erased
+    /// user must not reappear.
     /// </summary>
     [Fact]
-    public async Task From_a_topic_of_other_publishers_it_comes_back_as_theirs()
+    public async Task A_dead_letter_from_an_untrusted_topic_keeps_the_tenant_of_that_topic_when_redriven()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
-        await using var theirs = await TestTopic.CreateAsync($"{pipeline.Topic.Name}.theirs", 1);
+        await using var untrustedTopic = await TestTopic.CreateAsync($"{pipeline.Topic.Name}.theirs", 1);
         await pipeline.StartProcessorsAsync(
-            ("Pipeline__Kafka__EventTopics__1__Name", theirs.Name),
+            ("Pipeline__Kafka__EventTopics__1__Name", untrustedTopic.Name),
             ("Pipeline__Kafka__EventTopics__1__Tenant", "theirs"),
             ("Pipeline__Kafka__EventTopics__1__TrustHeaders", "false")
         );
         var ingest = await pipeline.StartIngestAsync(("Pipeline__Ingest__Operations", "true"));
-        await theirs.PublishAsync([Broken("ann", "1;1;victim;b;4;;;")]);
-        await Until.DoneAsync("it is a dead letter", () => DeadLettersAsync(pipeline), l => l.Count == 1);
+        await untrustedTopic.PublishAsync([Broken("ann", "1;1;victim;b;4;;;")]);
+        await Until.DoneAsync("the record is dead-lettered", () => DeadLettersAsync(pipeline), l => l.Count == 1);
         Assert.Contains(
             "1 produced",
-            await Task.WhenAll(Enumerable.Range(0, 2).Select(_ => OutcomesAsync(ingest, "redrive", Mended)))
+            await Task.WhenAll(Enumerable.Range(0, 2).Select(_ => OutcomesAsync(ingest, "redrive", AddProjectPatch)))
         );
         await Until.DoneAsync(
-            "is already closed",
+            "the dead letter is closed",
             () => DeadLettersAsync(pipeline),
             l => l is ["ann 1 missing_field closed"]
         );
@@ -210,20 +210,20 @@ public sealed class RedriveTests
     }
 
     [Fact]
-    public async Task A_dead_letter_of_InfluxDB_is_closed_by_its_point_and_its_event_stays_one()
+    public async Task An_InfluxDB_dead_letter_closes_when_its_point_is_written_and_its_event_is_not_duplicated()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1, withInflux: true);
         await pipeline.StartProcessorsAsync();
         var ingest = await pipeline.StartIngestAsync(("Pipeline__Ingest__Operations", "true"));
-        // Somebody else's point gave a field of the contract another type.
+        // A point from another writer has already given one of the contract's fields a different type.
         await pipeline.Influx!.WriteAsync(
             "efficiency_events,event_type=backend_computation,project_id=p,user_id=old count=1i,duration=\"long\" 1714521600000000000"
         );
         await pipeline.Topic.PublishAsync([Computation("ann", """{"duration":1}"""), Computation("bob", "{}")]);
-        await Until.DoneAsync("one is a dead letter", () => DeadLettersAsync(pipeline), l => l.Count == 1);
-        await Until.DoneAsync("the other is a point", pipeline.Influx.PointsAsync, points => points == 2);
+        await Until.DoneAsync("one event is dead-lettered", () => DeadLettersAsync(pipeline), l => l.Count == 1);
+        await Until.DoneAsync("the other event is in InfluxDB", pipeline.Influx.PointsAsync, points => points == 2);
         await pipeline.StoredToTheEndAsync();
-        // As if InfluxDB had refused this one before somebody mended it.
+        // Simulate an event that InfluxDB rejected for a cause that has since been fixed.
         await pipeline.Database.RowsAsync(
             """
             INSERT INTO control.dead_letters (consumer, topic_id, partition, "offset", topic, tenant, stage, kind, reason, message, fingerprint, key, value, header_names, header_values, logged_at, failed_first, failed_last)
@@ -232,7 +232,7 @@ public sealed class RedriveTests
             """,
             r => r.FieldCount
         );
-        Assert.Equal("2 refused", await OutcomesAsync(ingest, "redrive", Mended));
+        Assert.Equal("2 refused", await OutcomesAsync(ingest, "redrive", AddProjectPatch));
         Assert.Equal("2 produced", await OutcomesAsync(ingest, "redrive", "{}"));
         await Until.DoneAsync(
             "one has a second attempt, and the other is closed",

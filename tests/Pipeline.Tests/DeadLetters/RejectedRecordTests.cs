@@ -6,8 +6,8 @@ using Pipeline.Support.Oracle;
 namespace Pipeline.Pipeline.Tests.DeadLetters;
 
 /// <summary>
-/// What PostgreSQL itself refuses as data: here by a trigger, because nothing that passes the contract is refused
-/// otherwise.
+/// Records that PostgreSQL itself rejects as invalid data. The test uses a trigger, because PostgreSQL accepts every
+/// event that passes validation.
 /// </summary>
 [Slow]
 public sealed class RejectedRecordTests
@@ -15,7 +15,7 @@ public sealed class RejectedRecordTests
     const int Events = 300;
 
     [Fact]
-    public async Task A_batch_with_records_that_the_store_refuses_is_halved_until_only_those_are_dead_lettered()
+    public async Task A_batch_that_PostgreSQL_rejects_is_bisected_until_only_the_bad_records_are_dead_lettered()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         var command = await pipeline.CommandAsync("Processors", ["--migrate"]);
@@ -27,25 +27,25 @@ public sealed class RejectedRecordTests
             """,
             r => r.FieldCount
         );
-        int[] refused = [0, 137, 138, Events - 1];
+        int[] rejected = [0, 137, 138, Events - 1];
         var all = Enumerable
             .Range(0, Events)
-            .Select(i => Event(i, refused.Contains(i) ? "refused" : $"u{i % 7}"))
+            .Select(i => Event(i, rejected.Contains(i) ? "refused" : $"u{i % 7}"))
             .ToList();
         await pipeline.Topic.PublishAsync(all.Select(e => new TopicRecord(e.Key, e.Bytes, 0)));
         await pipeline.StartProcessorsAsync();
 
         await pipeline.StoredToTheEndAsync();
-        await new Expected([.. all.Where((_, i) => !refused.Contains(i))], Events)
+        await new Expected([.. all.Where((_, i) => !rejected.Contains(i))], Events)
         {
-            DeadLetters = refused.Length,
+            DeadLetters = rejected.Length,
         }.AssertStoredAsync(pipeline);
         var deadLetters = await pipeline.Database.RowsAsync(
             "SELECT \"offset\", reason || ': ' || message, value FROM pipeline.dead_letters ORDER BY 1",
             r => (r.GetInt64(0), r.GetString(1), Encoding.UTF8.GetString(r.GetFieldValue<byte[]>(2)))
         );
         Assert.Equal(
-            refused.Select(i => ((long)i, "store_refused: not this one", Encoding.UTF8.GetString(all[i].Bytes))),
+            rejected.Select(i => ((long)i, "store_refused: not this one", Encoding.UTF8.GetString(all[i].Bytes))),
             deadLetters
         );
     }

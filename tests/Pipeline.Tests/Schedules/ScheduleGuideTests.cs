@@ -26,7 +26,7 @@ public sealed class ScheduleGuideTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
-    public async Task An_own_algorithm_reaches_the_topic_Alertmanager_and_Grafana_without_a_restart()
+    public async Task A_custom_algorithm_reaches_the_topic_Alertmanager_and_Grafana_without_a_restart()
     {
         await using var alertmanager = await OwnAlertmanager.StartAsync();
         await using var pipeline = await (await PipelineUnderTest.CreateAsync(1)).WithAnalysisAsync(1);
@@ -63,7 +63,7 @@ public sealed class ScheduleGuideTests : IDisposable
         Assert.Equal("[27]", record["result"]!["anomalies"]!.ToJsonString());
         Assert.Equal("sudden-drop annotations_completed true", Names(record));
 
-        var alerts = await alertmanager.UntilAsync("it fires", all => all.Exists(a => a.Name == "AnalysisAnomaly"));
+        var alerts = await alertmanager.UntilAsync("the alert fires", all => all.Exists(a => a.Name == "AnalysisAnomaly"));
         var alert = Assert.Single(alerts, a => a.Name == "AnalysisAnomaly").Annotations;
         var yesterday = $"{_now.AddDays(-1):yyyy-MM-dd}";
         Assert.Contains($"\"streets\" was 3 on {yesterday}", alert["description"], StringComparison.Ordinal);

@@ -6,7 +6,7 @@ using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Schedules;
 
-/// <summary>The shipped examples, due every minute, on work of which the unusual day is known.</summary>
+/// <summary>Runs the shipped example schedules every minute, on events with one known unusual day.</summary>
 [Slow]
 public sealed class ScheduledAnalysesTests
 {
@@ -17,14 +17,17 @@ public sealed class ScheduledAnalysesTests
 
     static readonly TimeSpan Within = TimeSpan.FromMinutes(3);
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
-    /// <summary>Who begins to look at the end of a minute sees one schedule in it and the others in the next.</summary>
-    const string FirstWhole =
+    /// <summary>
+    /// Selects the first due time at which all three schedules ran. A scheduler that starts at the end of a minute may
+    /// run one schedule in that minute and the others in the next.
+    /// </summary>
+    const string FirstCompleteRun =
         "SELECT min(due_at) FROM (SELECT due_at FROM pipeline.scheduled_results GROUP BY 1 HAVING count(DISTINCT schedule) = 3) AS whole";
 
     [Fact]
-    public async Task What_is_due_is_analysed_once_whoever_looks_and_stands_in_both_stores_until_its_user_is_erased()
+    public async Task Schedules_run_once_with_two_schedulers_and_results_stay_in_both_stores_until_erasure()
     {
         await using var queues = RabbitQueues.Create(consumer: "analysis");
         await using var pipeline = await (await PipelineUnderTest.CreateAsync(2, withInflux: true)).WithAnalysisAsync(
@@ -45,7 +48,7 @@ public sealed class ScheduledAnalysesTests
         var health = await Until.TrueAsync(
             "Python has started",
             Within,
-            () => PipelineUnderTest.Http.GetFromJsonAsync<JsonElement>(new Uri(store.Url, "analysis/workers"), Stop),
+            () => PipelineUnderTest.Http.GetFromJsonAsync<JsonElement>(new Uri(store.Url, "analysis/workers"), Cancellation),
             a => a.GetProperty("python").GetProperty("status").GetString() != "starting"
         );
         if (health.GetProperty("python").GetProperty("status").GetString() != "ready")
@@ -55,26 +58,26 @@ public sealed class ScheduledAnalysesTests
         await pipeline.StoredToTheEndAsync();
         await pipeline.DaysAddedUpAsync();
 
-        // Two processes look at the same time.
+        // Two processes run the scheduler concurrently.
         await Task.WhenAll(
             Enumerable
                 .Range(0, 2)
                 .Select(_ => pipeline.StartProcessorsAsync([.. settings, ("Pipeline__Processors__Roles", "schedules")]))
         );
-        await Until.TrueAsync("a time that every schedule saw is over, and everything of it is written", Within, () =>
+        await Until.TrueAsync("the first run of all schedules has finished and its points are written", Within, () =>
             pipeline.Database.ValueAsync<bool>(
                 $"""
-                SELECT max(due_at) > ({FirstWhole}) AND bool_and(points_at IS NOT NULL) FILTER (WHERE due_at = ({FirstWhole})) IS TRUE FROM pipeline.scheduled_results
+                SELECT max(due_at) > ({FirstCompleteRun}) AND bool_and(points_at IS NOT NULL) FILTER (WHERE due_at = ({FirstCompleteRun})) IS TRUE FROM pipeline.scheduled_results
                 """
             )
         );
-        // An attempt may fail on a busy machine; a request has one answer all the same.
+        // An attempt may fail on a busy machine, but each job still has exactly one result.
         Assert.Equal(
             ["throughput-forecast|1|completed", $"unusual-days|{Users}|completed", "work-styles|1|completed"],
             await pipeline.Database.RowsAsync(
                 $"""
                 SELECT concat_ws('|', schedule, count(*), min(r.state)) FROM pipeline.scheduled_results r JOIN control.tasks t USING (tenant, request_id)
-                WHERE due_at = ({FirstWhole}) GROUP BY schedule ORDER BY 1
+                WHERE due_at = ({FirstCompleteRun}) GROUP BY schedule ORDER BY 1
                 """,
                 r => r.GetString(0)
             )
@@ -86,32 +89,32 @@ public sealed class ScheduledAnalysesTests
         File.Delete(schedules);
     }
 
-    /// <summary>The shipped schedules in a file of their own, due every minute.</summary>
+    /// <summary>Copies the shipped schedules to a temporary file, and makes them due every minute.</summary>
     static async Task<string> EveryMinuteAsync()
     {
         var file = Path.GetTempFileName();
         await File.WriteAllTextAsync(
             file,
             System.Text.RegularExpressions.Regex.Replace(
-                await File.ReadAllTextAsync(Path.Combine(Repository.Root, "src", "Processors", "schedules.yaml"), Stop),
+                await File.ReadAllTextAsync(Path.Combine(Repository.Root, "src", "Processors", "schedules.yaml"), Cancellation),
                 "cron: .*",
                 "cron: \"* * * * *\""
             ),
-            Stop
+            Cancellation
         );
         return file;
     }
 
     static async Task AssertPointsAsync(PipelineUnderTest pipeline, DateTime today)
     {
-        // 1. The unusual day, and no other of this user beyond the threshold by as much.
+        // 1. The unusual day has this user's highest score, which exceeds the threshold.
         var scores = (await pipeline.Influx!.AnalysesAsync("unusual-days", "row", "scores"))
             .Where(p => p.User == Unusual && p.Time < today)
             .ToList();
         Assert.Equal(Days, scores.Select(s => s.Time).Distinct().Count());
         Assert.Equal(today.AddDays(-UnusualDaysAgo), scores.MaxBy(s => s.Value).Time);
         Assert.InRange(scores.Max(s => s.Value), 3.5, double.MaxValue);
-        // 2. Forecasts of the fourteen days from the day of the run on, as its task's result has them.
+        // 2. The forecast covers 14 days from the day of the run, and matches the job's result.
         var (due, result) = (
             await pipeline.Database.RowsAsync(
                 "SELECT due_at, result ->> 'forecast' FROM pipeline.scheduled_results WHERE schedule = 'throughput-forecast' AND points_at IS NOT NULL ORDER BY due_at DESC LIMIT 1",
@@ -139,19 +142,19 @@ public sealed class ScheduledAnalysesTests
     static async Task AssertErasedAsync(PipelineUnderTest pipeline)
     {
         var ingest = await pipeline.StartIngestAsync(("Pipeline__Ingest__Operations", "true"));
-        using var answer = await PipelineUnderTest.Http.DeleteAsync(
+        using var response = await PipelineUnderTest.Http.DeleteAsync(
             new Uri(ingest.Url, $"api/v1/events/events/{Unusual}"),
-            Stop
+            Cancellation
         );
-        var receipt = await answer.Content.ReadFromJsonAsync<JsonElement>(Stop);
+        var receipt = await response.Content.ReadFromJsonAsync<JsonElement>(Cancellation);
         await Until.TrueAsync(
-            "every store is done",
+            "the erasure has finished in every store",
             Within,
             async () =>
                 (
                     await PipelineUnderTest.Http.GetFromJsonAsync<JsonElement>(
                         new Uri(ingest.Url, $"api/v1/erasures/{receipt.GetProperty("erasure_id").GetString()}"),
-                        Stop
+                        Cancellation
                     )
                 )
                     .GetProperty("status")
@@ -160,14 +163,14 @@ public sealed class ScheduledAnalysesTests
         );
         var until = await pipeline.Database.ValueAsync<DateTime>("SELECT now()");
         await Until.TrueAsync(
-            "another time was due",
+            "a later run has finished",
             Within,
             () =>
                 pipeline.Database.ValueAsync<bool>(
                     "SELECT bool_or(due_at > $1 AND points_at IS NOT NULL) FROM pipeline.scheduled_results",
                     until
                 ),
-            so => so
+            hasRun => hasRun
         );
         Assert.Equal(
             0,
@@ -188,8 +191,8 @@ public sealed class ScheduledAnalysesTests
     }
 
     /// <summary>
-    /// Six users, twelve annotations a day and their saves; each user has a pace of their own, that varies from day to
-    /// day, and one of them a day at half of it.
+    /// Six users each create and save twelve annotations a day. Each has their own pace, which varies from day to day,
+    /// and one user is three times slower on one day.
     /// </summary>
     static IEnumerable<TopicRecord> Work(DateTime today)
     {
