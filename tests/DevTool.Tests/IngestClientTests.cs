@@ -6,8 +6,8 @@ namespace Pipeline.DevTool.Tests;
 
 public sealed class IngestClientTests : IDisposable
 {
-    /// <summary>The shortest that there is, so that nobody waits long.</summary>
-    const string Soon = "0";
+    /// <summary>The shortest possible Retry-After, to keep the tests fast.</summary>
+    const string NoDelay = "0";
 
     static readonly SimulationOptions Work = new()
     {
@@ -21,10 +21,10 @@ public sealed class IngestClientTests : IDisposable
     readonly string _file = Path.GetTempFileName();
 
     [Fact]
-    public async Task Simulated_work_is_sent_again_for_as_long_as_Ingest_asks_for_it()
+    public async Task Simulated_events_are_retried_for_as_long_as_Ingest_returns_503()
     {
         await using var ingest = await ScriptedIngest.StartAsync(
-            Enumerable.Repeat(new Scripted(HttpStatusCode.ServiceUnavailable, Soon), 50)
+            Enumerable.Repeat(new Scripted(HttpStatusCode.ServiceUnavailable, NoDelay), 50)
         );
         var (tally, events) = await SimulateAsync(ingest);
         Assert.Equal((events.Count, 0), (tally.Accepted, tally.Rejected));
@@ -33,11 +33,11 @@ public sealed class IngestClientTests : IDisposable
     }
 
     [Fact]
-    public async Task Of_simulated_work_exactly_what_was_not_taken_comes_again()
+    public async Task Only_the_simulated_events_that_were_not_accepted_are_retried()
     {
         await using var ingest = await ScriptedIngest.StartAsync(
-            new Scripted(Again: [1, 3]),
-            new Scripted(HttpStatusCode.ServiceUnavailable, Soon)
+            new Scripted(RetryIndexes: [1, 3]),
+            new Scripted(HttpStatusCode.ServiceUnavailable, NoDelay)
         );
         var (tally, events) = await SimulateAsync(ingest);
         Assert.Equal((events.Count, 0), (tally.Accepted, tally.Rejected));
@@ -48,10 +48,10 @@ public sealed class IngestClientTests : IDisposable
     }
 
     [Fact]
-    public async Task Who_sends_too_much_that_cannot_be_stored_is_told_so_in_the_end()
+    public async Task Repeated_429_responses_fail_the_simulation_with_the_last_response()
     {
         await using var ingest = await ScriptedIngest.StartAsync(
-            Enumerable.Repeat(new Scripted(HttpStatusCode.TooManyRequests, Soon), 100)
+            Enumerable.Repeat(new Scripted(HttpStatusCode.TooManyRequests, NoDelay), 100)
         );
         var failure = await Assert.ThrowsAsync<FailureException>(() => SimulateAsync(ingest));
         Assert.EndsWith(
@@ -63,14 +63,14 @@ public sealed class IngestClientTests : IDisposable
     }
 
     [Fact]
-    public async Task Events_of_a_file_with_ids_come_again_alone()
+    public async Task File_events_with_ids_are_retried_without_the_rest_of_their_batch()
     {
         string[] lines = [.. Enumerable.Range(0, 5).Select(i => $$"""{"event_id":"{{i}}"}""")];
         await File.WriteAllLinesAsync(_file, lines);
         await using var ingest = await ScriptedIngest.StartAsync(
-            new Scripted(Again: [0, 4]),
-            new Scripted(HttpStatusCode.ServiceUnavailable, Soon),
-            new Scripted(Again: [1])
+            new Scripted(RetryIndexes: [0, 4]),
+            new Scripted(HttpStatusCode.ServiceUnavailable, NoDelay),
+            new Scripted(RetryIndexes: [1])
         );
         Assert.Equal(
             0,
@@ -81,11 +81,11 @@ public sealed class IngestClientTests : IDisposable
     }
 
     [Fact]
-    public async Task Events_without_ids_come_again_in_their_whole_batch_because_their_place_is_their_id()
+    public async Task File_events_without_ids_are_retried_as_a_whole_batch_because_their_index_is_their_id()
     {
         string[] lines = ["""{"n":0}""", """{"n":1}""", """{"n":2}"""];
         await File.WriteAllLinesAsync(_file, lines);
-        await using var ingest = await ScriptedIngest.StartAsync(new Scripted(Again: [1]));
+        await using var ingest = await ScriptedIngest.StartAsync(new Scripted(RetryIndexes: [1]));
         Assert.Equal(
             0,
             await HttpSender.Run(Arguments.Parse(["--url", $"{ingest.Url}", "--file", _file]), CancellationToken.None)

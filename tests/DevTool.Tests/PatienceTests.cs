@@ -5,7 +5,7 @@ public sealed class PatienceTests
     readonly ManualClock _clock = new(DateTimeOffset.UnixEpoch);
 
     [Fact]
-    public void It_lasts_for_as_long_as_something_moves()
+    public void The_timeout_restarts_whenever_there_is_progress()
     {
         var patience = new Patience(TimeSpan.FromSeconds(60), _clock);
         for (var done = 0; done < 10; done++)
@@ -20,7 +20,7 @@ public sealed class PatienceTests
     }
 
     [Fact]
-    public void To_go_backward_and_return_is_no_progress()
+    public void Falling_back_and_returning_to_the_same_count_is_not_progress()
     {
         var patience = new Patience(TimeSpan.FromSeconds(60), _clock);
         Assert.False(patience.IsOver(9));
@@ -31,15 +31,15 @@ public sealed class PatienceTests
     }
 
     [Fact]
-    public void It_speaks_every_few_seconds()
+    public void A_progress_report_is_due_every_five_seconds()
     {
         var patience = new Patience(TimeSpan.MaxValue, _clock);
-        var spoke = 0;
+        var reports = 0;
         for (var second = 0; second < 60; second++)
         {
             _clock.Advance(TimeSpan.FromSeconds(1));
-            spoke += patience.IsTimeToSpeak() ? 1 : 0;
+            reports += patience.IsTimeToSpeak() ? 1 : 0;
         }
-        Assert.Equal(12, spoke);
+        Assert.Equal(12, reports);
     }
 }

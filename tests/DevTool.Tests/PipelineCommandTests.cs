@@ -11,7 +11,7 @@ public sealed class PipelineCommandTests : IDisposable
     readonly string _folder = Directory.CreateTempSubdirectory("pipeline-command-").FullName;
 
     [Fact]
-    public async Task It_builds_only_after_a_source_has_changed_and_prefers_the_address_in_the_environment()
+    public async Task The_command_builds_only_after_a_source_change_and_prefers_the_URL_in_the_environment()
     {
         var (exitCode, output) = await Bash.RunAsync(
             $$"""

@@ -3,7 +3,9 @@ using Pipeline.Support;
 
 namespace Pipeline.DevTool.Tests;
 
-/// <summary>Names and passwords with every quotation mark, so that nothing is quoted by chance.</summary>
+/// <summary>
+/// The names and passwords contain both kinds of quote and a backslash, so that missing escaping fails.
+/// </summary>
 public sealed class PreparePostgresTests : IAsyncDisposable
 {
     readonly string _name = $"Own\"er's \\ {Guid.NewGuid():N}";
@@ -22,19 +24,19 @@ public sealed class PreparePostgresTests : IAsyncDisposable
     public async Task The_role_owns_the_database_and_logs_in_with_its_password()
     {
         await PreparePostgres.Make(_server, Owner("it's \"a\" \\ $1 %L"), CancellationToken.None);
-        Assert.Equal((_name, false, false), await SeenAsync("it's \"a\" \\ $1 %L"));
+        Assert.Equal((_name, false, false), await ReadRoleAsync("it's \"a\" \\ $1 %L"));
     }
 
     [Fact]
-    public async Task Repeated_it_changes_rights_and_password_and_keeps_the_database()
+    public async Task A_second_run_changes_the_privileges_and_password_and_keeps_the_database()
     {
         await PreparePostgres.Make(_server, Owner("first", "SUPERUSER"), CancellationToken.None);
-        Assert.Equal((_name, true, false), await SeenAsync("first"));
+        Assert.Equal((_name, true, false), await ReadRoleAsync("first"));
         await PreparePostgres.Make(_server, Owner("second"), CancellationToken.None);
-        Assert.Equal((_name, false, false), await SeenAsync("second"));
+        Assert.Equal((_name, false, false), await ReadRoleAsync("second"));
         Assert.Equal(
             PostgresErrorCodes.InvalidPassword,
-            (await Assert.ThrowsAsync<PostgresException>(() => SeenAsync("first"))).SqlState
+            (await Assert.ThrowsAsync<PostgresException>(() => ReadRoleAsync("first"))).SqlState
         );
     }
 
@@ -42,9 +44,9 @@ public sealed class PreparePostgresTests : IAsyncDisposable
     [InlineData("--rights must be", "--port", "1", "--rights", "SUPERUSER; DROP DATABASE pipeline")]
     [InlineData("--port is required")]
     [InlineData("--superuser-password-file FILE or POSTGRES_SUPERUSER_PASSWORD is required", "--port", "1")]
-    public async Task It_says_what_it_lacks(string said, params string[] options) =>
+    public async Task A_missing_or_invalid_option_is_reported(string expected, params string[] options) =>
         Assert.Contains(
-            said,
+            expected,
             (
                 await Assert.ThrowsAsync<UsageException>(() =>
                     PreparePostgres.Run(Arguments.Parse(options), CancellationToken.None)
@@ -54,18 +56,18 @@ public sealed class PreparePostgresTests : IAsyncDisposable
         );
 
     [Fact]
-    public async Task A_server_that_asks_for_a_password_accepts_connections()
+    public async Task Ping_succeeds_for_a_server_that_requires_a_password()
     {
         var server = new NpgsqlConnectionStringBuilder(_server);
         Assert.Null(await PingPostgres.Problem(server.Host!, server.Port, CancellationToken.None));
     }
 
     [Fact]
-    public async Task A_port_where_nobody_listens_accepts_none() =>
+    public async Task Ping_fails_for_a_closed_port() =>
         Assert.NotNull(await PingPostgres.Problem("127.0.0.1", Ports.Free(), CancellationToken.None));
 
-    /// <summary>Who owns the database, and what the role may do, as the role itself sees it.</summary>
-    async Task<(string Owner, bool IsSuperuser, bool MakesDatabases)> SeenAsync(string password)
+    /// <summary>Logs in as the role, and reads the database's owner and the role's privileges.</summary>
+    async Task<(string Owner, bool IsSuperuser, bool CanCreateDatabases)> ReadRoleAsync(string password)
     {
         var settings = new NpgsqlConnectionStringBuilder(_server)
         {
@@ -92,9 +94,9 @@ public sealed class PreparePostgresTests : IAsyncDisposable
         await using var connection = new NpgsqlConnection(_server);
         await connection.OpenAsync();
         var quoted = '"' + _name.Replace("\"", "\"\"", StringComparison.Ordinal) + '"';
-        foreach (var thing in new[] { "DATABASE", "ROLE" })
+        foreach (var objectType in new[] { "DATABASE", "ROLE" })
         {
-            await using var command = new NpgsqlCommand($"DROP {thing} IF EXISTS {quoted}", connection);
+            await using var command = new NpgsqlCommand($"DROP {objectType} IF EXISTS {quoted}", connection);
             await command.ExecuteNonQueryAsync();
         }
     }

@@ -10,7 +10,7 @@ public sealed class PythonNotesTests
     [InlineData("algorithms", "scipy", true, "^$")]
     [InlineData("algorithms", "scipy black", false, "Python algorithms are not available.* -y python3-scipy$")]
     [InlineData("", "black", true, "^note: some Python tests and linters are skipped.* -y black$")]
-    public async Task Only_what_a_missing_package_prevents_is_reported(
+    public async Task A_missing_package_is_reported_only_if_it_disables_something_that_is_needed(
         string purpose,
         string missing,
         bool hasUsableInterpreter,

@@ -7,13 +7,13 @@ using Microsoft.Extensions.Logging;
 
 namespace Pipeline.DevTool.Tests;
 
-/// <summary>How one request is answered.</summary>
-/// <param name="Again">Positions of events that have to be sent again.</param>
-sealed record Scripted(HttpStatusCode Status = HttpStatusCode.OK, string? RetryAfter = null, params int[] Again);
+/// <summary>The response to one request.</summary>
+/// <param name="RetryIndexes">The indexes of the events that the client must retry.</param>
+sealed record Scripted(HttpStatusCode Status = HttpStatusCode.OK, string? RetryAfter = null, params int[] RetryIndexes);
 
 /// <summary>
-/// Listens on loopback and answers as Ingest does in situations that last: answer by answer from a script, and after
-/// its end it accepts everything.
+/// A fake Ingest on loopback that simulates lasting failures. It returns the scripted responses in order, and then
+/// accepts everything.
 /// </summary>
 sealed class ScriptedIngest : IAsyncDisposable
 {
@@ -28,7 +28,7 @@ sealed class ScriptedIngest : IAsyncDisposable
         builder.Logging.ClearProviders();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         _host = builder.Build();
-        _host.MapPost("/api/v1/events/batch", AnswerAsync);
+        _host.MapPost("/api/v1/events/batch", RespondAsync);
     }
 
     public Uri Url => new(_host.Urls.Single());
@@ -36,7 +36,7 @@ sealed class ScriptedIngest : IAsyncDisposable
     /// <summary>The events of each request.</summary>
     public List<string[]> Requests { get; } = [];
 
-    /// <summary>What was accepted, once for each time.</summary>
+    /// <summary>The accepted events. An event appears once for each time that it was accepted.</summary>
     public List<string> Accepted { get; } = [];
 
     public static async Task<ScriptedIngest> StartAsync(params IEnumerable<Scripted> script)
@@ -46,28 +46,28 @@ sealed class ScriptedIngest : IAsyncDisposable
         return ingest;
     }
 
-    async Task AnswerAsync(HttpContext http)
+    async Task RespondAsync(HttpContext http)
     {
         using var body = await JsonDocument.ParseAsync(http.Request.Body);
         string[] events = [.. body.RootElement.GetProperty("events").EnumerateArray().Select(e => e.GetRawText())];
-        Scripted? answer;
+        Scripted? response;
         lock (_sync)
         {
-            answer = _script.TryDequeue(out var next) ? next : new Scripted();
+            response = _script.TryDequeue(out var next) ? next : new Scripted();
             Requests.Add(events);
-            if (answer.Status == HttpStatusCode.OK)
-                Accepted.AddRange(events.Where((_, i) => !answer.Again.Contains(i)));
+            if (response.Status == HttpStatusCode.OK)
+                Accepted.AddRange(events.Where((_, i) => !response.RetryIndexes.Contains(i)));
         }
-        http.Response.StatusCode = (int)answer.Status;
-        if (answer.RetryAfter is not null)
-            http.Response.Headers.RetryAfter = answer.RetryAfter;
+        http.Response.StatusCode = (int)response.Status;
+        if (response.RetryAfter is not null)
+            http.Response.Headers.RetryAfter = response.RetryAfter;
         await http.Response.WriteAsJsonAsync(
             new
             {
                 detail = "The log holds what PostgreSQL has not taken yet.",
-                processed_count = events.Length - answer.Again.Length,
+                processed_count = events.Length - response.RetryIndexes.Length,
                 total_count = events.Length,
-                results = answer.Again.Select(i => new
+                results = response.RetryIndexes.Select(i => new
                 {
                     index = i,
                     verdict = "retry",

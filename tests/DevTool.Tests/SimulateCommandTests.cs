@@ -9,7 +9,7 @@ public sealed class SimulateCommandTests : IDisposable
     readonly string _folder = Directory.CreateTempSubdirectory("simulate-").FullName;
 
     [Fact]
-    public async Task It_writes_the_events_into_a_file_compressed_or_not()
+    public async Task Simulate_writes_the_same_events_to_a_plain_and_a_gzip_file()
     {
         string plain = Path.Combine(_folder, "a.ndjson"),
             packed = Path.Combine(_folder, "a.ndjson.gz");
@@ -38,7 +38,7 @@ public sealed class SimulateCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task It_counts_without_a_place_to_send_to() =>
+    public async Task Counting_events_needs_no_destination() =>
         Assert.Equal(0, await Run("--users", "2", "--days", "1", "--count"));
 
     [Theory]
@@ -65,31 +65,31 @@ public sealed class SimulateCommandTests : IDisposable
     [InlineData("--url must be a URL such as http://127.0.0.1:8080/, not foo", "--url", "foo")]
     [InlineData("--url must be a URL such as http://127.0.0.1:8080/, not localhost:80", "--url", "localhost:80")]
     [InlineData("either --events or --rate, not both", "--rate", "3", "--events", "5", "--count")]
-    public async Task It_says_what_is_wrong_with_its_options(string said, params string[] options) =>
+    public async Task An_invalid_option_is_reported_with_the_reason(string expected, params string[] options) =>
         Assert.Contains(
-            said,
+            expected,
             (await Assert.ThrowsAsync<UsageException>(() => Run(options))).Message,
             StringComparison.Ordinal
         );
 
     [Fact]
-    public async Task A_file_that_cannot_be_written_is_named()
+    public async Task An_output_file_that_cannot_be_written_is_named_in_the_error()
     {
         var path = Path.Combine(_folder, "none", "a.ndjson");
         var failure = await Assert.ThrowsAsync<FailureException>(() =>
             Run("--users", "1", "--days", "1", "--out", path)
         );
         Assert.StartsWith($"cannot write to --out {path}: ", failure.Message, StringComparison.Ordinal);
-        // A folder is no file.
+        // A directory can't be the output file either.
         await Assert.ThrowsAsync<FailureException>(() => Run("--users", "1", "--days", "1", "--out", _folder));
     }
 
     [Theory]
     [InlineData("INGEST_URL", "--users", "3")]
     [InlineData("KAFKA", "--to", "topic", "--kafka", "")]
-    public async Task It_says_how_to_name_somebody_to_send_to(string said, params string[] options) =>
+    public async Task A_missing_destination_is_reported_with_the_variable_to_set(string expected, params string[] options) =>
         Assert.Contains(
-            said,
+            expected,
             (await Assert.ThrowsAsync<FailureException>(() => Run(options))).Message,
             StringComparison.Ordinal
         );

@@ -6,7 +6,7 @@ public sealed class TeamTableTests
         new($"sim-user-{number:0000}", true, objects, 20, 7200, 10_000, 2800);
 
     [Fact]
-    public void Everybody_has_a_line_and_the_last_one_is_of_all_together() =>
+    public void The_table_has_one_row_per_person_and_a_total_row() =>
         Assert.Equal(
             [
                 "simulated         objects  objects per    tasks    hours  idle time",
@@ -19,7 +19,7 @@ public sealed class TeamTableTests
         );
 
     [Fact]
-    public void Many_people_and_large_numbers_keep_it_short_and_narrow()
+    public void The_table_stays_short_and_narrow_with_many_people_and_large_numbers()
     {
         var lines = TeamTable.Format([.. Enumerable.Range(1, 1000).Select(i => Person(i, 1000 + i))]).ToList();
         Assert.Equal(10, lines.Count);
@@ -29,7 +29,7 @@ public sealed class TeamTableTests
     }
 
     [Fact]
-    public void Who_did_nothing_has_no_pace() =>
+    public void The_total_row_shows_a_dash_instead_of_a_rate_when_no_work_was_done() =>
         Assert.Contains(
             " -",
             TeamTable.Format([new PersonTotals("sim-user-0001", true, 0, 0, 0, 0, 0)]).Last(),

@@ -6,8 +6,8 @@ using Pipeline.Support;
 namespace Pipeline.DevTool.Tests;
 
 /// <summary>
-/// The environment that <c>./dev up</c> makes where an index of packages is in reach: here one of this machine, of
-/// empty packages with the names of the real ones.
+/// The virtual environment that <c>./dev up</c> creates when a package index is reachable. The tests serve a local
+/// index of empty packages that have the names of the real ones.
 /// </summary>
 [Slow]
 public sealed class VirtualEnvironmentTests : IAsyncDisposable
@@ -39,7 +39,7 @@ public sealed class VirtualEnvironmentTests : IAsyncDisposable
         _ = ServeAsync();
     }
 
-    /// <summary>Runs ./dev's own functions on a repository that is a temporary folder.</summary>
+    /// <summary>Runs the shell functions of ./dev with a temporary folder as the repository.</summary>
     async Task<string> RunAsync(string command, string index = "")
     {
         var (_, output) = await Bash.RunAsync(
@@ -56,13 +56,13 @@ public sealed class VirtualEnvironmentTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task It_is_made_once_from_the_projects_file_and_again_when_that_changes()
+    public async Task The_environment_is_created_once_and_recreated_when_pyproject_toml_changes()
     {
         if ((await RunAsync("python_base || true")).Trim().Length == 0)
-            Assert.Skip("no python3 of 3.10 or later has venv and ensurepip");
-        var made = await RunAsync("python_prepare; python_interpreter");
-        Assert.Contains("creating a virtual environment", made, StringComparison.Ordinal);
-        Assert.EndsWith($"{_folder}/.dev/python/bin/python\n", made, StringComparison.Ordinal);
+            Assert.Skip("This test needs Python 3.10 or later with venv and ensurepip.");
+        var firstRun = await RunAsync("python_prepare; python_interpreter");
+        Assert.Contains("creating a virtual environment", firstRun, StringComparison.Ordinal);
+        Assert.EndsWith($"{_folder}/.dev/python/bin/python\n", firstRun, StringComparison.Ordinal);
         Assert.Equal(
             "99.0\n",
             await RunAsync("$(python_interpreter) -c 'import sklearn, numpy; print(numpy.__version__)'")
@@ -75,14 +75,14 @@ public sealed class VirtualEnvironmentTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Without_an_index_or_with_one_that_lacks_a_package_debians_are_taken()
+    public async Task Debian_packages_are_the_fallback_if_the_index_is_unreachable_or_lacks_a_package()
     {
         Assert.Equal(
             "Debian's packages are asked for\n",
             await RunAsync("python_prepare; python_interpreter", "http://127.0.0.1:1/simple")
         );
         if ((await RunAsync("python_base || true")).Trim().Length == 0)
-            Assert.Skip("no python3 of 3.10 or later has venv and ensurepip");
+            Assert.Skip("This test needs Python 3.10 or later with venv and ensurepip.");
         await File.WriteAllTextAsync(
             Path.Combine(_folder, "python", "pyproject.toml"),
             "[project]\nname = \"p\"\nversion = \"1\"\ndependencies = [\"numpy\", \"no-such-package>=1\"]\n"
@@ -111,7 +111,7 @@ public sealed class VirtualEnvironmentTests : IAsyncDisposable
             var (project, module) = Packages.FirstOrDefault(p =>
                 p.Project == part || part.StartsWith(p.Project.Replace('-', '_') + "-", StringComparison.Ordinal)
             );
-            var answer =
+            var body =
                 project is null ? []
                 : part.EndsWith(".whl", StringComparison.Ordinal) ? Wheel(project, module)
                 : Encoding.UTF8.GetBytes($"<a href=\"/files/{project.Replace('-', '_')}-99.0-py3-none-any.whl\">x</a>");
@@ -119,7 +119,7 @@ public sealed class VirtualEnvironmentTests : IAsyncDisposable
             http.Response.ContentType = part.EndsWith(".whl", StringComparison.Ordinal)
                 ? "application/octet-stream"
                 : "text/html";
-            http.Response.Close(answer, willBlock: false);
+            http.Response.Close(body, willBlock: false);
         }
     }
 
@@ -128,17 +128,17 @@ public sealed class VirtualEnvironmentTests : IAsyncDisposable
         using var bytes = new MemoryStream();
         using (var wheel = new ZipArchive(bytes, ZipArchiveMode.Create))
         {
-            var about = $"{project.Replace('-', '_')}-99.0.dist-info";
+            var distInfo = $"{project.Replace('-', '_')}-99.0.dist-info";
             foreach (
                 var (name, text) in ((string, string)[])
                     [
                         ($"{module}/__init__.py", "__version__ = \"99.0\"\n"),
-                        ($"{about}/METADATA", $"Metadata-Version: 2.1\nName: {project}\nVersion: 99.0\n"),
+                        ($"{distInfo}/METADATA", $"Metadata-Version: 2.1\nName: {project}\nVersion: 99.0\n"),
                         (
-                            $"{about}/WHEEL",
+                            $"{distInfo}/WHEEL",
                             "Wheel-Version: 1.0\nGenerator: test\nRoot-Is-Purelib: true\nTag: py3-none-any\n"
                         ),
-                        ($"{about}/RECORD", ""),
+                        ($"{distInfo}/RECORD", ""),
                     ]
             )
             {

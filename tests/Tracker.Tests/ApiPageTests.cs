@@ -8,7 +8,7 @@ namespace Pipeline.Tracker.Tests;
 public sealed class ApiPageTests
 {
     [Fact]
-    public async Task Behind_a_path_prefix_it_sends_the_key_downloads_exports_and_contacts_no_other_host()
+    public async Task The_page_behind_a_path_prefix_sends_the_key_downloads_exports_and_contacts_no_other_host()
     {
         await Scenario.RequireBrowserAsync();
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);

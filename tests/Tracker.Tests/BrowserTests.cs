@@ -1,20 +1,20 @@
 namespace Pipeline.Tracker.Tests;
 
-/// <summary>What happens to pages: they close, die, go offline, are several or many events.</summary>
+/// <summary>Pages that close, crash, go offline, run side by side or record many events.</summary>
 [Slow]
-public sealed class PageTests(Stage stage)
+public sealed class PageTests(Stage fixture)
 {
     public static IEnumerable<TheoryDataRow<string, int>> Scenarios => Scenario.In("Pages");
 
     [Theory]
     [MemberData(nameof(Scenarios))]
-    public Task What_reached_the_page_s_storage_is_in_PostgreSQL_or_counted_as_dropped(string scenario, int run) =>
-        stage.ConservesAsync(scenario, run);
+    public Task Every_event_in_browser_storage_reaches_PostgreSQL_or_is_counted_as_dropped(string scenario, int run) =>
+        fixture.RunAndVerifyAsync(scenario, run);
 }
 
-/// <summary>Who does not take events: a server, somebody before it, or the browser's own storage.</summary>
+/// <summary>Events are rejected by the server, by a proxy in front of it, or by the browser's own storage.</summary>
 [Slow]
-public sealed class RefusalTests(Stage stage)
+public sealed class RefusalTests(Stage fixture)
 {
     const string RepeatedDrops = "Refusals/repeatedDrops";
 
@@ -26,16 +26,16 @@ public sealed class RefusalTests(Stage stage)
 
     [Theory]
     [MemberData(nameof(Scenarios))]
-    public Task What_reached_the_page_s_storage_is_in_PostgreSQL_or_counted_as_dropped(string scenario, int run) =>
-        stage.ConservesAsync(scenario, run);
+    public Task Every_event_in_browser_storage_reaches_PostgreSQL_or_is_counted_as_dropped(string scenario, int run) =>
+        fixture.RunAndVerifyAsync(scenario, run);
 
-    /// <summary>In a pipeline of its own, because these counts know no project.</summary>
+    /// <summary>Uses its own pipeline, because drop counts are not kept per project.</summary>
     [Theory]
     [MemberData(nameof(Drops))]
-    public async Task What_a_page_dropped_counts_once_however_often_it_is_told(string scenario, int run)
+    public async Task Dropped_events_are_counted_once_even_if_the_page_reports_them_repeatedly(string scenario, int run)
     {
         await using var own = new Stage();
-        var seen = await own.ConservesAsync(scenario, run);
-        Assert.Equal((5, 5), (seen.Dropped, await own.ToldDropsAsync()));
+        var result = await own.RunAndVerifyAsync(scenario, run);
+        Assert.Equal((5, 5), (result.Dropped, await own.ReportedDropsAsync()));
     }
 }

@@ -4,12 +4,12 @@ using Pipeline.Support;
 
 namespace Pipeline.Tracker.Tests;
 
-/// <summary>What a script of <c>Scenarios</c> saw of its pages.</summary>
-/// <param name="Stored">Ids of the events that the pages' storage had taken at any time.</param>
-/// <param name="Accepted">What the trackers counted; a page that died no longer counts.</param>
-/// <param name="Dropped">The same.</param>
-/// <param name="Console">Lines of the pages' consoles that the scenario does not expect.</param>
-/// <param name="Notes">For whoever reads the tests' output.</param>
+/// <summary>What a script in <c>Scenarios</c> observed in its pages.</summary>
+/// <param name="Stored">The ids of all events that were ever written to the pages' storage.</param>
+/// <param name="Accepted">The events that the trackers counted as accepted, excluding crashed pages.</param>
+/// <param name="Dropped">The events that the trackers counted as dropped, excluding crashed pages.</param>
+/// <param name="Console">Unexpected lines in the pages' consoles.</param>
+/// <param name="Notes">Lines for the test output.</param>
 sealed record Scenario(
     IReadOnlyList<Guid> Stored,
     long Accepted,
@@ -20,12 +20,12 @@ sealed record Scenario(
     DateTime Ended
 )
 {
-    /// <summary>Ends what hangs. Every wait of a scenario ends itself where nothing changes any more.</summary>
+    /// <summary>Stops a script that hangs. Each wait in a scenario also times out when there is no progress.</summary>
     static readonly TimeSpan Deadline = Patience.OfWork.InAll;
 
     static readonly string Folder = Path.Combine(Repository.Root, "tests", "Tracker.Tests", "Scenarios");
 
-    /// <summary><c>PIPELINE_TRACKER_RUNS=10</c> plays each scenario ten times.</summary>
+    /// <summary><c>PIPELINE_TRACKER_RUNS=10</c> runs each scenario ten times.</summary>
     static int Runs =>
         int.TryParse(
             Environment.GetEnvironmentVariable("PIPELINE_TRACKER_RUNS"),
@@ -36,7 +36,7 @@ sealed record Scenario(
             : 1;
 
     /// <summary>
-    /// The scenarios of a folder. <c>-preEnumerateTheories -trait scenario=NAME</c> plays one alone.
+    /// The scenarios in a folder. <c>-preEnumerateTheories -trait scenario=NAME</c> runs a single one.
     /// </summary>
     public static IEnumerable<TheoryDataRow<string, int>> In(string folder) =>
         from run in Enumerable.Range(1, Runs)
@@ -44,21 +44,21 @@ sealed record Scenario(
         let name = Path.GetFileNameWithoutExtension(file)
         select new TheoryDataRow<string, int>($"{folder}/{name}", run).WithTrait("scenario", name);
 
-    /// <summary>Whose pages may send: those of this machine, by whichever name and port.</summary>
-    public static (string, string)[] Pages { get; } =
+    /// <summary>Allows requests from local pages, under both host names and on any port.</summary>
+    public static (string, string)[] AllowedOrigins { get; } =
     [
         ("Pipeline__Ingest__AllowedOrigins__0", "http://127.0.0.1:*"),
         ("Pipeline__Ingest__AllowedOrigins__1", "http://pages.test:*"),
     ];
 
-    /// <summary>Skips the test where there is no browser, or nothing to drive it.</summary>
+    /// <summary>Skips the test if the browser or the packages that drive it are missing.</summary>
     public static async Task RequireBrowserAsync()
     {
         await Npm.RequireAsync();
         Chromium.Require();
     }
 
-    public static async Task<Scenario> PlayAsync(string name, string project, Uri ingest, Uri smallIngest)
+    public static async Task<Scenario> RunAsync(string name, string project, Uri ingest, Uri smallIngest)
     {
         var (exitCode, output) = await Bash.RunAsync(
             $"PIPELINE_CHROMIUM={Chromium.Executable} PIPELINE_TRACKER_INGEST={ingest} PIPELINE_TRACKER_SMALL_INGEST={smallIngest} PIPELINE_TRACKER_PROJECT={project} node {Path.Combine(Folder, name)}.js",

@@ -4,24 +4,24 @@ namespace Pipeline.Tracker.Tests;
 public sealed class SpecTests
 {
     [Fact]
-    public Task The_specs_pass() => Npm.PassesAsync("test");
+    public Task The_specs_pass() => Npm.AssertPassesAsync("test");
 
     [Fact]
     [Lint]
-    public Task Biome_has_nothing_to_say() => Npm.PassesAsync("run lint");
+    public Task Biome_reports_no_problems_in_the_tracker() => Npm.AssertPassesAsync("run lint");
 
     [Fact]
     [Lint]
-    public Task Biome_has_nothing_to_say_of_the_scenarios() =>
-        Npm.PassesAsync(
+    public Task Biome_reports_no_problems_in_the_scenarios() =>
+        Npm.AssertPassesAsync(
             "exec -- biome check --error-on-warnings ../../tests/Tracker.Tests/Browser ../../tests/Tracker.Tests/Scenarios"
         );
 
     [Fact]
     [Lint]
-    public Task The_types_fit() => Npm.PassesAsync("run types");
+    public Task The_type_check_passes() => Npm.AssertPassesAsync("run types");
 
     [Fact]
     [Lint]
-    public Task What_is_published_is_fresh_and_small() => Npm.PassesAsync("run check");
+    public Task The_published_files_are_up_to_date_and_within_their_size_limit() => Npm.AssertPassesAsync("run check");
 }

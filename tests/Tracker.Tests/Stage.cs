@@ -4,10 +4,10 @@ using Pipeline.Support;
 
 namespace Pipeline.Tracker.Tests;
 
-/// <summary>One pipeline for all scenarios, which have a project each.</summary>
+/// <summary>One pipeline that all scenarios share. Each scenario uses its own project.</summary>
 public sealed class Stage : IAsyncDisposable
 {
-    /// <summary>A corrected clock is wrong by as long as the request took.</summary>
+    /// <summary>A corrected timestamp is off by the latency of the request.</summary>
     static readonly TimeSpan Tolerance = TimeSpan.FromMinutes(1);
 
     static readonly TimeSpan StopWithin = TimeSpan.FromMinutes(1);
@@ -19,52 +19,54 @@ public sealed class Stage : IAsyncDisposable
 
     sealed record Running(PipelineUnderTest Pipeline, HostProcess Ingest, HostProcess SmallIngest);
 
-    /// <summary>By the first test, so that a test that lacks a server is skipped.</summary>
+    /// <summary>
+    /// The first test starts the pipeline, so that a missing server skips tests instead of failing the fixture.
+    /// </summary>
     async Task<Running> StartAsync()
     {
         _pipeline = await PipelineUnderTest.CreateAsync(3);
         await _pipeline.StartProcessorsAsync();
         return new(
             _pipeline,
-            await _pipeline.StartIngestAsync(Scenario.Pages),
-            await _pipeline.StartIngestAsync([.. Scenario.Pages, ("Pipeline__Ingest__BodyBytesMax", "16384")])
+            await _pipeline.StartIngestAsync(Scenario.AllowedOrigins),
+            await _pipeline.StartIngestAsync([.. Scenario.AllowedOrigins, ("Pipeline__Ingest__BodyBytesMax", "16384")])
         );
     }
 
     /// <summary>
-    /// Plays a scenario. The server then holds exactly what had reached the storage of its pages, less what they count as
-    /// dropped.
+    /// Runs a scenario, and asserts that PostgreSQL has exactly the events that reached the pages' storage, minus those
+    /// that the pages counted as dropped.
     /// </summary>
-    internal async Task<Scenario> ConservesAsync(string name, int run)
+    internal async Task<Scenario> RunAndVerifyAsync(string name, int run)
     {
         await Scenario.RequireBrowserAsync();
         var (pipeline, ingest, smallIngest) = await _running.Value;
         var project = $"{name}-{run}";
-        var seen = await Scenario.PlayAsync(name, project, ingest.Url, smallIngest.Url);
+        var result = await Scenario.RunAsync(name, project, ingest.Url, smallIngest.Url);
         await pipeline.StoredToTheEndAsync();
-        var held = await pipeline.Database.RowsAsync(
+        var rows = await pipeline.Database.RowsAsync(
             "SELECT event_id, occurred_at FROM pipeline.events WHERE project_id = $1",
             row => (Id: row.GetGuid(0), At: row.GetDateTime(1)),
             project
         );
 
-        foreach (var note in seen.Notes)
+        foreach (var note in result.Notes)
             Seeds.Say(note);
         Seeds.Say(
-            $"{seen.Stored.Count} events reached the storage; the pages count {seen.Accepted} as accepted and {seen.Dropped} as dropped; PostgreSQL has {held.Count}"
+            $"{result.Stored.Count} events reached the storage; the pages count {result.Accepted} as accepted and {result.Dropped} as dropped; PostgreSQL has {rows.Count}"
         );
-        Assert.True(seen.Console.Count == 0, string.Join('\n', seen.Console));
-        Assert.Empty(held.Select(e => e.Id).Except(seen.Stored));
-        Assert.Equal(seen.Stored.Count - seen.Dropped, held.Count);
-        Assert.Equal(held.Count, held.DistinctBy(e => e.Id).Count());
-        Assert.All(held, e => Assert.InRange(e.At, seen.Began - Tolerance, seen.Ended + Tolerance));
-        return seen;
+        Assert.True(result.Console.Count == 0, string.Join('\n', result.Console));
+        Assert.Empty(rows.Select(e => e.Id).Except(result.Stored));
+        Assert.Equal(result.Stored.Count - result.Dropped, rows.Count);
+        Assert.Equal(rows.Count, rows.DistinctBy(e => e.Id).Count());
+        Assert.All(rows, e => Assert.InRange(e.At, result.Began - Tolerance, result.Ended + Tolerance));
+        return result;
     }
 
     /// <summary>
-    /// How many events pages said that they dropped. Ends Ingest, which adds to PostgreSQL then what it has counted.
+    /// Returns how many dropped events the pages reported. Stops Ingest, so that it flushes its counts to PostgreSQL.
     /// </summary>
-    internal async Task<long> ToldDropsAsync()
+    internal async Task<long> ReportedDropsAsync()
     {
         var (pipeline, ingest, _) = await _running.Value;
         await ingest.StopAsync(StopWithin);

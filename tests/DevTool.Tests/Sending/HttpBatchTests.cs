@@ -30,7 +30,7 @@ public sealed class HttpBatchTests
     }
 
     [Fact]
-    public void Its_body_says_the_time_of_the_senders_own_clock()
+    public void The_body_has_a_sent_at_from_the_senders_skewed_clock()
     {
         using var body = JsonDocument.Parse(Batch(skewMs: -90_000).Body(Now));
         Assert.Equal("sim-1-1", body.RootElement.GetProperty("batch_id").GetString());
@@ -42,7 +42,7 @@ public sealed class HttpBatchTests
     }
 
     [Fact]
-    public void What_an_answer_does_not_name_is_accepted_and_what_is_to_come_again_stays()
+    public void Events_missing_from_the_results_count_as_accepted_and_retryable_events_stay_pending()
     {
         var (batch, tally) = (Batch(), new SendCounts());
         batch.Settle(
@@ -60,7 +60,7 @@ public sealed class HttpBatchTests
     }
 
     [Fact]
-    public void A_batch_of_which_nothing_is_valid_is_refused_as_a_whole()
+    public void Rejecting_the_whole_batch_counts_every_event_as_rejected()
     {
         var (batch, tally) = (Batch(), new SendCounts());
         batch.RefuseAll("nothing_valid", tally);

@@ -5,10 +5,9 @@ using Pipeline.Cli.Demo.Simulation;
 
 namespace Pipeline.DevTool.Tests.Simulation;
 
-/// <summary>One simulated event, read plainly.</summary>
-/// <param name="Kind">
-/// The event's type and what it says it is, such as <c>annotation create</c> or <c>tool_efficiency undo</c>.
-/// </param>
+/// <summary>A simulated event, parsed independently of the product's parser.</summary>
+/// <param name="Kind">The event type and its subtype or action, such as <c>annotation create</c> or <c>tool_efficiency
+/// undo</c>.</param>
 sealed record Seen(
     SimulatedEvent Event,
     string Id,
@@ -34,7 +33,7 @@ sealed record Seen(
 
     public bool Is(string kind) => Kind == kind;
 
-    /// <summary>Ten people and four weeks, once for all tests that only look.</summary>
+    /// <summary>Four weeks of work by twelve people, generated once and shared by all read-only tests.</summary>
     public static IReadOnlyList<Seen> FourWeeks => Shared.Value;
 
     static readonly Lazy<IReadOnlyList<Seen>> Shared = new(() =>
@@ -52,7 +51,7 @@ sealed record Seen(
 
     public static List<Seen> Of(SimulationOptions options) => [.. new SimulatedWork(options).Events().Select(Read)];
 
-    /// <summary>Who did what in the order of time; repeats are left out.</summary>
+    /// <summary>Groups the events by a key, in time order and without duplicates.</summary>
     public static IEnumerable<IGrouping<string, Seen>> By(IEnumerable<Seen> events, Func<Seen, string?> key) =>
         events.Where(e => !e.Event.IsDuplicate && key(e) is not null).OrderBy(e => e.At).GroupBy(e => key(e)!);
 

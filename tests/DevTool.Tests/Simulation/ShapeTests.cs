@@ -2,13 +2,13 @@ using Pipeline.Cli.Demo.Simulation;
 
 namespace Pipeline.DevTool.Tests.Simulation;
 
-/// <summary>Sessions, tasks and objects have a life that makes sense.</summary>
+/// <summary>Simulated sessions, tasks and objects have plausible life cycles.</summary>
 public sealed class ShapeTests
 {
     const long MinuteMs = 60_000;
 
     [Fact]
-    public void A_session_is_of_one_user_and_ends_with_the_day()
+    public void A_session_belongs_to_one_user_and_lasts_at_most_twelve_hours()
     {
         foreach (var session in Seen.By(Seen.FourWeeks, e => e.Session))
         {
@@ -19,7 +19,7 @@ public sealed class ShapeTests
     }
 
     [Fact]
-    public void A_task_is_created_started_paused_and_resumed_completed_submitted_and_reworked_in_this_order()
+    public void The_status_changes_of_a_task_follow_a_valid_order()
     {
         var ends = new HashSet<string>();
         foreach (
@@ -36,7 +36,7 @@ public sealed class ShapeTests
                 Assert.True(Follows(state, next), $"{next} after '{state}': {e}");
                 Assert.True(
                     next.StartsWith("mark_", StringComparison.Ordinal) == (e.User != task.First().User),
-                    $"reviews are others' work: {e}"
+                    $"only reviews may, and must, come from another user: {e}"
                 );
                 state =
                     next == "pause" ? "pause of " + state
@@ -57,29 +57,29 @@ public sealed class ShapeTests
             "pause" => state is "start" or "complete" or "modify",
             "resume" => state.StartsWith("pause of ", StringComparison.Ordinal),
             "submit" => state is "complete" or "modify",
-            // Sent back by a review, or taken back at once.
+            // A reviewer returned the task, or the annotator withdrew it right after submitting.
             "modify" => state is "submit" or "mark_invalid",
             "mark_valid" or "mark_invalid" => state == "submit",
             _ => false,
         };
 
     [Fact]
-    public void An_object_is_created_once_before_everything_else_and_belongs_to_one_task()
+    public void An_object_belongs_to_one_task_and_is_created_once_before_it_is_used()
     {
-        foreach (var life in Seen.By(Seen.FourWeeks, e => e.Object))
+        foreach (var history in Seen.By(Seen.FourWeeks, e => e.Object))
         {
-            Assert.Single(life.Select(e => e.Task).Distinct());
-            var created = life.Where(e => e.Is("annotation create") && e.Fields.GetProperty("success").GetBoolean())
+            Assert.Single(history.Select(e => e.Task).Distinct());
+            var created = history.Where(e => e.Is("annotation create") && e.Fields.GetProperty("success").GetBoolean())
                 .ToList();
             Assert.InRange(created.Count, 0, 1);
-            Assert.DoesNotContain(life, e =>
+            Assert.DoesNotContain(history, e =>
                 !e.Is("annotation create") && !e.Is("annotation start") && (created.Count == 0 || e.At < created[0].At)
             );
         }
     }
 
     [Fact]
-    public void A_task_counts_the_objects_that_were_created_in_it()
+    public void A_submitted_task_reports_the_number_of_objects_created_in_it()
     {
         var created = Seen
             .FourWeeks.Where(e => e.Is("annotation create") && e.Fields.GetProperty("success").GetBoolean())
@@ -91,7 +91,7 @@ public sealed class ShapeTests
     }
 
     [Fact]
-    public void People_work_on_weekdays_in_the_daytime_of_their_zones_with_a_break_at_noon()
+    public void People_work_on_weekdays_during_the_daytime_of_their_time_zones()
     {
         var options = new SimulationOptions
         {
@@ -117,7 +117,7 @@ public sealed class ShapeTests
     }
 
     [Fact]
-    public void Newcomers_get_faster_and_models_come_into_use()
+    public void Newcomers_get_faster_and_use_models_more_over_time()
     {
         var options = new SimulationOptions
         {
@@ -139,7 +139,8 @@ public sealed class ShapeTests
             last = created[^third..];
         static double Share(List<Seen> creates) =>
             creates.Count(e => e.Fields.GetProperty("source").GetString() == "model") / (double)creates.Count;
-        // Durations are relative to the same person's usual one for that kind of object: the mix of both changes.
+        // The mix of people and annotation types changes over time, so each duration is divided by the person's typical
+        // duration for that type.
         static (string, string?) Work(Seen e) => (e.User, e.Fields.GetProperty("annotationType").GetString());
         var usual = created.GroupBy(Work).ToDictionary(g => g.Key, g => g.Average(e => Math.Log(e.Duration!.Value)));
         double Median(List<Seen> creates)

@@ -2,7 +2,7 @@ using Pipeline.Cli.Demo.Simulation;
 
 namespace Pipeline.DevTool.Tests.Simulation;
 
-/// <summary>There is as much of everything as was asked for.</summary>
+/// <summary>The simulation produces the rates and shares that its options specify.</summary>
 public sealed class ShareTests
 {
     static readonly SimulationOptions Options = new()
@@ -18,7 +18,7 @@ public sealed class ShareTests
     [InlineData(20)]
     [InlineData(120)]
     [InlineData(1500)]
-    public void An_hour_of_work_has_about_as_many_events_as_the_rate_says(double rate)
+    public void The_number_of_events_per_worked_hour_matches_the_rate(double rate)
     {
         var options = Options with { Rate = rate, Users = rate < 10 ? 200 : 20, Days = 28 };
         Assert.InRange(
@@ -29,7 +29,7 @@ public sealed class ShareTests
     }
 
     [Fact]
-    public void The_rate_changes_the_density_and_not_who_works_when()
+    public void The_rate_changes_the_event_density_but_not_the_working_hours()
     {
         static List<(int, long)> Hours(SimulationOptions options) =>
             [
@@ -39,14 +39,14 @@ public sealed class ShareTests
                     .Distinct()
                     .Order(),
             ];
-        var (thin, dense) = (Hours(Options with { Rate = 60 }), Hours(Options with { Rate = 600 }));
-        Assert.Empty(thin.Except(dense));
-        // In an hour of which somebody worked only a minute, the thin run may have no event.
-        Assert.InRange(thin.Count / (double)dense.Count, 0.95, 1);
+        var (sparse, dense) = (Hours(Options with { Rate = 60 }), Hours(Options with { Rate = 600 }));
+        Assert.Empty(sparse.Except(dense));
+        // If a person worked for only a minute of an hour, the sparse run may have no event in that hour.
+        Assert.InRange(sparse.Count / (double)dense.Count, 0.95, 1);
     }
 
     [Fact]
-    public void A_number_of_events_chooses_the_rate()
+    public void A_target_event_count_determines_the_rate()
     {
         var year = new SimulationOptions
         {
@@ -63,7 +63,7 @@ public sealed class ShareTests
     }
 
     [Fact]
-    public void Presence_thins_out_the_days_of_work()
+    public void Presence_scales_the_hours_worked()
     {
         var options = Options with { Users = 200, Days = 70 };
         Assert.InRange(
@@ -74,7 +74,7 @@ public sealed class ShareTests
     }
 
     [Fact]
-    public void Late_events_are_those_that_arrive_after_five_minutes()
+    public void The_late_share_sets_how_many_events_arrive_over_five_minutes_late()
     {
         Assert.InRange(Share(Options with { LateShare = 0.05 }, IsLate), 0.045, 0.055);
         Assert.Equal(0, Share(Options, IsLate));
@@ -83,18 +83,18 @@ public sealed class ShareTests
     }
 
     [Fact]
-    public void A_repeat_has_the_bytes_of_an_event_that_came_before()
+    public void Duplicates_repeat_the_bytes_of_an_earlier_event_and_match_their_share()
     {
         var seen = new HashSet<string>();
-        int repeats = 0,
+        int duplicates = 0,
             all = 0;
         foreach (var e in Seen.Of(Options with { DuplicateShare = 0.1, LateShare = 0.1 }))
         {
             Assert.Equal(e.Event.IsDuplicate, !seen.Add(e.ToString()));
-            repeats += e.Event.IsDuplicate ? 1 : 0;
+            duplicates += e.Event.IsDuplicate ? 1 : 0;
             all++;
         }
-        Assert.InRange(repeats / (double)(all - repeats), 0.095, 0.105);
+        Assert.InRange(duplicates / (double)(all - duplicates), 0.095, 0.105);
         Assert.Equal(0, Share(Options, e => e.IsDuplicate));
     }
 
@@ -102,7 +102,7 @@ public sealed class ShareTests
     [InlineData(0, 0)]
     [InlineData(0.1, 2)]
     [InlineData(1, 20)]
-    public void Wrong_clocks_fall_to_a_share_of_the_users(double share, int users)
+    public void The_skew_share_sets_how_many_users_have_a_wrong_clock(double share, int users)
     {
         var skews = new SimulatedWork(Options with { SkewShare = share })
             .Events()
@@ -114,13 +114,13 @@ public sealed class ShareTests
         Assert.All(skews.Where(skew => skew != 0), skew => Assert.InRange(Math.Abs(skew), 30_000, 6 * 3_600_000));
     }
 
-    static double Share(SimulationOptions options, Func<SimulatedEvent, bool> isOne)
+    static double Share(SimulationOptions options, Func<SimulatedEvent, bool> predicate)
     {
         int n = 0,
             all = 0;
         foreach (var e in new SimulatedWork(options).Events())
         {
-            n += isOne(e) ? 1 : 0;
+            n += predicate(e) ? 1 : 0;
             all++;
         }
         return n / (double)all;

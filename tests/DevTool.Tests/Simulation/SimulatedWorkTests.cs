@@ -18,14 +18,14 @@ public sealed class SimulatedWorkTests
     };
 
     [Fact]
-    public void Equal_options_make_equal_bytes_and_another_seed_makes_others()
+    public void The_same_options_produce_the_same_bytes_and_another_seed_does_not()
     {
         Assert.Equal(Digest(Small), Digest(Small with { }));
         Assert.NotEqual(Digest(Small), Digest(Small with { Seed = 2 }));
     }
 
     [Fact]
-    public void How_events_come_in_does_not_change_what_happens()
+    public void Late_and_duplicate_delivery_do_not_change_the_set_of_events()
     {
         static IEnumerable<string> Once(SimulationOptions options) =>
             Seen.Of(options).Where(e => !e.Event.IsDuplicate).Select(e => e.ToString()).Order();
@@ -33,7 +33,7 @@ public sealed class SimulatedWorkTests
     }
 
     [Fact]
-    public void Every_event_is_valid_and_its_time_is_right_after_the_correction()
+    public void Every_event_is_valid_and_has_the_right_time_after_skew_correction()
     {
         var parsed = default(ParsedEvent);
         var n = 0;
@@ -59,7 +59,7 @@ public sealed class SimulatedWorkTests
     }
 
     [Fact]
-    public void All_types_and_everything_that_the_contract_names_occur()
+    public void Every_event_type_action_and_field_of_the_contract_occurs()
     {
         string[] named =
         [
@@ -115,7 +115,7 @@ public sealed class SimulatedWorkTests
     }
 
     [Fact]
-    public void Ids_are_unique_and_names_tell_that_it_is_simulated()
+    public void Event_ids_are_unique_and_user_and_project_ids_have_the_sim_prefix()
     {
         Assert.Equal(Seen.FourWeeks.Count, Seen.FourWeeks.Select(e => e.Id).Distinct().Count());
         Assert.All(Seen.FourWeeks, e => Assert.StartsWith("sim-", e.Project, StringComparison.Ordinal));
@@ -127,7 +127,7 @@ public sealed class SimulatedWorkTests
     }
 
     [Fact]
-    public void Runs_with_other_options_share_an_id_only_where_they_share_the_event()
+    public void Runs_with_different_options_reuse_an_id_only_for_an_identical_event()
     {
         var first = Seen.Of(Small).GroupBy(e => e.Id).ToDictionary(g => g.Key, g => g.First().ToString());
         SimulationOptions[] others =
@@ -151,17 +151,17 @@ public sealed class SimulatedWorkTests
         ];
         var shared = others.Select(other => Seen.Of(other).Where(e => first.ContainsKey(e.Id)).ToList()).ToList();
         Assert.All(shared.SelectMany(e => e), e => Assert.Equal(first[e.Id], e.ToString()));
-        // Ten minutes later it is the same work and a little more: sent again, it is recognised.
+        // A run ten minutes later has the same events and a few more, so the pipeline detects them as duplicates.
         Assert.InRange(shared[^1].Count, first.Count * 9 / 10, int.MaxValue);
     }
 
     [Fact]
-    public void Nothing_lies_outside_of_the_days_and_a_day_comes_in_the_order_of_arrival()
+    public void Events_stay_within_the_simulated_days_and_each_day_is_in_arrival_order()
     {
         var until = Seen.Until.ToUnixTimeMilliseconds();
         Assert.All(Seen.FourWeeks, e => Assert.InRange(e.At, until - (28L * 24 * 3600 * 1000), until - 1));
         Assert.All(Seen.FourWeeks, e => Assert.InRange(e.Event.ArrivedAtMs, e.At, until));
-        // Days of different zones overlap; a day's first event comes before its last.
+        // The days of different time zones overlap, so the arrival time can go back once per day.
         var backward = Seen
             .FourWeeks.Zip(Seen.FourWeeks.Skip(1))
             .Count(pair => pair.Second.Event.ArrivedAtMs < pair.First.Event.ArrivedAtMs);
@@ -169,22 +169,22 @@ public sealed class SimulatedWorkTests
     }
 
     [Fact]
-    public void A_users_time_goes_forward_and_no_work_overlaps_other_work()
+    public void A_users_events_have_increasing_times_and_do_not_overlap()
     {
         // A heartbeat spans the events since the previous one, so heartbeats are compared only with each other.
         foreach (var user in Seen.By(Seen.FourWeeks, e => $"{e.User} {e.Is("user_interaction heartbeat")}"))
         foreach (var (before, e) in user.Zip(user.Skip(1)))
         {
             Assert.True(before.At < e.At, $"{before}\n{e}");
-            // What takes longer than half an hour is the outlier of a page left open; what a server did was not the
-            // user.
+            // A duration over 30 minutes is an outlier from a page that was left open. A backend computation is not the
+            // user's work.
             if (e.Duration is { } duration and <= 30 * 60_000 && !e.Is("backend_computation"))
                 Assert.True(e.At - duration >= before.At - 20, $"{before}\n{e}");
         }
     }
 
     [Fact]
-    public void A_run_that_cannot_be_is_refused()
+    public void Invalid_options_are_rejected()
     {
         Assert.Throws<UsageException>(() => new SimulatedWork(Small with { Users = 0 }));
         Assert.Throws<UsageException>(() => new SimulatedWork(Small with { Rate = 0 }));

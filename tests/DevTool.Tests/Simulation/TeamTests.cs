@@ -10,7 +10,7 @@ public sealed class TeamTests
     [Theory]
     [InlineData(30)]
     [InlineData(120)]
-    public void People_are_active_for_most_of_a_session_and_differ_in_how_much(double rate)
+    public void People_are_active_for_most_of_a_session_and_have_different_idle_shares(double rate)
     {
         var week = new SimulationOptions
         {
@@ -31,7 +31,7 @@ public sealed class TeamTests
     }
 
     [Fact]
-    public void Every_project_has_tasks_to_do_and_few_that_wait_a_week_for_a_review()
+    public void Every_project_has_open_tasks_and_few_tasks_wait_a_week_for_review()
     {
         var weekAgo = Seen.Until.ToUnixTimeMilliseconds() - 7 * DayMs;
         var latest = Seen.By(

@@ -6,7 +6,7 @@ using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.EventPath;
 
-/// <summary>What ordinary clients write, from the request to the figures.</summary>
+/// <summary>The formats that ordinary clients send, from the HTTP request to the statistics.</summary>
 [Slow]
 public sealed class ClientFormatTests
 {
@@ -14,7 +14,7 @@ public sealed class ClientFormatTests
         """{"event_type":"user_interaction","timestamp":"2026-12-10T10:00:01Z","user_id":"u","project_id":"p","data":{"action":"click"}}""";
 
     [Fact]
-    public async Task Events_of_other_clients_count_like_those_of_the_contract()
+    public async Task Events_in_nonstandard_formats_are_normalized_counted_and_reported_in_warnings()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(2);
         await pipeline.StartProcessorsAsync();
@@ -25,15 +25,15 @@ public sealed class ClientFormatTests
             """{"event_type":"annotation","timestamp":1704067260,"user_id":"42","project_id":"forms","data":{"type":"annotation_create","annotationType":"box","duration":5000,"success":"true"}}""",
             """{"event_type":"annotation","timestamp":"2024-01-01 00:02:00+0000","user_id":"42","project_id":"forms","data":{"type":"ended","annotationType":"box","duration":5000,"success":true}}""",
         ];
-        var answer = await PostAsync(
+        var response = await PostAsync(
             ingest,
             $$"""{"batch_id":"forms","sent_at":"","metadata":{"tool":"","version":2},"events":[{{string.Join(',', events)}}]}"""
         );
         Assert.Equal(
             (3, 0),
-            (answer.GetProperty("processed_count").GetInt32(), answer.GetProperty("results").GetArrayLength())
+            (response.GetProperty("processed_count").GetInt32(), response.GetProperty("results").GetArrayLength())
         );
-        var warnings = answer
+        var warnings = response
             .GetProperty("warnings")
             .EnumerateArray()
             .Select(w =>
@@ -46,7 +46,7 @@ public sealed class ClientFormatTests
         await pipeline.StoredToTheEndAsync();
         Assert.Equal(new Outcomes(Stored: 3), await pipeline.Database.OutcomesAsync());
 
-        // The unknown word counts as an annotation and as none that was completed.
+        // The event with the unknown type counts as an annotation, but not as a completed one.
         var stats = await GetAsync(ingest, "events/stats/42");
         Assert.Equal(
             (3, 15_000, 2, 1.0),
@@ -72,7 +72,7 @@ public sealed class ClientFormatTests
                 quality.GetProperty("read_otherwise").GetProperty("boolean_form").GetInt32()
             )
         );
-        // The bytes are the sender's.
+        // The stored bytes are exactly what the client sent.
         Assert.Equal(
             events.Order(StringComparer.Ordinal),
             (
@@ -84,7 +84,7 @@ public sealed class ClientFormatTests
     }
 
     [Fact]
-    public async Task The_same_event_in_another_notation_is_a_duplicate_and_what_repeats_without_an_id_says_so()
+    public async Task A_reformatted_event_is_a_duplicate_and_a_body_without_ids_gets_a_warning()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         await pipeline.StartProcessorsAsync();
@@ -102,7 +102,7 @@ public sealed class ClientFormatTests
                 ingest,
                 $$"""{"batch_id":"b-{{i}}","events":[{{text.Insert(1, $"\"event_id\":\"{(i == 1 ? id.ToUpperInvariant() : id)}\",")}}]}"""
             );
-        // Two clicks in one second, each sent by itself: nobody can tell them from one that was sent twice.
+        // Two clicks in the same second, sent separately, are indistinguishable from one click that was sent twice.
         for (var i = 0; i < 2; i++)
             Assert.Contains(
                 "they count once if the same body is sent again",
@@ -114,13 +114,13 @@ public sealed class ClientFormatTests
     }
 
     [Fact]
-    public async Task Files_as_Windows_Python_and_gzip_write_them_are_taken_by_HTTP_and_from_the_topic()
+    public async Task BOMs_UTF16_CR_line_endings_and_gzip_are_accepted_and_NaN_is_explained()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         await pipeline.StartProcessorsAsync();
         var ingest = await pipeline.StartIngestAsync();
         var lines = $"\ufeff{Click}\r\n{Click.Replace("click", "b", StringComparison.Ordinal)}\r\n";
-        // Old Macs end a line by a carriage return alone.
+        // Classic Mac OS ends a line with only a carriage return.
         var mac = lines
             .Replace("\r\n", "\r", StringComparison.Ordinal)
             .Replace("click", "d", StringComparison.Ordinal)
@@ -161,22 +161,22 @@ public sealed class ClientFormatTests
     }
 
     [Fact]
-    public async Task A_form_is_told_what_to_send_and_counted()
+    public async Task A_form_content_type_returns_415_with_the_right_header_and_is_counted()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         await pipeline.StartProcessorsAsync();
         var ingest = await pipeline.StartIngestAsync();
         using var content = new ByteArrayContent("{}"u8.ToArray());
         content.Headers.ContentType = new MediaTypeHeaderValue("application/x-www-form-urlencoded");
-        using var answer = await PipelineUnderTest.Http.PostAsync(new Uri(ingest.Url, "api/v1/events/batch"), content);
-        Assert.Equal(415, (int)answer.StatusCode);
-        using var problem = JsonDocument.Parse(await answer.Content.ReadAsStringAsync());
+        using var response = await PipelineUnderTest.Http.PostAsync(new Uri(ingest.Url, "api/v1/events/batch"), content);
+        Assert.Equal(415, (int)response.StatusCode);
+        using var problem = JsonDocument.Parse(await response.Content.ReadAsStringAsync());
         Assert.Contains(
             "-H 'Content-Type: application/json'",
             problem.RootElement.GetProperty("detail").GetString(),
             StringComparison.Ordinal
         );
-        await Until.TrueAsync("the refusal is counted", TimeSpan.FromSeconds(30), async () =>
+        await Until.TrueAsync("the rejection is counted", TimeSpan.FromSeconds(30), async () =>
             (await GetAsync(ingest, "stats/quality"))
                 .GetProperty("refused_batches")
                 .TryGetProperty("unsupported_media_type", out _)
@@ -198,9 +198,9 @@ public sealed class ClientFormatTests
     {
         using var content = new ByteArrayContent(body);
         content.Headers.ContentType = new MediaTypeHeaderValue(type);
-        using var answer = await PipelineUnderTest.Http.PostAsync(new Uri(ingest.Url, "api/v1/events/batch"), content);
-        var text = await answer.Content.ReadAsStringAsync();
-        Assert.True(answer.IsSuccessStatusCode, text);
+        using var response = await PipelineUnderTest.Http.PostAsync(new Uri(ingest.Url, "api/v1/events/batch"), content);
+        var text = await response.Content.ReadAsStringAsync();
+        Assert.True(response.IsSuccessStatusCode, text);
         return JsonDocument.Parse(text).RootElement;
     }
 

@@ -8,7 +8,8 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests.EventPath;
 
 /// <summary>
-/// Clocks that are wrong, and delays that only look like them: when an event happened is one time, in both stores.
+/// Wrong client clocks, and delivery delays that look like them. An event must get one time, which is the same in both
+/// stores.
 /// </summary>
 [Slow]
 public sealed class ClockTests
@@ -16,18 +17,18 @@ public sealed class ClockTests
     static readonly DateTime Now = Seconds(DateTime.UtcNow);
 
     [Fact]
-    public async Task A_batch_that_comes_late_keeps_its_times_and_one_of_a_fast_clock_is_corrected_in_both_stores()
+    public async Task A_late_batch_keeps_its_times_and_a_skewed_clock_is_corrected_in_both_stores()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(2, withInflux: true);
         await pipeline.StartProcessorsAsync();
         var ingest = await pipeline.StartIngestAsync();
-        // Resent unchanged after two hours; an archive of last spring.
+        // One batch is resent unchanged after two hours, and another comes from a nine-month-old archive.
         await SendAsync(ingest, "resent", Now.AddHours(-2).AddMinutes(-1), sentAt: Now.AddHours(-2));
         await SendAsync(ingest, "archive", Now.AddDays(-270), sentAt: Now.AddDays(-269));
-        // A clock that is three hours fast; the same batch comes twice.
+        // The clock is three hours fast, and the same batch is sent twice.
         for (var i = 0; i < 2; i++)
             await SendAsync(ingest, "fast", Now.AddHours(3).AddMinutes(-1), sentAt: Now.AddHours(3));
-        // A slow clock is known by the attempt alone, whatever the body says.
+        // A slow clock is detected only from the attempt's send time, regardless of sent_at in the body.
         await SendAsync(
             ingest,
             "slow",
@@ -70,14 +71,14 @@ public sealed class ClockTests
             Assert.Equal(
                 [42.0],
                 await Until.TrueAsync(
-                    $"the frame rate of {user} is one of the last hour",
+                    $"the frame rate of {user} appears in the last hour",
                     TimeSpan.FromSeconds(60),
                     () => FramesAsync(ingest, user),
                     frames => frames.Count > 0
                 )
             );
         await Until.TrueAsync(
-            "each event is one point",
+            "InfluxDB has one point for each event",
             TimeSpan.FromSeconds(60),
             pipeline.Influx!.PointsAsync,
             points => points == 6
@@ -85,13 +86,13 @@ public sealed class ClockTests
     }
 
     /// <summary>
-    /// A copy that came later than the clock is ahead does not look corrected; it has the time of the first all the
-    /// same.
+    /// If a duplicate is delayed by more than the clock is ahead, it doesn't appear to need a correction. It must still
+    /// get the time of the original.
     /// </summary>
     [Theory]
     [InlineData(60)]
     [InlineData(3600)]
-    public async Task A_copy_received_later_overwrites_the_point_of_the_first(int laterSeconds)
+    public async Task A_duplicate_received_later_overwrites_the_point_of_the_original(int laterSeconds)
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1, withInflux: true);
         var (received, sent) = (Now.AddHours(-3), Now.AddHours(-3).AddSeconds(62));
@@ -102,7 +103,7 @@ public sealed class ClockTests
             Copy("last", received, sent),
         ]);
         await pipeline.StartProcessorsAsync();
-        await HasPointAsync(pipeline, "last");
+        await WaitForPointAsync(pipeline, "last");
         Assert.Equal(1, (await pipeline.Influx!.CountsAsync("user_id"))["u"]);
         await pipeline.StoredToTheEndAsync();
         Assert.Equal(
@@ -112,29 +113,29 @@ public sealed class ClockTests
     }
 
     [Fact]
-    public async Task A_copy_received_after_an_erasure_of_somebody_else_overwrites_the_point_of_the_first()
+    public async Task A_duplicate_received_after_another_users_erasure_overwrites_the_point_of_the_original()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1, withInflux: true);
         await pipeline.StartProcessorsAsync();
         var ingest = await pipeline.StartIngestAsync(ReplayCalls.Operations);
         var (received, sent) = (Now.AddHours(-3), Now.AddHours(-3).AddSeconds(62));
         await pipeline.Topic.PublishAsync([Copy("u", received, sent), Copy("other", received, sent)]);
-        await HasPointAsync(pipeline, "other");
+        await WaitForPointAsync(pipeline, "other");
         await ReplayRulesTests.EraseAsync(ingest, "other");
         await pipeline.Topic.PublishAsync([Copy("u", received.AddHours(1), sent), Copy("last", received, sent)]);
-        await HasPointAsync(pipeline, "last");
+        await WaitForPointAsync(pipeline, "last");
         Assert.Equal(1, (await pipeline.Influx!.CountsAsync("user_id"))["u"]);
     }
 
-    static Task HasPointAsync(PipelineUnderTest pipeline, string user) =>
+    static Task WaitForPointAsync(PipelineUnderTest pipeline, string user) =>
         Until.TrueAsync(
-            $"the event of {user} is a point",
+            $"InfluxDB has the point of {user}",
             TimeSpan.FromSeconds(60),
             () => pipeline.Influx!.CountsAsync("user_id"),
             points => points.ContainsKey(user)
         );
 
-    /// <summary>An event ten seconds old when it was sent, by a clock 62 seconds ahead.</summary>
+    /// <summary>An event that was ten seconds old when it was sent, from a clock that is 62 seconds ahead.</summary>
     static TopicRecord Copy(string user, DateTime received, DateTime sent)
     {
         var header = string.Create(CultureInfo.InvariantCulture, $"1;{Ms(received)};default;b-{user};0;{Ms(sent)};;");
@@ -166,8 +167,8 @@ public sealed class ClockTests
         };
         if (attempt is { } stamp && !inQuery)
             request.Headers.Add("X-Sent-At", Text(stamp));
-        using var answer = await PipelineUnderTest.Http.SendAsync(request);
-        Assert.True(answer.IsSuccessStatusCode, await answer.Content.ReadAsStringAsync());
+        using var response = await PipelineUnderTest.Http.SendAsync(request);
+        Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
     }
 
     static async Task<List<double>> FramesAsync(HostProcess ingest, string user)

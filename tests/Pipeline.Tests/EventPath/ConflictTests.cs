@@ -5,8 +5,8 @@ using Pipeline.Support.Oracle;
 namespace Pipeline.Pipeline.Tests.EventPath;
 
 /// <summary>
-/// The same id with other content is no duplicate: the first committed stays, the other is dead-lettered with its
-/// bytes.
+/// An event with a known id and different content is a conflict. The first committed event is kept, and the other is
+/// dead-lettered with its bytes.
 /// </summary>
 [Slow]
 public sealed class ConflictTests
@@ -19,7 +19,7 @@ public sealed class ConflictTests
         );
 
     [Fact]
-    public async Task In_one_batch_the_lowest_offset_is_first_and_later_the_stored_one()
+    public async Task The_lowest_offset_wins_within_a_batch_and_the_stored_event_wins_afterwards()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         var random = Seeds.Next();
@@ -48,7 +48,7 @@ public sealed class ConflictTests
     }
 
     [Fact]
-    public async Task Over_partitions_and_batches_of_chance_one_content_is_stored_and_every_record_of_another_is_dead_lettered()
+    public async Task Across_random_partitions_and_batches_one_version_is_stored_and_conflicts_are_dead_lettered()
     {
         const int ids = 400;
         var random = Seeds.Next();
@@ -82,7 +82,7 @@ public sealed class ConflictTests
             )
         ).ToDictionary(e => e.Id!, e => (int)e.DurationMs!.Value);
         Assert.Equal(ids, stored.Count);
-        var refused = sent.Where(s => stored[Event(s.Id, 0).Id!] != s.Content)
+        var conflicts = sent.Where(s => stored[Event(s.Id, 0).Id!] != s.Content)
             .Select(s => Convert.ToHexString(s.Record.Value!))
             .Order(StringComparer.Ordinal)
             .ToList();
@@ -90,9 +90,9 @@ public sealed class ConflictTests
             "SELECT value FROM pipeline.dead_letters WHERE reason = 'conflicting_duplicate'",
             r => Convert.ToHexString(r.GetFieldValue<byte[]>(0))
         );
-        Assert.Equal(refused, deadLetters.Order(StringComparer.Ordinal));
+        Assert.Equal(conflicts, deadLetters.Order(StringComparer.Ordinal));
         var kept = Enumerable.Range(1, ids).Select(id => Event(id, stored[Event(id, 0).Id!])).ToList();
-        await new Expected(kept, sent.Count) { DeadLetters = refused.Count }.AssertStoredAsync(pipeline);
+        await new Expected(kept, sent.Count) { DeadLetters = conflicts.Count }.AssertStoredAsync(pipeline);
     }
 
     static TopicRecord Record(int id, int content) => new(null, Event(id, content).Bytes, 0);

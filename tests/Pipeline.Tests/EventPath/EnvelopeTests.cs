@@ -18,10 +18,10 @@ public sealed class EnvelopeTests
 {
     const string Id = "0190a2c4-5b1e-7c3d-8a5f-0123456789ab";
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Each_event_counts_once_in_both_stores_whatever_its_envelope_also_after_a_replay_and_an_erasure()
+    public async Task An_event_counts_once_in_both_stores_in_any_envelope_even_after_a_replay_and_an_erasure()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1, withInflux: true);
         var own = Event("own", $"\"event_id\":\"{Id}\",");
@@ -176,9 +176,9 @@ public sealed class EnvelopeTests
         using var response = await PipelineUnderTest.Http.PostAsync(
             new Uri(ingest.Url, $"api/v1/ops/dead-letters/redrive?reason={reason}"),
             new StringContent(request.ToJsonString(), Encoding.UTF8, "application/json"),
-            Stop
+            Token
         );
-        var body = await response.Content.ReadAsStringAsync(Stop);
+        var body = await response.Content.ReadAsStringAsync(Token);
         Assert.True(response.IsSuccessStatusCode, body);
         return [.. JsonNode.Parse(body)!["outcomes"]!.AsArray().Select(o => (string)o!["outcome"]!)];
     }

@@ -4,12 +4,9 @@ using Pipeline.Support.Oracle;
 
 namespace Pipeline.Pipeline.Tests.EventPath;
 
-/// <summary>
-/// What a pipeline must hold: these events, each once, and an outcome for every offset of the log.
-/// </summary>
-/// <param name="Events">
-/// Valid events, each id once. Their time is their own: they were sent without a <c>sent_at</c> that corrects it.
-/// </param>
+/// <summary>The expected contents of a pipeline: each of these events once, and an outcome for every offset.</summary>
+/// <param name="Events">Valid events with distinct ids. They were sent without a <c>sent_at</c>, so their timestamps
+/// are not corrected.</param>
 /// <param name="Records">How many records were published, valid or not.</param>
 public sealed record Expected(IReadOnlyCollection<RawEvent> Events, long Records)
 {
@@ -21,8 +18,8 @@ public sealed record Expected(IReadOnlyCollection<RawEvent> Events, long Records
     public long Expired { get; init; }
 
     /// <summary>
-    /// Waits until all is stored, then compares everything and requires that the conservation difference was 0 at every
-    /// look.
+    /// Waits until all records are stored and compares the tables. Also asserts that the conservation difference was 0
+    /// at every poll.
     /// </summary>
     public async Task AssertStoredAsync(PipelineUnderTest pipeline, TimeSpan? within = null)
     {

@@ -5,7 +5,7 @@ using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.EventPath;
 
-/// <summary>However the network cuts a request, it is the same request.</summary>
+/// <summary>The result of a request doesn't depend on how the network fragments it.</summary>
 [Slow]
 public sealed class FragmentedBodyTests
 {
@@ -14,7 +14,7 @@ public sealed class FragmentedBodyTests
         Clients = 8;
 
     [Fact]
-    public async Task A_batch_cut_at_every_byte_of_its_first_kilobyte_gives_the_same_answer_and_is_stored_once()
+    public async Task A_batch_split_at_any_byte_of_its_first_kilobyte_gets_the_same_response_and_is_stored_once()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(2);
         await pipeline.StartProcessorsAsync();
@@ -29,12 +29,12 @@ public sealed class FragmentedBodyTests
         );
         Assert.True(body.Length > Cuts, $"{body.Length} bytes");
 
-        var answers = new string[Cuts];
-        await Parallel.ForAsync(0, Cuts, new ParallelOptions { MaxDegreeOfParallelism = Clients }, async (cut, stop) =>
-            answers[cut] = await PostAsync(ingest, body, cut + 1, stop)
+        var responses = new string[Cuts];
+        await Parallel.ForAsync(0, Cuts, new ParallelOptions { MaxDegreeOfParallelism = Clients }, async (cut, cancellationToken) =>
+            responses[cut] = await PostAsync(ingest, body, cut + 1, cancellationToken)
         );
-        Assert.Single(answers.Distinct());
-        Assert.Equal($"success {Events}/{Events} cut", answers[0]);
+        Assert.Single(responses.Distinct());
+        Assert.Equal($"success {Events}/{Events} cut", responses[0]);
         await pipeline.StoredToTheEndAsync();
         Assert.Equal(
             new Outcomes(Stored: Events, Duplicate: Events * (Cuts - 1)),
@@ -42,26 +42,26 @@ public sealed class FragmentedBodyTests
         );
     }
 
-    static async Task<string> PostAsync(HostProcess ingest, byte[] body, int cut, CancellationToken stop)
+    static async Task<string> PostAsync(HostProcess ingest, byte[] body, int cut, CancellationToken cancellationToken)
     {
         using var client = new TcpClient { NoDelay = true };
-        await client.ConnectAsync(ingest.Url.Host, ingest.Url.Port, stop);
+        await client.ConnectAsync(ingest.Url.Host, ingest.Url.Port, cancellationToken);
         await using var stream = client.GetStream();
         await stream.WriteAsync(
             Encoding.ASCII.GetBytes(
                 $"POST /api/v1/events/batch HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent-Length: {body.Length}\r\nConnection: close\r\n\r\n"
             ),
-            stop
+            cancellationToken
         );
-        await stream.WriteAsync(body.AsMemory(0, cut), stop);
-        // Long enough for the server to have read what there is; the result does not depend on it.
-        await Task.Delay(1, stop);
-        await stream.WriteAsync(body.AsMemory(cut), stop);
+        await stream.WriteAsync(body.AsMemory(0, cut), cancellationToken);
+        // Gives the server time to read the first fragment. The result doesn't depend on this delay.
+        await Task.Delay(1, cancellationToken);
+        await stream.WriteAsync(body.AsMemory(cut), cancellationToken);
         using var reader = new StreamReader(stream, Encoding.UTF8);
-        var answer = await reader.ReadToEndAsync(stop);
-        Assert.StartsWith("HTTP/1.1 200", answer, StringComparison.Ordinal);
+        var response = await reader.ReadToEndAsync(cancellationToken);
+        Assert.StartsWith("HTTP/1.1 200", response, StringComparison.Ordinal);
         using var json = JsonDocument.Parse(
-            answer[answer.IndexOf('{', StringComparison.Ordinal)..(answer.LastIndexOf('}') + 1)]
+            response[response.IndexOf('{', StringComparison.Ordinal)..(response.LastIndexOf('}') + 1)]
         );
         var root = json.RootElement;
         return $"{root.GetProperty("status").GetString()} {root.GetProperty("processed_count").GetInt32()}/{root.GetProperty("total_count").GetInt32()} {root.GetProperty("batch_id").GetString()}";

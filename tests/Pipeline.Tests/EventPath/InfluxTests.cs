@@ -6,13 +6,14 @@ using Pipeline.Support.Oracle;
 namespace Pipeline.Pipeline.Tests.EventPath;
 
 /// <summary>
-/// InfluxDB is derived: it never holds up PostgreSQL, catches up by itself, and what it refuses is named.
+/// InfluxDB is a derived store. It never blocks PostgreSQL, it catches up automatically, and the points that it rejects
+/// become dead letters.
 /// </summary>
 [Slow]
 public sealed class InfluxTests
 {
     [Fact]
-    public async Task While_it_is_down_PostgreSQL_goes_on_and_afterwards_it_catches_up()
+    public async Task Events_reach_PostgreSQL_while_InfluxDB_is_down_and_InfluxDB_catches_up_afterwards()
     {
         var random = Seeds.Next();
         await using var influx = await OwnInflux.StartAsync();
@@ -26,17 +27,17 @@ public sealed class InfluxTests
         await influx.KillAsync();
         await pipeline.Topic.PublishAsync(records.Skip(third));
         await new Expected(events, events.Count).AssertStoredAsync(pipeline, TimeSpan.FromSeconds(30));
-        await Until.TrueAsync("the partitions of events-influx wait and say so", TimeSpan.FromSeconds(30), async () =>
+        await Until.TrueAsync("events-influx reports waiting partitions", TimeSpan.FromSeconds(30), async () =>
             (await processor.PartitionsAsync("events-influx")) is { Count: > 0 } partitions
             && partitions.All(p => p.State != "stopped")
             && partitions.Any(p => p.State == "waiting" && p.LastError is not null)
         );
         Assert.All(await processor.PartitionsAsync(), p => Assert.Equal("running", p.State));
-        await Until.TrueAsync("one that waits says how much it has to read", TimeSpan.FromSeconds(30), async () =>
+        await Until.TrueAsync("a waiting partition reports its lag", TimeSpan.FromSeconds(30), async () =>
         {
-            var behind = await BehindAsync(processor);
+            var lagging = await LaggingPartitionsAsync(processor);
             return (await processor.PartitionsAsync("events-influx")).Any(p =>
-                p.State == "waiting" && behind.Contains($"{pipeline.Topic.Name}-{p.Partition}")
+                p.State == "waiting" && lagging.Contains($"{pipeline.Topic.Name}-{p.Partition}")
             );
         });
 
@@ -47,8 +48,8 @@ public sealed class InfluxTests
         Assert.Equal(0, await processor.StopAsync(TimeSpan.FromSeconds(30)));
     }
 
-    /// <summary>Partitions of events-influx with records to read, as Prometheus is told.</summary>
-    static async Task<HashSet<string>> BehindAsync(HostProcess processor) =>
+    /// <summary>The partitions of events-influx that have a lag in the Prometheus metrics.</summary>
+    static async Task<HashSet<string>> LaggingPartitionsAsync(HostProcess processor) =>
         [
             .. Exposition
                 .Read(await PipelineUnderTest.Http.GetStringAsync(new Uri(processor.Url, "metrics")))
@@ -59,11 +60,11 @@ public sealed class InfluxTests
         ];
 
     [Fact]
-    public async Task A_field_that_nobody_asked_for_costs_no_other_field()
+    public async Task An_unknown_field_never_causes_InfluxDB_to_reject_the_point()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1, withInflux: true);
         await pipeline.StartProcessorsAsync();
-        // An earlier release gave x the type of a boolean.
+        // An earlier release wrote x as a boolean.
         await pipeline.Influx!.WriteAsync(
             "efficiency_events,event_type=backend_computation,project_id=p,user_id=old count=1i,x=true 1714521600000000000"
         );
@@ -84,7 +85,7 @@ public sealed class InfluxTests
             )
             .ToList();
         await pipeline.Topic.PublishAsync(events.Select(Record));
-        await Until.TrueAsync("every event is a point", TimeSpan.FromSeconds(60), pipeline.Influx.PointsAsync, points =>
+        await Until.TrueAsync("every event has a point", TimeSpan.FromSeconds(60), pipeline.Influx.PointsAsync, points =>
             points == 61
         );
         Assert.Empty(await DeadLettersAsync(pipeline));
@@ -92,11 +93,11 @@ public sealed class InfluxTests
     }
 
     [Fact]
-    public async Task A_line_that_it_refuses_becomes_a_dead_letter_and_the_others_of_its_batch_are_stored()
+    public async Task A_line_that_InfluxDB_rejects_is_dead_lettered_and_the_rest_of_its_batch_is_stored()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1, withInflux: true);
         await pipeline.StartProcessorsAsync();
-        // Somebody else's points gave a field of the contract another type.
+        // Another writer's points gave a different type to a field of the contract.
         await pipeline.Influx!.WriteAsync(
             "efficiency_events,event_type=backend_computation,project_id=p,user_id=old count=1i,duration=\"long\" 1714521600000000000"
         );
@@ -105,11 +106,11 @@ public sealed class InfluxTests
             .Select(i => Computation(i + 1, i % 20 == 19 ? """{"duration":1}""" : "{}"))
             .ToList();
         await pipeline.Topic.PublishAsync(events.Select(Record));
-        await Until.DoneAsync("all but the refused points are stored", pipeline.Influx.PointsAsync, points =>
+        await Until.DoneAsync("all but the rejected points are stored", pipeline.Influx.PointsAsync, points =>
             points == 59
         );
         await Until.TrueAsync(
-            "the refused points are dead letters",
+            "the rejected points are dead letters",
             TimeSpan.FromSeconds(30),
             () => DeadLettersAsync(pipeline),
             deadLetters => deadLetters.Count == 3
@@ -118,12 +119,12 @@ public sealed class InfluxTests
             [DeadLetter(19, events[19]), DeadLetter(39, events[39]), DeadLetter(59, events[59])],
             await DeadLettersAsync(pipeline)
         );
-        // In PostgreSQL they are events like any other.
+        // PostgreSQL stores these events normally.
         await new Expected(events, 61).AssertStoredAsync(pipeline);
     }
 
     [Fact]
-    public async Task Labels_have_no_points()
+    public async Task Label_events_are_not_written_to_InfluxDB()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1, withInflux: true);
         var label = EventSchema.Example(EventType.Label);

@@ -5,8 +5,8 @@ using Pipeline.Support.Oracle;
 namespace Pipeline.Pipeline.Tests.EventPath;
 
 /// <summary>
-/// Producers may use transactions: what was aborted is never stored, and every offset without a record is counted as
-/// absent.
+/// Producers may use transactions. Aborted records are never stored, and every offset without a committed record is
+/// counted as absent.
 /// </summary>
 [Slow]
 public sealed class KafkaTransactionTests
@@ -15,7 +15,7 @@ public sealed class KafkaTransactionTests
         PerTransaction = 40;
 
     [Fact]
-    public async Task Aborted_records_are_never_stored_and_markers_count_as_absent_also_at_the_logs_end()
+    public async Task Aborted_records_are_never_stored_and_markers_count_as_absent_even_at_the_partition_end()
     {
         TestServers.NeedsRealKafka("transactions");
         var random = Seeds.Next();
@@ -30,7 +30,7 @@ public sealed class KafkaTransactionTests
                 .Select((e, i) => (e, i))
         )
         {
-            // The last two are aborted, so that each log they touch ends with markers.
+            // The last two transactions are aborted, so that each of their partitions ends with markers.
             var commits = number < 28 && random.Next(3) > 0;
             Run(producer, pipeline.Topic.Name, events, commits);
             if (commits)
@@ -40,7 +40,7 @@ public sealed class KafkaTransactionTests
     }
 
     [Fact]
-    public async Task A_log_of_markers_and_aborted_records_alone_is_passed_to_its_end()
+    public async Task A_partition_with_only_markers_and_aborted_records_is_consumed_to_its_end()
     {
         TestServers.NeedsRealKafka("transactions");
         await using var pipeline = await PipelineUnderTest.CreateAsync(Partitions);
@@ -52,7 +52,7 @@ public sealed class KafkaTransactionTests
     }
 
     [Fact]
-    public async Task An_open_transaction_holds_its_partition_and_nothing_else_until_it_ends()
+    public async Task An_open_transaction_blocks_only_its_own_partition_until_it_commits()
     {
         TestServers.NeedsRealKafka("transactions");
         await using var pipeline = await PipelineUnderTest.CreateAsync(Partitions);

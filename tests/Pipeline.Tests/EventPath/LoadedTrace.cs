@@ -17,7 +17,7 @@ public sealed class LoadedTrace : IAsyncDisposable
     Task<(PipelineUnderTest, HostProcess)>? _loaded;
     PipelineUnderTest? _pipeline;
 
-    /// <summary>The first test loads it, so that its output has the seed.</summary>
+    /// <summary>The first test loads the trace, so that the seed appears in that test's output.</summary>
     public Task<(PipelineUnderTest Pipeline, HostProcess Ingest)> GetAsync() => _loaded ??= LoadAsync();
 
     async Task<(PipelineUnderTest, HostProcess)> LoadAsync()

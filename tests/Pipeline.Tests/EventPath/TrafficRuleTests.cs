@@ -9,11 +9,13 @@ using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.EventPath;
 
-/// <summary>Operators pause consumers and keep events from being stored; nothing of it is lost from the counts.</summary>
+/// <summary>
+/// Operators can pause consumers and keep events from being stored. Every such event is still accounted for.
+/// </summary>
 [Slow]
 public sealed class TrafficRuleTests
 {
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Token => TestContext.Current.CancellationToken;
 
     static TopicRecord Event(string user, string project = "p", string type = "error") =>
         new(
@@ -25,11 +27,11 @@ public sealed class TrafficRuleTests
             )
         );
 
-    static async Task<JsonNode> SwitchAsync(HostProcess ingest, params string[] words)
+    static async Task<JsonNode> RunRuleCommandAsync(HostProcess ingest, params string[] arguments)
     {
-        var (code, said) = await CommandLineTests.RunAsync(ingest.Url, ["switch", .. words, "--json"]);
-        Assert.True(code == 0, said);
-        return JsonNode.Parse(said)!.AsArray()[0]!;
+        var (code, output) = await CommandLineTests.RunAsync(ingest.Url, ["switch", .. arguments, "--json"]);
+        Assert.True(code == 0, output);
+        return JsonNode.Parse(output)!.AsArray()[0]!;
     }
 
     static Task<List<string>> StoredAsync(PipelineUnderTest pipeline) =>
@@ -46,7 +48,7 @@ public sealed class TrafficRuleTests
         );
 
     [Fact]
-    public async Task Events_are_dropped_sampled_and_redirected_while_a_switch_lasts_and_a_replay_does_the_same()
+    public async Task Active_rules_drop_sample_and_redirect_events_and_a_replay_does_the_same()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(2);
         var processors = await pipeline.StartProcessorsAsync();
@@ -64,12 +66,12 @@ public sealed class TrafficRuleTests
         await SendAsync();
         Assert.Equal(["ann p 1", "bob p 1", "cid q 1", "dan p 200"], await StoredAsync(pipeline));
 
-        // 1. While they last, each takes its events.
+        // 1. Each active rule applies to its matching events.
         int[] ids =
         [
-            (int)(await SwitchAsync(ingest, "drop", "--user-id", "ann"))["id"]!,
-            (int)(await SwitchAsync(ingest, "redirect", "--project-id", "q", "--reason", "too many"))["id"]!,
-            (int)(await SwitchAsync(ingest, "sample", "--keep", "0.25", "--type", "performance"))["id"]!,
+            (int)(await RunRuleCommandAsync(ingest, "drop", "--user-id", "ann"))["id"]!,
+            (int)(await RunRuleCommandAsync(ingest, "redirect", "--project-id", "q", "--reason", "too many"))["id"]!,
+            (int)(await RunRuleCommandAsync(ingest, "sample", "--keep", "0.25", "--type", "performance"))["id"]!,
         ];
         await RulesLoadedAsync(processors, 3);
         await SendAsync();
@@ -85,13 +87,13 @@ public sealed class TrafficRuleTests
             )
         );
 
-        // 2. Over, they take nothing, and what was redirected comes back.
+        // 2. Ended rules no longer apply, and the redirected event can be redriven.
         foreach (var id in ids)
-            Assert.False((bool)(await SwitchAsync(ingest, "end", $"{id}"))["in_force"]!);
+            Assert.False((bool)(await RunRuleCommandAsync(ingest, "end", $"{id}"))["in_force"]!);
         await RulesLoadedAsync(processors, 0);
         await SendAsync();
         Assert.Equal(["ann p 2", "bob p 3", "cid q 2", $"dan p {400 + sampled}"], await StoredAsync(pipeline));
-        var (code, said) = await CommandLineTests.RunAsync(
+        var (code, output) = await CommandLineTests.RunAsync(
             ingest.Url,
             "dlq",
             "redrive",
@@ -99,12 +101,12 @@ public sealed class TrafficRuleTests
             "switched_off",
             "--yes"
         );
-        Assert.True(code == 0, said);
+        Assert.True(code == 0, output);
         await pipeline.StoredToTheEndAsync();
         Assert.Equal("cid q 3", (await StoredAsync(pipeline))[2]);
 
         await AssertReplayedAsync(pipeline, ingest);
-        await AssertToldAsync(ingest);
+        await AssertAuditedAsync(ingest);
     }
 
     [Fact]
@@ -113,8 +115,8 @@ public sealed class TrafficRuleTests
         await using var pipeline = await PipelineUnderTest.CreateAsync(1, withInflux: true);
         var processors = await pipeline.StartProcessorsAsync();
         var ingest = await pipeline.StartIngestAsync(ReplayCalls.Operations);
-        await SwitchAsync(ingest, "drop", "--user-id", "ann");
-        var redirect = await SwitchAsync(ingest, "redirect", "--project-id", "q");
+        await RunRuleCommandAsync(ingest, "drop", "--user-id", "ann");
+        var redirect = await RunRuleCommandAsync(ingest, "redirect", "--project-id", "q");
         await RulesLoadedAsync(processors, 2);
         TopicRecord[] Envelopes(string user, string project)
         {
@@ -146,18 +148,18 @@ public sealed class TrafficRuleTests
             )
         );
 
-        await SwitchAsync(ingest, "end", $"{redirect["id"]}");
+        await RunRuleCommandAsync(ingest, "end", $"{redirect["id"]}");
         await RulesLoadedAsync(processors, 1);
-        var (code, said) = await CommandLineTests.RunAsync(
+        var (code, output) = await CommandLineTests.RunAsync(
             ingest.Url,
             ["dlq", "redrive", "--reason", "switched_off", "--yes"]
         );
-        Assert.True(code == 0, said);
+        Assert.True(code == 0, output);
         await AssertStoredAsync(["bob p 3", "cid q 3"], "bob=3 cid=3");
         await AssertReplayedAsync(pipeline, ingest);
     }
 
-    /// <summary>A replay applies them to the same events and to no others.</summary>
+    /// <summary>A replay applies the rules to exactly the same events.</summary>
     static async Task AssertReplayedAsync(PipelineUnderTest pipeline, HostProcess ingest)
     {
         var replays = new ReplayCalls(ingest);
@@ -170,20 +172,20 @@ public sealed class TrafficRuleTests
         );
     }
 
-    static async Task AssertToldAsync(HostProcess ingest)
+    static async Task AssertAuditedAsync(HostProcess ingest)
     {
-        var (code, said) = await CommandLineTests.RunAsync(ingest.Url, "audit", "--json");
+        var (code, output) = await CommandLineTests.RunAsync(ingest.Url, "audit", "--json");
         Assert.Equal(0, code);
-        var entries = JsonNode.Parse(said)!.AsArray();
+        var entries = JsonNode.Parse(output)!.AsArray();
         Assert.Equal(8, entries.Count);
-        // The replay was asked for without a name.
+        // The replay was requested without an operator name.
         Assert.Equal(
             7,
             entries.Count(e =>
                 ((string)e!["made_by"]!).StartsWith($"{Environment.UserName}@", StringComparison.Ordinal)
             )
         );
-        Assert.DoesNotContain("ann", said, StringComparison.Ordinal);
+        Assert.DoesNotContain("ann", output, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -194,16 +196,16 @@ public sealed class TrafficRuleTests
         var ingest = await pipeline.StartIngestAsync(ReplayCalls.Operations);
         async Task<string> StatesAsync()
         {
-            using var health = await PipelineUnderTest.Http.GetAsync(new Uri(processors.Url, "health"), Stop);
+            using var health = await PipelineUnderTest.Http.GetAsync(new Uri(processors.Url, "health"), Token);
             return string.Join(
                 ',',
-                JsonNode.Parse(await health.Content.ReadAsStringAsync(Stop))!["roads"]!["events-postgres"]!
+                JsonNode.Parse(await health.Content.ReadAsStringAsync(Token))!["roads"]!["events-postgres"]!
                     .AsArray()
                     .Select(p => (string)p!["state"]!)
             );
         }
 
-        var pause = await SwitchAsync(
+        var pause = await RunRuleCommandAsync(
             ingest,
             "pause",
             "events-postgres",
@@ -212,36 +214,36 @@ public sealed class TrafficRuleTests
             "--partition",
             "1"
         );
-        await Until.DoneAsync("one partition stands still", StatesAsync, s => s == "running,paused");
+        await Until.DoneAsync("one partition is paused", StatesAsync, s => s == "running,paused");
         var records = Enumerable.Range(0, 50).Select(i => Event($"u{i}")).ToList();
         await pipeline.Topic.PublishAsync(records);
         var ends = await pipeline.Topic.EndsAsync();
-        await Until.DoneAsync("the other is stored", () => StoredOfAsync(0), n => n == ends[0]);
+        await Until.DoneAsync("the other partition is stored", () => ConsumedCountAsync(0), n => n == ends[0]);
 
-        // Another process finds the same switch before it reads anything.
+        // A new process loads the rule before it consumes anything.
         await processors.AbortAsync();
         processors = await pipeline.StartProcessorsAsync();
-        await Until.DoneAsync("it stands still here too", StatesAsync, s => s == "running,paused");
-        Assert.Equal(0, await StoredOfAsync(1));
+        await Until.DoneAsync("the new process has paused the partition too", StatesAsync, s => s == "running,paused");
+        Assert.Equal(0, await ConsumedCountAsync(1));
 
-        await SwitchAsync(ingest, "end", $"{pause["id"]}");
+        await RunRuleCommandAsync(ingest, "end", $"{pause["id"]}");
         await pipeline.StoredToTheEndAsync();
         Assert.Equal(50, await pipeline.Database.ValueAsync<long>("SELECT count(*) FROM pipeline.events"));
 
-        Task<long> StoredOfAsync(int partition) =>
+        Task<long> ConsumedCountAsync(int partition) =>
             pipeline.Database.ValueAsync<long>(
                 $"SELECT coalesce(sum(next_offset - first_offset), 0)::bigint FROM pipeline.offsets WHERE partition = {partition}"
             );
     }
 
     [Fact]
-    public async Task What_cannot_be_meant_is_refused()
+    public async Task Invalid_rules_and_cross_origin_requests_are_rejected()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         await pipeline.StartProcessorsAsync();
         var ingest = await pipeline.StartIngestAsync(ReplayCalls.Operations);
         foreach (
-            var (query, why) in ((string, string)[])
+            var (query, expected) in ((string, string)[])
                 [
                     ("kind=drop", "tenant or user_id"),
                     ("kind=stop&tenant=a", "kind must be"),
@@ -257,26 +259,26 @@ public sealed class TrafficRuleTests
                     ("kind=drop&user=a", "user is not a parameter"),
                 ]
         )
-            Assert.Contains(why, await RefusedAsync(HttpStatusCode.BadRequest, query), StringComparison.Ordinal);
-        // A page of another site, in an operator's browser.
+            Assert.Contains(expected, await AssertRejectedAsync(HttpStatusCode.BadRequest, query), StringComparison.Ordinal);
+        // A page from another site sends the request through an operator's browser.
         Assert.Contains(
             "foreign_page",
-            await RefusedAsync(HttpStatusCode.Forbidden, "kind=drop&tenant=a", "http://elsewhere.example"),
+            await AssertRejectedAsync(HttpStatusCode.Forbidden, "kind=drop&tenant=a", "http://elsewhere.example"),
             StringComparison.Ordinal
         );
         Assert.Equal(0, await pipeline.Database.ValueAsync<long>("SELECT count(*) FROM control.switches"));
 
-        async Task<string> RefusedAsync(HttpStatusCode status, string query, string? page = null)
+        async Task<string> AssertRejectedAsync(HttpStatusCode status, string query, string? origin = null)
         {
             using var request = new HttpRequestMessage(
                 HttpMethod.Post,
                 new Uri(ingest.Url, $"api/v1/ops/switches?{query}")
             );
-            if (page is not null)
-                request.Headers.Add("Origin", page);
-            using var answer = await PipelineUnderTest.Http.SendAsync(request, Stop);
-            Assert.Equal(status, answer.StatusCode);
-            return await answer.Content.ReadAsStringAsync(Stop);
+            if (origin is not null)
+                request.Headers.Add("Origin", origin);
+            using var response = await PipelineUnderTest.Http.SendAsync(request, Token);
+            Assert.Equal(status, response.StatusCode);
+            return await response.Content.ReadAsStringAsync(Token);
         }
     }
 }

@@ -7,7 +7,9 @@ using Pipeline.Support.Oracle;
 
 namespace Pipeline.Pipeline.Tests.EventPath;
 
-/// <summary>The whole trace, every event three times in shuffled batches, part of the copies respelled.</summary>
+/// <summary>
+/// Sends every event of the trace three times in shuffled batches. Some copies use different JSON formatting.
+/// </summary>
 [Slow]
 [Collection(nameof(LoadedTrace))]
 public sealed class WholeTraceTests(LoadedTrace trace)
@@ -15,10 +17,10 @@ public sealed class WholeTraceTests(LoadedTrace trace)
     const int Copies = LoadedTrace.Copies,
         BatchEvents = 500,
         Clients = 4,
-        UsersAsked = 25;
+        UsersQueried = 25;
 
     [Fact]
-    public async Task Published_to_the_topic_it_is_stored_exactly_once_and_equals_the_oracle()
+    public async Task A_trace_published_to_the_topic_is_stored_exactly_once_and_matches_the_oracle()
     {
         Assert.SkipUnless(TestServers.HasInflux, "This test needs InfluxDB: apt-get install influxdb");
         var (pipeline, ingest) = await trace.GetAsync();
@@ -29,39 +31,37 @@ public sealed class WholeTraceTests(LoadedTrace trace)
     }
 
     [Fact]
-    public async Task Sent_by_HTTP_it_is_stored_exactly_once_and_equals_the_oracle()
+    public async Task A_trace_sent_over_HTTP_is_stored_exactly_once_and_matches_the_oracle()
     {
         var random = Seeds.Next();
         await using var pipeline = await PipelineUnderTest.CreateAsync(withInflux: true);
         var processors = await pipeline.StartProcessorsAsync();
         var ingest = await pipeline.StartIngestAsync();
         var events = RealEvents.Whole;
-        var unnamed = EventsWithoutId();
+        var withoutId = EventsWithoutId();
         var batches = Load.Copies(events, Copies, random)
             .Chunk(BatchEvents)
             .Select((e, i) => Envelope($"whole-{i}", e))
             .ToList();
         for (var i = 0; i < Copies; i++)
-            batches.Insert(random.Next(batches.Count), Envelope("without-ids", [.. unnamed.Select(e => e.Bytes)]));
+            batches.Insert(random.Next(batches.Count), Envelope("without-ids", [.. withoutId.Select(e => e.Bytes)]));
         await Parallel.ForEachAsync(
             batches,
             new ParallelOptions { MaxDegreeOfParallelism = Clients },
-            async (body, stop) => await PostAsync(ingest, body, stop)
+            async (body, cancellationToken) => await PostAsync(ingest, body, cancellationToken)
         );
 
-        List<RawEvent> all = [.. events, .. unnamed];
+        List<RawEvent> all = [.. events, .. withoutId];
         await new Expected(all, (long)all.Count * Copies).AssertStoredAsync(pipeline);
-        // The ids that the product derives differ in their nanoseconds only by chance, the unnamed events' own times by
-        // design.
-        await AssertPointsAsync(pipeline, Points.Of(events) + unnamed.Count);
+        // The nanoseconds that come from derived ids could collide, so the events without ids have distinct timestamps.
+        // Each therefore has its own point.
+        await AssertPointsAsync(pipeline, Points.Of(events) + withoutId.Count);
         await AssertStatisticsAsync(ingest, all, random);
         await SeriesCount.AssertBoundedAsync(ingest);
         await SeriesCount.AssertBoundedAsync(processors);
     }
 
-    /// <summary>
-    /// What a client without ids sends: known by their batch and position, so that a batch sent again is stored once.
-    /// </summary>
+    /// <summary>Events without ids are identified by their batch and index, so a resent batch is stored once.</summary>
     static List<RawEvent> EventsWithoutId() =>
         [
             .. Enumerable
@@ -87,17 +87,17 @@ public sealed class WholeTraceTests(LoadedTrace trace)
         return body.ToArray();
     }
 
-    static async Task PostAsync(HostProcess ingest, byte[] body, CancellationToken stop)
+    static async Task PostAsync(HostProcess ingest, byte[] body, CancellationToken cancellationToken)
     {
         using var content = new ByteArrayContent(body);
         content.Headers.ContentType = new("application/json");
-        using var answer = await PipelineUnderTest.Http.PostAsync(
+        using var response = await PipelineUnderTest.Http.PostAsync(
             new Uri(ingest.Url, "api/v1/events/batch"),
             content,
-            stop
+            cancellationToken
         );
-        var text = await answer.Content.ReadAsStringAsync(stop);
-        Assert.True(answer.IsSuccessStatusCode, text);
+        var text = await response.Content.ReadAsStringAsync(cancellationToken);
+        Assert.True(response.IsSuccessStatusCode, text);
         using var json = JsonDocument.Parse(text);
         Assert.Equal("success", json.RootElement.GetProperty("status").GetString());
     }
@@ -114,32 +114,32 @@ public sealed class WholeTraceTests(LoadedTrace trace)
     {
         var users = events.GroupBy(e => e.UserId).ToArray();
         random.Shuffle(users);
-        foreach (var user in users.Take(UsersAsked))
+        foreach (var user in users.Take(UsersQueried))
         {
-            var answer = await PipelineUnderTest.Http.GetFromJsonAsync<JsonElement>(
+            var response = await PipelineUnderTest.Http.GetFromJsonAsync<JsonElement>(
                 new Uri(ingest.Url, $"api/v1/events/stats/{Uri.EscapeDataString(user.Key)}")
             );
-            Assert.True(answer.GetProperty("known").GetBoolean());
-            AssertFigures(user, answer);
+            Assert.True(response.GetProperty("known").GetBoolean());
+            AssertMetrics(user, response);
             var projects = user.GroupBy(e => e.ProjectId).OrderBy(p => p.Key, StringComparer.Ordinal).ToList();
-            Assert.Equal(projects.Count, answer.GetProperty("projects_count").GetInt32());
-            foreach (var (project, told) in projects.Zip(answer.GetProperty("projects").EnumerateArray()))
+            Assert.Equal(projects.Count, response.GetProperty("projects_count").GetInt32());
+            foreach (var (project, actual) in projects.Zip(response.GetProperty("projects").EnumerateArray()))
             {
-                Assert.Equal(project.Key, told.GetProperty("project_id").GetString());
-                AssertFigures(project, told);
-                Assert.Equal(project.Max(e => e.Timestamp), told.GetProperty("last_activity").GetDateTime());
+                Assert.Equal(project.Key, actual.GetProperty("project_id").GetString());
+                AssertMetrics(project, actual);
+                Assert.Equal(project.Max(e => e.Timestamp), actual.GetProperty("last_activity").GetDateTime());
             }
         }
     }
 
-    static void AssertFigures(IEnumerable<RawEvent> events, JsonElement told)
+    static void AssertMetrics(IEnumerable<RawEvent> events, JsonElement actual)
     {
         var sums = ActivitySums.Over(events);
-        Assert.Equal(sums.Events, told.GetProperty("total_annotations").GetInt64());
-        Assert.Equal(sums.DurationUs / 1000.0, told.GetProperty("total_time").GetDouble(), 3);
+        Assert.Equal(sums.Events, actual.GetProperty("total_annotations").GetInt64());
+        Assert.Equal(sums.DurationUs / 1000.0, actual.GetProperty("total_time").GetDouble(), 3);
         Assert.Equal(
             sums.Durations == 0 ? 0 : sums.DurationUs / 1000.0 / sums.Durations,
-            told.GetProperty("avg_annotation_time").GetDouble(),
+            actual.GetProperty("avg_annotation_time").GetDouble(),
             3
         );
     }

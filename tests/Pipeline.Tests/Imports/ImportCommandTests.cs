@@ -36,7 +36,7 @@ public sealed class ImportCommandTests(SmokePipeline pipeline) : IClassFixture<S
     [InlineData("captures", "n", "IMPORT file | cat", false, 0, 35)]
     [InlineData("uses-stdin", "n", "cat file | IMPORT -", false, 0, 35)]
     [InlineData("previews", "y", "IMPORT file --dry-run", false, 0, 0)]
-    public async Task On_a_terminal_it_asks_before_it_stores(
+    public async Task Import_asks_for_confirmation_only_on_an_interactive_terminal(
         string person,
         string answer,
         string command,
@@ -77,7 +77,7 @@ public sealed class ImportCommandTests(SmokePipeline pipeline) : IClassFixture<S
     [Theory]
     [InlineData("sources")]
     [InlineData("sources/table")]
-    public async Task An_export_gets_the_ids_of_its_own_importer(string route)
+    public async Task An_export_gets_the_same_ids_through_a_generic_route_as_through_its_own_importer(string route)
     {
         const string Export = """
             [{"id":1,"project":1,"data":{},"annotations":[{"id":1,"completed_by":5,"updated_by":5,"result":[],"created_at":"2026-12-01T10:01:00Z","lead_time":36}]}]

@@ -31,7 +31,7 @@ public sealed class KilledUndoTests : IDisposable
     HostProcess _ingest = null!;
     int _liveObjects;
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Token => TestContext.Current.CancellationToken;
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
@@ -89,7 +89,7 @@ public sealed class KilledUndoTests : IDisposable
     }
 
     [Fact]
-    public async Task A_replacement_outlasts_an_outage_of_the_processors_and_then_of_InfluxDB()
+    public async Task A_replacement_survives_an_outage_of_the_processors_and_then_of_InfluxDB()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(2, withInflux: true);
         var processors = await pipeline.StartProcessorsAsync(ShortWrites);
@@ -176,7 +176,9 @@ public sealed class KilledUndoTests : IDisposable
         );
     }
 
-    /// <summary>It takes one slot of 10 seconds, at a time that Pipeline also gives to a row.</summary>
+    /// <summary>
+    /// The event occupies one 10-second slot, at a time that Pipeline also assigns to an imported row.
+    /// </summary>
     Task SendLiveAsync()
     {
         var box = new
@@ -230,7 +232,7 @@ public sealed class KilledUndoTests : IDisposable
     static async Task AssertPointsAsync(PipelineUnderTest pipeline)
     {
         await Until.DoneAsync(
-            "InfluxDB has followed the undos",
+            "the undos are applied to InfluxDB",
             () => pipeline.Database.ValueAsync<long>("SELECT count(*) FROM control.undos WHERE days <> '{}'"),
             pending => pending == 0
         );
@@ -255,12 +257,12 @@ public sealed class KilledUndoTests : IDisposable
             new PostgresOptions { ConnectionString = database.Uri }.Build("pipeline-backup");
         var file = Path.Combine(_folder, "a.dump");
         await using var source = TestDatabase.CreateDataSource(Settings(from));
-        await new Backup(source, Settings(from), AllFeatures.Catalog, _ => { }).WriteAsync(file, Stop);
-        await ErasureList.WriteAsync(source, _folder, Stop);
+        await new Backup(source, Settings(from), AllFeatures.Catalog, _ => { }).WriteAsync(file, Token);
+        await ErasureList.WriteAsync(source, _folder, Token);
         await new BackupRestorer(to.Sessions, Settings(to.Database), AllFeatures.Catalog).RunAsync(
             file,
             Path.Combine(_folder, ErasureList.FileName),
-            Stop
+            Token
         );
     }
 
@@ -270,13 +272,13 @@ public sealed class KilledUndoTests : IDisposable
         {
             Content = content,
         };
-        using var response = await PipelineUnderTest.Http.SendAsync(request, Stop);
-        var body = await response.Content.ReadFromJsonAsync<JsonElement>(Stop);
+        using var response = await PipelineUnderTest.Http.SendAsync(request, Token);
+        var body = await response.Content.ReadFromJsonAsync<JsonElement>(Token);
         Assert.True(response.IsSuccessStatusCode || IsUndoPending(body), $"{method} {path}: {body}");
         return body;
     }
 
-    /// <summary>On a stalled machine, a replacement asks to be sent again.</summary>
+    /// <summary>On a stalled machine, a replacement returns undo_pending and must be retried.</summary>
     static bool IsUndoPending(JsonElement body) =>
         body.TryGetProperty("code", out var code) && code.ValueEquals("undo_pending");
 

@@ -22,7 +22,7 @@ public sealed class LabelStudioRecordingTests(SmokePipeline pipeline) : IClassFi
     public ValueTask DisposeAsync() => default;
 
     [Theory, MemberData(nameof(Recordings))]
-    public async Task A_recording_gives_its_true_values_by_every_route(string name)
+    public async Task A_recording_gives_the_expected_statistics_through_every_route(string name)
     {
         var project = (int)Json(Read($"{name}/steps.json"))["project"]!;
         var webhooks = Lines($"{name}/webhooks.ndjson");
@@ -136,7 +136,7 @@ public sealed class LabelStudioRecordingTests(SmokePipeline pipeline) : IClassFi
     }
 
     [Fact]
-    public async Task An_import_that_reuses_the_ids_of_a_task_and_its_annotation_starts_afresh()
+    public async Task An_import_that_reuses_task_and_annotation_ids_counts_as_a_new_task()
     {
         var first = TaskWith(1, Annotation(1, 5, "10:00:00", 60));
         static string Imported(int seconds, string fields) =>
@@ -213,7 +213,7 @@ public sealed class LabelStudioRecordingTests(SmokePipeline pipeline) : IClassFi
     {
         await pipeline.Stores.StoredToTheEndAsync();
         await Until.DoneAsync(
-            $"{source} has its true values",
+            $"{source} has the expected statistics",
             () => DifferencesAsync(source, $"{source}:{project}", expected),
             differences => differences.Count == 0
         );
@@ -225,15 +225,15 @@ public sealed class LabelStudioRecordingTests(SmokePipeline pipeline) : IClassFi
         foreach (var (user, values) in expected["users"]!.AsObject())
         {
             var stats = await pipeline.GetAsync($"events/stats/{source}:{user}?project_id={projectId}");
-            foreach (var (name, right) in values!.AsObject())
+            foreach (var (name, expectedValue) in values!.AsObject())
             {
                 var margin = name == "seconds" ? SecondsTolerance : 0;
                 var actual = name == "seconds" ? Number(stats, "total_time") / 1000 : Number(stats, name);
-                var (low, high) = right is JsonArray range
+                var (low, high) = expectedValue is JsonArray range
                     ? ((double)range[0]!, (double)range[1]!)
-                    : ((double)right! - margin, (double)right! + margin);
+                    : ((double)expectedValue! - margin, (double)expectedValue! + margin);
                 if (!(actual >= low && actual <= high))
-                    differences.Add($"user {user}: {name} is {actual}, not {right!.ToJsonString()}");
+                    differences.Add($"user {user}: {name} is {actual}, not {expectedValue!.ToJsonString()}");
             }
         }
         if ((int?)expected["to_do"] is { } count && await ToDoAsync(projectId, RecordedOn) is var toDo && toDo != count)

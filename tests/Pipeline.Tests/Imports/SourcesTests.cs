@@ -7,51 +7,51 @@ using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Imports;
 
-/// <summary>What other tools send and export, from HTTP to the figures.</summary>
+/// <summary>Webhooks and exports of other tools, from the HTTP request to the statistics.</summary>
 [Slow]
 public sealed partial class SourcesTests
 {
-    /// <summary>A tool that sends once gives up after a second.</summary>
-    static readonly TimeSpan ToolPatience = TimeSpan.FromSeconds(1);
+    /// <summary>A tool that doesn't retry times out after one second.</summary>
+    static readonly TimeSpan WebhookTimeout = TimeSpan.FromSeconds(1);
 
     static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Work_that_came_by_webhooks_and_comes_again_in_an_export_counts_once()
+    public async Task Work_received_by_webhook_and_again_in_an_export_counts_once()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(3);
         await pipeline.StartProcessorsAsync(("Pipeline__Processors__Roles", "events-postgres"));
         var api = (await pipeline.StartIngestAsync()).Url;
-        await Until.TrueAsync("the schema is there", TimeSpan.FromSeconds(60), pipeline.Database.HasSchemaAsync);
+        await Until.TrueAsync("the schema exists", TimeSpan.FromSeconds(60), pipeline.Database.HasSchemaAsync);
         var created = await PostAsync(api, "label-studio", Webhook("ANNOTATION_CREATED", "09:00:00", 60));
         Assert.Equal(("success", 2), (Text(created, "status"), created.GetProperty("accepted").GetInt32()));
         await PostAsync(api, "label-studio", Webhook("ANNOTATION_UPDATED", "10:00:00", 90));
         await pipeline.StoredToTheEndAsync();
-        await AssertFiguresAsync();
+        await AssertStatisticsAsync();
 
         var again = await PostAsync(api, "label-studio", Export("10:00:00", 90));
         Assert.True(again.GetProperty("already_known").GetInt32() > 0, again.GetRawText());
         await pipeline.StoredToTheEndAsync();
-        await AssertFiguresAsync();
+        await AssertStatisticsAsync();
         Assert.Equal(0, await pipeline.Database.ValueAsync<long>("SELECT count(*) FROM pipeline.dead_letters"));
 
-        async Task AssertFiguresAsync()
+        async Task AssertStatisticsAsync()
         {
-            var figures = await GetAsync(api, "events/stats/label-studio:5");
+            var statistics = await GetAsync(api, "events/stats/label-studio:5");
             Assert.Equal(
                 (90_000, 1, 1),
                 (
-                    figures.GetProperty("total_time").GetInt32(),
-                    figures.GetProperty("annotations_completed").GetInt32(),
-                    figures.GetProperty("items").GetInt32()
+                    statistics.GetProperty("total_time").GetInt32(),
+                    statistics.GetProperty("annotations_completed").GetInt32(),
+                    statistics.GetProperty("items").GetInt32()
                 )
             );
-            Assert.Equal("Streets", Text(figures.GetProperty("projects")[0], "project_name"));
+            Assert.Equal("Streets", Text(statistics.GetProperty("projects")[0], "project_name"));
         }
     }
 
     [Fact]
-    public async Task A_tool_that_sends_once_gets_a_response_while_Kafka_is_silent_and_loses_nothing()
+    public async Task A_webhook_gets_a_response_while_Kafka_hangs_and_is_not_lost()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         var broker = TestServers.Kafka.Split(',')[0].Split(':');
@@ -64,27 +64,27 @@ public sealed partial class SourcesTests
                 ("Pipeline__Privacy__PseudonymKey", new string('5', 64))
             )
         ).Url;
-        await Until.TrueAsync("the schema is there", TimeSpan.FromSeconds(60), pipeline.Database.HasSchemaAsync);
-        // The first call of a process compiles what it runs, and may be answered late; kept it is all the same.
+        await Until.TrueAsync("the schema exists", TimeSpan.FromSeconds(60), pipeline.Database.HasSchemaAsync);
+        // The first request includes JIT compilation, so its response may be late. Its batch is still kept.
         using var first = await PipelineUnderTest.Http.PostAsync(
             new Uri(api, "api/v1/sources/label-studio"),
-            new StringContent(OfAnother(Webhook("ANNOTATION_CREATED", "08:30:00", 60))),
+            new StringContent(ForAnotherUser(Webhook("ANNOTATION_CREATED", "08:30:00", 60))),
             Stop
         );
         await Until.TrueAsync(
-            "the first one waits",
+            "the first batch waits in PostgreSQL",
             TimeSpan.FromSeconds(60),
             () => pipeline.Database.ValueAsync<long>("SELECT count(*) FROM control.waiting_batches"),
             n => n == 1
         );
 
         var sent = Stopwatch.GetTimestamp();
-        var answer = await PostAsync(api, "label-studio", Webhook("ANNOTATION_CREATED", "09:00:00", 60));
+        var response = await PostAsync(api, "label-studio", Webhook("ANNOTATION_CREATED", "09:00:00", 60));
         Seeds.Say(
-            $"answered after {Stopwatch.GetElapsedTime(sent).TotalSeconds:F2} s of {ToolPatience.TotalSeconds} s"
+            $"responded after {Stopwatch.GetElapsedTime(sent).TotalSeconds:F2} s of {WebhookTimeout.TotalSeconds} s"
         );
-        Assert.Equal(2, answer.GetProperty("accepted").GetInt32());
-        // Under a pseudonym already.
+        Assert.Equal(2, response.GetProperty("accepted").GetInt32());
+        // The waiting batches are already pseudonymized.
         Assert.Equal(
             2,
             await pipeline.Database.ValueAsync<long>(
@@ -92,7 +92,7 @@ public sealed partial class SourcesTests
             )
         );
 
-        // What came from Kafka meanwhile is the same event.
+        // An event that also arrives through Kafka in the meantime is a duplicate.
         relay.Release();
         await Until.TrueAsync(
             "the events are stored",
@@ -101,7 +101,7 @@ public sealed partial class SourcesTests
             n => n == 4
         );
         await Until.TrueAsync(
-            "nothing waits",
+            "no batch is waiting",
             TimeSpan.FromSeconds(60),
             () => pipeline.Database.ValueAsync<long>("SELECT count(*) FROM control.waiting_batches"),
             n => n == 0
@@ -112,7 +112,7 @@ public sealed partial class SourcesTests
     }
 
     [Fact]
-    public async Task A_large_webhook_is_stored_whole_though_its_sender_leaves_while_Kafka_is_silent()
+    public async Task A_large_webhook_is_stored_completely_although_its_sender_disconnects_while_Kafka_hangs()
     {
         const int Tasks = 3500;
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
@@ -123,24 +123,24 @@ public sealed partial class SourcesTests
         var api = (
             await pipeline.LaunchIngestAsync(("Pipeline__Kafka__BootstrapServers", $"127.0.0.1:{relay.Port}"))
         ).Url;
-        await Until.TrueAsync("the schema is there", TimeSpan.FromSeconds(60), pipeline.Database.HasSchemaAsync);
+        await Until.TrueAsync("the schema exists", TimeSpan.FromSeconds(60), pipeline.Database.HasSchemaAsync);
         await PostAsync(api, "label-studio", """{"action":"WEBHOOK_TEST"}""");
 
         var tasks = Enumerable
             .Range(1, Tasks)
             .Select(id => $$"""{"id":{{id}},"project":7,"data":{},"created_at":"2026-12-10T08:00:00Z"}""");
         var body = $$"""{"action":"TASKS_CREATED","project":{"id":7},"tasks":[{{string.Join(',', tasks)}}]}""";
-        using var left = CancellationTokenSource.CreateLinkedTokenSource(Stop);
-        left.CancelAfter(ToolPatience);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(Stop);
+        timeout.CancelAfter(WebhookTimeout);
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
             PipelineUnderTest.Http.PostAsync(
                 new Uri(api, "api/v1/sources/label-studio"),
                 new StringContent(body),
-                left.Token
+                timeout.Token
             )
         );
         await Until.TrueAsync(
-            "all parts wait",
+            "all parts of the webhook wait in PostgreSQL",
             TimeSpan.FromSeconds(60),
             () => pipeline.Database.ValueAsync<long>("SELECT count(*) FROM control.waiting_batches"),
             n => n == 4
@@ -155,21 +155,21 @@ public sealed partial class SourcesTests
     }
 
     [Fact]
-    public async Task A_dry_run_says_what_would_be_taken_and_takes_nothing()
+    public async Task A_dry_run_reports_what_would_be_accepted_and_stores_nothing()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         await pipeline.StartProcessorsAsync(("Pipeline__Processors__Roles", "events-postgres"));
         var api = (await pipeline.StartIngestAsync()).Url;
-        await Until.TrueAsync("the schema is there", TimeSpan.FromSeconds(60), pipeline.Database.HasSchemaAsync);
-        var answer = await PostAsync(api, "label-studio?dry_run=true&source=berlin", Export("10:00:00", 90));
-        Assert.Equal(("dry_run", "berlin"), (Text(answer, "status"), Text(answer, "source")));
-        Assert.True(answer.GetProperty("accepted").GetInt32() > 0);
+        await Until.TrueAsync("the schema exists", TimeSpan.FromSeconds(60), pipeline.Database.HasSchemaAsync);
+        var response = await PostAsync(api, "label-studio?dry_run=true&source=berlin", Export("10:00:00", 90));
+        Assert.Equal(("dry_run", "berlin"), (Text(response, "status"), Text(response, "source")));
+        Assert.True(response.GetProperty("accepted").GetInt32() > 0);
         Assert.Equal(0, (await pipeline.Topic.EndsAsync()).Values.Sum());
         Assert.Equal(0, await pipeline.Database.ValueAsync<long>("SELECT count(*) FROM control.names"));
     }
 
     [Fact]
-    public async Task A_table_whose_names_were_stored_by_another_encoding_is_known()
+    public async Task A_table_that_was_imported_with_another_encoding_is_recognized_as_known()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         await pipeline.StartProcessorsAsync(("Pipeline__Processors__Roles", "events-postgres"));
@@ -179,14 +179,14 @@ public sealed partial class SourcesTests
         Assert.Equal(2, first.GetProperty("accepted").GetInt32());
         await pipeline.StoredToTheEndAsync();
         using var content = new ByteArrayContent(Encoding.Latin1.GetBytes(Table));
-        using var answer = await PipelineUnderTest.Http.PostAsync(new Uri(api, "api/v1/sources/table"), content, Stop);
-        var again = JsonSerializer.Deserialize<JsonElement>(await answer.Content.ReadAsStringAsync(Stop));
+        using var response = await PipelineUnderTest.Http.PostAsync(new Uri(api, "api/v1/sources/table"), content, Stop);
+        var again = JsonSerializer.Deserialize<JsonElement>(await response.Content.ReadAsStringAsync(Stop));
         Assert.Equal((0, 2), (again.GetProperty("accepted").GetInt32(), again.GetProperty("already_known").GetInt32()));
     }
 
-    /// <summary>docs/import/spreadsheets.md, as it stands.</summary>
+    /// <summary>Runs the commands in docs/import/spreadsheets.md unchanged.</summary>
     [Fact]
-    public async Task Tables_are_taken_by_the_commands_of_the_page_and_give_the_hours_that_it_names()
+    public async Task The_documented_spreadsheet_commands_succeed_and_give_the_documented_hours()
     {
         var page = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs/import/spreadsheets.md"), Stop);
         var commands = CodeBlock()
@@ -222,25 +222,25 @@ public sealed partial class SourcesTests
     [InlineData("label-studio?dry=1", "{}", "invalid_parameter")]
     [InlineData("cvat", "", "empty_body")]
     [InlineData("label-studio", "PK\u0003\u0004…", "unsupported_file")]
-    public async Task What_cannot_be_read_is_refused_with_its_cause(string call, string body, string code)
+    public async Task An_invalid_import_request_returns_400_with_an_error_code(string route, string body, string code)
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         var api = (await pipeline.StartIngestAsync()).Url;
-        using var answer = await PipelineUnderTest.Http.PostAsync(
-            new Uri(api, "api/v1/sources/" + call),
+        using var response = await PipelineUnderTest.Http.PostAsync(
+            new Uri(api, "api/v1/sources/" + route),
             new StringContent(body),
             Stop
         );
-        using var problem = JsonDocument.Parse(await answer.Content.ReadAsStringAsync(Stop));
-        Assert.Equal((400, code), ((int)answer.StatusCode, Text(problem.RootElement, "code")));
+        using var problem = JsonDocument.Parse(await response.Content.ReadAsStringAsync(Stop));
+        Assert.Equal((400, code), ((int)response.StatusCode, Text(problem.RootElement, "code")));
     }
 
-    /// <summary>In Label Studio's form, made here.</summary>
+    /// <summary>A handwritten webhook in Label Studio's format.</summary>
     internal static string Webhook(string action, string updated, int leadTimeS) =>
         $$"""{"action":"{{action}}","project":{"id":7,"title":"Streets"},"task":{"id":31,"project":7},"annotation":{{Annotation(updated, leadTimeS)}}}""";
 
-    /// <summary>The same of another person's task.</summary>
-    static string OfAnother(string webhook) =>
+    /// <summary>Changes a webhook so that it is about another person and task.</summary>
+    static string ForAnotherUser(string webhook) =>
         webhook
             .Replace("\"id\":31", "\"id\":32", StringComparison.Ordinal)
             .Replace("\"task\":31", "\"task\":32", StringComparison.Ordinal)
@@ -253,21 +253,21 @@ public sealed partial class SourcesTests
     static string Annotation(string updated, int leadTimeS) =>
         $$$"""{"id":11,"task":31,"project":7,"completed_by":5,"updated_by":5,"was_cancelled":false,"lead_time":{{{leadTimeS}}},"created_at":"2026-12-10T09:00:00.000001Z","updated_at":"2026-12-10T{{{updated}}}.000002Z","result":[{"id":"r","type":"rectanglelabels","value":{}}]}""";
 
-    static async Task<JsonElement> PostAsync(Uri api, string call, string body)
+    static async Task<JsonElement> PostAsync(Uri api, string route, string body)
     {
-        using var answer = await PipelineUnderTest.Http.PostAsync(
-            new Uri(api, "api/v1/sources/" + call),
+        using var response = await PipelineUnderTest.Http.PostAsync(
+            new Uri(api, "api/v1/sources/" + route),
             new StringContent(body, Encoding.UTF8, "application/json"),
             Stop
         );
-        var text = await answer.Content.ReadAsStringAsync(Stop);
-        Assert.True(answer.IsSuccessStatusCode, text);
+        var text = await response.Content.ReadAsStringAsync(Stop);
+        Assert.True(response.IsSuccessStatusCode, text);
         return JsonSerializer.Deserialize<JsonElement>(text);
     }
 
-    static async Task<JsonElement> GetAsync(Uri api, string call) =>
+    static async Task<JsonElement> GetAsync(Uri api, string route) =>
         JsonSerializer.Deserialize<JsonElement>(
-            await PipelineUnderTest.Http.GetStringAsync(new Uri(api, "api/v1/" + call), Stop)
+            await PipelineUnderTest.Http.GetStringAsync(new Uri(api, "api/v1/" + route), Stop)
         );
 
     static string? Text(JsonElement json, string name) => json.GetProperty(name).GetString();

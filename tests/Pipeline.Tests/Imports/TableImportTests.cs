@@ -13,7 +13,7 @@ public sealed class TableImportTests
         await using var pipeline = await PipelineUnderTest.CreateAsync(2);
         await pipeline.StartProcessorsAsync(("Pipeline__Processors__Roles", "events-postgres"));
         var api = (await pipeline.StartIngestAsync(("Pipeline__Privacy__PseudonymKey", new string('5', 64)))).Url;
-        await Until.TrueAsync("the schema is there", TimeSpan.FromSeconds(60), pipeline.Database.HasSchemaAsync);
+        await Until.TrueAsync("the schema exists", TimeSpan.FromSeconds(60), pipeline.Database.HasSchemaAsync);
         const string Hours = "Name,Project,Date,Hours\n",
             Objects = "annotator,project,finished at,label,seconds\n",
             Original = Objects + "bob,streets,2025-12-13 10:00:12,cat,10\nbob,streets,2025-12-13 10:01:40,dog,20\n";

@@ -5,7 +5,7 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests.Losses;
 
 /// <summary>
-/// A consumer that was away for so long that Kafka has forgotten its offsets, which takes a week by default.
+/// A consumer was down for so long that Kafka expired its committed offsets, which takes a week by default.
 /// </summary>
 [Slow]
 public sealed class ExpiredOffsetsTests
@@ -13,7 +13,7 @@ public sealed class ExpiredOffsetsTests
     static readonly TimeSpan Within = TimeSpan.FromSeconds(60);
 
     [Fact]
-    public async Task It_goes_on_where_it_was_and_counts_what_has_left_the_log_meanwhile()
+    public async Task A_consumer_resumes_at_its_saved_offset_and_counts_the_records_that_expired_meanwhile()
     {
         TestServers.NeedsRealKafka("deleting a group");
         await using var pipeline = await PipelineUnderTest.CreateAsync(1, withInflux: true);
@@ -22,17 +22,17 @@ public sealed class ExpiredOffsetsTests
         await PointsAsync(first, 5);
         Assert.Equal(0, await first.StopAsync(TimeSpan.FromSeconds(30)));
 
-        await ForgetAsync(pipeline);
+        await ExpireOffsetsAsync(pipeline);
         await PublishAsync(pipeline, 5, 2);
         var second = await pipeline.StartProcessorsAsync();
         await PointsAsync(second, 2);
         Assert.Equal(0, await LostAsync(second));
         Assert.Equal(0, await second.StopAsync(TimeSpan.FromSeconds(30)));
 
-        await ForgetAsync(pipeline);
+        await ExpireOffsetsAsync(pipeline);
         await PublishAsync(pipeline, 7, 4);
         await pipeline.Topic.RemoveBeforeAsync([new(0, 10)]);
-        // events-postgres stops for it until somebody decides.
+        // events-postgres stops at this loss until an operator accepts it.
         var third = await pipeline.StartProcessorsAsync();
         await PointsAsync(third, 1);
         Assert.Equal(3, await LostAsync(third));
@@ -40,7 +40,7 @@ public sealed class ExpiredOffsetsTests
     }
 
     [Fact]
-    public async Task Where_somebody_took_the_offsets_away_just_now_the_log_is_read_anew()
+    public async Task A_partition_is_read_from_the_start_if_its_consumer_group_was_just_deleted()
     {
         TestServers.NeedsRealKafka("deleting a group");
         await using var pipeline = await PipelineUnderTest.CreateAsync(1, withInflux: true);
@@ -52,7 +52,7 @@ public sealed class ExpiredOffsetsTests
         await PointsAsync(await pipeline.StartProcessorsAsync(), 5);
     }
 
-    static async Task ForgetAsync(PipelineUnderTest pipeline)
+    static async Task ExpireOffsetsAsync(PipelineUnderTest pipeline)
     {
         await DeleteGroupAsync(pipeline);
         Assert.Equal(
@@ -84,10 +84,10 @@ public sealed class ExpiredOffsetsTests
                 ))
         );
 
-    /// <summary>What this processor has written, not what is there.</summary>
+    /// <summary>Waits for the number of points that this processor has written, not the total in InfluxDB.</summary>
     static Task PointsAsync(HostProcess processor, int points) =>
         Until.TrueAsync(
-            $"it has written {points} points",
+            $"the processor has written {points} points",
             Within,
             () => MetricAsync(processor, "pipeline_write_points_total"),
             written => written == points

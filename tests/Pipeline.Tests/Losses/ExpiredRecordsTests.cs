@@ -5,7 +5,7 @@ using Pipeline.Support.Oracle;
 namespace Pipeline.Pipeline.Tests.Losses;
 
 /// <summary>
-/// Records that retention removed before they were stored are named and counted, never skipped in silence.
+/// Records that retention removed before they were stored are reported and counted. They are never skipped silently.
 /// </summary>
 [Slow]
 public sealed class ExpiredRecordsTests
@@ -15,7 +15,7 @@ public sealed class ExpiredRecordsTests
         Stored = 100;
 
     [Fact]
-    public async Task Removed_while_processors_were_down_they_stop_their_partitions_and_count_as_expired_once_accepted()
+    public async Task Records_removed_while_processors_are_down_stop_their_partitions_until_the_loss_is_accepted()
     {
         TestServers.NeedsRealKafka("removing records");
         await using var pipeline = await PipelineUnderTest.CreateAsync(Partitions);
@@ -30,7 +30,7 @@ public sealed class ExpiredRecordsTests
         await pipeline.Topic.RemoveBeforeAsync(starts);
         var second = await pipeline.StartProcessorsAsync();
         await second.StoppedAsync(starts.Keys, "were removed from the log");
-        // Hosts print behind what they do: /health may tell of it first.
+        // Logging is asynchronous, so /health may report the loss before the log does.
         foreach (
             var loss in new[] { $"[1]: 30 offsets starting at {Stored}", $"[2]: 100 offsets starting at {Stored}" }
         )
@@ -58,7 +58,7 @@ public sealed class ExpiredRecordsTests
     }
 
     [Fact]
-    public async Task Removed_ahead_of_a_running_processor_they_stop_its_partition_until_the_loss_is_accepted()
+    public async Task Records_removed_ahead_of_a_running_processor_stop_the_partition_until_the_loss_is_accepted()
     {
         TestServers.NeedsRealKafka("removing records");
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
@@ -71,7 +71,7 @@ public sealed class ExpiredRecordsTests
         await pipeline.PassedAtLeastAsync(20);
         var start = events.Count - 100;
         await pipeline.Topic.RemoveBeforeAsync([new(0, start)]);
-        // What the client had fetched ahead is still stored; the rest of the stretch is named.
+        // The records that the client had prefetched are still stored. The rest of the range is reported as lost.
         await processor.StoppedAsync([0], "were removed from the log");
         var stored = await pipeline.PassedAsync();
         Seeds.Say($"stored up to {stored} of {start} removed");
@@ -86,7 +86,7 @@ public sealed class ExpiredRecordsTests
     }
 
     [Fact]
-    public async Task The_word_for_one_loss_does_not_count_for_a_later_one()
+    public async Task Accepting_a_loss_in_advance_does_not_cover_a_later_loss()
     {
         TestServers.NeedsRealKafka("removing records");
         await using var pipeline = await PipelineUnderTest.CreateAsync(Partitions);
@@ -94,7 +94,7 @@ public sealed class ExpiredRecordsTests
         var processor = await pipeline.StartProcessorsAsync();
         await pipeline.Topic.PublishAsync(Spread(events.Take(Partitions * Stored)));
         await pipeline.StoredToTheEndAsync();
-        // Nothing is lost now, but an operator says so all the same, for the whole topic.
+        // Nothing is lost yet, but an operator tries to accept a loss for the whole topic.
         Assert.Equal(
             1,
             (await pipeline.CommandAsync("Processors", ["--accept", "loss", pipeline.Topic.Name])).ExitCode

@@ -26,7 +26,7 @@ public sealed class IncidentTests
         await pipeline.Database.RowsAsync(Incidents, _ => 0);
         var ingest = await pipeline.StartIngestAsync(("Pipeline__Ingest__Operations", "true"));
 
-        await GaugeIsAsync(3);
+        await WaitForGaugeAsync(3);
         var (exitCode, findings) = await DoctorAsync();
         Assert.Equal((1, 2), (exitCode, findings.Count));
         Assert.Matches(
@@ -62,7 +62,7 @@ public sealed class IncidentTests
         Assert.Equal("3", await IdsAsync("acknowledge --all"));
         Assert.Equal(("", "1 2 3"), (await IdsAsync("list"), await IdsAsync("list --all")));
         Assert.Empty((await DoctorAsync()).Findings);
-        await GaugeIsAsync(0);
+        await WaitForGaugeAsync(0);
 
         Task<(int Code, string Output)> RunAsync(string command) =>
             CommandLineTests.RunAsync(ingest.Url, command.Split(' ', StringSplitOptions.RemoveEmptyEntries));
@@ -104,7 +104,7 @@ public sealed class IncidentTests
             return response.StatusCode;
         }
 
-        Task GaugeIsAsync(int count) =>
+        Task WaitForGaugeAsync(int count) =>
             Until.DoneAsync(
                 $"the gauge is {count}",
                 async () => Exposition.Read(await GetAsync("metrics")).Samples,

@@ -6,7 +6,9 @@ using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Losses;
 
-/// <summary>Doctor reports what InfluxDB or table events lacks, although every counter is right.</summary>
+/// <summary>
+/// Doctor reports data that is missing from InfluxDB or the events table, even if all counters are right.
+/// </summary>
 [Slow]
 public sealed class MissingPointTests
 {

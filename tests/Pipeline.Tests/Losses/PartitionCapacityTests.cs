@@ -5,9 +5,8 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests.Losses;
 
 /// <summary>
-/// Logs that hold less than is sent while PostgreSQL does not answer: the embedded broker's, and Apache Kafka's with
-/// a small
-/// <c>retention.bytes</c>. Accepted means kept there too.
+/// More events are sent during a PostgreSQL outage than the partitions can hold, on the embedded broker and on Apache
+/// Kafka with a small <c>retention.bytes</c>. Every accepted event must still be stored.
 /// </summary>
 [Slow]
 [ChildProcess("Ingest")]
@@ -15,7 +14,7 @@ public sealed class PartitionCapacityTests
 {
     const int Partitions = 2;
 
-    /// <summary>Twice of what two partitions of 5 MiB hold.</summary>
+    /// <summary>Twice as many events as two partitions of 5 MiB can hold.</summary>
     const int Events = 18_000;
 
     static readonly TimeSpan Within = TimeSpan.FromSeconds(60);
@@ -24,7 +23,7 @@ public sealed class PartitionCapacityTests
     [InlineData(1, 60)]
     [InlineData(3, 60)]
     [InlineData(1, 1)]
-    public async Task On_the_embedded_broker_every_accepted_event_is_stored_however_long_PostgreSQL_was_away(
+    public async Task The_embedded_broker_loses_no_accepted_event_during_a_long_PostgreSQL_outage(
         int ingests,
         int users
     )
@@ -39,9 +38,11 @@ public sealed class PartitionCapacityTests
         await FloodAsync(pipeline, ingests, users);
     }
 
-    /// <summary>Sent in a second or two, and stored in many: without a pace most of it would be gone unread.</summary>
+    /// <summary>
+    /// Sending is much faster than storing. Without throttling, most events would expire before they are read.
+    /// </summary>
     [Fact]
-    public async Task Simulated_work_to_the_topic_keeps_pace_with_what_is_stored()
+    public async Task A_simulation_to_the_topic_is_throttled_so_that_no_event_expires_unread()
     {
         EmbeddedBroker? broker = null;
         await using var pipeline = await PipelineUnderTest.CreateAsync(newTopic: async name =>
@@ -62,13 +63,13 @@ public sealed class PartitionCapacityTests
         Assert.Equal(new Outcomes(Stored: sent), await pipeline.Database.OutcomesAsync());
         Assert.True(
             (await pipeline.Topic.StartsAsync())[0] > 0,
-            "the log never held more than it keeps: nothing was proved"
+            "The partition never exceeded its capacity, so the test proved nothing."
         );
         await pipeline.Watch.AssertAlwaysZeroAsync();
     }
 
     [Fact]
-    public async Task On_a_Kafka_topic_with_a_small_size_every_accepted_event_is_stored_however_long_PostgreSQL_was_away()
+    public async Task A_small_Kafka_topic_loses_no_accepted_event_during_a_long_PostgreSQL_outage()
     {
         await using var kafka = await OwnKafka.StartAsync();
         await using var pipeline = await PipelineUnderTest.CreateAsync(newTopic: name =>
@@ -80,7 +81,7 @@ public sealed class PartitionCapacityTests
             )
         );
         await FloodAsync(pipeline, ingests: 1, users: 60);
-        await Until.TrueAsync("Kafka has deleted what it need not keep", Within, async () =>
+        await Until.TrueAsync("Kafka has deleted old segments", Within, async () =>
             (await pipeline.Topic.StartsAsync()).Values.Any(start => start > 0)
         );
     }
@@ -104,25 +105,25 @@ public sealed class PartitionCapacityTests
         var next = 0;
         var sending = flood.SendAsync(() => hosts[Interlocked.Increment(ref next) % hosts.Count].Url);
 
-        // 1. Something is stored, and PostgreSQL falls silent.
+        // 1. Some events are stored, and then PostgreSQL stops responding.
         await pipeline.PassedAtLeastAsync(1_000);
         relay.Hold();
-        // 2. The log fills, and no partition with events takes more. An Ingest that starts now knows nothing of what
-        // is stored.
-        await ClosedAsync(hosts[0], Math.Min(users, Partitions));
+        // 2. The partitions that get events fill up, and Ingest closes them. An Ingest that starts now doesn't know the
+        // stored offsets.
+        await WaitForClosedPartitionsAsync(hosts[0], Math.Min(users, Partitions));
         await hosts[0].KillAsync();
         hosts[0] = await pipeline.StartIngestAsync(settings);
-        await ClosedAsync(hosts[0], Math.Min(users, Partitions));
+        await WaitForClosedPartitionsAsync(hosts[0], Math.Min(users, Partitions));
         Assert.False(sending.IsCompleted);
-        // 3. It answers again: everything is taken, and nothing is missing.
+        // 3. PostgreSQL responds again. All events are accepted, and none is missing.
         relay.Release();
         await sending.WaitAsync(Within * 2);
-        Seeds.Say($"refusals: {string.Join(", ", flood.Refusals)}");
+        Seeds.Say($"rejections: {string.Join(", ", flood.Refusals)}");
         Assert.True(flood.Refusals.ContainsKey("backlog_full"));
         await new Expected(events, (await pipeline.Topic.EndsAsync()).Values.Sum()).AssertStoredAsync(pipeline);
     }
 
-    static Task ClosedAsync(HostProcess ingest, int partitions) =>
+    static Task WaitForClosedPartitionsAsync(HostProcess ingest, int partitions) =>
         Until.TrueAsync(
             $"{partitions} partitions of {ingest.Name} are closed",
             Within,

@@ -5,7 +5,8 @@ using Pipeline.Support.Oracle;
 namespace Pipeline.Pipeline.Tests.Losses;
 
 /// <summary>
-/// A topic that was deleted and made anew is another log: its offsets mean other records, so an operator decides.
+/// After a topic is deleted and recreated, its offsets refer to different records. An operator must accept the new
+/// topic.
 /// </summary>
 [Slow]
 public sealed class RecreatedTopicTests
@@ -15,13 +16,13 @@ public sealed class RecreatedTopicTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Made_anew_while_processors_run_nothing_of_it_is_stored_until_it_is_accepted(bool newLogIsLonger)
+    public async Task A_topic_recreated_while_processors_run_is_not_consumed_until_it_is_accepted(bool newTopicIsLonger)
     {
         TestServers.NeedsRealKafka("deleting topics");
         await using var pipeline = await PipelineUnderTest.CreateAsync(Partitions);
         var events = RealEvents.Sample(3_000);
         var (shorter, longer) = (events.Take(events.Count / 3).ToList(), events.Skip(events.Count / 3).ToList());
-        var (old, fresh) = newLogIsLonger ? (shorter, longer) : (longer, shorter);
+        var (old, fresh) = newTopicIsLonger ? (shorter, longer) : (longer, shorter);
         await pipeline.Topic.PublishAsync(Spread(old));
         var processor = await pipeline.StartProcessorsAsync();
         await pipeline.StoredToTheEndAsync();
@@ -39,14 +40,14 @@ public sealed class RecreatedTopicTests
             0,
             (await pipeline.CommandAsync("Processors", ["--accept", "new_log", pipeline.Topic.Name])).ExitCode
         );
-        await OldLogsAreClosedAsync(pipeline);
+        await WaitForOldPartitionsClosedAsync(pipeline);
         await new Expected(events, events.Count).AssertStoredAsync(pipeline);
-        await AssertOldLogsAreClosedAsync(pipeline);
+        await AssertOldPartitionsClosedAsync(pipeline);
         Assert.Equal(0, await processor.StopAsync(TimeSpan.FromSeconds(30)));
     }
 
     [Fact]
-    public async Task Made_anew_while_batches_are_being_written_the_old_log_keeps_only_its_own_events()
+    public async Task Recreating_a_topic_during_writes_attributes_no_new_event_to_the_old_topic()
     {
         TestServers.NeedsRealKafka("deleting topics");
         var random = Seeds.Next();
@@ -63,11 +64,11 @@ public sealed class RecreatedTopicTests
         await pipeline.Topic.PublishAsync(Spread(fresh));
         await processor.StoppedAsync([.. Enumerable.Range(0, Partitions)], "was recreated");
 
-        // What was in memory may still have been stored; what the broker had thrown away is nobody's to store.
+        // Records that were already in memory may have been stored. Those that the broker deleted can't be.
         var stored = (
             await pipeline.Database.RowsAsync("SELECT event_id FROM rev_1.events", r => r.GetGuid(0))
         ).ToHashSet();
-        Seeds.Say($"{stored.Count} of {old.Count} events of the old log were stored when it went away");
+        Seeds.Say($"{stored.Count} of {old.Count} events of the old topic were stored when it was deleted");
         Assert.Equal(stored.Count, await pipeline.PassedAsync());
         Assert.DoesNotContain(fresh, e => stored.Contains(Guid.Parse(e.Id!)));
 
@@ -75,21 +76,23 @@ public sealed class RecreatedTopicTests
             0,
             (await pipeline.CommandAsync("Processors", ["--accept", "new_log", pipeline.Topic.Name])).ExitCode
         );
-        await OldLogsAreClosedAsync(pipeline);
+        await WaitForOldPartitionsClosedAsync(pipeline);
         List<RawEvent> all = [.. old.Where(e => stored.Contains(Guid.Parse(e.Id!))), .. fresh];
         await new Expected(all, all.Count).AssertStoredAsync(pipeline);
-        await AssertOldLogsAreClosedAsync(pipeline);
+        await AssertOldPartitionsClosedAsync(pipeline);
     }
 
-    /// <summary>Until then a place in the old log passes for one in the new.</summary>
-    static Task OldLogsAreClosedAsync(PipelineUnderTest pipeline) =>
+    /// <summary>
+    /// Until the old partitions are closed, their offsets would be mistaken for those of the new topic.
+    /// </summary>
+    static Task WaitForOldPartitionsClosedAsync(PipelineUnderTest pipeline) =>
         Until.DoneAsync(
-            "the old logs are closed",
+            "the old partitions are closed",
             () => pipeline.Database.ValueAsync<long>("SELECT count(*) FROM rev_1.offsets WHERE closed_at IS NOT NULL"),
             closed => closed == Partitions
         );
 
-    static async Task AssertOldLogsAreClosedAsync(PipelineUnderTest pipeline)
+    static async Task AssertOldPartitionsClosedAsync(PipelineUnderTest pipeline)
     {
         Assert.Equal(
             Partitions,
@@ -106,7 +109,7 @@ public sealed class RecreatedTopicTests
         );
     }
 
-    /// <summary>The same number in every partition, so that a log that is longer is longer everywhere.</summary>
+    /// <summary>Spreads the events evenly, so that the longer topic is longer in every partition.</summary>
     static IEnumerable<TopicRecord> Spread(IEnumerable<RawEvent> events) =>
         events.Select((e, i) => new TopicRecord(e.Key, e.Bytes, i % Partitions));
 }

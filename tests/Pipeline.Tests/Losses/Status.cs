@@ -19,14 +19,14 @@ static class Status
     public static Task CauseIsAsync(HostProcess ingest, string? cause) =>
         WaitAsync(ingest, $"the cause is {cause}", status => status.GetProperty("cause").GetString() == cause);
 
-    static Task<JsonElement> WaitAsync(HostProcess ingest, string what, Func<JsonElement, bool> isSo) =>
+    static Task<JsonElement> WaitAsync(HostProcess ingest, string description, Func<JsonElement, bool> condition) =>
         Until.TrueAsync(
-            what,
+            description,
             TimeSpan.FromSeconds(40),
             async () =>
                 JsonElement.Parse(
                     await PipelineUnderTest.Http.GetStringAsync(new Uri(ingest.Url, "api/v1/ops/status"))
                 ),
-            isSo
+            condition
         );
 }

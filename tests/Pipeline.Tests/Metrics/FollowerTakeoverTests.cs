@@ -8,7 +8,7 @@ public sealed class FollowerTakeoverTests
 {
     [Fact]
     [ChildProcess("Processors")]
-    public async Task Another_processor_finishes_the_tasks_of_a_killed_one_and_a_frozen_one()
+    public async Task Another_processor_takes_over_the_task_states_from_a_killed_and_a_frozen_processor()
     {
         var trace = TeamQuarter.Of(Seeds.Next().Next(), days: 5);
         await using var pipeline = await PipelineUnderTest.CreateAsync(partitions: 1);

@@ -3,26 +3,26 @@ using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Metrics;
 
-/// <summary>The processor dies while it adds up days, and is started again.</summary>
+/// <summary>The processor is killed during the daily rollup and then restarted.</summary>
 [Slow]
 public sealed class KilledDaysTests
 {
-    static readonly (string, string) Often = ("Pipeline__Processors__DaysInterval", "00:00:01");
+    static readonly (string, string) FrequentRollups = ("Pipeline__Processors__DaysInterval", "00:00:01");
 
     [Fact]
     [ChildProcess("Processors")]
-    public async Task Killed_wherever_days_are_added_up_no_figure_changes_and_the_last_one_ends_it()
+    public async Task A_kill_at_any_step_of_the_daily_rollup_changes_no_metric_and_a_restart_completes_it()
     {
         var trace = Traces.Of(Seeds.Next().Next());
         var (early, late) = (trace.Take(trace.Count / 2).ToList(), trace.Skip(trace.Count / 2).ToList());
         await using var pipeline = await PipelineUnderTest.CreateAsync(partitions: 1);
         var ingest = await pipeline.StartIngestAsync();
         await pipeline.Topic.PublishAsync(early.Select(StatisticsApiTests.Record));
-        var processors = await pipeline.StartProcessorsAsync(Often);
+        var processors = await pipeline.StartProcessorsAsync(FrequentRollups);
         await pipeline.StoredToTheEndAsync();
         await pipeline.TasksFollowedAsync();
         await processors.KillAsync();
-        // A store from before there were days.
+        // Simulates a database from before daily rollups existed.
         await pipeline.Database.RowsAsync(
             """
             WITH days AS (DELETE FROM rev_1.activity_days), notes AS (DELETE FROM rev_1.changed_days)
@@ -35,18 +35,18 @@ public sealed class KilledDaysTests
             if (point == "InsideChanged")
             {
                 // Finish the first rollup, so that the kill hits a day that is rolled up again.
-                processors = await pipeline.StartProcessorsAsync(Often);
+                processors = await pipeline.StartProcessorsAsync(FrequentRollups);
                 await pipeline.DaysAddedUpAsync();
                 await processors.KillAsync();
             }
-            processors = await pipeline.StartProcessorsAsync(Often, ("PIPELINE_ARMED", $"{point}:KILL:1"));
+            processors = await pipeline.StartProcessorsAsync(FrequentRollups, ("PIPELINE_ARMED", $"{point}:KILL:1"));
             if (point == "InsideChanged")
                 await pipeline.Topic.PublishAsync(late.Select(StatisticsApiTests.Record));
             Assert.Equal(128 + HostProcess.SigKill, await processors.EndedAsync());
             if (point != "InsideChanged")
                 await CompareAsync(ingest, MetricsOracle.Of(early));
         }
-        await pipeline.StartProcessorsAsync(Often);
+        await pipeline.StartProcessorsAsync(FrequentRollups);
         await pipeline.StoredToTheEndAsync();
         await pipeline.TasksFollowedAsync();
         await CompareAsync(ingest, MetricsOracle.Of(trace));

@@ -5,7 +5,7 @@ using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Metrics;
 
-/// <summary>What a tool measured comes back as the series of its project.</summary>
+/// <summary>A tool's performance measurements are returned as the time series of its project.</summary>
 [Slow]
 public sealed class PerformanceTests
 {
@@ -33,11 +33,12 @@ public sealed class PerformanceTests
         var samples = Enumerable.Range(0, 1_000).Select(_ => Any(random)).ToList();
         await SendAsync(ingest, samples);
         foreach (var project in (string[])["p", "q"])
-            await ShowsAsync(ingest, project, samples);
+            await WaitForSeriesAsync(ingest, project, samples);
         await SendAsync(ingest, samples);
         await pipeline.StoredToTheEndAsync();
         Assert.Equal(new Outcomes(Stored: 1_000, Duplicate: 1_000), await pipeline.Database.OutcomesAsync());
-        // events-influx goes its own way: what is sent last of a partition's key is written last.
+        // events-influx is a separate consumer. Records with one key are written in order, so these markers show that
+        // it has passed the duplicates.
         List<Sample> last =
         [
             .. new[] { "u1", "u2", "u3", "u4", "u5" }.Select(user => new Sample(
@@ -49,9 +50,9 @@ public sealed class PerformanceTests
         ];
         await SendAsync(ingest, last);
         foreach (var sample in last)
-            await ShowsAsync(ingest, "last", [sample], $"&user_id={sample.UserId}");
+            await WaitForSeriesAsync(ingest, "last", [sample], $"&user_id={sample.UserId}");
         foreach (var project in (string[])["p", "q"])
-            await ShowsAsync(ingest, project, samples);
+            await WaitForSeriesAsync(ingest, project, samples);
     }
 
     static Sample Any(Random random) =>
@@ -82,11 +83,11 @@ public sealed class PerformanceTests
             Encoding.UTF8,
             "application/json"
         );
-        using var answer = await PipelineUnderTest.Http.PostAsync(new Uri(ingest.Url, "api/v1/events/batch"), content);
-        Assert.True(answer.IsSuccessStatusCode, await answer.Content.ReadAsStringAsync());
+        using var response = await PipelineUnderTest.Http.PostAsync(new Uri(ingest.Url, "api/v1/events/batch"), content);
+        Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
     }
 
-    static Task ShowsAsync(HostProcess ingest, string project, List<Sample> samples, string filter = "") =>
+    static Task WaitForSeriesAsync(HostProcess ingest, string project, List<Sample> samples, string filter = "") =>
         Until.TrueAsync(
             $"project {project} has its series{filter}",
             TimeSpan.FromSeconds(60),
@@ -119,7 +120,7 @@ public sealed class PerformanceTests
             );
     }
 
-    /// <summary>Plainly: the mean of every metric's values per five minutes.</summary>
+    /// <summary>The mean of each metric for every five minutes, calculated independently of the product.</summary>
     static Dictionary<(string, DateTime), double> Expected(IEnumerable<Sample> samples) =>
         samples
             .SelectMany(

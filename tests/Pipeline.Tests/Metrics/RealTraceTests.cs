@@ -8,8 +8,8 @@ using Pipeline.Support.Oracle;
 namespace Pipeline.Pipeline.Tests.Metrics;
 
 /// <summary>
-/// The whole commit trace through topic, processors, PostgreSQL and API against the oracle: every figure of all users,
-/// all projects and all users of all projects, in three windows by the clocks of two zones.
+/// Sends the whole commit trace through the topic, the processors, PostgreSQL and the API, and compares the results
+/// with the oracle. Covers every metric of every user, project and project member, in three windows and two time zones.
 /// </summary>
 [Slow]
 [Collection(nameof(LoadedTrace))]
@@ -21,8 +21,8 @@ public sealed class RealTraceTests(LoadedTrace trace)
     readonly ConcurrentBag<string> _differences = [];
     int _compared;
 
-    /// <summary>A window with the buckets that a series of it has.</summary>
-    sealed record Asked(Window Window, BucketSize? Size, TimeZoneInfo Zone)
+    /// <summary>A time window, with the bucket size and time zone of its series.</summary>
+    sealed record WindowQuery(Window Window, BucketSize? Size, TimeZoneInfo Zone)
     {
         public string Text => $"from={Window.From:yyyy-MM-ddTHH:mm:ss}Z&to={Window.To:yyyy-MM-ddTHH:mm:ss}Z";
 
@@ -33,45 +33,45 @@ public sealed class RealTraceTests(LoadedTrace trace)
     }
 
     [Fact]
-    public async Task Every_figure_of_everybody_in_the_real_trace_is_what_the_definitions_say()
+    public async Task Every_metric_of_every_user_and_project_in_the_real_trace_matches_the_oracle()
     {
         if (Repository.WholeTrace is null || TestServers.IsEmbedded)
             TestContext.Current.TestOutputHelper!.WriteLine(
-                $"PIPELINE_TRACE names no file, or the embedded broker could not hold it: its excerpt of {RealEvents.Whole.Count} events stands in for it."
+                $"PIPELINE_TRACE is not set or the embedded broker is too small, so an excerpt of {RealEvents.Whole.Count} events is used."
             );
         var (_, ingest) = await trace.GetAsync();
         var oracle = MetricsOracle.Of(RealEvents.Whole.Select(e => new TraceEvent(e.Bytes, DateTimeOffset.UtcNow)));
-        var asked = Questions();
+        var queries = CreateQueries();
         var (users, projects) = (oracle.Users, oracle.Projects);
         await Parallel.ForEachAsync(users, new ParallelOptions { MaxDegreeOfParallelism = Clients }, async (user, _) =>
-            await CompareUserAsync(ingest, oracle, user, asked)
+            await CompareUserAsync(ingest, oracle, user, queries)
         );
         await Parallel.ForEachAsync(
             projects,
             new ParallelOptions { MaxDegreeOfParallelism = Clients },
             async (project, _) =>
             {
-                await CompareProjectAsync(ingest, oracle, project, asked);
-                await CompareMembersAsync(ingest, oracle, project, asked);
+                await CompareProjectAsync(ingest, oracle, project, queries);
+                await CompareMembersAsync(ingest, oracle, project, queries);
             }
         );
         TestContext.Current.TestOutputHelper!.WriteLine(
-            $"{users.Count} users, {projects.Count} projects, {_compared} answers and rows compared"
+            $"{users.Count} users, {projects.Count} projects, {_compared} responses and rows compared"
         );
         Assert.True(
             _differences.IsEmpty,
             $"{_differences.Count} differences, such as\n{string.Join('\n', _differences.Order().Take(DifferencesShown))}"
         );
-        Assert.True(_compared > asked.Count * (users.Count + projects.Count), $"only {_compared} compared");
+        Assert.True(_compared > queries.Count * (users.Count + projects.Count), $"only {_compared} compared");
     }
 
     /// <summary>
-    /// Whole days that hold all of it, its busiest year by weeks, and the busiest month of that by days, between
-    /// midnights of each zone.
+    /// For each time zone: the whole trace, its busiest year by week, and that year's busiest month by day. All windows
+    /// start and end at local midnight.
     /// </summary>
-    static List<Asked> Questions()
+    static List<WindowQuery> CreateQueries()
     {
-        var asked = new List<Asked>();
+        var queries = new List<WindowQuery>();
         foreach (var zone in (TimeZoneInfo[])[TimeZoneInfo.Utc, TimeZoneInfo.FindSystemTimeZoneById("Asia/Kathmandu")])
         {
             var days = RealEvents.Whole.Select(e => TimeZoneInfo.ConvertTimeFromUtc(e.Timestamp, zone).Date).ToList();
@@ -83,22 +83,22 @@ public sealed class RealTraceTests(LoadedTrace trace)
             );
             Window Between(DateTime from, DateTime to) =>
                 new(TimeZoneInfo.ConvertTimeToUtc(from, zone), TimeZoneInfo.ConvertTimeToUtc(to, zone));
-            // An event reaches half an hour back behind its day.
-            asked.Add(new(Between(days.Min().AddDays(-1), days.Max().AddDays(1)), null, zone));
-            asked.Add(new(Between(year, year.AddYears(1)), BucketSize.Week, zone));
-            asked.Add(new(Between(month, month.AddMonths(1)), BucketSize.Day, zone));
+            // An event's duration can reach up to half an hour into the previous day.
+            queries.Add(new(Between(days.Min().AddDays(-1), days.Max().AddDays(1)), null, zone));
+            queries.Add(new(Between(year, year.AddYears(1)), BucketSize.Week, zone));
+            queries.Add(new(Between(month, month.AddMonths(1)), BucketSize.Day, zone));
         }
-        return asked;
+        return queries;
     }
 
-    async Task CompareUserAsync(HostProcess ingest, MetricsOracle oracle, string user, List<Asked> asked)
+    async Task CompareUserAsync(HostProcess ingest, MetricsOracle oracle, string user, List<WindowQuery> queries)
     {
         var reckoning = oracle.Reckon(new Question { User = user });
-        foreach (var question in asked)
+        foreach (var query in queries)
         {
-            var answer = await AskAsync(ingest, $"events/stats/{Uri.EscapeDataString(user)}?{question.Text}");
-            Compare($"user {user} {question}", reckoning.In(question.Window).ForOlderClients(), answer);
-            var told = answer
+            var response = await QueryAsync(ingest, $"events/stats/{Uri.EscapeDataString(user)}?{query.Text}");
+            Compare($"user {user} {query}", reckoning.In(query.Window).ForOlderClients(), response);
+            var actual = response
                 .GetProperty("projects")
                 .EnumerateArray()
                 .Select(p => new ProjectRow(
@@ -108,12 +108,12 @@ public sealed class RealTraceTests(LoadedTrace trace)
                     p.GetProperty("avg_annotation_time").GetDecimal(),
                     p.GetProperty("last_activity").GetDateTimeOffset()
                 ));
-            if (!oracle.ProjectsOf(user, question.Window).Select(Rounded).SequenceEqual(told.Select(Rounded)))
-                _differences.Add($"user {user} {question}: the projects are others");
+            if (!oracle.ProjectsOf(user, query.Window).Select(Rounded).SequenceEqual(actual.Select(Rounded)))
+                _differences.Add($"user {user} {query}: the projects differ");
         }
     }
 
-    /// <summary>Means as near as float64 gives them.</summary>
+    /// <summary>Rounds the times, because the API calculates them with float64 precision.</summary>
     static ProjectRow Rounded(ProjectRow row) =>
         row with
         {
@@ -121,52 +121,52 @@ public sealed class RealTraceTests(LoadedTrace trace)
             AvgAnnotationTime = decimal.Round(row.AvgAnnotationTime, 3),
         };
 
-    async Task CompareProjectAsync(HostProcess ingest, MetricsOracle oracle, string project, List<Asked> asked)
+    async Task CompareProjectAsync(HostProcess ingest, MetricsOracle oracle, string project, List<WindowQuery> queries)
     {
         var reckoning = oracle.Reckon(new Question { Projects = [project] });
-        foreach (var question in asked)
+        foreach (var query in queries)
         {
-            var answer = await AskAsync(
+            var response = await QueryAsync(
                 ingest,
-                $"stats/projects/{Uri.EscapeDataString(project)}?{question.SeriesText}"
+                $"stats/projects/{Uri.EscapeDataString(project)}?{query.SeriesText}"
             );
-            Compare($"project {project} {question}", reckoning.In(question.Window), answer);
-            if (question.Size is not { } size)
+            Compare($"project {project} {query}", reckoning.In(query.Window), response);
+            if (query.Size is not { } size)
                 continue;
             var (series, expected) = (
-                answer.GetProperty("series").EnumerateArray().ToList(),
-                reckoning.Series(question.Window, size, question.Zone)
+                response.GetProperty("series").EnumerateArray().ToList(),
+                reckoning.Series(query.Window, size, query.Zone)
             );
             if (
                 !expected
                     .Select(b => b.Window.From)
                     .SequenceEqual(series.Select(b => (DateTimeOffset?)b.GetProperty("start").GetDateTimeOffset()))
             )
-                _differences.Add($"project {project} {question}: the buckets are others");
-            foreach (var (bucket, told) in expected.Zip(series))
-                Compare($"project {project} {bucket.Window}", bucket.Figures, told);
+                _differences.Add($"project {project} {query}: the buckets differ");
+            foreach (var (bucket, actual) in expected.Zip(series))
+                Compare($"project {project} {bucket.Window}", bucket.Figures, actual);
         }
     }
 
-    /// <summary>Rows of the export: one for each user and bucket in which anything happened.</summary>
-    async Task CompareMembersAsync(HostProcess ingest, MetricsOracle oracle, string project, List<Asked> asked)
+    /// <summary>The export has one row for each user and bucket with any activity.</summary>
+    async Task CompareMembersAsync(HostProcess ingest, MetricsOracle oracle, string project, List<WindowQuery> queries)
     {
         var members = oracle
             .MembersOf(project)
             .Select(u => (User: u, Reckoning: oracle.Reckon(new Question { User = u, Projects = [project] })))
             .ToList();
-        foreach (var question in asked)
+        foreach (var query in queries)
         {
             var rows = (
-                await AskAsync(
+                await QueryAsync(
                     ingest,
-                    $"stats/export?format=json&project_id={Uri.EscapeDataString(project)}&{question.SeriesText}"
+                    $"stats/export?format=json&project_id={Uri.EscapeDataString(project)}&{query.SeriesText}"
                 )
             )
                 .EnumerateArray()
                 .ToList();
             var expected = members
-                .SelectMany(m => RowsOf(m.Reckoning, question).Select(r => (m.User, r.Window, r.Figures)))
+                .SelectMany(m => RowsOf(m.Reckoning, query).Select(r => (m.User, r.Window, r.Figures)))
                 .ToList();
             if (
                 !expected
@@ -177,40 +177,40 @@ public sealed class RealTraceTests(LoadedTrace trace)
                         )
                     )
             )
-                _differences.Add($"members of {project} {question}: the rows are others");
-            foreach (var (row, told) in expected.Zip(rows))
-                Compare($"user {row.User} in {project} {row.Window}", row.Figures, told);
+                _differences.Add($"members of {project} {query}: the rows differ");
+            foreach (var (row, actual) in expected.Zip(rows))
+                Compare($"user {row.User} in {project} {row.Window}", row.Figures, actual);
         }
     }
 
-    static IEnumerable<(Window Window, Figures Figures)> RowsOf(Reckoning member, Asked asked)
+    static IEnumerable<(Window Window, Figures Figures)> RowsOf(Reckoning member, WindowQuery query)
     {
-        IEnumerable<(Window Window, Figures Figures)> whole = [(asked.Window, member.In(asked.Window))];
-        // A bucket in which anything happened makes a window in which anything happened.
+        IEnumerable<(Window Window, Figures Figures)> whole = [(query.Window, member.In(query.Window))];
+        // A window without activity has no bucket with activity, so its series is skipped.
         var rows =
-            asked.Size is { } size && whole.Any(Happened)
-                ? member.Series(asked.Window, size, asked.Zone).Select(b => (b.Window, b.Figures))
+            query.Size is { } size && whole.Any(HasActivity)
+                ? member.Series(query.Window, size, query.Zone).Select(b => (b.Window, b.Figures))
                 : whole;
-        return rows.Where(Happened);
+        return rows.Where(HasActivity);
     }
 
-    static bool Happened((Window Window, Figures Figures) row) =>
+    static bool HasActivity((Window Window, Figures Figures) row) =>
         row.Figures.Events > 0 || row.Figures.SessionTimeS > 0;
 
-    void Compare(string what, Figures expected, JsonElement told)
+    void Compare(string description, Figures expected, JsonElement actual)
     {
         Interlocked.Increment(ref _compared);
-        foreach (var difference in expected.DifferencesTo(told))
-            _differences.Add($"{what}: {difference}");
-        if (told.GetProperty("idle_time_s").GetInt64() < 0)
-            _differences.Add($"{what}: idle_time_s is {told.GetProperty("idle_time_s")}");
+        foreach (var difference in expected.DifferencesTo(actual))
+            _differences.Add($"{description}: {difference}");
+        if (actual.GetProperty("idle_time_s").GetInt64() < 0)
+            _differences.Add($"{description}: idle_time_s is {actual.GetProperty("idle_time_s")}");
     }
 
-    static async Task<JsonElement> AskAsync(HostProcess ingest, string path)
+    static async Task<JsonElement> QueryAsync(HostProcess ingest, string path)
     {
-        using var answer = await PipelineUnderTest.Http.GetAsync(new Uri(ingest.Url, "api/v1/" + path));
-        var text = await answer.Content.ReadAsStringAsync();
-        Assert.True(answer.IsSuccessStatusCode, text);
+        using var response = await PipelineUnderTest.Http.GetAsync(new Uri(ingest.Url, "api/v1/" + path));
+        var text = await response.Content.ReadAsStringAsync();
+        Assert.True(response.IsSuccessStatusCode, text);
         return JsonDocument.Parse(text).RootElement;
     }
 }

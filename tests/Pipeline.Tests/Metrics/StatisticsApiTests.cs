@@ -6,14 +6,16 @@ using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Metrics;
 
-/// <summary>What the API answers after a trace went through topic and processors, against the oracle.</summary>
+/// <summary>
+/// Compares the API's responses with the oracle after a trace has gone through the topic and the processors.
+/// </summary>
 [Slow]
 public sealed class StatisticsApiTests
 {
     const string Zone = "Asia/Kathmandu";
 
     [Fact]
-    public async Task Teams_leaderboards_exports_and_quality_are_what_the_definitions_say()
+    public async Task Teams_leaderboards_exports_and_quality_match_the_oracle()
     {
         var trace = Traces.Of(Seeds.Next().Next());
         var oracle = MetricsOracle.Of(trace);
@@ -25,7 +27,7 @@ public sealed class StatisticsApiTests
         await pipeline.TasksFollowedAsync();
         var times = oracle.Users.SelectMany(u => oracle.ProjectsOf(u)).Select(p => p.LastActivity).Order().ToList();
         var middle = times[times.Count / 2];
-        var window = new Window(Quarter(middle.AddDays(-20)), Quarter(middle.AddDays(20)));
+        var window = new Window(FloorTo15Minutes(middle.AddDays(-20)), FloorTo15Minutes(middle.AddDays(20)));
         foreach (var project in oracle.Projects)
         {
             await CompareTeamAsync(ingest, oracle, project, window);
@@ -78,7 +80,7 @@ public sealed class StatisticsApiTests
 
     static async Task CompareLeadersAsync(HostProcess ingest, MetricsOracle oracle, string project, Window window)
     {
-        var answer = await AskAsync(
+        var response = await AskAsync(
             ingest,
             $"stats/projects/{Uri.EscapeDataString(project)}/leaderboard?metric=active_time_s&order=asc&{Text(window)}"
         );
@@ -100,7 +102,7 @@ public sealed class StatisticsApiTests
             .ToList();
         Assert.Equal(
             expected.Select(v => (expected.IndexOf(v) + 1, v)),
-            answer
+            response
                 .GetProperty("users")
                 .EnumerateArray()
                 .Select(u => (u.GetProperty("rank").GetInt32(), u.GetProperty("value").GetInt64()))
@@ -145,19 +147,19 @@ public sealed class StatisticsApiTests
 
     internal static async Task<JsonElement> AskAsync(HostProcess ingest, string path)
     {
-        using var answer = await PipelineUnderTest.Http.GetAsync(new Uri(ingest.Url, "api/v1/" + path));
-        var text = await answer.Content.ReadAsStringAsync();
-        Assert.True(answer.IsSuccessStatusCode, text);
+        using var response = await PipelineUnderTest.Http.GetAsync(new Uri(ingest.Url, "api/v1/" + path));
+        var text = await response.Content.ReadAsStringAsync();
+        Assert.True(response.IsSuccessStatusCode, text);
         return JsonDocument.Parse(text).RootElement;
     }
 
     static string Text(Window window) => $"from={window.From:yyyy-MM-ddTHH:mm:ss}Z&to={window.To:yyyy-MM-ddTHH:mm:ss}Z";
 
-    static DateTimeOffset Quarter(DateTimeOffset time) =>
+    static DateTimeOffset FloorTo15Minutes(DateTimeOffset time) =>
         new(time.UtcTicks - (time.UtcTicks % TimeSpan.FromMinutes(15).Ticks), TimeSpan.Zero);
 
     /// <summary>
-    /// As Ingest would have produced it: when it was received and sent, and of which tenant and tool, stands in the
+    /// Builds the record that Ingest would have produced, with the receive time, send time, tenant and tool in its
     /// headers.
     /// </summary>
     internal static TopicRecord Record(TraceEvent e)

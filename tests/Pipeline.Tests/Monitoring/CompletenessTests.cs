@@ -20,7 +20,7 @@ public sealed class CompletenessTests : IAsyncLifetime
     static readonly string Window =
         $"from={DateTime.UtcNow.AddDays(-20):yyyy-MM-dd}&to={DateTime.UtcNow.AddDays(-2):yyyy-MM-dd}";
 
-    static readonly TimeSpan UsualTime = TimeSpan.FromSeconds(30);
+    static readonly TimeSpan Within = TimeSpan.FromSeconds(30);
 
     static readonly string[] Reports =
     [
@@ -81,11 +81,11 @@ public sealed class CompletenessTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Events_in_flight_are_waited_for_and_included()
+    public async Task A_forecast_waits_for_events_in_flight_and_includes_them()
     {
         await Until.TrueAsync(
             "the consumer runs",
-            UsualTime,
+            Within,
             () => GetAsync(Status),
             status => status["cause"] is null
         );
@@ -203,7 +203,7 @@ public sealed class CompletenessTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Dead_and_waiting_labels_are_not_missing_work()
+    public async Task Dead_lettered_and_waiting_labels_do_not_count_as_missing_work()
     {
         static TopicRecord Label(string taskHash)
         {
@@ -277,7 +277,7 @@ public sealed class CompletenessTests : IAsyncLifetime
 
         await Until.TrueAsync(
             "the status is incomplete although all known events are stored",
-            UsualTime,
+            Within,
             () => GetAsync(Status),
             s => (string?)s["state"] == "stored" && s["cause"] is null && CodesOf(s) == "backlog_unknown"
         );
@@ -331,7 +331,7 @@ public sealed class CompletenessTests : IAsyncLifetime
     {
         var list = await Until.TrueAsync(
             $"the checks are {(kind is null ? "paused" : "running")} with the reasons '{codes}'",
-            UsualTime,
+            Within,
             () => GetAsync(Attention + query),
             r => CodesOf(r) == codes && (bool)r["checks_paused"]! == (kind is null)
         );
@@ -346,7 +346,7 @@ public sealed class CompletenessTests : IAsyncLifetime
             routes.Select(route =>
                 Until.TrueAsync(
                     $"{route} has the reasons '{codes}'",
-                    UsualTime,
+                    Within,
                     () => GetAsync(route),
                     r => CodesOf(r) == codes
                 )

@@ -5,15 +5,15 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests.Monitoring;
 
 /// <summary>A span as Jaeger shows it.</summary>
-/// <param name="Name">The service and the span's own name.</param>
-/// <param name="Way">Names from the root of its trace to this span.</param>
-/// <param name="Id">As a <c>traceparent</c> names it.</param>
-sealed record SeenSpan(string Name, string Way, string Id, IReadOnlyDictionary<string, string> Tags)
+/// <param name="Name">The service name and the span name.</param>
+/// <param name="Chain">The span names from the root of the trace to this span.</param>
+/// <param name="Id">The span's id in <c>traceparent</c> format.</param>
+sealed record SeenSpan(string Name, string Chain, string Id, IReadOnlyDictionary<string, string> Tags)
 {
     public string TraceId => Id.Split('-')[1];
 }
 
-/// <summary>A real Jaeger of one test class, which keeps what it gets in memory.</summary>
+/// <summary>A real Jaeger with in-memory storage, for one test class.</summary>
 sealed class JaegerServer : IAsyncDisposable
 {
     const string Program = "jaeger-all-in-one";
@@ -24,7 +24,7 @@ sealed class JaegerServer : IAsyncDisposable
 
     JaegerServer(string script) => _script = script;
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Token => TestContext.Current.CancellationToken;
 
     public static async Task<JaegerServer> StartAsync()
     {
@@ -39,7 +39,7 @@ sealed class JaegerServer : IAsyncDisposable
         return jaeger;
     }
 
-    /// <summary>For a host all of whose requests are traced.</summary>
+    /// <summary>Settings that make a host trace every request.</summary>
     public (string, string)[] Settings =>
         [
             ("OTEL_EXPORTER_OTLP_ENDPOINT", $"http://127.0.0.1:{_port + 3}"),
@@ -47,13 +47,13 @@ sealed class JaegerServer : IAsyncDisposable
             ("OTEL_BSP_SCHEDULE_DELAY", "500"),
         ];
 
-    /// <summary>Every span of the traces that came to the processors.</summary>
+    /// <summary>Returns all spans of the traces that include the processors.</summary>
     public async Task<IReadOnlyList<SeenSpan>> SpansAsync()
     {
         using var traces = JsonDocument.Parse(
             await PipelineUnderTest.Http.GetStringAsync(
                 new Uri($"http://127.0.0.1:{_port}/api/traces?service=pipeline-processors&limit=1000"),
-                Stop
+                Token
             )
         );
         return [.. traces.RootElement.GetProperty("data").EnumerateArray().SelectMany(Spans)];
@@ -64,12 +64,12 @@ sealed class JaegerServer : IAsyncDisposable
         var spans = trace.GetProperty("spans").EnumerateArray().ToDictionary(s => s.GetProperty("spanID").GetString()!);
         foreach (var (id, span) in spans)
         {
-            var way = new List<string>();
+            var chain = new List<string>();
             for (JsonElement? at = span; at is { } s; at = Parent(s))
-                way.Insert(0, Name(s));
+                chain.Insert(0, Name(s));
             yield return new SeenSpan(
                 Name(span),
-                string.Join(" > ", way),
+                string.Join(" > ", chain),
                 $"00-{span.GetProperty("traceID").GetString()}-{id}-01",
                 span.GetProperty("tags")
                     .EnumerateArray()
@@ -116,7 +116,7 @@ sealed class JaegerServer : IAsyncDisposable
         );
     }
 
-    /// <summary>Without pipes, which the server would inherit and hold.</summary>
+    /// <summary>Discards the output, because the server would inherit any pipes and keep them open.</summary>
     async Task RunAsync(string command)
     {
         var start = new ProcessStartInfo(

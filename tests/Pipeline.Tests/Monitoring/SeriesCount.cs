@@ -3,20 +3,24 @@ using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Monitoring;
 
-/// <summary>How many series a host shows: none may come of users, projects, ids or whatever a client sends.</summary>
+/// <summary>
+/// Checks a host's metric cardinality. Users, projects, ids and other client input must not create series.
+/// </summary>
 static partial class SeriesCount
 {
-    /// <summary>Far above what closed lists give, and far below what a label of users would.</summary>
+    /// <summary>
+    /// These limits are far above what fixed label values produce, and far below what a user label would.
+    /// </summary>
     const int SeriesMax = 3000,
         ValuesMax = 60;
 
     public static async Task AssertBoundedAsync(HostProcess host)
     {
-        // Paths that do not exist have no series of their own.
+        // Requests for unknown paths must not create series.
         for (var i = 0; i < 2 * ValuesMax; i++)
             using (await PipelineUnderTest.Http.GetAsync(new Uri(host.Url, $"api/v1/nowhere-{i}")))
             {
-                // Only that it was asked.
+                // The response doesn't matter.
             }
         var series = (await PipelineUnderTest.Http.GetStringAsync(new Uri(host.Url, "metrics")))
             .Split('\n')

@@ -62,7 +62,7 @@ public sealed class StatusTests
         await using var pipeline = await PipelineUnderTest.CreateAsync(2);
         var ingest = await pipeline.StartIngestAsync(Operations);
         var processor = await pipeline.StartProcessorsAsync();
-        // A retention pass that meets a waiting record would add a finding.
+        // A retention pass that finds a waiting record would add a finding.
         await Until.DoneAsync(
             "the first retention pass has finished",
             async () =>
@@ -101,7 +101,7 @@ public sealed class StatusTests
             both => both.Api == both.Command && both.Api.Split('\n').Length == 2
         );
 
-        // A record without a key may be anyone's in its tenant.
+        // A record without a key could belong to any user of its tenant.
         await pipeline.Topic.PublishAsync([new TopicRecord(null, "{}"u8.ToArray())]);
         foreach (var (tenant, isUncertain) in new[] { ("default", true), ("other", false) })
             await Until.DoneAsync(
@@ -129,7 +129,7 @@ public sealed class StatusTests
     }
 
     [Fact]
-    public async Task The_finding_that_a_partition_delays_retention_ends_after_it_has_caught_up()
+    public async Task The_finding_that_a_partition_delays_retention_clears_when_the_partition_catches_up()
     {
         Assert.SkipWhen(TestServers.IsEmbedded, "The embedded broker has no retention time.");
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
@@ -145,7 +145,7 @@ public sealed class StatusTests
         await pipeline.StartProcessorsAsync();
         await Until.DoneAsync("retention has a finding", () => FindingsAsync(ingest), HasFinding);
         Assert.Equal(0, (await CommandLineTests.RunAsync(ingest.Url, "switch", "end", "1")).Code);
-        await Until.DoneAsync("the finding has ended", () => FindingsAsync(ingest), list => !HasFinding(list));
+        await Until.DoneAsync("the finding has cleared", () => FindingsAsync(ingest), list => !HasFinding(list));
 
         static bool HasFinding(FindingList list) =>
             list.Findings.Any(f => f.Finding.StartsWith("retention: In rev_1", StringComparison.Ordinal));

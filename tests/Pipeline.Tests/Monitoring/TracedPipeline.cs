@@ -4,10 +4,10 @@ using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Monitoring;
 
-/// <summary>Both hosts, all of whose requests are traced, for the tests of one class. Started by the first that asks.</summary>
+/// <summary>Both hosts with every request traced, shared by the tests of a class. The first test starts them.</summary>
 public sealed class TracedPipeline : IAsyncDisposable
 {
-    /// <summary>Ends its worker until a file is there; then it says of which span its call is.</summary>
+    /// <summary>Crashes its worker until a file exists. After that, it returns the traceparent of its call.</summary>
     const string Algorithm = """
         import os
 
@@ -35,7 +35,7 @@ public sealed class TracedPipeline : IAsyncDisposable
 
     public Task ReadyAsync() => _started.Value;
 
-    /// <summary>A file of a name that no other test has; it is not there yet.</summary>
+    /// <summary>Returns a unique path. The file doesn't exist yet.</summary>
     public string NewFile() => Path.Combine(_folder, $"{Guid.NewGuid():N}");
 
     async Task StartAsync()
@@ -62,25 +62,25 @@ public sealed class TracedPipeline : IAsyncDisposable
             ("Logging__Console__FormatterOptions__IncludeScopes", "true"),
             ("Logging__LogLevel__Microsoft.AspNetCore.Hosting.Diagnostics", "Information"),
         ]);
-        // Until then compute says 503.
-        await Until.DoneAsync("the schema is there", _pipeline.Database.HasSchemaAsync, there => there);
+        // The compute route returns 503 until the schema exists.
+        await Until.DoneAsync("the schema exists", _pipeline.Database.HasSchemaAsync, exists => exists);
     }
 
-    /// <param name="host">Ingest, if it is none.</param>
-    /// <param name="traceparent">Of the client; without one every request is sampled.</param>
-    public async Task PostAsync(string call, string body, string? traceparent = null, HostProcess? host = null)
+    /// <param name="host">Defaults to Ingest.</param>
+    /// <param name="traceparent">The client's trace context. A request without one is always sampled.</param>
+    public async Task PostAsync(string route, string body, string? traceparent = null, HostProcess? host = null)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Post, new Uri((host ?? Ingest).Url, "api/v1/" + call))
+        using var request = new HttpRequestMessage(HttpMethod.Post, new Uri((host ?? Ingest).Url, "api/v1/" + route))
         {
             Content = new StringContent(body, Encoding.UTF8, "application/json"),
         };
         if (traceparent is not null)
             request.Headers.Add("traceparent", traceparent);
-        using var answer = await PipelineUnderTest.Http.SendAsync(request);
-        Assert.True(answer.IsSuccessStatusCode, await answer.Content.ReadAsStringAsync());
+        using var response = await PipelineUnderTest.Http.SendAsync(request);
+        Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
     }
 
-    /// <summary>A field of a request's result, once that is stored.</summary>
+    /// <summary>Waits until a job's result is stored, and returns one of its fields.</summary>
     public async Task<string> ResultAsync(string requestId, string field) =>
         (
             await Until.DoneAsync(
@@ -94,20 +94,22 @@ public sealed class TracedPipeline : IAsyncDisposable
             )
         )[0];
 
-    /// <summary>What Jaeger has so far. Topics and queues have their common names.</summary>
+    /// <summary>
+    /// Returns the spans that Jaeger has so far, with generic names in place of this test's topics and queues.
+    /// </summary>
     internal async Task<List<SeenSpan>> SpansAsync() =>
-        [.. (await _jaeger!.SpansAsync()).Select(s => s with { Name = Named(s.Name), Way = Named(s.Way) })];
+        [.. (await _jaeger!.SpansAsync()).Select(s => s with { Name = Normalize(s.Name), Chain = Normalize(s.Chain) })];
 
-    /// <summary>Waits for a span whose way ends like this.</summary>
-    internal async Task<SeenSpan> SpanAsync(string end)
+    /// <summary>Waits for a span whose chain of span names has this suffix.</summary>
+    internal async Task<SeenSpan> SpanAsync(string suffix)
     {
-        var spans = await Until.DoneAsync($"a trace has … {end}", SpansAsync, spans =>
-            spans.Exists(s => s.Way.EndsWith(end, StringComparison.Ordinal))
+        var spans = await Until.DoneAsync($"a trace has … {suffix}", SpansAsync, spans =>
+            spans.Exists(s => s.Chain.EndsWith(suffix, StringComparison.Ordinal))
         );
-        return spans.First(s => s.Way.EndsWith(end, StringComparison.Ordinal));
+        return spans.First(s => s.Chain.EndsWith(suffix, StringComparison.Ordinal));
     }
 
-    string Named(string text) =>
+    string Normalize(string text) =>
         text.Replace(_pipeline!.Requests.Name, "requests", StringComparison.Ordinal)
             .Replace(_pipeline.Results.Name, "results", StringComparison.Ordinal)
             .Replace(_pipeline.Topic.Name, "events", StringComparison.Ordinal)

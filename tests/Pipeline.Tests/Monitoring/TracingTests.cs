@@ -4,7 +4,7 @@ using Pipeline.Pipeline.Tests.AnalysisJobs;
 
 namespace Pipeline.Pipeline.Tests.Monitoring;
 
-/// <summary>One trace shows the whole way of an event or a request, in a real Jaeger.</summary>
+/// <summary>One trace covers the whole path of an event or an analysis job. The tests use a real Jaeger.</summary>
 [Slow]
 public sealed class TracingTests(TracedPipeline pipeline) : IClassFixture<TracedPipeline>
 {
@@ -14,7 +14,7 @@ public sealed class TracingTests(TracedPipeline pipeline) : IClassFixture<Traced
         """{"events":[{"event_type":"performance","timestamp":"2026-12-10T10:00:00Z","user_id":"ada","project_id":"p","data":{"fps":60}}]}""";
 
     [Fact]
-    public async Task An_event_is_one_trace_from_HTTP_to_its_row()
+    public async Task One_trace_covers_an_event_from_HTTP_to_PostgreSQL()
     {
         await pipeline.ReadyAsync();
         await pipeline.PostAsync("events/batch", Event);
@@ -28,7 +28,7 @@ public sealed class TracingTests(TracedPipeline pipeline) : IClassFixture<Traced
     }
 
     [Fact]
-    public async Task An_analysis_that_HTTP_waits_for_is_one_trace_with_its_execution()
+    public async Task One_trace_covers_a_synchronous_analysis_and_its_execution()
     {
         await pipeline.ReadyAsync();
         await pipeline.PostAsync(
@@ -40,7 +40,7 @@ public sealed class TracingTests(TracedPipeline pipeline) : IClassFixture<Traced
     }
 
     [Fact]
-    public async Task A_request_that_is_tried_again_is_one_trace_from_HTTP_to_its_result()
+    public async Task One_trace_covers_a_retried_job_from_HTTP_to_its_result()
     {
         await pipeline.ReadyAsync();
         await JobCalls.PythonAsync(pipeline.Processors);
@@ -59,16 +59,16 @@ public sealed class TracingTests(TracedPipeline pipeline) : IClassFixture<Traced
             "process pipeline.work.analysis > processors: process results > processors: postgresql"
         );
         Assert.Equal(attempt.TraceId, result.TraceId);
-        // The algorithm was told of which span its call was.
+        // The algorithm received the traceparent of its own span.
         var last = await pipeline.ResultAsync("again", "traceparent");
         Assert.EndsWith("waits_for", (await pipeline.SpansAsync()).Single(s => s.Id == last).Name);
     }
 
     [Fact]
-    public async Task A_request_that_cannot_be_executed_is_one_trace_from_HTTP_to_its_dead_letter()
+    public async Task One_trace_covers_a_failed_job_from_HTTP_to_its_dead_letter()
     {
         await pipeline.ReadyAsync();
-        // Until Python's algorithms are known, one that nobody knows may be one of them: it is tried again.
+        // Until the Python algorithms are loaded, an unknown algorithm could be one of them, so its job is retried.
         await JobCalls.PythonAsync(pipeline.Processors);
         await pipeline.PostAsync("compute", """{"request_id":"dead","algorithm":"nothing","input":{"values":[1]}}""");
         const string deadLetter =
@@ -78,7 +78,7 @@ public sealed class TracingTests(TracedPipeline pipeline) : IClassFixture<Traced
     }
 
     [Fact]
-    public async Task Requests_that_are_executed_together_are_each_in_their_own_trace_or_in_none()
+    public async Task Jobs_that_run_together_keep_their_own_traces_and_sampling_decisions()
     {
         await pipeline.ReadyAsync();
         const int traced = 20;
@@ -97,14 +97,14 @@ public sealed class TracingTests(TracedPipeline pipeline) : IClassFixture<Traced
             Assert.Equal($"{i}", await pipeline.ResultAsync($"one of {i}", "value"));
         var spans = await Until.DoneAsync(
             "every trace has its execution",
-            async () => (await pipeline.SpansAsync()).Where(s => s.Way == Compute + "median").ToList(),
+            async () => (await pipeline.SpansAsync()).Where(s => s.Chain == Compute + "median").ToList(),
             found => found.DistinctBy(s => s.TraceId).Count() == traced
         );
         Assert.Equal(traced, spans.Count);
     }
 
     [Fact]
-    public async Task A_line_of_JSON_names_the_trace_and_the_span_of_its_request()
+    public async Task A_JSON_log_line_has_the_trace_id_and_span_id_of_its_request()
     {
         await pipeline.ReadyAsync();
         var trace = $"{ActivityTraceId.CreateRandom()}";
@@ -116,7 +116,7 @@ public sealed class TracingTests(TracedPipeline pipeline) : IClassFixture<Traced
             .EnumerateArray()
             .First(s => s.TryGetProperty("TraceId", out _));
         var request = await Until.DoneAsync(
-            "its span is there",
+            "Jaeger has the request's span",
             async () =>
                 (await pipeline.SpansAsync()).FirstOrDefault(s =>
                     s.TraceId == trace && s.Name.StartsWith("ingest: POST", StringComparison.Ordinal)

@@ -7,7 +7,7 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests.OptionalServers;
 
 /// <summary>
-/// A machine with PostgreSQL and a broker alone: every role is listed, and neither RabbitMQ nor InfluxDB is configured.
+/// A machine with only PostgreSQL and a broker. Every role is enabled, but RabbitMQ and InfluxDB are not configured.
 /// </summary>
 [Slow]
 public sealed class MissingServersTests
@@ -17,7 +17,7 @@ public sealed class MissingServersTests
     static readonly TimeSpan Within = TimeSpan.FromSeconds(120);
 
     /// <summary>
-    /// No interpreter: a name that nobody knows may be one of Python's, so that its request would be tried again.
+    /// The Python interpreter can't start. An unknown algorithm could then be a Python one, so its job is retryable.
     /// </summary>
     static (string, string)[] Settings(params (string, string)[] more) =>
         [
@@ -32,10 +32,10 @@ public sealed class MissingServersTests
         new(Encoding.UTF8.GetBytes(id), Encoding.UTF8.GetBytes(request));
 
     /// <summary>
-    /// One that can be answered, one that would be tried again, one that takes long by this measure, and one that can
-    /// never work.
+    /// One job that succeeds, one that is retryable, one that counts as long with these settings, and one that is
+    /// malformed.
     /// </summary>
-    static readonly TopicRecord[] OfEachKind =
+    static readonly TopicRecord[] JobsOfEachKind =
     [
         Record("fine", """{"algorithm":"sum","input":{"values":[1,1]}}"""),
         Record("again", """{"algorithm":"of_python","input":{"values":[1]}}"""),
@@ -46,10 +46,10 @@ public sealed class MissingServersTests
         Record("never", "not json"),
     ];
 
-    static readonly string[] Ends = ["again|8|unavailable", "fine|7", "long|7", "never|8|malformed_request"];
+    static readonly string[] FinalStates = ["again|8|unavailable", "fine|7", "long|7", "never|8|malformed_request"];
 
     [Fact]
-    public async Task Both_hosts_are_ready_and_say_what_is_missing_and_everything_else_works()
+    public async Task Both_hosts_become_ready_report_the_missing_servers_and_serve_all_other_features()
     {
         await using var pipeline = await (await PipelineUnderTest.CreateAsync(1)).WithAnalysisAsync(1);
         var processors = await pipeline.StartProcessorsAsync(Settings());
@@ -86,7 +86,7 @@ public sealed class MissingServersTests
                 )
             ).Status
         );
-        await AssertPerformanceIsRefusedAsync(ingest);
+        await AssertPerformanceIsRejectedAsync(ingest);
         var erasure = (await SendAsync(ingest, HttpMethod.Delete, "events/events/somebody"))
             .Body.GetProperty("erasure_id")
             .GetString();
@@ -129,7 +129,7 @@ public sealed class MissingServersTests
             );
     }
 
-    static async Task AssertPerformanceIsRefusedAsync(HostProcess ingest)
+    static async Task AssertPerformanceIsRejectedAsync(HostProcess ingest)
     {
         var performance = await SendAsync(ingest, HttpMethod.Get, "events/performance/p");
         Assert.Equal(
@@ -139,7 +139,7 @@ public sealed class MissingServersTests
         Assert.Contains("InfluxDB", performance.Body.GetProperty("detail").GetString(), StringComparison.Ordinal);
     }
 
-    /// <summary>It stays in PostgreSQL: there is no queue to publish it to.</summary>
+    /// <summary>The dead letter stays in PostgreSQL, because there is no queue to publish it to.</summary>
     static async Task AssertDeadLetterIsKeptAsync(PipelineUnderTest pipeline)
     {
         await pipeline.Topic.PublishAsync([new TopicRecord(null, "not json"u8.ToArray())]);
@@ -158,35 +158,34 @@ public sealed class MissingServersTests
     [InlineData("ResultsProduced")]
     [InlineData("FailuresStored")]
     [InlineData("FailuresAnswered")]
-    public async Task Killed_at_any_step_its_successor_brings_each_request_to_its_one_end(string point)
+    public async Task After_a_kill_at_any_step_the_next_processor_gives_each_job_one_final_state(string point)
     {
         await using var pipeline = await (await PipelineUnderTest.CreateAsync(1)).WithAnalysisAsync(1);
-        await pipeline.Requests.PublishAsync(OfEachKind);
-        await DiesAsync(pipeline, point);
+        await pipeline.Requests.PublishAsync(JobsOfEachKind);
+        await CrashProcessorAsync(pipeline, point);
         pipeline.LaunchProcessors(Settings());
-        await EndAsync(pipeline, Ends);
+        await AssertFinalStatesAsync(pipeline, FinalStates);
     }
 
     [Fact]
-    public async Task One_of_which_two_processes_may_have_died_is_a_dead_letter_and_the_others_are_not()
+    public async Task A_job_suspected_of_two_crashes_is_dead_lettered_and_the_other_jobs_are_unaffected()
     {
         await using var pipeline = await (await PipelineUnderTest.CreateAsync(1)).WithAnalysisAsync(1);
-        await pipeline.Requests.PublishAsync(OfEachKind);
-        await DiesAsync(pipeline, "RequestsAdmitted");
-        await DiesAsync(pipeline, "SuspectClaimed");
+        await pipeline.Requests.PublishAsync(JobsOfEachKind);
+        await CrashProcessorAsync(pipeline, "RequestsAdmitted");
+        await CrashProcessorAsync(pipeline, "SuspectClaimed");
         pipeline.LaunchProcessors(Settings());
-        await EndAsync(pipeline, [.. Ends.Select(e => e == "fine|7" ? "fine|8|killed_processor" : e)]);
+        await AssertFinalStatesAsync(pipeline, [.. FinalStates.Select(e => e == "fine|7" ? "fine|8|killed_processor" : e)]);
     }
 
-    /// <param name="answers">
-    /// Whether answers are stored before the last process runs: one that is only in its topic is an answer, too.
-    /// </param>
+    /// <param name="storesResults">Whether results are stored before the last process runs. A result that is only in the
+    /// results topic must count too.</param>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_request_that_ends_processes_ends_two_and_no_other_request_with_it(bool answers)
+    public async Task A_poison_job_crashes_two_processors_and_does_not_fail_other_jobs(bool storesResults)
     {
-        var roles = answers ? EveryRole : EveryRole.Replace("results-postgres,", "", StringComparison.Ordinal);
+        var roles = storesResults ? EveryRole : EveryRole.Replace("results-postgres,", "", StringComparison.Ordinal);
         await using var pipeline = await (await PipelineUnderTest.CreateAsync(1)).WithAnalysisAsync(2);
         await pipeline.Requests.PublishAsync(
             Enumerable
@@ -195,13 +194,13 @@ public sealed class MissingServersTests
                     Record($"{i:D2}", $$$"""{"algorithm":"sum","input":{"values":[{{{(i == 5 ? 666 : i)}}}]}}""")
                 )
         );
-        // None of them is long, however busy the machine is.
+        // No job counts as long, even on a busy machine.
         (string, string)[] settings =
         [
             ("PIPELINE_ARMED_RECORD", "KILL:666"),
             ("Pipeline__Analysis__LongFrom", "00:00:01"),
         ];
-        for (var lives = 0; lives < 2; lives++)
+        for (var crashes = 0; crashes < 2; crashes++)
             Assert.Equal(
                 128 + HostProcess.SigKill,
                 await pipeline
@@ -209,19 +208,19 @@ public sealed class MissingServersTests
                     .ExitAsync(Within)
             );
         pipeline.LaunchProcessors(Settings(settings));
-        await EndAsync(
+        await AssertFinalStatesAsync(
             pipeline,
             [.. Enumerable.Range(0, 12).Select(i => i == 5 ? "05|8|killed_processor" : $"{i:D2}|7")]
         );
     }
 
     [Fact]
-    public async Task Configured_later_RabbitMQ_is_told_of_the_dead_letters_and_InfluxDB_gets_the_points_and_nobody_is_answered_twice()
+    public async Task RabbitMQ_and_InfluxDB_catch_up_when_configured_later_and_no_result_is_produced_twice()
     {
         await using var queues = RabbitQueues.Create(consumer: "analysis");
         await using var influx = await InfluxStore.CreateAsync($"later{Guid.NewGuid():N}"[..16]);
         await using var pipeline = await (await PipelineUnderTest.CreateAsync(1)).WithAnalysisAsync(1);
-        await pipeline.Requests.PublishAsync(OfEachKind);
+        await pipeline.Requests.PublishAsync(JobsOfEachKind);
         await pipeline.Topic.PublishAsync([
             new TopicRecord(
                 "u"u8.ToArray(),
@@ -229,16 +228,16 @@ public sealed class MissingServersTests
             ),
         ]);
         var before = await pipeline.StartProcessorsAsync(Settings());
-        await EndAsync(pipeline, Ends);
+        await AssertFinalStatesAsync(pipeline, FinalStates);
         await pipeline.StoredToTheEndAsync();
         await before.StopAsync(Within);
-        var answers = (await pipeline.Results.EndsAsync()).Values.Sum();
+        var resultCount = (await pipeline.Results.EndsAsync()).Values.Sum();
 
         var after = await pipeline.StartProcessorsAsync(
             Settings([.. queues.Settings, .. influx.Settings.Select(s => (s.Key, s.Value))])
         );
         await Until.TrueAsync(
-            "all are told",
+            "all dead letters are published",
             Within,
             () =>
                 pipeline.Database.ValueAsync<long>(
@@ -247,13 +246,13 @@ public sealed class MissingServersTests
             n => n == 0
         );
         await queues.EmptyAsync();
-        await Until.TrueAsync("the point is there", Within, influx.PointsAsync, n => n == 1);
-        Assert.Equal(answers, (await pipeline.Results.EndsAsync()).Values.Sum());
+        await Until.TrueAsync("the point is written", Within, influx.PointsAsync, n => n == 1);
+        Assert.Equal(resultCount, (await pipeline.Results.EndsAsync()).Values.Sum());
         Assert.Equal(0, (await HealthAsync(after)).GetArrayLength());
     }
 
     [Fact]
-    public async Task Scheduled_analyses_have_their_rows_and_get_their_points_when_InfluxDB_is_configured()
+    public async Task Scheduled_results_are_stored_and_get_their_points_once_InfluxDB_is_configured()
     {
         await using var influx = await InfluxStore.CreateAsync($"later{Guid.NewGuid():N}"[..16]);
         await using var pipeline = await (await PipelineUnderTest.CreateAsync(1)).WithAnalysisAsync(1);
@@ -268,14 +267,14 @@ public sealed class MissingServersTests
             """,
             TestContext.Current.CancellationToken
         );
-        // The last minute is caught up with at once. The run completes although the project has no events.
+        // The schedule catches up on the last minute immediately. The run completes although the project has no events.
         (string, string)[] settings = Settings(
             ("Pipeline__Analysis__SchedulesFile", file),
             ("Pipeline__Analysis__LongFrom", "00:00:01")
         );
         var before = await pipeline.StartProcessorsAsync(settings);
         Task RunsAsync(string points) =>
-            Until.TrueAsync($"a run is completed, its points {points}", Within, async () =>
+            Until.TrueAsync($"a run has completed and its points_at {points}", Within, async () =>
                 await pipeline.Database.HasSchemaAsync()
                 && await pipeline.Database.ValueAsync<bool>(
                     $"SELECT EXISTS (SELECT FROM pipeline.scheduled_results WHERE state = 'completed' AND points_at {points})"
@@ -295,7 +294,7 @@ public sealed class MissingServersTests
     }
 
     /// <summary>On a busy machine, the first job of a new process could time out while its code is compiled.</summary>
-    static async Task DiesAsync(PipelineUnderTest pipeline, string point) =>
+    static async Task CrashProcessorAsync(PipelineUnderTest pipeline, string point) =>
         Assert.Equal(
             128 + HostProcess.SigKill,
             await pipeline
@@ -306,22 +305,22 @@ public sealed class MissingServersTests
         );
 
     /// <summary>
-    /// Each has one end, its answer is in the topic and never another one, and exactly the abandoned ones are dead
-    /// dead letters, with their bytes.
+    /// Asserts that each job reaches exactly one final state, and that exactly the failed jobs are dead letters that
+    /// keep their bytes.
     /// </summary>
-    static async Task EndAsync(PipelineUnderTest pipeline, string[] ends)
+    static async Task AssertFinalStatesAsync(PipelineUnderTest pipeline, string[] finalStates)
     {
         await Until.TrueAsync(
-            "all have ended",
+            "all jobs have finished",
             Within,
             async () =>
                 await pipeline.Database.HasSchemaAsync()
                     ? await pipeline.Database.ValueAsync<long>("SELECT count(*) FROM control.tasks WHERE state >= 7")
                     : 0,
-            n => n == ends.Length
+            n => n == finalStates.Length
         );
         Assert.Equal(
-            ends,
+            finalStates,
             await pipeline.Database.RowsAsync(
                 "SELECT concat_ws('|', request_id, state, error_code) FROM control.tasks ORDER BY request_id",
                 r => r.GetString(0)
@@ -334,7 +333,7 @@ public sealed class MissingServersTests
             )
         );
         Assert.Equal(
-            ends.Where(e => e.Contains("|8|", StringComparison.Ordinal)).Select(e => e.Split('|')[0]),
+            finalStates.Where(e => e.Contains("|8|", StringComparison.Ordinal)).Select(e => e.Split('|')[0]),
             await pipeline.Database.RowsAsync(
                 "SELECT encode(key, 'escape') FROM control.dead_letters WHERE consumer = 'analysis' AND value IS NOT NULL ORDER BY 1",
                 r => r.GetString(0)
@@ -354,13 +353,12 @@ public sealed class MissingServersTests
             (await PipelineUnderTest.Http.GetAsync(new Uri(host.Url, "health/ready"))).IsSuccessStatusCode
         );
 
-    /// <returns>
-    /// What is not configured: each entry names its server and its setting in one line, which the log says once.
-    /// </returns>
+    /// <returns>The servers that are not configured. Each entry names its setting and its effect, which is logged
+    /// once.</returns>
     static async Task<JsonElement> HealthAsync(HostProcess host, params string[] settings)
     {
         await ReadyAsync(host);
-        // Ready, a host may still await its first answer from PostgreSQL.
+        // A host that is ready may still be waiting for its first response from PostgreSQL.
         var health = await Until.TrueAsync(
             $"{host.Name} is healthy",
             Within,
@@ -388,10 +386,10 @@ public sealed class MissingServersTests
         {
             Content = body is null ? null : new StringContent(body, Encoding.UTF8, "application/json"),
         };
-        using var answer = await PipelineUnderTest.Http.SendAsync(request, TestContext.Current.CancellationToken);
+        using var response = await PipelineUnderTest.Http.SendAsync(request, TestContext.Current.CancellationToken);
         return (
-            answer.StatusCode,
-            await answer.Content.ReadFromJsonAsync<JsonElement>(TestContext.Current.CancellationToken)
+            response.StatusCode,
+            await response.Content.ReadFromJsonAsync<JsonElement>(TestContext.Current.CancellationToken)
         );
     }
 }

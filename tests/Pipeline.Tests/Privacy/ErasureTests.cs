@@ -5,7 +5,7 @@ using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Privacy;
 
-/// <summary>A user asks to be forgotten while their events go on arriving and processors are killed.</summary>
+/// <summary>A user is erased while their events keep arriving and processors are killed.</summary>
 [Slow]
 public sealed class ErasureTests
 {
@@ -14,7 +14,7 @@ public sealed class ErasureTests
 
     [Fact]
     [ChildProcess("Processors")]
-    public async Task An_erased_user_is_in_no_store_whatever_still_arrives_and_whoever_dies_and_counts_from_zero_when_they_return()
+    public async Task An_erased_user_stays_erased_despite_resends_and_kills_and_starts_from_zero_on_return()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(3, withInflux: true);
         (string, string)[] quick = [("Pipeline__Influx__Timeout", "00:00:02")];
@@ -22,14 +22,15 @@ public sealed class ErasureTests
         var ingest = await pipeline.StartIngestAsync(("Pipeline__Ingest__Operations", "true"));
         for (var batch = 0; batch < 20; batch++)
             await SendAsync(ingest, $"before-{batch}", batch);
-        // A dead letter of theirs, and one of somebody else.
+        // One dead letter belongs to the user, and one to another user.
         await pipeline.Topic.PublishAsync([Invalid(User), Invalid(Other)]);
         await pipeline.StoredToTheEndAsync();
         await Until.DoneAsync("InfluxDB has their points", pipeline.Influx!.PointsAsync, points =>
             points == 2 * 20 * 50
         );
 
-        // Accepted before the wish and stored after it, by another process: the first one is killed.
+        // These batches are accepted before the erasure request. The first processor is killed, so another one stores
+        // them after the request.
         processors.Signal(HostProcess.SigKill);
         for (var batch = 20; batch < 30; batch++)
             await SendAsync(ingest, $"before-{batch}", batch);
@@ -53,18 +54,18 @@ public sealed class ErasureTests
             await pipeline.Database.ValueAsync<long>("SELECT count(*) FROM control.erasures WHERE user_id IS NOT NULL")
         );
 
-        // A client that sends everything once more.
+        // A client resends everything.
         for (var batch = 0; batch < 30; batch++)
             await SendAsync(ingest, $"before-{batch}", batch);
         await pipeline.StoredToTheEndAsync();
-        await AssertForgottenAsync(pipeline, ingest);
+        await AssertErasedAsync(pipeline, ingest);
 
-        // They return.
+        // The user returns.
         await SendAsync(ingest, "after", 99);
         await pipeline.StoredToTheEndAsync();
         Assert.Equal(50, (await StatisticsAsync(ingest, User)).GetProperty("events").GetInt64());
         await Until.DoneAsync(
-            "InfluxDB has the points since",
+            "InfluxDB has the user's new points",
             async () => (await pipeline.Influx!.CountsAsync("user_id")).Values.Order().ToList(),
             counts => counts.SequenceEqual([50, 31 * 50])
         );
@@ -73,16 +74,16 @@ public sealed class ErasureTests
         await AssertExpiriesAsync(pipeline, receipt);
     }
 
-    /// <summary>As the broker says, and by hand: the topic is the server's own kind.</summary>
+    /// <summary>Calculates the expected expiry from the topic's settings, which are the broker's defaults.</summary>
     static async Task AssertExpiriesAsync(PipelineUnderTest pipeline, JsonElement receipt)
     {
-        // Those of requests and their results are named where the broker has them.
+        // The receipt also lists the request and result topics if they exist.
         var stores = receipt.GetProperty("by_age").EnumerateArray().ToLookup(e => e.GetProperty("store").GetString());
         var (kafka, rabbit) = (
             Assert.Single(stores["kafka"], e => e.GetProperty("name").GetString() == pipeline.Topic.Name),
             Assert.Single(stores["rabbitmq"])
         );
-        // These processors were given none.
+        // These processors have no RabbitMQ.
         Assert.Equal(
             (JsonValueKind.Null, true),
             (
@@ -104,7 +105,7 @@ public sealed class ErasureTests
         );
     }
 
-    static async Task AssertForgottenAsync(PipelineUnderTest pipeline, HostProcess ingest)
+    static async Task AssertErasedAsync(PipelineUnderTest pipeline, HostProcess ingest)
     {
         foreach (var table in (string[])["events", "activity", "members", "dead_letters"])
             Assert.Equal(
@@ -122,35 +123,35 @@ public sealed class ErasureTests
         Assert.False((await StatisticsAsync(ingest, User)).GetProperty("known").GetBoolean());
         Assert.Equal(30 * 50, (await StatisticsAsync(ingest, Other)).GetProperty("events").GetInt64());
         await Until.DoneAsync(
-            "InfluxDB has the other's points alone",
+            "InfluxDB has only the other user's points",
             () => pipeline.Influx!.CountsAsync("user_id"),
             counts => counts.Count == 1 && counts.GetValueOrDefault(Other) == 30 * 50
         );
     }
 
     [Fact]
-    public async Task A_range_that_is_none_and_a_receipt_that_nobody_was_given_are_refused()
+    public async Task An_invalid_range_returns_400_and_an_unknown_erasure_id_returns_404()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         var ingest = await pipeline.StartIngestAsync(("Pipeline__Ingest__Operations", "true"));
-        // Ingest is ready without a store.
-        await Until.DoneAsync("the schema is there", pipeline.Database.HasSchemaAsync, there => there);
+        // Ingest becomes ready before the schema exists.
+        await Until.DoneAsync("the schema exists", pipeline.Database.HasSchemaAsync, exists => exists);
         foreach (
             var (query, code) in ((string, string)[])
                 [
                     ("?from=2024-01-01T00:07:00Z", "unaligned_time"),
                     ("?from=2024-01-02T00:00:00Z&to=2024-01-01T00:00:00Z", "empty_window"),
                     ("?to=x", "invalid_time"),
-                    // Misspelt and passed over, it would erase all of them.
+                    // If this misspelled parameter were ignored, all of the user's events would be erased.
                     ("?form=2024-01-01T00:00:00Z", "invalid_parameter"),
                 ]
         )
         {
-            using var answer = await PipelineUnderTest.Http.DeleteAsync(
+            using var response = await PipelineUnderTest.Http.DeleteAsync(
                 new Uri(ingest.Url, $"api/v1/events/events/u{query}")
             );
-            using var problem = JsonDocument.Parse(await answer.Content.ReadAsStringAsync());
-            Assert.Equal((400, code), ((int)answer.StatusCode, problem.RootElement.GetProperty("code").GetString()));
+            using var problem = JsonDocument.Parse(await response.Content.ReadAsStringAsync());
+            Assert.Equal((400, code), ((int)response.StatusCode, problem.RootElement.GetProperty("code").GetString()));
         }
         using var unknown = await PipelineUnderTest.Http.GetAsync(
             new Uri(ingest.Url, $"api/v1/erasures/{Guid.NewGuid()}")
@@ -174,7 +175,7 @@ public sealed class ErasureTests
             )
         );
 
-    /// <summary>Fifty events of each user, the same for the same batch.</summary>
+    /// <summary>Sends 50 events for each user. The same batch number always gives the same events.</summary>
     static async Task SendAsync(HostProcess ingest, string id, int batch)
     {
         var events =
@@ -195,24 +196,24 @@ public sealed class ErasureTests
                     objectId = $"{batch}-{i / 2}",
                 },
             };
-        using var answer = await PipelineUnderTest.Http.PostAsJsonAsync(
+        using var response = await PipelineUnderTest.Http.PostAsJsonAsync(
             new Uri(ingest.Url, "api/v1/events/batch"),
             new { batch_id = id, events }
         );
-        using var json = JsonDocument.Parse(await answer.Content.ReadAsStringAsync());
+        using var json = JsonDocument.Parse(await response.Content.ReadAsStringAsync());
         Assert.Equal("success", json.RootElement.GetProperty("status").GetString());
     }
 
     static async Task<JsonElement> EraseAsync(HostProcess ingest, string user)
     {
-        using var answer = await PipelineUnderTest.Http.DeleteAsync(
+        using var response = await PipelineUnderTest.Http.DeleteAsync(
             new Uri(ingest.Url, $"api/v1/events/events/{Uri.EscapeDataString(user)}")
         );
-        Assert.Equal(202, (int)answer.StatusCode);
-        var receipt = await answer.Content.ReadFromJsonAsync<JsonElement>();
+        Assert.Equal(202, (int)response.StatusCode);
+        var receipt = await response.Content.ReadFromJsonAsync<JsonElement>();
         Assert.Equal(
             $"/api/v1/erasures/{receipt.GetProperty("erasure_id").GetString()}",
-            answer.Headers.Location?.ToString()
+            response.Headers.Location?.ToString()
         );
         return receipt;
     }

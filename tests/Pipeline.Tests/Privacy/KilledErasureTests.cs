@@ -6,8 +6,8 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests.Privacy;
 
 /// <summary>
-/// The processor dies inside an erasure and is started again, while the user goes on working and a client sends again
-/// what is being erased.
+/// The processor is killed during an erasure and restarted. Meanwhile, the user keeps working and a client resends the
+/// events that are being erased.
 /// </summary>
 [Slow]
 public sealed class KilledErasureTests
@@ -33,11 +33,11 @@ public sealed class KilledErasureTests
 
     [Theory]
     [MemberData(nameof(Points))]
-    public Task Killed_inside_an_erasure_its_successor_ends_it_and_nothing_comes_back(string point) =>
+    public Task The_next_processor_completes_an_interrupted_erasure_and_no_erased_event_returns(string point) =>
         EraseAsync([point]);
 
     [Fact]
-    public Task Killed_at_every_point_of_one_erasure_in_turn_the_last_one_ends_it() =>
+    public Task An_erasure_completes_after_a_kill_at_each_of_its_steps() =>
         EraseAsync([.. Points.Select(p => p.Data)]);
 
     static async Task EraseAsync(string[] points)
@@ -52,8 +52,8 @@ public sealed class KilledErasureTests
         await pipeline.TasksFollowedAsync();
         await Until.DoneAsync("InfluxDB has the points", pipeline.Influx!.PointsAsync, n => n == 10 * 2 * EventsEach);
         var erasure = await clients.EraseAsync();
-        using var over = new CancellationTokenSource();
-        var working = clients.WorkAsync(over.Token);
+        using var stopWorking = new CancellationTokenSource();
+        var working = clients.WorkAsync(stopWorking.Token);
         foreach (var next in points.Skip(1).Append(null))
         {
             Assert.Equal(
@@ -64,7 +64,7 @@ public sealed class KilledErasureTests
                     )
                 )
             );
-            Seeds.Say($"dead; the next is armed at {next ?? "no point"}");
+            Seeds.Say($"The processor was killed. The next one is armed at {next ?? "no point"}");
             // After six kills in a row, the event that the processors were storing could be taken for a poison record.
             await pipeline.Database.RowsAsync("UPDATE rev_1.offsets SET tries = 0", _ => 0);
             await clients.ResendErasedAsync();
@@ -75,12 +75,12 @@ public sealed class KilledErasureTests
         }
         await Until.DoneAsync(
             "every store is done",
-            async () => (await clients.AskAsync($"erasures/{erasure}")).GetRawText(),
+            async () => (await clients.QueryAsync($"erasures/{erasure}")).GetRawText(),
             receipt =>
                 receipt.Contains("\"status\":\"done\"", StringComparison.Ordinal)
                 && !receipt.Contains("\"pending\"", StringComparison.Ordinal)
         );
-        await over.CancelAsync();
+        await stopWorking.CancelAsync();
         await working;
         await clients.ResendErasedAsync();
         await clients.SendNewAsync("afterwards");
@@ -106,26 +106,26 @@ public sealed class KilledErasureTests
                 $"SELECT count(*) FROM control.erasures WHERE erasure_id = '{erasure}' AND user_id IS NOT NULL"
             )
         );
-        var oracle = MetricsOracle.Of(clients.ThatStay);
+        var oracle = MetricsOracle.Of(clients.RemainingEvents);
         foreach (var user in (string[])[User, Other])
             Assert.Empty(
                 oracle
                     .User(user)
                     .ForOlderClients()
-                    .DifferencesTo(await clients.AskAsync($"events/stats/{Uri.EscapeDataString(user)}"))
+                    .DifferencesTo(await clients.QueryAsync($"events/stats/{Uri.EscapeDataString(user)}"))
             );
-        // Objects of the project before were begun by one and changed by the other.
+        // In the project "before", one user created objects that the other user changed.
         foreach (var project in oracle.Projects)
-            Assert.Empty(oracle.Project(project).DifferencesTo(await clients.AskAsync($"stats/projects/{project}")));
-        // Of the time of the erasure InfluxDB may lack the user's new points; of the erased ones it has none, and of
-        // everybody else's all.
+            Assert.Empty(oracle.Project(project).DifferencesTo(await clients.QueryAsync($"stats/projects/{project}")));
+        // InfluxDB may lack points that the user sent during the erasure. It must have none of the erased points, and
+        // all points of other users.
         await Until.DoneAsync(
-            "InfluxDB has all of the other's points",
+            "InfluxDB has all points of the other user",
             async () => (await pipeline.Influx!.CountsAsync("user_id")).GetValueOrDefault(Other),
-            n => n == (10 + clients.Meanwhile + 1) * EventsEach
+            n => n == (10 + clients.BatchesDuringErasure + 1) * EventsEach
         );
         await Until.DoneAsync(
-            "InfluxDB has of before the other's points alone, and of afterwards everybody's",
+            "InfluxDB has only the other user's points from before the erasure, and all points from after it",
             () => pipeline.Influx!.CountsAsync("project_id"),
             counts =>
                 counts.GetValueOrDefault("before") == 10 * EventsEach
@@ -134,7 +134,7 @@ public sealed class KilledErasureTests
         await pipeline.Watch.AssertAlwaysZeroAsync();
     }
 
-    /// <summary>Batches of both users, the same whenever they are sent again.</summary>
+    /// <summary>Sends batches for both users. A resent batch is identical to the original.</summary>
     sealed class Clients(HostProcess ingest)
     {
         readonly List<(string Project, JsonElement[] Events)> _batches = [];
@@ -142,11 +142,11 @@ public sealed class KilledErasureTests
         int _erased,
             _resends;
 
-        /// <summary>Batches sent while the erasure was under way.</summary>
-        public int Meanwhile => _batches.Count(b => b.Project == "meanwhile");
+        /// <summary>The number of batches that were sent during the erasure.</summary>
+        public int BatchesDuringErasure => _batches.Count(b => b.Project == "meanwhile");
 
-        /// <summary>What the figures are to be made of.</summary>
-        public IEnumerable<TraceEvent> ThatStay =>
+        /// <summary>The events that the statistics must include after the erasure.</summary>
+        public IEnumerable<TraceEvent> RemainingEvents =>
             _batches
                 .SelectMany((b, i) => b.Events.Where(e => i >= _erased || e.GetProperty("user_id").GetString() != User))
                 .Select(e => new TraceEvent(e.GetRawText(), new DateTimeOffset(2024, 6, 1, 0, 0, 0, TimeSpan.Zero))
@@ -156,18 +156,18 @@ public sealed class KilledErasureTests
 
         public async Task<Guid> EraseAsync()
         {
-            using var answer = await PipelineUnderTest.Http.DeleteAsync(
+            using var response = await PipelineUnderTest.Http.DeleteAsync(
                 new Uri(ingest.Url, $"api/v1/events/events/{Uri.EscapeDataString(User)}")
             );
-            Assert.Equal(202, (int)answer.StatusCode);
+            Assert.Equal(202, (int)response.StatusCode);
             _erased = _batches.Count;
-            return (await answer.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("erasure_id").GetGuid();
+            return (await response.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("erasure_id").GetGuid();
         }
 
-        public async Task WorkAsync(CancellationToken over)
+        public async Task WorkAsync(CancellationToken cancellationToken)
         {
             using var timer = new PeriodicTimer(Pause);
-            while (!over.IsCancellationRequested)
+            while (!cancellationToken.IsCancellationRequested)
             {
                 await timer.WaitForNextTickAsync(CancellationToken.None);
                 await SendNewAsync("meanwhile");
@@ -191,9 +191,9 @@ public sealed class KilledErasureTests
                 select JsonSerializer.SerializeToElement(
                     new
                     {
-                        // Half of the ids are the sender's, half are derived from batch and place. The oracle is given
-                        // others for these: they would decide between events of one user and one time alone, and there
-                        // are none.
+                        // Half of the events have an id, and the others get one from their batch and index. The oracle
+                        // uses different ids for those. That is safe, because ids only break ties between events with
+                        // the same user and time, and there are no such events.
                         event_id = i % 2 == 0 ? Guid.CreateVersion7() : (Guid?)null,
                         event_type = "annotation",
                         timestamp = new DateTime(2024, 5, 1, 0, 0, 0, DateTimeKind.Utc)
@@ -219,8 +219,8 @@ public sealed class KilledErasureTests
                     }
                 );
             _batches.Add((project, [.. events]));
-            // While no processor runs, a log that is bounded by size takes only so much: then it is sent again, as
-            // clients do.
+            // While no processor runs, a partition with a size limit can fill up. The batch is then retried, as a
+            // client would do.
             return Until.DoneAsync(
                 $"batch {number} is accepted",
                 () => VerdictsAsync(number),
@@ -233,14 +233,14 @@ public sealed class KilledErasureTests
         async Task RepeatAsync(int batch) =>
             Assert.All(await VerdictsAsync(batch), verdict => Assert.Equal("retry", verdict));
 
-        /// <returns>Of the events that were not accepted.</returns>
+        /// <returns>The verdicts of the events that were not accepted.</returns>
         async Task<string[]> VerdictsAsync(int batch)
         {
-            using var answer = await PipelineUnderTest.Http.PostAsJsonAsync(
+            using var response = await PipelineUnderTest.Http.PostAsJsonAsync(
                 new Uri(ingest.Url, "api/v1/events/batch"),
                 new { batch_id = $"b{batch}", events = _batches[batch].Events }
             );
-            var body = await answer.Content.ReadFromJsonAsync<JsonElement>();
+            var body = await response.Content.ReadFromJsonAsync<JsonElement>();
             return body.TryGetProperty("results", out var results)
                 ? [.. results.EnumerateArray().Select(r => r.GetProperty("verdict").GetString()!)]
                 : [body.GetProperty("code").GetString() == "backlog_full" ? "retry" : body.GetRawText()];
@@ -251,7 +251,7 @@ public sealed class KilledErasureTests
                 .GetProperty("backlog")
                 .GetRawText();
 
-        public Task<JsonElement> AskAsync(string path) =>
+        public Task<JsonElement> QueryAsync(string path) =>
             PipelineUnderTest.Http.GetFromJsonAsync<JsonElement>(new Uri(ingest.Url, $"api/v1/{path}"));
     }
 }

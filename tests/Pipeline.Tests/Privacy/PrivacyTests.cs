@@ -5,22 +5,22 @@ using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Privacy;
 
-/// <summary>With every option of privacy, an event goes the same way to the same end.</summary>
+/// <summary>Events are processed in the same way when all privacy options are enabled.</summary>
 [Slow]
 public sealed class PrivacyTests
 {
     const string Event =
             """{"event_id":"0190a2c4-5b1e-7c3d-8a5f-0123456789ab","event_type":"error","timestamp":"2024-05-01T00:00:00Z","user_id":"ada","project_id":"p","data":{"type":"t","message":"m"}}""",
-        // Published by a program of its own: under the real id, and the second without a project.
+        // These two are produced directly to the topic with the real user id. The second has no project.
         Before =
             """{"event_type":"error","timestamp":"2024-05-01T00:01:00Z","user_id":"ada","project_id":"p","data":{"type":"t","message":"m"}}""",
         Broken =
             """{"event_type":"error","timestamp":"2024-05-01T00:02:00Z","user_id":"ada","data":{"type":"t","message":"m"}}""";
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_person_is_found_redriven_and_erased_by_the_real_id_whatever_is_stored()
+    public async Task A_pseudonymized_user_is_queried_redriven_and_erased_by_their_real_id()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         var key = new string('5', 64);
@@ -35,7 +35,7 @@ public sealed class PrivacyTests
             ("Pipeline__Privacy__PseudonymKey", key),
             ("Pipeline__Ingest__Operations", "true"),
         ]);
-        // Sent twice, it is stored once.
+        // The event is sent twice and stored once.
         foreach (var batch in (string[])["1", "2"])
             await PostAsync(ingest, "events/batch", $$"""{"batch_id":"{{batch}}","events":[{{Event}}]}""");
         await pipeline.Topic.PublishAsync([
@@ -69,7 +69,7 @@ public sealed class PrivacyTests
         await pipeline.StoredToTheEndAsync();
         using var accepted = await PipelineUnderTest.Http.DeleteAsync(
             new Uri(ingest.Url, "api/v1/events/events/ada"),
-            Stop
+            Token
         );
         await Until.DoneAsync(
             "the erasure is done",
@@ -86,17 +86,17 @@ public sealed class PrivacyTests
         (int)(await GetAsync(ingest, "events/stats/ada"))["events"]!;
 
     static async Task<JsonNode> GetAsync(HostProcess ingest, string path) =>
-        (await PipelineUnderTest.Http.GetFromJsonAsync<JsonNode>(new Uri(ingest.Url, $"api/v1/{path}"), Stop))!;
+        (await PipelineUnderTest.Http.GetFromJsonAsync<JsonNode>(new Uri(ingest.Url, $"api/v1/{path}"), Token))!;
 
     static async Task<JsonNode> PostAsync(HostProcess ingest, string path, string body)
     {
-        using var answer = await PipelineUnderTest.Http.PostAsync(
+        using var response = await PipelineUnderTest.Http.PostAsync(
             new Uri(ingest.Url, $"api/v1/{path}"),
             new StringContent(body, Encoding.UTF8, "application/json"),
-            Stop
+            Token
         );
-        var text = await answer.Content.ReadAsStringAsync(Stop);
-        Assert.True(answer.IsSuccessStatusCode, text);
+        var text = await response.Content.ReadAsStringAsync(Token);
+        Assert.True(response.IsSuccessStatusCode, text);
         return JsonNode.Parse(text)!;
     }
 }

@@ -7,14 +7,15 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests.Privacy;
 
 /// <summary>
-/// A user is erased while a redrive has their dead letter in hand: its record comes into the topic after the erasure.
+/// A user is erased while their dead letter is being redriven, so the redriven record reaches the topic after the
+/// erasure.
 /// </summary>
 [Slow]
 public sealed class RedriveErasureTests
 {
     static readonly IngestHeader Received = new(1_714_521_600_000, Topics.DefaultTenant, "b", 0, null, null, null);
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Token => TestContext.Current.CancellationToken;
 
     static byte[] Value(string project) =>
         Encoding.UTF8.GetBytes(
@@ -30,7 +31,7 @@ public sealed class RedriveErasureTests
     }
 
     [Fact]
-    public async Task What_comes_late_is_dropped_whether_it_could_be_stored_or_fails_again()
+    public async Task A_record_redriven_after_an_erasure_is_dropped_whether_it_is_valid_or_not()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         await pipeline.StartProcessorsAsync();
@@ -45,7 +46,7 @@ public sealed class RedriveErasureTests
 
         using var accepted = await PipelineUnderTest.Http.DeleteAsync(
             new Uri(ingest.Url, "api/v1/events/events/ann"),
-            Stop
+            Token
         );
         var receipt = accepted.Headers.Location!;
         await Until.DoneAsync(
@@ -53,7 +54,7 @@ public sealed class RedriveErasureTests
             async () =>
                 (string?)
                     JsonNode.Parse(
-                        await PipelineUnderTest.Http.GetStringAsync(new Uri(ingest.Url, receipt.OriginalString), Stop)
+                        await PipelineUnderTest.Http.GetStringAsync(new Uri(ingest.Url, receipt.OriginalString), Token)
                     )!["status"],
             status => status == "done"
         );

@@ -4,14 +4,14 @@ using Pipeline.Support.Oracle;
 
 namespace Pipeline.Pipeline.Tests.Privacy;
 
-/// <summary>What has become old goes while the processors run; what was counted stays.</summary>
+/// <summary>Retention removes old data while the processors run, and keeps the aggregates.</summary>
 [Slow]
 public sealed class RetentionTests
 {
     static readonly TimeSpan Within = TimeSpan.FromSeconds(60);
 
     [Fact]
-    public async Task Old_weeks_and_ids_go_and_totals_conservation_and_the_ids_of_within_the_window_stay()
+    public async Task Retention_removes_old_weeks_and_ids_and_keeps_totals_conservation_and_recent_ids()
     {
         TestServers.NeedsRealKafka("settings of topics");
         await using var pipeline = await PipelineUnderTest.CreateAsync(2);
@@ -19,7 +19,7 @@ public sealed class RetentionTests
         await pipeline.Topic.PublishAsync(Records(events));
         var first = await pipeline.StartProcessorsAsync();
         await pipeline.StoredToTheEndAsync();
-        // Nothing was configured: rows stay, ids as long as the topic's seven days and seven more.
+        // By default, rows are kept forever, and ids for the topic's seven days of retention plus seven more.
         using (var health = await HealthAsync(first))
             Assert.Equal(
                 (TimeSpan.FromDays(14).TotalSeconds, JsonValueKind.Null),
@@ -41,7 +41,7 @@ public sealed class RetentionTests
             ("Pipeline__Retention__Interval", "00:00:01")
         );
         await Until.DoneAsync(
-            "the old half is gone",
+            "the old half is removed",
             () => CountsAsync(pipeline),
             counts => counts == (stored - old, stored - old)
         );
@@ -53,7 +53,7 @@ public sealed class RetentionTests
             await pipeline.Database.RowsAsync("SELECT user_id FROM control.imported_rows", r => r.GetString(0))
         );
         await Until.TrueAsync(
-            "the metrics say so",
+            "the metrics report the removal",
             Within,
             async () => await PipelineUnderTest.Http.GetStringAsync(new Uri(second.Url, "metrics")),
             text =>
@@ -62,7 +62,7 @@ public sealed class RetentionTests
                 && text.Contains("pipeline_retention_ledger_seconds{} 1209600", StringComparison.Ordinal)
         );
 
-        // All of it again: what is remembered is a duplicate, what the window has left behind is new.
+        // Resend everything. Events that are still in the ledger are duplicates, and the older ones count as new.
         await pipeline.Topic.PublishAsync(Records(events));
         await pipeline.StoredToTheEndAsync();
         Assert.Equal((stored, stored), await CountsAsync(pipeline));
@@ -77,7 +77,7 @@ public sealed class RetentionTests
         Assert.Equal(0, await second.StopAsync(TimeSpan.FromSeconds(30)));
     }
 
-    /// <summary>Time passes: half of it was logged forty days ago, the rest ten.</summary>
+    /// <summary>Backdates half of the events by 40 days, and the rest by 10 days.</summary>
     static Task AgeAsync(PipelineUnderTest pipeline) =>
         pipeline.Database.RowsAsync(
             """
@@ -101,7 +101,7 @@ public sealed class RetentionTests
             await pipeline.Database.ValueAsync<long>("SELECT count(*) FROM rev_1.event_ledger")
         );
 
-    /// <summary>Everything that figures are made of.</summary>
+    /// <summary>Reads all rows that the statistics are calculated from.</summary>
     static Task<List<string>> TotalsAsync(PipelineUnderTest pipeline) =>
         pipeline.Database.RowsAsync(
             """
@@ -112,7 +112,7 @@ public sealed class RetentionTests
 
     static async Task<JsonDocument> HealthAsync(HostProcess processor)
     {
-        await Until.TrueAsync("the window is known", Within, async () =>
+        await Until.TrueAsync("/health reports the ledger's retention time", Within, async () =>
             (await PipelineUnderTest.Http.GetStringAnyAsync(new Uri(processor.Url, "health"))).Contains(
                 "\"ledger_s\":1209600",
                 StringComparison.Ordinal

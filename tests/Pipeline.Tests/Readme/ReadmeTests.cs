@@ -22,7 +22,7 @@ public sealed class ReadmeTests
     public void The_README_starts_with_the_two_commands_that_are_tested() =>
         Assert.Equal("./dev demo\n./dev test\n", Manual.Commands("README.md", "Pipeline"));
 
-    /// <summary>With the servers that are here, and as on a machine that has none.</summary>
+    /// <summary>Runs with the installed servers, and as if the machine had none.</summary>
     [Theory]
     [InlineData("")]
     [InlineData("PIPELINE_SERVERS=bare PIPELINE_PYTHON=/nonexistent ")]
@@ -30,7 +30,7 @@ public sealed class ReadmeTests
     {
         var (exitCode, output) = await Bash.RunAsync($"{servers}./dev demo", DemoDeadline);
         Assert.True(exitCode == 0, output);
-        // What it means, and where to look next, stands behind it.
+        // An explanation and the next steps follow this value.
         Assert.Matches(@"(?m)^conservation difference: 0(,|$)", output);
         Assert.Matches(@" is late: .*\n.* is at risk: .*\n.* is on track: ", output);
         Assert.Matches(@"(?m)^  median \(C#\): .* [1-9]\d*\.\d ", output);
@@ -51,7 +51,7 @@ public sealed class ReadmeTests
     }
 
     [Fact]
-    public async Task The_simulation_is_accepted_as_a_whole_and_stored()
+    public async Task All_simulated_events_are_accepted_and_stored()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync();
         await pipeline.StartProcessorsAsync();

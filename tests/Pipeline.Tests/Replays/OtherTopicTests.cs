@@ -6,7 +6,9 @@ using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Replays;
 
-/// <summary>Several events topics: a part of one, and a whole replay when one of them is not consumed any more.</summary>
+/// <summary>
+/// Replays with several event topics: a replay of one topic, and a full replay after a topic is no longer consumed.
+/// </summary>
 [Slow]
 public sealed class OtherTopicTests
 {
@@ -14,7 +16,7 @@ public sealed class OtherTopicTests
         Others = 200;
 
     [Fact]
-    public async Task Events_of_a_topic_that_is_not_configured_any_more_are_replayed_with_their_tenant_and_promoted()
+    public async Task Events_of_a_topic_that_is_no_longer_configured_are_replayed_with_their_tenant_and_promoted()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(2);
         await using var other = await TestTopic.CreateAsync($"{pipeline.Topic.Name}.other", 1);
@@ -27,7 +29,7 @@ public sealed class OtherTopicTests
         await pipeline.Topic.PublishAsync(Enumerable.Range(0, Own).Select(Event));
         await other.PublishAsync([
             .. Enumerable.Range(Own, Others - 1).Select(Event),
-            // Whoever wrote it names another tenant, which nobody believes.
+            // The header names another tenant, but this topic's headers are not trusted.
             new TopicRecord(
                 null,
                 "{"u8.ToArray(),
@@ -37,11 +39,11 @@ public sealed class OtherTopicTests
         await pipeline.PassedAtLeastAsync(Own + Others);
         var before = await StoredAsync(pipeline, "rev_1");
         Assert.Equal(["acme 199", "acme dead letters 1", "default 300"], before);
-        async Task<JsonNode> RunAsync(params string[] words)
+        async Task<JsonNode> RunAsync(params string[] arguments)
         {
-            var (code, said) = await CommandLineTests.RunAsync(ingest.Url, ["replay", .. words, "--json"]);
-            Assert.True(code == 0, $"{string.Join(' ', words)}: {said}");
-            return JsonNode.Parse(said)!;
+            var (code, output) = await CommandLineTests.RunAsync(ingest.Url, ["replay", .. arguments, "--json"]);
+            Assert.True(code == 0, $"{string.Join(' ', arguments)}: {output}");
+            return JsonNode.Parse(output)!;
         }
 
         var part = (await RunAsync("start", "--name", "part", "--topic", other.Name, "--wait"))[0]!;
@@ -74,7 +76,7 @@ public sealed class OtherTopicTests
         await pipeline.Watch.AssertAlwaysZeroAsync();
     }
 
-    /// <summary>Then nobody goes back any more.</summary>
+    /// <summary>After a week, the replaced revision is no longer kept for a rollback.</summary>
     static async Task AssertGoneAfterAWeekAsync(PipelineUnderTest pipeline, string live)
     {
         await pipeline.Database.RowsAsync(
@@ -82,7 +84,7 @@ public sealed class OtherTopicTests
             _ => 0
         );
         await Until.DoneAsync(
-            "what was replaced is gone",
+            "the replaced revision is dropped",
             () =>
                 pipeline.Database.RowsAsync(
                     "SELECT nspname::text FROM pg_namespace WHERE nspname ~ '^rev_' UNION ALL SELECT name FROM control.replays ORDER BY 1",

@@ -5,28 +5,30 @@ using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Replays;
 
-/// <summary>After a promotion InfluxDB has the points of the live revision's rows, each once, and no others.</summary>
+/// <summary>
+/// After a promotion, InfluxDB has exactly one point for each row of the live revision, and no other points.
+/// </summary>
 [Slow]
 public sealed class PointRewriteTests
 {
-    /// <summary>What is on its way when a stretch begins is waited for by this.</summary>
+    /// <summary>Before it rewrites a range, the rewriter waits this long for writes in flight.</summary>
     static readonly (string, string) ShortWrites = ("Pipeline__Influx__Timeout", "00:00:03");
 
-    /// <summary>Every tenth event's tenant, where headers are believed.</summary>
+    /// <summary>The tenant of every tenth event, if the headers are trusted.</summary>
     const string Other = "acme";
 
     static readonly DateTime Now = DateTime.UtcNow;
 
     [Fact]
-    public async Task Points_get_the_times_tags_and_ids_of_the_promoted_rows_while_events_come_and_again_after_rollbacks()
+    public async Task Points_match_the_promoted_rows_while_events_arrive_and_again_after_rollbacks()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(3, withInflux: true);
-        // Headers that are not believed: events have the time of their sender's clock, no tool, and ids of their places.
+        // With untrusted headers, events keep their uncorrected time, have no tool, and get ids from their offsets.
         var processor = await pipeline.StartProcessorsAsync(("Pipeline__Kafka__EventTopics__0__TrustHeaders", "false"));
         await pipeline.Topic.PublishAsync(Enumerable.Range(0, 3000).Select(Record));
-        await FollowsAsync(pipeline);
+        await WaitForMatchingPointsAsync(pipeline);
         var before = await pipeline.Influx!.EventsAsync();
-        // As an upgrade notes it where other tenants' points lay there.
+        // An upgrade writes this row if the default bucket contains points of other tenants.
         await pipeline.Database.RowsAsync("INSERT INTO control.point_buckets VALUES ('default', 'infinity')", _ => 0);
         Assert.Equal(0, await processor.StopAsync(TimeSpan.FromSeconds(30)));
 
@@ -46,7 +48,7 @@ public sealed class PointRewriteTests
         await replays.PointsWrittenAsync("believed");
         await loading;
         await erasing;
-        await FollowsAsync(pipeline);
+        await WaitForMatchingPointsAsync(pipeline);
         Assert.Empty((await pipeline.Influx.EventsAsync()).Intersect(before));
         Assert.True(
             await pipeline.Database.ValueAsync<bool>(
@@ -54,14 +56,14 @@ public sealed class PointRewriteTests
             )
         );
 
-        // Back, there, and back again, before points of either are written.
+        // Roll back, promote and roll back again, without waiting for the points to be rewritten.
         foreach (var revision in (string[])["rev_1", "believed", "rev_1"])
         {
             await replays.CaughtUpAsync(revision);
             await replays.PromoteAsync(revision, force: true);
         }
         await replays.PointsWrittenAsync("rev_1");
-        await FollowsAsync(pipeline);
+        await WaitForMatchingPointsAsync(pipeline);
         Assert.Equal(
             before.Where(p => !p.Contains(" u7 ", StringComparison.Ordinal)).Order(),
             before.Intersect(await pipeline.Influx.EventsAsync()).Order()
@@ -70,7 +72,7 @@ public sealed class PointRewriteTests
 
     [Fact]
     [ChildProcess("Processors")]
-    public async Task A_process_that_dies_in_the_middle_and_an_InfluxDB_that_is_away_cost_no_point_and_double_none()
+    public async Task A_processor_kill_and_an_InfluxDB_outage_during_a_rewrite_lose_and_duplicate_no_points()
     {
         await using var influx = await OwnInflux.StartAsync();
         await using var pipeline = await PipelineUnderTest.CreateAsync(3, influx: await influx.NewStoreAsync());
@@ -78,47 +80,47 @@ public sealed class PointRewriteTests
         var replays = new ReplayCalls(await pipeline.StartIngestAsync(ReplayCalls.Operations));
         // A range has at most 10,000 events, so there are at least four.
         await pipeline.Topic.PublishAsync(Enumerable.Range(0, 35_000).Select(OldRecord));
-        await FollowsAsync(pipeline);
-        // As if an older release had taken other times for them.
+        await WaitForMatchingPointsAsync(pipeline);
+        // Simulates points that an older release wrote with different times.
         foreach (var year in (int[])[2001, 2013, 2020])
             await pipeline.Influx!.WriteAsync(
                 $"efficiency_events,event_type=annotation,project_id=p,user_id=old count=1i,event_id=\"{year}\" {Ns(year)}"
             );
         var revision = (await replays.StartAsync("name=again")).GetProperty("revision").GetString();
         await replays.CaughtUpAsync("again");
-        // As if the topic had had more partitions before it was made anew.
+        // Simulates a topic that had more partitions before it was recreated.
         await pipeline.Database.RowsAsync(
             $"INSERT INTO {revision}.offsets (consumer, topic_id, partition, topic, first_offset, next_offset) VALUES ('events-postgres', 'earlier', 7, '{pipeline.Topic.Name}', 0, 0)",
             _ => 0
         );
         await replays.PromoteAsync("again");
 
-        var from = await WrittenFromAsync(pipeline, "a stretch is written", DateTime.MaxValue);
+        var from = await WrittenFromAsync(pipeline, "a range is rewritten", DateTime.MaxValue);
         await processor.KillAsync();
         Assert.True(
             await pipeline.Database.ValueAsync<bool>("SELECT finished_at IS NULL FROM control.point_rewrites"),
-            "nothing was left to be done"
+            "The rewrite finished before the processor was killed."
         );
         await pipeline.StartProcessorsAsync(ShortWrites);
-        await WrittenFromAsync(pipeline, "another process goes on", from);
+        await WrittenFromAsync(pipeline, "another process continues the rewrite", from);
         await influx.KillAsync();
         await Until.DoneAsync(
-            "what it waits for is said, or it was ready before",
+            "the rewrite reports a problem or has already finished",
             () =>
                 pipeline.Database.ValueAsync<bool>(
                     "SELECT finished_at IS NOT NULL OR problem IS NOT NULL FROM control.point_rewrites"
                 ),
-            said => said
+            isReported => isReported
         );
         await influx.StartAgainAsync();
         await replays.PointsWrittenAsync("again");
-        await FollowsAsync(pipeline);
+        await WaitForMatchingPointsAsync(pipeline);
     }
 
     [Theory]
     [InlineData("3.4.1", "InfluxDB 3 can't delete points")]
     [InlineData("v2.7.12", "InfluxDB rejected the request to delete points: 404 not found")]
-    public async Task An_InfluxDB_that_deletes_no_points_keeps_them_and_that_is_said(string version, string reason)
+    public async Task Points_are_kept_and_the_reason_is_reported_if_InfluxDB_cannot_delete_them(string version, string reason)
     {
         await using var influx = await DescribedInflux.StartAsync(version);
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
@@ -130,7 +132,7 @@ public sealed class PointRewriteTests
         await pipeline.Topic.PublishAsync(Enumerable.Range(0, 100).Select(Record));
         await pipeline.StoredToTheEndAsync();
         await Until.DoneAsync(
-            "no session is kept for what nobody asked for",
+            "the idle rewriter holds no database session",
             () =>
                 pipeline.Database.ValueAsync<long>(
                     "SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND application_name = 'pipeline-points'"
@@ -142,10 +144,10 @@ public sealed class PointRewriteTests
         await replays.PromoteAsync("again");
         if (version[0] != '3')
         {
-            // It may be a wrong token or a bucket that is still to be made.
+            // The cause could be a wrong token or a bucket that doesn't exist yet, so the rewriter retries for a day.
             await Until.DoneAsync(
-                "it is tried again for a day",
-                async () => (await replays.SendAsync(HttpMethod.Get, "/again")).Answer,
+                "the rewrite is waiting to retry",
+                async () => (await replays.SendAsync(HttpMethod.Get, "/again")).Body,
                 r =>
                     r.GetProperty("points").GetString() == "waiting"
                     && r.GetProperty("error").GetString() == "404 not found"
@@ -156,18 +158,18 @@ public sealed class PointRewriteTests
             );
         }
         var live = await Until.DoneAsync(
-            "it is said",
-            async () => (await replays.SendAsync(HttpMethod.Get, "/again")).Answer,
+            "the replay reports that the points are kept",
+            async () => (await replays.SendAsync(HttpMethod.Get, "/again")).Body,
             r => r.GetProperty("points").GetString() == "kept"
         );
         Assert.StartsWith(reason, live.GetProperty("error").GetString(), StringComparison.Ordinal);
         Assert.Equal(version[0] != '3', influx.Asked.Any(a => a.Contains("delete", StringComparison.Ordinal)));
     }
 
-    /// <summary>Waits until earlier points than before are written.</summary>
-    static Task<DateTime> WrittenFromAsync(PipelineUnderTest pipeline, string what, DateTime before) =>
+    /// <summary>Waits until the rewrite, which works backwards in time, has passed the given time.</summary>
+    static Task<DateTime> WrittenFromAsync(PipelineUnderTest pipeline, string description, DateTime before) =>
         Until.DoneAsync(
-            what,
+            description,
             () =>
                 pipeline.Database.ValueAsync<DateTime>(
                     "SELECT coalesce(written_from, '9999-12-31Z') FROM control.point_rewrites"
@@ -176,13 +178,13 @@ public sealed class PointRewriteTests
         );
 
     /// <summary>
-    /// Waits until each stored event has its point, as its row says, in its tenant's bucket, and there are no others.
+    /// Waits until each stored event has a matching point in its tenant's bucket, and there are no other points.
     /// </summary>
-    static async Task FollowsAsync(PipelineUnderTest pipeline)
+    static async Task WaitForMatchingPointsAsync(PipelineUnderTest pipeline)
     {
         await pipeline.StoredToTheEndAsync();
         await Until.DoneAsync(
-            "points are those of the rows",
+            "the points match the rows",
             async () =>
             {
                 var rows = await RowsAsync(pipeline);
@@ -210,7 +212,10 @@ public sealed class PointRewriteTests
                 $"{r.GetGuid(0)} {Time(r.GetDateTime(1), r.GetGuid(0))} {r.GetString(2)} {r.GetString(3)} {r.GetString(4)} {r.GetString(5)}"
         );
 
-    /// <summary>Whole milliseconds, and behind them a number made of the id; as InfluxDB shows it, without zeros at its end.</summary>
+    /// <summary>
+    /// Returns a point's time: whole milliseconds plus nanoseconds derived from the id. Like InfluxDB, it omits
+    /// trailing zeros.
+    /// </summary>
     static string Time(DateTime at, Guid id)
     {
         var last = Convert.ToUInt64($"{id:N}"[16..], 16) % 1_000_000;
@@ -223,8 +228,8 @@ public sealed class PointRewriteTests
         new DateTimeOffset(year, 6, 1, 0, 0, 0, TimeSpan.Zero).ToUnixTimeMilliseconds() * 1_000_000;
 
     /// <summary>
-    /// Without an id of its own, in a batch that names a tool. Every second sender's clock is an hour ahead. They happened
-    /// within ten days.
+    /// An event without an id, in a batch that names a tool. Every second sender's clock is an hour ahead. The events
+    /// are two minutes apart.
     /// </summary>
     static TopicRecord Record(int number)
     {

@@ -4,7 +4,7 @@ using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Replays;
 
-/// <summary>The calls of <c>ops/replays</c>, as operators make them.</summary>
+/// <summary>A client for the <c>ops/replays</c> routes.</summary>
 sealed class ReplayCalls(HostProcess ingest)
 {
     public static readonly (string, string) Operations = ("Pipeline__Ingest__Operations", "true");
@@ -16,7 +16,7 @@ sealed class ReplayCalls(HostProcess ingest)
         return replay;
     }
 
-    /// <summary>Waits until the replay has what live has, as it is then.</summary>
+    /// <summary>Waits until the replay has caught up with the live revision.</summary>
     public Task<(string? State, long Left)> CaughtUpAsync(string name) =>
         Until.DoneAsync(
             $"{name} has caught up",
@@ -42,10 +42,10 @@ sealed class ReplayCalls(HostProcess ingest)
 
     public async Task AssertAlikeAsync(string name)
     {
-        // While events come, both have to stand at the same offsets within a moment, which takes several attempts on a
-        // busy machine.
+        // While events arrive, the diff needs both revisions to be at the same offsets. That takes several attempts on
+        // a busy machine.
         var diff = await Until.DoneAsync(
-            $"{name} is compared at one moment",
+            $"{name} is compared at the same offsets",
             () => DiffAsync(name),
             d => d.GetProperty("at_one_moment").GetBoolean()
         );
@@ -60,21 +60,21 @@ sealed class ReplayCalls(HostProcess ingest)
         );
     }
 
-    /// <summary>As soon as nothing is missing any more.</summary>
+    /// <summary>Retries the promotion until it no longer returns 409.</summary>
     public async Task PromoteAsync(string name, bool force = false)
     {
-        var (status, answer) = await Until.DoneAsync(
+        var (status, body) = await Until.DoneAsync(
             $"{name} is promoted",
             () => SendAsync(HttpMethod.Post, $"/{name}/promotion?force={(force ? "true" : "false")}"),
             a => a.Status != 409
         );
-        Assert.True(status == 200 && answer.GetProperty("state").GetString() == "live", answer.ToString());
+        Assert.True(status == 200 && body.GetProperty("state").GetString() == "live", body.ToString());
     }
 
-    /// <summary>Waits until points in InfluxDB follow the live revision.</summary>
+    /// <summary>Waits until the points in InfluxDB have been rewritten from the live revision.</summary>
     public Task PointsWrittenAsync(string name) =>
         Until.DoneAsync(
-            $"points follow {name}",
+            $"the points of {name} are written",
             async () =>
             {
                 var (_, replay) = await SendAsync(HttpMethod.Get, $"/{name}");
@@ -87,10 +87,10 @@ sealed class ReplayCalls(HostProcess ingest)
             r => r is { Points: "written", From: "" or ['2', ..], Error: null }
         );
 
-    public async Task<(int Status, JsonElement Answer)> SendAsync(HttpMethod method, string path)
+    public async Task<(int Status, JsonElement Body)> SendAsync(HttpMethod method, string path)
     {
         using var request = new HttpRequestMessage(method, new Uri(ingest.Url, $"api/v1/ops/replays{path}"));
-        using var answer = await PipelineUnderTest.Http.SendAsync(request);
-        return ((int)answer.StatusCode, await answer.Content.ReadFromJsonAsync<JsonElement>());
+        using var response = await PipelineUnderTest.Http.SendAsync(request);
+        return ((int)response.StatusCode, await response.Content.ReadFromJsonAsync<JsonElement>());
     }
 }

@@ -8,27 +8,27 @@ using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Replays;
 
-/// <summary>What a replay counts otherwise, what it leaves out, and what is refused.</summary>
+/// <summary>What a replay counts differently, what it leaves out, and which requests are rejected.</summary>
 [Slow]
 public sealed class ReplayRulesTests
 {
     const int Users = 40;
 
     [Fact]
-    public async Task A_longer_limit_of_durations_changes_their_figures_and_no_others_and_comes_and_goes_with_the_revision()
+    public async Task A_higher_duration_limit_changes_only_duration_metrics_and_applies_while_its_revision_is_live()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(2);
         await pipeline.StartProcessorsAsync();
         var ingest = await pipeline.StartIngestAsync(ReplayCalls.Operations);
         var replays = new ReplayCalls(ingest);
-        // One of them works for an hour at a time, which is no work by the rule of half an hour.
+        // One user's annotation takes an hour, which the default limit of 30 minutes excludes as an outlier.
         await SendAsync(ingest, "all", Enumerable.Range(0, Users).Select(u => Event(u, u == 7 ? 3_600_000 : 60_000)));
         await pipeline.StoredToTheEndAsync();
 
         await replays.StartAsync("name=longer&longest_duration_s=7200");
         await replays.CaughtUpAsync("longer");
         var diff = await replays.DiffAsync("longer");
-        // An hour that ends at 10:07 began in an earlier quarter, where nothing was before.
+        // An hour that ends at 10:07 starts in an earlier bucket, which was empty before.
         Assert.Equal(
             (Users + 1, 0, 1, 1),
             (Count(diff, "compared"), Count(diff, "only_live"), Count(diff, "only_replay"), Count(diff, "differing"))
@@ -58,12 +58,12 @@ public sealed class ReplayRulesTests
         Assert.Contains("\nactive_time_s\tdefault\tu7\t10\t3610\n", printed, StringComparison.Ordinal);
         Assert.DoesNotContain("slots", printed, StringComparison.Ordinal);
 
-        var (status, refused) = await replays.SendAsync(HttpMethod.Post, "/longer/promotion");
-        Assert.Equal((409, "replay_differs"), (status, refused.GetProperty("code").GetString()));
+        var (status, rejection) = await replays.SendAsync(HttpMethod.Post, "/longer/promotion");
+        Assert.Equal((409, "replay_differs"), (status, rejection.GetProperty("code").GetString()));
         Assert.Equal(0, await TimeOfAsync(ingest, "u7"));
         await replays.PromoteAsync("longer", force: true);
         Assert.Equal(3_600_000, await TimeOfAsync(ingest, "u7"));
-        // What comes from now on is counted likewise.
+        // New events are counted with the new limit too.
         await SendAsync(ingest, "more", [Event(7, 3_600_000)]);
         await pipeline.StoredToTheEndAsync();
         Assert.Equal(7_200_000, await TimeOfAsync(ingest, "u7"));
@@ -78,7 +78,7 @@ public sealed class ReplayRulesTests
     }
 
     [Fact]
-    public async Task Who_was_erased_stays_erased_a_part_is_compared_alone_and_a_discarded_replay_leaves_nothing()
+    public async Task Replays_respect_erasures_compare_only_their_range_and_leave_nothing_when_discarded()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(2);
         await pipeline.StartProcessorsAsync();
@@ -86,7 +86,7 @@ public sealed class ReplayRulesTests
         var replays = new ReplayCalls(ingest);
         var all = Enumerable.Range(0, Users).Select(u => Event(u, 60_000)).ToList();
         await SendAsync(ingest, "first", all);
-        // Whose this was, its bytes do not tell.
+        // This record can't be parsed, so its user is unknown.
         await pipeline.Topic.PublishAsync([new TopicRecord(null, "{\"user_id\":\"u3\""u8.ToArray())]);
         await pipeline.StoredToTheEndAsync();
         await EraseAsync(ingest, "u3");
@@ -95,7 +95,7 @@ public sealed class ReplayRulesTests
         await replays.StartAsync("name=after");
         await replays.CaughtUpAsync("after");
         await EraseAsync(ingest, "u4");
-        // The client sends everything again, after the wish.
+        // The client resends everything after the erasure request.
         await SendAsync(ingest, "again", all);
         await pipeline.StoredToTheEndAsync();
         await replays.CaughtUpAsync("after");
@@ -127,7 +127,7 @@ public sealed class ReplayRulesTests
         foreach (var name in (string[])["part", "after", "places", "beyond"])
             Assert.Equal(202, (await replays.SendAsync(HttpMethod.Delete, $"/{name}")).Status);
         await Until.DoneAsync(
-            "both are gone",
+            "the discarded replays are removed",
             () =>
                 pipeline.Database.ValueAsync<long>(
                     "SELECT (SELECT count(*) FROM pg_namespace WHERE nspname ~ '^rev_') + (SELECT count(*) FROM control.replays) + (SELECT count(*) FROM control.replay_logs)"
@@ -138,7 +138,7 @@ public sealed class ReplayRulesTests
     }
 
     [Fact]
-    public async Task A_whole_replay_takes_days_from_live_of_which_rows_are_gone_and_is_refused_where_no_day_is_whole()
+    public async Task A_full_replay_copies_expired_days_from_live_and_is_rejected_if_no_day_is_complete()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         await pipeline.StartProcessorsAsync();
@@ -169,7 +169,7 @@ public sealed class ReplayRulesTests
         foreach (var (name, from) in ((string, string?)[])[("more", "2024-01-03T00:00:00Z"), ("all", null)])
             Assert.Equal(
                 from,
-                (await replays.SendAsync(HttpMethod.Get, $"/{name}")).Answer.GetProperty("restated_from").GetString()
+                (await replays.SendAsync(HttpMethod.Get, $"/{name}")).Body.GetProperty("restated_from").GetString()
             );
         Assert.Equal(60_000, await TimeOfAsync(ingest, "u1"));
         Assert.Equal(
@@ -187,8 +187,8 @@ public sealed class ReplayRulesTests
         await pipeline.Database.RowsAsync("UPDATE control.retention SET rows_from = now()", _ => 0);
         await replays.StartAsync("name=none");
         await Until.DoneAsync(
-            "it is refused",
-            async () => (await replays.SendAsync(HttpMethod.Get, "/none")).Answer,
+            "the replay is rejected",
+            async () => (await replays.SendAsync(HttpMethod.Get, "/none")).Body,
             r =>
                 r.GetProperty("state").GetString() == "refused"
                 && r.GetProperty("error").GetString()!.Contains("no day is complete", StringComparison.Ordinal)
@@ -203,19 +203,19 @@ public sealed class ReplayRulesTests
             pipeline.Topic.Name,
             await pipeline.Database.ValueAsync<long>("SELECT next_offset FROM pipeline.offsets WHERE partition = 0")
         );
-        var places = await replays.StartAsync($"name=places&from={topic}/0/1&to={topic}/0/{stored}");
+        var byOffsets = await replays.StartAsync($"name=places&from={topic}/0/1&to={topic}/0/{stored}");
         await replays.CaughtUpAsync("places");
         Assert.Equal(
             [(0, stored - 1), (1, 0L)],
             await pipeline.Database.RowsAsync(
-                $"SELECT partition, next_offset - first_offset FROM {places.GetProperty("revision").GetString()}.offsets ORDER BY 1",
+                $"SELECT partition, next_offset - first_offset FROM {byOffsets.GetProperty("revision").GetString()}.offsets ORDER BY 1",
                 r => (r.GetInt32(0), r.GetInt64(1))
             )
         );
         await replays.StartAsync($"name=beyond&from={topic}/0/{stored + 1}");
         await Until.DoneAsync(
-            "it is refused",
-            async () => (await replays.SendAsync(HttpMethod.Get, "/beyond")).Answer.GetProperty("error").GetString(),
+            "the replay is rejected",
+            async () => (await replays.SendAsync(HttpMethod.Get, "/beyond")).Body.GetProperty("error").GetString(),
             error => error?.Contains("but the requested range is", StringComparison.Ordinal) == true
         );
         Assert.Equal("invalid_parameter", await CodeAsync(replays, HttpMethod.Post, $"?from={topic}/0", 400));
@@ -240,16 +240,16 @@ public sealed class ReplayRulesTests
             Encoding.UTF8,
             "application/json"
         );
-        using var answer = await PipelineUnderTest.Http.PostAsync(new Uri(ingest.Url, "api/v1/events/batch"), content);
-        Assert.True(answer.IsSuccessStatusCode, await answer.Content.ReadAsStringAsync());
+        using var response = await PipelineUnderTest.Http.PostAsync(new Uri(ingest.Url, "api/v1/events/batch"), content);
+        Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
     }
 
     internal static async Task EraseAsync(HostProcess ingest, string user)
     {
-        using var answer = await PipelineUnderTest.Http.DeleteAsync(
+        using var response = await PipelineUnderTest.Http.DeleteAsync(
             new Uri(ingest.Url, $"api/v1/events/events/{user}")
         );
-        var erasure = await answer.Content.ReadFromJsonAsync<JsonElement>();
+        var erasure = await response.Content.ReadFromJsonAsync<JsonElement>();
         await Until.DoneAsync(
             $"{user} is erased",
             () => StatisticsApiTests.AskAsync(ingest, $"erasures/{erasure.GetProperty("erasure_id").GetString()}"),

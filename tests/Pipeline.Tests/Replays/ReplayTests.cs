@@ -4,13 +4,13 @@ using Pipeline.Support.Oracle;
 
 namespace Pipeline.Pipeline.Tests.Replays;
 
-/// <summary>The events topics are stored once more beside what is live, and take its place.</summary>
+/// <summary>A replay stores the event topics again in a new revision, which then replaces the live one.</summary>
 [Slow]
 public sealed class ReplayTests
 {
     [Fact]
     [ChildProcess("Processors")]
-    public async Task The_whole_trace_replayed_equals_live_takes_its_place_and_gives_it_back_while_events_come_and_processors_die()
+    public async Task A_full_replay_matches_live_and_is_promoted_and_rolled_back_despite_new_events_and_a_kill()
     {
         TestServers.NeedsRealKafka("records that leave a log");
         var random = Seeds.Next();
@@ -23,7 +23,7 @@ public sealed class ReplayTests
         var replays = new ReplayCalls(await pipeline.StartIngestAsync(ReplayCalls.Operations));
         await pipeline.Topic.PublishAsync(first);
         await pipeline.StoredToTheEndAsync();
-        // Kafka keeps the last third alone: the rest is in PostgreSQL's rows.
+        // Kafka keeps only the last third of the records. The rest must come from the rows in PostgreSQL.
         await pipeline.Topic.RemoveBeforeAsync(
             (await pipeline.Topic.EndsAsync()).Select(e => KeyValuePair.Create(e.Key, e.Value * 2 / 3))
         );

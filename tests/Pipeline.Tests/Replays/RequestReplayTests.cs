@@ -6,7 +6,7 @@ using static Pipeline.Pipeline.Tests.AnalysisJobs.JobCalls;
 
 namespace Pipeline.Pipeline.Tests.Replays;
 
-/// <summary>Requests of analyses that are executed once more, as analysts ask for it from a shell.</summary>
+/// <summary>Replays of analysis jobs, started from the command line.</summary>
 [Slow]
 public sealed class RequestReplayTests
 {
@@ -39,12 +39,12 @@ public sealed class RequestReplayTests
     static TopicRecord Effort(int i) =>
         Record($"r{i:D2}", $$$"""{"request_id":"r{{{i:D2}}}","algorithm":"effort","input":{"values":[{{{i}}},1]}}""");
 
-    static Task<List<string>> TasksAsync(PipelineUnderTest pipeline) =>
+    static Task<List<string>> JobRowsAsync(PipelineUnderTest pipeline) =>
         pipeline.Database.RowsAsync("SELECT t::text FROM control.tasks t ORDER BY request_id", r => r.GetString(0));
 
     [Fact]
     [ChildProcess("Processors")]
-    public async Task A_new_version_is_compared_with_what_was_answered_although_its_processor_dies_in_the_middle()
+    public async Task A_new_algorithm_version_is_compared_with_the_stored_results_despite_a_processor_kill()
     {
         var folder = Directory.CreateTempSubdirectory("replayed").FullName;
         await WriteAsync(folder, "1", """return {"value": float(first + other)}""");
@@ -56,18 +56,18 @@ public sealed class RequestReplayTests
             Record("sum", Sum("sum", 1)),
         ]);
         await EndedAsync(pipeline, Count + 1);
-        var (tasks, answers) = (await TasksAsync(pipeline), await pipeline.Results.EndsAsync());
-        Task<(int Code, string Said)> RunAsync(params string[] args) =>
+        var (jobRows, resultOffsets) = (await JobRowsAsync(pipeline), await pipeline.Results.EndsAsync());
+        Task<(int Code, string Output)> RunAsync(params string[] args) =>
             CommandLineTests.RunAsync(api, ["replay", "requests", .. args]);
 
-        await ChangeAsync(folder, host);
-        var (code, said) = await RunAsync("start", "--algorithm", "effort", "--name", "two", "--rate", "3", "--json");
-        Assert.True(code == 0, said);
-        await DieInTheMiddleAsync(pipeline, host, folder);
+        await DeployNewVersionAsync(folder, host);
+        var (code, output) = await RunAsync("start", "--algorithm", "effort", "--name", "two", "--rate", "3", "--json");
+        Assert.True(code == 0, output);
+        await KillDuringReplayAsync(pipeline, host, folder);
 
-        (code, said) = await RunAsync("diff", "two", "--json");
-        Assert.True(code == 0, said);
-        var diff = JsonNode.Parse(said)!;
+        (code, output) = await RunAsync("diff", "two", "--json");
+        Assert.True(code == 0, output);
+        var diff = JsonNode.Parse(output)!;
         Assert.Equal(
             "60 requests, 53 same, 6 differing, 1 failed now, 0 without an answer",
             $"{diff["counts"]!["requests"]} requests, {diff["counts"]!["same"]} same, {diff["counts"]!["differing"]} differing, {diff["counts"]!["failed_now"]} failed now, {diff["counts"]!["no_answer"]} without an answer"
@@ -84,12 +84,12 @@ public sealed class RequestReplayTests
             ],
             diff["requests"]!.AsArray().Select(Line)
         );
-        Assert.Equal(tasks, await TasksAsync(pipeline));
-        Assert.Equal(answers, await pipeline.Results.EndsAsync());
+        Assert.Equal(jobRows, await JobRowsAsync(pipeline));
+        Assert.Equal(resultOffsets, await pipeline.Results.EndsAsync());
 
         Assert.Equal(0, (await RunAsync("discard", "two")).Code);
         await Until.DoneAsync(
-            "its rows are gone",
+            "the replay's rows are deleted",
             () =>
                 pipeline.Database.ValueAsync<long>(
                     "SELECT (SELECT count(*) FROM control.replayed_requests) + (SELECT count(*) FROM control.request_replays)"
@@ -99,8 +99,8 @@ public sealed class RequestReplayTests
         Directory.Delete(folder, recursive: true);
     }
 
-    /// <summary>Of inputs that end in 3 the new version says something else, and it does not take 7 any more.</summary>
-    static async Task ChangeAsync(string folder, HostProcess host)
+    /// <summary>The new version doubles the result for inputs that end in 3, and rejects the input 7.</summary>
+    static async Task DeployNewVersionAsync(string folder, HostProcess host)
     {
         await WriteAsync(
             folder,
@@ -111,7 +111,7 @@ public sealed class RequestReplayTests
                 return {"value": float(first + other) * (2 if first % 10 == 3 else 1)}
             """
         );
-        await Until.TrueAsync("the new version is there", TimeSpan.FromSeconds(60), async () =>
+        await Until.TrueAsync("the new version is loaded", TimeSpan.FromSeconds(60), async () =>
             (
                 await AnalysisCalls.PostAsync(
                     host.Url,
@@ -124,9 +124,9 @@ public sealed class RequestReplayTests
         );
     }
 
-    static async Task DieInTheMiddleAsync(PipelineUnderTest pipeline, HostProcess host, string folder)
+    static async Task KillDuringReplayAsync(PipelineUnderTest pipeline, HostProcess host, string folder)
     {
-        await Until.DoneAsync("some are executed", () => ExecutedAsync(pipeline), n => n > 5);
+        await Until.DoneAsync("some jobs are replayed", () => ExecutedAsync(pipeline), n => n > 5);
         host.Signal(HostProcess.SigKill);
         await host.ExitAsync(TimeSpan.FromSeconds(10));
         Assert.InRange(await ExecutedAsync(pipeline), 6, Count - 1);
@@ -145,12 +145,12 @@ public sealed class RequestReplayTests
     {
         var (before, now) = (request!["before"]!, request["now"]!);
         return $"{request["request_id"]} {request["outcome"]} {request["difference"]}{request["at"]} {before["version"]}:{Value(before)} {now["version"]}:{Value(now)}";
-        static string Value(JsonNode answer) =>
-            (string?)answer["result"]?["value"]?.ToJsonString() ?? ((string)answer["value"]!).Split(':')[0];
+        static string Value(JsonNode response) =>
+            (string?)response["result"]?["value"]?.ToJsonString() ?? ((string)response["value"]!).Split(':')[0];
     }
 
     [Fact]
-    public async Task What_cannot_be_replayed_is_refused_with_its_reason_and_another_algorithm_may_stand_in()
+    public async Task A_job_replay_reports_why_it_cannot_run_and_can_substitute_another_algorithm()
     {
         await using var pipeline = await (await PipelineUnderTest.CreateAsync(1)).WithAnalysisAsync(1);
         var (_, api) = await StartAsync(
@@ -176,8 +176,8 @@ public sealed class RequestReplayTests
         Assert.Equal((1, true), (code, note.StartsWith("There is no algorithm summ", StringComparison.Ordinal)));
         Assert.Equal(
             (1, true),
-            await StartedAsync("--from", "2999-01-01T00:00:00Z") is var (late, why)
-                ? (late, why.StartsWith("No job was submitted in that time range", StringComparison.Ordinal))
+            await StartedAsync("--from", "2999-01-01T00:00:00Z") is var (late, reason)
+                ? (late, reason.StartsWith("No job was submitted in that time range", StringComparison.Ordinal))
                 : default
         );
         Assert.Equal((0, "done"), await StartedAsync("--algorithm", "sum", "--as", "max", "--name", "max"));
@@ -192,8 +192,8 @@ public sealed class RequestReplayTests
                 r => r.GetString(0)
             )
         );
-        var (_, said) = await CommandLineTests.RunAsync(api, "replay", "requests", "diff", "max", "--limit", "2");
-        var lines = said.Trim().Split('\n');
+        var (_, output) = await CommandLineTests.RunAsync(api, "replay", "requests", "diff", "max", "--limit", "2");
+        var lines = output.Trim().Split('\n');
         Assert.StartsWith(
             "max is done: 20 jobs. 1 have the same result, 19 differ, 0 fail now, 0 failed before",
             lines[0],
@@ -218,7 +218,7 @@ public sealed class RequestReplayTests
     }
 
     [Fact]
-    public async Task A_request_that_ends_its_processes_costs_two_of_them_and_the_others_have_their_outcomes()
+    public async Task A_poison_job_crashes_two_processors_during_a_replay_and_the_other_jobs_complete()
     {
         await using var pipeline = await (await PipelineUnderTest.CreateAsync(1)).WithAnalysisAsync(1);
         (string, string)[] settings =
@@ -240,23 +240,24 @@ public sealed class RequestReplayTests
         settings = [.. settings, ("PIPELINE_ARMED_RECORD", "KILL:[666]")];
         host = pipeline.LaunchProcessors(settings);
         Assert.Equal(0, (await CommandLineTests.RunAsync(api, "replay", "requests", "start")).Code);
-        var ended = 0;
+        var crashes = 0;
         await Until.DoneAsync(
             "the replay is done",
             async () =>
             {
                 if (host.HasExited)
                 {
-                    // The record killed it. A host that cannot start would be started for ever.
+                    // Check that the record killed the host. Otherwise, a host that can't start would be restarted
+                    // forever.
                     Assert.Equal(128 + HostProcess.SigKill, await host.EndedAsync());
-                    ended++;
+                    crashes++;
                     host = pipeline.LaunchProcessors(settings);
                 }
                 return await pipeline.Database.ValueAsync<string>("SELECT state FROM control.request_replays");
             },
             s => s == "done"
         );
-        Assert.Equal(2, ended);
+        Assert.Equal(2, crashes);
         Assert.Equal(
             ["answered|9|", "failed_now|1|killed_processor: Processors crashed while running this job."],
             await pipeline.Database.RowsAsync(
@@ -267,7 +268,7 @@ public sealed class RequestReplayTests
     }
 
     [Fact]
-    public async Task A_live_request_takes_the_only_worker_of_one_that_is_replayed()
+    public async Task A_live_request_preempts_a_replayed_job_on_the_only_worker()
     {
         await using var pipeline = await (await PipelineUnderTest.CreateAsync(1)).WithAnalysisAsync(1);
         var (host, api) = await StartAsync(
@@ -285,18 +286,18 @@ public sealed class RequestReplayTests
         await EndedAsync(pipeline, 1);
         Assert.Equal(0, (await CommandLineTests.RunAsync(api, "replay", "requests", "start")).Code);
         await Until.DoneAsync(
-            "the worker has its call",
+            "the worker is running the replayed job",
             async () => (await WorkersAsync(host)).GetProperty("running").GetInt32(),
             n => n == 1
         );
-        var (_, answer) = await AnalysisCalls.PostAsync(
+        var (_, response) = await AnalysisCalls.PostAsync(
             host.Url,
             """{"algorithm":"echo","input":{"values":[1,2]}}""",
             "analysis/analyze"
         );
-        Assert.Equal(3, answer.GetProperty("result").GetProperty("sum").GetDouble());
+        Assert.Equal(3, response.GetProperty("result").GetProperty("sum").GetDouble());
         Assert.Equal(0, await ExecutedAsync(pipeline));
-        await Until.DoneAsync("the other one is executed again", () => ExecutedAsync(pipeline), n => n == 1);
+        await Until.DoneAsync("the replayed job has run again", () => ExecutedAsync(pipeline), n => n == 1);
         Assert.Equal(
             ["answered|0"],
             await pipeline.Database.RowsAsync(

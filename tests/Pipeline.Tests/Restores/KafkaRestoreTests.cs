@@ -79,7 +79,7 @@ public sealed class KafkaRestoreTests
         await replays.AssertAlikeAsync("before");
         await replays.StartAsync("name=part&from=2020-01-01T00:00:00Z");
         await replays.CaughtUpAsync("part");
-        Assert.Equal(49, (await replays.SendAsync(HttpMethod.Get, "/part")).Answer.GetProperty("passed").GetInt32());
+        Assert.Equal(49, (await replays.SendAsync(HttpMethod.Get, "/part")).Body.GetProperty("passed").GetInt32());
         await replays.StartAsync("name=after");
         await replays.CaughtUpAsync("after");
         await replays.PromoteAsync("after");
@@ -88,7 +88,7 @@ public sealed class KafkaRestoreTests
         Assert.Equal("0:6-16 1:5-15", await pipeline.Database.ValueAsync<string>(IncidentsSql));
     }
 
-    /// <summary>As release 0.2.0 did. In partition 1, retention has also removed the rows.</summary>
+    /// <summary>Stores the events as release 0.2.0 did. In partition 1, retention has also removed the rows.</summary>
     static async Task StoreWithoutChecksumsAsync(PipelineUnderTest pipeline)
     {
         var processors = await pipeline.StartProcessorsAsync();

@@ -6,7 +6,7 @@ namespace Pipeline.Pipeline.Tests.Restores;
 public sealed class MirroredTopicTests
 {
     [Fact]
-    public async Task The_stop_warns_of_copies_and_the_documented_move_stores_each_event_once()
+    public async Task A_mirrored_topic_stops_with_a_warning_and_the_documented_move_stores_each_event_once()
     {
         TestServers.NeedsRealKafka("deleting topics");
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);

@@ -10,7 +10,7 @@ public sealed class PostgresFailoverTests
     const string JobsSql = "SELECT coalesce(string_agg(concat(request_id, ' ', state), ', '), '') FROM control.tasks";
 
     [Fact]
-    public async Task Idle_consumers_store_again_what_a_promoted_replica_lacks()
+    public async Task Idle_consumers_store_the_records_again_that_a_promoted_replica_is_missing()
     {
         await using var primary = await OwnPostgres.StartAsync();
         await using var replica = await primary.FollowAsync();

@@ -117,7 +117,7 @@ public sealed class ReadReplicaTests
         await setup.Standby.StartAgainAsync();
         Assert.Equal(expected, await setup.ReadOnStandbyAsync(ingest, Export));
 
-        // A standby that gets nothing more is noticed even if no event arrives.
+        // A standby that has stopped replaying is detected even if no event arrives.
         await setup.Processors.AbortAsync();
         await ReportsAsync(ingest, null);
         await setup.Standby.ExecuteAsync("SELECT pg_wal_replay_pause()");
@@ -173,7 +173,7 @@ public sealed class ReadReplicaTests
         "ReplicaConnectionString.*several hosts"
     )]
     [InlineData("Host=127.0.0.1;Password=the-password;Colour", "ReplicaConnectionString is not valid")]
-    public async Task Both_hosts_validate_the_setting_without_printing_its_password(string replica, string expected)
+    public async Task Both_hosts_validate_the_replica_connection_string_without_printing_its_password(string replica, string expected)
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         foreach (var host in (string[])["Ingest", "Processors"])

@@ -4,8 +4,7 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests.Security;
 
 /// <summary>
-/// Servers that let nobody in without TLS and a password. Their certificates are signed by an authority that the system
-/// does not know.
+/// Servers that require TLS and a password. Their certificates are signed by a CA that the system doesn't trust.
 /// </summary>
 public sealed class EncryptedServers : IAsyncDisposable
 {
@@ -14,7 +13,7 @@ public sealed class EncryptedServers : IAsyncDisposable
         InfluxDatabase = "points";
 
     readonly TestAuthority _authority = new(),
-        _stranger = new();
+        _otherAuthority = new();
     readonly string _folder = Directory.CreateTempSubdirectory("pipeline-encrypted-").FullName;
     Task<OwnPostgres>? _postgres;
     Task<OwnInfluxOne>? _influx;
@@ -31,7 +30,7 @@ public sealed class EncryptedServers : IAsyncDisposable
         }
         catch
         {
-            // Where one is not installed, the others have started.
+            // If one server is not installed, the others have already started and must be stopped.
             await servers.DisposeAsync();
             throw;
         }
@@ -47,7 +46,7 @@ public sealed class EncryptedServers : IAsyncDisposable
         await (await _influx).QueryAsync($"CREATE DATABASE {InfluxDatabase}");
         await (await _kafka).AddUserAsync(User, Password);
         await File.WriteAllTextAsync(Authority, _authority.Pem);
-        await File.WriteAllTextAsync(Stranger, _stranger.Pem);
+        await File.WriteAllTextAsync(OtherAuthority, _otherAuthority.Pem);
         var (certificate, key) = _authority.Sign();
         await File.WriteAllTextAsync(Path.Combine(_folder, "host.pem"), certificate);
         await File.WriteAllTextAsync(Path.Combine(_folder, "host.key"), key);
@@ -76,13 +75,13 @@ public sealed class EncryptedServers : IAsyncDisposable
         return server;
     }
 
-    /// <summary>The file of the authority that signed the servers' certificates.</summary>
+    /// <summary>The certificate file of the CA that signed the servers' certificates.</summary>
     public string Authority => Path.Combine(_folder, "ca.pem");
 
-    /// <summary>That of another one.</summary>
-    public string Stranger => Path.Combine(_folder, "stranger.pem");
+    /// <summary>The certificate file of an unrelated CA.</summary>
+    public string OtherAuthority => Path.Combine(_folder, "stranger.pem");
 
-    /// <summary>The same in files, as the hosts are told of them.</summary>
+    /// <summary>Writes the secrets to files, and returns the <c>_FILE</c> settings that point to them.</summary>
     public (string Name, string Value)[] InFiles((string Name, string Value)[] secrets)
     {
         foreach (var (name, value) in secrets)
@@ -90,7 +89,7 @@ public sealed class EncryptedServers : IAsyncDisposable
         return [.. secrets.Select(s => (s.Name + "_FILE", Path.Combine(_folder, s.Name)))];
     }
 
-    /// <summary>What is secret of the settings.</summary>
+    /// <summary>The settings that contain secrets.</summary>
     public async Task<(string Name, string Value)[]> SecretSettingsAsync(string authority, string password) =>
         [
             (
@@ -109,10 +108,10 @@ public sealed class EncryptedServers : IAsyncDisposable
             ("Pipeline__Influx__Token", $"{User}:{password}"),
         ];
 
-    /// <summary>Both hosts', with HTTPS and keys.</summary>
+    /// <summary>The other settings of both hosts, including the HTTPS certificate.</summary>
     public async Task<(string Name, string Value)[]> SettingsAsync(string authority) =>
         [
-            // A machine that tests on all its cores makes a handshake last.
+            // A handshake can be slow when tests are using all cores.
             ("Pipeline__Postgres__ConnectTimeout", "00:01:00"),
             ("Pipeline__Kafka__BootstrapServers", (await _kafka!).EncryptedServers),
             ("Pipeline__Kafka__Client__security_protocol", "SASL_SSL"),
@@ -146,21 +145,21 @@ public sealed class EncryptedServers : IAsyncDisposable
         return (T)(await command.ExecuteScalarAsync())!;
     }
 
-    public async Task<string> AskInfluxAsync(string statement) =>
+    public async Task<string> QueryInfluxAsync(string statement) =>
         await (await _influx!).QueryAsync(statement, InfluxDatabase);
 
     public async ValueTask DisposeAsync()
     {
-        await EndAsync(_postgres);
-        await EndAsync(_influx);
-        await EndAsync(_rabbit);
-        await EndAsync(_kafka);
+        await DisposeServerAsync(_postgres);
+        await DisposeServerAsync(_influx);
+        await DisposeServerAsync(_rabbit);
+        await DisposeServerAsync(_kafka);
         _authority.Dispose();
-        _stranger.Dispose();
+        _otherAuthority.Dispose();
         Directory.Delete(_folder, recursive: true);
     }
 
-    static async Task EndAsync<T>(Task<T>? server)
+    static async Task DisposeServerAsync<T>(Task<T>? server)
         where T : IAsyncDisposable
     {
         if (server is null)

@@ -15,21 +15,21 @@ public sealed class EncryptionTests
         {"batch_id":"b","events":[{"event_type":"performance","timestamp":"2026-03-02T10:00:00Z","user_id":"ann","project_id":"streets","data":{"fps":60}}]}
         """;
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task An_event_goes_encrypted_from_its_client_to_its_row_and_a_wrong_authority_or_password_is_named()
+    public async Task An_event_is_encrypted_on_every_hop_and_a_wrong_CA_or_password_is_reported()
     {
         await using var servers = await EncryptedServers.StartAsync();
-        await GoesThroughAsync(servers);
-        await using var distrusting = Launch(
+        await AssertEventIsStoredAsync(servers);
+        await using var withWrongCa = Launch(
             "Processors",
             [
-                .. await servers.SettingsAsync(servers.Stranger),
-                .. await servers.SecretSettingsAsync(servers.Stranger, EncryptedServers.Password),
+                .. await servers.SettingsAsync(servers.OtherAuthority),
+                .. await servers.SecretSettingsAsync(servers.OtherAuthority, EncryptedServers.Password),
             ]
         );
-        await using var locked = Launch(
+        await using var withWrongPassword = Launch(
             "Ingest",
             [
                 .. await servers.SettingsAsync(servers.Authority),
@@ -37,12 +37,12 @@ public sealed class EncryptionTests
             ]
         );
         using var client = servers.NewClient();
-        await IsNamedAsync(client, distrusting, "certificate", "kafka", "postgres", "rabbitmq", "influxdb");
-        // InfluxDB asks for a password when something is written or read.
-        await IsNamedAsync(client, locked, "uthentication failed", "kafka", "postgres");
+        await WaitForCauseAsync(client, withWrongCa, "certificate", "kafka", "postgres", "rabbitmq", "influxdb");
+        // InfluxDB checks the password only on a write or a query.
+        await WaitForCauseAsync(client, withWrongPassword, "uthentication failed", "kafka", "postgres");
     }
 
-    static async Task GoesThroughAsync(EncryptedServers servers)
+    static async Task AssertEventIsStoredAsync(EncryptedServers servers)
     {
         (string, string)[] settings =
         [
@@ -60,28 +60,28 @@ public sealed class EncryptionTests
         await ReadyAsync(client, ingest);
 
         await Until.DoneAsync(
-            "the event is accepted, however often it had to be sent",
+            "the event is accepted",
             async () =>
             {
                 using var events = new StringContent(Events, Encoding.UTF8, "application/json");
-                using var answer = await client.PostAsync(new Uri(ingest.Url, "api/v1/events/batch"), events, Stop);
-                return answer.StatusCode;
+                using var response = await client.PostAsync(new Uri(ingest.Url, "api/v1/events/batch"), events, Token);
+                return response.StatusCode;
             },
             status => status == HttpStatusCode.OK
         );
         await Until.DoneAsync(
-            "the event is a row",
+            "the event is in PostgreSQL",
             () => servers.ValueAsync<long>("SELECT count(*) FROM pipeline.events"),
             rows => rows == 1
         );
         await Until.DoneAsync(
-            "the event is a point",
-            () => servers.AskInfluxAsync("SELECT count(*) FROM efficiency_events"),
+            "the event is in InfluxDB",
+            () => servers.QueryInfluxAsync("SELECT count(*) FROM efficiency_events"),
             points => points.Contains("series", StringComparison.Ordinal)
         );
-        // Every receiver of RabbitMQ has a connection of its own, by another library than what publishes.
+        // Each RabbitMQ consumer has its own connection, and uses a different library than the publisher.
         await Until.DoneAsync(
-            "failures are received",
+            "the RabbitMQ consumers are running",
             async () => (await HealthAsync(client, processors)).GetProperty("failures"),
             failures => failures.EnumerateObject().All(f => f.Value.GetProperty("running").GetBoolean())
         );
@@ -100,26 +100,26 @@ public sealed class EncryptionTests
         return Regex.Match(keys.Output, "plk_[0-9a-f]{12}_[0-9A-Za-z_-]{43}").Value;
     }
 
-    /// <summary>In the log and in /health, for each of these servers.</summary>
-    static async Task IsNamedAsync(HttpClient client, HostProcess host, string cause, params string[] dependencies)
+    /// <summary>Waits until both the log and /health report the cause for each of these servers.</summary>
+    static async Task WaitForCauseAsync(HttpClient client, HostProcess host, string cause, params string[] dependencies)
     {
         await host.ListeningAsync();
         await Until.DoneAsync(
-            $"{host.Name} says of each server: {cause}",
+            $"{host.Name} reports for each server: {cause}",
             async () =>
                 (await HealthAsync(client, host))
                     .GetProperty("dependencies")
                     .EnumerateObject()
                     .Where(d => dependencies.Contains(d.Name))
                     .Where(d =>
-                        // Null until it was asked.
+                        // The value is null until the first probe.
                         d.Value.ValueKind != JsonValueKind.Object
                         || !$"{d.Value.GetProperty("last_error")}".Contains(cause, StringComparison.Ordinal)
                         || !Regex.IsMatch(host.Output, $"{d.Name} is not ready: .*{cause}")
                     )
                     .Select(d => d.ToString())
                     .ToList(),
-            silent => silent.Count == 0,
+            unreported => unreported.Count == 0,
             host.MovesAsync
         );
     }
@@ -130,14 +130,14 @@ public sealed class EncryptionTests
     static Task ReadyAsync(HttpClient client, HostProcess host) =>
         Until.DoneAsync(
             $"{host.Name} is ready",
-            async () => (await client.GetAsync(new Uri(host.Url, "health/ready"), Stop)).StatusCode,
+            async () => (await client.GetAsync(new Uri(host.Url, "health/ready"), Token)).StatusCode,
             status => status == HttpStatusCode.OK,
             host.MovesAsync
         );
 
     static async Task<JsonElement> HealthAsync(HttpClient client, HostProcess host)
     {
-        using var answer = await client.GetAsync(new Uri(host.Url, "health"), Stop);
-        return await answer.Content.ReadFromJsonAsync<JsonElement>(Stop);
+        using var response = await client.GetAsync(new Uri(host.Url, "health"), Token);
+        return await response.Content.ReadFromJsonAsync<JsonElement>(Token);
     }
 }

@@ -4,8 +4,8 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests.Security;
 
 /// <summary>
-/// Ids that are injections into SQL, Flux, InfluxQL and the predicate of a delete, from the batch to the answers and to
-/// the erasure: each is nothing but a text.
+/// Ids that attempt injection into SQL, Flux, InfluxQL and delete predicates are treated as plain text by ingestion,
+/// queries and erasure.
 /// </summary>
 [Slow]
 public sealed class HostileIdTests
@@ -57,7 +57,7 @@ public sealed class HostileIdTests
     const string Window = "from=2024-05-01T00:00:00Z&to=2024-05-02T00:00:00Z";
 
     [Fact]
-    public async Task Hostile_ids_are_answered_for_themselves_alone_and_half_of_them_erased_the_other_half_stays()
+    public async Task Queries_and_erasures_of_hostile_ids_match_only_their_own_data()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(3, withInflux: true);
         await pipeline.StartProcessorsAsync(("Pipeline__Influx__Timeout", "00:00:02"));
@@ -66,26 +66,26 @@ public sealed class HostileIdTests
             JsonSerializer.SerializeToUtf8Bytes(new { batch_id = "hostile", events = Ids.SelectMany(EventsOf) })
         );
         content.Headers.ContentType = new("application/json");
-        using (var answer = await PipelineUnderTest.Http.PostAsync(new Uri(ingest.Url, "api/v1/events/batch"), content))
-            Assert.Contains("\"success\"", await answer.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        using (var response = await PipelineUnderTest.Http.PostAsync(new Uri(ingest.Url, "api/v1/events/batch"), content))
+            Assert.Contains("\"success\"", await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
         await pipeline.StoredToTheEndAsync();
         await Until.TrueAsync("InfluxDB has the points", Within, pipeline.Influx!.PointsAsync, n =>
             n == Ids.Length * 2
         );
         for (var i = 0; i < Ids.Length; i++)
-            await AssertAnsweredAsync(ingest, i, erased: false);
+            await AssertQueriesAsync(ingest, i, erased: false);
 
         var erased = Enumerable.Range(0, Ids.Length).Where(i => i % 2 == 0).ToHashSet();
         var receipts = new List<string>();
         foreach (var i in erased)
             using (
-                var answer = await PipelineUnderTest.Http.DeleteAsync(
+                var response = await PipelineUnderTest.Http.DeleteAsync(
                     new Uri(ingest.Url, $"api/v1/events/events/{Uri.EscapeDataString(Ids[i])}")
                 )
             )
                 receipts.Add(
                     JsonDocument
-                        .Parse(await answer.Content.ReadAsStringAsync())
+                        .Parse(await response.Content.ReadAsStringAsync())
                         .RootElement.GetProperty("erasure_id")
                         .GetString()!
                 );
@@ -93,11 +93,11 @@ public sealed class HostileIdTests
             await Until.TrueAsync(
                 "the erasure is done",
                 Within,
-                () => AskAsync(ingest, $"erasures/{receipt}"),
+                () => QueryAsync(ingest, $"erasures/{receipt}"),
                 json => json.GetProperty("status").GetString() == "done"
             );
         for (var i = 0; i < Ids.Length; i++)
-            await AssertAnsweredAsync(ingest, i, erased.Contains(i));
+            await AssertQueriesAsync(ingest, i, erased.Contains(i));
         Assert.Equal(2 * (Ids.Length - erased.Count), await pipeline.Influx!.PointsAsync());
         Assert.Equal(
             2 * (Ids.Length - erased.Count),
@@ -107,8 +107,7 @@ public sealed class HostileIdTests
     }
 
     /// <summary>
-    /// An annotation and a measurement, whose value tells whose it is. Everything that can be a text of the sender's is
-    /// the id.
+    /// An annotation and a performance event whose values identify the id. The id is used in every free-text field.
     /// </summary>
     static object[] EventsOf(string id, int i) =>
         [
@@ -139,12 +138,12 @@ public sealed class HostileIdTests
             },
         ];
 
-    static async Task AssertAnsweredAsync(HostProcess ingest, int i, bool erased)
+    static async Task AssertQueriesAsync(HostProcess ingest, int i, bool erased)
     {
         var (id, n) = (Uri.EscapeDataString(Ids[i]), erased ? 0 : 1);
         var filters = $"tool={id}&annotation_type={id}";
         foreach (
-            var call in (string[])
+            var route in (string[])
                 [
                     $"events/stats/{id}",
                     $"events/stats/{id}?project_id={id}&{filters}",
@@ -153,31 +152,31 @@ public sealed class HostileIdTests
                 ]
         )
         {
-            var figures = await AskAsync(ingest, call);
+            var statistics = await QueryAsync(ingest, route);
             Assert.Equal(
-                (Ids[i], call, n, erased ? 0 : i + 1),
+                (Ids[i], route, n, erased ? 0 : i + 1),
                 (
                     Ids[i],
-                    call,
-                    figures.GetProperty("total_annotations").GetInt64(),
-                    figures.GetProperty("total_time").GetDouble()
+                    route,
+                    statistics.GetProperty("total_annotations").GetInt64(),
+                    statistics.GetProperty("total_time").GetDouble()
                 )
             );
         }
-        var members = (await AskAsync(ingest, $"stats/projects/{id}/users")).GetProperty("users");
+        var members = (await QueryAsync(ingest, $"stats/projects/{id}/users")).GetProperty("users");
         Assert.Equal(
             erased ? [] : [Ids[i].Trim(' ').Replace("e\u0301", "\u00e9", StringComparison.Ordinal)],
             members.EnumerateArray().Select(u => u.GetProperty("user_id").GetString()!)
         );
-        var export = await AskAsync(ingest, $"stats/export?format=json&user_id={id}&project_id={id}");
+        var export = await QueryAsync(ingest, $"stats/export?format=json&user_id={id}&project_id={id}");
         Assert.Equal((Ids[i], n), (Ids[i], export.GetArrayLength()));
         Assert.Equal(
             n == 1,
-            (await AskAsync(ingest, $"events/analysis/comparison/{id}")).GetProperty("known").GetBoolean()
+            (await QueryAsync(ingest, $"events/analysis/comparison/{id}")).GetProperty("known").GetBoolean()
         );
         foreach (var filter in (string[])["", $"&user_id={id}", $"&tool={id}"])
         {
-            var fps = (await AskAsync(ingest, $"events/performance/{id}?{Window}{filter}"))
+            var fps = (await QueryAsync(ingest, $"events/performance/{id}?{Window}{filter}"))
                 .GetProperty("metrics")
                 .GetProperty("fps");
             Assert.Equal(
@@ -187,11 +186,11 @@ public sealed class HostileIdTests
         }
     }
 
-    static async Task<JsonElement> AskAsync(HostProcess ingest, string path)
+    static async Task<JsonElement> QueryAsync(HostProcess ingest, string path)
     {
-        using var answer = await PipelineUnderTest.Http.GetAsync(new Uri(ingest.Url, "api/v1/" + path));
-        var text = await answer.Content.ReadAsStringAsync();
-        Assert.True(answer.IsSuccessStatusCode, $"{path}: {text}");
+        using var response = await PipelineUnderTest.Http.GetAsync(new Uri(ingest.Url, "api/v1/" + path));
+        var text = await response.Content.ReadAsStringAsync();
+        Assert.True(response.IsSuccessStatusCode, $"{path}: {text}");
         return JsonDocument.Parse(text).RootElement;
     }
 }

@@ -12,13 +12,13 @@ using Pipeline.Pipeline.Tests.Commands;
 namespace Pipeline.Pipeline.Tests.Security;
 
 /// <summary>
-/// What users wrote comes to an operator's terminal and browser in Ingest's answers. There it is a text, whatever it
-/// holds.
+/// User input reaches an operator's terminal and browser through Ingest's responses. It must always be shown as plain
+/// text.
 /// </summary>
 [Slow]
 public sealed partial class OutputEscapingTests : IAsyncLifetime
 {
-    /// <summary>None begins like a time, which operators are shown in a form of its own.</summary>
+    /// <summary>The prefix keeps a text from looking like a timestamp, which the command would reformat.</summary>
     readonly List<string> _texts =
     [
         .. Fuzz.Texts(
@@ -42,8 +42,8 @@ public sealed partial class OutputEscapingTests : IAsyncLifetime
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.Logging.ClearProviders();
         _ingest = builder.Build();
-        _ingest.MapGet("api/v1/ops/tasks", () => Answer(new() { ["tasks"] = Rows("algorithm", "error_code") }));
-        _ingest.MapGet("api/v1/ops/replays/{name}/diff", () => Answer(
+        _ingest.MapGet("api/v1/ops/tasks", () => JsonResponse(new() { ["tasks"] = Rows("algorithm", "error_code") }));
+        _ingest.MapGet("api/v1/ops/replays/{name}/diff", () => JsonResponse(
                 new()
                 {
                     ["replay"] = _texts[0],
@@ -61,20 +61,20 @@ public sealed partial class OutputEscapingTests : IAsyncLifetime
 
     public ValueTask DisposeAsync() => _ingest.DisposeAsync();
 
-    static IResult Answer(JsonObject json) => Results.Text(json.ToJsonString(), "application/json");
+    static IResult JsonResponse(JsonObject json) => Results.Text(json.ToJsonString(), "application/json");
 
     JsonArray Rows(params string[] fields) =>
         new([.. _texts.Select(t => new JsonObject(fields.Select(f => KeyValuePair.Create(f, (JsonNode?)t))))]);
 
     [Fact]
-    public async Task A_page_has_no_markup_but_its_own_and_each_text_as_it_was_written()
+    public async Task The_HTML_report_escapes_all_user_text_and_preserves_its_content()
     {
         var file = Path.GetTempFileName();
         Assert.Equal(0, (await CommandLineTests.RunAsync(Url, "replay", "diff", "x", "--html", file)).Code);
         var page = await File.ReadAllTextAsync(file);
         File.Delete(file);
         var body = page[page.IndexOf("<h1>", StringComparison.Ordinal)..];
-        Assert.Empty(Tag().Matches(body).Select(t => t.Value).Distinct().Except(Known));
+        Assert.Empty(Tag().Matches(body).Select(t => t.Value).Distinct().Except(KnownTags));
         Assert.DoesNotContain('>', Tag().Replace(body, ""));
         var cells = body.Split("<td>")
             .Skip(1)
@@ -83,7 +83,7 @@ public sealed partial class OutputEscapingTests : IAsyncLifetime
         Assert.All([1, 2, 6], column => Assert.Equal(_texts, cells.Chunk(9).Select(row => row[column])));
     }
 
-    static readonly string[] Known =
+    static readonly string[] KnownTags =
     [
         "<h1>",
         "</h1>",
@@ -104,13 +104,13 @@ public sealed partial class OutputEscapingTests : IAsyncLifetime
     private static partial Regex Tag();
 
     [Fact]
-    public async Task A_terminal_gets_a_line_a_row_and_nothing_that_steers_it()
+    public async Task Terminal_output_has_one_line_per_row_and_no_control_characters()
     {
-        var (code, said) = await CommandLineTests.RunAsync(Url, "tasks");
-        var lines = said.TrimEnd('\n').Split('\n');
+        var (code, output) = await CommandLineTests.RunAsync(Url, "tasks");
+        var lines = output.TrimEnd('\n').Split('\n');
         Assert.Equal((0, _texts.Count + 1), (code, lines.Length));
         Assert.All(lines, line => Assert.Equal(6, line.Split('\t').Length));
-        Assert.DoesNotContain(said, c =>
+        Assert.DoesNotContain(output, c =>
             c is not ('\n' or '\t') && (char.IsControl(c) || char.GetUnicodeCategory(c) == UnicodeCategory.Format)
         );
     }

@@ -6,8 +6,8 @@ using Pipeline.Support.Oracle;
 namespace Pipeline.Pipeline.Tests.Security;
 
 /// <summary>
-/// Ids are any text without control characters. Those of users and projects arrive in the one spelling of texts that
-/// look the same, all others as they were sent.
+/// An id can be any text without control characters. User and project ids are trimmed and Unicode-normalized. All other
+/// ids are stored as they were sent.
 /// </summary>
 [Slow]
 public sealed class SpecialCharacterIdTests
@@ -47,41 +47,41 @@ public sealed class SpecialCharacterIdTests
     ];
 
     [Fact]
-    public async Task Ids_with_every_special_character_arrive_intact_in_PostgreSQL_and_InfluxDB_and_can_be_asked_for()
+    public async Task Ids_with_special_characters_are_stored_intact_in_both_stores_and_can_be_queried()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(3, withInflux: true);
         await pipeline.StartProcessorsAsync();
         var ingest = await pipeline.StartIngestAsync();
         var events = Events();
-        // Half of them by HTTP, so that key and header are written by the product too.
+        // Half of the events are sent over HTTP, so that Ingest's encoding of the key and header is tested too.
         using var content = new ByteArrayContent([
             .. "{\"batch_id\":\"a;b%\\\"c\",\"metadata\":{\"tool\":\"t;%\"},\"events\":["u8,
             .. events.Where((_, i) => i % 2 == 0).SelectMany((e, i) => i == 0 ? e.Bytes : [(byte)',', .. e.Bytes]),
             .. "]}"u8,
         ]);
         content.Headers.ContentType = new("application/json");
-        using var answer = await PipelineUnderTest.Http.PostAsync(new Uri(ingest.Url, "api/v1/events/batch"), content);
-        Assert.True(answer.IsSuccessStatusCode, await answer.Content.ReadAsStringAsync());
+        using var response = await PipelineUnderTest.Http.PostAsync(new Uri(ingest.Url, "api/v1/events/batch"), content);
+        Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
         await pipeline.Topic.PublishAsync(
             events.Where((_, i) => i % 2 == 1).Select(e => new TopicRecord(e.Key, e.Bytes))
         );
 
         await new Expected(
-            [.. events.Select(e => e with { UserId = Spelled(e.UserId), ProjectId = Spelled(e.ProjectId) })],
+            [.. events.Select(e => e with { UserId = Normalized(e.UserId), ProjectId = Normalized(e.ProjectId) })],
             events.Count
         ).AssertStoredAsync(pipeline);
         var rows = await pipeline.Database.RowsAsync(
             "SELECT user_id, project_id, tool FROM rev_1.events ORDER BY event_id",
             r => (r.GetString(0), r.GetString(1), r.GetString(2))
         );
-        Assert.Equal(Ids.Select(id => (Spelled(id), Spelled(id), id)), rows);
+        Assert.Equal(Ids.Select(id => (Normalized(id), Normalized(id), id)), rows);
         foreach (var tag in (string[])["user_id", "project_id", "tool"])
             await Until.TrueAsync(
                 $"InfluxDB holds every {tag}",
                 TimeSpan.FromSeconds(30),
                 async () =>
                     Difference(
-                        [.. Ids.Select(id => AsTag(tag == "tool" ? id : Spelled(id)))],
+                        [.. Ids.Select(id => AsTag(tag == "tool" ? id : Normalized(id)))],
                         await pipeline.Influx!.CountsAsync(tag)
                     ),
                 difference => difference.Length == 0
@@ -102,13 +102,13 @@ public sealed class SpecialCharacterIdTests
             Assert.Equal(id, json.RootElement.GetProperty("user_id").GetString());
             Assert.Equal(1, json.RootElement.GetProperty("total_annotations").GetInt64());
             Assert.Equal(
-                Spelled(id),
+                Normalized(id),
                 json.RootElement.GetProperty("projects")[0].GetProperty("project_id").GetString()
             );
         }
     }
 
-    /// <summary>One of each id, which is its user, its project, its tool and its kind of annotation.</summary>
+    /// <summary>One event for each id, which it uses as its user, project, tool and annotation type.</summary>
     static List<RawEvent> Events() =>
         Ids.Select(
                 (id, i) =>
@@ -135,8 +135,10 @@ public sealed class SpecialCharacterIdTests
             )
             .ToList();
 
-    /// <summary>By hand: where .NET has no culture data, its own Normalize changes nothing.</summary>
-    static string Spelled(string id) => id.Trim(' ').Replace("e\u0301", "\u00e9", StringComparison.Ordinal);
+    /// <summary>
+    /// Normalizes by hand, because <c>string.Normalize</c> does nothing when .NET has no culture data.
+    /// </summary>
+    static string Normalized(string id) => id.Trim(' ').Replace("e\u0301", "\u00e9", StringComparison.Ordinal);
 
     static string Difference(HashSet<string> expected, Dictionary<string, long> stored) =>
         string.Join(
@@ -147,8 +149,6 @@ public sealed class SpecialCharacterIdTests
                 .Concat(stored.Keys.Except(expected).Select(t => $"unexpected '{t}'"))
         );
 
-    /// <summary>
-    /// Line protocol has no way to end a tag in a backslash: a space is put behind it, as documented.
-    /// </summary>
+    /// <summary>In line protocol, a tag can't end with a backslash. Pipeline appends a space, as documented.</summary>
     static string AsTag(string id) => id.EndsWith('\\') ? id + " " : id;
 }

@@ -6,14 +6,14 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests.Security;
 
 /// <summary>
-/// A topic to which others than Ingest publish: what its headers claim is not believed, and it is seen that they claim
-/// it.
+/// On a topic that has producers other than Ingest, Pipeline ignores its own headers and counts the records that have
+/// them.
 /// </summary>
 [Slow]
 public sealed class UntrustedHeadersTests
 {
     [Fact]
-    public async Task Headers_of_a_topic_that_is_not_trusted_are_ignored_and_counted_by_each_road()
+    public async Task Headers_on_an_untrusted_topic_are_ignored_and_counted_by_each_consumer()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1, withInflux: true);
         await pipeline.Topic.PublishAsync([
@@ -21,7 +21,7 @@ public sealed class UntrustedHeadersTests
             Record("claims what nobody can read", "nonsense"),
             Record("claims nothing", null),
             Record(null, "1;1714521600000;victim;b;0;;;"),
-            // A header of somebody else's says nothing about the event.
+            // A third-party header makes no claim about the event, so it isn't counted.
             Record("traced", "00-1-2-01", "traceparent"),
         ]);
         var processors = await pipeline.StartProcessorsAsync(
@@ -40,7 +40,7 @@ public sealed class UntrustedHeadersTests
                 (r.GetString(0), r.GetString(1))
             )
         );
-        // The one that is no event: its dead letter is the topic's tenant's too.
+        // The dead letter of the invalid record also belongs to the topic's tenant.
         Assert.Equal(
             ["theirs"],
             await pipeline.Database.RowsAsync("SELECT tenant FROM pipeline.dead_letters", r => r.GetString(0))

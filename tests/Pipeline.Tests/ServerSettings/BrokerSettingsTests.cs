@@ -106,7 +106,7 @@ public sealed class BrokerSettingsTests(StrictBroker broker) : IClassFixture<Str
     }
 
     [Fact]
-    public async Task Ingest_adapts_to_a_size_limit_that_it_may_not_read()
+    public async Task Ingest_adapts_to_a_size_limit_that_ACLs_prevent_it_from_reading()
     {
         await using var pipeline = await broker.CreatePipelineAsync(("max.message.bytes", "131072"));
         using var admin = new AdminClientBuilder(

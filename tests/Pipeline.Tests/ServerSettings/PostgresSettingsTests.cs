@@ -117,7 +117,7 @@ public sealed class PostgresSettingsTests
     }
 
     [Fact]
-    public async Task Without_the_TEMPORARY_privilege_events_wait_and_doctor_names_it()
+    public async Task Without_the_TEMPORARY_privilege_events_wait_and_doctor_names_the_privilege()
     {
         await using var settings = new UnusualSettings();
         await using var pipeline = await PipelineUnderTest.CreateAsync(

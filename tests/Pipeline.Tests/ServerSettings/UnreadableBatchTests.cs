@@ -8,7 +8,7 @@ namespace Pipeline.Pipeline.Tests.ServerSettings;
 public sealed class UnreadableBatchTests
 {
     [Fact]
-    public async Task A_partition_stops_exactly_at_the_batch_and_both_documented_fixes_resume_it()
+    public async Task A_partition_stops_exactly_at_an_unreadable_batch_and_both_documented_fixes_resume_it()
     {
         TestServers.NeedsRealKafka("deleting records");
         await using var pipeline = await PipelineUnderTest.CreateAsync(2);

@@ -226,7 +226,7 @@ public sealed class AllServersSmokeTests(SmokePipeline pipeline) : SmokeTests(pi
     }
 
     [Fact]
-    public async Task The_export_command_escapes_formulas_unless_it_is_told_not_to()
+    public async Task The_export_command_escapes_formulas_unless_bom_is_false()
     {
         await Shared.SendAsync(Annotation("=1+1", "formulas"));
         foreach (var table in (string[])["timesheet", "people", "metrics"])
@@ -251,12 +251,12 @@ public sealed class AllServersSmokeTests(SmokePipeline pipeline) : SmokeTests(pi
         _ = TestServers.RabbitMq;
         var watch = await Shared.Queues!.WatchAsync();
         await Shared.Stores.Topic.PublishAsync([new TopicRecord("gus"u8.ToArray(), "not JSON"u8.ToArray())]);
-        await Until.DoneAsync("it is announced", () => Shared.Queues.CountAsync(watch), count => count > 0);
+        await Until.DoneAsync("the dead letter is announced", () => Shared.Queues.CountAsync(watch), count => count > 0);
         await Shared.CommandAsync("dlq", "discard", "--user", "gus", "--yes");
     }
 }
 
-/// <summary>The smoke tests on what a machine without servers gets: the embedded broker and PostgreSQL.</summary>
+/// <summary>The smoke tests on the setup of a machine without servers: the embedded broker and PostgreSQL.</summary>
 [Smoke]
 public sealed class EmbeddedBrokerSmokeTests(SmokePipeline pipeline) : SmokeTests(pipeline, bare: true);
 
@@ -406,7 +406,7 @@ public abstract class SmokeTests(SmokePipeline pipeline, bool bare, bool unusual
         );
         Assert.True(status == 200, body.ToString());
         // A webhook may be acknowledged from PostgreSQL before it reaches the topic.
-        await Until.DoneAsync("it is counted", () => MetricAsync("label-studio:5", "total_time"), ms => ms == 60_000);
+        await Until.DoneAsync("the webhook is counted", () => MetricAsync("label-studio:5", "total_time"), ms => ms == 60_000);
     }
 
     [Fact]
