@@ -24,7 +24,7 @@ public sealed class AdviceReaderTests
         store.Database.ValueAsync<DateTime>("SELECT max(at) FROM control.snapshots");
 
     [Fact]
-    public async Task Advice_for_an_earlier_moment_ignores_what_came_later()
+    public async Task Advice_for_an_earlier_time_ignores_later_snapshots()
     {
         await using var store = await Store.MigratedAsync();
         var reader = new AdviceReader(store.Pool, new());
@@ -81,7 +81,7 @@ public sealed class AdviceReaderTests
     [InlineData("9999-12-31T23:59:59Z", 200)]
     [InlineData("yesterday", 400)]
     [InlineData("%00", 400)]
-    public async Task The_moment_must_be_a_time(string at, int status)
+    public async Task The_at_parameter_must_be_a_valid_time(string at, int status)
     {
         var ingest = await GuardedIngest.GetAsync();
 

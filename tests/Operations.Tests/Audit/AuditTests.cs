@@ -45,15 +45,15 @@ public sealed class AuditTests
     {
         var ingest = await GuardedIngest.GetAsync();
         var admin = await ingest.KeyAsync("admin");
-        var made = await ingest.SendAsync(
+        var created = await ingest.SendAsync(
             "POST",
             "/api/v1/ops/keys?name=for%20yves&role=reader&user_id=yves&tenant=acme",
             admin
         );
         var entry = Assert.Single(await EntriesAsync(ingest, admin, "&user_id=yves&tenant=acme"));
-        Assert.Contains(Text(made.Json, "id"), Text(entry, "body"), StringComparison.Ordinal);
+        Assert.Contains(Text(created.Json, "id"), Text(entry, "body"), StringComparison.Ordinal);
         Assert.DoesNotContain("yves", entry.GetRawText(), StringComparison.Ordinal);
-        Assert.DoesNotContain(Text(made.Json, "key"), entry.GetRawText(), StringComparison.Ordinal);
+        Assert.DoesNotContain(Text(created.Json, "key"), entry.GetRawText(), StringComparison.Ordinal);
     }
 
     [Theory]

@@ -17,7 +17,7 @@ namespace Pipeline.Operations.Tests.Backups;
 /// <summary>Backups and restores while the database is in use.</summary>
 public sealed class BackupTests : IDisposable
 {
-    static readonly CancellationToken Stop = TestContext.Current.CancellationToken;
+    static readonly CancellationToken Cancellation = TestContext.Current.CancellationToken;
 
     readonly string _folder = Directory.CreateTempSubdirectory("pipeline-backups-").FullName;
 
@@ -40,7 +40,7 @@ public sealed class BackupTests : IDisposable
             AllFeatures.Catalog,
             reports.Add,
             TimeSpan.FromSeconds(1)
-        ).WriteAsync(File, Stop);
+        ).WriteAsync(File, Cancellation);
         await Until.DoneAsync(
             "the dump waits",
             () =>
@@ -49,12 +49,12 @@ public sealed class BackupTests : IDisposable
                 ),
             waits => waits
         );
-        await using (var host = await store.Pool.OpenConnectionAsync(Stop))
-        await using (var transaction = await host.BeginTransactionAsync(Stop))
+        await using (var host = await store.Pool.OpenConnectionAsync(Cancellation))
+        await using (var transaction = await host.BeginTransactionAsync(Cancellation))
         {
-            await Migrations.LockAsync(host, Stop);
-            await Migrations.RunAsync(host, "ALTER TABLE control.names ADD COLUMN later int", Stop);
-            await transaction.CommitAsync(Stop);
+            await Migrations.LockAsync(host, Cancellation);
+            await Migrations.RunAsync(host, "ALTER TABLE control.names ADD COLUMN later int", Cancellation);
+            await transaction.CommitAsync(Cancellation);
         }
         await held.DisposeAsync();
         Assert.Equal("rev_1", await backup);
@@ -68,7 +68,7 @@ public sealed class BackupTests : IDisposable
         await using var store = await Store.MigratedAsync();
         await using var other = await Store.EmptyAsync();
         await BackUpAsync(store);
-        var list = await System.IO.File.ReadAllTextAsync(List, Stop);
+        var list = await System.IO.File.ReadAllTextAsync(List, Cancellation);
         await System.IO.File.WriteAllTextAsync(
             List,
             list.Replace(
@@ -78,11 +78,11 @@ public sealed class BackupTests : IDisposable
                 """,
                 StringComparison.Ordinal
             ),
-            Stop
+            Cancellation
         );
         await Assert.ThrowsAsync<PostgresException>(() => RestoreAsync(other));
         var error = await Assert.ThrowsAsync<UnfinishedRestoreException>(() =>
-            new Migrations(other.Pool).ApplyAsync(Stop)
+            new Migrations(other.Pool).ApplyAsync(Cancellation)
         );
         Assert.Equal(StoreFault.Transient, PostgresFaults.Classify(error));
 
@@ -90,14 +90,14 @@ public sealed class BackupTests : IDisposable
         await other.ExecuteAsync(
             "INSERT INTO control.waiting_batches (received_at, tenant, body) VALUES (now(), 't', '{}')"
         );
-        await System.IO.File.WriteAllTextAsync(List, list, Stop);
+        await System.IO.File.WriteAllTextAsync(List, list, Cancellation);
         // A different backup with the same file name.
         var later = Path.Combine(Directory.CreateDirectory(Path.Combine(_folder, "later")).FullName, "a.dump");
-        await new Backup(store.Pool, Settings(store), AllFeatures.Catalog, _ => { }).WriteAsync(later, Stop);
+        await new Backup(store.Pool, Settings(store), AllFeatures.Catalog, _ => { }).WriteAsync(later, Cancellation);
         var another = await Assert.ThrowsAsync<BackupException>(() => RestoreAsync(other, later));
         Assert.Contains("an unfinished restore of another backup, a.dump", another.Message, StringComparison.Ordinal);
         Assert.Equal("rev_1", (await RestoreAsync(other)).Revision);
-        Assert.Empty(await new Migrations(other.Pool).ApplyAsync(Stop));
+        Assert.Empty(await new Migrations(other.Pool).ApplyAsync(Cancellation));
         Assert.Equal(1, await other.CountAsync("control.waiting_batches"));
         another = await Assert.ThrowsAsync<BackupException>(() => RestoreAsync(other));
         Assert.Contains("rows in control.waiting_batches", another.Message, StringComparison.Ordinal);
@@ -113,7 +113,7 @@ public sealed class BackupTests : IDisposable
         await using var store = await Store.MigratedAsync();
         // A host has started on the target and rejected clients whose keys are in the backup.
         await using var other = await Store.MigratedAsync();
-        await Audit(other).RecordFailedLoginsAsync("127.0.0.1", "wrong_key", 7, Stop);
+        await Audit(other).RecordFailedLoginsAsync("127.0.0.1", "wrong_key", 7, Cancellation);
         await store.ExecuteAsync(
             """
             INSERT INTO control.switches (kind, consumer, user_id, made_by, expires_at) VALUES
@@ -129,14 +129,14 @@ public sealed class BackupTests : IDisposable
                 "INSERT INTO control.erasures (erasure_id, tenant, user_hash, requested_at, finished_at) VALUES (gen_random_uuid(), 't', $1, now(), now())",
                 Tombstones.Hash(key, "t", user)
             );
-        await ErasureList.WriteAsync(store.Pool, _folder, Stop);
+        await ErasureList.WriteAsync(store.Pool, _folder, Cancellation);
 
         var restoring = new NewAuditEntry("a test", NewAuditEntry.Command, "restore", "");
         await new BackupRestorer(other.Sessions, Settings(other), AllFeatures.Catalog)
         {
-            RecordAudit = session => Audit(other).RecordAsync(session, restoring, Stop),
-        }.RunAsync(File, List, Stop);
-        Assert.Equal("restore", Assert.Single(await Audit(other).ListAsync(9, null, null, Stop)).Path);
+            RecordAudit = session => Audit(other).RecordAsync(session, restoring, Cancellation),
+        }.RunAsync(File, List, Cancellation);
+        Assert.Equal("restore", Assert.Single(await Audit(other).ListAsync(9, null, null, Cancellation)).Path);
         Assert.Equal(
             ("ann bob", "pause", true),
             (
@@ -173,7 +173,7 @@ public sealed class BackupTests : IDisposable
                 "ann"
             )
         );
-        await ErasureList.WriteAsync(store.Pool, _folder, Stop);
+        await ErasureList.WriteAsync(store.Pool, _folder, Cancellation);
 
         await RestoreAsync(other);
 
@@ -190,12 +190,12 @@ public sealed class BackupTests : IDisposable
         await using var store = await Store.MigratedAsync();
         await using var other = await Store.MigratedAsync();
         // A command's entry in the audit log doesn't make the target a used database.
-        await using (var session = await other.Pool.OpenConnectionAsync(Stop))
-        await using (var transaction = await session.BeginTransactionAsync(Stop))
+        await using (var session = await other.Pool.OpenConnectionAsync(Cancellation))
+        await using (var transaction = await session.BeginTransactionAsync(Cancellation))
         {
             await Audit(other)
-                .RecordAsync(session, new NewAuditEntry("a test", NewAuditEntry.Command, "backup", ""), Stop);
-            await transaction.CommitAsync(Stop);
+                .RecordAsync(session, new NewAuditEntry("a test", NewAuditEntry.Command, "backup", ""), Cancellation);
+            await transaction.CommitAsync(Cancellation);
         }
         await store.ExecuteAsync(
             """
@@ -209,28 +209,28 @@ public sealed class BackupTests : IDisposable
             NewInvitation.ForAnnotator("eve"),
             new("lead", default, "t"),
             days: 7,
-            Stop
+            Cancellation
         );
         await BackUpAsync(store);
         var requests = new ErasureRequests(store.Pool);
         foreach (var user in (string[])["ann", "bob"])
-            await requests.CreateAsync("t", user, null, null, Stop);
-        foreach (var request in await requests.PendingAsync(ErasureRequests.Postgres, Stop))
+            await requests.CreateAsync("t", user, null, null, Cancellation);
+        foreach (var request in await requests.PendingAsync(ErasureRequests.Postgres, Cancellation))
         {
-            var deleted = await new PostgresErasure(store.Sessions, AllFeatures.Catalog).EraseAsync(request, Stop);
-            await requests.RecordAttemptAsync(request.Id, ErasureRequests.Postgres, deleted, null, true, Stop);
+            var deleted = await new PostgresErasure(store.Sessions, AllFeatures.Catalog).EraseAsync(request, Cancellation);
+            await requests.RecordAttemptAsync(request.Id, ErasureRequests.Postgres, deleted, null, true, Cancellation);
         }
         Assert.Equal(0, await store.CountAsync("control.erasures WHERE user_id IS NOT NULL"));
-        await ErasureList.WriteAsync(store.Pool, _folder, Stop);
+        await ErasureList.WriteAsync(store.Pool, _folder, Cancellation);
 
         await RestoreAsync(other);
 
-        var active = await new KeyStore(other.Pool).ReadAsync(Stop);
+        var active = await new KeyStore(other.Pool).ReadAsync(Cancellation);
         Assert.Equal(["other tenant", "other user"], active.Select(key => key.Id).Order());
         Assert.Equal(2, await other.CountAsync("control.keys WHERE user_id = '' AND name = ''"));
-        // The link works once in all, so not again after a restore.
-        Assert.NotNull(await new InvitationStore(store.Pool, Audit(store)).RedeemAsync(link, "/", Stop));
-        Assert.Null(await new InvitationStore(other.Pool, Audit(other)).RedeemAsync(link, "/", Stop));
+        // An invitation link works only once, even across a restore.
+        Assert.NotNull(await new InvitationStore(store.Pool, Audit(store)).RedeemAsync(link, "/", Cancellation));
+        Assert.Null(await new InvitationStore(other.Pool, Audit(other)).RedeemAsync(link, "/", Cancellation));
     }
 
     /// <summary>The live revision is the second one, and a third is being written.</summary>
@@ -241,8 +241,8 @@ public sealed class BackupTests : IDisposable
         await using var other = await Store.EmptyAsync();
         foreach (var revision in (string[])["rev_2", "rev_3"])
         {
-            await using var connection = await store.Pool.OpenConnectionAsync(Stop);
-            await Migrations.AddRevisionAsync(connection, revision, Stop);
+            await using var connection = await store.Pool.OpenConnectionAsync(Cancellation);
+            await Migrations.AddRevisionAsync(connection, revision, Cancellation);
             await store.ExecuteAsync(
                 "INSERT INTO control.replays (name, revision, state) SELECT r, r, 'running' FROM (SELECT 'rev_' || nextval('control.revision_numbers') AS r) AS next"
             );
@@ -299,7 +299,7 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
-    public async Task The_settings_of_a_database_change_no_value_in_a_backup_or_a_restore()
+    public async Task Database_settings_change_no_value_during_a_backup_or_a_restore()
     {
         await using var store = await Store.MigratedAsync();
         await using var other = await Store.EmptyAsync();
@@ -309,7 +309,7 @@ public sealed class BackupTests : IDisposable
             await database.ExecuteAsync($"ALTER DATABASE {Settings(database).Database} SET {setting}");
         await BackUpAsync(store, WithSample);
 
-        await new BackupRestorer(other.Sessions, Settings(other), WithSample).RunAsync(File, List, Stop);
+        await new BackupRestorer(other.Sessions, Settings(other), WithSample).RunAsync(File, List, Cancellation);
 
         Assert.Equal(1, await other.CountAsync("control.sample WHERE names[1] = 'Łukasz' AND names[2] IS NULL"));
     }
@@ -357,12 +357,12 @@ public sealed class BackupTests : IDisposable
 
     async Task BackUpAsync(Store store, DataCatalog? catalog = null)
     {
-        await new Backup(store.Pool, Settings(store), catalog ?? AllFeatures.Catalog, _ => { }).WriteAsync(File, Stop);
-        await ErasureList.WriteAsync(store.Pool, _folder, Stop);
+        await new Backup(store.Pool, Settings(store), catalog ?? AllFeatures.Catalog, _ => { }).WriteAsync(File, Cancellation);
+        await ErasureList.WriteAsync(store.Pool, _folder, Cancellation);
     }
 
     Task<RestoreResult> RestoreAsync(Store store, string? file = null) =>
-        new BackupRestorer(store.Sessions, Settings(store), AllFeatures.Catalog).RunAsync(file ?? File, List, Stop);
+        new BackupRestorer(store.Sessions, Settings(store), AllFeatures.Catalog).RunAsync(file ?? File, List, Cancellation);
 
     static AuditLog Audit(Store store) => new(store.Pool, new AuditKeys(new AuditOptions()));
 

@@ -11,7 +11,7 @@ namespace Pipeline.Operations.Tests.DeadLetters;
 
 public sealed class DeadLetterReaderTests
 {
-    static readonly CancellationToken Stop = TestContext.Current.CancellationToken;
+    static readonly CancellationToken Cancellation = TestContext.Current.CancellationToken;
     static readonly DeadLetterFilter All = new(State: DeadLetterState.All);
 
     [Fact]
@@ -20,15 +20,15 @@ public sealed class DeadLetterReaderTests
         await using var store = await Store.MigratedAsync();
         var batch = Batch(0, 1);
         batch.DeadLetters.Add(DeadLetter(0));
-        await (await store.OwnerAsync()).WriteAsync(batch, Stop);
+        await (await store.OwnerAsync()).WriteAsync(batch, Cancellation);
         await WriteAsync(store, "events-influx", DeadLetter(5));
-        var (deadLetters, next) = await new DeadLetterReader(store.Pool).ListAsync(All, 50, null, Stop);
+        var (deadLetters, next) = await new DeadLetterReader(store.Pool).ListAsync(All, 50, null, Cancellation);
         Assert.Equal([("events-influx", 5), ("events-postgres", 0)], deadLetters.Select(l => (l.Consumer, l.Offset)));
         Assert.Null(next);
     }
 
     [Fact]
-    public async Task What_was_written_is_read_byte_for_byte()
+    public async Task A_dead_letter_is_read_back_byte_for_byte()
     {
         await using var store = await Store.MigratedAsync();
         byte[] key = [0, 0xFF, 0x80],
@@ -37,12 +37,12 @@ public sealed class DeadLetterReaderTests
         await WriteAsync(
             store,
             "events-influx",
-            Of(7, value, key, headers, "why"),
-            Of(8, null, null, []),
-            Of(9, "é漢😀\0"u8.ToArray(), [], [])
+            DeadLetterWith(7, value, key, headers, "why"),
+            DeadLetterWith(8, null, null, []),
+            DeadLetterWith(9, "é漢😀\0"u8.ToArray(), [], [])
         );
         var reader = new DeadLetterReader(store.Pool);
-        var deadLetters = await Task.WhenAll(new[] { 7L, 8, 9 }.Select(o => reader.FindAsync(Position(o), Stop)));
+        var deadLetters = await Task.WhenAll(new[] { 7L, 8, 9 }.Select(o => reader.FindAsync(Position(o), Cancellation)));
         Assert.Equal(
             ("00FF80", "C32800", null, 3, "why", false),
             (
@@ -63,8 +63,8 @@ public sealed class DeadLetterReaderTests
             (deadLetters[1]!.Key, deadLetters[1]!.Value, deadLetters[1]!.ValueText, deadLetters[1]!.ValueBytes)
         );
         Assert.Equal(("é漢😀\0", 0), (deadLetters[2]!.ValueText, deadLetters[2]!.Key!.Length));
-        Assert.Null(await reader.FindAsync(Position(10), Stop));
-        var listed = (await reader.ListAsync(All, 50, null, Stop)).DeadLetters.Single(l => l.Offset == 7);
+        Assert.Null(await reader.FindAsync(Position(10), Cancellation));
+        var listed = (await reader.ListAsync(All, 50, null, Cancellation)).DeadLetters.Single(l => l.Offset == 7);
         Assert.Equal(
             ("00FF80", "C32800", 3, false),
             (
@@ -80,20 +80,20 @@ public sealed class DeadLetterReaderTests
     public async Task A_list_truncates_large_records_and_a_lookup_does_not()
     {
         await using var store = await Store.MigratedAsync();
-        // Cut in the middle of a character of three bytes.
+        // The limit falls in the middle of a three-byte character.
         var text = "x" + string.Concat(Enumerable.Repeat("漢", 1000));
         var wide = new byte[DeadLetterReader.ListedBytesMax + 1];
         await WriteAsync(
             store,
             "events-influx",
-            Of(1, Encoding.UTF8.GetBytes(text), null, []),
-            Of(2, null, null, [new("h", wide)]),
-            Of(3, null, wide, []),
-            Of(4, null, null, [], new string('m', wide.Length)),
-            Of(5, wide[1..], wide[1..], [new("h", wide[2..])])
+            DeadLetterWith(1, Encoding.UTF8.GetBytes(text), null, []),
+            DeadLetterWith(2, null, null, [new("h", wide)]),
+            DeadLetterWith(3, null, wide, []),
+            DeadLetterWith(4, null, null, [], new string('m', wide.Length)),
+            DeadLetterWith(5, wide[1..], wide[1..], [new("h", wide[2..])])
         );
         var reader = new DeadLetterReader(store.Pool);
-        var listed = (await reader.ListAsync(All, 50, null, Stop)).DeadLetters.ToDictionary(l => l.Offset);
+        var listed = (await reader.ListAsync(All, 50, null, Cancellation)).DeadLetters.ToDictionary(l => l.Offset);
         Assert.Equal((2048, 3001, text[..683]), (listed[1].Value!.Length, listed[1].ValueBytes, listed[1].ValueText));
         Assert.Empty(listed[2].Headers);
         Assert.Equal((2048, 2048), (listed[3].Key!.Length, listed[4].Message.Length));
@@ -102,9 +102,9 @@ public sealed class DeadLetterReaderTests
             listed.Values.OrderBy(l => l.Offset).Select(l => (l.Offset, l.Truncated))
         );
         foreach (var offset in new[] { 1L, 2, 3, 4 })
-            Assert.False((await reader.FindAsync(Position(offset), Stop))!.Truncated);
-        Assert.Equal(text, (await reader.FindAsync(Position(1), Stop))!.ValueText);
-        Assert.Equal(wide, (await reader.FindAsync(Position(2), Stop))!.Headers.Single().Value);
+            Assert.False((await reader.FindAsync(Position(offset), Cancellation))!.Truncated);
+        Assert.Equal(text, (await reader.FindAsync(Position(1), Cancellation))!.ValueText);
+        Assert.Equal(wide, (await reader.FindAsync(Position(2), Cancellation))!.Headers.Single().Value);
     }
 
     [Fact]
@@ -118,10 +118,10 @@ public sealed class DeadLetterReaderTests
         DeadLetterCursor? after = null;
         do
         {
-            var (deadLetters, next) = await reader.ListAsync(All, 7, after, Stop);
+            var (deadLetters, next) = await reader.ListAsync(All, 7, after, Cancellation);
             Assert.InRange(deadLetters.Count, 1, 7);
             seen.AddRange(deadLetters);
-            // What fails meanwhile is newer and belongs before the first page.
+            // A dead letter that is added during paging is newer, so it belongs before the first page.
             await WriteAsync(store, "events-influx", DeadLetter(1000 + seen.Count));
             Cursor<DeadLetterCursor>.TryParse(next, out var cursor);
             after = cursor?.After;
@@ -139,9 +139,9 @@ public sealed class DeadLetterReaderTests
     {
         await using var store = await Store.MigratedAsync();
         await WriteAsync(store, "events-influx", DeadLetter(1, "one"), DeadLetter(2, "other"), DeadLetter(3, "one"));
-        await WriteAsync(store, "events-influx", Of(4, null, null, []));
+        await WriteAsync(store, "events-influx", DeadLetterWith(4, null, null, []));
         var reader = new DeadLetterReader(store.Pool);
-        var (groups, more) = await reader.GroupAsync(All, 50, Stop);
+        var (groups, more) = await reader.GroupAsync(All, 50, Cancellation);
         Assert.False(more);
         Assert.Equal(4, groups.Sum(g => g.Count));
         var largest = groups[0];
@@ -150,8 +150,8 @@ public sealed class DeadLetterReaderTests
             (largest.Count, largest.Tenants, largest.Consumer, largest.Kind, largest.Stage)
         );
         Assert.True(largest.First <= largest.Last);
-        Assert.Contains((await reader.FindAsync(Position(largest.Example.Offset), Stop))!.Offset, new[] { 1L, 2, 3 });
-        Assert.True((await reader.GroupAsync(All, 1, Stop)) is { More: true, Groups.Count: 1 });
+        Assert.Contains((await reader.FindAsync(Position(largest.Example.Offset), Cancellation))!.Offset, new[] { 1L, 2, 3 });
+        Assert.True((await reader.GroupAsync(All, 1, Cancellation)) is { More: true, Groups.Count: 1 });
     }
 
     [Theory]
@@ -183,7 +183,7 @@ public sealed class DeadLetterReaderTests
             Value = [(byte)'{'],
         };
 
-    static DeadLetter Of(
+    static DeadLetter DeadLetterWith(
         long offset,
         byte[]? value,
         byte[]? key,
@@ -203,5 +203,5 @@ public sealed class DeadLetterReaderTests
         };
 
     static Task WriteAsync(Store store, string consumer, params DeadLetter[] deadLetters) =>
-        new DeadLetterWriter(store.Pool).WriteAsync(Store.Log() with { Consumer = consumer }, deadLetters, Stop);
+        new DeadLetterWriter(store.Pool).WriteAsync(Store.Log() with { Consumer = consumer }, deadLetters, Cancellation);
 }

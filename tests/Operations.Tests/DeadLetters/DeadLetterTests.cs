@@ -44,7 +44,7 @@ public sealed class DeadLetterTests
     }
 
     [Fact]
-    public async Task Each_filter_finds_what_it_names_and_nothing_else()
+    public async Task Each_filter_returns_only_the_matching_dead_letters()
     {
         await using var host = await StartAsync();
         await AddAsync(host, 1, """key = 'ben', value = '{"user_id":"ben","data":{"objectId":"eve"}}'""");
@@ -240,7 +240,7 @@ public sealed class DeadLetterTests
     [InlineData("")]
     [InlineData("/groups")]
     [InlineData("/c/t/0/0")]
-    public async Task Without_PostgreSQL_clients_are_told_to_retry(string call)
+    public async Task Requests_return_503_with_Retry_After_while_PostgreSQL_is_unavailable(string call)
     {
         await using var host = await IngestUnderTest.StartAsync(Operations, kafka: "127.0.0.1:1");
         var response = await host.GetAsync(Path + call);
@@ -259,7 +259,7 @@ public sealed class DeadLetterTests
     static async Task<IngestUnderTest> StartAsync()
     {
         var host = await IngestUnderTest.StartAsync(Operations, database: true);
-        await Until.TrueAsync("the schema is there", TimeSpan.FromSeconds(30), host.Database!.HasSchemaAsync);
+        await Until.TrueAsync("the schema exists", TimeSpan.FromSeconds(30), host.Database!.HasSchemaAsync);
         return host;
     }
 

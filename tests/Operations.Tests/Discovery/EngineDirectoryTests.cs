@@ -39,7 +39,7 @@ public sealed class EngineDirectoryTests
     }
 
     [Fact]
-    public void An_engine_in_two_sources_counts_once_and_the_DNS_name_is_no_static_engine()
+    public void An_engine_in_two_sources_counts_once_and_the_DNS_name_is_not_a_static_engine()
     {
         var directory = new EngineDirectory(
             ["http://127.0.0.1:1", "http://localhost:3"],
@@ -91,7 +91,7 @@ public sealed class EngineDirectoryTests
     }
 
     [Fact]
-    public void Pending_requests_do_not_prolong_the_time_as_a_fallback()
+    public void Pending_requests_do_not_extend_the_fallback_period()
     {
         var directory = new EngineDirectory([], new(), _clock);
         directory.Update(EngineSource.Registered, [First]);
@@ -177,14 +177,14 @@ public sealed class EngineDirectoryTests
     [InlineData("ftp://engines.example")]
     [InlineData("http://ada:secret@engines.example")]
     [InlineData("http://engines.example/?a=b")]
-    public void A_setting_that_is_no_engine_URL_is_rejected(string url)
+    public void An_invalid_engine_URL_is_rejected(string url)
     {
         var options = new DiscoveryOptions { Address = url, Dns = url };
         Assert.Equal(["Address", "Dns"], options.Validate(new(options)).SelectMany(e => e.MemberNames));
     }
 
     [Fact]
-    public void A_wildcard_address_is_no_engine_URL() =>
+    public void A_wildcard_address_is_not_a_valid_engine_URL() =>
         Assert.All([IPAddress.Any, IPAddress.IPv6Any], wildcard =>
             Assert.Null(DiscoveryOptions.ParseUrl($"http://{new IPEndPoint(wildcard, 8080)}"))
         );

@@ -12,7 +12,7 @@ public sealed class ErasureExpiriesTests
 {
     static readonly DateTime Received = new(2026, 1, 1, 0, 0, 0, DateTimeKind.Utc);
 
-    static readonly Dictionary<string, string> Usual = new()
+    static readonly Dictionary<string, string> DefaultSettings = new()
     {
         ["cleanup.policy"] = "delete",
         ["retention.ms"] = "3600000",
@@ -21,7 +21,7 @@ public sealed class ErasureExpiriesTests
         ["message.timestamp.type"] = "LogAppendTime",
     };
 
-    static Dictionary<string, string> With(string name, string value) => new(Usual) { [name] = value };
+    static Dictionary<string, string> With(string name, string value) => new(DefaultSettings) { [name] = value };
 
     static ErasureExpiry OfTopic(Dictionary<string, string> settings) =>
         ErasureExpiries.OfTopic(new TopicSettings("t", settings), Received);
@@ -29,7 +29,7 @@ public sealed class ErasureExpiriesTests
     [Fact]
     public void Records_expire_when_the_newest_record_of_their_segment_is_past_the_retention()
     {
-        var expiry = OfTopic(Usual);
+        var expiry = OfTopic(DefaultSettings);
         Assert.Equal(("kafka", "t", Received.AddMinutes(60 + 10 + 1)), (expiry.Store, expiry.Name, expiry.ExpiresBy));
         Assert.Contains("retention.ms 3600000", expiry.Note, StringComparison.Ordinal);
         Assert.DoesNotContain("producers", expiry.Note, StringComparison.Ordinal);
@@ -61,7 +61,7 @@ public sealed class ErasureExpiriesTests
         Assert.StartsWith("not known", expiry.Note, StringComparison.Ordinal);
     }
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     static IAdminClient Admin(string servers) =>
         new AdminClientBuilder(new AdminClientConfig { BootstrapServers = servers })
@@ -81,7 +81,7 @@ public sealed class ErasureExpiriesTests
             .. await new ErasureExpiries(
                 new ConfiguredTopics(new(admin), Kafka(name)),
                 new RabbitMqRetention(new RabbitMqOptions { Prefix = "t." })
-            ).ReadAsync(Received, Stop),
+            ).ReadAsync(Received, Cancellation),
         ];
 
     static string FreshName() => $"expiries-{Guid.NewGuid():N}";
@@ -144,7 +144,7 @@ public sealed class ErasureExpiriesTests
             var expiry = Assert.Single(await ReadAsync(admin, name), e => e.Store == "kafka");
             Assert.Equal((name, true), (expiry.Name, expiry.ExpiresBy > Received));
         }
-        await Until.TrueAsync("the topic is gone", TimeSpan.FromSeconds(20), async () =>
+        await Until.TrueAsync("the topic is deleted", TimeSpan.FromSeconds(20), async () =>
             (await ReadAsync(admin, name)).Find(e => e.Store == "kafka") is { ExpiresBy: null } gone
             && gone.Name == name
             && gone.Note.StartsWith("not known", StringComparison.Ordinal)
@@ -156,7 +156,7 @@ public sealed class ErasureExpiriesTests
     public async Task While_the_broker_is_unavailable_topics_are_listed_as_unknown_and_queues_are_still_listed()
     {
         using var admin = Admin("127.0.0.1:1");
-        var expiries = await ReadAsync(admin, "t").WaitAsync(TimeSpan.FromSeconds(30), Stop);
+        var expiries = await ReadAsync(admin, "t").WaitAsync(TimeSpan.FromSeconds(30), Cancellation);
         var topics = expiries.Where(e => e.Store == "kafka").ToList();
         Assert.Equal(["t", "t.requests", "t.results"], topics.Select(t => t.Name));
         Assert.All(topics, t =>

@@ -55,7 +55,7 @@ public sealed class InvitationTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_invitation_that_another_host_redeemed_works_at_once()
+    public async Task A_key_from_an_invitation_that_another_host_redeemed_works_immediately()
     {
         var (_, secret) = await InviteAsync("anna");
         await Service<KeyWatch>().ReadAsync(Cancellation);
@@ -84,7 +84,7 @@ public sealed class InvitationTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_erasure_ends_invitations_and_keys_and_the_audit_log_names_nobody()
+    public async Task An_erasure_revokes_invitations_and_keys_and_the_audit_log_omits_the_user_id()
     {
         var (open, used) = (await InviteAsync("anna"), await InviteAsync("anna"));
         var key = Text(await RedeemAsync(used.Secret), "key");
@@ -111,7 +111,7 @@ public sealed class InvitationTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_erasure_by_an_earlier_release_ends_an_invitation()
+    public async Task An_erasure_by_an_earlier_release_revokes_an_invitation()
     {
         var (_, secret) = await InviteAsync("anna");
         await SqlAsync("UPDATE control.keys SET user_id = '', name = '' WHERE tenant = $1 AND user_id = 'anna'");
@@ -145,7 +145,7 @@ public sealed class InvitationTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_client_sees_only_the_projects_of_the_invitation_also_after_a_rotation()
+    public async Task A_client_sees_only_the_projects_of_the_invitation_even_after_a_rotation()
     {
         var invitation = await SendAsync(
             "POST access/clients",
@@ -182,7 +182,7 @@ public sealed class InvitationTests : IAsyncLifetime
         (await SendAsync(Create, admin)).IsProblem(400, "invalid_parameter");
         var key = Text(await SendAsync($"{Create}&project_id=atlas", admin), "key");
         Assert.Equal(["atlas"], Texts(await SendAsync("GET stats/projects", key), "projects", "project_id"));
-        // As a token without a project claim would be.
+        // A client key without a project is rejected, like a token without a project claim.
         (await SendAsync("GET stats/projects", await _ingest.KeyAsync("client", _tenant))).IsProblem(
             403,
             "outside_of_key"

@@ -71,7 +71,7 @@ public sealed class KeyTests
         var ingest = await GuardedIngest.GetAsync();
         const string Batch = "/api/v1/events/batch";
         var (producer, admin) = (await ingest.KeyAsync("producer"), await ingest.KeyAsync("admin"));
-        // As a beacon sends it.
+        // A browser beacon sends its key this way.
         Assert.Equal(400, (await ingest.SendAsync("POST", $"{Batch}?api_key={producer}", null, Body("{"))).Status);
         (await ingest.SendAsync("POST", $"{Batch}?api_key={admin}", null, Body("{"))).IsProblem(401, "key_in_query");
         (await ingest.GetAsync($"{Users}?api_key={producer}", null)).IsProblem(403, "scope_missing");
@@ -81,18 +81,18 @@ public sealed class KeyTests
     public async Task A_caller_cannot_create_or_revoke_a_more_powerful_key()
     {
         var ingest = await GuardedIngest.GetAsync();
-        var ofAcme = await ingest.KeyAsync("admin", tenant: "acme");
+        var acmeAdmin = await ingest.KeyAsync("admin", tenant: "acme");
         var onlyKeys = await ingest.KeyAsync("keys");
-        (await ingest.SendAsync("POST", $"{Keys}?name=n&role=reader&tenant=*", ofAcme)).IsProblem(403, "more_than_own");
-        (await ingest.SendAsync("POST", $"{Keys}?name=n&role=reader&tenant=b", ofAcme)).IsProblem(403, "more_than_own");
+        (await ingest.SendAsync("POST", $"{Keys}?name=n&role=reader&tenant=*", acmeAdmin)).IsProblem(403, "more_than_own");
+        (await ingest.SendAsync("POST", $"{Keys}?name=n&role=reader&tenant=b", acmeAdmin)).IsProblem(403, "more_than_own");
         (await ingest.SendAsync("POST", $"{Keys}?name=n&role=admin", onlyKeys)).IsProblem(403, "more_than_own");
-        var own = await ingest.SendAsync("POST", $"{Keys}?name=n&role=reader", ofAcme);
+        var own = await ingest.SendAsync("POST", $"{Keys}?name=n&role=reader", acmeAdmin);
         Assert.Equal("acme", own.Json.GetProperty("tenant").GetString());
         var foreign = (await ingest.KeyAsync("reader", tenant: "b")).Substring(4, 12);
-        (await ingest.SendAsync("DELETE", $"{Keys}/{foreign}", ofAcme)).IsProblem(404, "no_such_key");
-        Assert.DoesNotContain(foreign, (await ingest.GetAsync(Keys, ofAcme)).Text, StringComparison.Ordinal);
-        (await ingest.SendAsync("POST", $"{Keys}?name=n&role=king", ofAcme)).IsProblem(400, "invalid_parameter");
-        (await ingest.SendAsync("POST", $"{Keys}?name=n&role=producer&user_id=anna", ofAcme)).IsProblem(
+        (await ingest.SendAsync("DELETE", $"{Keys}/{foreign}", acmeAdmin)).IsProblem(404, "no_such_key");
+        Assert.DoesNotContain(foreign, (await ingest.GetAsync(Keys, acmeAdmin)).Text, StringComparison.Ordinal);
+        (await ingest.SendAsync("POST", $"{Keys}?name=n&role=king", acmeAdmin)).IsProblem(400, "invalid_parameter");
+        (await ingest.SendAsync("POST", $"{Keys}?name=n&role=producer&user_id=anna", acmeAdmin)).IsProblem(
             400,
             "invalid_parameter"
         );

@@ -7,7 +7,7 @@ namespace Pipeline.Operations.Tests.Replays;
 /// <summary>A promotion is atomic.</summary>
 public sealed class PromotionTests
 {
-    static readonly CancellationToken Stop = TestContext.Current.CancellationToken;
+    static readonly CancellationToken Cancellation = TestContext.Current.CancellationToken;
 
     const string DeadLetter = """
         .dead_letters (consumer, topic_id, partition, topic, tenant, "offset", stage, kind, reason, message, fingerprint, header_names, header_values, logged_at, failed_first, failed_last, attempts, closed_at, discarded)
@@ -19,15 +19,15 @@ public sealed class PromotionTests
     {
         var store = await Store.MigratedAsync();
         var replays = new ReplayStore(store.Pool);
-        var replay = (await replays.RequestAsync(new ReplayRequest("again"), Stop))!;
-        await using (var session = await store.Sessions.OpenConnectionAsync(Stop))
-            await Migrations.AddRevisionAsync(session, replay.Revision, Stop);
+        var replay = (await replays.RequestAsync(new ReplayRequest("again"), Cancellation))!;
+        await using (var session = await store.Sessions.OpenConnectionAsync(Cancellation))
+            await Migrations.AddRevisionAsync(session, replay.Revision, Cancellation);
         foreach (var revision in (string[])["rev_1", replay.Revision])
             await store.ExecuteAsync(
                 $"INSERT INTO {revision}.offsets (consumer, topic_id, partition, topic, first_offset, next_offset) VALUES ('events-postgres', 'id', 0, 'topic', 0, 10)"
             );
         await store.ExecuteAsync("UPDATE control.replays SET state = 'running'");
-        return (store, (await replays.FindAsync("again", Stop))!);
+        return (store, (await replays.FindAsync("again", Cancellation))!);
     }
 
     static Task<string> LiveAsync(Store store) =>
@@ -39,11 +39,11 @@ public sealed class PromotionTests
         var (store, replay) = await WithReplayAsync();
         await using var _ = store;
         var killed = new Promotion(store.Pool, () => throw new InvalidOperationException("killed"));
-        await Assert.ThrowsAsync<InvalidOperationException>(() => killed.RunAsync(replay, Stop));
+        await Assert.ThrowsAsync<InvalidOperationException>(() => killed.RunAsync(replay, Cancellation));
         Assert.Equal("rev_1", await LiveAsync(store));
         Assert.Equal(0, await store.CountAsync("control.replays WHERE state = 'live'"));
 
-        await new Promotion(store.Pool).RunAsync(replay, Stop);
+        await new Promotion(store.Pool).RunAsync(replay, Cancellation);
         Assert.Equal(replay.Revision, await LiveAsync(store));
         Assert.Equal(1, await store.CountAsync("control.replays WHERE revision = 'rev_1' AND state = 'running'"));
     }
@@ -55,7 +55,7 @@ public sealed class PromotionTests
         await using var _ = store;
         await store.ExecuteAsync("UPDATE rev_1.offsets SET next_offset = 10000");
         var behind = await Assert.ThrowsAsync<ReplayBehindException>(() =>
-            new Promotion(store.Pool).RunAsync(replay, Stop)
+            new Promotion(store.Pool).RunAsync(replay, Cancellation)
         );
         Assert.Equal("The replay is 9990 offsets behind in topic[0].", behind.Message);
         Assert.Equal("rev_1", await LiveAsync(store));
@@ -75,7 +75,7 @@ public sealed class PromotionTests
             INSERT INTO {replay.Revision}{DeadLetter} NULL, false)
             """
         );
-        await new Promotion(store.Pool).RunAsync(replay, Stop);
+        await new Promotion(store.Pool).RunAsync(replay, Cancellation);
         Assert.True(
             await store.Database.ValueAsync<bool>(
                 "SELECT has_table_privilege('pg_monitor', 'pipeline.activity', 'SELECT')"

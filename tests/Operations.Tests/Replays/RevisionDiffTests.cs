@@ -5,18 +5,18 @@ namespace Pipeline.Operations.Tests.Replays;
 
 public sealed class RevisionDiffTests
 {
-    static readonly CancellationToken Stop = TestContext.Current.CancellationToken;
+    static readonly CancellationToken Cancellation = TestContext.Current.CancellationToken;
 
     [Theory]
     [InlineData(0, 5, "completion_times duration_us slots")]
     [InlineData(0.006, 3, "completion_times duration_us slots")]
     [InlineData(0.03, 2, "duration_us slots")]
     [InlineData(0.2, 0, "")]
-    public async Task Figures_count_as_the_same_up_to_the_tolerance(double tolerance, int differing, string figures)
+    public async Task Metrics_count_as_equal_within_the_tolerance(double tolerance, int differing, string metrics)
     {
         var (store, replay) = await PromotionTests.WithReplayAsync();
         await using var _ = store;
-        // Neighbouring bins are about 1 % apart. Of 50 slots, one is another.
+        // Adjacent bins are about 1% apart. The shifted bitmap moves one of the 50 slots.
         const string fifty = "repeat('1', 50) || repeat('0', 220)",
             shifted = "'0' || repeat('1', 50) || repeat('0', 219)";
         await AddAsync(store, "rev_1", "same", 1000, 500, fifty);
@@ -33,18 +33,20 @@ public sealed class RevisionDiffTests
         await AddAsync(store, replay.Revision, "two slots", 1000, 500, shifted);
         await AddAsync(store, replay.Revision, "new", 1000, 500, fifty);
 
-        var diff = await new RevisionDiffReader(store.Pool).ReadAsync(replay, tolerance, Stop);
+        var diff = await new RevisionDiffReader(store.Pool).ReadAsync(replay, tolerance, Cancellation);
         Assert.Equal(
             (true, 7, 0, 1, differing, tolerance),
             (diff.AtOneMoment, diff.Compared, diff.OnlyLive, diff.OnlyReplay, diff.Differing, diff.Tolerance)
         );
         Assert.Equal(
-            figures,
+            metrics,
             string.Join(' ', diff.Largest.Where(r => r.UserId != "new").Select(r => r.Metric).Distinct().Order())
         );
     }
 
-    /// <summary>A quarter of an hour of one person: so many microseconds, one completion in this bin.</summary>
+    /// <summary>
+    /// Adds a 15-minute bucket for one user, with the given duration and one completion in the given bin.
+    /// </summary>
     static Task AddAsync(Store store, string revision, string user, int durationUs, int bin, string slots) =>
         store.ExecuteAsync(
             $"""

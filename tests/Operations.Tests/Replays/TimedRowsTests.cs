@@ -8,7 +8,7 @@ public sealed class TimedRowsTests
 {
     const int Rows = 90_000;
 
-    static readonly CancellationToken Stop = TestContext.Current.CancellationToken;
+    static readonly CancellationToken Cancellation = TestContext.Current.CancellationToken;
 
     static readonly DateTime Since = new(1700, 1, 1, 0, 0, 0, DateTimeKind.Utc),
         Until = new(2024, 2, 1, 0, 0, 0, DateTimeKind.Utc);
@@ -30,20 +30,20 @@ public sealed class TimedRowsTests
             FROM generate_series(0, {Rows - 1}) AS n
             """
         );
-        await using var session = await store.Sessions.OpenConnectionAsync(Stop);
+        await using var session = await store.Sessions.OpenConnectionAsync(Cancellation);
         var rows = new TimedRows(session, "rev_1");
-        await rows.IndexAsync(Stop);
-        await rows.IndexAsync(Stop);
+        await rows.IndexAsync(Cancellation);
+        await rows.IndexAsync(Cancellation);
         Assert.Equal(2, await store.CountAsync("pg_indexes WHERE indexname LIKE '%\\_times'"));
 
         var found = new HashSet<long>();
         var ranges = 0;
         for (var until = Until; until > Since; ranges++)
         {
-            var from = await rows.RangeStartAsync(Since, until, Stop);
+            var from = await rows.RangeStartAsync(Since, until, Cancellation);
             Assert.True(from < until);
             var before = found.Count;
-            await foreach (var row in rows.ReadAsync(from, until, Stop))
+            await foreach (var row in rows.ReadAsync(from, until, Cancellation))
             {
                 Assert.True(row.OccurredAt >= from && row.OccurredAt < until);
                 found.Add(row.Record.Offset);
@@ -54,7 +54,7 @@ public sealed class TimedRowsTests
         Assert.Equal(Rows, found.Count);
         Assert.InRange(ranges, Rows / 10_000, 100);
 
-        await rows.DropIndexesAsync(Stop);
+        await rows.DropIndexesAsync(Cancellation);
         Assert.Equal(0, await store.CountAsync("pg_indexes WHERE indexname LIKE '%\\_times'"));
     }
 }

@@ -14,7 +14,7 @@ public sealed class LedgerRetentionTests
     const long DayUs = 24L * 3600 * 1_000_000;
 
     static readonly TimeSpan Day = TimeSpan.FromDays(1);
-    static readonly CancellationToken Stop = TestContext.Current.CancellationToken;
+    static readonly CancellationToken Cancellation = TestContext.Current.CancellationToken;
 
     static DateTime At(long us) => DateTime.UnixEpoch.AddTicks(us * 10);
 
@@ -25,14 +25,14 @@ public sealed class LedgerRetentionTests
         var writer = await store.OwnerAsync();
         await writer.WriteAsync(
             Batch(0, 10, Enumerable.Range(0, 10).Select(i => Row(i, Id(i), loggedAtUs: Monday + (i * DayUs)))),
-            Stop
+            Cancellation
         );
         Assert.Equal(4, await TrimAsync(store, At(Monday + (4 * DayUs))));
         Assert.Equal(
             new BatchOutcome(1, 2, 0, 0, 0),
             await writer.WriteAsync(
                 Batch(10, 13, Row(10, Id(4)), Row(11, Id(9)), Row(12, Id(3), loggedAtUs: Monday + (9 * DayUs))),
-                Stop
+                Cancellation
             )
         );
         Assert.Equal(0, await store.CountAsync("pipeline.conservation WHERE difference <> 0"));
@@ -52,23 +52,23 @@ public sealed class LedgerRetentionTests
             """
         );
         var until = At(Monday + (100_000 * 1_000_000L));
-        await using (var killed = await store.Sessions.OpenConnectionAsync(Stop))
+        await using (var killed = await store.Sessions.OpenConnectionAsync(Cancellation))
         {
             var ledger = new LedgerRetention(killed, "rev_1");
-            Assert.Equal(until, await ledger.BeginAsync(until, Day, Stop));
-            var (trimmed, isLast) = await ledger.StepAsync(until, Stop);
+            Assert.Equal(until, await ledger.BeginAsync(until, Day, Cancellation));
+            var (trimmed, isLast) = await ledger.StepAsync(until, Cancellation);
             Assert.InRange(trimmed, 40_000, 50_000);
             Assert.False(isLast);
             Assert.Equal(120_000 - trimmed, await store.CountAsync("rev_1.event_ledger"));
         }
         Assert.True(await store.Database.ValueAsync<long>("SELECT ledger_page FROM control.retention") > 0);
         // The next process has a later cutoff. It finishes this sweep first, and records only this sweep's cutoff.
-        await using (var next = await store.Sessions.OpenConnectionAsync(Stop))
+        await using (var next = await store.Sessions.OpenConnectionAsync(Cancellation))
         {
             var ledger = new LedgerRetention(next, "rev_1");
-            Assert.Equal(until, await ledger.BeginAsync(until.AddDays(30), Day, Stop));
+            Assert.Equal(until, await ledger.BeginAsync(until.AddDays(30), Day, Cancellation));
             var steps = 1;
-            while (!(await ledger.StepAsync(until, Stop)).IsLast)
+            while (!(await ledger.StepAsync(until, Cancellation)).IsLast)
                 steps++;
             Assert.InRange(steps, 2, 3);
         }
@@ -85,7 +85,7 @@ public sealed class LedgerRetentionTests
         var header = new IngestHeader(1, "default", "batch", 7, null, null, null).Encode();
         var value = """{"data":{}}"""u8.ToArray();
         Guid[] kept = [Id(0), EventIdentity.FromBatch("batch", 7, value), EventIdentity.FromLog("topic-id", 0, 102)];
-        await writer.WriteAsync(Batch(0, 4, [.. kept.Select((id, i) => Row(i, id)), Row(3, Id(3))]), Stop);
+        await writer.WriteAsync(Batch(0, 4, [.. kept.Select((id, i) => Row(i, id)), Row(3, Id(3))]), Cancellation);
         // A conflict; rejected points of a stored event with a batch and of one without; and dead letters of unknown
         // events, one of which must never be parsed.
         await writer.WriteAsync(
@@ -99,7 +99,7 @@ public sealed class LedgerRetentionTests
                     value: $$"""{"event_id":"{{Id(0)}}","data":1}"""
                 )
             ),
-            Stop
+            Cancellation
         );
         await DeadLetterAsync(store, 101, value, "influx_refused", header);
         await DeadLetterAsync(store, 102, value, "influx_refused");
@@ -131,16 +131,16 @@ public sealed class LedgerRetentionTests
         var writer = await store.OwnerAsync();
         await writer.WriteAsync(
             Batch(0, 3, Row(0), Row(1, loggedAtUs: Monday + DayUs), Row(2, Id(0), loggedAtUs: Monday + (2 * DayUs))),
-            Stop
+            Cancellation
         );
         await store.OwnerAsync(1);
-        await using var session = await store.Sessions.OpenConnectionAsync(Stop);
+        await using var session = await store.Sessions.OpenConnectionAsync(Cancellation);
         Assert.Equal(
             [
                 new PartitionPosition("efficiency.events", 0, 3, At(Monday + DayUs)),
                 new PartitionPosition("efficiency.events", 1, 0, null),
             ],
-            await new RetentionStore(session).PartitionsAsync("rev_1", Stop)
+            await new RetentionStore(session).PartitionsAsync("rev_1", Cancellation)
         );
     }
 
@@ -148,39 +148,39 @@ public sealed class LedgerRetentionTests
     /// Two writers store new ids, duplicates and old weeks while retention drops weeks and trims ids.
     /// </summary>
     [Fact]
-    public async Task Under_load_nothing_is_lost_or_duplicated()
+    public async Task Retention_under_load_loses_and_duplicates_no_events()
     {
         await using var store = await Store.MigratedAsync();
         var writers = new Writers(store);
         var random = Seeds.Next();
         var seeds = (random.Next(), random.Next());
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(Stop);
+        using var stopRetention = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
         var (dropped, trimmed) = (0, 0L);
         var retention = Task.Run(
             async () =>
             {
-                while (!ending.IsCancellationRequested)
+                while (!stopRetention.IsCancellationRequested)
                 {
                     // Writers whose weeks are dropped constantly would never finish, so let them progress between
                     // rounds.
                     var before = writers.Batches;
-                    await Until.TrueAsync("the writers go on", TimeSpan.FromSeconds(60), () =>
-                        ending.IsCancellationRequested || writers.Batches >= before + 4
+                    await Until.TrueAsync("the writers make progress", TimeSpan.FromSeconds(60), () =>
+                        stopRetention.IsCancellationRequested || writers.Batches >= before + 4
                     );
                     dropped += (await WeekRetentionTests.DropAsync(store, At(Monday + (21 * DayUs)))).Count;
                     await store.ExecuteAsync("UPDATE control.retention SET ledger_from = NULL");
                     trimmed += await TrimAsync(store, At(Monday + (7 * DayUs)));
                 }
             },
-            Stop
+            Cancellation
         );
         var stored = await Task.WhenAll(
             writers.WriteAsync(0, new Random(seeds.Item1)),
             writers.WriteAsync(1, new Random(seeds.Item2))
         );
-        await ending.CancelAsync();
+        await stopRetention.CancelAsync();
         await retention;
-        Seeds.Say($"{dropped} weeks dropped, {trimmed} ids trimmed, {stored.Sum(s => s.Fenced)} times acquired again");
+        Seeds.Say($"{dropped} weeks dropped, {trimmed} ids trimmed, {stored.Sum(s => s.Fenced)} reacquisitions");
         Assert.True(dropped > 3 && trimmed > 0 && stored.Sum(s => s.Fenced) > 0);
         Assert.Equal(0, await store.CountAsync("pipeline.conservation WHERE difference <> 0"));
         var outcomes = await store.Database.OutcomesAsync();
@@ -240,7 +240,7 @@ public sealed class LedgerRetentionTests
                 {
                     try
                     {
-                        var outcome = await writer.WriteAsync(Batch(from, from + Size, rows), Stop);
+                        var outcome = await writer.WriteAsync(Batch(from, from + Size, rows), Cancellation);
                         n += outcome.Stored;
                         Interlocked.Increment(ref _batches);
                         Assert.Equal(Size, outcome.Stored + outcome.Duplicates);
@@ -255,7 +255,7 @@ public sealed class LedgerRetentionTests
                     catch (FencedException)
                     {
                         fenced++;
-                        await writer.AcquireAsync(Store.Log(partition), new PartitionExtent(0, 1_000_000), Stop);
+                        await writer.AcquireAsync(Store.Log(partition), new PartitionExtent(0, 1_000_000), Cancellation);
                     }
                 }
             }
@@ -269,19 +269,19 @@ public sealed class LedgerRetentionTests
 
     static async Task<DateTime?> BeginAsync(Store store, DateTime until)
     {
-        await using var session = await store.Sessions.OpenConnectionAsync(Stop);
-        return await new LedgerRetention(session, "rev_1").BeginAsync(until, Day, Stop);
+        await using var session = await store.Sessions.OpenConnectionAsync(Cancellation);
+        return await new LedgerRetention(session, "rev_1").BeginAsync(until, Day, Cancellation);
     }
 
     static async Task<long> TrimAsync(Store store, DateTime until)
     {
-        await using var session = await store.Sessions.OpenConnectionAsync(Stop);
+        await using var session = await store.Sessions.OpenConnectionAsync(Cancellation);
         var ledger = new LedgerRetention(session, "rev_1");
-        Assert.Equal(until, await ledger.BeginAsync(until, Day, Stop));
+        Assert.Equal(until, await ledger.BeginAsync(until, Day, Cancellation));
         var sum = 0L;
         while (true)
         {
-            var (trimmed, isLast) = await ledger.StepAsync(until, Stop);
+            var (trimmed, isLast) = await ledger.StepAsync(until, Cancellation);
             sum += trimmed;
             if (isLast)
                 return sum;

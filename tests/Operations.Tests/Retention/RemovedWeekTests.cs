@@ -7,12 +7,14 @@ using static Pipeline.Helpers.Samples.Rows;
 
 namespace Pipeline.Operations.Tests.Retention;
 
-/// <summary>A week of raw events that an administrator removes is noticed, and then treated like an expired one.</summary>
+/// <summary>
+/// A week of raw events that an administrator removes is detected, and then treated like an expired one.
+/// </summary>
 public sealed class RemovedWeekTests
 {
     const long WeekUs = 7L * 24 * 3600 * 1_000_000;
 
-    static readonly CancellationToken Stop = TestContext.Current.CancellationToken;
+    static readonly CancellationToken Cancellation = TestContext.Current.CancellationToken;
 
     [Theory]
     [InlineData("TRUNCATE rev_1.events_20240108")]
@@ -33,22 +35,22 @@ public sealed class RemovedWeekTests
 
         await store.ExecuteAsync(removal);
 
-        await using var session = await store.Sessions.OpenConnectionAsync(Stop);
-        var rewrittenFrom = await new PointRewriteSession(session).RowsFromAsync(Stop);
+        await using var session = await store.Sessions.OpenConnectionAsync(Cancellation);
+        var rewrittenFrom = await new PointRewriteSession(session).RowsFromAsync(Cancellation);
         Assert.Equal(new DateTime(2024, 1, 16, 1, 0, 0, DateTimeKind.Utc), rewrittenFrom);
-        Assert.Equal([new RemovedWeek("2024-01-08", IsRecent: true)], await RemovedWeeks.ListAsync(session, Stop));
+        Assert.Equal([new RemovedWeek("2024-01-08", IsRecent: true)], await RemovedWeeks.ListAsync(session, Cancellation));
         await store.ExecuteAsync("UPDATE rev_1.weeks SET removed_at = removed_at - interval '8 days'");
-        Assert.Equal([new RemovedWeek("2024-01-08", IsRecent: false)], await RemovedWeeks.ListAsync(session, Stop));
+        Assert.Equal([new RemovedWeek("2024-01-08", IsRecent: false)], await RemovedWeeks.ListAsync(session, Cancellation));
     }
 
     [Fact]
-    public async Task Retention_and_erasure_and_maintenance_remove_no_week_by_hand()
+    public async Task Retention_erasure_and_maintenance_are_not_reported_as_manual_removals()
     {
         await using var store = await ThreeWeeksAsync();
         var january8 = new DateTime(2024, 1, 8, 0, 0, 0, DateTimeKind.Utc);
 
         await WeekRetentionTests.DropAsync(store, january8);
-        // As the retention of release 0.3.0 does it.
+        // This is how retention drops a week in release 0.3.0.
         await store.ExecuteAsync(
             "UPDATE control.retention SET rows_from = '2024-01-15Z'; DROP TABLE rev_1.events_20240108"
         );
@@ -58,12 +60,12 @@ public sealed class RemovedWeekTests
         );
         await store.ExecuteAsync("TRUNCATE rev_1.events");
 
-        await using var session = await store.Sessions.OpenConnectionAsync(Stop);
-        Assert.Empty(await RemovedWeeks.ListAsync(session, Stop));
+        await using var session = await store.Sessions.OpenConnectionAsync(Cancellation);
+        Assert.Empty(await RemovedWeeks.ListAsync(session, Cancellation));
     }
 
     [Fact]
-    public async Task Weeks_of_earlier_releases_are_covered()
+    public async Task Removal_is_also_detected_for_weeks_that_earlier_releases_created()
     {
         await using var store = await ThreeWeeksAsync();
         await store.RevisionBeforeAsync("rev_2", "0067");
@@ -73,7 +75,7 @@ public sealed class RemovedWeekTests
             INSERT INTO events SELECT * FROM rev_1.events; COMMIT
             """
         );
-        await new Migrations(store.Pool).ApplyAsync(Stop);
+        await new Migrations(store.Pool).ApplyAsync(Cancellation);
 
         await store.ExecuteAsync("TRUNCATE rev_2.events");
 
@@ -86,7 +88,7 @@ public sealed class RemovedWeekTests
     {
         var store = await Store.MigratedAsync();
         var rows = Enumerable.Range(0, 6).Select(i => Row(i, loggedAtUs: Monday + (i / 2 * WeekUs)));
-        await (await store.OwnerAsync()).WriteAsync(Batch(0, 6, rows), Stop);
+        await (await store.OwnerAsync()).WriteAsync(Batch(0, 6, rows), Cancellation);
         return store;
     }
 }

@@ -8,7 +8,7 @@ namespace Pipeline.Operations.Tests.Retention;
 
 public sealed class TombstoneRetentionTests
 {
-    static readonly CancellationToken Stop = TestContext.Current.CancellationToken;
+    static readonly CancellationToken Cancellation = TestContext.Current.CancellationToken;
 
     static readonly DateTime May = new(2024, 5, 1, 0, 0, 0, DateTimeKind.Utc);
 
@@ -20,14 +20,14 @@ public sealed class TombstoneRetentionTests
     {
         await using var store = await Store.MigratedAsync();
         var requests = new ErasureRequests(store.Pool);
-        await requests.CreateAsync("default", "u", May, May.AddHours(2), Stop);
-        await requests.CreateAsync("default", "u", May, May.AddHours(1), Stop);
-        await requests.CreateAsync("default", "u", null, May.AddHours(1), Stop);
-        await requests.CreateAsync("default", "v", null, null, Stop);
-        await requests.CreateAsync("other", "u", null, null, Stop);
+        await requests.CreateAsync("default", "u", May, May.AddHours(2), Cancellation);
+        await requests.CreateAsync("default", "u", May, May.AddHours(1), Cancellation);
+        await requests.CreateAsync("default", "u", null, May.AddHours(1), Cancellation);
+        await requests.CreateAsync("default", "v", null, null, Cancellation);
+        await requests.CreateAsync("other", "u", null, null, Cancellation);
         var firstFive = await VersionsAsync(store);
         Assert.Equal(1, await MergeAsync(store));
-        await requests.CreateAsync("default", "u", null, null, Stop);
+        await requests.CreateAsync("default", "u", null, null, Cancellation);
         var sixth = (await VersionsAsync(store))[^1];
         Assert.Equal(2, await MergeAsync(store));
         Assert.Equal(0, await MergeAsync(store));
@@ -36,7 +36,7 @@ public sealed class TombstoneRetentionTests
         var writer = await store.OwnerAsync();
         Assert.Equal(
             new BatchOutcome(1, 0, 0, 2, 0),
-            await writer.WriteAsync(Batch(0, 3, Row(0, user: "u"), Row(1, user: "v"), Row(2, user: "w")), Stop)
+            await writer.WriteAsync(Batch(0, 3, Row(0, user: "u"), Row(1, user: "v"), Row(2, user: "w")), Cancellation)
         );
     }
 
@@ -45,29 +45,29 @@ public sealed class TombstoneRetentionTests
     {
         await using var store = await Store.MigratedAsync();
         var requests = new ErasureRequests(store.Pool);
-        var done = await requests.CreateAsync("default", "u", null, null, Stop);
-        await requests.CreateAsync("default", "v", null, null, Stop);
+        var done = await requests.CreateAsync("default", "u", null, null, Cancellation);
+        await requests.CreateAsync("default", "v", null, null, Cancellation);
         await requests.RecordAttemptAsync(
             done,
             ErasureRequests.Postgres,
             new Dictionary<string, long>(),
             null,
             verified: true,
-            Stop
+            Cancellation
         );
-        await using var session = await store.Sessions.OpenConnectionAsync(Stop);
+        await using var session = await store.Sessions.OpenConnectionAsync(Cancellation);
         var second = (await VersionsAsync(store))[1];
-        Assert.Equal(0, await TombstoneRetention.TrimAsync(session, DateTime.UtcNow.AddDays(-1), Stop));
-        Assert.Equal(1, await TombstoneRetention.TrimAsync(session, DateTime.UtcNow.AddDays(1), Stop));
+        Assert.Equal(0, await TombstoneRetention.TrimAsync(session, DateTime.UtcNow.AddDays(-1), Cancellation));
+        Assert.Equal(1, await TombstoneRetention.TrimAsync(session, DateTime.UtcNow.AddDays(1), Cancellation));
         Assert.Equal(second, await store.Database.ValueAsync<long>("SELECT version FROM control.tombstones"));
         // Versions are not reused.
-        await requests.CreateAsync("default", "w", null, null, Stop);
+        await requests.CreateAsync("default", "w", null, null, Cancellation);
         Assert.Single(await VersionsAsync(store), version => version > second);
     }
 
     static async Task<long> MergeAsync(Store store)
     {
-        await using var session = await store.Sessions.OpenConnectionAsync(Stop);
-        return await TombstoneRetention.MergeAsync(session, Stop);
+        await using var session = await store.Sessions.OpenConnectionAsync(Cancellation);
+        return await TombstoneRetention.MergeAsync(session, Cancellation);
     }
 }

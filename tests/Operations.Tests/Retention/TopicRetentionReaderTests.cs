@@ -11,7 +11,7 @@ namespace Pipeline.Operations.Tests.Retention;
 /// <summary>The configured window is checked against the settings of the topics.</summary>
 public sealed class TopicRetentionReaderTests
 {
-    static readonly CancellationToken Stop = TestContext.Current.CancellationToken;
+    static readonly CancellationToken Cancellation = TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task Retention_is_read_from_the_settings_of_each_topic()
@@ -31,7 +31,7 @@ public sealed class TopicRetentionReaderTests
         await CreateAsync(admin, prefix + "century", ("retention.ms", "9000000000000000000"));
         try
         {
-            var read = (await KnownAsync(() => ReadAsync(admin, "month", "ever", "compacted", "century"))).ToDictionary(
+            var read = (await WaitForTopicsAsync(() => ReadAsync(admin, "month", "ever", "compacted", "century"))).ToDictionary(
                 t => t.Topic[prefix.Length..]
             );
             Assert.Equal(
@@ -44,7 +44,7 @@ public sealed class TopicRetentionReaderTests
             await Assert.ThrowsAsync<TopicUnavailableException>(() => ReadAsync(admin, "month", "missing"));
             // A topic with open partitions counts although another process consumes it. A deleted topic doesn't.
             var stored = await Configured(admin, "month")
-                .ReadRetentionAsync([prefix + "ever", prefix + "missing", prefix + "month"], Stop);
+                .ReadRetentionAsync([prefix + "ever", prefix + "missing", prefix + "month"], Cancellation);
             Assert.Equal(
                 [prefix + "ever", prefix + "month"],
                 stored.Select(t => t.Topic).Order(StringComparer.Ordinal)
@@ -64,11 +64,11 @@ public sealed class TopicRetentionReaderTests
             );
 
         Task<IReadOnlyList<TopicRetention>> ReadAsync(IAdminClient client, params string[] names) =>
-            Configured(client, names).ReadRetentionAsync([], Stop);
+            Configured(client, names).ReadRetentionAsync([], Cancellation);
     }
 
     /// <summary>A new topic exists before every broker knows it.</summary>
-    static async Task<IReadOnlyList<TopicRetention>> KnownAsync(Func<Task<IReadOnlyList<TopicRetention>>> read) =>
+    static async Task<IReadOnlyList<TopicRetention>> WaitForTopicsAsync(Func<Task<IReadOnlyList<TopicRetention>>> read) =>
         (
             await Until.TrueAsync(
                 "the topics are known",
@@ -104,7 +104,7 @@ public sealed class TopicRetentionReaderTests
             ["Pipeline__Retention__Ledger"] = "10.00:00:00",
         };
         await using var process = new HostProcess("Processors", settings);
-        // The broker's default of seven days.
+        // The topic has the broker's default retention of seven days.
         Assert.Equal(1, await process.ExitAsync(TimeSpan.FromSeconds(90)));
         Assert.NotNull(process.Find($"Ledger is 10 days, but topic {topic.Name} keeps records for 7 days"));
     }

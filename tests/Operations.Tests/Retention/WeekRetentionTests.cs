@@ -14,7 +14,7 @@ public sealed class WeekRetentionTests
 {
     const long WeekUs = 7L * 24 * 3600 * 1_000_000;
 
-    static readonly CancellationToken Stop = TestContext.Current.CancellationToken;
+    static readonly CancellationToken Cancellation = TestContext.Current.CancellationToken;
 
     static DateTime At(long us) => DateTime.UnixEpoch.AddTicks(us * 10);
 
@@ -31,7 +31,7 @@ public sealed class WeekRetentionTests
                     .Range(0, 40)
                     .Select(i => Row(i, Id(i), user: $"u{i % 3}", loggedAtUs: Monday + (i % 4 * WeekUs)))
             ),
-            Stop
+            Cancellation
         );
         var before = await StatisticsAsync(store);
         Assert.Equal(["events_20240101", "events_20240108"], await DropAsync(store, At(Monday + (2 * WeekUs))));
@@ -50,7 +50,7 @@ public sealed class WeekRetentionTests
                     Row(42, Id(1), "other"),
                     Row(43, Id(2), "other")
                 ),
-                Stop
+                Cancellation
             )
         );
         Assert.Equal(before, await StatisticsAsync(store));
@@ -64,14 +64,14 @@ public sealed class WeekRetentionTests
     {
         await using var store = await Store.MigratedAsync();
         var writer = await store.OwnerAsync();
-        await writer.WriteAsync(Batch(0, 1, Row(0)), Stop);
+        await writer.WriteAsync(Batch(0, 1, Row(0)), Cancellation);
         Assert.Single(await DropAsync(store, At(Monday + WeekUs)));
         // This session still assumes that the week exists.
         var late = Batch(1, 3, Row(1), Row(2));
-        await Assert.ThrowsAsync<FencedException>(() => writer.WriteAsync(late, Stop));
+        await Assert.ThrowsAsync<FencedException>(() => writer.WriteAsync(late, Cancellation));
         Assert.Equal(1, await store.Database.ValueAsync<long>("SELECT next_offset FROM rev_1.offsets"));
-        await writer.AcquireAsync(Store.Log(), new PartitionExtent(0, 1_000_000), Stop);
-        Assert.Equal(new BatchOutcome(2, 0, 0, 0, 0), await writer.WriteAsync(late, Stop));
+        await writer.AcquireAsync(Store.Log(), new PartitionExtent(0, 1_000_000), Cancellation);
+        Assert.Equal(new BatchOutcome(2, 0, 0, 0, 0), await writer.WriteAsync(late, Cancellation));
         Assert.Equal(2, await store.CountAsync("pipeline.events"));
         Assert.Single(await DropAsync(store, At(Monday + WeekUs)));
         Assert.Equal(
@@ -87,17 +87,17 @@ public sealed class WeekRetentionTests
     {
         await using var store = await Store.MigratedAsync();
         var writer = await store.OwnerAsync();
-        await writer.WriteAsync(Batch(0, 1, Row(0)), Stop);
-        await using (var reader = await store.Sessions.OpenConnectionAsync(Stop))
+        await writer.WriteAsync(Batch(0, 1, Row(0)), Cancellation);
+        await using (var reader = await store.Sessions.OpenConnectionAsync(Cancellation))
         {
-            await using var reading = await reader.BeginTransactionAsync(Stop);
+            await using var reading = await reader.BeginTransactionAsync(Cancellation);
             await using (var scan = new NpgsqlCommand("SELECT count(*) FROM rev_1.events", reader))
-                await scan.ExecuteScalarAsync(Stop);
-            await using var session = await store.Sessions.OpenConnectionAsync(Stop);
+                await scan.ExecuteScalarAsync(Cancellation);
+            await using var session = await store.Sessions.OpenConnectionAsync(Cancellation);
             var weeks = new WeekRetention(session);
-            var week = Assert.Single(await weeks.EndedByAsync("rev_1", At(Monday + WeekUs), Stop));
-            Assert.Equal(WeekDrop.InUse, await weeks.TryDropAsync("rev_1", week, Stop));
-            Assert.Equal(new BatchOutcome(1, 0, 0, 0, 0), await writer.WriteAsync(Batch(1, 2, Row(1)), Stop));
+            var week = Assert.Single(await weeks.EndedByAsync("rev_1", At(Monday + WeekUs), Cancellation));
+            Assert.Equal(WeekDrop.InUse, await weeks.TryDropAsync("rev_1", week, Cancellation));
+            Assert.Equal(new BatchOutcome(1, 0, 0, 0, 0), await writer.WriteAsync(Batch(1, 2, Row(1)), Cancellation));
             Assert.Equal(2, await store.CountAsync("pipeline.events"));
             // A drop that failed records nothing.
             Assert.Equal(0, await store.CountAsync("control.retention"));
@@ -109,15 +109,15 @@ public sealed class WeekRetentionTests
     public async Task A_week_is_kept_during_a_point_rewrite_unless_no_processor_has_InfluxDB()
     {
         await using var store = await Store.MigratedAsync();
-        await (await store.OwnerAsync()).WriteAsync(Batch(0, 1, Row(0)), Stop);
+        await (await store.OwnerAsync()).WriteAsync(Batch(0, 1, Row(0)), Cancellation);
         await store.ExecuteAsync(
             "INSERT INTO control.point_rewrites (revision) VALUES ('rev_1'); INSERT INTO control.erasing_stores (store) VALUES ('influxdb')"
         );
-        await using (var session = await store.Sessions.OpenConnectionAsync(Stop))
+        await using (var session = await store.Sessions.OpenConnectionAsync(Cancellation))
         {
             var weeks = new WeekRetention(session);
-            var week = Assert.Single(await weeks.EndedByAsync("rev_1", At(Monday + WeekUs), Stop));
-            Assert.Equal(WeekDrop.HeldByPoints, await weeks.TryDropAsync("rev_1", week, Stop));
+            var week = Assert.Single(await weeks.EndedByAsync("rev_1", At(Monday + WeekUs), Cancellation));
+            Assert.Equal(WeekDrop.HeldByPoints, await weeks.TryDropAsync("rev_1", week, Cancellation));
         }
         await store.ExecuteAsync("UPDATE control.erasing_stores SET seen_at = now() - interval '2 days'");
         Assert.Single(await DropAsync(store, At(Monday + WeekUs)));
@@ -128,31 +128,31 @@ public sealed class WeekRetentionTests
     {
         await using var store = await Store.MigratedAsync();
         await store.ExecuteAsync("CREATE SCHEMA rev_2");
-        await new Migrations(store.Pool).ApplyAsync(Stop);
+        await new Migrations(store.Pool).ApplyAsync(Cancellation);
         foreach (var revision in (string[])["rev_1", "rev_2"])
             await store.ExecuteAsync(
                 $"SET search_path = {revision}, pg_catalog; SELECT ensure_week('2024-01-03Z'); SET search_path = DEFAULT"
             );
-        await using var session = await RetentionStore.TryLockAsync(store.Work, Stop);
+        await using var session = await RetentionStore.TryLockAsync(store.Work, Cancellation);
         Assert.NotNull(session);
         var retention = new RetentionStore(session);
-        Assert.Equal(["rev_1", "rev_2"], await retention.RevisionsAsync(Stop));
-        foreach (var revision in await retention.RevisionsAsync(Stop))
+        Assert.Equal(["rev_1", "rev_2"], await retention.RevisionsAsync(Cancellation));
+        foreach (var revision in await retention.RevisionsAsync(Cancellation))
             Assert.Equal(["events_20240101"], await DropAsync(store, At(Monday + WeekUs), revision));
-        Assert.Null(await RetentionStore.TryLockAsync(store.Work, Stop));
+        Assert.Null(await RetentionStore.TryLockAsync(store.Work, Cancellation));
     }
 
     internal static async Task<List<string>> DropAsync(Store store, DateTime until, string revision = "rev_1")
     {
-        await using var session = await store.Sessions.OpenConnectionAsync(Stop);
+        await using var session = await store.Sessions.OpenConnectionAsync(Cancellation);
         var weeks = new WeekRetention(session);
         var dropped = new List<string>();
-        foreach (var week in await weeks.EndedByAsync(revision, until, Stop))
+        foreach (var week in await weeks.EndedByAsync(revision, until, Cancellation))
         {
             await Until.TrueAsync(
                 $"{week.Table} is dropped",
                 TimeSpan.FromSeconds(60),
-                () => weeks.TryDropAsync(revision, week, Stop),
+                () => weeks.TryDropAsync(revision, week, Cancellation),
                 d => d == WeekDrop.Dropped
             );
             dropped.Add(week.Table);
@@ -162,8 +162,8 @@ public sealed class WeekRetentionTests
 
     static async Task<(DateTime?, DateTime?)> ReadAsync(Store store)
     {
-        await using var session = await store.Sessions.OpenConnectionAsync(Stop);
-        var read = await new RetentionStore(session).ReadAsync("rev_1", Stop);
+        await using var session = await store.Sessions.OpenConnectionAsync(Cancellation);
+        var read = await new RetentionStore(session).ReadAsync("rev_1", Cancellation);
         return (read.OldestWeek, read.RowsFrom);
     }
 

@@ -13,12 +13,12 @@ public sealed class TailReaderTests
 {
     static readonly TailFilter All = new("default");
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     static Task<TailPage> ReadAsync(TailReader reader, TailFilter filter, TailPage? after = null, int last = 500)
     {
         Assert.Equal(after is not null, Cursor<TailCursor>.TryParse(after?.NextCursor, out var cursor));
-        return reader.ReadAsync(filter, cursor?.After, last, Stop);
+        return reader.ReadAsync(filter, cursor?.After, last, Cancellation);
     }
 
     [Fact]
@@ -42,7 +42,7 @@ public sealed class TailReaderTests
                 if (tenant == "default")
                     expected.Add((partition, offset));
             }
-            await (await store.OwnerAsync(partition)).WriteAsync(batch, Stop);
+            await (await store.OwnerAsync(partition)).WriteAsync(batch, Cancellation);
             await PollAsync();
         }
         while (page.More)
@@ -64,10 +64,10 @@ public sealed class TailReaderTests
         await using var store = await Store.MigratedAsync();
         var reader = new TailReader(store.Pool) { OffsetsMax = 4 };
         var start = await ReadAsync(reader, All);
-        await (await store.OwnerAsync()).WriteAsync(Batch(0, 1, Row(0, Id(99))), Stop);
+        await (await store.OwnerAsync()).WriteAsync(Batch(0, 1, Row(0, Id(99))), Cancellation);
         await (await store.OwnerAsync(1)).WriteAsync(
             Batch(0, 10, Enumerable.Range(0, 10).Select(i => Row(i, user: $"u{i}"))),
-            Stop
+            Cancellation
         );
 
         var page = await ReadAsync(reader, All, start);
@@ -84,12 +84,12 @@ public sealed class TailReaderTests
     }
 
     [Fact]
-    public async Task A_dead_letter_without_a_key_is_listed_and_one_without_a_tenant_is_hidden_from_bound_callers()
+    public async Task A_dead_letter_without_a_key_is_listed_and_one_without_a_tenant_is_hidden_from_tenant_bound_callers()
     {
         await using var store = await Store.MigratedAsync();
         var batch = Batch(0, 2);
         batch.DeadLetters.AddRange([DeadLetter(0), DeadLetter(1, FaultReason.InvalidHeader)]);
-        await (await store.OwnerAsync()).WriteAsync(batch, Stop);
+        await (await store.OwnerAsync()).WriteAsync(batch, Cancellation);
         await store.ExecuteAsync("UPDATE rev_1.dead_letters SET sealed_by = 'lost'");
         var reader = new TailReader(store.Pool);
         Assert.Equal(2, (await ReadAsync(reader, All)).Entries.Count);
@@ -125,7 +125,7 @@ public sealed class TailReaderTests
                 }
             );
         }
-        await (await store.OwnerAsync()).WriteAsync(batch, Stop);
+        await (await store.OwnerAsync()).WriteAsync(batch, Cancellation);
         var page = await ReadAsync(new TailReader(store.Pool), All);
         Assert.Equal(500, page.Entries.Count);
         Assert.DoesNotContain("SECRET", JsonSerializer.Serialize(page, ApiJson.Options), StringComparison.Ordinal);
@@ -137,7 +137,7 @@ public sealed class TailReaderTests
         await using var store = await Store.MigratedAsync();
         var batch = Batch(0, 601, Row(0, user: "only"));
         batch.DeadLetters.AddRange(Enumerable.Range(1, 600).Select(offset => DeadLetter(offset)));
-        await (await store.OwnerAsync()).WriteAsync(batch, Stop);
+        await (await store.OwnerAsync()).WriteAsync(batch, Cancellation);
 
         var page = await ReadAsync(new TailReader(store.Pool), All with { UserIds = ["only"] });
 

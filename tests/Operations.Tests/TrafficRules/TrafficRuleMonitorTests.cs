@@ -10,7 +10,7 @@ namespace Pipeline.Operations.Tests.TrafficRules;
 
 public sealed class TrafficRuleMonitorTests
 {
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task While_PostgreSQL_is_unavailable_a_rule_stays_active_until_it_expires()
@@ -35,8 +35,8 @@ public sealed class TrafficRuleMonitorTests
             clock,
             NullLogger<TrafficRuleMonitor>.Instance
         );
-        await monitor.StartAsync(Stop);
-        await monitor.WaitUntilLoadedAsync(Stop);
+        await monitor.StartAsync(Cancellation);
+        await monitor.WaitUntilLoadedAsync(Cancellation);
         relay.Hold();
 
         clock.Advance(TimeSpan.FromMinutes(9));
@@ -46,7 +46,7 @@ public sealed class TrafficRuleMonitorTests
         clock.Advance(TimeSpan.FromHours(2));
         Assert.Equal((false, 0), Active());
         relay.Release();
-        await monitor.StopAsync(Stop);
+        await monitor.StopAsync(Cancellation);
 
         (bool IsPaused, int Events) Active() =>
             (monitor.IsPaused("events-influx", "efficiency.events", 0), monitor.Events.Count);

@@ -7,7 +7,7 @@ namespace Pipeline.Operations.Tests.Trail;
 
 public sealed class TrailReaderTests
 {
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task An_offset_is_stored_dead_lettered_passed_or_in_flight()
@@ -15,14 +15,14 @@ public sealed class TrailReaderTests
         await using var store = await Store.MigratedAsync();
         var batch = Batch(0, 3, Row(0));
         batch.DeadLetters.Add(DeadLetter(1));
-        await (await store.OwnerAsync()).WriteAsync(batch, Stop);
+        await (await store.OwnerAsync()).WriteAsync(batch, Cancellation);
         var reader = new TrailReader(store.Pool);
         var trails = await Task.WhenAll(
-            Enumerable.Range(0, 4).Select(offset => reader.FindAsync(Store.Log().Topic, 0, offset, Stop))
+            Enumerable.Range(0, 4).Select(offset => reader.FindAsync(Store.Log().Topic, 0, offset, Cancellation))
         );
         Assert.Equal(["stored", "dead_letter", "passed", "in_flight"], trails.Select(t => t.State));
         Assert.Equal(1, Assert.Single(trails[1].DeadLetters).Offset);
-        Assert.Equal("unknown", (await reader.FindAsync("other", 0, 0, Stop)).State);
+        Assert.Equal("unknown", (await reader.FindAsync("other", 0, 0, Cancellation)).State);
     }
 
     [Theory]
@@ -35,9 +35,9 @@ public sealed class TrailReaderTests
     {
         await using var store = await Store.MigratedAsync();
         var header = new IngestHeader(1_700_000_000_000, "default", "b", 3, sentAtMs, null, null).Encode();
-        await (await store.OwnerAsync()).WriteAsync(Batch(0, 1, Row(0)), Stop);
+        await (await store.OwnerAsync()).WriteAsync(Batch(0, 1, Row(0)), Cancellation);
         await store.ExecuteAsync($@"UPDATE rev_1.events SET header = '\x{Convert.ToHexString(header)}'");
-        var trail = await new TrailReader(store.Pool).FindAsync("default", Id(0), Stop);
+        var trail = await new TrailReader(store.Pool).FindAsync("default", Id(0), Cancellation);
         Assert.Equal("stored", trail.State);
         Assert.Contains(trail.Steps, s => s.Detail == "by Ingest, batch b, event 3");
         Assert.Equal(isDate, trail.Steps.Any(s => s.Step == "sent"));

@@ -8,7 +8,7 @@ public sealed class UserTrailReaderTests
 {
     const long MinuteUs = 60_000_000;
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Theory]
     [InlineData("UTC", "Streets 4, q 1")]
@@ -28,7 +28,7 @@ public sealed class UserTrailReaderTests
             Row(4, occurredAtUs: midnightUs + MinuteUs, project: "q"),
             Row(5, occurredAtUs: midnightUs, user: "other")
         );
-        await (await store.OwnerAsync()).WriteAsync(batch, Stop);
+        await (await store.OwnerAsync()).WriteAsync(batch, Cancellation);
         await store.ExecuteAsync(
             "INSERT INTO control.names (tenant, kind, id, name) "
                 + "VALUES ('default', 'project', 'p', 'Streets'), ('other', 'project', 'q', 'Hidden')"
@@ -38,7 +38,7 @@ public sealed class UserTrailReaderTests
         var entries = await new UserTrailReader(store.Pool).ReadAsync(
             query,
             TimeZoneInfo.FindSystemTimeZoneById(zone),
-            Stop
+            Cancellation
         );
 
         Assert.Equal(expected, string.Join(", ", entries.Select(e => $"{e.ProjectName ?? e.ProjectId} {e.Count}")));

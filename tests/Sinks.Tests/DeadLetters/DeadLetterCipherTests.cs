@@ -26,7 +26,7 @@ public sealed class DeadLetterCipherTests
 
     static readonly DeadLetterFilter All = new(State: DeadLetterState.All);
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task Only_a_reader_with_the_key_sees_the_invalid_value_in_the_message()
@@ -51,12 +51,12 @@ public sealed class DeadLetterCipherTests
             );
         }
         var reader = new DeadLetterReader(store.Pool, Winter);
-        var listed = (await reader.ListAsync(All, 1, null, Stop)).DeadLetters[0];
+        var listed = (await reader.ListAsync(All, 1, null, Cancellation)).DeadLetters[0];
         Assert.Contains("secret2", listed.Message, StringComparison.Ordinal);
-        Assert.Equal(listed.Message, (await reader.FindAsync(listed.Position, Stop))!.Message);
-        Assert.Equal(2, Assert.Single((await reader.GroupAsync(All, 10, Stop)).Groups).Count);
+        Assert.Equal(listed.Message, (await reader.FindAsync(listed.Position, Cancellation))!.Message);
+        Assert.Equal(2, Assert.Single((await reader.GroupAsync(All, 10, Cancellation)).Groups).Count);
 
-        var withoutKey = (await new DeadLetterReader(store.Pool).FindAsync(listed.Position, Stop))!;
+        var withoutKey = (await new DeadLetterReader(store.Pool).FindAsync(listed.Position, Cancellation))!;
         Assert.Contains("user_interaction", withoutKey.Message, StringComparison.Ordinal);
         Assert.Equal(
             0,
@@ -83,8 +83,8 @@ public sealed class DeadLetterCipherTests
                 r => (r.IsDBNull(0) ? null : r.GetString(0), r.GetBoolean(1))
             )
         );
-        var (listed, _) = await new DeadLetterReader(store.Pool, Spring).ListAsync(All, 9, null, Stop);
-        var batch = await new DeadLetterBatches(store.Pool, Spring).NextAsync(All, 9, 1 << 20, null, Stop);
+        var (listed, _) = await new DeadLetterReader(store.Pool, Spring).ListAsync(All, 9, null, Cancellation);
+        var batch = await new DeadLetterBatches(store.Pool, Spring).NextAsync(All, 9, 1 << 20, null, Cancellation);
         foreach (
             var read in (IReadOnlyList<StoredDeadLetter>[])
                 [
@@ -98,7 +98,7 @@ public sealed class DeadLetterCipherTests
             );
         Assert.Equal(
             "dead_letter",
-            (await new TrailReader(store.Pool).FindAsync("default", Guid.Parse(Id), Stop)).State
+            (await new TrailReader(store.Pool).FindAsync("default", Guid.Parse(Id), Cancellation)).State
         );
     }
 
@@ -110,7 +110,7 @@ public sealed class DeadLetterCipherTests
         foreach (var other in (DeadLetterCipher[])[DeadLetterCipher.None, Cipher("summer")])
         {
             var found = Assert.Single(
-                (await new DeadLetterReader(store.Pool, other).ListAsync(All, 9, null, Stop)).DeadLetters
+                (await new DeadLetterReader(store.Pool, other).ListAsync(All, 9, null, Cancellation)).DeadLetters
             );
             Assert.Contains("with the key winter", found.Unreadable, StringComparison.Ordinal);
             Assert.Equal((null, Value("ada").Length, "missing_field"), (found.Value, found.ValueBytes, found.Reason));
@@ -126,7 +126,7 @@ public sealed class DeadLetterCipherTests
         );
         Assert.Contains(
             "a different key had this id",
-            (await new DeadLetterReader(store.Pool, impostor).FindAsync(Position(1), Stop))!.Unreadable,
+            (await new DeadLetterReader(store.Pool, impostor).FindAsync(Position(1), Cancellation))!.Unreadable,
             StringComparison.Ordinal
         );
     }
@@ -140,10 +140,10 @@ public sealed class DeadLetterCipherTests
             "UPDATE control.dead_letters SET value = (SELECT value FROM control.dead_letters WHERE \"offset\" = 1) WHERE \"offset\" = 2"
         );
         var reader = new DeadLetterReader(store.Pool, Winter);
-        Assert.Equal(Value("ada"), (await reader.FindAsync(Position(1), Stop))!.ValueText);
+        Assert.Equal(Value("ada"), (await reader.FindAsync(Position(1), Cancellation))!.ValueText);
         Assert.Contains(
             "were changed",
-            (await reader.FindAsync(Position(2), Stop))!.Unreadable,
+            (await reader.FindAsync(Position(2), Cancellation))!.Unreadable,
             StringComparison.Ordinal
         );
     }
@@ -152,15 +152,15 @@ public sealed class DeadLetterCipherTests
     public async Task A_list_omits_encrypted_values_that_are_too_large()
     {
         await using var store = await Store.MigratedAsync();
-        var most = new string('x', DeadLetterReader.ListedBytesMax - Value("").Length);
-        await WriteAsync(store, Winter, DeadLetter(1, most), DeadLetter(2, most + "x"));
+        var longest = new string('x', DeadLetterReader.ListedBytesMax - Value("").Length);
+        await WriteAsync(store, Winter, DeadLetter(1, longest), DeadLetter(2, longest + "x"));
         var reader = new DeadLetterReader(store.Pool, Winter);
-        var (listed, _) = await reader.ListAsync(All, 9, null, Stop);
+        var (listed, _) = await reader.ListAsync(All, 9, null, Cancellation);
         Assert.Equal(
-            [(1, Value(most), false), (2, null, true)],
+            [(1, Value(longest), false), (2, null, true)],
             listed.OrderBy(l => l.Offset).Select(l => (l.Offset, l.ValueText, l.Truncated))
         );
-        Assert.Equal(Value(most + "x"), (await reader.FindAsync(Position(2), Stop))!.ValueText);
+        Assert.Equal(Value(longest + "x"), (await reader.FindAsync(Position(2), Cancellation))!.ValueText);
     }
 
     [Fact]
@@ -169,14 +169,14 @@ public sealed class DeadLetterCipherTests
         await using var store = await Store.MigratedAsync();
         await WriteAsync(store, Winter, DeadLetter(1, "ada"), DeadLetter(2, "bob"));
         var requests = new ErasureRequests(store.Pool);
-        await requests.CreateAsync("default", "ada", null, null, Stop);
-        var request = Assert.Single(await requests.PendingAsync(ErasureRequests.Postgres, Stop));
+        await requests.CreateAsync("default", "ada", null, null, Cancellation);
+        var request = Assert.Single(await requests.PendingAsync(ErasureRequests.Postgres, Cancellation));
         var missing = await Assert.ThrowsAsync<DecryptionException>(() =>
-            new PostgresErasure(store.Sessions, AllFeatures.Catalog).EraseAsync(request, Stop)
+            new PostgresErasure(store.Sessions, AllFeatures.Catalog).EraseAsync(request, Cancellation)
         );
         Assert.Contains("winter", missing.Message, StringComparison.Ordinal);
         Assert.Equal(2, await store.CountAsync("control.dead_letters"));
-        await new PostgresErasure(store.Sessions, AllFeatures.Catalog, cipher: Winter).EraseAsync(request, Stop);
+        await new PostgresErasure(store.Sessions, AllFeatures.Catalog, cipher: Winter).EraseAsync(request, Cancellation);
         Assert.Equal(
             [2L],
             await store.Database.RowsAsync("SELECT \"offset\" FROM control.dead_letters", r => r.GetInt64(0))
@@ -191,16 +191,16 @@ public sealed class DeadLetterCipherTests
         before.Value = after.Value = """{"user_id":"carla","data":{"assignee":"ada"}}"""u8.ToArray();
         await WriteAsync(store, Winter, before);
         var requests = new ErasureRequests(store.Pool);
-        await requests.CreateAsync("default", "ada", null, null, Stop);
+        await requests.CreateAsync("default", "ada", null, null, Cancellation);
         await WriteAsync(store, Spring, after);
-        var request = Assert.Single(await requests.PendingAsync(ErasureRequests.Postgres, Stop));
+        var request = Assert.Single(await requests.PendingAsync(ErasureRequests.Postgres, Cancellation));
         Assert.Equal(
             1,
-            (await new PostgresErasure(store.Sessions, AllFeatures.Catalog, cipher: Spring).EraseAsync(request, Stop))[
+            (await new PostgresErasure(store.Sessions, AllFeatures.Catalog, cipher: Spring).EraseAsync(request, Cancellation))[
                 "assignees"
             ]
         );
-        var (listed, _) = await new DeadLetterReader(store.Pool, Spring).ListAsync(All, 9, null, Stop);
+        var (listed, _) = await new DeadLetterReader(store.Pool, Spring).ListAsync(All, 9, null, Cancellation);
         Assert.Equal(Enumerable.Repeat("""{"user_id":"carla","data":{}}""", 2), listed.Select(l => l.ValueText));
     }
 
@@ -215,27 +215,27 @@ public sealed class DeadLetterCipherTests
                 cipher: Winter
             )
         );
-        await writer.AcquireAsync(Store.Log(), new PartitionExtent(0, 1000), Stop);
+        await writer.AcquireAsync(Store.Log(), new PartitionExtent(0, 1000), Cancellation);
         var batch = Batch(0, 2, Row(0));
         batch.DeadLetters.Add(DeadLetter(1, "ada"));
-        await writer.WriteAsync(batch, Stop);
-        var log = new StoredPartition(Store.Log().TopicId, 0, 0, 2);
-        var (records, _) = await new StoredRecords(store.Pool, Winter).ReadAsync(log, 0, 2, Stop);
+        await writer.WriteAsync(batch, Cancellation);
+        var partition = new StoredPartition(Store.Log().TopicId, 0, 0, 2);
+        var (records, _) = await new StoredRecords(store.Pool, Winter).ReadAsync(partition, 0, 2, Cancellation);
         Assert.Equal(
             (Value("ada"), "key", "head"),
             (Text(records[1].Value), Text(records[1].Key), Text(records[1].Headers[0].Value))
         );
-        await Assert.ThrowsAsync<DecryptionException>(() => new StoredRecords(store.Pool).ReadAsync(log, 0, 2, Stop));
+        await Assert.ThrowsAsync<DecryptionException>(() => new StoredRecords(store.Pool).ReadAsync(partition, 0, 2, Cancellation));
         await using (var outbox = new UnpublishedDeadLetters(store.Work))
         {
-            Assert.True(await outbox.TryLockAsync(Stop));
-            await Assert.ThrowsAsync<DecryptionException>(() => outbox.ReadNextAsync(9, 1 << 20, Stop));
+            Assert.True(await outbox.TryLockAsync(Cancellation));
+            await Assert.ThrowsAsync<DecryptionException>(() => outbox.ReadNextAsync(9, 1 << 20, Cancellation));
         }
         await using var outboxWithKey = new UnpublishedDeadLetters(store.Work, Winter);
-        await Until.TrueAsync("the lock is free", TimeSpan.FromSeconds(30), () => outboxWithKey.TryLockAsync(Stop));
+        await Until.TrueAsync("the lock is free", TimeSpan.FromSeconds(30), () => outboxWithKey.TryLockAsync(Cancellation));
         Assert.Equal(
             Value("ada"),
-            Text(Assert.Single(await outboxWithKey.ReadNextAsync(9, 1 << 20, Stop)).DeadLetter.Value)
+            Text(Assert.Single(await outboxWithKey.ReadNextAsync(9, 1 << 20, Cancellation)).DeadLetter.Value)
         );
     }
 
@@ -280,6 +280,6 @@ public sealed class DeadLetterCipherTests
                 Consumer = "events-influx",
             },
             deadLetters,
-            Stop
+            Cancellation
         );
 }

@@ -12,17 +12,17 @@ public sealed class DeadLetterWriterTests
     public async Task Each_position_is_stored_once_and_listed_with_the_dead_letters_of_the_revision()
     {
         await using var store = await Store.MigratedAsync();
-        var stop = TestContext.Current.CancellationToken;
+        var cancellationToken = TestContext.Current.CancellationToken;
         var deadLetters = new DeadLetterWriter(store.Pool);
-        var log = Store.Log() with { Consumer = "events-influx" };
-        await deadLetters.WriteAsync(log, [], stop);
-        await deadLetters.WriteAsync(log, [DeadLetter(1), DeadLetter(2)], stop);
-        await deadLetters.WriteAsync(log, [DeadLetter(2), DeadLetter(3)], stop);
+        var partition = Store.Log() with { Consumer = "events-influx" };
+        await deadLetters.WriteAsync(partition, [], cancellationToken);
+        await deadLetters.WriteAsync(partition, [DeadLetter(1), DeadLetter(2)], cancellationToken);
+        await deadLetters.WriteAsync(partition, [DeadLetter(2), DeadLetter(3)], cancellationToken);
         Assert.Equal(3, await store.CountAsync("control.dead_letters"));
         var owner = await store.OwnerAsync();
         var batch = Batch(0, 1);
         batch.DeadLetters.Add(DeadLetter(0));
-        await owner.WriteAsync(batch, stop);
+        await owner.WriteAsync(batch, cancellationToken);
         Assert.Equal(4, await store.CountAsync("pipeline.dead_letters"));
     }
 

@@ -6,19 +6,23 @@ using static Pipeline.Helpers.Samples.Points;
 
 namespace Pipeline.Sinks.Tests.Influx;
 
-/// <summary>Against the real server, by every API that it has: InfluxDB 2 answers both, and deletes by both.</summary>
+/// <summary>
+/// Runs against the real server, through every API that it has. InfluxDB 2 supports queries and deletes through both.
+/// </summary>
 public sealed class InfluxErasureTests : IAsyncLifetime
 {
-    static readonly CancellationToken Stop = TestContext.Current.CancellationToken;
+    static readonly CancellationToken Cancellation = TestContext.Current.CancellationToken;
     static readonly DateTime Noon = new(2024, 5, 1, 12, 0, 0, DateTimeKind.Utc);
 
-    /// <summary>The calendar of InfluxDB's nanoseconds, as the processors ask for a whole user.</summary>
+    /// <summary>
+    /// The range that the processors use to erase a whole user. It fits InfluxDB's nanosecond timestamps.
+    /// </summary>
     static readonly DateTime First = new(1700, 1, 1, 0, 0, 0, DateTimeKind.Utc),
         Last = new(2200, 1, 1, 0, 0, 0, DateTimeKind.Utc);
 
     /// <summary>
-    /// What somebody would write who means to delete or count more than their own, in Flux, in InfluxQL, in the grammar
-    /// of a delete's predicate, in SQL; and what a writer of any of them forgets.
+    /// Ids that attempt injection into Flux, InfluxQL, a delete predicate or SQL to reach other users' points, and
+    /// characters that escaping code often misses.
     /// </summary>
     static readonly string[] Ids =
     [
@@ -108,7 +112,7 @@ public sealed class InfluxErasureTests : IAsyncLifetime
         {
             Url = TestServers.InfluxUrl,
             Api = api,
-            // InfluxDB 2 takes its token as the password of whomever.
+            // InfluxDB 2 accepts its token as the password for any user name.
             Token =
                 api == InfluxApi.V1 && !TestServers.InfluxIsV1
                     ? "anybody:" + TestServers.InfluxToken
@@ -120,7 +124,7 @@ public sealed class InfluxErasureTests : IAsyncLifetime
     async Task WriteAsync(params string[] lines)
     {
         using var writer = new InfluxWriter(Settings(TestServers.InfluxIsV1 ? InfluxApi.V1 : InfluxApi.V2));
-        await writer.WriteAsync(Encoding.UTF8.GetBytes(string.Join('\n', lines)), Stop);
+        await writer.WriteAsync(Encoding.UTF8.GetBytes(string.Join('\n', lines)), Cancellation);
     }
 
     static string Line(DateTime time, string user, string project = "p") =>
@@ -133,27 +137,27 @@ public sealed class InfluxErasureTests : IAsyncLifetime
 
     [Theory]
     [MemberData(nameof(Apis))]
-    internal async Task Of_users_with_hostile_ids_one_after_the_other_goes_and_nobody_else(InfluxApi api)
+    internal async Task Deleting_a_user_with_a_hostile_id_affects_no_other_user(InfluxApi api)
     {
         Assert.Equal(Ids.Length, Ids.Distinct(StringComparer.Ordinal).Count());
-        // Two points each: one in a project of its own name, so that a project is hostile as well.
+        // Each user has two points. One uses the id as its project, so that project ids are hostile too.
         await WriteAsync([.. Ids.SelectMany(id => new[] { Line(Noon, id), Line(Noon.AddMinutes(1), id, id) })]);
         using var erasure = new InfluxErasure(Settings(api));
-        var left = Ids.ToDictionary(AsTag, _ => 2L, StringComparer.Ordinal);
-        Assert.Equal(left, await CountsAsync());
+        var remaining = Ids.ToDictionary(AsTag, _ => 2L, StringComparer.Ordinal);
+        Assert.Equal(remaining, await CountsAsync());
         foreach (var id in Ids)
         {
-            Assert.Equal((id, 2), (id, await erasure.CountAsync(Topics.DefaultTenant, id, First, Last, Stop)));
-            await UntilTakenAsync(() => erasure.DeleteAsync(Topics.DefaultTenant, id, First, Last, Stop));
-            left.Remove(AsTag(id));
-            Assert.Equal(left, await CountsAsync());
-            Assert.Equal((id, 0), (id, await erasure.CountAsync(Topics.DefaultTenant, id, First, Last, Stop)));
+            Assert.Equal((id, 2), (id, await erasure.CountAsync(Topics.DefaultTenant, id, First, Last, Cancellation)));
+            await RetryDeleteAsync(() => erasure.DeleteAsync(Topics.DefaultTenant, id, First, Last, Cancellation));
+            remaining.Remove(AsTag(id));
+            Assert.Equal(remaining, await CountsAsync());
+            Assert.Equal((id, 0), (id, await erasure.CountAsync(Topics.DefaultTenant, id, First, Last, Cancellation)));
         }
     }
 
     [Theory]
     [MemberData(nameof(Apis))]
-    internal async Task A_range_ends_before_its_end_and_a_user_of_whom_nothing_is_there_is_no_failure(InfluxApi api)
+    internal async Task The_end_of_a_range_is_exclusive_and_deleting_a_user_without_points_succeeds(InfluxApi api)
     {
         await WriteAsync(
             Line(Noon.AddMilliseconds(-1), "u"),
@@ -163,23 +167,23 @@ public sealed class InfluxErasureTests : IAsyncLifetime
             Line(Noon, "v")
         );
         using var erasure = new InfluxErasure(Settings(api));
-        Assert.Equal(2, await erasure.CountAsync(Topics.DefaultTenant, "u", Noon, Noon.AddMinutes(15), Stop));
-        await UntilTakenAsync(() => erasure.DeleteAsync(Topics.DefaultTenant, "u", Noon, Noon.AddMinutes(15), Stop));
-        await UntilTakenAsync(() => erasure.DeleteAsync(Topics.DefaultTenant, "nobody", First, Last, Stop));
+        Assert.Equal(2, await erasure.CountAsync(Topics.DefaultTenant, "u", Noon, Noon.AddMinutes(15), Cancellation));
+        await RetryDeleteAsync(() => erasure.DeleteAsync(Topics.DefaultTenant, "u", Noon, Noon.AddMinutes(15), Cancellation));
+        await RetryDeleteAsync(() => erasure.DeleteAsync(Topics.DefaultTenant, "nobody", First, Last, Cancellation));
         Assert.Equal(
             (2, 0),
             (
-                await erasure.CountAsync(Topics.DefaultTenant, "u", First, Last, Stop),
-                await erasure.CountAsync(Topics.DefaultTenant, "nobody", First, Last, Stop)
+                await erasure.CountAsync(Topics.DefaultTenant, "u", First, Last, Cancellation),
+                await erasure.CountAsync(Topics.DefaultTenant, "nobody", First, Last, Cancellation)
             )
         );
         Assert.Equal(new Dictionary<string, long> { ["u"] = 2, ["v"] = 1 }, await CountsAsync());
     }
 
-    /// <summary>A stretch is deleted whose neighbours were written just before.</summary>
+    /// <summary>The points just outside the deleted range are written immediately before the delete.</summary>
     [Theory]
     [MemberData(nameof(Apis))]
-    internal async Task Of_a_stretch_all_points_go_to_the_nanosecond_and_analyses_stay(InfluxApi api)
+    internal async Task Deleting_a_time_range_is_exact_to_the_nanosecond_and_keeps_analysis_points(InfluxApi api)
     {
         var (from, to) = (Ns(Noon), Ns(Noon.AddMinutes(1)));
         await WriteAsync(
@@ -190,9 +194,9 @@ public sealed class InfluxErasureTests : IAsyncLifetime
             $"scheduled_analyses,user_id=first count=1i {from}"
         );
         using var influx = new InfluxErasure(Settings(api));
-        await UntilTakenAsync(() => influx.DeleteAllAsync(Topics.DefaultTenant, Noon, Noon.AddMinutes(1), Stop));
+        await RetryDeleteAsync(() => influx.DeleteAllAsync(Topics.DefaultTenant, Noon, Noon.AddMinutes(1), Cancellation));
         Assert.Equal(new Dictionary<string, long> { ["before"] = 1, ["after"] = 1 }, await CountsAsync());
-        Assert.Equal(1, await influx.CountAsync(Topics.DefaultTenant, "first", First, Last, Stop));
+        Assert.Equal(1, await influx.CountAsync(Topics.DefaultTenant, "first", First, Last, Cancellation));
 
         static string Point(string user, long time) => $"efficiency_events,user_id={user} count=1i {time}";
         static long Ns(DateTime time) => (time - DateTime.UnixEpoch).Ticks * 100;
@@ -200,24 +204,24 @@ public sealed class InfluxErasureTests : IAsyncLifetime
 
     [Theory]
     [MemberData(nameof(Apis))]
-    internal async Task What_was_not_deleted_is_a_failure_and_never_a_silence(InfluxApi api)
+    internal async Task Delete_and_count_throw_if_the_bucket_is_missing(InfluxApi api)
     {
         var settings = Settings(api);
         settings.Bucket = "missing-" + Guid.NewGuid().ToString("N");
         using var erasure = new InfluxErasure(settings);
         await Assert.ThrowsAsync<InfluxUnavailableException>(() =>
-            erasure.DeleteAsync(Topics.DefaultTenant, "u", First, Last, Stop)
+            erasure.DeleteAsync(Topics.DefaultTenant, "u", First, Last, Cancellation)
         );
         await Assert.ThrowsAsync<InfluxUnavailableException>(() =>
-            erasure.CountAsync(Topics.DefaultTenant, "u", First, Last, Stop)
+            erasure.CountAsync(Topics.DefaultTenant, "u", First, Last, Cancellation)
         );
     }
 
     /// <summary>
-    /// InfluxDB 2 refuses a DELETE by statement while any bucket is being dropped, as other tests do. The product asks
-    /// again, and so do we.
+    /// InfluxDB 2 rejects a DELETE statement while any bucket is being dropped, which other tests do. The product
+    /// retries, and so does this helper.
     /// </summary>
-    static async Task UntilTakenAsync(Func<Task> delete)
+    static async Task RetryDeleteAsync(Func<Task> delete)
     {
         for (var attempt = 1; ; attempt++)
         {
@@ -228,7 +232,7 @@ public sealed class InfluxErasureTests : IAsyncLifetime
             }
             catch (InfluxUnavailableException e) when (e.Message == "engine is closed" && attempt < 200)
             {
-                await Task.Delay(50, Stop);
+                await Task.Delay(50, Cancellation);
             }
         }
     }
@@ -236,8 +240,6 @@ public sealed class InfluxErasureTests : IAsyncLifetime
     async Task<Dictionary<string, long>> CountsAsync() =>
         new(await _store.CountsAsync("user_id"), StringComparer.Ordinal);
 
-    /// <summary>
-    /// Line protocol has no way to end a tag in a backslash: a space is put behind it, as documented.
-    /// </summary>
+    /// <summary>In line protocol, a tag can't end in a backslash, so a space is appended, as documented.</summary>
     static string AsTag(string id) => id.EndsWith('\\') ? id + " " : id;
 }

@@ -6,58 +6,59 @@ namespace Pipeline.Sinks.Tests.Influx;
 
 public sealed class InfluxRetentionTests
 {
-    static readonly CancellationToken Stop = TestContext.Current.CancellationToken;
+    static readonly CancellationToken Cancellation = TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_bucket_keeps_points_as_long_as_it_is_told_and_shards_that_are_too_long_become_shorter()
+    public async Task A_bucket_gets_the_configured_retention_even_if_its_shards_are_longer()
     {
-        // Its shards are of twenty years.
+        // The new bucket has a shard duration of twenty years.
         await using var store = await InfluxStore.CreateAsync($"retention_{Guid.NewGuid():N}");
         using var retention = new InfluxRetention(Settings(store));
         foreach (var days in (int[])[90, 365, 1])
             Assert.Equal(
                 new PointRetention(TimeSpan.FromDays(days), null),
-                await retention.EnsureAsync(TimeSpan.FromDays(days), Stop)
+                await retention.EnsureAsync(TimeSpan.FromDays(days), Cancellation)
             );
         Assert.Equal(
             new PointRetention(TimeSpan.FromDays(1), null),
-            await retention.EnsureAsync(TimeSpan.FromDays(1), Stop)
+            await retention.EnsureAsync(TimeSpan.FromDays(1), Cancellation)
         );
     }
 
     [Fact]
-    public async Task Points_that_are_older_are_left_out_and_the_others_of_their_write_are_stored()
+    public async Task Points_beyond_the_retention_are_dropped_and_the_rest_of_the_write_is_stored()
     {
         await using var store = await InfluxStore.CreateAsync($"retention_{Guid.NewGuid():N}");
         using var retention = new InfluxRetention(Settings(store));
-        Assert.Null((await retention.EnsureAsync(TimeSpan.FromDays(30), Stop)).Problem);
+        Assert.Null((await retention.EnsureAsync(TimeSpan.FromDays(30), Cancellation)).Problem);
         using var writer = new InfluxWriter(Settings(store));
         var now = (DateTime.UtcNow - DateTime.UnixEpoch).Ticks * 100;
         var old = now - (60L * 24 * 3600 * 1_000_000_000);
         var mixed = Encoding.UTF8.GetBytes(
             $"efficiency_events,user_id=u count=1i {old}\nefficiency_events,user_id=u count=1i {now}\nefficiency_events,user_id=u count=1i {old + 1}"
         );
-        // 1.x says the same of a write with lines that it could not read: it is sent again, fewer lines at a time.
+        // InfluxDB 1.x responds the same way to a write with unparsable lines, so the caller resends it in smaller
+        // parts.
         if (store.IsV1)
-            await Assert.ThrowsAsync<InfluxRejectedException>(() => writer.WriteAsync(mixed, Stop));
+            await Assert.ThrowsAsync<InfluxRejectedException>(() => writer.WriteAsync(mixed, Cancellation));
         else
-            Assert.Equal(2, await writer.WriteAsync(mixed, Stop));
+            Assert.Equal(2, await writer.WriteAsync(mixed, Cancellation));
         Assert.Equal(
             1,
-            await writer.WriteAsync(Encoding.UTF8.GetBytes($"efficiency_events,user_id=u count=1i {old}"), Stop)
+            await writer.WriteAsync(Encoding.UTF8.GetBytes($"efficiency_events,user_id=u count=1i {old}"), Cancellation)
         );
         Assert.Equal(
             0,
-            await writer.WriteAsync(Encoding.UTF8.GetBytes($"efficiency_events,user_id=u count=1i {now + 1}"), Stop)
+            await writer.WriteAsync(Encoding.UTF8.GetBytes($"efficiency_events,user_id=u count=1i {now + 1}"), Cancellation)
         );
         Assert.Equal(2, await store.PointsAsync());
-        // What the data is at fault for stays so.
+        // Invalid data is still rejected when the write also has expired points.
         await Assert.ThrowsAsync<InfluxRejectedException>(() =>
             writer.WriteAsync(
                 Encoding.UTF8.GetBytes(
                     $"efficiency_events,user_id=u count=1i {old}\nefficiency_events,user_id=u count=1.5 {now + 2}"
                 ),
-                Stop
+                Cancellation
             )
         );
     }
@@ -66,31 +67,31 @@ public sealed class InfluxRetentionTests
     [InlineData("beyond retention policy dropped=0")]
     [InlineData("partial write: points beyond retention policy dropped=1")]
     [InlineData("dropped 1 points outside retention policy")]
-    public async Task What_a_sender_writes_is_never_taken_for_what_InfluxDB_says(string text)
+    public async Task Sender_text_that_an_error_quotes_is_not_mistaken_for_a_retention_error(string text)
     {
         await using var store = await InfluxStore.CreateAsync($"retention_{Guid.NewGuid():N}");
         using var writer = new InfluxWriter(Settings(store));
-        // The answer quotes the line, whose time is no time.
+        // The response quotes the line, because its timestamp is invalid.
         await Assert.ThrowsAsync<InfluxRejectedException>(() =>
             writer.WriteAsync(
                 Encoding.UTF8.GetBytes($"efficiency_events,user_id=u action=\"{text}\",count=1i 99999999999999999999"),
-                Stop
+                Cancellation
             )
         );
-        // Or it quotes the name of a field that has two types.
+        // The response also quotes the name of a field with a type conflict.
         var name = text.Replace(" ", "\\ ", StringComparison.Ordinal).Replace("=", "\\=", StringComparison.Ordinal);
         var now = (DateTime.UtcNow - DateTime.UnixEpoch).Ticks * 100;
         Assert.Equal(
             0,
-            await writer.WriteAsync(Encoding.UTF8.GetBytes($"efficiency_events,user_id=u {name}=1 {now}"), Stop)
+            await writer.WriteAsync(Encoding.UTF8.GetBytes($"efficiency_events,user_id=u {name}=1 {now}"), Cancellation)
         );
         await Assert.ThrowsAsync<InfluxRejectedException>(() =>
-            writer.WriteAsync(Encoding.UTF8.GetBytes($"efficiency_events,user_id=u {name}=true {now + 1}"), Stop)
+            writer.WriteAsync(Encoding.UTF8.GetBytes($"efficiency_events,user_id=u {name}=true {now + 1}"), Cancellation)
         );
     }
 
     [Fact]
-    public async Task A_right_or_a_bucket_that_is_missing_is_told_and_not_thrown()
+    public async Task A_wrong_token_or_a_missing_bucket_is_reported_as_a_problem_without_throwing()
     {
         if (TestServers.InfluxIsV1)
             Assert.Skip("This test needs InfluxDB 2. Set INFLUXD to its binary.");
@@ -100,10 +101,10 @@ public sealed class InfluxRetentionTests
             Token = "wrong",
             Org = TestServers.InfluxOrg,
         };
-        using var stranger = new InfluxRetention(settings);
-        var refused = await stranger.EnsureAsync(TimeSpan.FromDays(30), Stop);
-        Assert.Null(refused.InForce);
-        Assert.StartsWith("401", refused.Problem, StringComparison.Ordinal);
+        using var unauthorized = new InfluxRetention(settings);
+        var result = await unauthorized.EnsureAsync(TimeSpan.FromDays(30), Cancellation);
+        Assert.Null(result.InForce);
+        Assert.StartsWith("401", result.Problem, StringComparison.Ordinal);
         settings = new InfluxOptions
         {
             Url = TestServers.InfluxUrl,
@@ -111,22 +112,22 @@ public sealed class InfluxRetentionTests
             Org = TestServers.InfluxOrg,
             Bucket = "missing",
         };
-        using var none = new InfluxRetention(settings);
+        using var missingBucket = new InfluxRetention(settings);
         Assert.StartsWith(
             "404",
-            (await none.EnsureAsync(TimeSpan.FromDays(30), Stop)).Problem,
+            (await missingBucket.EnsureAsync(TimeSpan.FromDays(30), Cancellation)).Problem,
             StringComparison.Ordinal
         );
-        using var away = new InfluxRetention(new InfluxOptions { Url = new Uri("http://127.0.0.1:1") });
-        await Assert.ThrowsAsync<InfluxUnavailableException>(() => away.EnsureAsync(TimeSpan.FromDays(30), Stop));
+        using var unreachable = new InfluxRetention(new InfluxOptions { Url = new Uri("http://127.0.0.1:1") });
+        await Assert.ThrowsAsync<InfluxUnavailableException>(() => unreachable.EnsureAsync(TimeSpan.FromDays(30), Cancellation));
     }
 
     /// <summary>
-    /// InfluxDB 2 answers to the statements of v1 too, with policies that keep points for ever whatever their bucket
-    /// does, and not to the one that changes them.
+    /// InfluxDB 2 also accepts v1 statements. It reports policies with infinite retention, whatever the bucket's
+    /// retention is, and rejects the statement that changes them.
     /// </summary>
     [Fact]
-    public async Task By_v1_a_policy_that_cannot_be_changed_is_told()
+    public async Task The_v1_API_reports_a_policy_that_cannot_be_changed()
     {
         if (TestServers.InfluxIsV1)
             Assert.Skip("This test needs InfluxDB 2. Set INFLUXD to its binary.");
@@ -135,13 +136,13 @@ public sealed class InfluxRetentionTests
         settings.Api = InfluxApi.V1;
         settings.Token = $"any:{store.Token}";
         using var retention = new InfluxRetention(settings);
-        var refused = await retention.EnsureAsync(TimeSpan.FromDays(60), Stop);
-        Assert.Null(refused.InForce);
-        Assert.Contains("ALTER RETENTION POLICY", refused.Problem, StringComparison.Ordinal);
+        var result = await retention.EnsureAsync(TimeSpan.FromDays(60), Cancellation);
+        Assert.Null(result.InForce);
+        Assert.Contains("ALTER RETENTION POLICY", result.Problem, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void The_statement_names_policy_and_database_as_identifiers()
+    public void The_ALTER_statement_quotes_the_policy_and_the_database_as_identifiers()
     {
         Assert.Equal(
             "ALTER RETENTION POLICY \"autogen\" ON \"a\\\"b\" DURATION 2592000s",
@@ -157,11 +158,11 @@ public sealed class InfluxRetentionTests
     [InlineData("0s", 0)]
     [InlineData("168h0m0s", 168 * 3600)]
     [InlineData("1h30m5s", 5405)]
-    public void Durations_are_read_as_v1_writes_them(string text, int seconds) =>
+    public void Durations_are_parsed_in_the_v1_format(string text, int seconds) =>
         Assert.Equal(TimeSpan.FromSeconds(seconds), InfluxRetention.ParseDuration(text));
 
     [Fact]
-    public void A_text_that_is_no_duration_is_told() =>
+    public void Parsing_an_invalid_duration_throws() =>
         Assert.Throws<InfluxUnavailableException>(() => InfluxRetention.ParseDuration("soon"));
 
     static InfluxOptions Settings(InfluxStore store) =>

@@ -20,7 +20,7 @@ public sealed class InfluxV2ApiTests : IAsyncLifetime
     DescribedInflux _server = null!;
     InfluxConnection _connection = null!;
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     public async ValueTask InitializeAsync()
     {
@@ -72,7 +72,7 @@ public sealed class InfluxV2ApiTests : IAsyncLifetime
     public async Task An_error_has_the_status_and_the_body_but_not_the_token(int status, bool isRejection)
     {
         Respond(status, "<html>no</html>");
-        foreach (var call in Calls(_connection.V2, Stop))
+        foreach (var call in Calls(_connection.V2, Cancellation))
         {
             var error = await Assert.ThrowsAsync<InfluxUnavailableException>(call);
             Assert.Equal(
@@ -88,11 +88,11 @@ public sealed class InfluxV2ApiTests : IAsyncLifetime
     [InlineData("{}")]
     [InlineData("[1,2,3]")]
     [InlineData("""{"buckets":[{}]}""")]
-    public async Task A_malformed_response_is_our_own_error(string body)
+    public async Task A_malformed_response_throws_an_unavailable_error_that_is_not_a_rejection(string body)
     {
         Respond(200, body);
         // The other calls don't use the response.
-        foreach (var call in Calls(_connection.V2, Stop)[..3])
+        foreach (var call in Calls(_connection.V2, Cancellation)[..3])
             Assert.False((await Assert.ThrowsAsync<InfluxUnavailableException>(call)).IsRejection);
     }
 
@@ -108,9 +108,9 @@ public sealed class InfluxV2ApiTests : IAsyncLifetime
     {
         Respond(200, csv);
         if (count is null)
-            await Assert.ThrowsAsync<InfluxUnavailableException>(() => _connection.V2.CountAsync("script", [], Stop));
+            await Assert.ThrowsAsync<InfluxUnavailableException>(() => _connection.V2.CountAsync("script", [], Cancellation));
         else
-            Assert.Equal((long)count, await _connection.V2.CountAsync("script", [], Stop));
+            Assert.Equal((long)count, await _connection.V2.CountAsync("script", [], Cancellation));
     }
 
     [Theory]
@@ -122,7 +122,7 @@ public sealed class InfluxV2ApiTests : IAsyncLifetime
     {
         JsonNode? body = null;
         _server.Respond = async http => body = await JsonNode.ParseAsync(http.Request.Body);
-        await _connection.V2.CountAsync("script", new() { ["user"] = text }, Stop);
+        await _connection.V2.CountAsync("script", new() { ["user"] = text }, Cancellation);
         Assert.Equal("script", (string?)body!["query"]);
         Assert.Equal(text, (string?)body["extern"]!["body"]![0]!["assignment"]!["init"]!["value"]);
     }
@@ -144,7 +144,7 @@ public sealed class InfluxV2ApiTests : IAsyncLifetime
             http.Response.Redirect(target.Url.AbsoluteUri, permanent: false, preserveMethod: true);
             return Task.CompletedTask;
         };
-        foreach (var call in Calls(_connection.V2, Stop))
+        foreach (var call in Calls(_connection.V2, Cancellation))
             await Assert.ThrowsAsync<InfluxUnavailableException>(call);
         Assert.Equal([$"server: Token {Token}", "target: "], tokens.Distinct());
     }
@@ -153,8 +153,8 @@ public sealed class InfluxV2ApiTests : IAsyncLifetime
     public async Task A_timeout_is_an_outage_and_a_cancellation_is_not()
     {
         _server.Respond = http => Task.Delay(Timeout.Infinite, http.RequestAborted);
-        using var impatient = Connect(_server.Url, TimeSpan.FromMilliseconds(50));
-        foreach (var call in Calls(impatient.V2, Stop))
+        using var shortTimeout = Connect(_server.Url, TimeSpan.FromMilliseconds(50));
+        foreach (var call in Calls(shortTimeout.V2, Cancellation))
             Assert.Contains(
                 "timed out",
                 (await Assert.ThrowsAsync<InfluxUnavailableException>(call)).Message,
@@ -175,7 +175,7 @@ public sealed class InfluxV2ApiTests : IAsyncLifetime
             seen = (http.Request.Path.Value, http.Request.Query["name"]);
             return http.Response.WriteAsync("""{"buckets":[]}""");
         };
-        Assert.Null(await proxied.V2.FindBucketAsync("a+b&c=%2F é", Stop));
+        Assert.Null(await proxied.V2.FindBucketAsync("a+b&c=%2F é", Cancellation));
         Assert.Equal(("/influx/api/v2/buckets", "a+b&c=%2F é"), seen);
     }
 
@@ -194,16 +194,16 @@ public sealed class InfluxV2ApiTests : IAsyncLifetime
                 Token = token,
             };
         using var admin = new InfluxWriter(Options(store.Token));
-        Assert.Null(await admin.EnsureBucketAsync("acme", Stop));
-        var token = await admin.CreateReadTokenAsync("acme", Stop);
+        Assert.Null(await admin.EnsureBucketAsync("acme", Cancellation));
+        var token = await admin.CreateReadTokenAsync("acme", Cancellation);
 
         using var reader = new InfluxErasure(Options(token!));
-        Assert.Equal(0, await reader.CountAsync("acme", "u", Noon, Noon.AddHours(1), Stop));
+        Assert.Equal(0, await reader.CountAsync("acme", "u", Noon, Noon.AddHours(1), Cancellation));
         await Assert.ThrowsAsync<InfluxUnavailableException>(() =>
-            reader.CountAsync("default", "u", Noon, Noon.AddHours(1), Stop)
+            reader.CountAsync("default", "u", Noon, Noon.AddHours(1), Cancellation)
         );
         await Assert.ThrowsAsync<InfluxUnavailableException>(() =>
-            reader.DeleteAllAsync("acme", Noon, Noon.AddHours(1), Stop)
+            reader.DeleteAllAsync("acme", Noon, Noon.AddHours(1), Cancellation)
         );
     }
 }

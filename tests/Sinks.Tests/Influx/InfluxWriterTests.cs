@@ -9,7 +9,7 @@ namespace Pipeline.Sinks.Tests.Influx;
 
 public sealed class InfluxWriterTests
 {
-    static readonly CancellationToken Stop = TestContext.Current.CancellationToken;
+    static readonly CancellationToken Cancellation = TestContext.Current.CancellationToken;
 
     static InfluxOptions Settings() =>
         new()
@@ -22,10 +22,10 @@ public sealed class InfluxWriterTests
         };
 
     [Fact]
-    public async Task Nasty_texts_come_back_as_they_were_sent_but_for_spaces_around_an_id()
+    public async Task Special_characters_round_trip_except_for_spaces_around_an_id()
     {
         using var writer = new InfluxWriter(Settings());
-        await writer.PingAsync(Stop);
+        await writer.PingAsync(Cancellation);
         var project = "p-" + Guid.NewGuid();
         string[] users =
         [
@@ -55,7 +55,7 @@ public sealed class InfluxWriterTests
                 )
             )
         );
-        await writer.WriteAsync(Encoding.UTF8.GetBytes(lines), Stop);
+        await writer.WriteAsync(Encoding.UTF8.GetBytes(lines), Cancellation);
         var found = await RowsAsync(project);
         Assert.Equal(
             users.Select(u => u.Trim(' ')).Order(StringComparer.Ordinal),
@@ -71,7 +71,7 @@ public sealed class InfluxWriterTests
         var project = "p-" + Guid.NewGuid();
         for (var i = 0; i < 3; i++)
         {
-            await writer.WriteAsync(Encoding.UTF8.GetBytes(LineOf(Event("""{"type":"t"}""", project: project))), Stop);
+            await writer.WriteAsync(Encoding.UTF8.GetBytes(LineOf(Event("""{"type":"t"}""", project: project))), Cancellation);
             await writer.WriteAsync(
                 Encoding.UTF8.GetBytes(
                     LineOf(
@@ -79,7 +79,7 @@ public sealed class InfluxWriterTests
                         id: Guid.Parse("0190a2c4-5b1e-7c3d-8a5f-0123456789ac")
                     )
                 ),
-                Stop
+                Cancellation
             );
         }
         Assert.Equal(2, (await RowsAsync(project)).Count);
@@ -89,26 +89,26 @@ public sealed class InfluxWriterTests
     [InlineData("no line protocol at all")]
     [InlineData("efficiency_events,a=b count=1i 99999999999999999999999")]
     [InlineData("efficiency_events,a=b count=1x 1")]
-    public async Task A_line_that_can_never_be_stored_is_refused(string line)
+    public async Task An_invalid_line_is_rejected(string line)
     {
         using var writer = new InfluxWriter(Settings());
-        var refused = await Assert.ThrowsAsync<InfluxRejectedException>(() =>
-            writer.WriteAsync(Encoding.UTF8.GetBytes(line), Stop)
+        var error = await Assert.ThrowsAsync<InfluxRejectedException>(() =>
+            writer.WriteAsync(Encoding.UTF8.GetBytes(line), Cancellation)
         );
-        Assert.StartsWith("400", refused.Message, StringComparison.Ordinal);
+        Assert.StartsWith("400", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task A_missing_bucket_is_no_fault_of_the_data()
+    public async Task A_missing_bucket_counts_as_an_outage_and_not_as_invalid_data()
     {
         var settings = Settings();
         settings.Bucket = "missing-" + Guid.NewGuid().ToString("N");
         using var writer = new InfluxWriter(settings);
-        await Assert.ThrowsAsync<InfluxUnavailableException>(() => writer.WriteAsync("m f=1"u8.ToArray(), Stop));
+        await Assert.ThrowsAsync<InfluxUnavailableException>(() => writer.WriteAsync("m f=1"u8.ToArray(), Cancellation));
     }
 
     [Fact]
-    public async Task A_wrong_token_is_no_fault_of_the_data()
+    public async Task A_wrong_token_counts_as_an_outage_and_not_as_invalid_data()
     {
         // The shared InfluxDB 1.x accepts any credentials.
         await using var own = TestServers.InfluxIsV1 ? await OwnInflux.StartAsync() : null;
@@ -117,7 +117,7 @@ public sealed class InfluxWriterTests
         settings.Token = "wrong:wrong";
         using var writer = new InfluxWriter(settings);
         var error = await Assert.ThrowsAsync<InfluxUnavailableException>(() =>
-            writer.WriteAsync("m f=1"u8.ToArray(), Stop)
+            writer.WriteAsync("m f=1"u8.ToArray(), Cancellation)
         );
         Assert.Equal(System.Net.HttpStatusCode.Unauthorized, error.Status);
     }
@@ -130,17 +130,17 @@ public sealed class InfluxWriterTests
         var url = new Uri($"http://{silent.LocalEndpoint}/");
         using (var writer = new InfluxWriter(new InfluxOptions { Url = url, Timeout = TimeSpan.FromMilliseconds(300) }))
         {
-            await Assert.ThrowsAsync<InfluxUnavailableException>(() => writer.WriteAsync("m f=1"u8.ToArray(), Stop));
-            await Assert.ThrowsAsync<InfluxUnavailableException>(() => writer.PingAsync(Stop));
+            await Assert.ThrowsAsync<InfluxUnavailableException>(() => writer.WriteAsync("m f=1"u8.ToArray(), Cancellation));
+            await Assert.ThrowsAsync<InfluxUnavailableException>(() => writer.PingAsync(Cancellation));
         }
         silent.Stop();
         using var closed = new InfluxWriter(new InfluxOptions { Url = url });
-        await Assert.ThrowsAsync<InfluxUnavailableException>(() => closed.WriteAsync("m f=1"u8.ToArray(), Stop));
-        await Assert.ThrowsAsync<InfluxUnavailableException>(() => closed.PingAsync(Stop));
+        await Assert.ThrowsAsync<InfluxUnavailableException>(() => closed.WriteAsync("m f=1"u8.ToArray(), Cancellation));
+        await Assert.ThrowsAsync<InfluxUnavailableException>(() => closed.PingAsync(Cancellation));
     }
 
     [Fact]
-    public async Task A_stop_is_a_stop_and_not_a_failure_of_the_store()
+    public async Task Cancellation_is_not_reported_as_an_outage()
     {
         using var writer = new InfluxWriter(Settings());
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
@@ -151,7 +151,7 @@ public sealed class InfluxWriterTests
     sealed record Row(string User, string Type);
 
     /// <summary>
-    /// By the v1 query API, which both versions answer: in InfluxDB 2 through its mapping of buckets.
+    /// Uses the v1 query API, which both versions support. InfluxDB 2 maps its buckets to v1 databases.
     /// </summary>
     static async Task<List<Row>> RowsAsync(string project)
     {
@@ -160,9 +160,9 @@ public sealed class InfluxWriterTests
         if (settings.Token.Length > 0)
             http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Token", settings.Token);
         var query = $"SELECT \"type\", \"user_id\" FROM efficiency_events WHERE project_id = '{project}'";
-        var answer = await http.GetStringAsync($"query?db={settings.Bucket}&q={Uri.EscapeDataString(query)}", Stop);
-        using var json = JsonDocument.Parse(answer);
-        Assert.True(json.RootElement.GetProperty("results")[0].TryGetProperty("series", out var series), answer);
+        var response = await http.GetStringAsync($"query?db={settings.Bucket}&q={Uri.EscapeDataString(query)}", Cancellation);
+        using var json = JsonDocument.Parse(response);
+        Assert.True(json.RootElement.GetProperty("results")[0].TryGetProperty("series", out var series), response);
         return
         [
             .. series[0]

@@ -6,17 +6,17 @@ using Pipeline.Support;
 
 namespace Pipeline.Sinks.Tests.Influx;
 
-/// <summary>What other releases than the run's say and do.</summary>
+/// <summary>Tests the responses and behavior of InfluxDB releases other than the one that this test run uses.</summary>
 public sealed class OtherVersionsTests
 {
     const string Points = "efficiency_events,user_id=u count=1i 1\nefficiency_events,user_id=v count=1i 2\n";
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Theory]
     [InlineData("max-values-per-tag = 3", "values-per-tag")]
     [InlineData("max-series-per-database = 3", "series-per-database")]
-    public async Task A_user_beyond_a_limit_of_InfluxDB_1_is_no_fault_of_the_points(string limit, string named)
+    public async Task Exceeding_a_cardinality_limit_of_InfluxDB_1_counts_as_an_outage_and_not_as_invalid_data(string limit, string named)
     {
         await using var influx = await OwnInfluxOne.StartAsync(limit, "index-version = \"inmem\"");
         await using var store = await influx.NewStoreAsync();
@@ -31,28 +31,28 @@ public sealed class OtherVersionsTests
         for (var user = 0; user < 3; user++)
             Assert.Equal(
                 0,
-                await writer.WriteAsync(Encoding.UTF8.GetBytes($"efficiency_events,user_id=u{user} count=1i 1"), Stop)
+                await writer.WriteAsync(Encoding.UTF8.GetBytes($"efficiency_events,user_id=u{user} count=1i 1"), Cancellation)
             );
         var full = await Assert.ThrowsAsync<InfluxUnavailableException>(() =>
-            writer.WriteAsync("efficiency_events,user_id=new count=1i 1"u8.ToArray(), Stop)
+            writer.WriteAsync("efficiency_events,user_id=new count=1i 1"u8.ToArray(), Cancellation)
         );
         Assert.Contains(named, full.Message, StringComparison.Ordinal);
         Assert.Contains("raise it", full.Message, StringComparison.Ordinal);
-        // Whoever is there already is written on.
-        Assert.Equal(0, await writer.WriteAsync("efficiency_events,user_id=u1 count=1i 2"u8.ToArray(), Stop));
+        // Points of existing users are still accepted.
+        Assert.Equal(0, await writer.WriteAsync("efficiency_events,user_id=u1 count=1i 2"u8.ToArray(), Cancellation));
     }
 
     [Fact]
-    public async Task A_server_with_an_authority_of_its_own_gets_points_and_a_wrong_one_or_a_wrong_password_is_named()
+    public async Task Writes_work_with_a_private_CA_and_the_error_identifies_a_wrong_CA_or_password()
     {
         using var authority = new TestAuthority();
-        using var stranger = new TestAuthority();
+        using var otherAuthority = new TestAuthority();
         await using var influx = await OwnInfluxOne.StartEncryptedAsync(authority, "pipeline:secret-of-influxdb");
         await influx.QueryAsync("CREATE DATABASE points");
         async Task<int> WriteAsync(string pem, string password)
         {
             var file = Path.GetTempFileName();
-            await File.WriteAllTextAsync(file, pem, Stop);
+            await File.WriteAllTextAsync(file, pem, Cancellation);
             using var writer = new InfluxWriter(
                 new InfluxOptions
                 {
@@ -64,17 +64,17 @@ public sealed class OtherVersionsTests
                 }
             );
             File.Delete(file);
-            return await writer.WriteAsync(Encoding.UTF8.GetBytes(Points), Stop);
+            return await writer.WriteAsync(Encoding.UTF8.GetBytes(Points), Cancellation);
         }
         Assert.Equal(0, await WriteAsync(authority.Pem, "secret-of-influxdb"));
-        var refused = await Assert.ThrowsAsync<InfluxUnavailableException>(() => WriteAsync(authority.Pem, "another"));
-        Assert.Contains("authorization failed", refused.Message, StringComparison.Ordinal);
-        refused = await Assert.ThrowsAsync<InfluxUnavailableException>(() =>
-            WriteAsync(stranger.Pem, "secret-of-influxdb")
+        var error = await Assert.ThrowsAsync<InfluxUnavailableException>(() => WriteAsync(authority.Pem, "another"));
+        Assert.Contains("authorization failed", error.Message, StringComparison.Ordinal);
+        error = await Assert.ThrowsAsync<InfluxUnavailableException>(() =>
+            WriteAsync(otherAuthority.Pem, "secret-of-influxdb")
         );
         Assert.Contains(
             "certificate cannot be verified with Pipeline:Influx:CaFile",
-            refused.Message,
+            error.Message,
             StringComparison.Ordinal
         );
     }
@@ -116,7 +116,7 @@ public sealed class OtherVersionsTests
         "failure writing points to database: partial write: dropped 2 points outside retention policy"
             + " of duration 1h0m0s - oldest point m dropped=2"
     )]
-    public async Task Points_beyond_retention_are_left_out_in_the_words_of_every_release(
+    public async Task Points_dropped_by_retention_are_recognized_in_the_error_message_of_every_release(
         string version,
         int status,
         string message
@@ -132,19 +132,19 @@ public sealed class OtherVersionsTests
         using var writer = new InfluxWriter(
             new InfluxOptions { Url = influx.Url, Api = version[0] == 'v' ? InfluxApi.V2 : InfluxApi.V1 }
         );
-        Assert.Equal(2, await writer.WriteAsync(Encoding.UTF8.GetBytes(Points), Stop));
+        Assert.Equal(2, await writer.WriteAsync(Encoding.UTF8.GetBytes(Points), Cancellation));
     }
 
     [Fact]
-    public async Task InfluxDB_3_takes_points_and_answers_series_by_its_own_query_API()
+    public async Task InfluxDB_3_accepts_points_and_returns_series_through_its_own_query_API()
     {
         await using var influx = await DescribedInflux.StartAsync("3.4.1");
         var settings = new InfluxOptions { Url = influx.Url, Bucket = "events" };
         using var writer = new InfluxWriter(settings);
-        Assert.Equal(0, await writer.WriteAsync(Encoding.UTF8.GetBytes(Points), Stop));
+        Assert.Equal(0, await writer.WriteAsync(Encoding.UTF8.GetBytes(Points), Cancellation));
         influx.Write = (422, """{"error":"Adding a new database would exceed limit of 5 databases","data":null}""");
         await Assert.ThrowsAsync<InfluxUnavailableException>(() =>
-            writer.WriteAsync("acme", Encoding.UTF8.GetBytes(Points), Stop)
+            writer.WriteAsync("acme", Encoding.UTF8.GetBytes(Points), Cancellation)
         );
         influx.Rows = """
             [{"iox::measurement":"efficiency_events","time":"2024-05-01T12:05:00","fps":30.5},
@@ -154,40 +154,40 @@ public sealed class OtherVersionsTests
         var noon = new DateTime(2024, 5, 1, 12, 0, 0, DateTimeKind.Utc);
         var series = await reader.ReadAsync(
             new PerformanceQuery("p' OR 1=1", noon, noon.AddHours(1), TimeSpan.FromMinutes(5)),
-            Stop
+            Cancellation
         );
         Assert.Equal([new(noon, 60), new(noon.AddMinutes(5), 30.5)], series.Fps);
         Assert.Empty(series.LoadTime);
-        var asked = Uri.UnescapeDataString(influx.Asked.Last());
-        Assert.StartsWith("GET /api/v3/query_influxql?db=events&", asked, StringComparison.Ordinal);
-        // What a caller gave is a parameter here, too.
+        var request = Uri.UnescapeDataString(influx.Asked.Last());
+        Assert.StartsWith("GET /api/v3/query_influxql?db=events&", request, StringComparison.Ordinal);
+        // The caller's input is sent as a parameter in this API too.
         Assert.DoesNotContain(
             "OR 1=1",
-            asked[..asked.IndexOf("&params=", StringComparison.Ordinal)],
+            request[..request.IndexOf("&params=", StringComparison.Ordinal)],
             StringComparison.Ordinal
         );
         influx.Rows = "no rows";
         await Assert.ThrowsAsync<InfluxUnavailableException>(() =>
-            reader.ReadAsync(new PerformanceQuery("p", noon, noon.AddHours(1), TimeSpan.FromMinutes(5)), Stop)
+            reader.ReadAsync(new PerformanceQuery("p", noon, noon.AddHours(1), TimeSpan.FromMinutes(5)), Cancellation)
         );
     }
 
     [Fact]
-    public async Task What_InfluxDB_3_does_not_do_is_told_by_name()
+    public async Task Retention_changes_and_point_deletion_are_reported_as_unsupported_on_InfluxDB_3()
     {
         await using var influx = await DescribedInflux.StartAsync("3.4.1");
         var settings = new InfluxOptions { Url = influx.Url, Bucket = "events" };
         using var retention = new InfluxRetention(settings);
-        var told = await retention.EnsureAsync(TimeSpan.FromDays(30), Stop);
-        Assert.Null(told.InForce);
+        var result = await retention.EnsureAsync(TimeSpan.FromDays(30), Cancellation);
+        Assert.Null(result.InForce);
         Assert.Contains(
             "influxdb3 create database --retention-period 720h events",
-            told.Problem,
+            result.Problem,
             StringComparison.Ordinal
         );
         using var erasure = new InfluxErasure(settings);
-        Assert.False(await erasure.CanDeletePointsAsync(Stop));
-        using var here = new InfluxErasure(new InfluxOptions { Url = TestServers.InfluxUrl });
-        Assert.True(await here.CanDeletePointsAsync(Stop));
+        Assert.False(await erasure.CanDeletePointsAsync(Cancellation));
+        using var testServer = new InfluxErasure(new InfluxOptions { Url = TestServers.InfluxUrl });
+        Assert.True(await testServer.CanDeletePointsAsync(Cancellation));
     }
 }

@@ -6,12 +6,12 @@ using Pipeline.Support;
 
 namespace Pipeline.Sinks.Tests.Influx;
 
-/// <summary>Each tenant's points have a bucket of their own, which the product makes.</summary>
+/// <summary>Each tenant's points have their own bucket, which Pipeline creates.</summary>
 public sealed class TenantBucketTests
 {
     static readonly DateTime Noon = new(2024, 5, 1, 12, 0, 0, DateTimeKind.Utc);
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Theory]
     [InlineData("default", "events")]
@@ -21,11 +21,11 @@ public sealed class TenantBucketTests
     [InlineData("a_c3_a9", "events_a_5fc3_5fa9")]
     [InlineData("aé", "events_a_c3_a9")]
     [InlineData("mapped", "theirs")]
-    public void A_tenants_bucket_has_its_name(string tenant, string bucket) =>
+    public void A_bucket_name_is_derived_from_the_tenant_unless_it_is_configured(string tenant, string bucket) =>
         Assert.Equal(bucket, Options(("mapped", "theirs")).GetBucket(tenant));
 
     [Fact]
-    public void Names_are_short_enough_for_every_version_and_never_those_of_another_tenant()
+    public void Bucket_names_are_unique_and_short_enough_for_every_version()
     {
         var tenants = new[] { "a", "_a", "__a", "A", " a", "a ", "a/b", "a.b", "a\"b", "é" }
             .Concat(Enumerable.Range(39, 4).Select(n => new string('a', n)))
@@ -43,11 +43,11 @@ public sealed class TenantBucketTests
     [InlineData("a", "taken", "already belongs to another tenant")]
     [InlineData("a", "events_b", "is reserved")]
     [InlineData("a", "", "is empty")]
-    public void A_setting_by_which_two_tenants_would_share_a_bucket_is_refused(string tenant, string bucket, string why)
+    public void A_setting_that_would_make_two_tenants_share_a_bucket_is_rejected(string tenant, string bucket, string expectedError)
     {
         var options = Options(("b", "taken"), (tenant, bucket));
         Assert.Contains(options.Validate(new ValidationContext(options)), r =>
-            r.ErrorMessage!.Contains(why, StringComparison.Ordinal)
+            r.ErrorMessage!.Contains(expectedError, StringComparison.Ordinal)
         );
         Assert.Empty(Options(("a", "events_a"), ("b", "taken")).Validate(new ValidationContext(options)));
     }
@@ -61,50 +61,50 @@ public sealed class TenantBucketTests
         };
 
     [Fact]
-    public async Task A_bucket_is_made_that_keeps_points_as_long_as_the_default_one()
+    public async Task A_tenant_bucket_is_created_with_the_retention_of_the_default_bucket()
     {
         await using var store = await InfluxStore.CreateAsync($"tenants_{Guid.NewGuid():N}");
-        await IsMadeAsync(store);
+        await AssertBucketIsCreatedAsync(store);
     }
 
     [Fact]
-    public async Task So_is_a_database_of_InfluxDB_1()
+    public async Task A_tenant_database_on_InfluxDB_1_is_created_with_the_retention_of_the_default_database()
     {
         await using var influx = await OwnInfluxOne.StartAsync();
         await using var store = await influx.NewStoreAsync();
-        await IsMadeAsync(store);
+        await AssertBucketIsCreatedAsync(store);
     }
 
-    static async Task IsMadeAsync(InfluxStore store)
+    static async Task AssertBucketIsCreatedAsync(InfluxStore store)
     {
-        var options = Of(store);
+        var options = OptionsFor(store);
         using var retention = new InfluxRetention(options);
-        Assert.Null((await retention.EnsureAsync(TimeSpan.FromDays(30), Stop)).Problem);
+        Assert.Null((await retention.EnsureAsync(TimeSpan.FromDays(30), Cancellation)).Problem);
         using var writer = new InfluxWriter(options);
         using var reader = new PerformanceReader(options);
         using var erasure = new InfluxErasure(options);
         var query = new PerformanceQuery("p", Noon, Noon.AddHours(1), TimeSpan.FromMinutes(5)) { Tenant = "acme" };
-        Assert.True((await reader.ReadAsync(query, Stop)).IsEmpty);
-        Assert.False(await erasure.HasBucketAsync("acme", Stop));
+        Assert.True((await reader.ReadAsync(query, Cancellation)).IsEmpty);
+        Assert.False(await erasure.HasBucketAsync("acme", Cancellation));
         var missing = await Assert.ThrowsAsync<InfluxUnavailableException>(() =>
-            writer.WriteAsync("acme", Point(DateTime.UtcNow), Stop)
+            writer.WriteAsync("acme", Point(DateTime.UtcNow), Cancellation)
         );
         Assert.Equal(System.Net.HttpStatusCode.NotFound, missing.Status);
 
         // Two processes may find it missing at the same time.
-        Assert.All(await Task.WhenAll(MakeAsync(), MakeAsync()), Assert.Null);
-        Assert.True(await erasure.HasBucketAsync("acme", Stop));
-        Assert.Equal(0, await writer.WriteAsync("acme", Point(DateTime.UtcNow), Stop));
-        Assert.Equal(1, await writer.WriteAsync("acme", Point(DateTime.UtcNow.AddDays(-40)), Stop));
+        Assert.All(await Task.WhenAll(CreateBucketAsync(), CreateBucketAsync()), Assert.Null);
+        Assert.True(await erasure.HasBucketAsync("acme", Cancellation));
+        Assert.Equal(0, await writer.WriteAsync("acme", Point(DateTime.UtcNow), Cancellation));
+        Assert.Equal(1, await writer.WriteAsync("acme", Point(DateTime.UtcNow.AddDays(-40)), Cancellation));
         Assert.Equal((0, 1), (await store.PointsAsync(), await store.Of("acme").PointsAsync()));
 
-        Task<string?> MakeAsync() => writer.EnsureBucketAsync("acme", Stop);
+        Task<string?> CreateBucketAsync() => writer.EnsureBucketAsync("acme", Cancellation);
     }
 
     static byte[] Point(DateTime time) =>
         Encoding.UTF8.GetBytes($"efficiency_events,user_id=u count=1i {(time - DateTime.UnixEpoch).Ticks * 100}");
 
-    static InfluxOptions Of(InfluxStore store) =>
+    static InfluxOptions OptionsFor(InfluxStore store) =>
         new()
         {
             Url = store.Url,
@@ -112,7 +112,7 @@ public sealed class TenantBucketTests
             Token = store.Token,
             Org = store.Settings["Pipeline__Influx__Org"],
             Bucket = store.Bucket,
-            // While another test drops a bucket, it answers nobody.
+            // InfluxDB responds to no queries while another test drops a bucket.
             QueryTimeout = TimeSpan.FromMinutes(1),
         };
 }

@@ -141,8 +141,8 @@ public sealed class LogLinearHistogramTests
 
     static List<long> Values(Random random)
     {
-        var most = 1L << random.Next(1, 40);
-        return [.. Enumerable.Range(0, random.Next(1, 400)).Select(_ => random.NextInt64(most))];
+        var max = 1L << random.Next(1, 40);
+        return [.. Enumerable.Range(0, random.Next(1, 400)).Select(_ => random.NextInt64(max))];
     }
 
     static double Exact(List<long> values, double p)

@@ -9,16 +9,16 @@ namespace Pipeline.Sinks.Tests.Offsets;
 /// <summary>A partition that doesn't continue the stored offsets stops until an operator accepts it.</summary>
 public sealed class LogMismatchTests
 {
-    static readonly CancellationToken Stop = TestContext.Current.CancellationToken;
+    static readonly CancellationToken Cancellation = TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task A_recreated_topic_stops_the_partition_until_it_is_accepted()
     {
         await using var store = await Store.MigratedAsync();
         var writer = await store.OwnerAsync();
-        await writer.WriteAsync(Batch(0, 2, Row(0), Row(1)), Stop);
+        await writer.WriteAsync(Batch(0, 2, Row(0), Row(1)), Cancellation);
         var recreated = Store.Log(topicId: "another-id");
-        await StopsAsync(
+        await AssertStopsAsync(
             store,
             "topic_changed",
             recreated with
@@ -29,8 +29,8 @@ public sealed class LogMismatchTests
         );
         await AcceptAsync(store, "new_log");
         // It replaces only the id that was checked, because a slow owner may hold the older of the two ids.
-        await StopsAsync(store, "topic_changed", recreated, new PartitionExtent(0, 10));
-        await StopsAsync(
+        await AssertStopsAsync(store, "topic_changed", recreated, new PartitionExtent(0, 10));
+        await AssertStopsAsync(
             store,
             "topic_changed",
             recreated with
@@ -43,7 +43,7 @@ public sealed class LogMismatchTests
         recreated = recreated with { ReplacesTopicId = Store.Log().TopicId };
         Assert.Equal(
             3,
-            (await store.Writer("two").AcquireAsync(recreated, new PartitionExtent(3, 10), Stop)).NextOffset
+            (await store.Writer("two").AcquireAsync(recreated, new PartitionExtent(3, 10), Cancellation)).NextOffset
         );
         await store.AssertConservedAsync();
         Assert.Equal(
@@ -54,9 +54,9 @@ public sealed class LogMismatchTests
             )
         );
         // The old owner is fenced, and the old topic id can't be reopened.
-        await Assert.ThrowsAsync<PostgresException>(() => writer.WriteAsync(Batch(2, 3, Row(2)), Stop));
+        await Assert.ThrowsAsync<PostgresException>(() => writer.WriteAsync(Batch(2, 3, Row(2)), Cancellation));
         await AcceptAsync(store, "new_log");
-        await StopsAsync(store, "topic_changed", Store.Log(), new PartitionExtent(0, 10));
+        await AssertStopsAsync(store, "topic_changed", Store.Log(), new PartitionExtent(0, 10));
         Assert.Equal(1, await store.CountAsync("control.acceptances WHERE used_at IS NULL"));
     }
 
@@ -76,7 +76,7 @@ public sealed class LogMismatchTests
                             ReplacesTopicId = Store.Log().TopicId,
                         },
                         new PartitionExtent(0, 0),
-                        Stop
+                        Cancellation
                     )
             ).NextOffset
         );
@@ -87,14 +87,14 @@ public sealed class LogMismatchTests
     {
         await using var store = await Store.MigratedAsync();
         var writer = await store.OwnerAsync();
-        await writer.WriteAsync(Batch(0, 2, Row(0), Row(1)), Stop);
-        await StopsAsync(store, "records_expired", Store.Log(), new PartitionExtent(7, 10));
+        await writer.WriteAsync(Batch(0, 2, Row(0), Row(1)), Cancellation);
+        await AssertStopsAsync(store, "records_expired", Store.Log(), new PartitionExtent(7, 10));
         await AcceptAsync(store, "loss", partition: 1);
-        await StopsAsync(store, "records_expired", Store.Log(), new PartitionExtent(7, 10));
+        await AssertStopsAsync(store, "records_expired", Store.Log(), new PartitionExtent(7, 10));
         await AcceptAsync(store, "loss");
         Assert.Equal(
             7,
-            (await store.Writer("two").AcquireAsync(Store.Log(), new PartitionExtent(7, 10), Stop)).NextOffset
+            (await store.Writer("two").AcquireAsync(Store.Log(), new PartitionExtent(7, 10), Cancellation)).NextOffset
         );
         Assert.Equal(
             ["topic-tenant 5"],
@@ -102,11 +102,11 @@ public sealed class LogMismatchTests
         );
         await store.AssertConservedAsync();
         // An acceptance covers only one loss.
-        await StopsAsync(store, "records_expired", Store.Log(), new PartitionExtent(8, 10));
+        await AssertStopsAsync(store, "records_expired", Store.Log(), new PartitionExtent(8, 10));
         await AcceptAsync(store, "loss");
         Assert.Equal(
             9,
-            (await store.Writer("three").AcquireAsync(Store.Log(), new PartitionExtent(9, 10), Stop)).NextOffset
+            (await store.Writer("three").AcquireAsync(Store.Log(), new PartitionExtent(9, 10), Cancellation)).NextOffset
         );
         Assert.Equal(
             ["topic-tenant 7"],
@@ -120,11 +120,11 @@ public sealed class LogMismatchTests
     {
         await using var store = await Store.MigratedAsync();
         var writer = await store.OwnerAsync();
-        await writer.WriteAsync(Batch(0, 2, Row(0), Row(1)), Stop);
-        await StopsAsync(store, "offset_beyond_end", Store.Log(), new PartitionExtent(0, 1));
+        await writer.WriteAsync(Batch(0, 2, Row(0), Row(1)), Cancellation);
+        await AssertStopsAsync(store, "offset_beyond_end", Store.Log(), new PartitionExtent(0, 1));
         Assert.Equal(
             2,
-            (await store.Writer("two").AcquireAsync(Store.Log(), new PartitionExtent(0, 2), Stop)).NextOffset
+            (await store.Writer("two").AcquireAsync(Store.Log(), new PartitionExtent(0, 2), Cancellation)).NextOffset
         );
     }
 
@@ -132,23 +132,23 @@ public sealed class LogMismatchTests
     public async Task An_accepted_loss_that_reaches_into_the_next_generation_continues_in_that_one()
     {
         await using var store = await Store.MigratedAsync();
-        await (await store.OwnerAsync()).WriteAsync(Batch(0, 2, Row(0), Row(1)), Stop);
-        var log = Store.Log();
-        log = log with { History = new(log.Topic, log.TopicId, log.Partition, [new LostTail(5, 9, false)]) };
+        await (await store.OwnerAsync()).WriteAsync(Batch(0, 2, Row(0), Row(1)), Cancellation);
+        var source = Store.Log();
+        source = source with { History = new(source.Topic, source.TopicId, source.Partition, [new LostTail(5, 9, false)]) };
         await AcceptAsync(store, "loss");
-        var fence = await store.Writer("two").AcquireAsync(log, new PartitionExtent(7, 10), Stop);
-        Assert.Equal(($"{log.TopicId}~1", 7), (fence.Source.TopicId, fence.NextOffset));
+        var fence = await store.Writer("two").AcquireAsync(source, new PartitionExtent(7, 10), Cancellation);
+        Assert.Equal(($"{source.TopicId}~1", 7), (fence.Source.TopicId, fence.NextOffset));
         await store.AssertConservedAsync();
     }
 
-    static async Task StopsAsync(Store store, string code, ConsumerPartition log, PartitionExtent extent)
+    static async Task AssertStopsAsync(Store store, string code, ConsumerPartition source, PartitionExtent extent)
     {
         var before = await Rows(store, "SELECT o::text FROM rev_1.offsets o ORDER BY 1");
         var mismatch = await Assert.ThrowsAsync<PartitionMismatchException>(() =>
-            store.Writer("other").AcquireAsync(log, extent, Stop)
+            store.Writer("other").AcquireAsync(source, extent, Cancellation)
         );
-        Assert.Equal((code, log), (mismatch.Code, mismatch.Partition));
-        Assert.Contains(log.Topic, mismatch.Message, StringComparison.Ordinal);
+        Assert.Equal((code, source), (mismatch.Code, mismatch.Partition));
+        Assert.Contains(source.Topic, mismatch.Message, StringComparison.Ordinal);
         Assert.Equal(before, await Rows(store, "SELECT o::text FROM rev_1.offsets o ORDER BY 1"));
     }
 

@@ -6,17 +6,17 @@ namespace Pipeline.Sinks.Tests.Offsets;
 
 public sealed class OffsetReaderTests
 {
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task A_saved_group_offset_is_used_only_after_a_day()
     {
         await using var store = await Store.MigratedAsync();
         var offsets = new GroupOffsetStore(store.Pool);
-        await offsets.SaveAsync(Store.Log(), 0, 7, Stop);
-        Assert.Null((await offsets.ReadAsync(Store.Log(), Stop))!.FallbackOffset);
+        await offsets.SaveAsync(Store.Log(), 0, 7, Cancellation);
+        Assert.Null((await offsets.ReadAsync(Store.Log(), Cancellation))!.FallbackOffset);
         await store.ExecuteAsync("UPDATE control.places SET noted_at = now() - interval '2 days'");
-        Assert.Equal(7, (await offsets.ReadAsync(Store.Log(), Stop))!.FallbackOffset);
+        Assert.Equal(7, (await offsets.ReadAsync(Store.Log(), Cancellation))!.FallbackOffset);
     }
 
     [Fact]
@@ -25,16 +25,16 @@ public sealed class OffsetReaderTests
         await using var store = await Store.MigratedAsync();
         var batch = Batch(0, 2, Row(0));
         batch.DeadLetters.Add(DeadLetter(1));
-        await (await store.OwnerAsync()).WriteAsync(batch, Stop);
+        await (await store.OwnerAsync()).WriteAsync(batch, Cancellation);
         var poison = new PoisonRecords(store.Pool);
-        Assert.Equal(2, (await new StoredOffsetReader(store.Pool).ReadAsync(Store.Log().TopicId, Stop))[0]);
-        await poison.WaitUntilPassedAsync(Store.Log(), 2, TimeSpan.MaxValue, TimeProvider.System, Stop);
-        Assert.False(await poison.IsSuspectedAsync(Store.Log(), Stop));
+        Assert.Equal(2, (await new StoredOffsetReader(store.Pool).ReadAsync(Store.Log().TopicId, Cancellation))[0]);
+        await poison.WaitUntilPassedAsync(Store.Log(), 2, TimeSpan.MaxValue, TimeProvider.System, Cancellation);
+        Assert.False(await poison.IsSuspectedAsync(Store.Log(), Cancellation));
 
         await store.ExecuteAsync(
             "UPDATE rev_1.offsets SET tries = 1; UPDATE rev_1.dead_letters SET reason = 'killed_processor'"
         );
-        Assert.True(await poison.IsSuspectedAsync(Store.Log(), Stop));
-        Assert.Equal(1, Assert.Single(await poison.ReadAsync(Store.Log(), 0, Stop)));
+        Assert.True(await poison.IsSuspectedAsync(Store.Log(), Cancellation));
+        Assert.Equal(1, Assert.Single(await poison.ReadAsync(Store.Log(), 0, Cancellation)));
     }
 }

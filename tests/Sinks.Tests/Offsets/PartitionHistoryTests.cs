@@ -77,7 +77,7 @@ public sealed class PartitionHistoryTests
     }
 
     [Fact]
-    public async Task A_tombstone_version_is_not_reused_after_the_database_has_gone_back()
+    public async Task A_tombstone_version_is_not_reused_after_the_database_reverts_to_an_earlier_state()
     {
         await using var store = await Store.MigratedAsync();
         const string Raise = $"{Tombstones.IncrementVersion} RETURNING version";
@@ -99,8 +99,8 @@ public sealed class PartitionHistoryTests
     [Theory]
     [InlineData(null, 30, 5)]
     [InlineData("T", 30, 10)]
-    [InlineData("T", 8, 5)] // PostgreSQL went back to before the end of that generation.
-    [InlineData("T~1", 30, 5)] // PostgreSQL has forgotten the loss that ended it.
+    [InlineData("T", 8, 5)] // PostgreSQL was restored to before the end of that generation.
+    [InlineData("T~1", 30, 5)] // PostgreSQL no longer has the loss that ended it.
     [InlineData("Recreated", 30, 5)]
     public void A_group_does_not_go_back_into_a_generation_that_it_has_finished(
         string? finishedId,

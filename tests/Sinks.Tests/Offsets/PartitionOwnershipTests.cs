@@ -9,7 +9,7 @@ namespace Pipeline.Sinks.Tests.Offsets;
 
 public sealed class PartitionOwnershipTests
 {
-    static readonly CancellationToken Stop = TestContext.Current.CancellationToken;
+    static readonly CancellationToken Cancellation = TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task Crashed_owners_are_counted_and_a_record_read_alone_gets_its_own_count()
@@ -18,9 +18,9 @@ public sealed class PartitionOwnershipTests
         async Task<(int, long?)> CrashAsync(string owner, long? trying)
         {
             await using var writer = store.Writer(owner);
-            var fence = await writer.AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Stop);
+            var fence = await writer.AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Cancellation);
             if (trying is { } offset)
-                await writer.MarkRecordAttemptAsync(offset, Stop);
+                await writer.MarkRecordAttemptAsync(offset, Cancellation);
             return (fence.CrashCount, fence.MarkedOffset);
         }
         Assert.Equal((0, null), await CrashAsync("a", null));
@@ -44,9 +44,9 @@ public sealed class PartitionOwnershipTests
         async Task<(int, long)> CrashAsync(string owner, long before = 0, int tries = 0)
         {
             await using var writer = store.Writer(owner);
-            var fence = await writer.AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Stop);
+            var fence = await writer.AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Cancellation);
             if (tries > 0)
-                await writer.MarkRangeAttemptAsync(before, tries, Stop);
+                await writer.MarkRangeAttemptAsync(before, tries, Cancellation);
             return (fence.CrashCount, fence.MarkedRangeEnd);
         }
         Assert.Equal((0, 0), await CrashAsync("a"));
@@ -58,8 +58,8 @@ public sealed class PartitionOwnershipTests
         Assert.Equal((3, 3), await CrashAsync("f"));
         // Storing the marked records resets the count.
         await using var writer = store.Writer("g");
-        await writer.AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Stop);
-        await writer.WriteAsync(Batch(0, 3, Row(0)), Stop);
+        await writer.AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Cancellation);
+        await writer.WriteAsync(Batch(0, 3, Row(0)), Cancellation);
         Assert.Equal((1, 3), await CrashAsync("h"));
         Assert.Equal((2, 3), await CrashAsync("i"));
     }
@@ -76,7 +76,7 @@ public sealed class PartitionOwnershipTests
         foreach (var (owner, tries) in ((string, int)[])[("a", 0), ("b", 1)])
             Assert.Equal(
                 tries,
-                (await store.Writer(owner).AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Stop)).CrashCount
+                (await store.Writer(owner).AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Cancellation)).CrashCount
             );
     }
 
@@ -90,8 +90,8 @@ public sealed class PartitionOwnershipTests
         for (var i = 0; i < 12; i++)
         {
             await using var newer = store.Writer($"newer-{i}");
-            var fence = await newer.AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Stop);
-            await newer.MarkRangeAttemptAsync(8, (i % 2) + 1, Stop);
+            var fence = await newer.AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Cancellation);
+            await newer.MarkRangeAttemptAsync(8, (i % 2) + 1, Cancellation);
             // The statement with which the previous release acquires a partition.
             var (tries, trying) = (
                 await store.Database.RowsAsync(
@@ -113,18 +113,18 @@ public sealed class PartitionOwnershipTests
     {
         await using var store = await Store.MigratedAsync();
         var one = await store.OwnerAsync();
-        Assert.Equal(0, (await one.AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Stop)).CrashCount);
+        Assert.Equal(0, (await one.AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Cancellation)).CrashCount);
         var two = await store.OwnerAsync(owner: "two");
-        await two.MarkRecordAttemptAsync(0, Stop);
-        await two.WriteAsync(Batch(0, 1, Row(0)), Stop);
+        await two.MarkRecordAttemptAsync(0, Cancellation);
+        await two.WriteAsync(Batch(0, 1, Row(0)), Cancellation);
         Assert.Equal((1, null), await TriesAsync("three"));
         var four = await store.OwnerAsync(owner: "four");
-        await four.ReleaseAsync(Stop);
+        await four.ReleaseAsync(Cancellation);
         Assert.Equal((0, null), await TriesAsync("five"));
 
         async Task<(int, long?)> TriesAsync(string owner)
         {
-            var fence = await store.Writer(owner).AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Stop);
+            var fence = await store.Writer(owner).AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Cancellation);
             return (fence.CrashCount, fence.MarkedOffset);
         }
     }
@@ -136,17 +136,17 @@ public sealed class PartitionOwnershipTests
         foreach (var owner in (string[])["a", "b", "c"])
             Assert.Equal(
                 0,
-                (await store.Writer(owner).AcquireAsync(Store.Log(), new PartitionExtent(0, 0), Stop)).CrashCount
+                (await store.Writer(owner).AcquireAsync(Store.Log(), new PartitionExtent(0, 0), Cancellation)).CrashCount
             );
     }
 
     [Fact]
-    public async Task Under_an_old_epoch_no_record_is_marked()
+    public async Task A_fenced_owner_cannot_mark_a_record()
     {
         await using var store = await Store.MigratedAsync();
         var zombie = await store.OwnerAsync();
         await store.OwnerAsync(owner: "two");
-        await Assert.ThrowsAsync<FencedException>(() => zombie.MarkRecordAttemptAsync(0, Stop));
+        await Assert.ThrowsAsync<FencedException>(() => zombie.MarkRecordAttemptAsync(0, Cancellation));
         Assert.Equal(0, await store.CountAsync("rev_1.offsets WHERE trying IS NOT NULL"));
     }
 
@@ -155,7 +155,7 @@ public sealed class PartitionOwnershipTests
     {
         await using var store = await Store.MigratedAsync();
         var writer = store.Writer();
-        Assert.Equal(40, (await writer.AcquireAsync(Store.Log(), new PartitionExtent(40, 90), Stop)).NextOffset);
+        Assert.Equal(40, (await writer.AcquireAsync(Store.Log(), new PartitionExtent(40, 90), Cancellation)).NextOffset);
         Assert.Equal(
             ["40 40 1"],
             await Rows(store, "SELECT first_offset || ' ' || next_offset || ' ' || epoch FROM rev_1.offsets")
@@ -168,14 +168,14 @@ public sealed class PartitionOwnershipTests
     {
         await using var store = await Store.MigratedAsync();
         var first = await store.OwnerAsync();
-        await first.WriteAsync(Batch(0, 3, Row(0), Row(1)), Stop);
+        await first.WriteAsync(Batch(0, 3, Row(0), Row(1)), Cancellation);
         var second = store.Writer("two");
-        Assert.Equal(3, (await second.AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Stop)).NextOffset);
-        await second.WriteAsync(Batch(3, 4, Row(3)), Stop);
+        Assert.Equal(3, (await second.AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Cancellation)).NextOffset);
+        await second.WriteAsync(Batch(3, 4, Row(3)), Cancellation);
         Assert.Equal(2, await store.Database.ValueAsync<long>("SELECT epoch FROM rev_1.offsets"));
         // Only the fence stops the first owner, which still has its session and the right offset.
         var fenced = await Assert.ThrowsAsync<PostgresException>(() =>
-            first.WriteAsync(Batch(3, 4, Row(3, Id(99))), Stop)
+            first.WriteAsync(Batch(3, 4, Row(3, Id(99))), Cancellation)
         );
         Assert.Equal(StoreFault.Fenced, PostgresFaults.Classify(fenced));
         Assert.Equal(3, await store.CountAsync("pipeline.events"));
@@ -183,18 +183,18 @@ public sealed class PartitionOwnershipTests
     }
 
     [Fact]
-    public async Task Many_owners_at_once_leave_one_that_can_write()
+    public async Task Only_one_of_many_concurrent_owners_can_write()
     {
         await using var store = await Store.MigratedAsync();
         var writers = Enumerable.Range(0, 8).Select(i => store.Writer($"owner-{i}")).ToList();
-        await Task.WhenAll(writers.Select(w => w.AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Stop)));
+        await Task.WhenAll(writers.Select(w => w.AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Cancellation)));
         Assert.Equal(8, await store.Database.ValueAsync<long>("SELECT epoch FROM rev_1.offsets"));
         var written = await Task.WhenAll(
             writers.Select(async w =>
             {
                 try
                 {
-                    await w.WriteAsync(Batch(0, 1, Row(0)), Stop);
+                    await w.WriteAsync(Batch(0, 1, Row(0)), Cancellation);
                     return 1;
                 }
                 catch (PostgresException e) when (PostgresFaults.Classify(e) == StoreFault.Fenced)
@@ -208,7 +208,7 @@ public sealed class PartitionOwnershipTests
     }
 
     [Fact]
-    public async Task A_zombie_that_commits_in_time_is_waited_for()
+    public async Task The_next_owner_waits_for_a_zombie_that_commits_in_time()
     {
         await using var store = await Store.MigratedAsync();
         using var inside = new SemaphoreSlim(0);
@@ -218,12 +218,12 @@ public sealed class PartitionOwnershipTests
             if (p == Sinks.Postgres.Events.WriteFailpoint.BeforeCommit)
             {
                 inside.Release();
-                resume.Wait(Stop);
+                resume.Wait(Cancellation);
             }
         });
-        var writing = Task.Run(() => zombie.WriteAsync(Batch(0, 1, Row(0)), Stop), Stop);
-        await inside.WaitAsync(Stop);
-        var next = store.Writer("two").AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Stop);
+        var writing = Task.Run(() => zombie.WriteAsync(Batch(0, 1, Row(0)), Cancellation), Cancellation);
+        await inside.WaitAsync(Cancellation);
+        var next = store.Writer("two").AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Cancellation);
         await Until.TrueAsync("the next owner waits for the lock", TimeSpan.FromSeconds(10), async () =>
             await store.CountAsync("pg_stat_activity WHERE datname = current_database() AND wait_event_type = 'Lock'")
             > 0
@@ -246,22 +246,22 @@ public sealed class PartitionOwnershipTests
             if (p == Sinks.Postgres.Events.WriteFailpoint.InsideCopy)
             {
                 inside.Release();
-                resume.Wait(Stop);
+                resume.Wait(Cancellation);
             }
         });
-        var writing = Task.Run(() => zombie.WriteAsync(Batch(0, 2, Row(0), Row(1)), Stop), Stop);
-        await inside.WaitAsync(Stop);
+        var writing = Task.Run(() => zombie.WriteAsync(Batch(0, 2, Row(0), Row(1)), Cancellation), Cancellation);
+        await inside.WaitAsync(Cancellation);
         var next = store.Writer("two");
         Assert.Equal(
             0,
             (
-                await next.AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Stop)
-                    .WaitAsync(TimeSpan.FromSeconds(30), Stop)
+                await next.AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Cancellation)
+                    .WaitAsync(TimeSpan.FromSeconds(30), Cancellation)
             ).NextOffset
         );
         resume.Release();
         await Assert.ThrowsAnyAsync<Exception>(() => writing);
-        await next.WriteAsync(Batch(0, 1, Row(0, Id(5))), Stop);
+        await next.WriteAsync(Batch(0, 1, Row(0, Id(5))), Cancellation);
         Assert.Equal([Id(5).ToString()], await Rows(store, "SELECT event_id::text FROM pipeline.events"));
         await store.AssertConservedAsync();
     }
@@ -277,18 +277,18 @@ public sealed class PartitionOwnershipTests
             if (p == Sinks.Postgres.Events.WriteFailpoint.BeforeCommit)
             {
                 inside.Release();
-                resume.Wait(Stop);
+                resume.Wait(Cancellation);
             }
         });
-        var writing = Task.Run(() => zombie.WriteAsync(Batch(0, 1, Row(0)), Stop), Stop);
-        await inside.WaitAsync(Stop);
+        var writing = Task.Run(() => zombie.WriteAsync(Batch(0, 1, Row(0)), Cancellation), Cancellation);
+        await inside.WaitAsync(Cancellation);
         Assert.Equal(
             0,
             (
                 await store
                     .Writer("two")
-                    .AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Stop)
-                    .WaitAsync(TimeSpan.FromSeconds(30), Stop)
+                    .AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Cancellation)
+                    .WaitAsync(TimeSpan.FromSeconds(30), Cancellation)
             ).NextOffset
         );
         resume.Release();
@@ -297,44 +297,44 @@ public sealed class PartitionOwnershipTests
     }
 
     [Fact]
-    public async Task Tries_count_crashed_owners()
+    public async Task The_tries_column_counts_crashed_owners()
     {
         await using var store = await Store.MigratedAsync();
         Task<int> Tries() => store.Database.ValueAsync<int>("SELECT tries FROM rev_1.offsets");
         await using var one = await store.OwnerAsync(owner: "one");
         Assert.Equal(0, await Tries());
-        // The same process again: a lost fence or a store outage.
-        await one.AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Stop);
+        // The same process reacquires the partition, as it does after being fenced or after a store outage.
+        await one.AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Cancellation);
         Assert.Equal(0, await Tries());
-        // Others, without a release.
+        // Other processes take over without a release.
         var two = await store.OwnerAsync(owner: "two");
         Assert.Equal(1, await Tries());
         var three = await store.OwnerAsync(owner: "three");
         Assert.Equal(2, await Tries());
-        // Progress.
-        await three.WriteAsync(Batch(0, 1, Row(0)), Stop);
+        // Progress resets the count.
+        await three.WriteAsync(Batch(0, 1, Row(0)), Cancellation);
         Assert.Equal(0, await Tries());
         // A release by a former owner changes nothing. A release by the current owner resets the count.
-        await two.ReleaseAsync(Stop);
+        await two.ReleaseAsync(Cancellation);
         var four = await store.OwnerAsync(owner: "four");
         Assert.Equal(1, await Tries());
-        await four.ReleaseAsync(Stop);
+        await four.ReleaseAsync(Cancellation);
         Assert.Equal(0, await Tries());
         await store.OwnerAsync(owner: "five");
         Assert.Equal(0, await Tries());
     }
 
     [Fact]
-    public async Task A_promoted_revision_is_what_the_next_owner_writes_to()
+    public async Task The_next_owner_writes_to_the_promoted_revision()
     {
         await using var store = await Store.MigratedAsync();
         var writer = await store.OwnerAsync();
-        await writer.WriteAsync(Batch(0, 1, Row(0)), Stop);
+        await writer.WriteAsync(Batch(0, 1, Row(0)), Cancellation);
         await store.ExecuteAsync("CREATE SCHEMA rev_2");
-        await new Migrations(store.Pool).ApplyAsync(Stop);
+        await new Migrations(store.Pool).ApplyAsync(Cancellation);
         await store.ExecuteAsync("UPDATE control.live SET revision = 'rev_2'");
-        Assert.Equal(0, (await writer.AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Stop)).NextOffset);
-        await writer.WriteAsync(Batch(0, 1, Row(0)), Stop);
+        Assert.Equal(0, (await writer.AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Cancellation)).NextOffset);
+        await writer.WriteAsync(Batch(0, 1, Row(0)), Cancellation);
         Assert.Equal((1, 1), (await store.CountAsync("rev_1.events"), await store.CountAsync("rev_2.events")));
     }
 

@@ -8,7 +8,7 @@ namespace Pipeline.Sinks.Tests.Offsets;
 /// <summary>Records that disappear before they are read stop their partition or open an incident.</summary>
 public sealed class UnreadLossTests
 {
-    static readonly CancellationToken Stop = TestContext.Current.CancellationToken;
+    static readonly CancellationToken Cancellation = TestContext.Current.CancellationToken;
 
     [Theory]
     [InlineData(true)]
@@ -67,13 +67,13 @@ public sealed class UnreadLossTests
     )
     {
         await using var store = await Store.MigratedAsync();
-        await (await store.OwnerAsync()).WriteAsync(Batch(0, 2, Row(0), Row(1)), Stop);
+        await (await store.OwnerAsync()).WriteAsync(Batch(0, 2, Row(0), Row(1)), Cancellation);
         await RecordAsync(store, new AcceptedRange(0, 0, acceptedUntil));
         if (!isAutomatic)
             await AcceptAsync(store, "new_log", partition: 0);
 
         var recreated = Store.Log(topicId: "new-id") with { ReplacesTopicId = "topic-id", PartitionCount = 1 };
-        await store.Writer("two", acceptNewLogs: isAutomatic).AcquireAsync(recreated, new(0, 0), Stop);
+        await store.Writer("two", acceptNewLogs: isAutomatic).AcquireAsync(recreated, new(0, 0), Cancellation);
 
         Assert.Equal(incident, (await IncidentsAsync(store)).SingleOrDefault());
     }
@@ -87,7 +87,7 @@ public sealed class UnreadLossTests
         foreach (var (topicId, replaced) in new[] { ("second-id", null), ("third-id", "second-id") })
         {
             var source = Store.Log(topicId: topicId) with { ReplacesTopicId = replaced, PartitionCount = 1 };
-            await store.Writer(acceptNewLogs: true).AcquireAsync(source, new(0, 0), Stop);
+            await store.Writer(acceptNewLogs: true).AcquireAsync(source, new(0, 0), Cancellation);
         }
 
         Assert.Equal(["recreation topic-id 0 0 100"], await IncidentsAsync(store));
@@ -102,7 +102,7 @@ public sealed class UnreadLossTests
         await RecordAsync(store, new AcceptedRange(2, 0, 9));
 
         var recreated = Store.Log(topicId: "new-id") with { ReplacesTopicId = "topic-id", PartitionCount = 1 };
-        await store.Writer(acceptNewLogs: true).AcquireAsync(recreated, new(0, 0), Stop);
+        await store.Writer(acceptNewLogs: true).AcquireAsync(recreated, new(0, 0), Cancellation);
 
         Assert.Equal(["recreation topic-id 2 0 9"], await IncidentsAsync(store));
     }
@@ -110,11 +110,11 @@ public sealed class UnreadLossTests
     static async Task<long> AcquireAsync(Store store, int partition, int of, long start)
     {
         var source = Store.Log(partition) with { PartitionCount = of };
-        return (await store.Writer().AcquireAsync(source, new PartitionExtent(start, 100), Stop)).NextOffset;
+        return (await store.Writer().AcquireAsync(source, new PartitionExtent(start, 100), Cancellation)).NextOffset;
     }
 
     static Task RecordAsync(Store store, params AcceptedRange[] ranges) =>
-        PartitionBounds.RecordAcceptedAsync(store.Pool, Store.Log().Topic, Store.Log().TopicId, ranges, Stop);
+        PartitionBounds.RecordAcceptedAsync(store.Pool, Store.Log().Topic, Store.Log().TopicId, ranges, Cancellation);
 
     static Task AcceptAsync(Store store, string kind, int partition) =>
         store.ExecuteAsync(

@@ -4,10 +4,12 @@ using Pipeline.Support;
 
 namespace Pipeline.Sinks.Tests.Postgres;
 
-/// <summary>URIs as they come from other programs and from providers: the names and values are libpq's.</summary>
+/// <summary>
+/// Tests the URIs that other programs and hosting providers produce, with libpq's parameter names and values.
+/// </summary>
 public sealed class ConnectionUriTests
 {
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Theory]
     [InlineData("sslmode=verify-full", "SSL Mode", SslMode.VerifyFull)]
@@ -27,20 +29,20 @@ public sealed class ConnectionUriTests
     [InlineData("Command%20Timeout=7", "Command Timeout", 7)]
     [InlineData("dbname=other", "Database", "other")]
     [InlineData("host=%2Frun%2Fpostgresql", "Host", "/run/postgresql")]
-    public void Takes_the_parameters_of_libpq(string parameters, string keyword, object expected) =>
-        Assert.Equal(expected, Built($"postgres://u:p@localhost/db?{parameters}")[keyword]);
+    public void A_URI_accepts_libpq_parameters(string parameters, string keyword, object expected) =>
+        Assert.Equal(expected, Parse($"postgres://u:p@localhost/db?{parameters}")[keyword]);
 
     [Theory]
     [InlineData("u@a.example,b.example/db", "a.example:5432,b.example:5432")]
     [InlineData("u@a.example:6432,[::1]:5433/db", "a.example:6432,[::1]:5433")]
     [InlineData("u@/db?host=a.example,b.example&port=6432", "a.example:6432,b.example:6432")]
     [InlineData("u@a.example,b.example/db?port=1,2", "a.example:1,b.example:2")]
-    public void Takes_several_hosts_and_wants_the_one_that_writes(string uri, string hosts)
+    public void A_URI_with_several_hosts_targets_the_writable_one_by_default(string uri, string hosts)
     {
-        var built = Built($"postgres://{uri}");
+        var built = Parse($"postgres://{uri}");
         Assert.Equal((hosts, "read-write"), (built.Host, built.TargetSessionAttributes));
         var any = (uri.Contains('?', StringComparison.Ordinal) ? "&" : "?") + "target_session_attrs=any";
-        Assert.Equal("any", Built($"postgres://{uri}{any}").TargetSessionAttributes);
+        Assert.Equal("any", Parse($"postgres://{uri}{any}").TargetSessionAttributes);
     }
 
     [Theory]
@@ -50,17 +52,17 @@ public sealed class ConnectionUriTests
     [InlineData("u@localhost:x/db", "x")]
     [InlineData("u@localhost:99999999999/db", "99999999999 is not a valid port")]
     [InlineData("u@localhost/db?sslmode=verify-full&sslrootcert=%2Fnone.pem", "root certificate cannot be read")]
-    public void Refuses_what_it_lacks_by_name(string uri, string named)
+    public void An_unsupported_or_invalid_parameter_is_rejected_by_name(string uri, string named)
     {
         var options = new PostgresOptions { ConnectionString = $"postgres://{uri}" };
-        var refused = Assert.Single(options.Validate(new(options)));
-        Assert.Contains(named, refused.ErrorMessage, StringComparison.OrdinalIgnoreCase);
+        var error = Assert.Single(options.Validate(new(options)));
+        Assert.Contains(named, error.ErrorMessage, StringComparison.OrdinalIgnoreCase);
     }
 
     [Theory]
     [InlineData("Host=localhost;Timeout=9;Max Auto Prepare=0;Application Name=mine")]
     [InlineData("postgres://localhost/db?connect_timeout=9&Max%20Auto%20Prepare=0&application_name=mine")]
-    public void What_the_string_says_goes_before_the_options(string text)
+    public void The_connection_string_overrides_the_options(string text)
     {
         var built = new PostgresOptions { ConnectionString = text, ConnectTimeout = TimeSpan.FromSeconds(3) }.Build(
             "ours"
@@ -69,11 +71,11 @@ public sealed class ConnectionUriTests
     }
 
     [Fact]
-    public async Task Checks_the_servers_certificate_as_far_as_the_mode_says()
+    public async Task The_SSL_mode_decides_how_strictly_the_server_certificate_is_verified()
     {
         await using var server = await OwnPostgres.StartAsync();
         using var trusted = new TestAuthority();
-        using var stranger = new TestAuthority();
+        using var untrusted = new TestAuthority();
         var (certificate, key) = trusted.Sign("localhost");
         await server.SetAsync(
             ("ssl_cert_file", await server.WriteFileAsync("server.pem", certificate)),
@@ -82,14 +84,14 @@ public sealed class ConnectionUriTests
         );
         var (own, other) = (
             await server.WriteFileAsync("ca.pem", trusted.Pem),
-            await server.WriteFileAsync("stranger.pem", stranger.Pem)
+            await server.WriteFileAsync("stranger.pem", untrusted.Pem)
         );
         Task<bool> Encrypts(string host, string mode, string authority) =>
             EncryptsAsync(
                 server.Uri().Replace("127.0.0.1", host, StringComparison.Ordinal)
                     + $"?sslmode={mode}&sslrootcert={Uri.EscapeDataString(authority)}"
             );
-        await Until.TrueAsync("the server speaks TLS", TimeSpan.FromSeconds(30), () =>
+        await Until.TrueAsync("the server accepts TLS", TimeSpan.FromSeconds(30), () =>
             Encrypts("localhost", "verify-full", own)
         );
 
@@ -101,32 +103,32 @@ public sealed class ConnectionUriTests
     }
 
     [Fact]
-    public async Task Of_several_servers_it_writes_to_the_primary()
+    public async Task A_URI_with_several_hosts_connects_to_the_primary()
     {
         await using var primary = await OwnPostgres.StartAsync();
         await using var standby = await primary.FollowAsync();
-        var settings = Built($"postgres://postgres@127.0.0.1:{standby.Port},127.0.0.1:{primary.Port}/postgres");
+        var settings = Parse($"postgres://postgres@127.0.0.1:{standby.Port},127.0.0.1:{primary.Port}/postgres");
         foreach (var pooling in (bool[])[true, false])
         {
             settings.Pooling = pooling;
             await using var database = NpgsqlDataSource.Create(settings);
             await using var command = database.CreateCommand("CREATE TABLE IF NOT EXISTS written ()");
-            await command.ExecuteNonQueryAsync(Stop);
+            await command.ExecuteNonQueryAsync(Cancellation);
         }
     }
 
-    static NpgsqlConnectionStringBuilder Built(string uri) =>
+    static NpgsqlConnectionStringBuilder Parse(string uri) =>
         new PostgresOptions { ConnectionString = uri }.Build("app");
 
     static async Task<bool> EncryptsAsync(string uri)
     {
-        await using var database = NpgsqlDataSource.Create(Built(uri));
+        await using var database = NpgsqlDataSource.Create(Parse(uri));
         try
         {
             await using var command = database.CreateCommand(
                 "SELECT ssl FROM pg_stat_ssl WHERE pid = pg_backend_pid()"
             );
-            return (bool)(await command.ExecuteScalarAsync(Stop))!;
+            return (bool)(await command.ExecuteScalarAsync(Cancellation))!;
         }
         catch (NpgsqlException)
         {

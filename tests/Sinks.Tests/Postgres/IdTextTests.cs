@@ -11,7 +11,7 @@ public sealed class IdTextTests
         CharactersMax = 8;
 
     /// <summary>
-    /// Dead letters and marks that compose in several steps, Hangul, Indic vowels, and what stands between them.
+    /// Letters and marks that compose in several steps, Hangul, Indic vowels, and the code points between them.
     /// </summary>
     static readonly (int From, int To)[] Ranges =
     [
@@ -30,7 +30,7 @@ public sealed class IdTextTests
     ];
 
     [Fact]
-    public async Task PostgreSQL_composes_every_text_alike()
+    public async Task Normalization_matches_PostgreSQL_for_random_text()
     {
         var random = Seeds.Next();
         var texts = Enumerable.Range(0, Texts).Select(_ => TextOf(random)).ToArray();
@@ -48,10 +48,10 @@ public sealed class IdTextTests
     }
 
     /// <summary>
-    /// U+11A7 is a vowel of its own, which PostgreSQL 15 takes for an empty trailing consonant and drops.
+    /// U+11A7 is a separate vowel, but PostgreSQL 15 treats it as an empty trailing consonant and drops it.
     /// </summary>
     [Fact]
-    public void A_vowel_behind_a_syllable_stays() => Assert.Equal("\uAC1C\u11A7", IdText.Normal("\uAC1C\u11A7"));
+    public void Normalization_keeps_a_vowel_after_a_Hangul_syllable() => Assert.Equal("\uAC1C\u11A7", IdText.Normal("\uAC1C\u11A7"));
 
     static string TextOf(Random random)
     {

@@ -28,11 +28,11 @@ public sealed class PostgresFaultsTests
     [InlineData("28P01", StoreFault.Transient)]
     [InlineData("3D000", StoreFault.Transient)]
     [InlineData("25P03", StoreFault.Transient)]
-    internal void A_state_says_what_the_failure_means(string state, StoreFault fault) =>
+    internal void Each_SQLSTATE_maps_to_a_fault_kind(string state, StoreFault fault) =>
         Assert.Equal(fault, PostgresFaults.Classify(new PostgresException("message", "ERROR", "ERROR", state)));
 
     [Fact]
-    public void A_failure_without_a_state_is_transient_only_where_it_is_the_networks()
+    public void An_exception_without_a_SQLSTATE_is_transient_only_if_it_is_a_network_error()
     {
         foreach (
             var exception in (Exception[])
@@ -53,7 +53,7 @@ public sealed class PostgresFaultsTests
     }
 
     [Fact]
-    public async Task A_pool_without_a_place_is_transient_and_serves_again_when_one_is_given_back()
+    public async Task An_exhausted_pool_is_a_transient_fault_and_recovers_when_a_connection_is_returned()
     {
         await using var store = await Store.MigratedAsync();
         var settings = new PostgresOptions
@@ -63,14 +63,14 @@ public sealed class PostgresFaultsTests
         }.Build("pipeline-under-test");
         settings.MaxPoolSize = 1;
         await using var pool = NpgsqlDataSource.Create(settings);
-        var stop = TestContext.Current.CancellationToken;
-        await using (await pool.OpenConnectionAsync(stop))
+        var cancellationToken = TestContext.Current.CancellationToken;
+        await using (await pool.OpenConnectionAsync(cancellationToken))
         {
-            var refused = await Assert.ThrowsAnyAsync<Exception>(async () => await pool.OpenConnectionAsync(stop));
-            Assert.Contains("pool", refused.Message, StringComparison.Ordinal);
-            Assert.Equal(StoreFault.Transient, PostgresFaults.Classify(refused));
+            var error = await Assert.ThrowsAnyAsync<Exception>(async () => await pool.OpenConnectionAsync(cancellationToken));
+            Assert.Contains("pool", error.Message, StringComparison.Ordinal);
+            Assert.Equal(StoreFault.Transient, PostgresFaults.Classify(error));
         }
-        await using var again = await pool.OpenConnectionAsync(stop);
+        await using var again = await pool.OpenConnectionAsync(cancellationToken);
         Assert.Equal(System.Data.ConnectionState.Open, again.State);
     }
 }

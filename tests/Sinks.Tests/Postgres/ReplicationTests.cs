@@ -9,7 +9,7 @@ using static Pipeline.Helpers.Samples.Rows;
 
 namespace Pipeline.Sinks.Tests.Postgres;
 
-/// <summary>PostgreSQL refuses UPDATE and DELETE on a published table that has no replica identity.</summary>
+/// <summary>PostgreSQL rejects UPDATE and DELETE on a published table that has no replica identity.</summary>
 public sealed class ReplicationTests
 {
     const string Tables = """
@@ -17,14 +17,14 @@ public sealed class ReplicationTests
         WHERE c.relkind IN ('r', 'p') AND c.relpersistence = 'p' AND (n.nspname = 'control' OR n.nspname ~ '^rev_')
         """;
 
-    /// <summary>How far the subscriber is: tables are copied two at a time.</summary>
-    const string Copied =
+    /// <summary>Queries the subscriber's progress. Tables are copied two at a time.</summary>
+    const string ProgressSql =
         "SELECT concat((SELECT string_agg(srsubstate::text, '') FROM pg_subscription_rel), (SELECT max(latest_end_lsn) FROM pg_stat_subscription))";
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Whatever_is_written_reaches_a_subscriber_to_all_tables()
+    public async Task Every_kind_of_write_reaches_a_subscriber_to_all_tables()
     {
         await using var server = await OwnPostgres.StartAsync("wal_level=logical");
         await using var store = await Store.MigratedAsync(server.Uri());
@@ -33,7 +33,8 @@ public sealed class ReplicationTests
             r.GetString(0)
         );
         await copy.ExecuteAsync($"TRUNCATE {string.Join(", ", tables)}");
-        // A row that is deleted there has to be found here; a partition that is made by hand does not say by what.
+        // The subscriber must find the rows that the publisher deletes, and a manually created partition has no replica
+        // identity.
         await copy.ExecuteAsync(
             """
             CREATE TABLE rev_1.events_all PARTITION OF rev_1.events DEFAULT;
@@ -60,7 +61,7 @@ public sealed class ReplicationTests
                 "every table is copied",
                 () => copy.CountAsync("pg_subscription_rel WHERE srsubstate <> 'r'"),
                 copying => copying == 0,
-                () => copy.Database.ValueAsync<string>(Copied)
+                () => copy.Database.ValueAsync<string>(ProgressSql)
             );
             foreach (var table in tables)
             {
@@ -68,16 +69,17 @@ public sealed class ReplicationTests
                     $"SELECT concat(count(*), ' ', md5(string_agg(t::text, '' ORDER BY t::text))) FROM {table} AS t";
                 var written = await store.Database.ValueAsync<string>(rows);
                 await Until.DoneAsync(
-                    $"{table} is the same there",
+                    $"{table} is the same on the subscriber",
                     async () => await copy.Database.ValueAsync<string>(rows) == written,
                     same => same,
-                    () => copy.Database.ValueAsync<string>(Copied)
+                    () => copy.Database.ValueAsync<string>(ProgressSql)
                 );
             }
         }
         finally
         {
-            // By itself each of them: without its slot the subscription goes whatever the publisher says.
+            // Run each statement separately. Without its slot, the subscription can be dropped whatever the publisher's
+            // state.
             foreach (var end in (string[])["DISABLE", "SET (slot_name = NONE)"])
                 await copy.ExecuteAsync($"ALTER SUBSCRIPTION everything {end}");
             await copy.ExecuteAsync("DROP SUBSCRIPTION everything");
@@ -88,7 +90,7 @@ public sealed class ReplicationTests
     }
 
     [Fact]
-    public async Task Every_table_says_which_row_is_meant_also_where_its_weeks_are_older_than_that()
+    public async Task Every_table_has_a_replica_identity_including_weekly_tables_from_before_that_migration()
     {
         await using var store = await Store.MigratedAsync();
         await store.RevisionBeforeAsync("rev_2", "0011");
@@ -97,7 +99,7 @@ public sealed class ReplicationTests
             await store.ExecuteAsync(
                 $"SET search_path = {schema}; SELECT ensure_week('2024-01-01Z'); RESET search_path"
             );
-            await new Migrations(store.Pool).ApplyAsync(Stop);
+            await new Migrations(store.Pool).ApplyAsync(Cancellation);
         }
         Assert.Equal(2, await store.CountAsync($"({Tables} AND c.relname = 'events_20240101') AS weeks"));
         Assert.Empty(
@@ -112,7 +114,7 @@ public sealed class ReplicationTests
     }
 
     /// <summary>
-    /// Rows are added, changed and deleted by batches, an erasure, the days, an operator and retention.
+    /// Inserts, updates and deletes rows through batches, the daily rollup, an operator's acceptance and an erasure.
     /// </summary>
     static async Task WriteOfEveryKindAsync(Store store)
     {
@@ -135,21 +137,21 @@ public sealed class ReplicationTests
                             )
                         )
                 ),
-                Stop
+                Cancellation
             );
-            await using var session = await store.Sessions.OpenConnectionAsync(Stop);
+            await using var session = await store.Sessions.OpenConnectionAsync(Cancellation);
             await new DailyRollup(session).RunPassAsync(
                 new DateTime(2024, 1, 5 + batch, 0, 0, 0, DateTimeKind.Utc),
-                Stop
+                Cancellation
             );
         }
         await store.ExecuteAsync(
             "INSERT INTO control.acceptances VALUES ('events-postgres', 'efficiency.events', 0, 'new_log')"
         );
         await store.ExecuteAsync("UPDATE control.acceptances SET used_at = now()");
-        await new ErasureRequests(store.Pool).CreateAsync("default", "u0", null, null, Stop);
-        var asked = Assert.Single(await new ErasureRequests(store.Pool).PendingAsync(ErasureRequests.Postgres, Stop));
-        var deleted = await new PostgresErasure(store.Sessions, AllFeatures.Catalog).EraseAsync(asked, Stop);
+        await new ErasureRequests(store.Pool).CreateAsync("default", "u0", null, null, Cancellation);
+        var request = Assert.Single(await new ErasureRequests(store.Pool).PendingAsync(ErasureRequests.Postgres, Cancellation));
+        var deleted = await new PostgresErasure(store.Sessions, AllFeatures.Catalog).EraseAsync(request, Cancellation);
         Assert.Equal(12, deleted["events"]);
     }
 

@@ -11,7 +11,7 @@ public sealed class WorkPollerTests
 
     static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task Only_the_workers_whose_condition_is_true_continue()
@@ -21,21 +21,21 @@ public sealed class WorkPollerTests
         var clock = new ManualClock(DateTimeOffset.UnixEpoch);
         using var poller = new WorkPoller(database, clock, NullLogger<WorkPoller>.Instance);
         var (waiting, unknown, ready) = (
-            poller.WaitAsync(AnySource, Stop),
-            poller.WaitAsync("NULL", Stop),
-            poller.WaitAsync("true", Stop)
+            poller.WaitAsync(AnySource, Cancellation),
+            poller.WaitAsync("NULL", Cancellation),
+            poller.WaitAsync("true", Cancellation)
         );
-        var limited = poller.WaitAsync("false", TimeSpan.FromMilliseconds(1), Stop);
-        await poller.StartAsync(Stop);
-        await ready.WaitAsync(Timeout, Stop);
+        var limited = poller.WaitAsync("false", TimeSpan.FromMilliseconds(1), Cancellation);
+        await poller.StartAsync(Cancellation);
+        await ready.WaitAsync(Timeout, Cancellation);
         await Until.TrueAsync("the poller pauses", Timeout, () => clock.Waiting == 2);
         Assert.False(waiting.IsCompleted || limited.IsCompleted);
 
         await store.ExecuteAsync("INSERT INTO control.label_sources VALUES ('acme', 'studio')");
         clock.Advance(TimeSpan.FromSeconds(1));
 
-        await Task.WhenAll(waiting, limited).WaitAsync(Timeout, Stop);
-        await poller.StopAsync(Stop);
+        await Task.WhenAll(waiting, limited).WaitAsync(Timeout, Cancellation);
+        await poller.StopAsync(Cancellation);
         Assert.False(unknown.IsCompleted);
     }
 
@@ -48,10 +48,10 @@ public sealed class WorkPollerTests
         await using var database = Connect(store);
         await using var locked = await store.Database.LockAsync("control.label_sources");
         using var poller = new WorkPoller(database, TimeProvider.System, NullLogger<WorkPoller>.Instance);
-        var waits = Task.WhenAll(poller.WaitAsync(condition, Stop), poller.WaitAsync("false", Stop));
-        await poller.StartAsync(Stop);
+        var waits = Task.WhenAll(poller.WaitAsync(condition, Cancellation), poller.WaitAsync("false", Cancellation));
+        await poller.StartAsync(Cancellation);
         await Until.TrueAsync("both workers continue", Timeout, () => waits.IsCompletedSuccessfully);
-        await poller.StopAsync(Stop);
+        await poller.StopAsync(Cancellation);
     }
 
     static NpgsqlDataSource Connect(Store store) =>

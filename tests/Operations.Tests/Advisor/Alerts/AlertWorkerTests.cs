@@ -21,7 +21,7 @@ public sealed class AlertWorkerTests
         await using var one = await Sender.StartAsync(store, alertmanager.Url);
         await using var other = await Sender.StartAsync(store, alertmanager.Url);
 
-        var alerts = (await alertmanager.UntilAsync("three fire", a => a.Count == 3)).ToDictionary(a => a.Name);
+        var alerts = (await alertmanager.UntilAsync("three alerts fire", a => a.Count == 3)).ToDictionary(a => a.Name);
         Assert.Equal("kind=influxdb", OwnLabels(alerts["Bottleneck"]));
         Assert.Equal("address=b1 /data,kind=disk_bytes,server=kafka", OwnLabels(alerts["SpaceRunsOut"]));
         Assert.Equal($"project_id={Text},schedule=unusual,tenant=default", OwnLabels(alerts["AnalysisAnomaly"]));
@@ -59,13 +59,13 @@ public sealed class AlertWorkerTests
         await using var sender = await Sender.StartAsync(store, alertmanager.Url, intervalS: 900);
 
         // The anomaly is the last alert of the request.
-        var alerts = await alertmanager.UntilAsync("it is sent", all => all.Exists(a => a.Name == "AnalysisAnomaly"));
+        var alerts = await alertmanager.UntilAsync("the anomaly alert is sent", all => all.Exists(a => a.Name == "AnalysisAnomaly"));
         Assert.DoesNotContain(alerts, a => a.Name == "Bottleneck");
         Assert.All(alerts, a => Assert.Equal(TimeSpan.FromMinutes(75), a.EndsAt - a.StartsAt));
     }
 
     [Fact]
-    public async Task An_Alertmanager_that_is_down_is_logged_blocks_no_other_and_gets_the_alerts_when_it_is_back()
+    public async Task An_unavailable_Alertmanager_is_logged_blocks_no_other_and_gets_the_alerts_after_it_recovers()
     {
         await using var store = await Store.MigratedAsync();
         await using var alertmanager = await OwnAlertmanager.StartAsync();
@@ -74,10 +74,10 @@ public sealed class AlertWorkerTests
         await alertmanager.StopAsync();
         await using var sender = await Sender.StartAsync(store, $"{alertmanager.Url}, {other.Url}");
 
-        await other.UntilAsync("it fires", a => a.Count == 1);
+        await other.UntilAsync("the alert fires", a => a.Count == 1);
         await sender.LoggedAsync($"127.0.0.1:{alertmanager.Port}");
         await alertmanager.ResumeAsync();
-        await alertmanager.UntilAsync("it fires", a => a.Count == 1);
+        await alertmanager.UntilAsync("the alert fires", a => a.Count == 1);
     }
 
     [Fact]
@@ -92,7 +92,7 @@ public sealed class AlertWorkerTests
         await sender.LoggedAsync("Timeout");
         await store.Database.AddRunAsync("streets", [9]);
         relay.Release();
-        await alertmanager.UntilAsync("it fires", a => a.Count == 1);
+        await alertmanager.UntilAsync("the alert fires", a => a.Count == 1);
     }
 
     [Fact]
@@ -143,7 +143,7 @@ public sealed class AlertWorkerTests
         Assert.Contains("Pipeline:Advisor:AlertmanagerUrl: Expected", output, StringComparison.Ordinal);
 
         await pipeline.StartProcessorsAsync((setting, alertmanager.Url), ("Pipeline__Advisor__SnapshotInterval", "1s"));
-        await alertmanager.UntilAsync("it fires", all => all.Exists(a => a.Name == "AnalysisAnomaly"));
+        await alertmanager.UntilAsync("the alert fires", all => all.Exists(a => a.Name == "AnalysisAnomaly"));
     }
 
     [Fact]

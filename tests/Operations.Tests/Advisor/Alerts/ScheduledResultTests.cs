@@ -83,7 +83,7 @@ public sealed class ScheduledResultTests
     }
 
     [Fact]
-    public async Task An_incomplete_run_neither_raises_nor_ends_an_alert()
+    public async Task An_incomplete_run_neither_raises_nor_resolves_an_alert()
     {
         await using var store = await Store.MigratedAsync();
         await AddAsync(store, "backlog", """{"anomalies":[2]}""", Days, isComplete: false);

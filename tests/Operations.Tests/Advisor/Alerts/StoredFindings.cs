@@ -8,7 +8,9 @@ namespace Pipeline.Operations.Tests.Advisor.Alerts;
 /// <summary>Stores what the alerts are derived from.</summary>
 static class StoredFindings
 {
-    /// <summary>A process that finds InfluxDB unavailable and a Kafka disk full. It stays current for an hour.</summary>
+    /// <summary>
+    /// Stores a snapshot that reports InfluxDB as unavailable and a Kafka disk as full. It stays current for an hour.
+    /// </summary>
     public static Task AddTroubleAsync(this TestDatabase database, string process = "a:1", int minutesAgo = 1)
     {
         var snapshot = new Snapshot(

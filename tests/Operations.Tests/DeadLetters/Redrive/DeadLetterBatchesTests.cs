@@ -10,7 +10,7 @@ namespace Pipeline.Operations.Tests.DeadLetters.Redrive;
 
 public sealed class DeadLetterBatchesTests
 {
-    static readonly CancellationToken Stop = TestContext.Current.CancellationToken;
+    static readonly CancellationToken Cancellation = TestContext.Current.CancellationToken;
 
     static DeadLetter DeadLetter(long offset, int bytes) =>
         new()
@@ -32,12 +32,12 @@ public sealed class DeadLetterBatchesTests
         var partition = Store.Log() with { Consumer = "c" };
         // The third exceeds the byte limit, and the fourth and fifth don't fit into one batch.
         int[] sizes = [10, 10, 200_000, 60_000, 60_000, 10];
-        await writer.WriteAsync(partition, [.. sizes.Select((bytes, i) => DeadLetter(i, bytes))], Stop);
+        await writer.WriteAsync(partition, [.. sizes.Select((bytes, i) => DeadLetter(i, bytes))], Cancellation);
         var source = new DeadLetterBatches(store.Pool);
         var (batches, after) = (new List<string>(), default(DeadLetterCursor));
         do
         {
-            var batch = await source.NextAsync(new DeadLetterFilter(), 3, 100_000, after, Stop);
+            var batch = await source.NextAsync(new DeadLetterFilter(), 3, 100_000, after, Cancellation);
             batches.Add(string.Join(',', batch.DeadLetters.Select(l => $"{l.Offset}:{l.Value!.Length}")));
             if (after is null)
                 // This record fails after the first batch was read.
@@ -53,7 +53,7 @@ public sealed class DeadLetterBatchesTests
                             LoggedAtUs = Monday,
                         },
                     ],
-                    Stop
+                    Cancellation
                 );
             after = batch.After(batch.DeadLetters.Count);
         } while (after is not null);

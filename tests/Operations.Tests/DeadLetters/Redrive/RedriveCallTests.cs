@@ -48,7 +48,7 @@ public sealed class RedriveCallTests
             database: true,
             broker.Servers
         );
-        await Until.TrueAsync("the schema is there", TimeSpan.FromSeconds(60), host.Database!.HasSchemaAsync);
+        await Until.TrueAsync("the schema exists", TimeSpan.FromSeconds(60), host.Database!.HasSchemaAsync);
         await Until.TrueAsync("the retention size is known", TimeSpan.FromSeconds(60), async () =>
             (await host.GetAsync("/health")).Json.GetProperty("backlog") is { ValueKind: JsonValueKind.Object } backlog
             && backlog.GetProperty("kept_bytes") is { ValueKind: JsonValueKind.Number } keptBytes
@@ -88,7 +88,7 @@ public sealed class RedriveCallTests
     }
 
     [Fact]
-    public async Task A_body_that_is_too_large_is_not_read() =>
+    public async Task An_oversized_body_is_rejected_with_413() =>
         Assert.Equal(
             413,
             (

@@ -52,7 +52,7 @@ public sealed class DeclaredErasureTests
     [Theory]
     [InlineData("received_at <= $3 AND at >= $4 AND at < $5", 0)]
     [InlineData("received_at <= $3 AND at IS NOT NULL", 1)]
-    public async Task Rows_with_any_time_or_none_are_erased_and_the_verification_finds_what_a_wrong_range_leaves(
+    public async Task Rows_with_any_time_or_none_are_erased_and_verification_finds_rows_that_a_wrong_range_misses(
         string range,
         long missed
     )

@@ -19,39 +19,39 @@ public sealed class DroppedRowsTests
 {
     const long HourUs = 3600L * 1_000_000;
 
-    static readonly CancellationToken Stop = TestContext.Current.CancellationToken;
+    static readonly CancellationToken Cancellation = TestContext.Current.CancellationToken;
 
     [Fact]
     public void Work_of_others_on_an_object_is_kept_although_its_rows_were_dropped()
     {
         var (u, v) = (Of("u"), Of("v"));
-        var left = Keep(
+        var remaining = Keep(
             [u(1, EventAction.Create), v(2, EventAction.Complete), v(3, EventAction.Save), u(4, EventAction.Modify)],
-            gone: _ => true
+            dropped: _ => true
         );
         Assert.Equal(
             (null, null, "v", At(4)),
-            (left.Created?.UserId, left.Completed?.UserId, left.Saved?.UserId, left.ChangedUs)
+            (remaining.Created?.UserId, remaining.Completed?.UserId, remaining.Saved?.UserId, remaining.ChangedUs)
         );
-        left = Keep([v(1, EventAction.Create), u(2, EventAction.Save), u(3, EventAction.Delete)], gone: r =>
+        remaining = Keep([v(1, EventAction.Create), u(2, EventAction.Save), u(3, EventAction.Delete)], dropped: r =>
             r.UserId == "v"
         );
         Assert.Equal(
             ("v", "v", null, null, null),
-            (left.Created?.UserId, left.Completed?.UserId, left.Saved?.UserId, left.Deleted?.UserId, left.ChangedUs)
+            (remaining.Created?.UserId, remaining.Completed?.UserId, remaining.Saved?.UserId, remaining.Deleted?.UserId, remaining.ChangedUs)
         );
     }
 
     [Fact]
-    public void The_next_retained_event_becomes_the_first_and_an_object_of_only_the_user_is_deleted()
+    public void The_next_retained_event_becomes_the_first_and_an_object_with_no_other_user_is_deleted()
     {
         var (u, v) = (Of("u"), Of("v"));
-        var left = Keep([u(1, EventAction.Create), v(2, EventAction.Complete), v(3, EventAction.Complete)], gone: r =>
+        var remaining = Keep([u(1, EventAction.Create), v(2, EventAction.Complete), v(3, EventAction.Complete)], dropped: r =>
             r.OccurredAtUs < At(3)
         );
-        Assert.Equal((null, At(3)), (left.Created, left.Completed?.OccurredAtUs));
-        Assert.True(Keep([u(1, EventAction.Create), u(2, EventAction.Modify)], gone: _ => true).IsEmpty);
-        Assert.True(Keep([u(1, EventAction.Create), v(2, EventAction.Modify)], gone: _ => true).IsEmpty);
+        Assert.Equal((null, At(3)), (remaining.Created, remaining.Completed?.OccurredAtUs));
+        Assert.True(Keep([u(1, EventAction.Create), u(2, EventAction.Modify)], dropped: _ => true).IsEmpty);
+        Assert.True(Keep([u(1, EventAction.Create), v(2, EventAction.Modify)], dropped: _ => true).IsEmpty);
     }
 
     [Fact]
@@ -72,10 +72,10 @@ public sealed class DroppedRowsTests
                 .Range(0, random.Next(1, 9))
                 .Select(i => Of(random.Next(3) == 0 ? "u" : "v")(random.Next(6), actions[random.Next(actions.Length)]))
                 .ToArray();
-            var (left, others) = (Keep(rows, gone: _ => false), State(rows.Where(r => r.UserId != "u")));
+            var (remaining, others) = (Keep(rows, dropped: _ => false), State(rows.Where(r => r.UserId != "u")));
             Assert.Equal(
                 (others.Created, others.Completed, others.Deleted, others.Saved, others.ChangedUs),
-                (left.Created, left.Completed, left.Deleted, left.Saved, left.ChangedUs)
+                (remaining.Created, remaining.Completed, remaining.Deleted, remaining.Saved, remaining.ChangedUs)
             );
         }
     }
@@ -89,19 +89,19 @@ public sealed class DroppedRowsTests
     [InlineData("v1 u2", "v1 u2", "v", 2)]
     public void A_task_keeps_the_submissions_that_may_belong_to_others(
         string events,
-        string gone,
+        string dropped,
         string? by,
         int submits
     )
     {
         var rows = events.Split(' ').Select(e => Of(e[..1])(e[1] - '0', EventAction.Submit)).ToList();
-        var there = rows.Where(r =>
-                !gone.Contains($"{r.UserId}{(r.OccurredAtUs - Monday) / HourUs}", StringComparison.Ordinal)
+        var retained = rows.Where(r =>
+                !dropped.Contains($"{r.UserId}{(r.OccurredAtUs - Monday) / HourUs}", StringComparison.Ordinal)
             )
             .ToList();
-        var left = Task(there.Where(r => r.UserId != "u"));
-        DroppedRows.Keep(left, Task(rows), Task(there), f => f.UserId == "u");
-        Assert.Equal((by, submits), (left.Submitted?.UserId, left.SubmitCount));
+        var remaining = Task(retained.Where(r => r.UserId != "u"));
+        DroppedRows.Keep(remaining, Task(rows), Task(retained), f => f.UserId == "u");
+        Assert.Equal((by, submits), (remaining.Submitted?.UserId, remaining.SubmitCount));
 
         static TaskSubjectState Task(IEnumerable<EventRow> of)
         {
@@ -131,17 +131,17 @@ public sealed class DroppedRowsTests
                 Work(6, "v", "d"),
                 Work(7, "u", null)
             ),
-            Stop
+            Cancellation
         );
         await WeekRetentionTests.DropAsync(store, EventStatements.ToDateTime(Monday + weekUs));
         Assert.Equal(2, await store.CountAsync("pipeline.events"));
         var others = await OthersAsync(store);
 
         var requests = new ErasureRequests(store.Pool);
-        await requests.CreateAsync("default", "u", null, null, Stop);
+        await requests.CreateAsync("default", "u", null, null, Cancellation);
         // The user returns and saves an older object.
         var now = (DateTime.UtcNow.AddMinutes(1) - DateTime.UnixEpoch).Ticks / 10;
-        await writer.WriteAsync(Batch(8, 9, Work(8, "u", "d", EventAction.Save, now)), Stop);
+        await writer.WriteAsync(Batch(8, 9, Work(8, "u", "d", EventAction.Save, now)), Cancellation);
         await EraseAsync(store, requests);
         Assert.Equal(others, await OthersAsync(store));
         Assert.Equal(
@@ -165,7 +165,7 @@ public sealed class DroppedRowsTests
             )
         );
 
-        await requests.CreateAsync("default", "u", null, null, Stop);
+        await requests.CreateAsync("default", "u", null, null, Cancellation);
         await store.ExecuteAsync(
             "UPDATE control.tombstones SET received_until = received_until + interval '1 hour'; UPDATE control.erasures SET requested_at = requested_at + interval '1 hour'"
         );
@@ -190,24 +190,24 @@ public sealed class DroppedRowsTests
         await using var store = await Store.MigratedAsync();
         var writer = await store.OwnerAsync();
         const long weekUs = 7 * 24 * HourUs;
-        await writer.WriteAsync(Batch(0, 2, Work(0, "u", "a"), Work(1, "u", "b", at: Monday + (2 * weekUs))), Stop);
+        await writer.WriteAsync(Batch(0, 2, Work(0, "u", "a"), Work(1, "u", "b", at: Monday + (2 * weekUs))), Cancellation);
         var requests = new ErasureRequests(store.Pool);
         var (monday, third) = (EventStatements.ToDateTime(Monday), EventStatements.ToDateTime(Monday + (2 * weekUs)));
-        var id = await requests.CreateAsync("default", "u", monday.AddHours(5), monday.AddHours(6), Stop);
-        await using (var session = await store.Sessions.OpenConnectionAsync(Stop))
+        var id = await requests.CreateAsync("default", "u", monday.AddHours(5), monday.AddHours(6), Cancellation);
+        await using (var session = await store.Sessions.OpenConnectionAsync(Cancellation))
         {
             var weeks = new WeekRetention(session);
-            var week = Assert.Single(await weeks.EndedByAsync("rev_1", third, Stop));
-            Assert.Equal(WeekDrop.HeldByErasure, await weeks.TryDropAsync("rev_1", week, Stop));
+            var week = Assert.Single(await weeks.EndedByAsync("rev_1", third, Cancellation));
+            Assert.Equal(WeekDrop.HeldByErasure, await weeks.TryDropAsync("rev_1", week, Cancellation));
             await requests.RecordAttemptAsync(
                 id,
                 ErasureRequests.Postgres,
                 new Dictionary<string, long>(),
                 null,
                 verified: true,
-                Stop
+                Cancellation
             );
-            Assert.Equal(WeekDrop.Dropped, await weeks.TryDropAsync("rev_1", week, Stop));
+            Assert.Equal(WeekDrop.Dropped, await weeks.TryDropAsync("rev_1", week, Cancellation));
         }
         var tombstones = await store.CountAsync("control.tombstones");
         foreach (
@@ -218,15 +218,15 @@ public sealed class DroppedRowsTests
                 monday.AddDays(8).AddHours(1.5),
                 (
                     await Assert.ThrowsAsync<RowsExpiredException>(() =>
-                        requests.CreateAsync("default", "u", from, to, Stop)
+                        requests.CreateAsync("default", "u", from, to, Cancellation)
                     )
                 ).From
             );
         Assert.Equal(tombstones, await store.CountAsync("control.tombstones"));
         // Later ranges, users without dropped rows, and whole users are accepted.
-        await requests.CreateAsync("default", "u", third, null, Stop);
-        await requests.CreateAsync("default", "nobody", monday, third, Stop);
-        await requests.CreateAsync("default", "u", null, null, Stop);
+        await requests.CreateAsync("default", "u", third, null, Cancellation);
+        await requests.CreateAsync("default", "nobody", monday, third, Cancellation);
+        await requests.CreateAsync("default", "u", null, null, Cancellation);
         await EraseAsync(store, requests);
         Assert.Equal(0, await store.CountAsync("pipeline.activity"));
     }
@@ -238,11 +238,11 @@ public sealed class DroppedRowsTests
         await using var store = await Store.MigratedAsync();
         var writer = await store.OwnerAsync();
         const long weekUs = 7 * 24 * HourUs;
-        await writer.WriteAsync(Batch(0, 2, Work(0, "u", "a"), Work(1, "u", "b", at: Monday + weekUs)), Stop);
+        await writer.WriteAsync(Batch(0, 2, Work(0, "u", "a"), Work(1, "u", "b", at: Monday + weekUs)), Cancellation);
         var reader = new TombstoneReader(store.Pool);
         var (monday, later) = (EventStatements.ToDateTime(Monday), EventStatements.ToDateTime(Monday + (2 * weekUs)));
         Task<IReadOnlySet<Guid>> FindAsync(DateTime at) =>
-            reader.FindErasedAsync("default", [(Id(0), at), (Id(1), at), (Id(2), at)], Stop);
+            reader.FindErasedAsync("default", [(Id(0), at), (Id(1), at), (Id(2), at)], Cancellation);
         Assert.Empty(await FindAsync(later));
         await WeekRetentionTests.DropAsync(store, EventStatements.ToDateTime(Monday + weekUs));
         Assert.Equal([Id(0)], await FindAsync(later));
@@ -255,17 +255,17 @@ public sealed class DroppedRowsTests
     static async Task EraseAsync(Store store, ErasureRequests requests)
     {
         var erasure = new PostgresErasure(store.Sessions, AllFeatures.Catalog);
-        foreach (var request in await requests.PendingAsync(ErasureRequests.Postgres, Stop))
+        foreach (var request in await requests.PendingAsync(ErasureRequests.Postgres, Cancellation))
         {
-            await erasure.EraseAsync(request, Stop);
-            Assert.Empty(await erasure.FindAsync(request, Stop));
+            await erasure.EraseAsync(request, Cancellation);
+            Assert.Empty(await erasure.FindAsync(request, Cancellation));
             await requests.RecordAttemptAsync(
                 request.Id,
                 ErasureRequests.Postgres,
                 new Dictionary<string, long>(),
                 null,
                 verified: true,
-                Stop
+                Cancellation
             );
         }
     }
@@ -328,11 +328,11 @@ public sealed class DroppedRowsTests
     }
 
     /// <summary>The object's state after u is erased.</summary>
-    static ObjectState Keep(EventRow[] rows, Func<EventRow, bool> gone)
+    static ObjectState Keep(EventRow[] rows, Func<EventRow, bool> dropped)
     {
-        var there = rows.Where(r => !gone(r)).ToList();
-        var left = State(there.Where(r => r.UserId != "u"));
-        DroppedRows.Keep(left, State(rows), State(there), f => f.UserId == "u");
-        return left;
+        var retained = rows.Where(r => !dropped(r)).ToList();
+        var remaining = State(retained.Where(r => r.UserId != "u"));
+        DroppedRows.Keep(remaining, State(rows), State(retained), f => f.UserId == "u");
+        return remaining;
     }
 }

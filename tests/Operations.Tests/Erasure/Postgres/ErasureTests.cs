@@ -15,7 +15,7 @@ public sealed class ErasureTests
     static readonly byte[] Event =
         """{"event_type":"annotation","timestamp":"2024-05-01T00:00:00Z","user_id":"u\u00e9","project_id":"p","data":{}}"""u8.ToArray();
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Theory]
     [InlineData("missing_field", "ué")]
@@ -40,16 +40,16 @@ public sealed class ErasureTests
         await using var store = await Store.MigratedAsync();
         var requests = new ErasureRequests(store.Pool);
         var writer = await store.OwnerAsync();
-        await requests.CreateAsync("default", "ué", null, new DateTime(2024, 5, 1, 0, 15, 0, DateTimeKind.Utc), Stop);
+        await requests.CreateAsync("default", "ué", null, new DateTime(2024, 5, 1, 0, 15, 0, DateTimeKind.Utc), Cancellation);
         var batch = new EventBatch(0, "default") { NextOffset = 3 };
         batch.DeadLetters.Add(DeadLetter(0, Event, "key"));
         batch.DeadLetters.Add(DeadLetter(1, "{"u8.ToArray(), "ué"));
         batch.DeadLetters.Add(DeadLetter(2, Event, "key", FaultReason.KilledProcessor));
-        Assert.Equal(new BatchOutcome(0, 0, 2, 1, 0), await writer.WriteAsync(batch, Stop));
-        await requests.CreateAsync("default", "ué", null, null, Stop);
+        Assert.Equal(new BatchOutcome(0, 0, 2, 1, 0), await writer.WriteAsync(batch, Cancellation));
+        await requests.CreateAsync("default", "ué", null, null, Cancellation);
         var later = new EventBatch(3, "default") { NextOffset = 4 };
         later.DeadLetters.Add(DeadLetter(3, "{"u8.ToArray(), "ué"));
-        Assert.Equal(new BatchOutcome(0, 0, 0, 1, 0), await writer.WriteAsync(later, Stop));
+        Assert.Equal(new BatchOutcome(0, 0, 0, 1, 0), await writer.WriteAsync(later, Cancellation));
         await store.AssertConservedAsync();
     }
 
@@ -60,12 +60,12 @@ public sealed class ErasureTests
         var batch = new EventBatch(0, "default") { NextOffset = 2 };
         batch.DeadLetters.Add(DeadLetter(0, """{"who":"7"}"""u8.ToArray(), ""));
         batch.DeadLetters.Add(DeadLetter(1, """{"who":"77"}"""u8.ToArray(), ""));
-        await (await store.OwnerAsync()).WriteAsync(batch, Stop);
+        await (await store.OwnerAsync()).WriteAsync(batch, Cancellation);
         var requests = new ErasureRequests(store.Pool);
-        await requests.CreateAsync("default", "7", null, null, Stop);
+        await requests.CreateAsync("default", "7", null, null, Cancellation);
         await new PostgresErasure(store.Sessions, AllFeatures.Catalog).EraseAsync(
-            (await requests.PendingAsync(ErasureRequests.Postgres, Stop))[0],
-            Stop
+            (await requests.PendingAsync(ErasureRequests.Postgres, Cancellation))[0],
+            Cancellation
         );
         Assert.Equal(
             [1L],
@@ -74,7 +74,7 @@ public sealed class ErasureTests
     }
 
     [Fact]
-    public async Task A_batch_that_waits_for_Kafka_loses_the_events_and_the_assignments_of_the_user()
+    public async Task An_erasure_removes_the_users_events_and_assignments_from_a_batch_that_waits_for_Kafka()
     {
         await using var store = await Store.MigratedAsync();
         const string body = """
@@ -84,21 +84,21 @@ public sealed class ErasureTests
             """;
         await new Features.Imports.Pending.PendingBatchStore(store.Pool).AddAsync(
             new("default", Encoding.UTF8.GetBytes(body), DateTimeOffset.UtcNow.AddHours(-1), Key: null),
-            Stop
+            Cancellation
         );
         var requests = new ErasureRequests(store.Pool);
-        await requests.CreateAsync("default", "7", null, null, Stop);
-        var request = Assert.Single(await requests.PendingAsync(ErasureRequests.Postgres, Stop));
-        var found = await new PostgresErasure(store.Sessions, AllFeatures.Catalog).FindAsync(request, Stop);
+        await requests.CreateAsync("default", "7", null, null, Cancellation);
+        var request = Assert.Single(await requests.PendingAsync(ErasureRequests.Postgres, Cancellation));
+        var found = await new PostgresErasure(store.Sessions, AllFeatures.Catalog).FindAsync(request, Cancellation);
         Assert.Equal("control.waiting_batches", Assert.Single(found).Key);
-        await new PostgresErasure(store.Sessions, AllFeatures.Catalog).EraseAsync(request, Stop);
+        await new PostgresErasure(store.Sessions, AllFeatures.Catalog).EraseAsync(request, Cancellation);
         Assert.Equal(
             """[{}, {"assignee": "9"}]""",
             await store.Database.ValueAsync<string>(
                 "SELECT jsonb_path_query_array(convert_from(body, 'UTF8')::jsonb, '$.events[*].data')::text FROM control.waiting_batches"
             )
         );
-        Assert.Empty(await new PostgresErasure(store.Sessions, AllFeatures.Catalog).FindAsync(request, Stop));
+        Assert.Empty(await new PostgresErasure(store.Sessions, AllFeatures.Catalog).FindAsync(request, Cancellation));
     }
 
     [Fact]
@@ -106,24 +106,24 @@ public sealed class ErasureTests
     {
         await using var store = await Store.MigratedAsync();
         var requests = new ErasureRequests(store.Pool);
-        var id = await requests.CreateAsync("default", "u", null, null, Stop);
-        await requests.RegisterAsync(ErasureRequests.InfluxDb, isEraser: true, Stop);
+        var id = await requests.CreateAsync("default", "u", null, null, Cancellation);
+        await requests.RegisterAsync(ErasureRequests.InfluxDb, isEraser: true, Cancellation);
         await requests.RecordAttemptAsync(
             id,
             ErasureRequests.Postgres,
             new Dictionary<string, long> { ["events"] = 2 },
             null,
             verified: true,
-            Stop
+            Cancellation
         );
-        Assert.Null((await requests.ReadAsync(id, Stop))!.FinishedAt);
+        Assert.Null((await requests.ReadAsync(id, Cancellation))!.FinishedAt);
         await requests.RecordAttemptAsync(
             id,
             ErasureRequests.InfluxDb,
             new Dictionary<string, long> { ["points"] = 1 },
             "still there",
             verified: false,
-            Stop
+            Cancellation
         );
         await requests.RecordAttemptAsync(
             id,
@@ -131,9 +131,9 @@ public sealed class ErasureTests
             new Dictionary<string, long> { ["points"] = 1 },
             null,
             verified: true,
-            Stop
+            Cancellation
         );
-        var receipt = (await requests.ReadAsync(id, Stop))!;
+        var receipt = (await requests.ReadAsync(id, Cancellation))!;
         Assert.NotNull(receipt.FinishedAt);
         Assert.Equal(
             [(ErasureRequests.InfluxDb, 2L), (ErasureRequests.Postgres, 2L)],
@@ -143,39 +143,39 @@ public sealed class ErasureTests
     }
 
     [Fact]
-    public async Task A_store_that_no_processor_registers_is_eventually_given_up_and_the_receipt_says_so()
+    public async Task An_erasure_eventually_gives_up_on_a_store_that_no_processor_registers_and_the_receipt_says_so()
     {
         await using var store = await Store.MigratedAsync();
         var requests = new ErasureRequests(store.Pool);
-        await requests.RegisterAsync(ErasureRequests.InfluxDb, isEraser: true, Stop);
-        var id = await requests.CreateAsync("default", "u", null, null, Stop);
+        await requests.RegisterAsync(ErasureRequests.InfluxDb, isEraser: true, Cancellation);
+        var id = await requests.CreateAsync("default", "u", null, null, Cancellation);
         await requests.RecordAttemptAsync(
             id,
             ErasureRequests.Postgres,
             new Dictionary<string, long>(),
             null,
             verified: true,
-            Stop
+            Cancellation
         );
         var day = TimeSpan.FromDays(1);
-        Assert.Equal(0, await requests.GiveUpAsync(ErasureRequests.InfluxDb, day, "gone", Stop));
+        Assert.Equal(0, await requests.GiveUpAsync(ErasureRequests.InfluxDb, day, "gone", Cancellation));
         await store.Database.RowsAsync("UPDATE control.erasing_stores SET seen_at = seen_at - interval '25 hours'", _ =>
             0
         );
         // Ingest is configured with the store but doesn't erase from it, so its registration doesn't count.
-        await requests.RegisterAsync(ErasureRequests.InfluxDb, isEraser: false, Stop);
-        Assert.Equal(1, await requests.GiveUpAsync(ErasureRequests.InfluxDb, day, "gone", Stop));
-        var receipt = (await requests.ReadAsync(id, Stop))!;
+        await requests.RegisterAsync(ErasureRequests.InfluxDb, isEraser: false, Cancellation);
+        Assert.Equal(1, await requests.GiveUpAsync(ErasureRequests.InfluxDb, day, "gone", Cancellation));
+        var receipt = (await requests.ReadAsync(id, Cancellation))!;
         Assert.NotNull(receipt.FinishedAt);
         Assert.True(
             receipt.Stores[0]
                 is { Store: ErasureRequests.InfluxDb, GivenUpAt: not null, VerifiedAt: null, LastError: "gone" }
         );
         // A processor with the store returns, so erasures wait for it again.
-        await requests.RegisterAsync(ErasureRequests.InfluxDb, isEraser: true, Stop);
-        await requests.CreateAsync("default", "v", null, null, Stop);
-        Assert.Equal(0, await requests.GiveUpAsync(ErasureRequests.InfluxDb, day, "gone", Stop));
-        Assert.Single(await requests.PendingAsync(ErasureRequests.InfluxDb, Stop));
+        await requests.RegisterAsync(ErasureRequests.InfluxDb, isEraser: true, Cancellation);
+        await requests.CreateAsync("default", "v", null, null, Cancellation);
+        Assert.Equal(0, await requests.GiveUpAsync(ErasureRequests.InfluxDb, day, "gone", Cancellation));
+        Assert.Single(await requests.PendingAsync(ErasureRequests.InfluxDb, Cancellation));
     }
 
     [Fact]

@@ -8,31 +8,31 @@ using static Pipeline.Helpers.Samples.Rows;
 
 namespace Pipeline.Sinks.Tests.Postgres.Events;
 
-/// <summary>Which row of table activity a batch adds to. Readers add rows up.</summary>
+/// <summary>Tests which row of the activity table a batch updates. Readers sum the rows.</summary>
 public sealed class ActivityRowsTests
 {
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_session_adds_to_what_it_wrote_and_the_next_one_goes_on_in_a_row_of_its_own()
+    public async Task A_session_updates_its_own_row_and_the_next_session_inserts_a_new_one()
     {
         await using var store = await Store.MigratedAsync();
         var writer = await store.OwnerAsync();
-        await writer.WriteAsync(Batch(0, 1, Row(0)), Stop);
+        await writer.WriteAsync(Batch(0, 1, Row(0)), Cancellation);
         await writer.WriteAsync(
             Batch(1, 3, Row(1, success: false), Row(2, durationMs: double.NaN, occurredAtUs: Monday + 20_000_000)),
-            Stop
+            Cancellation
         );
         Assert.Equal(["0 3 2 2 2000000 3"], await RowsAsync(store));
-        await writer.AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Stop);
-        await writer.WriteAsync(Batch(3, 4, Row(3)), Stop);
-        await writer.WriteAsync(Batch(4, 5, Row(4)), Stop);
+        await writer.AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Cancellation);
+        await writer.WriteAsync(Batch(3, 4, Row(3)), Cancellation);
+        await writer.WriteAsync(Batch(4, 5, Row(4)), Cancellation);
         Assert.Equal(["0 3 2 2 2000000 3", "3 2 2 2 2000000 2"], await RowsAsync(store));
         await store.AssertConservedAsync();
     }
 
     [Fact]
-    public async Task Only_the_newest_rows_of_a_user_are_added_to_later()
+    public async Task Later_batches_update_only_the_newest_rows_of_a_user()
     {
         await using var store = await Store.MigratedAsync();
         var writer = await store.OwnerAsync();
@@ -46,7 +46,7 @@ public sealed class ActivityRowsTests
                     Row(first + 1, occurredAtUs: earlier),
                     Row(first + 2, user: "other", occurredAtUs: earlier)
                 ),
-                Stop
+                Cancellation
             );
         Assert.Equal(
             ["other 2", "u 1", "u 1", "u 2"],
@@ -58,7 +58,7 @@ public sealed class ActivityRowsTests
     }
 
     [Fact]
-    public async Task What_a_failed_batch_wrote_is_not_remembered()
+    public async Task The_rows_of_a_failed_batch_are_not_cached()
     {
         await using var store = await Store.MigratedAsync();
         var fails = true;
@@ -67,29 +67,29 @@ public sealed class ActivityRowsTests
             if (point == WriteFailpoint.BeforeCommit && fails)
                 throw new NotSupportedException();
         });
-        await Assert.ThrowsAsync<NotSupportedException>(() => writer.WriteAsync(Batch(0, 1, Row(0)), Stop));
+        await Assert.ThrowsAsync<NotSupportedException>(() => writer.WriteAsync(Batch(0, 1, Row(0)), Cancellation));
         fails = false;
-        await writer.WriteAsync(Batch(0, 2, Row(0), Row(1)), Stop);
+        await writer.WriteAsync(Batch(0, 2, Row(0), Row(1)), Cancellation);
         Assert.Equal(["0 2 2 2 2000000 2"], await RowsAsync(store));
         await store.AssertConservedAsync();
     }
 
     [Fact]
-    public async Task A_batch_whose_row_is_gone_stores_nothing_and_is_tried_again_in_a_row_of_its_own()
+    public async Task A_batch_whose_activity_row_was_deleted_stores_nothing_and_its_retry_inserts_a_new_row()
     {
         await using var store = await Store.MigratedAsync();
         var writer = await store.OwnerAsync();
-        await writer.WriteAsync(Batch(0, 1, Row(0)), Stop);
+        await writer.WriteAsync(Batch(0, 1, Row(0)), Cancellation);
         await store.ExecuteAsync("DELETE FROM rev_1.activity");
-        await Assert.ThrowsAsync<FencedException>(() => writer.WriteAsync(Batch(1, 2, Row(1)), Stop));
+        await Assert.ThrowsAsync<FencedException>(() => writer.WriteAsync(Batch(1, 2, Row(1)), Cancellation));
         Assert.Equal(1, await store.CountAsync("pipeline.events"));
-        await writer.AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Stop);
-        await writer.WriteAsync(Batch(1, 2, Row(1)), Stop);
+        await writer.AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Cancellation);
+        await writer.WriteAsync(Batch(1, 2, Row(1)), Cancellation);
         Assert.Equal(["1 1 1 1 1000000 2"], await RowsAsync(store));
     }
 
     [Fact]
-    public void A_row_is_remembered_while_it_is_among_the_last_ones_and_once_it_is_committed()
+    public void RecentRows_keeps_only_committed_and_recently_used_rows()
     {
         var rows = new RecentRows(generationSize: 2);
         Commit(rows, 1, 10);
@@ -100,7 +100,7 @@ public sealed class ActivityRowsTests
         rows.Add(Key(4), 40);
         rows.OnTransactionStarted();
         Assert.Null(rows.Find(Key(4)));
-        // Looked for, 1 is young again; 2 goes with the old ones.
+        // The lookup makes 1 recent again, so 2 is evicted with the old generation.
         Assert.Equal(10, rows.Find(Key(1)));
         rows.OnCommitted();
         Commit(rows, 5, 50);

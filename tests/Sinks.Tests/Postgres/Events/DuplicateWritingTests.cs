@@ -4,10 +4,10 @@ using static Pipeline.Helpers.Samples.Rows;
 
 namespace Pipeline.Sinks.Tests.Postgres.Events;
 
-/// <summary>What becomes of an id that comes again, in a real ledger.</summary>
+/// <summary>Tests how repeated event ids are handled, against a real ledger.</summary>
 public sealed class DuplicateWritingTests
 {
-    static readonly CancellationToken Stop = TestContext.Current.CancellationToken;
+    static readonly CancellationToken Cancellation = TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task A_repeat_is_a_duplicate_within_a_batch_across_batches_and_across_partitions()
@@ -16,58 +16,58 @@ public sealed class DuplicateWritingTests
         var writer = await store.OwnerAsync(0);
         Assert.Equal(
             new BatchOutcome(1, 1, 0, 0, 0),
-            await writer.WriteAsync(Batch(0, 2, Row(0, Id(1)), Row(1, Id(1))), Stop)
+            await writer.WriteAsync(Batch(0, 2, Row(0, Id(1)), Row(1, Id(1))), Cancellation)
         );
         Assert.Equal(
             new BatchOutcome(1, 1, 0, 0, 0),
-            await writer.WriteAsync(Batch(2, 4, Row(2, Id(1)), Row(3, Id(2))), Stop)
+            await writer.WriteAsync(Batch(2, 4, Row(2, Id(1)), Row(3, Id(2))), Cancellation)
         );
         var other = await store.OwnerAsync(1);
         Assert.Equal(
             new BatchOutcome(0, 2, 0, 0, 0),
-            await other.WriteAsync(Batch(0, 2, Row(0, Id(2)), Row(1, Id(1))), Stop)
+            await other.WriteAsync(Batch(0, 2, Row(0, Id(2)), Row(1, Id(1))), Cancellation)
         );
         Assert.Equal(new Outcomes(2, 4), await store.Database.OutcomesAsync());
         await store.AssertConservedAsync();
     }
 
     [Fact]
-    public async Task One_id_of_two_tenants_is_two_events()
+    public async Task The_same_id_in_two_tenants_is_two_events()
     {
         await using var store = await Store.MigratedAsync();
         var writer = await store.OwnerAsync();
         Assert.Equal(
             new BatchOutcome(2, 0, 0, 0, 0),
-            await writer.WriteAsync(Batch(0, 2, Row(0, Id(1), "a"), Row(1, Id(1), "b", tenant: "other")), Stop)
+            await writer.WriteAsync(Batch(0, 2, Row(0, Id(1), "a"), Row(1, Id(1), "b", tenant: "other")), Cancellation)
         );
         await store.AssertConservedAsync();
     }
 
     [Fact]
-    public async Task The_same_content_in_other_bytes_is_a_duplicate()
+    public async Task The_same_content_in_different_bytes_is_a_duplicate()
     {
         await using var store = await Store.MigratedAsync();
         var writer = await store.OwnerAsync();
-        await writer.WriteAsync(Batch(0, 1, Row(0, Id(1), "é")), Stop);
+        await writer.WriteAsync(Batch(0, 1, Row(0, Id(1), "é")), Cancellation);
         var spaced = $$""" { "content" : "\u00e9" , "id" : "{{Id(1)}}" } """;
         Assert.Equal(
             new BatchOutcome(0, 2, 0, 0, 0),
-            await writer.WriteAsync(Batch(1, 3, Row(1, Id(1), value: spaced), Row(2, Id(1), value: spaced)), Stop)
+            await writer.WriteAsync(Batch(1, 3, Row(1, Id(1), value: spaced), Row(2, Id(1), value: spaced)), Cancellation)
         );
         await store.AssertConservedAsync();
     }
 
     [Fact]
-    public async Task Other_content_under_a_known_id_is_a_dead_letter_and_the_first_stays()
+    public async Task Different_content_under_a_known_id_is_dead_lettered_and_the_first_event_is_kept()
     {
         await using var store = await Store.MigratedAsync();
         var writer = await store.OwnerAsync();
-        await writer.WriteAsync(Batch(0, 2, Row(0, Id(1), "first"), Row(1, Id(1), "within the batch")), Stop);
+        await writer.WriteAsync(Batch(0, 2, Row(0, Id(1), "first"), Row(1, Id(1), "within the batch")), Cancellation);
         Assert.Equal(
             new BatchOutcome(1, 1, 2, 0, 0),
             await writer.WriteAsync(
                 Batch(2, 6, Row(2, Id(1), "later"), Row(3, Id(1), "later"), Row(4, Id(1), "first"), Row(5, Id(2))),
-                Stop
+                Cancellation
             )
         );
         Assert.Equal(
@@ -93,40 +93,39 @@ public sealed class DuplicateWritingTests
     }
 
     [Fact]
-    public async Task An_id_whose_row_is_gone_is_a_duplicate()
+    public async Task An_id_whose_row_was_deleted_is_still_a_duplicate()
     {
         await using var store = await Store.MigratedAsync();
         var writer = await store.OwnerAsync();
-        await writer.WriteAsync(Batch(0, 2, Row(0, Id(1), "first"), Row(1, Id(2), "first")), Stop);
-        // Retention took one, erasure the other.
+        await writer.WriteAsync(Batch(0, 2, Row(0, Id(1), "first"), Row(1, Id(2), "first")), Cancellation);
+        // Simulate retention for the first event and erasure for the second.
         await store.ExecuteAsync("DELETE FROM rev_1.events");
         await store.ExecuteAsync("UPDATE rev_1.event_ledger SET digest = '' WHERE event_id = $1", Id(2));
         Assert.Equal(
             new BatchOutcome(0, 2, 0, 0, 0),
-            await writer.WriteAsync(Batch(2, 4, Row(2, Id(1), "later"), Row(3, Id(2), "later")), Stop)
+            await writer.WriteAsync(Batch(2, 4, Row(2, Id(1), "later"), Row(3, Id(2), "later")), Cancellation)
         );
         Assert.Equal(0, await store.CountAsync("pipeline.conservation WHERE difference <> 0"));
     }
 
     [Fact]
-    public async Task Odd_numbers_under_a_known_id_never_stop_the_writer()
+    public async Task An_extreme_number_under_a_known_id_does_not_stop_the_writer()
     {
         await using var store = await Store.MigratedAsync();
         var writer = await store.OwnerAsync();
-        await writer.WriteAsync(Batch(0, 1, Row(0, Id(1), value: """{"x":1e-99999999999}""")), Stop);
+        await writer.WriteAsync(Batch(0, 1, Row(0, Id(1), value: """{"x":1e-99999999999}""")), Cancellation);
         Assert.Equal(
             new BatchOutcome(0, 0, 1, 0, 0),
-            await writer.WriteAsync(Batch(1, 2, Row(1, Id(1), value: """{"x": 1e-99999999999}""")), Stop)
+            await writer.WriteAsync(Batch(1, 2, Row(1, Id(1), value: """{"x": 1e-99999999999}""")), Cancellation)
         );
         await store.AssertConservedAsync();
     }
 
     /// <summary>
-    /// Two partitions write the same ids in opposite order, again and again: neither waits for the other in a circle,
-    /// and none is stored twice.
+    /// Partitions repeatedly write the same ids in different orders. They must not deadlock or store an id twice.
     /// </summary>
     [Fact]
-    public async Task Writers_of_the_same_ids_in_opposite_order_neither_deadlock_nor_double()
+    public async Task Writers_of_the_same_ids_in_opposite_order_neither_deadlock_nor_store_duplicates()
     {
         const int rounds = 15,
             size = 200;
@@ -169,13 +168,13 @@ public sealed class DuplicateWritingTests
                                             from + size,
                                             order.Select((id, i) => Row(from + i, id, user: $"u{i % 7}"))
                                         ),
-                                        Stop
+                                        Cancellation
                                     )
                                 ).Stored;
                             }
                             return stored;
                         },
-                        Stop
+                        Cancellation
                     )
             )
         );
@@ -211,7 +210,7 @@ public sealed class DuplicateWritingTests
                 else
                     conflicting++;
             }
-            await writer.WriteAsync(Batch(from, from + 50, rows), Stop);
+            await writer.WriteAsync(Batch(from, from + 50, rows), Cancellation);
             await store.AssertConservedAsync();
         }
         var outcomes = await store.Database.OutcomesAsync();

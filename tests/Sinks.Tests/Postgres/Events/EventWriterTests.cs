@@ -10,16 +10,16 @@ namespace Pipeline.Sinks.Tests.Postgres.Events;
 
 public sealed class EventWriterTests
 {
-    static readonly CancellationToken Stop = TestContext.Current.CancellationToken;
+    static readonly CancellationToken Cancellation = TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Stores_rows_letters_and_outcomes_and_counts_offsets_without_a_record()
+    public async Task A_batch_stores_rows_dead_letters_and_outcomes_and_counts_offsets_without_a_record()
     {
         await using var store = await Store.MigratedAsync();
         var writer = await store.OwnerAsync(start: 10);
         var batch = Batch(10, 20, Row(11), Row(13));
         batch.DeadLetters.Add(DeadLetter(12));
-        Assert.Equal(new BatchOutcome(2, 0, 1, 0, 7), await writer.WriteAsync(batch, Stop));
+        Assert.Equal(new BatchOutcome(2, 0, 1, 0, 7), await writer.WriteAsync(batch, Cancellation));
         Assert.Equal(20, writer.NextOffset);
         Assert.Equal(new Outcomes(2, 0, 1, 7), await store.Database.OutcomesAsync());
         Assert.Equal(
@@ -37,22 +37,22 @@ public sealed class EventWriterTests
     }
 
     [Fact]
-    public async Task An_empty_stretch_moves_the_offset()
+    public async Task An_empty_range_advances_the_offset()
     {
         await using var store = await Store.MigratedAsync();
         var writer = await store.OwnerAsync();
-        Assert.Equal(new BatchOutcome(0, 0, 0, 0, 5), await writer.WriteAsync(Batch(0, 5), Stop));
-        Assert.Equal(5, (await writer.AcquireAsync(Store.Log(), new PartitionExtent(0, 5), Stop)).NextOffset);
+        Assert.Equal(new BatchOutcome(0, 0, 0, 0, 5), await writer.WriteAsync(Batch(0, 5), Cancellation));
+        Assert.Equal(5, (await writer.AcquireAsync(Store.Log(), new PartitionExtent(0, 5), Cancellation)).NextOffset);
         await store.AssertConservedAsync();
     }
 
     [Fact]
-    public async Task A_row_is_the_event_with_its_bytes_and_coordinates()
+    public async Task A_row_holds_the_fields_the_bytes_and_the_position_of_its_event()
     {
         await using var store = await Store.MigratedAsync();
         var writer = await store.OwnerAsync();
         var row = Row(0, user: "u;%'\"é😀", project: "p");
-        await writer.WriteAsync(Batch(0, 1, row), Stop);
+        await writer.WriteAsync(Batch(0, 1, row), Cancellation);
         var stored = Assert.Single(
             await store.Database.RowsAsync(
                 "SELECT event_id, event_type, user_id, project_id, tool, header, value, log_id, \"offset\", logged_at, tenant FROM pipeline.events",
@@ -91,21 +91,21 @@ public sealed class EventWriterTests
     }
 
     /// <summary>
-    /// The oldest table of a database decides when PostgreSQL refuses writes, and autovacuum does not reach temporary
-    /// ones.
+    /// A database's oldest table decides when PostgreSQL stops accepting writes to prevent transaction id wraparound,
+    /// and autovacuum doesn't process temporary tables.
     /// </summary>
     [Fact]
-    public async Task What_a_session_holds_is_as_young_as_its_last_tending()
+    public async Task Vacuum_resets_the_transaction_id_age_of_the_sessions_temporary_tables()
     {
         const string older = "pg_class WHERE relpersistence = 't' AND relkind IN ('r', 't') AND age(relfrozenxid) > ";
         await using var store = await Store.MigratedAsync();
         var writer = await store.OwnerAsync();
-        await writer.WriteAsync(Batch(0, 2, Row(0, objectId: "o"), Row(1, taskId: "t")), Stop);
+        await writer.WriteAsync(Batch(0, 2, Row(0, objectId: "o"), Row(1, taskId: "t")), Cancellation);
         var now = await store.Database.ValueAsync<string>("SELECT pg_current_xact_id()::text");
         Assert.Equal(8, await store.CountAsync($"{older} age('{now}'::xid)"));
-        await writer.VacuumAsync(Stop);
+        await writer.VacuumAsync(Cancellation);
         Assert.Equal(0, await store.CountAsync($"{older} age('{now}'::xid)"));
-        await writer.WriteAsync(Batch(2, 4, Row(2, Id(0)), Row(3, objectId: "o")), Stop);
+        await writer.WriteAsync(Batch(2, 4, Row(2, Id(0)), Row(3, objectId: "o")), Cancellation);
         await store.AssertConservedAsync();
     }
 
@@ -129,40 +129,40 @@ public sealed class EventWriterTests
     }
 
     [Fact]
-    public async Task A_batch_that_does_not_continue_the_log_is_refused_before_anything_happens()
+    public async Task A_batch_that_does_not_start_at_the_stored_offset_is_rejected_without_side_effects()
     {
         await using var store = await Store.MigratedAsync();
         var writer = await store.OwnerAsync();
-        await writer.WriteAsync(Batch(0, 2, Row(0), Row(1)), Stop);
+        await writer.WriteAsync(Batch(0, 2, Row(0), Row(1)), Cancellation);
         foreach (var from in (long[])[0, 1, 3])
-            await Assert.ThrowsAsync<FencedException>(() => writer.WriteAsync(Batch(from, from + 1, Row(from)), Stop));
-        await Assert.ThrowsAsync<InvalidOperationException>(() => store.Writer().WriteAsync(Batch(2, 3, Row(2)), Stop));
+            await Assert.ThrowsAsync<FencedException>(() => writer.WriteAsync(Batch(from, from + 1, Row(from)), Cancellation));
+        await Assert.ThrowsAsync<InvalidOperationException>(() => store.Writer().WriteAsync(Batch(2, 3, Row(2)), Cancellation));
         await store.AssertConservedAsync();
     }
 
     [Fact]
-    public async Task A_value_that_the_store_refuses_leaves_nothing_behind()
+    public async Task A_batch_that_PostgreSQL_rejects_is_rolled_back_and_can_be_split_to_isolate_the_record()
     {
         await using var store = await Store.MigratedAsync();
         var writer = await store.OwnerAsync();
         var batch = Batch(0, 3, Row(0), Row(1, user: "nul\0"), Row(2));
         for (var i = 0; i < 2; i++)
         {
-            var refused = await Assert.ThrowsAsync<PostgresException>(() => writer.WriteAsync(batch, Stop));
-            Assert.Equal(StoreFault.Rejected, PostgresFaults.Classify(refused));
+            var error = await Assert.ThrowsAsync<PostgresException>(() => writer.WriteAsync(batch, Cancellation));
+            Assert.Equal(StoreFault.Rejected, PostgresFaults.Classify(error));
             Assert.Equal(
                 (0, 0),
                 (await store.CountAsync("pipeline.event_ledger"), await store.CountAsync("pipeline.outcomes"))
             );
         }
-        // The same session goes on, and the halves end at the one record.
+        // The session stays usable, and halving the batch isolates the invalid record.
         Assert.True(batch.TrySplit(out var first, out var second));
         Assert.Equal((0, 1, 1, 3), (first.FirstOffset, first.NextOffset, second.FirstOffset, second.NextOffset));
-        await writer.WriteAsync(first, Stop);
+        await writer.WriteAsync(first, Cancellation);
         Assert.True(second.TrySplit(out var one, out var rest));
         Assert.False(one.TrySplit(out _, out _));
-        await writer.WriteAsync(one.WithEventDeadLettered(new EventFault(FaultReason.StoreRefused), "why"), Stop);
-        await writer.WriteAsync(rest, Stop);
+        await writer.WriteAsync(one.WithEventDeadLettered(new EventFault(FaultReason.StoreRefused), "why"), Cancellation);
+        await writer.WriteAsync(rest, Cancellation);
         Assert.Equal(
             ["store_refused why {ingest,empty}"],
             await Texts(
@@ -175,24 +175,24 @@ public sealed class EventWriterTests
     }
 
     [Fact]
-    public async Task A_key_too_long_for_an_index_is_refused_as_data()
+    public async Task A_key_too_long_for_an_index_is_rejected_as_invalid_data()
     {
         await using var store = await Store.MigratedAsync();
         var writer = await store.OwnerAsync();
         var random = new Random(1);
         string Long() => string.Concat(Enumerable.Range(0, 3000).Select(_ => (char)random.Next('a', 'z')));
-        var refused = await Assert.ThrowsAsync<PostgresException>(() =>
-            writer.WriteAsync(Batch(0, 1, Row(0, user: Long(), project: Long())), Stop)
+        var error = await Assert.ThrowsAsync<PostgresException>(() =>
+            writer.WriteAsync(Batch(0, 1, Row(0, user: Long(), project: Long())), Cancellation)
         );
-        Assert.Equal(StoreFault.Rejected, PostgresFaults.Classify(refused));
-        // Nothing of it is stored, cut or whole, and the log goes on where it was.
+        Assert.Equal(StoreFault.Rejected, PostgresFaults.Classify(error));
+        // Nothing is stored, not even truncated, and the offset doesn't advance.
         Assert.Equal((0, 0), (await store.CountAsync("pipeline.events"), await store.CountAsync("pipeline.activity")));
         Assert.Equal(0, await store.Database.ValueAsync<long>("SELECT next_offset FROM pipeline.offsets"));
         await store.AssertConservedAsync();
     }
 
     [Fact]
-    public async Task Keys_of_the_greatest_length_are_stored()
+    public async Task Keys_of_the_maximum_length_are_stored()
     {
         await using var store = await Store.MigratedAsync();
         var writer = await store.OwnerAsync();
@@ -204,7 +204,7 @@ public sealed class EventWriterTests
                     .Select(_ => char.ConvertFromUtf32(random.Next(0x10000, 0x10FFFF)))
             );
         var (user, project, type) = (Long(), Long(), Long());
-        await writer.WriteAsync(Batch(0, 1, Row(0, user: user, project: project, annotationType: type)), Stop);
+        await writer.WriteAsync(Batch(0, 1, Row(0, user: user, project: project, annotationType: type)), Cancellation);
         Assert.Equal(
             [(user, project)],
             await store.Database.RowsAsync("SELECT user_id, project_id FROM pipeline.events", r =>
@@ -221,7 +221,7 @@ public sealed class EventWriterTests
     }
 
     [Fact]
-    public async Task Weeks_are_made_on_demand_on_both_sides_of_their_border()
+    public async Task Weekly_tables_are_created_on_demand_on_both_sides_of_a_week_boundary()
     {
         const long week = 7 * 24 * 3600 * 1_000_000L;
         await using var store = await Store.MigratedAsync();
@@ -235,7 +235,7 @@ public sealed class EventWriterTests
                 Row(2, loggedAtUs: Monday + week - 1),
                 Row(3, loggedAtUs: Monday + week)
             ),
-            Stop
+            Cancellation
         );
         Assert.Equal(
             ["rev_1.events_20231225 1", "rev_1.events_20240101 2", "rev_1.events_20240108 1"],
@@ -248,11 +248,11 @@ public sealed class EventWriterTests
     }
 
     [Fact]
-    public async Task Many_owners_may_need_the_same_new_week_at_once()
+    public async Task Concurrent_owners_can_create_the_same_weekly_table()
     {
         await using var store = await Store.MigratedAsync();
         var writers = await Task.WhenAll(Enumerable.Range(0, 6).Select(p => store.OwnerAsync(p)));
-        await Task.WhenAll(writers.Select((w, p) => w.WriteAsync(Batch(0, 1, Row(0, Id(p))), Stop)));
+        await Task.WhenAll(writers.Select((w, p) => w.WriteAsync(Batch(0, 1, Row(0, Id(p))), Cancellation)));
         Assert.Equal(6, await store.CountAsync("pipeline.events"));
         await store.AssertConservedAsync();
     }
@@ -276,17 +276,17 @@ public sealed class EventWriterTests
                 if (p == point && cut)
                 {
                     cut = false;
-                    store.Database.CutSessionsAsync().Wait(Stop);
+                    store.Database.CutSessionsAsync().Wait(Cancellation);
                 }
             });
             var from = writer.NextOffset;
             if (stored)
-                await writer.WriteAsync(Batch(from, from + 1, Row(from)), Stop);
+                await writer.WriteAsync(Batch(from, from + 1, Row(from)), Cancellation);
             else
-                await Assert.ThrowsAnyAsync<Exception>(() => writer.WriteAsync(Batch(from, from + 1, Row(from)), Stop));
+                await Assert.ThrowsAnyAsync<Exception>(() => writer.WriteAsync(Batch(from, from + 1, Row(from)), Cancellation));
             Assert.Equal(
                 stored ? from + 1 : from,
-                (await writer.AcquireAsync(Store.Log(), new PartitionExtent(0, 100), Stop)).NextOffset
+                (await writer.AcquireAsync(Store.Log(), new PartitionExtent(0, 100), Cancellation)).NextOffset
             );
             await store.AssertConservedAsync();
         }
@@ -296,7 +296,7 @@ public sealed class EventWriterTests
     {
         try
         {
-            await writer.WriteAsync(batch, Stop);
+            await writer.WriteAsync(batch, Cancellation);
             return true;
         }
         catch (Exception e) when (PostgresFaults.Classify(e) == StoreFault.Fenced)

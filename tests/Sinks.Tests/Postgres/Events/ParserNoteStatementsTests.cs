@@ -9,10 +9,10 @@ namespace Pipeline.Sinks.Tests.Postgres.Events;
 
 public sealed class ParserNoteStatementsTests
 {
-    static readonly CancellationToken Stop = TestContext.Current.CancellationToken;
+    static readonly CancellationToken Cancellation = TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task What_was_read_otherwise_is_counted_once_an_event_and_fifty_words_a_day_are_kept()
+    public async Task Parser_notes_are_counted_once_per_event_and_at_most_50_unknown_words_are_kept_per_day()
     {
         await using var store = await Store.MigratedAsync();
         var writer = await store.OwnerAsync();
@@ -21,14 +21,14 @@ public sealed class ParserNoteStatementsTests
                 Batch(
                     batch * 30,
                     (batch + 1) * 30,
-                    Enumerable.Range(batch * 30, 30).Select(i => Noted(i, $"word {i}"))
+                    Enumerable.Range(batch * 30, 30).Select(i => RowWithNote(i, $"word {i}"))
                 ),
-                Stop
+                Cancellation
             );
-        // A known word counts on, a repeated event does not, another project has words of its own.
+        // A known word is still counted, but a duplicate event isn't. Another project has its own word limit.
         await writer.WriteAsync(
-            Batch(90, 93, Noted(90, "word 0"), Noted(91, "word 0", id: Id(0)), Noted(92, "word 99", project: "q")),
-            Stop
+            Batch(90, 93, RowWithNote(90, "word 0"), RowWithNote(91, "word 0", id: Id(0)), RowWithNote(92, "word 99", project: "q")),
+            Cancellation
         );
         Assert.Equal(
             [("p", 50L, 51L), ("q", 1L, 1L)],
@@ -44,17 +44,17 @@ public sealed class ParserNoteStatementsTests
                 r => (r.GetString(0), r.GetInt64(1))
             )
         );
-        // Each log keeps as many; together they show no more.
+        // Each partition keeps up to 50 words, but a query across partitions still returns only 50.
         await store.Database.RowsAsync(
             "INSERT INTO rev_1.unknown_words SELECT day, 9, log_id + 1, tenant, project_id, field, word || '!' FROM rev_1.unknown_words",
             _ => 0
         );
-        var words = await new QualityReader(store.Pool).ReadWordsAsync(new MetricsQuery("default", null, "p"), Stop);
+        var words = await new QualityReader(store.Pool).ReadWordsAsync(new MetricsQuery("default", null, "p"), Cancellation);
         Assert.Equal((50, 450), (words.Count, words.Sum(w => w.Events)));
         await store.AssertConservedAsync();
     }
 
-    static EventRow Noted(int offset, string word, Guid? id = null, string project = "p")
+    static EventRow RowWithNote(int offset, string word, Guid? id = null, string project = "p")
     {
         var row = Row(offset, id, project: project);
         row.Notes = [new ReadingNote(NoteCodes.UnknownWord, "data.type", word, word)];

@@ -8,21 +8,21 @@ using static Pipeline.Helpers.Samples.Rows;
 
 namespace Pipeline.Sinks.Tests.Postgres.Events;
 
-/// <summary>What the event of a dead letter does to it when it comes back.</summary>
+/// <summary>Tests how a redriven event updates its dead letter.</summary>
 public sealed class RedriveTests
 {
-    static readonly CancellationToken Stop = TestContext.Current.CancellationToken;
+    static readonly CancellationToken Cancellation = TestContext.Current.CancellationToken;
 
-    static RedriveHeader Of(long offset) => new(Store.Log().TopicId, Store.Log().Partition, offset, Id((int)offset));
+    static RedriveHeader HeaderFor(long offset) => new(Store.Log().TopicId, Store.Log().Partition, offset, Id((int)offset));
 
-    static EventRow Stored(long offset, long was, Guid? id = null, string content = "1")
+    static EventRow Stored(long offset, long redrivenFrom, Guid? id = null, string content = "1")
     {
-        var row = Row(offset, id ?? Id((int)was), content);
-        row.RedrivenFrom = Of(was);
+        var row = Row(offset, id ?? Id((int)redrivenFrom), content);
+        row.RedrivenFrom = HeaderFor(redrivenFrom);
         return row;
     }
 
-    static DeadLetter Failed(long offset, long? was = null, FaultReason reason = FaultReason.MalformedJson) =>
+    static DeadLetter Failed(long offset, long? redrivenFrom = null, FaultReason reason = FaultReason.MalformedJson) =>
         new()
         {
             Offset = offset,
@@ -31,10 +31,10 @@ public sealed class RedriveTests
             Value = [(byte)offset],
             Headers = [],
             LoggedAtUs = Monday,
-            RedrivenFrom = was is { } deadLetter ? Of(deadLetter) : null,
+            RedrivenFrom = redrivenFrom is { } deadLetter ? HeaderFor(deadLetter) : null,
         };
 
-    static EventBatch Dead(long from, params DeadLetter[] deadLetters)
+    static EventBatch DeadLetterBatch(long from, params DeadLetter[] deadLetters)
     {
         var batch = Batch(from, from + deadLetters.Length);
         batch.DeadLetters.AddRange(deadLetters);
@@ -53,32 +53,32 @@ public sealed class RedriveTests
     static string Text(FaultReason reason) => new EventFault(reason, "user_id").Detail;
 
     [Fact]
-    public async Task Stored_it_closes_its_dead_letter_and_a_second_copy_changes_nothing()
+    public async Task A_stored_redrive_closes_its_dead_letter_and_a_second_copy_changes_nothing()
     {
         await using var store = await Store.MigratedAsync();
         var writer = await store.OwnerAsync();
-        await writer.WriteAsync(Dead(0, Failed(0), Failed(1)), Stop);
-        await writer.WriteAsync(Batch(2, 3, Stored(2, was: 0)), Stop);
+        await writer.WriteAsync(DeadLetterBatch(0, Failed(0), Failed(1)), Cancellation);
+        await writer.WriteAsync(Batch(2, 3, Stored(2, redrivenFrom: 0)), Cancellation);
         var once = await DeadLettersAsync(store);
         Assert.Equal(["closed", "open"], once.Select(l => l.Split(' ')[2]));
-        Assert.Equal(new BatchOutcome(0, 1, 0, 0, 0), await writer.WriteAsync(Batch(3, 4, Stored(3, was: 0)), Stop));
+        Assert.Equal(new BatchOutcome(0, 1, 0, 0, 0), await writer.WriteAsync(Batch(3, 4, Stored(3, redrivenFrom: 0)), Cancellation));
         Assert.Equal(once, await DeadLettersAsync(store));
         await store.AssertConservedAsync();
     }
 
     [Fact]
-    public async Task Failing_again_it_adds_an_attempt_and_no_second_row()
+    public async Task A_redrive_that_fails_again_adds_an_attempt_and_no_second_row()
     {
         await using var store = await Store.MigratedAsync();
         var writer = await store.OwnerAsync();
-        await writer.WriteAsync(Dead(0, Failed(0)), Stop);
-        Assert.Equal(new BatchOutcome(0, 0, 1, 0, 0), await writer.WriteAsync(Dead(1, Failed(1, was: 0)), Stop));
+        await writer.WriteAsync(DeadLetterBatch(0, Failed(0)), Cancellation);
+        Assert.Equal(new BatchOutcome(0, 0, 1, 0, 0), await writer.WriteAsync(DeadLetterBatch(1, Failed(1, redrivenFrom: 0)), Cancellation));
         Assert.Equal(
             [$"0 2 open malformed_json {Text(FaultReason.MalformedJson)} \\x00"],
             await DeadLettersAsync(store)
         );
-        // A patch may have cured one fault and brought out another.
-        await writer.WriteAsync(Dead(2, Failed(2, was: 0, FaultReason.MissingField)), Stop);
+        // A patch can fix one fault and reveal another.
+        await writer.WriteAsync(DeadLetterBatch(2, Failed(2, redrivenFrom: 0, FaultReason.MissingField)), Cancellation);
         Assert.Equal(
             [$"0 3 open malformed_json missing_field: {Text(FaultReason.MissingField)} \\x00"],
             await DeadLettersAsync(store)
@@ -88,63 +88,64 @@ public sealed class RedriveTests
     }
 
     [Fact]
-    public async Task Read_in_one_batch_with_the_record_that_failed_it_finds_its_dead_letter()
+    public async Task A_redrive_in_the_same_batch_as_the_failed_record_finds_its_dead_letter()
     {
         await using var store = await Store.MigratedAsync();
         var writer = await store.OwnerAsync();
-        // The first two are in conflict: the second becomes a dead letter when the ledger was asked.
-        var batch = Batch(0, 5, Row(0), Row(1, Id(0), "other"), Stored(3, was: 1, Id(9)));
-        batch.DeadLetters.AddRange([Failed(2, was: 1), Failed(4)]);
-        await writer.WriteAsync(batch, Stop);
+        // The first two records conflict, so the second becomes a dead letter only after the ledger lookup.
+        var batch = Batch(0, 5, Row(0), Row(1, Id(0), "other"), Stored(3, redrivenFrom: 1, Id(9)));
+        batch.DeadLetters.AddRange([Failed(2, redrivenFrom: 1), Failed(4)]);
+        await writer.WriteAsync(batch, Cancellation);
         Assert.Equal(["1 2 closed", "4 1 open"], (await DeadLettersAsync(store)).Select(FirstThree));
         await store.AssertConservedAsync();
     }
 
     /// <summary>
-    /// Redriven twice with different patches, one event is stored and the other is a conflict that somebody should see.
+    /// If a dead letter is redriven twice with different patches, one event is stored. The other is a conflict that an
+    /// operator should see.
     /// </summary>
     [Fact]
-    public async Task What_fails_after_its_dead_letter_was_settled_has_a_row_of_its_own()
+    public async Task A_redrive_that_fails_after_its_dead_letter_was_closed_gets_its_own_row()
     {
         await using var store = await Store.MigratedAsync();
         var writer = await store.OwnerAsync();
-        await writer.WriteAsync(Dead(0, Failed(0)), Stop);
-        await writer.WriteAsync(Batch(1, 2, Stored(1, was: 0)), Stop);
-        await writer.WriteAsync(Batch(2, 3, Stored(2, was: 0, content: "other")), Stop);
-        // Nor is anything lost where retention took the dead letter.
-        await writer.WriteAsync(Dead(3, Failed(3, was: 77)), Stop);
+        await writer.WriteAsync(DeadLetterBatch(0, Failed(0)), Cancellation);
+        await writer.WriteAsync(Batch(1, 2, Stored(1, redrivenFrom: 0)), Cancellation);
+        await writer.WriteAsync(Batch(2, 3, Stored(2, redrivenFrom: 0, content: "other")), Cancellation);
+        // A failure is also recorded if retention has deleted the original dead letter.
+        await writer.WriteAsync(DeadLetterBatch(3, Failed(3, redrivenFrom: 77)), Cancellation);
         Assert.Equal(["0 1 closed", "2 1 open", "3 1 open"], (await DeadLettersAsync(store)).Select(FirstThree));
         await store.AssertConservedAsync();
     }
 
     [Fact]
-    public async Task A_discarded_one_stays_closed_until_its_event_comes_back()
+    public async Task A_discarded_dead_letter_stays_discarded_until_its_event_is_redriven()
     {
         await using var store = await Store.MigratedAsync();
         var writer = await store.OwnerAsync();
-        await writer.WriteAsync(Dead(0, Failed(0), Failed(1), Failed(2)), Stop);
+        await writer.WriteAsync(DeadLetterBatch(0, Failed(0), Failed(1), Failed(2)), Cancellation);
         var work = new DeadLetterBatches(store.Pool);
-        var places = new long[] { 0, 1, 2, 99 }
+        var positions = new long[] { 0, 1, 2, 99 }
             .Select(o => new DeadLetterPosition(Store.Log().Consumer, Store.Log().TopicId, Store.Log().Partition, o))
             .ToList();
-        Assert.Equal(places.Take(3).ToHashSet(), await work.DiscardAsync(places, Stop));
-        Assert.Empty(await work.DiscardAsync(places, Stop));
-        await writer.WriteAsync(Batch(3, 4, Stored(3, was: 0)), Stop);
-        await writer.WriteAsync(Dead(4, Failed(4, was: 1)), Stop);
+        Assert.Equal(positions.Take(3).ToHashSet(), await work.DiscardAsync(positions, Cancellation));
+        Assert.Empty(await work.DiscardAsync(positions, Cancellation));
+        await writer.WriteAsync(Batch(3, 4, Stored(3, redrivenFrom: 0)), Cancellation);
+        await writer.WriteAsync(DeadLetterBatch(4, Failed(4, redrivenFrom: 1)), Cancellation);
         Assert.Equal(["0 1 closed", "1 2 open", "2 1 discarded"], (await DeadLettersAsync(store)).Select(FirstThree));
         await store.AssertConservedAsync();
     }
 
     [Fact]
-    public async Task Other_consumers_settle_theirs()
+    public async Task Other_consumers_update_and_close_only_their_own_dead_letters()
     {
         await using var store = await Store.MigratedAsync();
-        var log = Store.Log() with { Consumer = "events-influx" };
+        var partition = Store.Log() with { Consumer = "events-influx" };
         using var writer = new DeadLetterWriter(store.Pool);
-        await writer.WriteAsync(log, [Failed(0), Failed(1)], Stop);
-        await writer.WriteAsync(log, [Failed(2, was: 0)], Stop);
-        await writer.CloseRedrivenAsync("events-influx", [Of(1)], Stop);
-        await writer.CloseRedrivenAsync("events-postgres", [Of(0)], Stop);
+        await writer.WriteAsync(partition, [Failed(0), Failed(1)], Cancellation);
+        await writer.WriteAsync(partition, [Failed(2, redrivenFrom: 0)], Cancellation);
+        await writer.CloseRedrivenAsync("events-influx", [HeaderFor(1)], Cancellation);
+        await writer.CloseRedrivenAsync("events-postgres", [HeaderFor(0)], Cancellation);
         Assert.Equal(["0 2 open", "1 1 closed"], (await DeadLettersAsync(store)).Select(FirstThree));
     }
 

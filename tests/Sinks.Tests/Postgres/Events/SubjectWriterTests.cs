@@ -7,30 +7,30 @@ using static Pipeline.Helpers.Samples.Rows;
 
 namespace Pipeline.Sinks.Tests.Postgres.Events;
 
-/// <summary>Objects of batches large enough to be entered without looking for them first.</summary>
+/// <summary>Tests batches that are large enough for their objects to be inserted without a prior lookup.</summary>
 public sealed class SubjectWriterTests
 {
     const int Large = 600;
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Objects_that_are_known_after_all_are_changed_and_the_others_entered()
+    public async Task A_large_batch_updates_existing_objects_and_inserts_new_ones()
     {
         await using var store = await Store.MigratedAsync();
         var writer = await store.OwnerAsync();
-        await writer.WriteAsync(Of(0, Enumerable.Range(0, Large), EventAction.Create, ObjectSource.Model), Stop);
-        Assert.Equal("600 600 600 0 0 0", await FiguresAsync(store));
-        // Half of these are known: changed after they were completed.
-        await writer.WriteAsync(Of(Large, Enumerable.Range(Large / 2, Large), EventAction.Update), Stop);
-        Assert.Equal("900 600 600 300 0 0", await FiguresAsync(store));
-        await writer.WriteAsync(Of(2 * Large, Enumerable.Range(0, Large), EventAction.Save), Stop);
-        Assert.Equal("900 600 600 300 600 0", await FiguresAsync(store));
-        // All new, careful; all new, at once; known again.
-        await writer.WriteAsync(Of(3 * Large, Enumerable.Range(10_000, Large), EventAction.Complete), Stop);
-        await writer.WriteAsync(Of(4 * Large, Enumerable.Range(20_000, Large), EventAction.Save), Stop);
-        await writer.WriteAsync(Of(5 * Large, Enumerable.Range(20_000, Large), EventAction.Delete), Stop);
-        Assert.Equal("2100 1200 600 300 1200 600", await FiguresAsync(store));
+        await writer.WriteAsync(ObjectBatch(0, Enumerable.Range(0, Large), EventAction.Create, ObjectSource.Model), Cancellation);
+        Assert.Equal("600 600 600 0 0 0", await TotalsAsync(store));
+        // Half of these objects exist, so they count as changed after completion.
+        await writer.WriteAsync(ObjectBatch(Large, Enumerable.Range(Large / 2, Large), EventAction.Update), Cancellation);
+        Assert.Equal("900 600 600 300 0 0", await TotalsAsync(store));
+        await writer.WriteAsync(ObjectBatch(2 * Large, Enumerable.Range(0, Large), EventAction.Save), Cancellation);
+        Assert.Equal("900 600 600 300 600 0", await TotalsAsync(store));
+        // New objects with a lookup first, then new objects with a direct insert, then existing objects again.
+        await writer.WriteAsync(ObjectBatch(3 * Large, Enumerable.Range(10_000, Large), EventAction.Complete), Cancellation);
+        await writer.WriteAsync(ObjectBatch(4 * Large, Enumerable.Range(20_000, Large), EventAction.Save), Cancellation);
+        await writer.WriteAsync(ObjectBatch(5 * Large, Enumerable.Range(20_000, Large), EventAction.Delete), Cancellation);
+        Assert.Equal("2100 1200 600 300 1200 600", await TotalsAsync(store));
         Assert.Equal(2100, await store.CountAsync("rev_1.objects"));
         await store.AssertConservedAsync();
     }
@@ -52,61 +52,61 @@ public sealed class SubjectWriterTests
             losing;
         await using (await store.Database.LockAsync("rev_1.outcomes"))
         {
-            winning = first.WriteAsync(Of(0, objects, EventAction.Complete), Stop);
+            winning = first.WriteAsync(ObjectBatch(0, objects, EventAction.Complete), Cancellation);
             await WaitsForAsync("relation");
-            losing = second.WriteAsync(Of(0, objects, EventAction.Save, log: 1), Stop);
+            losing = second.WriteAsync(ObjectBatch(0, objects, EventAction.Save, partition: 1), Cancellation);
             await WaitsForAsync("transactionid");
         }
         await Task.WhenAll(winning, losing);
 
-        Assert.Equal("10 10 0 0 10 0", await FiguresAsync(store));
+        Assert.Equal("10 10 0 0 10 0", await TotalsAsync(store));
         await store.AssertConservedAsync();
     }
 
     [Fact]
-    public async Task Logs_that_enter_the_same_objects_at_once_count_each_once()
+    public async Task Partitions_that_insert_the_same_objects_concurrently_count_each_object_once()
     {
         await using var store = await Store.MigratedAsync();
-        const int logs = 3,
+        const int partitions = 3,
             rounds = 4;
-        var writers = await Task.WhenAll(Enumerable.Range(0, logs).Select(p => store.OwnerAsync(p)));
+        var writers = await Task.WhenAll(Enumerable.Range(0, partitions).Select(p => store.OwnerAsync(p)));
         for (var round = 0; round < rounds; round++)
         {
             var objects = Enumerable.Range(round * 1000, Large);
             await Task.WhenAll(
                 writers.Select(
-                    (w, log) => WriteAsync(w, log, from => Of(from, objects, EventAction.Complete, log: log))
+                    (w, partition) => WriteAsync(w, partition, from => ObjectBatch(from, objects, EventAction.Complete, partition: partition))
                 )
             );
         }
-        Assert.Equal($"{rounds * Large} {rounds * Large} 0 0 0 0", await FiguresAsync(store));
+        Assert.Equal($"{rounds * Large} {rounds * Large} 0 0 0 0", await TotalsAsync(store));
         Assert.Equal(rounds * Large, await store.CountAsync("rev_1.objects"));
         await store.AssertConservedAsync();
     }
 
     /// <summary>
-    /// As the consumer does it: a batch that met another is tried again when the log is acquired again.
+    /// Like the consumer, reacquires the partition and retries a batch that conflicted with another one.
     /// </summary>
-    static async Task WriteAsync(EventWriter writer, int log, Func<long, EventBatch> batch)
+    static async Task WriteAsync(EventWriter writer, int partition, Func<long, EventBatch> batch)
     {
         for (var attempt = 0; ; attempt++)
             try
             {
-                await writer.WriteAsync(batch(writer.NextOffset), Stop);
+                await writer.WriteAsync(batch(writer.NextOffset), Cancellation);
                 return;
             }
             catch (FencedException) when (attempt < 20)
             {
-                await writer.AcquireAsync(Store.Log(log), new PartitionExtent(0, 1_000_000), Stop);
+                await writer.AcquireAsync(Store.Log(partition), new PartitionExtent(0, 1_000_000), Cancellation);
             }
     }
 
-    static EventBatch Of(
+    static EventBatch ObjectBatch(
         long from,
         IEnumerable<int> objects,
         EventAction action,
         ObjectSource source = ObjectSource.None,
-        int log = 0
+        int partition = 0
     ) =>
         Batch(
             from,
@@ -116,13 +116,13 @@ public sealed class SubjectWriterTests
                     new EventRow
                     {
                         Offset = from + i,
-                        EventId = new Guid((int)(from + i), (short)log, 0, 0, 0, 0, 0, 0, 0, 0, 0),
+                        EventId = new Guid((int)(from + i), (short)partition, 0, 0, 0, 0, 0, 0, 0, 0, 0),
                         Type = EventType.Annotation,
                         OccurredAtUs = Monday + (from * 10),
                         ReceivedAtUs = Monday,
                         LoggedAtUs = Monday,
                         Tenant = "default",
-                        UserId = $"u{log}",
+                        UserId = $"u{partition}",
                         ProjectId = "p",
                         Tool = "tool",
                         AnnotationType = "box",
@@ -135,7 +135,7 @@ public sealed class SubjectWriterTests
             )
         );
 
-    static Task<string> FiguresAsync(Store store) =>
+    static Task<string> TotalsAsync(Store store) =>
         store.Database.ValueAsync<string>(
             """
             SELECT concat_ws(' ', (SELECT count(*) FROM rev_1.objects), coalesce(sum(completed), 0), coalesce(sum(from_model), 0), coalesce(sum(from_model_changed), 0), coalesce(sum(objects_saved), 0), coalesce(sum(objects_reworked), 0))

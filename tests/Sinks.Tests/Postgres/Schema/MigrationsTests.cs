@@ -7,26 +7,26 @@ namespace Pipeline.Sinks.Tests.Postgres.Schema;
 
 public sealed class MigrationsTests
 {
-    static readonly CancellationToken Stop = TestContext.Current.CancellationToken;
+    static readonly CancellationToken Cancellation = TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Are_applied_once()
+    public async Task Migrations_are_applied_once()
     {
         await using var store = await Store.EmptyAsync();
-        var applied = await new Migrations(store.Pool).ApplyAsync(Stop);
+        var applied = await new Migrations(store.Pool).ApplyAsync(Cancellation);
         Assert.Contains(applied, a => a.StartsWith("control/0001", StringComparison.Ordinal));
         Assert.Contains(applied, a => a.StartsWith("rev_1/0001", StringComparison.Ordinal));
-        Assert.Empty(await new Migrations(store.Pool).ApplyAsync(Stop));
+        Assert.Empty(await new Migrations(store.Pool).ApplyAsync(Cancellation));
         Assert.Equal("rev_1", await store.Database.ValueAsync<string>("SELECT revision FROM control.live"));
         await store.AssertConservedAsync();
     }
 
     [Fact]
-    public async Task Ten_hosts_at_once_apply_them_once()
+    public async Task Ten_concurrent_hosts_apply_the_migrations_once()
     {
         await using var store = await Store.EmptyAsync();
         var applied = await Task.WhenAll(
-            Enumerable.Range(0, 10).Select(_ => new Migrations(store.Pool).ApplyAsync(Stop))
+            Enumerable.Range(0, 10).Select(_ => new Migrations(store.Pool).ApplyAsync(Cancellation))
         );
         Assert.Single(applied, a => a.Count > 0);
         await store.AssertConservedAsync();
@@ -40,7 +40,7 @@ public sealed class MigrationsTests
         {
             await store.ExecuteAsync("UPDATE control.migrations SET sha256 = 'x' || sha256 WHERE schema = $1", schema);
             var error = await Assert.ThrowsAsync<InvalidOperationException>(() =>
-                new Migrations(store.Pool).ApplyAsync(Stop)
+                new Migrations(store.Pool).ApplyAsync(Cancellation)
             );
             Assert.Contains(
                 $"changed after it was applied to schema {schema}",
@@ -52,7 +52,7 @@ public sealed class MigrationsTests
                 schema
             );
         }
-        Assert.Empty(await new Migrations(store.Pool).ApplyAsync(Stop));
+        Assert.Empty(await new Migrations(store.Pool).ApplyAsync(Cancellation));
     }
 
     [Fact]
@@ -66,7 +66,7 @@ public sealed class MigrationsTests
                 schema
             );
             var error = await Assert.ThrowsAsync<InvalidOperationException>(() =>
-                new Migrations(store.Pool).ApplyAsync(Stop)
+                new Migrations(store.Pool).ApplyAsync(Cancellation)
             );
             Assert.Contains("newer than the program", error.Message, StringComparison.Ordinal);
             await store.ExecuteAsync("DELETE FROM control.migrations WHERE version = 9999");
@@ -79,7 +79,7 @@ public sealed class MigrationsTests
         await using var store = await Store.MigratedAsync();
         await store.ExecuteAsync("UPDATE control.migrations SET sha256 = 'older' WHERE schema = 'pipeline'");
         await store.ExecuteAsync("DROP VIEW pipeline.conservation");
-        Assert.Equal(["pipeline/Views.sql"], await new Migrations(store.Pool).ApplyAsync(Stop));
+        Assert.Equal(["pipeline/Views.sql"], await new Migrations(store.Pool).ApplyAsync(Cancellation));
         await store.AssertConservedAsync();
     }
 
@@ -103,7 +103,7 @@ public sealed class MigrationsTests
             Assert.Equal(4, before.Count);
             // Pretend that an earlier release created the views.
             await store.ExecuteAsync("UPDATE control.migrations SET sha256 = 'other' WHERE schema = 'pipeline'");
-            Assert.Contains("pipeline/Views.sql", await new Migrations(store.Pool).ApplyAsync(Stop));
+            Assert.Contains("pipeline/Views.sql", await new Migrations(store.Pool).ApplyAsync(Cancellation));
             Assert.Equal(before, await PrivilegesAsync(store));
         }
         finally
@@ -146,8 +146,8 @@ public sealed class MigrationsTests
             "INSERT INTO rev_1.outcomes (consumer, topic_id, partition, tenant, outcome, n) VALUES ('events-postgres', 't', 0, $1, 'stored', 1)",
             tenant
         );
-        Assert.Contains("control/0037_tenants.sql", await new Migrations(store.Pool).ApplyAsync(Stop));
-        Assert.Equal(recorded, await new PointBuckets(store.Pool).SharedUntilAsync(Stop) is not null);
+        Assert.Contains("control/0037_tenants.sql", await new Migrations(store.Pool).ApplyAsync(Cancellation));
+        Assert.Equal(recorded, await new PointBuckets(store.Pool).SharedUntilAsync(Cancellation) is not null);
     }
 
     [Fact]
@@ -156,19 +156,19 @@ public sealed class MigrationsTests
         await using var store = await Store.MigratedAsync();
         await store.RevisionBeforeAsync("rev_2", "0011");
         var blocked = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
-        await using var report = await store.Sessions.OpenConnectionAsync(Stop);
-        await using var reading = await report.BeginTransactionAsync(Stop);
+        await using var report = await store.Sessions.OpenConnectionAsync(Cancellation);
+        await using var reading = await report.BeginTransactionAsync(Cancellation);
         await using (var read = new Npgsql.NpgsqlCommand("SELECT count(*) FROM rev_2.activity", report))
-            await read.ExecuteScalarAsync(Stop);
+            await read.ExecuteScalarAsync(Cancellation);
         var migrations = new Migrations(store.Pool, h => blocked.TrySetResult(h), TimeSpan.FromMilliseconds(100));
-        var applying = migrations.ApplyAsync(Stop);
-        var blocker = await blocked.Task.WaitAsync(TimeSpan.FromSeconds(60), Stop);
+        var applying = migrations.ApplyAsync(Cancellation);
+        var blocker = await blocked.Task.WaitAsync(TimeSpan.FromSeconds(60), Cancellation);
         Assert.Contains($"session {report.ProcessID}", blocker, StringComparison.Ordinal);
         // These queries would queue behind a migration that kept waiting for the report.
         for (var i = 0; i < 20; i++)
             await store.CountAsync("rev_2.activity");
         Assert.False(applying.IsCompleted);
-        await reading.CommitAsync(Stop);
+        await reading.CommitAsync(Cancellation);
         Assert.Contains("rev_2/0011_replica_identity.sql", await applying);
     }
 
@@ -179,18 +179,18 @@ public sealed class MigrationsTests
         await store.ExecuteAsync(
             "DROP INDEX rev_1.members_user; DELETE FROM control.migrations WHERE schema = 'rev_1' AND version = 38"
         );
-        await using var writer = await store.Sessions.OpenConnectionAsync(Stop);
-        await using var writing = await writer.BeginTransactionAsync(Stop);
+        await using var writer = await store.Sessions.OpenConnectionAsync(Cancellation);
+        await using var writing = await writer.BeginTransactionAsync(Cancellation);
         await using (var block = new Npgsql.NpgsqlCommand("LOCK rev_1.members IN ROW EXCLUSIVE MODE", writer))
-            await block.ExecuteNonQueryAsync(Stop);
-        var applying = new Migrations(store.Pool, lockTimeout: TimeSpan.FromMinutes(5)).ApplyAsync(Stop);
+            await block.ExecuteNonQueryAsync(Cancellation);
+        var applying = new Migrations(store.Pool, lockTimeout: TimeSpan.FromMinutes(5)).ApplyAsync(Cancellation);
         const string ViewLocks = """
             pg_locks WHERE relation = 'pipeline.activity'::regclass AND mode = 'AccessExclusiveLock'
                 AND database = (SELECT oid FROM pg_database WHERE datname = current_database())
             """;
 
         await Until.DoneAsync("the view is locked", () => store.CountAsync(ViewLocks), locks => locks == 1);
-        await writing.CommitAsync(Stop);
+        await writing.CommitAsync(Cancellation);
         Assert.Contains("rev_1/0038_members_by_user.sql", await applying);
     }
 
@@ -199,11 +199,11 @@ public sealed class MigrationsTests
     {
         await using var store = await Store.MigratedAsync();
         await store.ExecuteAsync("CREATE SCHEMA rev_2");
-        Assert.Contains(await new Migrations(store.Pool).ApplyAsync(Stop), a =>
+        Assert.Contains(await new Migrations(store.Pool).ApplyAsync(Cancellation), a =>
             a.StartsWith("rev_2/", StringComparison.Ordinal)
         );
         Assert.Equal(0, await store.CountAsync("rev_2.offsets"));
-        Assert.Empty(await new Migrations(store.Pool).ApplyAsync(Stop));
+        Assert.Empty(await new Migrations(store.Pool).ApplyAsync(Cancellation));
     }
 
     [Fact]
@@ -220,7 +220,7 @@ public sealed class MigrationsTests
             INSERT INTO rev_2.changed_days VALUES ('2024-01-01Z', 'default', 'undone', 'p')
             """
         );
-        await new Migrations(store.Pool).ApplyAsync(Stop);
+        await new Migrations(store.Pool).ApplyAsync(Cancellation);
 
         Assert.Equal(
             ["lost", "member"],
@@ -251,13 +251,13 @@ public sealed class MigrationsTests
             subject.Id,
             id
         );
-        Assert.Contains("rev_2/0006_narrow_rows.sql", await new Migrations(store.Pool).ApplyAsync(Stop));
+        Assert.Contains("rev_2/0006_narrow_rows.sql", await new Migrations(store.Pool).ApplyAsync(Cancellation));
 
-        await using var session = await store.Pool.OpenConnectionAsync(Stop);
+        await using var session = await store.Pool.OpenConnectionAsync(Cancellation);
         await using (var path = new Npgsql.NpgsqlCommand("SET search_path = rev_2, pg_catalog", session))
-            await path.ExecuteNonQueryAsync(Stop);
+            await path.ExecuteNonQueryAsync(Cancellation);
         var known = Assert
-            .Single(await SubjectStatements.ReadForUpdateAsync(ObjectTable.Instance, session, [subject], Stop))
+            .Single(await SubjectStatements.ReadForUpdateAsync(ObjectTable.Instance, session, [subject], Cancellation))
             .Value;
         var at = new DateTimeOffset(2024, 1, 1, 0, 0, 0, TimeSpan.Zero).ToUnixTimeMilliseconds() * 1000;
         Assert.Equal(new FirstEvent(at, "u", id, "tool", "box", (Contracts.Events.ObjectSource)2), known.Completed);
@@ -266,7 +266,7 @@ public sealed class MigrationsTests
             (known.Created, known.Deleted, known.Saved, known.ChangedUs)
         );
         var task = Assert
-            .Single(await SubjectStatements.ReadForUpdateAsync(TaskTable.Instance, session, [subject], Stop))
+            .Single(await SubjectStatements.ReadForUpdateAsync(TaskTable.Instance, session, [subject], Cancellation))
             .Value;
         Assert.Equal((new FirstEvent(at, "u", id, "", ""), 3), (task.Submitted, task.SubmitCount));
     }

@@ -8,13 +8,13 @@ namespace Pipeline.Sinks.Tests.Postgres.Schema;
 
 public sealed class ServerCheckTests
 {
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task A_direct_connection_passes_the_session_check()
     {
         await using var store = await Store.EmptyAsync();
-        await ServerCheck.AssertStableSessionsAsync(store.Pool, Stop);
+        await ServerCheck.AssertStableSessionsAsync(store.Pool, Cancellation);
     }
 
     [Fact]
@@ -23,10 +23,10 @@ public sealed class ServerCheckTests
         await using var server = await OwnPostgres.StartAsync();
         await using var pooler = await OwnPgBouncer.StartAsync(server, "session");
         await using var store = await Store.MigratedAsync(pooler.Uri());
-        await ServerCheck.AssertStableSessionsAsync(store.Pool, Stop);
+        await ServerCheck.AssertStableSessionsAsync(store.Pool, Cancellation);
         var writer = await store.OwnerAsync();
         for (var i = 0; i < 3; i++)
-            await writer.WriteAsync(Batch(i, i + 1, Row(i, objectId: "o")), Stop);
+            await writer.WriteAsync(Batch(i, i + 1, Row(i, objectId: "o")), Cancellation);
         await store.AssertConservedAsync();
     }
 
@@ -38,7 +38,7 @@ public sealed class ServerCheckTests
         var settings = new PostgresOptions { ConnectionString = pooler.Uri() }.Build("app");
         (settings.MaxPoolSize, settings.Timeout) = (2, 10);
         await using var database = NpgsqlDataSource.Create(settings);
-        await ServerCheck.AssertStableSessionsAsync(database, Stop);
+        await ServerCheck.AssertStableSessionsAsync(database, Cancellation);
     }
 
     [Fact]
@@ -50,7 +50,7 @@ public sealed class ServerCheckTests
             new PostgresOptions { ConnectionString = pooler.Uri() }.Build("app")
         );
         var error = await Assert.ThrowsAsync<InvalidOperationException>(() =>
-            ServerCheck.AssertStableSessionsAsync(database, Stop)
+            ServerCheck.AssertStableSessionsAsync(database, Cancellation)
         );
         Assert.Contains("pool_mode = session", error.Message, StringComparison.Ordinal);
         Assert.Equal(StoreFault.Fatal, PostgresFaults.Classify(error));
@@ -61,7 +61,7 @@ public sealed class ServerCheckTests
             await using var ingest = NpgsqlDataSource.Create(
                 new PostgresOptions { ConnectionString = uri }.Build("app")
             );
-            await new Migrations(ingest).ApplyAsync(Stop);
+            await new Migrations(ingest).ApplyAsync(Cancellation);
         }
         var failure = await Assert.ThrowsAsync<PostgresException>(async () =>
         {
@@ -94,8 +94,8 @@ public sealed class ServerCheckTests
         foreach (
             var check in (Func<Task>[])
                 [
-                    () => new Migrations(database).ApplyAsync(Stop),
-                    () => ServerCheck.AssertStableSessionsAsync(database, Stop),
+                    () => new Migrations(database).ApplyAsync(Cancellation),
+                    () => ServerCheck.AssertStableSessionsAsync(database, Cancellation),
                 ]
         )
         {

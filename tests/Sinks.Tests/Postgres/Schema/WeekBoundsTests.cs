@@ -8,7 +8,7 @@ public sealed class WeekBoundsTests
 {
     const long HourUs = 3_600_000_000;
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Theory]
     [InlineData("Asia/Jakarta")]
@@ -25,7 +25,7 @@ public sealed class WeekBoundsTests
 
         await (await store.OwnerAsync()).WriteAsync(
             Batch(0, 2, Row(0), Row(1, loggedAtUs: Monday + (168 * HourUs) - 1)),
-            Stop
+            Cancellation
         );
 
         Assert.Equal(2, await store.CountAsync("rev_1.events_20240101"));
@@ -38,7 +38,7 @@ public sealed class WeekBoundsTests
         int[] hours = [20, 170, 200, 340];
         await (await store.OwnerAsync()).WriteAsync(
             Batch(0, 4, hours.Select((h, i) => Row(i, loggedAtUs: Monday + (h * HourUs)))),
-            Stop
+            Cancellation
         );
         await store.RevisionBeforeAsync("rev_2", "0054");
         await store.ExecuteAsync(
@@ -52,7 +52,7 @@ public sealed class WeekBoundsTests
             """
         );
 
-        await new Migrations(store.Pool).ApplyAsync(Stop);
+        await new Migrations(store.Pool).ApplyAsync(Cancellation);
 
         Task<List<string>> RowsAsync(string revision) =>
             store.Database.RowsAsync(

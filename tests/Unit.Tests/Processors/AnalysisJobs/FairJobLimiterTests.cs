@@ -6,19 +6,19 @@ namespace Pipeline.Unit.Tests.Processors.AnalysisJobs;
 
 public sealed class FairJobLimiterTests
 {
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
-    static FairJobLimiter One() => new(new AnalysisSettings { JobsMax = 1 });
+    static FairJobLimiter SinglePermitLimiter() => new(new AnalysisSettings { JobsMax = 1 });
 
     [Fact]
     public async Task Waiting_jobs_get_permits_8_to_3_to_1_and_none_starves()
     {
-        var (limiter, order) = (One(), new List<AnalysisPriority>());
-        var held = await limiter.AcquireAsync(AnalysisPriority.High, Stop);
+        var (limiter, order) = (SinglePermitLimiter(), new List<AnalysisPriority>());
+        var held = await limiter.AcquireAsync(AnalysisPriority.High, Cancellation);
         var waiting = Enumerable.Range(0, 240).Select(i => RunAsync((AnalysisPriority)((i % 3) + 1))).ToList();
         async Task RunAsync(AnalysisPriority priority)
         {
-            using var permit = await limiter.AcquireAsync(priority, Stop);
+            using var permit = await limiter.AcquireAsync(priority, Cancellation);
             lock (order)
                 order.Add(priority);
         }
@@ -33,11 +33,11 @@ public sealed class FairJobLimiterTests
     [Fact]
     public async Task A_high_priority_job_runs_next_however_many_others_wait()
     {
-        var (limiter, order) = (One(), new List<AnalysisPriority>());
-        var held = await limiter.AcquireAsync(AnalysisPriority.Low, Stop);
+        var (limiter, order) = (SinglePermitLimiter(), new List<AnalysisPriority>());
+        var held = await limiter.AcquireAsync(AnalysisPriority.Low, Cancellation);
         async Task RunAsync(AnalysisPriority priority)
         {
-            using var permit = await limiter.AcquireAsync(priority, Stop);
+            using var permit = await limiter.AcquireAsync(priority, Cancellation);
             lock (order)
                 order.Add(priority);
         }
@@ -51,16 +51,16 @@ public sealed class FairJobLimiterTests
     [Fact]
     public async Task A_canceled_waiter_takes_no_permit()
     {
-        var limiter = One();
-        var held = await limiter.AcquireAsync(AnalysisPriority.High, Stop);
+        var limiter = SinglePermitLimiter();
+        var held = await limiter.AcquireAsync(AnalysisPriority.High, Cancellation);
         using var cancel = new CancellationTokenSource();
-        var gone = limiter.AcquireAsync(AnalysisPriority.High, cancel.Token);
-        var stays = limiter.AcquireAsync(AnalysisPriority.Low, Stop);
+        var canceled = limiter.AcquireAsync(AnalysisPriority.High, cancel.Token);
+        var remaining = limiter.AcquireAsync(AnalysisPriority.Low, Cancellation);
         await cancel.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => gone);
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => canceled);
         held.Dispose();
         held.Dispose();
-        using var permit = await stays;
-        Assert.False(limiter.AcquireAsync(AnalysisPriority.High, Stop).IsCompleted);
+        using var permit = await remaining;
+        Assert.False(limiter.AcquireAsync(AnalysisPriority.High, Cancellation).IsCompleted);
     }
 }

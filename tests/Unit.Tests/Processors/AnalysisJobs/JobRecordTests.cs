@@ -146,12 +146,12 @@ public sealed class JobRecordTests
     [Fact]
     public void The_error_of_a_dead_letter_has_the_code_and_path_of_the_engine_or_else_its_own_code()
     {
-        static AnalysisResult? Answer(FailureCause cause) =>
+        static AnalysisResult? ResultFor(FailureCause cause) =>
             AnalysisResultReader.Read(JobOutcomes.SerializeAbandoned(new("acme", "id"), cause), out var result)
                 is { } problem
                 ? throw new InvalidOperationException(problem)
                 : result;
-        var refused = Answer(
+        var rejected = ResultFor(
             JobOutcomes.ToCause(
                 new AnalysisFault(AnalysisFaultCode.InvalidParameters, "must be: a number", "/parameters/ddof"),
                 null
@@ -159,7 +159,7 @@ public sealed class JobRecordTests
         )!;
         Assert.Equal(
             ("id", TaskState.Abandoned, "invalid_parameters", "must be: a number", "/parameters/ddof"),
-            (refused.RequestId, refused.State, refused.ErrorCode, refused.ErrorMessage, refused.ErrorPath)
+            (rejected.RequestId, rejected.State, rejected.ErrorCode, rejected.ErrorMessage, rejected.ErrorPath)
         );
         var exhausted = JobOutcomes.ToCause(new AnalysisFault(AnalysisFaultCode.WorkerCrashed, "it died"), null) with
         {
@@ -167,12 +167,12 @@ public sealed class JobRecordTests
         };
         Assert.Equal(
             ("worker_crashed", "it died", ""),
-            (Answer(exhausted)!.ErrorCode, Answer(exhausted)!.ErrorMessage, Answer(exhausted)!.ErrorPath)
+            (ResultFor(exhausted)!.ErrorCode, ResultFor(exhausted)!.ErrorMessage, ResultFor(exhausted)!.ErrorPath)
         );
-        Assert.Equal("killed_processor", Answer(exhausted with { Reason = FaultReason.KilledProcessor })!.ErrorCode);
+        Assert.Equal("killed_processor", ResultFor(exhausted with { Reason = FaultReason.KilledProcessor })!.ErrorCode);
         Assert.Equal(
             "unreadable_message",
-            Answer(new FailureCause("receiving", "invalid", FaultReason.UnreadableMessage, "x"))!.ErrorCode
+            ResultFor(new FailureCause("receiving", "invalid", FaultReason.UnreadableMessage, "x"))!.ErrorCode
         );
     }
 
@@ -196,7 +196,7 @@ public sealed class JobRecordTests
     }
 
     [Fact]
-    public void Estimates_follow_what_was_measured_and_one_slow_call_moves_them_little()
+    public void Cost_estimates_follow_measurements_and_one_slow_call_has_a_limited_effect()
     {
         var costs = new CostCorrections();
         Assert.Equal(1, costs.GetFactor("mean"));

@@ -22,13 +22,13 @@ public sealed class BreakerTests
     };
     readonly ManualClock _clock = new(new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero));
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     Breaker New() => TestBreaker.New(Dependencies.Influx, Options, FailureClassifier.IsDependencyFailure, _clock);
 
     static Task Fail(Breaker breaker, Exception? e = null) =>
         Assert.ThrowsAnyAsync<Exception>(() =>
-            breaker.RunAsync(_ => Task.FromException(e ?? new InfluxUnavailableException("down")), Stop)
+            breaker.RunAsync(_ => Task.FromException(e ?? new InfluxUnavailableException("down")), Cancellation)
         );
 
     static async Task OpenAsync(Breaker breaker)
@@ -46,35 +46,35 @@ public sealed class BreakerTests
         {
             await Fail(breaker);
             for (var query = 0; query < 3; query++)
-                await breaker.RunPreliminaryAsync(_ => Task.FromResult(7), Stop);
+                await breaker.RunPreliminaryAsync(_ => Task.FromResult(7), Cancellation);
         }
         await Assert.ThrowsAsync<TimeoutException>(() =>
-            breaker.RunPreliminaryAsync<int>(_ => throw new TimeoutException(), Stop)
+            breaker.RunPreliminaryAsync<int>(_ => throw new TimeoutException(), Cancellation)
         );
         Assert.Equal(CircuitState.Open, breaker.State);
 
         _clock.Advance(Options.OpenTime);
-        await breaker.RunPreliminaryAsync(_ => Task.FromResult(7), Stop);
+        await breaker.RunPreliminaryAsync(_ => Task.FromResult(7), Cancellation);
         Assert.Equal(CircuitState.Closed, breaker.State);
     }
 
     [Fact]
-    public async Task Open_it_makes_no_call_and_says_for_how_long()
+    public async Task An_open_breaker_rejects_calls_and_reports_the_retry_delay()
     {
         var breaker = New();
         await OpenAsync(breaker);
-        var asked = false;
-        var refused = await Assert.ThrowsAsync<DependencyUnavailableException>(() =>
-            breaker.RunAsync(_ => Task.FromResult(asked = true), Stop)
+        var wasCalled = false;
+        var error = await Assert.ThrowsAsync<DependencyUnavailableException>(() =>
+            breaker.RunAsync(_ => Task.FromResult(wasCalled = true), Cancellation)
         );
-        Assert.False(asked);
-        Assert.Equal((Dependencies.Influx, TimeSpan.FromSeconds(2)), (refused.Dependency, refused.RetryAfter));
-        Assert.Equal(FailureKind.Transient, FailureClassifier.Classify(refused).Kind);
+        Assert.False(wasCalled);
+        Assert.Equal((Dependencies.Influx, TimeSpan.FromSeconds(2)), (error.Dependency, error.RetryAfter));
+        Assert.Equal(FailureKind.Transient, FailureClassifier.Classify(error).Kind);
         Assert.Equal(1, breaker.Opened);
     }
 
     [Fact]
-    public async Task After_its_time_one_call_decides()
+    public async Task After_the_open_time_one_trial_call_reopens_or_closes_the_breaker()
     {
         var breaker = New();
         await OpenAsync(breaker);
@@ -82,42 +82,42 @@ public sealed class BreakerTests
         await Fail(breaker);
         Assert.Equal(CircuitState.Open, breaker.State);
         _clock.Advance(Options.OpenTime);
-        Assert.Equal(7, await breaker.RunAsync(_ => Task.FromResult(7), Stop));
+        Assert.Equal(7, await breaker.RunAsync(_ => Task.FromResult(7), Cancellation));
         Assert.Equal(CircuitState.Closed, breaker.State);
     }
 
     [Fact]
-    public async Task While_that_call_is_under_way_no_other_is_made()
+    public async Task Other_calls_are_rejected_while_the_trial_call_runs()
     {
         var breaker = New();
         await OpenAsync(breaker);
         _clock.Advance(Options.OpenTime);
-        var answer = new TaskCompletionSource<int>();
-        var deciding = breaker.RunAsync(_ => answer.Task, Stop);
-        await Assert.ThrowsAsync<DependencyUnavailableException>(() => breaker.RunAsync(_ => Task.FromResult(1), Stop));
-        answer.SetResult(5);
-        Assert.Equal(5, await deciding);
+        var response = new TaskCompletionSource<int>();
+        var trialCall = breaker.RunAsync(_ => response.Task, Cancellation);
+        await Assert.ThrowsAsync<DependencyUnavailableException>(() => breaker.RunAsync(_ => Task.FromResult(1), Cancellation));
+        response.SetResult(5);
+        Assert.Equal(5, await trialCall);
     }
 
     [Fact]
-    public async Task However_long_that_call_takes_the_others_are_told_a_time_that_can_be_waited()
+    public async Task The_retry_delay_is_never_negative_however_long_the_trial_call_takes()
     {
         var breaker = New();
         await OpenAsync(breaker);
         _clock.Advance(Options.OpenTime);
-        var answer = new TaskCompletionSource<int>();
-        var deciding = breaker.RunAsync(_ => answer.Task, Stop);
+        var response = new TaskCompletionSource<int>();
+        var trialCall = breaker.RunAsync(_ => response.Task, Cancellation);
         _clock.Advance(Options.OpenTime * 5);
-        var refused = await Assert.ThrowsAsync<DependencyUnavailableException>(() =>
-            breaker.RunAsync(_ => Task.FromResult(1), Stop)
+        var error = await Assert.ThrowsAsync<DependencyUnavailableException>(() =>
+            breaker.RunAsync(_ => Task.FromResult(1), Cancellation)
         );
-        Assert.Equal(TimeSpan.Zero, refused.RetryAfter);
-        answer.SetResult(5);
-        await deciding;
+        Assert.Equal(TimeSpan.Zero, error.RetryAfter);
+        response.SetResult(5);
+        await trialCall;
     }
 
     [Fact]
-    public async Task Refused_data_lost_fences_and_unknown_topics_say_that_the_dependency_works()
+    public async Task Rejected_data_fencing_and_unknown_topics_do_not_open_the_breaker()
     {
         var breaker = New();
         var unknownTopic = new Confluent.Kafka.KafkaException(Confluent.Kafka.ErrorCode.UnknownTopicOrPart);
@@ -136,7 +136,7 @@ public sealed class BreakerTests
     }
 
     [Fact]
-    public async Task What_nobody_has_classified_counts()
+    public async Task Unclassified_exceptions_count_as_failures()
     {
         var breaker = New();
         for (var i = 0; i < Options.CallsMin; i++)

@@ -48,14 +48,14 @@ public sealed class FailureClassifierTests
 
     [Theory]
     [MemberData(nameof(Cases))]
-    public void Each_failure_means_one_thing(Exception exception, FailureKind kind, string? dependency)
+    public void Each_exception_maps_to_a_failure_kind_and_a_dependency(Exception exception, FailureKind kind, string? dependency)
     {
         var failure = FailureClassifier.Classify(exception);
         Assert.Equal((kind, dependency), (failure.Kind, failure.Dependency));
     }
 
     [Fact]
-    public void Only_what_nobody_knows_is_unclassified() =>
+    public void Only_an_unknown_exception_is_unrecognized() =>
         Assert.Equal(
             [typeof(InvalidOperationException)],
             Cases

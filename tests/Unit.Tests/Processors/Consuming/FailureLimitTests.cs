@@ -18,7 +18,7 @@ public sealed class FailureLimitTests
     }
 
     [Fact]
-    public void One_more_than_the_limit_within_a_minute_stops_the_processor()
+    public void Exceeding_the_limit_within_a_minute_stops_the_processor()
     {
         var limit = new FailureLimit(3, _clock);
         for (var i = 0; i < 3; i++)
@@ -28,7 +28,7 @@ public sealed class FailureLimitTests
     }
 
     [Fact]
-    public void Failures_that_come_slowly_never_do()
+    public void Infrequent_failures_never_stop_the_processor()
     {
         var limit = new FailureLimit(3, _clock);
         for (var i = 0; i < 100; i++)

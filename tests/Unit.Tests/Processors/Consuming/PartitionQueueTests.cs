@@ -7,7 +7,7 @@ namespace Pipeline.Unit.Tests.Processors.Consuming;
 
 public sealed class PartitionQueueTests
 {
-    static readonly CancellationToken Stop = TestContext.Current.CancellationToken;
+    static readonly CancellationToken Cancellation = TestContext.Current.CancellationToken;
     static readonly TimeSpan Linger = TimeSpan.FromMilliseconds(50);
 
     readonly ManualClock _clock = new(DateTimeOffset.UnixEpoch);
@@ -20,7 +20,7 @@ public sealed class PartitionQueueTests
     }
 
     [Fact]
-    public async Task Gives_records_in_order_with_the_stretch_they_cover()
+    public async Task Take_returns_records_in_order_with_their_offset_range()
     {
         var queue = Queue(5);
         foreach (var offset in (long[])[7, 8, 12])
@@ -34,22 +34,22 @@ public sealed class PartitionQueueTests
     }
 
     [Fact]
-    public async Task Gives_nothing_from_a_limit_on_and_the_rest_afterwards()
+    public async Task Take_stops_at_the_offset_limit_and_returns_the_rest_later()
     {
         var queue = Queue();
         foreach (var offset in (long[])[0, 1, 2, 5])
             queue.Add(Record(offset));
         queue.Add(End(8));
-        await queue.WaitForBatchAsync(1, 1_000_000, TimeSpan.Zero, Stop);
-        var stretches = new[] { 2L, 4, 7, long.MaxValue }.Select(before => queue.Take(10, 1_000_000, before)).ToList();
+        await queue.WaitForBatchAsync(1, 1_000_000, TimeSpan.Zero, Cancellation);
+        var ranges = new[] { 2L, 4, 7, long.MaxValue }.Select(before => queue.Take(10, 1_000_000, before)).ToList();
         Assert.Equal(
             [(0L, 2L, 2), (2, 4, 1), (4, 7, 1), (7, 8, 0)],
-            stretches.Select(b => (b.From, b.Next, b.Records.Count))
+            ranges.Select(b => (b.From, b.Next, b.Records.Count))
         );
     }
 
     [Fact]
-    public async Task A_stretch_without_gaps_says_so()
+    public async Task A_contiguous_range_reports_no_gaps()
     {
         var queue = Queue(5);
         queue.Add(Record(5));
@@ -58,7 +58,7 @@ public sealed class PartitionQueueTests
     }
 
     [Fact]
-    public async Task Gives_no_record_of_an_earlier_stretch()
+    public async Task Take_returns_no_records_from_before_a_restart()
     {
         var queue = Queue();
         queue.Add(Record(0));
@@ -72,7 +72,7 @@ public sealed class PartitionQueueTests
     }
 
     [Fact]
-    public async Task Gives_no_record_before_the_position_it_was_restarted_at()
+    public async Task Take_returns_no_records_before_the_restart_offset()
     {
         var queue = Queue(40);
         queue.Add(Record(39));
@@ -83,44 +83,44 @@ public sealed class PartitionQueueTests
     }
 
     [Fact]
-    public async Task The_logs_end_moves_the_stretch_beyond_the_last_record()
+    public async Task The_partition_end_extends_the_range_past_the_last_record()
     {
         var queue = Queue();
         queue.Add(Record(0));
         queue.Add(End(4));
         var batch = await TakeAsync(queue, 5, lingers: true);
         Assert.Equal((0L, 4L, 1), (batch.From, batch.Next, batch.Records.Count));
-        // Nothing but markers.
+        // These offsets hold only transaction markers.
         queue.Add(End(6));
         batch = await TakeAsync(queue, 5, lingers: true);
         Assert.Equal((4L, 6L, 0), (batch.From, batch.Next, batch.Records.Count));
     }
 
     [Fact]
-    public async Task An_end_that_is_known_already_is_no_news()
+    public async Task An_already_known_partition_end_does_not_wake_the_worker()
     {
         var queue = Queue(6);
         queue.Add(End(6));
         queue.Add(End(3));
-        var filled = queue.WaitForBatchAsync(1, 1, TimeSpan.Zero, Stop);
+        var filled = queue.WaitForBatchAsync(1, 1, TimeSpan.Zero, Cancellation);
         Assert.False(filled.IsCompleted);
         queue.Add(Record(6));
         await filled;
     }
 
     [Fact]
-    public async Task Offsets_behind_a_full_batch_wait_with_the_records_behind_it()
+    public async Task Empty_offsets_after_a_full_batch_stay_queued_with_the_remaining_records()
     {
         var queue = Queue();
         foreach (var offset in (long[])[0, 1, 2])
             queue.Add(Record(offset));
         queue.Add(End(9));
-        Assert.Equal((0L, 2L), Stretch(await TakeAsync(queue, 2)));
-        Assert.Equal((2L, 9L), Stretch(await TakeAsync(queue, 2, lingers: true)));
+        Assert.Equal((0L, 2L), OffsetRange(await TakeAsync(queue, 2)));
+        Assert.Equal((2L, 9L), OffsetRange(await TakeAsync(queue, 2, lingers: true)));
     }
 
     [Fact]
-    public void Above_its_high_mark_it_asks_for_a_pause_and_below_half_for_more()
+    public void A_full_queue_requests_a_pause_and_can_resume_when_it_is_half_empty()
     {
         var queue = Queue(records: 4);
         Assert.Equal([false, false, false, true], Enumerable.Range(0, 4).Select(i => queue.Add(Record(i))));
@@ -132,7 +132,7 @@ public sealed class PartitionQueueTests
     }
 
     [Fact]
-    public async Task Bytes_count_like_records()
+    public async Task The_byte_limit_applies_like_the_record_limit()
     {
         var queue = Queue(bytes: 100_000);
         Assert.False(queue.Add(Record(0, new byte[60_000])));
@@ -147,18 +147,18 @@ public sealed class PartitionQueueTests
     }
 
     [Fact]
-    public async Task A_batch_that_is_not_full_waits_for_company_and_no_longer()
+    public async Task A_partial_batch_waits_for_the_linger_time_and_no_longer()
     {
         var queue = Queue();
-        var filled = queue.WaitForBatchAsync(5, long.MaxValue, Linger, Stop);
+        var filled = queue.WaitForBatchAsync(5, long.MaxValue, Linger, Cancellation);
         queue.Add(Record(0));
-        await Until.TrueAsync("it lingers", TimeSpan.FromSeconds(10), () => _clock.Waiting > 0);
+        await Until.TrueAsync("the queue waits for the linger time", TimeSpan.FromSeconds(10), () => _clock.Waiting > 0);
         queue.Add(Record(1));
         Assert.False(filled.IsCompleted);
         _clock.Advance(Linger - TimeSpan.FromMilliseconds(1));
         Assert.False(filled.IsCompleted);
         _clock.Advance(TimeSpan.FromMilliseconds(3));
-        await filled.WaitAsync(TimeSpan.FromSeconds(10), Stop);
+        await filled.WaitAsync(TimeSpan.FromSeconds(10), Cancellation);
         Assert.Equal(2, queue.Take(5, long.MaxValue).Records.Count);
     }
 
@@ -169,8 +169,8 @@ public sealed class PartitionQueueTests
         queue.Add(Record(0));
         queue.Add(Record(1));
         await queue
-            .WaitForBatchAsync(2, long.MaxValue, TimeSpan.FromHours(1), Stop)
-            .WaitAsync(TimeSpan.FromSeconds(10), Stop);
+            .WaitForBatchAsync(2, long.MaxValue, TimeSpan.FromHours(1), Cancellation)
+            .WaitAsync(TimeSpan.FromSeconds(10), Cancellation);
     }
 
     [Theory]
@@ -180,18 +180,18 @@ public sealed class PartitionQueueTests
     {
         var queue = Queue(records: records, bytes: bytes);
         Assert.True(queue.Add(Record(0)));
-        Assert.True(queue.WaitForBatchAsync(5, long.MaxValue, Linger, Stop).IsCompletedSuccessfully);
+        Assert.True(queue.WaitForBatchAsync(5, long.MaxValue, Linger, Cancellation).IsCompletedSuccessfully);
     }
 
     [Fact]
-    public async Task A_broken_queue_fails_its_worker_until_it_is_suspended()
+    public async Task An_unreadable_queue_fails_its_worker_until_it_is_suspended()
     {
         var queue = Queue();
-        var filled = queue.WaitForBatchAsync(1, 1, Linger, Stop);
+        var filled = queue.WaitForBatchAsync(1, 1, Linger, Cancellation);
         queue.MarkUnreadable();
         await Assert.ThrowsAsync<TopicUnavailableException>(() => filled);
         queue.Add(Record(0));
-        await Assert.ThrowsAsync<TopicUnavailableException>(() => queue.WaitForBatchAsync(1, 1, Linger, Stop));
+        await Assert.ThrowsAsync<TopicUnavailableException>(() => queue.WaitForBatchAsync(1, 1, Linger, Cancellation));
         Assert.Throws<TopicUnavailableException>(() => queue.Take(1, 1));
         queue.Suspend();
         queue.Restart(0);
@@ -227,17 +227,17 @@ public sealed class PartitionQueueTests
     }
 
     [Fact]
-    public async Task A_stop_ends_the_waiting()
+    public async Task Cancellation_ends_the_wait_for_a_batch()
     {
-        using var stop = new CancellationTokenSource();
+        using var cancellationSource = new CancellationTokenSource();
         var queue = Queue();
-        var waiting = queue.WaitForBatchAsync(1, 1, Linger, stop.Token);
-        await stop.CancelAsync();
+        var waiting = queue.WaitForBatchAsync(1, 1, Linger, cancellationSource.Token);
+        await cancellationSource.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
     }
 
     [Fact]
-    public async Task One_that_adds_and_one_that_takes_lose_and_double_nothing()
+    public async Task Concurrent_adds_and_takes_lose_and_duplicate_no_records()
     {
         var queue = new PartitionQueue(2000, long.MaxValue, TimeProvider.System);
         queue.Restart(0);
@@ -247,15 +247,15 @@ public sealed class PartitionQueueTests
             {
                 for (var offset = 0; offset < count; offset++)
                     if (queue.Add(Record(offset)))
-                        await Until.TrueAsync("it empties", TimeSpan.FromSeconds(30), () => queue.IsAtMostHalfFull);
+                        await Until.TrueAsync("the queue drains", TimeSpan.FromSeconds(30), () => queue.IsAtMostHalfFull);
             },
-            Stop
+            Cancellation
         );
         long next = 0,
             taken = 0;
         while (next < count)
         {
-            await queue.WaitForBatchAsync(370, long.MaxValue, TimeSpan.FromMilliseconds(1), Stop);
+            await queue.WaitForBatchAsync(370, long.MaxValue, TimeSpan.FromMilliseconds(1), Cancellation);
             var batch = queue.Take(370, long.MaxValue);
             Assert.Equal(next, batch.From);
             Assert.False(batch.HasGaps);
@@ -273,15 +273,15 @@ public sealed class PartitionQueueTests
         bool lingers = false
     )
     {
-        var filled = queue.WaitForBatchAsync(records, bytes, Linger, Stop);
+        var filled = queue.WaitForBatchAsync(records, bytes, Linger, Cancellation);
         if (lingers)
         {
-            await Until.TrueAsync("it lingers", TimeSpan.FromSeconds(10), () => _clock.Waiting > 0);
+            await Until.TrueAsync("the queue waits for the linger time", TimeSpan.FromSeconds(10), () => _clock.Waiting > 0);
             _clock.Advance(Linger + TimeSpan.FromMilliseconds(2));
         }
-        await filled.WaitAsync(TimeSpan.FromSeconds(10), Stop);
+        await filled.WaitAsync(TimeSpan.FromSeconds(10), Cancellation);
         return queue.Take(records, bytes);
     }
 
-    static (long, long) Stretch(RecordBatch batch) => (batch.From, batch.Next);
+    static (long, long) OffsetRange(RecordBatch batch) => (batch.From, batch.Next);
 }

@@ -25,7 +25,7 @@ public sealed class PartitionWorkerTests
         );
 
     [Fact]
-    public async Task A_wrong_set_up_stops_the_process_and_the_log_is_released_because_no_record_ended_it()
+    public async Task A_misconfiguration_stops_the_process_and_releases_the_partition_because_no_record_caused_it()
     {
         await using var services = new ServiceCollection().AddMetrics().BuildServiceProvider();
         var failed = new TaskCompletionSource<Exception>();
@@ -42,7 +42,7 @@ public sealed class PartitionWorkerTests
     }
 
     [Fact]
-    public async Task A_session_that_cannot_be_released_is_closed_all_the_same()
+    public async Task A_session_is_closed_even_if_its_release_fails()
     {
         await using var services = new ServiceCollection().AddMetrics().BuildServiceProvider();
         var consumer = new MisconfiguredProcessor { ReleaseFails = true };
@@ -54,20 +54,20 @@ public sealed class PartitionWorkerTests
     }
 
     [Fact]
-    public async Task Records_wait_for_their_limit_and_one_that_stays_has_the_partition_acquired_again()
+    public async Task Records_wait_for_the_offset_limit_and_a_stalled_limit_reacquires_the_partition()
     {
         await using var services = new ServiceCollection().AddMetrics().BuildServiceProvider();
-        var limited = new Limited();
+        var limited = new OffsetLimitedProcessor();
         var settings = Settings(services, _ => { });
-        var worker = new PartitionWorker(new TopicPartition("t", 0), limited, new Log(5), settings);
+        var worker = new PartitionWorker(new TopicPartition("t", 0), limited, new FixedRecordSource(5), settings);
         worker.Start();
-        await Until.TrueAsync("all are processed", TimeSpan.FromSeconds(10), () => limited.Next == 5);
+        await Until.TrueAsync("all records are processed", TimeSpan.FromSeconds(10), () => limited.Next == 5);
         await worker.StopAsync();
         Assert.Equal(["acquired at 0", "0 to 2", "2 to 3", "acquired at 3", "3 to 5"], limited.Calls);
     }
 
-    /// <summary>May go to 2, then to 3, then no further until it is acquired again.</summary>
-    sealed class Limited : IPartitionProcessor
+    /// <summary>Allows offsets up to 2, then up to 3, and then no more until the partition is reacquired.</summary>
+    sealed class OffsetLimitedProcessor : IPartitionProcessor
     {
         readonly Queue<long> _limits = new([2, 3, 3, 9]);
         long _next;
@@ -95,8 +95,8 @@ public sealed class PartitionWorkerTests
         }
     }
 
-    /// <summary>Gives so many records at once.</summary>
-    sealed class Log(int records) : IRecordSource
+    /// <summary>Delivers the given number of records at once.</summary>
+    sealed class FixedRecordSource(int records) : IRecordSource
     {
         public void Start(PartitionWorker worker, long offset)
         {
@@ -116,10 +116,10 @@ public sealed class PartitionWorkerTests
     }
 
     [Fact]
-    public async Task A_partition_is_tended_every_hour_whether_records_come_or_not()
+    public async Task An_idle_partition_is_maintained_every_hour()
     {
         await using var services = new ServiceCollection().AddMetrics().BuildServiceProvider();
-        var (clock, quiet) = (new ManualClock(DateTimeOffset.UnixEpoch), new Quiet());
+        var (clock, processor) = (new ManualClock(DateTimeOffset.UnixEpoch), new CountingProcessor());
         var metrics = ActivatorUtilities.CreateInstance<ProcessorMetrics>(services, TimeProvider.System);
         var options = new ProcessorsOptions { BatchLinger = TimeSpan.Zero };
         var settings = new WorkerSettings(
@@ -132,26 +132,26 @@ public sealed class PartitionWorkerTests
             CancellationToken.None,
             e => Assert.Fail(e.ToString())
         );
-        var worker = new PartitionWorker(new TopicPartition("t", 0), quiet, new NoSource(), settings);
+        var worker = new PartitionWorker(new TopicPartition("t", 0), processor, new NoSource(), settings);
         worker.Start();
         for (var hour = 1; hour <= 3; hour++)
         {
-            await Until.TrueAsync("it waits for records", TimeSpan.FromSeconds(10), () => clock.Waiting == 1);
+            await Until.TrueAsync("the worker waits for records", TimeSpan.FromSeconds(10), () => clock.Waiting == 1);
             clock.Advance(TimeSpan.FromHours(1));
-            await Until.TrueAsync($"it is tended {hour} times", TimeSpan.FromSeconds(10), () => quiet.Tended == hour);
+            await Until.TrueAsync($"maintenance has run {hour} times", TimeSpan.FromSeconds(10), () => processor.MaintenanceCount == hour);
         }
         worker.Queue.Restart(5);
         worker.Queue.Add(Record(5));
         await Until.TrueAsync("the record is processed", TimeSpan.FromSeconds(10), () => worker.NextOffset == 6);
         await worker.StopAsync();
-        Assert.Equal((1, 3), (quiet.Acquired, quiet.Tended));
+        Assert.Equal((1, 3), (processor.Acquired, processor.MaintenanceCount));
     }
 
     [Fact]
-    public async Task A_partition_that_keeps_failing_says_so_until_it_stores_a_batch_even_with_the_longest_linger()
+    public async Task A_partition_reports_repeated_failures_until_it_stores_a_batch_even_with_the_longest_linger()
     {
         await using var services = new ServiceCollection().AddMetrics().BuildServiceProvider();
-        var (clock, quiet) = (new ManualClock(DateTimeOffset.UnixEpoch), new Quiet { IsUnavailable = true });
+        var (clock, processor) = (new ManualClock(DateTimeOffset.UnixEpoch), new CountingProcessor { IsUnavailable = true });
         var metrics = ActivatorUtilities.CreateInstance<ProcessorMetrics>(services, TimeProvider.System);
         var options = new ProcessorsOptions { BatchLinger = TimeSpan.FromSeconds(10) };
         var settings = new WorkerSettings(
@@ -164,7 +164,7 @@ public sealed class PartitionWorkerTests
             default,
             e => Assert.Fail(e.ToString())
         );
-        var worker = new PartitionWorker(new TopicPartition("t", 0), quiet, new NoSource(), settings);
+        var worker = new PartitionWorker(new TopicPartition("t", 0), processor, new NoSource(), settings);
         Task AdvanceUntilAsync(string what, Func<bool> condition) =>
             Until.TrueAsync(what, TimeSpan.FromSeconds(10), () =>
             {
@@ -172,26 +172,26 @@ public sealed class PartitionWorkerTests
                 return condition();
             });
         worker.Start();
-        await Until.TrueAsync("it has failed", TimeSpan.FromSeconds(10), () => worker.Failures.Count > 0);
+        await Until.TrueAsync("the worker has failed", TimeSpan.FromSeconds(10), () => worker.Failures.Count > 0);
         Assert.False(worker.KeepsFailing);
         clock.Advance(TimeSpan.FromMinutes(3));
         Assert.True(worker.KeepsFailing);
 
-        quiet.IsUnavailable = false;
-        await AdvanceUntilAsync("it is acquired", () => worker.HasOffset);
+        processor.IsUnavailable = false;
+        await AdvanceUntilAsync("the partition is acquired", () => worker.HasOffset);
         worker.Queue.Restart(5);
         worker.Queue.Add(Record(5));
         await AdvanceUntilAsync("the record is processed", () => worker is { NextOffset: 6, KeepsFailing: false });
         await worker.StopAsync();
     }
 
-    sealed class Quiet : IPartitionProcessor
+    sealed class CountingProcessor : IPartitionProcessor
     {
         public bool IsUnavailable { get; set; }
 
         public int Acquired { get; private set; }
 
-        public int Tended { get; private set; }
+        public int MaintenanceCount { get; private set; }
 
         public PartitionCounts Counts => PartitionCounts.None;
 
@@ -203,7 +203,7 @@ public sealed class PartitionWorkerTests
 
         public Task MaintainAsync(CancellationToken cancellationToken)
         {
-            Tended++;
+            MaintenanceCount++;
             return Task.CompletedTask;
         }
 
@@ -212,7 +212,7 @@ public sealed class PartitionWorkerTests
         public ValueTask DisposeAsync() => ValueTask.CompletedTask;
     }
 
-    /// <summary>Its store lacks what it writes to.</summary>
+    /// <summary>Fails to acquire the partition, because it has no permission for a table that it writes to.</summary>
     sealed class MisconfiguredProcessor : IPartitionProcessor
     {
         public bool ReleaseFails { get; init; }

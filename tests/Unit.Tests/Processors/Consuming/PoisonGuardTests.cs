@@ -24,10 +24,13 @@ public sealed class PoisonGuardTests
         return guard;
     }
 
-    /// <summary>How the next 300 records are read: equal pieces in a row as <c>times x records way</c>.</summary>
-    static string Pieces(PoisonGuard guard, long from)
+    /// <summary>
+    /// Describes how the next 300 records are parsed. Consecutive equal parts are written as <c>times x records
+    /// mode</c>.
+    /// </summary>
+    static string DescribeParts(PoisonGuard guard, long from)
     {
-        var pieces = new List<(int Count, ParseMode Reading)>();
+        var parts = new List<(int Count, ParseMode Reading)>();
         for (
             var rest = new RecordBatch(
                 [.. Enumerable.Range(0, 300).Select(i => Records.Record(from + i))],
@@ -38,59 +41,59 @@ public sealed class PoisonGuardTests
 
         )
         {
-            // Batches of the size that the consumer takes.
+            // Use the consumer's batch size.
             var (reading, count) = guard.PlanNextPart(rest.Split(100).First);
-            pieces.Add((count, reading));
+            parts.Add((count, reading));
             guard.Advance(count);
             rest = rest.Split(count).Others;
         }
         var text = new List<string>();
-        for (var i = 0; i < pieces.Count; )
+        for (var i = 0; i < parts.Count; )
         {
-            var times = pieces.Skip(i).TakeWhile(p => p == pieces[i]).Count();
-            text.Add($"{times} x {pieces[i].Count} {pieces[i].Reading}");
+            var times = parts.Skip(i).TakeWhile(p => p == parts[i]).Count();
+            text.Add($"{times} x {parts[i].Count} {parts[i].Reading}");
             i += times;
         }
         return string.Join(", ", text);
     }
 
     [Fact]
-    public void While_no_owner_vanishes_records_are_read_together() =>
-        Assert.Equal("3 x 100 Together", Pieces(Guard(Fence(40)), 40));
+    public void Without_crashes_records_are_parsed_in_normal_batches() =>
+        Assert.Equal("3 x 100 Together", DescribeParts(Guard(Fence(40)), 40));
 
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(60)]
-    public void However_many_owners_vanish_without_a_mark_records_are_read_in_batches(int tries) =>
+    public void Crashes_without_a_mark_never_cause_batches_to_be_split(int tries) =>
         Assert.Equal(
             "1 x 20 Marked, 1 x 100 Marked, 1 x 100 Together, 1 x 80 Together",
-            Pieces(Guard(Fence(40, tries)), 40)
+            DescribeParts(Guard(Fence(40, tries)), 40)
         );
 
     [Fact]
-    public void A_batch_that_was_in_hand_is_read_in_parts_and_what_comes_behind_it_is_not() =>
+    public void Only_the_batch_that_was_marked_during_a_crash_is_parsed_in_parts() =>
         Assert.Equal(
             "1 x 10 InParts, 1 x 8 InParts, 1 x 100 Marked, 1 x 100 Together, 1 x 82 Together",
-            Pieces(Guard(Fence(40, 2, before: 58)), 40)
+            DescribeParts(Guard(Fence(40, 2, before: 58)), 40)
         );
 
     [Fact]
-    public void A_part_that_was_in_hand_is_read_one_by_one_and_what_comes_behind_it_is_not() =>
+    public void Only_the_part_that_was_marked_during_a_crash_is_parsed_one_record_at_a_time() =>
         Assert.Equal(
             "1 x 5 Alone, 1 x 100 Marked, 1 x 100 Together, 1 x 95 Together",
-            Pieces(Guard(Fence(40, 3, before: 45)), 40)
+            DescribeParts(Guard(Fence(40, 3, before: 45)), 40)
         );
 
     [Fact]
-    public void What_was_in_hand_and_is_stored_casts_no_suspicion() =>
+    public void A_marked_range_that_is_already_stored_is_not_suspected() =>
         Assert.Equal(
             "1 x 20 Marked, 1 x 100 Marked, 1 x 100 Together, 1 x 80 Together",
-            Pieces(Guard(Fence(40, 3, before: 40)), 40)
+            DescribeParts(Guard(Fence(40, 3, before: 40)), 40)
         );
 
     [Fact]
-    public void After_six_the_record_that_was_tried_is_not_read_again_and_its_neighbours_are()
+    public void After_six_crashes_the_marked_record_is_skipped_but_its_neighbors_are_parsed()
     {
         var guard = Guard(Fence(40, 6, 42, before: 50));
         Assert.Equal(
@@ -100,14 +103,14 @@ public sealed class PoisonGuardTests
     }
 
     [Fact]
-    public void A_record_that_was_being_read_alone_is_read_alone_again_whoever_marked_it() =>
+    public void An_isolated_record_is_isolated_again_whichever_owner_marked_it() =>
         Assert.Equal(
             "1 x 1 Alone, 1 x 100 Marked, 1 x 100 Together, 1 x 99 Together",
-            Pieces(Guard(Fence(40, 1, 40)), 40)
+            DescribeParts(Guard(Fence(40, 1, 40)), 40)
         );
 
     [Fact]
-    public void Only_after_owners_vanished_that_had_read_all_they_marked_does_a_mark_stand_until_the_batch_is_stored()
+    public void A_mark_stays_until_the_batch_is_stored_only_after_repeated_crashes_that_followed_parsing()
     {
         var guard = Guard(Fence(40, 3));
         Assert.Equal(3, guard.CrashCountAfterParsing);
@@ -119,14 +122,14 @@ public sealed class PoisonGuardTests
     }
 
     [Fact]
-    public void Offsets_that_hold_no_record_do_not_use_the_stretch_up() =>
+    public void Empty_offsets_do_not_count_toward_the_records_to_mark() =>
         Assert.Equal(
             "1 x 20 Marked, 1 x 100 Marked, 1 x 100 Together, 1 x 80 Together",
-            Pieces(Guard(Fence(40, 1)), 5_000)
+            DescribeParts(Guard(Fence(40, 1)), 5_000)
         );
 
     [Fact]
-    public void Acquired_again_after_some_progress_it_goes_on_where_it_was()
+    public void The_search_continues_when_the_partition_is_reacquired_after_progress()
     {
         var guard = Guard(Fence(40, 3, before: 50));
         guard.Advance(5);
@@ -135,7 +138,7 @@ public sealed class PoisonGuardTests
     }
 
     [Fact]
-    public void A_new_log_inherits_nothing()
+    public void A_recreated_partition_inherits_no_search_state()
     {
         var guard = Guard(Fence(1_000_000, 3, before: 1_000_100));
         guard.OnAcquired(Fence(0, log: 2), LogEnd);
@@ -143,7 +146,7 @@ public sealed class PoisonGuardTests
     }
 
     [Fact]
-    public void What_came_into_the_log_later_was_in_no_batch_that_a_process_died_of()
+    public void Records_appended_after_the_acquisition_are_not_suspected()
     {
         var guard = Guard(Fence(40, 1), end: 50);
         Assert.Equal((ParseMode.Marked, ParseMode.Together), (guard.GetMode(49), guard.GetMode(50)));

@@ -6,7 +6,7 @@ namespace Pipeline.Unit.Tests.Processors.Consuming;
 public sealed class RecordBatchTests
 {
     [Fact]
-    public void Split_one_by_one_every_offset_is_in_exactly_one_part_and_each_record_in_its_own()
+    public void Splitting_off_single_records_puts_every_offset_in_exactly_one_part()
     {
         var records = new[] { 12L, 13, 17, 18 }.Select(offset => Record(offset)).ToList();
         var rest = new RecordBatch(records, 10, 25);
@@ -25,14 +25,14 @@ public sealed class RecordBatchTests
     }
 
     [Fact]
-    public void A_stretch_that_is_read_one_by_one_is_copied_once()
+    public void Splitting_off_single_records_copies_the_batch_only_once()
     {
         const int n = 5000;
         var rest = new RecordBatch([.. Enumerable.Range(0, n).Select(offset => Record(offset))], 0, n);
         var before = GC.GetAllocatedBytesForCurrentThread();
         while (rest.Records.Count > 0)
             (_, rest) = rest.Split(1);
-        // Copied for each of them it would be n²/2 references, 100 MB.
+        // A copy for each record would allocate n²/2 references, or 100 MB.
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 5_000_000);
     }
 }

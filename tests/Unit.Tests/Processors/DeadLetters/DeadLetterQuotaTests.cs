@@ -9,7 +9,7 @@ public sealed class DeadLetterQuotaTests
     readonly ManualClock _clock = new(Start);
 
     [Fact]
-    public void A_tenant_that_nobody_counted_floods_nothing() => Assert.Empty(Quota().GetFloods());
+    public void A_new_quota_reports_no_floods() => Assert.Empty(Quota().GetFloods());
 
     [Theory]
     [InlineData(1998, 999, false)]
@@ -17,7 +17,7 @@ public sealed class DeadLetterQuotaTests
     [InlineData(2000, 1000, true)]
     [InlineData(2001, 1000, false)]
     [InlineData(1_000_000, 400_000, false)]
-    public void It_takes_both_the_number_and_the_share(long records, long deadLetters, bool floods)
+    public void A_flood_needs_both_the_minimum_count_and_the_minimum_ratio(long records, long deadLetters, bool floods)
     {
         var quota = Quota();
         quota.RecordBatch("t", records, deadLetters);
@@ -25,7 +25,7 @@ public sealed class DeadLetterQuotaTests
     }
 
     [Fact]
-    public void A_flood_is_told_with_its_figures_and_until_one_window_after_it_was_last_seen()
+    public void A_flood_is_reported_with_its_counts_and_expires_one_window_after_it_was_last_seen()
     {
         var quota = Quota();
         quota.RecordBatch("t", 700, 700);
@@ -39,7 +39,7 @@ public sealed class DeadLetterQuotaTests
     }
 
     [Fact]
-    public void It_ends_by_itself()
+    public void A_flood_ends_when_its_window_has_passed()
     {
         var quota = Quota();
         quota.RecordBatch("t", 1000, 1000);
@@ -52,7 +52,7 @@ public sealed class DeadLetterQuotaTests
     }
 
     [Fact]
-    public void Good_records_do_not_draw_it_out()
+    public void Valid_records_do_not_extend_a_flood()
     {
         var quota = Quota();
         quota.RecordBatch("t", 5000, 5000);
@@ -62,7 +62,7 @@ public sealed class DeadLetterQuotaTests
     }
 
     [Fact]
-    public void What_comes_slowly_is_never_a_flood()
+    public void A_low_rate_of_dead_letters_is_never_a_flood()
     {
         var quota = Quota();
         for (var i = 0; i < 1000; i++)
@@ -74,19 +74,19 @@ public sealed class DeadLetterQuotaTests
     }
 
     [Fact]
-    public void Tenants_do_not_answer_for_each_other()
+    public void Tenants_are_counted_separately()
     {
         var quota = Quota();
         quota.RecordBatch("b", 2000, 2000);
         quota.RecordBatch("a", 5000, 1000);
         quota.RecordBatch("B", 1500, 1500);
         Assert.Equal(["B", "b"], quota.GetFloods().Select(f => f.Tenant).Order(StringComparer.Ordinal));
-        // The good records of one would have made the other's share small.
+        // If tenants were counted together, the valid records of one would lower the ratio of the others.
         Assert.Equal([2000, 1500], quota.GetFloods().Select(f => f.DeadLetters).OrderDescending());
     }
 
     [Fact]
-    public void Of_too_many_tenants_the_one_silent_longest_is_forgotten_and_a_flood_last()
+    public void The_tenant_limit_evicts_the_longest_idle_tenant_and_flooding_tenants_last()
     {
         var quota = Quota(new DeadLetterQuotaOptions { TenantsMax = 3 });
         foreach (var (tenant, deadLetters) in ((string, long)[])[("flood", 1000), ("silent", 999), ("loud", 999)])
@@ -101,7 +101,7 @@ public sealed class DeadLetterQuotaTests
     }
 
     [Fact]
-    public void It_counts_what_a_list_of_everything_would()
+    public void The_quota_matches_a_reference_model_that_keeps_every_batch()
     {
         var random = Seeds.Next();
         var options = new DeadLetterQuotaOptions
@@ -120,7 +120,7 @@ public sealed class DeadLetterQuotaTests
             var deadLetters = random.Next(records + 1);
             quota.RecordBatch(tenant, records, deadLetters);
             all.Add((second, tenant, records, deadLetters));
-            // Parts of one second: the present one and the eleven before it.
+            // The window has one-second buckets: the current one and the eleven before it.
             var seen = all.Where(c => c.Tenant == tenant && c.Second > second - 12).ToList();
             if (
                 deadLetters > 0
@@ -140,7 +140,7 @@ public sealed class DeadLetterQuotaTests
             _clock.Advance(TimeSpan.FromSeconds(pause));
             all.RemoveAll(c => c.Second < second - 12);
         }
-        Assert.True(floods > 100, $"{floods} floods seen: too few to say anything");
+        Assert.True(floods > 100, $"{floods} floods occurred, which is too few for a meaningful test");
     }
 
     [Fact]

@@ -35,7 +35,7 @@ public sealed class EventRecordReaderTests
     }
 
     [Fact]
-    public void Without_a_header_the_topic_and_the_record_say_whose_and_when()
+    public void Without_a_header_the_tenant_comes_from_the_topic_and_the_times_from_the_record()
     {
         var (fault, origin) = Read(Record(7, Value.Bytes()));
         Assert.Equal(EventFault.None, fault);
@@ -58,7 +58,7 @@ public sealed class EventRecordReaderTests
     }
 
     [Fact]
-    public void A_trusted_header_says_how_the_event_came_in()
+    public void A_trusted_header_supplies_the_tenant_tool_receive_time_and_batch_id()
     {
         var header = $"1;{Logged - 5000};team;b%3B1;4;{Logged - 4000};tool;1.0";
         var (fault, origin) = Read(Record(7, Value.Bytes(), Header(header)));
@@ -72,7 +72,7 @@ public sealed class EventRecordReaderTests
     }
 
     [Fact]
-    public void The_derived_id_of_a_batch_does_not_know_where_in_the_log_or_in_white_space_the_event_stands()
+    public void An_id_derived_from_a_batch_ignores_the_partition_offset_and_surrounding_whitespace()
     {
         var header = $"1;{Logged};;b;4;;;";
         var ids = new[]
@@ -85,14 +85,14 @@ public sealed class EventRecordReaderTests
     }
 
     [Fact]
-    public void A_header_without_a_batch_leaves_the_id_to_the_log() =>
+    public void Without_a_batch_id_the_event_id_is_derived_from_the_offset() =>
         Assert.Equal(
             EventIdentity.FromLog("topic-id", 3, 7),
             Read(Record(7, Value.Bytes(), Header($"1;{Logged};;;0;;;"))).Origin.EventId
         );
 
     [Fact]
-    public void An_id_of_the_senders_is_the_id()
+    public void The_senders_event_id_takes_precedence()
     {
         var value = Value.Insert(1, $"\"event_id\":\"{Id}\",").Bytes();
         Assert.Equal(Guid.Parse(Id), Read(Record(7, value)).Origin.EventId);
@@ -100,7 +100,7 @@ public sealed class EventRecordReaderTests
     }
 
     [Fact]
-    public void Headers_of_a_topic_that_is_not_trusted_count_nothing()
+    public void Headers_of_an_untrusted_topic_are_ignored()
     {
         foreach (var header in (string[])[$"1;{Logged - 5000};other-tenant;b;4;;tool;1", "nonsense"])
         {
@@ -127,7 +127,7 @@ public sealed class EventRecordReaderTests
     [InlineData("2;1;t;b;0;;;")]
     [InlineData("1;x;t;b;0;;;")]
     [InlineData("1;253402300799999;t;b;0;;;")]
-    public void A_header_that_cannot_be_read_is_a_fault_and_the_tenant_is_the_topics(string header)
+    public void An_invalid_header_is_a_fault_under_the_tenant_of_the_topic(string header)
     {
         var (fault, origin) = Read(Record(7, Value.Bytes(), Header(header)));
         Assert.Equal(new EventFault(FaultReason.InvalidHeader, "ingest"), fault);
@@ -135,7 +135,7 @@ public sealed class EventRecordReaderTests
     }
 
     [Fact]
-    public void Other_headers_are_nobodys_business_and_the_last_of_ours_counts()
+    public void Unrelated_headers_are_ignored_and_the_last_ingest_header_is_used()
     {
         Assert.Equal("topic-tenant", Read(Record(7, Value.Bytes(), Header("nonsense", "traceparent"))).Origin.Tenant);
         var headers = Header("nonsense");
@@ -151,7 +151,7 @@ public sealed class EventRecordReaderTests
     [InlineData(TimestampType.CreateTime, Logged, Logged, Now)]
     [InlineData(TimestampType.CreateTime, -1, Now, Now)]
     [InlineData(TimestampType.NotAvailable, 0, Now, Now)]
-    public void The_time_of_receipt_is_the_records_and_that_of_the_log_the_brokers_or_ours(
+    public void The_receive_time_comes_from_the_record_and_the_log_time_from_the_broker_or_the_local_clock(
         TimestampType type,
         long recordMs,
         long receivedMs,
@@ -167,9 +167,9 @@ public sealed class EventRecordReaderTests
     [InlineData(long.MaxValue)]
     [InlineData(253_402_300_799_999)]
     [InlineData(long.MinValue)]
-    public void A_producers_impossible_time_overflows_nothing(long recordMs)
+    public void An_extreme_producer_timestamp_causes_no_overflow(long recordMs)
     {
-        // A timestamp that the calendar cannot hold is one the client cannot either.
+        // The Kafka client can't represent a timestamp outside the range of DateTime either.
         foreach (
             var stamp in (string[])
                 [
@@ -200,9 +200,9 @@ public sealed class EventRecordReaderTests
     }
 
     [Fact]
-    public void A_clock_that_is_visibly_wrong_is_corrected_by_the_header()
+    public void An_obviously_wrong_sender_clock_is_corrected_from_the_header()
     {
-        // Sent two hours in the future, dated ten minutes before that.
+        // The send time is two hours in the future, and the event is dated ten minutes before that.
         var header = $"1;{Logged};;b;0;{Logged + 7_200_000};;";
         var value = Value.Replace("2024-01-01T00:00:00Z", "2024-01-01T01:50:00Z", StringComparison.Ordinal);
         var (fault, origin) = Read(Record(7, value.Bytes(), Header(header)));
@@ -213,7 +213,7 @@ public sealed class EventRecordReaderTests
     }
 
     [Fact]
-    public void The_time_of_the_request_itself_decides_alone()
+    public void The_attempt_sent_at_header_alone_determines_the_clock_correction()
     {
         foreach (
             var (attempt, skew) in ((long, long)[])
@@ -228,7 +228,7 @@ public sealed class EventRecordReaderTests
                 (fault, origin.IsTimeCorrected, origin.OccurredAtUs, origin.AttemptSentAtMs)
             );
         }
-        // A producer that writes to the topic may say it without any other header.
+        // A producer that writes directly to the topic can send this header without any other.
         Assert.Equal(
             (Logged + 7_200_000) * 1000,
             Read(Record(7, Value.Bytes(), Header($"{Logged - 7_200_000}", "attempt-sent-at"))).Origin.OccurredAtUs
@@ -251,14 +251,14 @@ public sealed class EventRecordReaderTests
     [InlineData("", FaultReason.MalformedJson)]
     [InlineData("{}", FaultReason.MissingField)]
     [InlineData("\ufeff{}", FaultReason.MissingField)]
-    public void What_is_no_event_has_its_reason_and_its_place(string? value, FaultReason reason)
+    public void An_invalid_record_has_a_fault_reason_a_tenant_and_a_log_time(string? value, FaultReason reason)
     {
         var (fault, origin) = Read(Record(7, value?.Bytes(), Header($"1;{Logged};team;b;0;;;")));
         Assert.Equal((reason, "team", Logged * 1000), (fault.Reason, origin.Tenant, origin.LoggedAtUs));
     }
 
     [Fact]
-    public void A_time_outside_the_bounds_is_judged_by_the_receipt()
+    public void Timestamp_bounds_are_checked_against_the_receive_time()
     {
         foreach (
             var (stamp, valid) in ((string, bool)[])

@@ -23,15 +23,15 @@ namespace Pipeline.Unit.Tests.Processors.Events;
 
 public sealed class PointWriterTests
 {
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task What_was_counted_before_a_write_failed_stays_counted()
+    public async Task Counts_from_before_a_failed_write_are_kept()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
-        // Too large, half of it still too large, a quarter stored; then it is down.
-        var server = AnswerAsync(
+        // The batch and its first half are too large, and a quarter is stored. Then the server becomes unavailable.
+        var server = RespondAsync(
             listener,
             "413 Payload Too Large",
             "413 Payload Too Large",
@@ -69,7 +69,7 @@ public sealed class PointWriterTests
                 Points(4),
                 new PointRange("default", 0, 4),
                 counts => counted += counts,
-                Stop
+                Cancellation
             )
         );
         Assert.Equal(new PartitionCounts(HalvedWrites: 2), counted);
@@ -92,25 +92,25 @@ public sealed class PointWriterTests
         return points;
     }
 
-    /// <summary>Reads a request and answers it, one connection each.</summary>
-    static async Task AnswerAsync(TcpListener listener, params string[] answers)
+    /// <summary>Reads each request on its own connection and sends the next status.</summary>
+    static async Task RespondAsync(TcpListener listener, params string[] statuses)
     {
-        foreach (var answer in answers)
+        foreach (var status in statuses)
         {
-            using var client = await listener.AcceptTcpClientAsync(Stop);
+            using var client = await listener.AcceptTcpClientAsync(Cancellation);
             await using var stream = client.GetStream();
             using var reader = new StreamReader(stream, Encoding.UTF8, leaveOpen: true);
             var left = 0;
-            while (await reader.ReadLineAsync(Stop) is { Length: > 0 } line)
+            while (await reader.ReadLineAsync(Cancellation) is { Length: > 0 } line)
                 if (line.StartsWith("Content-Length:", StringComparison.OrdinalIgnoreCase))
                     left = int.Parse(line.Split(':')[1], System.Globalization.CultureInfo.InvariantCulture);
             var body = new char[left];
-            await reader.ReadBlockAsync(body, Stop);
+            await reader.ReadBlockAsync(body, Cancellation);
             await stream.WriteAsync(
                 Encoding.ASCII.GetBytes(
-                    $"HTTP/1.1 {answer}\r\nConnection: close\r\n{(answer.StartsWith("204", StringComparison.Ordinal) ? "" : "Content-Length: 0\r\n")}\r\n"
+                    $"HTTP/1.1 {status}\r\nConnection: close\r\n{(status.StartsWith("204", StringComparison.Ordinal) ? "" : "Content-Length: 0\r\n")}\r\n"
                 ),
-                Stop
+                Cancellation
             );
         }
     }

@@ -21,7 +21,7 @@ public sealed class PostgresBatchBuilderTests
         $$"""{"event_type":"{{type}}","timestamp":"2024-01-01T00:00:00Z","user_id":"\u0075\ud83d\ude00","project_id":"p","tool":{{tool}},"data":{{data}}}""";
 
     [Fact]
-    public void Every_record_is_a_row_or_a_letter_and_the_rest_is_absent()
+    public void Every_record_becomes_a_row_or_a_dead_letter_and_other_offsets_count_as_absent()
     {
         var batch = Builder.Build(
             new RecordBatch(
@@ -62,7 +62,7 @@ public sealed class PostgresBatchBuilderTests
     [Theory]
     [InlineData(true, 0)]
     [InlineData(false, 3)]
-    public void Records_with_a_header_that_their_topic_does_not_trust_are_counted_whatever_becomes_of_them(
+    public void Records_with_an_untrusted_header_are_counted_whatever_their_outcome(
         bool trusted,
         int counted
     )
@@ -84,13 +84,13 @@ public sealed class PostgresBatchBuilderTests
             counted,
             records.Count(new EventRecordReader(topic, "topic-id", TimeProvider.System).HasUntrustedHeader)
         );
-        // Half by half, as a store that refuses the whole is given them.
+        // The count also holds for the two halves that are written after the store rejects the whole batch.
         Assert.True(batch.TrySplit(out var first, out var second));
         Assert.Equal(counted, builder.CountUntrustedHeaders(first) + builder.CountUntrustedHeaders(second));
     }
 
     [Fact]
-    public void A_row_is_the_event_without_its_escapes()
+    public void A_row_holds_the_unescaped_fields_of_its_event()
     {
         var value = Event(
                 "annotation",
@@ -121,7 +121,7 @@ public sealed class PostgresBatchBuilderTests
     [InlineData("error", """{"type":"t","message":"m","duration":5}""", double.NaN, null)]
     [InlineData("backend_computation", """{"duration":5,"annotationType":{}}""", double.NaN, null)]
     [InlineData("user_interaction", """{"action":"click"}""", double.NaN, null)]
-    public void A_duration_counts_where_the_contract_gives_the_field_its_meaning(
+    public void A_duration_is_read_only_for_event_types_whose_contract_defines_it(
         string type,
         string data,
         double duration,
@@ -135,7 +135,7 @@ public sealed class PostgresBatchBuilderTests
     }
 
     [Fact]
-    public void A_letter_keeps_key_bytes_and_every_header()
+    public void A_dead_letter_keeps_the_key_the_value_and_every_header()
     {
         var headers = Header("1;1704067200000;team;b;0;;;");
         headers.Add("traceparent", [1]);
@@ -150,17 +150,17 @@ public sealed class PostgresBatchBuilderTests
         Assert.Equal(["ingest", "traceparent", "nothing"], bad.Headers.Select(h => h.Key));
         Assert.Null(bad.Headers[2].Value);
 
-        // And so does a valid event that the store refuses later.
-        var refused = Builder
+        // The same applies to a valid event that the store rejects later.
+        var rejected = Builder
             .Build(new RecordBatch([Record(1, Event("performance", "{}").Bytes(), headers)], 1, 2))
             .WithEventDeadLettered(new EventFault(FaultReason.StoreRefused), "why");
-        var deadLetter = Assert.Single(refused.DeadLetters);
+        var deadLetter = Assert.Single(rejected.DeadLetters);
         Assert.Equal(["ingest", "traceparent", "nothing"], deadLetter.Headers.Select(h => h.Key));
         Assert.Equal("u"u8.ToArray(), deadLetter.Key);
     }
 
     [Fact]
-    public void Equal_texts_are_one_string()
+    public void Equal_strings_share_one_instance()
     {
         var records = Enumerable.Range(0, 3).Select(i => Record(i, Event("performance", "{}").Bytes())).ToList();
         var rows = Builder.Build(new RecordBatch(records, 0, 3)).Events;

@@ -10,16 +10,16 @@ using static Pipeline.Helpers.Samples.Records;
 
 namespace Pipeline.Unit.Tests.Processors.Events;
 
-/// <summary>Records that were dead letters, as every consumer reads them.</summary>
+/// <summary>Tests how consumers read redriven records.</summary>
 public sealed class RedrivenEventTests
 {
     const long Received = 1_704_000_000_000,
-        Again = 1_704_067_200_000;
+        RedrivenAt = 1_704_067_200_000;
 
     const string Value =
         """{"event_type":"performance","timestamp":"2024-01-01T00:00:00Z","user_id":"u","project_id":"p","data":{"fps":60}}""";
 
-    static readonly RedriveHeader Place = new("a/b", 2, 41, new Guid("0190a2c4-5b1e-8c3d-8a5f-0123456789ab"));
+    static readonly RedriveHeader Redrive = new("a/b", 2, 41, new Guid("0190a2c4-5b1e-8c3d-8a5f-0123456789ab"));
 
     static EventBatch Read(string value, string redrive, bool trust = true)
     {
@@ -30,37 +30,37 @@ public sealed class RedrivenEventTests
         };
         var topic = new TopicOptions { Name = "efficiency.events", TrustHeaders = trust };
         return new PostgresBatchBuilder(topic, "topic-id", Reading(), TimeProvider.System).Build(
-            new RecordBatch([Record(100, value.Bytes(), headers, Again)], 100, 101)
+            new RecordBatch([Record(100, value.Bytes(), headers, RedrivenAt)], 100, 101)
         );
     }
 
-    static string Written(RedriveHeader header) => System.Text.Encoding.ASCII.GetString(header.Encode());
+    static string Encoded(RedriveHeader header) => System.Text.Encoding.ASCII.GetString(header.Encode());
 
     [Fact]
-    public void An_event_that_names_no_id_has_the_one_that_it_had()
+    public void A_redriven_event_without_an_id_keeps_its_derived_id()
     {
-        var row = Assert.Single(Read(Value, Written(Place)).Events);
-        Assert.Equal((Place.DerivedId, "team", Received * 1000), (row.EventId, row.Tenant, row.ReceivedAtUs));
-        Assert.Equal(Place, row.RedrivenFrom);
+        var row = Assert.Single(Read(Value, Encoded(Redrive)).Events);
+        Assert.Equal((Redrive.DerivedId, "team", Received * 1000), (row.EventId, row.Tenant, row.ReceivedAtUs));
+        Assert.Equal(Redrive, row.RedrivenFrom);
     }
 
     [Fact]
-    public void An_event_that_names_its_id_has_that_one()
+    public void A_redriven_event_with_its_own_id_keeps_that_id()
     {
         const string id = "0190a2c4-5b1e-7c3d-8a5f-ffffffffffff";
-        var row = Assert.Single(Read(Value.Insert(1, $"\"event_id\":\"{id}\","), Written(Place)).Events);
-        Assert.Equal((id, Place), (row.EventId.ToString(), row.RedrivenFrom));
+        var row = Assert.Single(Read(Value.Insert(1, $"\"event_id\":\"{id}\","), Encoded(Redrive)).Events);
+        Assert.Equal((id, Redrive), (row.EventId.ToString(), row.RedrivenFrom));
     }
 
     [Fact]
-    public void One_that_fails_again_says_which_dead_letter_it_was_and_when_it_was_received()
+    public void A_redriven_event_that_fails_again_keeps_its_dead_letter_position_and_receive_time()
     {
-        var deadLetter = Assert.Single(Read("{", Written(Place)).DeadLetters);
-        Assert.Equal((Place, Received * 1000), (deadLetter.RedrivenFrom, deadLetter.LoggedAtUs));
+        var deadLetter = Assert.Single(Read("{", Encoded(Redrive)).DeadLetters);
+        Assert.Equal((Redrive, Received * 1000), (deadLetter.RedrivenFrom, deadLetter.LoggedAtUs));
     }
 
     [Fact]
-    public void A_header_that_cannot_be_read_is_no_reason_to_guess_the_id()
+    public void An_invalid_redrive_header_causes_a_dead_letter_instead_of_a_guessed_id()
     {
         var deadLetter = Assert.Single(Read(Value, "1;t;0").DeadLetters);
         Assert.Equal(new EventFault(FaultReason.InvalidHeader, Topics.RedriveHeaderName), deadLetter.Fault);
@@ -68,13 +68,13 @@ public sealed class RedrivenEventTests
     }
 
     [Fact]
-    public void A_topic_whose_headers_are_not_trusted_closes_nobodys_dead_letter()
+    public void A_redrive_header_on_an_untrusted_topic_is_ignored()
     {
-        var row = Assert.Single(Read(Value, Written(Place), trust: false).Events);
+        var row = Assert.Single(Read(Value, Encoded(Redrive), trust: false).Events);
         Assert.Equal(
             (EventIdentity.FromLog("topic-id", 3, 100), null, "default"),
             (row.EventId, row.RedrivenFrom, row.Tenant)
         );
-        Assert.False(Assert.Single(Read("{", Written(Place), trust: false).DeadLetters).HeadersTrusted);
+        Assert.False(Assert.Single(Read("{", Encoded(Redrive), trust: false).DeadLetters).HeadersTrusted);
     }
 }

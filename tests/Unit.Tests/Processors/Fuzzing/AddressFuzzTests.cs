@@ -5,20 +5,22 @@ using RabbitMQ.Client;
 
 namespace Pipeline.Unit.Tests.Processors.Fuzzing;
 
-/// <summary>An address that is taken at the start is one that the client can read. Nothing is connected to.</summary>
+/// <summary>
+/// The client must be able to parse every URI that passes startup validation. No connection is opened.
+/// </summary>
 public sealed class AddressFuzzTests
 {
-    static bool IsTaken(string uri)
+    static bool IsValid(string uri)
     {
         var options = new RabbitMqOptions { Uri = uri };
         return !options.Validate(new ValidationContext(options)).Any();
     }
 
     [Fact]
-    public Task An_address_of_RabbitMQ() =>
+    public Task Any_RabbitMQ_URI_that_passes_validation_can_be_parsed_by_the_client() =>
         Fuzz.TextAsync(["amqp://u:p%40ss@localhost:5672/vhost", "amqps://localhost", "amqp://u@[::1]:1/%2F"], text =>
         {
-            if (text.Length == 0 || !IsTaken(text))
+            if (text.Length == 0 || !IsValid(text))
                 return false;
             Assert.NotEmpty(new ConnectionFactory { Uri = new Uri(text) }.HostName);
             return true;
@@ -29,5 +31,5 @@ public sealed class AddressFuzzTests
     [InlineData("http://localhost")]
     [InlineData("localhost:5672")]
     [InlineData("//\u202E")]
-    public void What_the_client_would_refuse_is_refused_at_the_start(string uri) => Assert.False(IsTaken(uri));
+    public void A_URI_that_the_client_would_reject_fails_validation(string uri) => Assert.False(IsValid(uri));
 }

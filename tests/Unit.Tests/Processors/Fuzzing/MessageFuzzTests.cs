@@ -13,7 +13,9 @@ using static Pipeline.Helpers.Samples.Records;
 
 namespace Pipeline.Unit.Tests.Processors.Fuzzing;
 
-/// <summary>Whatever lies in a topic or a queue, the processor goes on: the message is read, or it is none of ours.</summary>
+/// <summary>
+/// No message in a topic or queue may stop the processor. Each one is either parsed or recognized as foreign.
+/// </summary>
 public sealed class MessageFuzzTests
 {
     const string Value =
@@ -21,20 +23,18 @@ public sealed class MessageFuzzTests
 
     static readonly FailedRecord Failed = FailedRecords.Record() with { Algorithm = "kmeans" };
 
-    /// <returns>
-    /// False for what is none of ours. What is ours can be published again, and says the same from then on: texts of a
-    /// stranger may be longer than ours.
-    /// </returns>
-    static bool IsRead(IDictionary<string, object?> headers, byte[] body)
+    /// <returns>False for a foreign message. A recognized message can be republished and is stable from then on. The
+    /// first republish may change it, because another publisher's strings can be longer than ours.</returns>
+    static bool IsRecognized(IDictionary<string, object?> headers, byte[] body)
     {
         if (!FailureMessage.TryRead(new BasicProperties { Headers = headers }, body, out var record, out var dead))
             return false;
-        var published = PublishedAgain(record!, dead);
-        Assert.Equal(JsonSerializer.Serialize(published), JsonSerializer.Serialize(PublishedAgain(published, dead)));
+        var published = Republish(record!, dead);
+        Assert.Equal(JsonSerializer.Serialize(published), JsonSerializer.Serialize(Republish(published, dead)));
         return true;
     }
 
-    static FailedRecord PublishedAgain(FailedRecord record, bool dead)
+    static FailedRecord Republish(FailedRecord record, bool dead)
     {
         var message = FailureMessage.Write(record, "", dead);
         Assert.True(FailureMessage.TryRead(message.Properties, message.Body.ToArray(), out var read, out var isDead));
@@ -44,16 +44,16 @@ public sealed class MessageFuzzTests
     }
 
     [Fact]
-    public Task The_body_of_a_failed_record()
+    public Task Any_body_of_a_failure_message_round_trips_or_is_rejected()
     {
         var framed = FailureMessage.Write(Failed with { Key = new byte[20_000] }, "", isDeadLetter: false);
         byte[] small = [0, 0, 0, 1, 107, 0, 0, 0, 1, 0, 0, 0, 1, 104, 0xFF, 0xFF, 0xFF, 0xFF, 0, 0, 0, 2, 1, 2];
-        return Fuzz.BytesAsync([framed.Body.ToArray(), small], body => IsRead(framed.Properties.Headers!, body));
+        return Fuzz.BytesAsync([framed.Body.ToArray(), small], body => IsRecognized(framed.Properties.Headers!, body));
     }
 
-    /// <summary>Each header in turn is another text or another kind of value.</summary>
+    /// <summary>Replaces one header at a time with a different string or a value of another type.</summary>
     [Fact]
-    public Task The_headers_of_a_failed_record()
+    public Task Any_headers_of_a_failure_message_round_trip_or_are_rejected()
     {
         var good = FailureMessage.Write(Failed, "", isDeadLetter: true);
         var names = good.Properties.Headers!.Keys.Order(StringComparer.Ordinal).ToArray();
@@ -71,12 +71,12 @@ public sealed class MessageFuzzTests
                     5 => 1.5,
                     _ => bytes[1..],
                 };
-            return IsRead(headers, good.Body.ToArray());
+            return IsRecognized(headers, good.Body.ToArray());
         });
     }
 
     [Fact]
-    public Task A_record_of_the_topic_of_requests() =>
+    public Task Any_job_record_has_a_valid_id_and_either_a_request_or_a_fault() =>
         Fuzz.Utf8Async(["""{"request_id":"r","algorithm":"mean","input":{"values":[1,2]}}"""], value =>
         {
             var read = JobRecord.Read(Failed with { Key = value, Value = value });
@@ -87,7 +87,7 @@ public sealed class MessageFuzzTests
         });
 
     [Fact]
-    public Task The_header_of_an_event() =>
+    public Task Any_ingest_header_yields_a_tenant_and_either_an_event_id_or_a_fault() =>
         Fuzz.TextAsync(["1;1704067200123;team%3B1;b%25%C3%A9;9;1704067199000;pc-tool;1.0.0"], header =>
         {
             var reader = new EventRecordReader(

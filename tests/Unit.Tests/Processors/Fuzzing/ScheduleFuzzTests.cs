@@ -4,13 +4,13 @@ using Pipeline.Helpers.Fuzzing;
 
 namespace Pipeline.Unit.Tests.Processors.Fuzzing;
 
-/// <summary>A schedule is one whose requests the engine reads, or the file is refused.</summary>
+/// <summary>A schedule file either produces requests that the engine can parse, or is rejected.</summary>
 public sealed class ScheduleFuzzTests
 {
     static readonly DateTime Due = new(2026, 11, 22, 4, 20, 0, DateTimeKind.Utc);
 
     [Fact]
-    public Task A_text_of_cron() =>
+    public Task Any_cron_expression_is_parsed_or_throws_FormatException() =>
         Fuzz.TextAsync(
             ["20 4 * * *", "*/15,50 8-18/5 1,15 JAN-MAR MON", "0 0 L * 5", "@daily", "59 23 31 12 0"],
             text =>
@@ -29,7 +29,7 @@ public sealed class ScheduleFuzzTests
         );
 
     [Fact]
-    public async Task A_file_of_schedules()
+    public async Task Any_schedule_file_produces_valid_requests_or_is_rejected()
     {
         var path = Path.GetTempFileName();
         try

@@ -5,28 +5,28 @@ namespace Pipeline.Unit.Tests.Processors.Replays;
 
 public sealed class ReplayThrottleTests
 {
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task Records_are_spread_over_time_and_waits_end_when_the_replay_ends()
     {
         var clock = new ManualClock(DateTimeOffset.UnixEpoch);
-        var pace = new ReplayThrottle(clock) { Rate = 100 };
-        // The first batch goes at once, the next when its second is over.
-        await pace.WaitForRateLimitAsync(100, Stop);
-        var second = pace.WaitForRateLimitAsync(50, Stop);
+        var throttle = new ReplayThrottle(clock) { Rate = 100 };
+        // The first batch starts immediately, and the next one a second later.
+        await throttle.WaitForRateLimitAsync(100, Cancellation);
+        var second = throttle.WaitForRateLimitAsync(50, Cancellation);
         clock.Advance(TimeSpan.FromSeconds(0.9));
         Assert.False(second.IsCompleted);
         clock.Advance(TimeSpan.FromSeconds(0.1));
         await second;
-        var third = pace.WaitForRateLimitAsync(1_000_000, Stop);
-        var fourth = pace.WaitForRateLimitAsync(1, Stop);
+        var third = throttle.WaitForRateLimitAsync(1_000_000, Cancellation);
+        var fourth = throttle.WaitForRateLimitAsync(1, Cancellation);
         clock.Advance(TimeSpan.FromSeconds(0.5));
         await third;
         Assert.False(fourth.IsCompleted);
-        pace.Stop();
+        throttle.Stop();
         await fourth;
-        await pace.WaitForRateLimitAsync(1_000_000, Stop);
+        await throttle.WaitForRateLimitAsync(1_000_000, Cancellation);
     }
 
     [Fact]
@@ -34,10 +34,10 @@ public sealed class ReplayThrottleTests
     {
         var clock = new ManualClock(DateTimeOffset.UnixEpoch);
         var live = new LiveLoad(clock);
-        var pace = new ReplayThrottle(clock, live);
+        var throttle = new ReplayThrottle(clock, live);
         var stored = new List<int>();
         Task StoreAsync() =>
-            pace.StoreAsync(
+            throttle.StoreAsync(
                 5000,
                 records =>
                 {
@@ -45,19 +45,19 @@ public sealed class ReplayThrottleTests
                     clock.Advance(TimeSpan.FromMilliseconds(50));
                     return Task.CompletedTask;
                 },
-                Stop
+                Cancellation
             );
         clock.Advance(TimeSpan.FromSeconds(1));
         live.RecordBatch(5000, isFull: true);
         var first = StoreAsync();
         clock.Advance(TimeSpan.FromMilliseconds(100));
-        await Until.TrueAsync("it rests on", TimeSpan.FromSeconds(10), () => clock.Waiting == 1);
+        await Until.TrueAsync("the replay is still paused", TimeSpan.FromSeconds(10), () => clock.Waiting == 1);
         Assert.False(first.IsCompleted);
         clock.Advance(TimeSpan.FromMilliseconds(100));
         await first;
 
         var second = StoreAsync();
-        pace.IsUrgent = true;
+        throttle.IsUrgent = true;
         clock.Advance(TimeSpan.FromMilliseconds(100));
         await second;
         await StoreAsync();
@@ -67,8 +67,8 @@ public sealed class ReplayThrottleTests
     [Fact]
     public async Task Without_a_rate_there_is_no_delay()
     {
-        var pace = new ReplayThrottle(new ManualClock(DateTimeOffset.UnixEpoch));
+        var throttle = new ReplayThrottle(new ManualClock(DateTimeOffset.UnixEpoch));
         for (var i = 0; i < 10; i++)
-            await pace.WaitForRateLimitAsync(1_000_000, Stop);
+            await throttle.WaitForRateLimitAsync(1_000_000, Cancellation);
     }
 }

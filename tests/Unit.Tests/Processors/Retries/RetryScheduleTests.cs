@@ -16,7 +16,7 @@ public sealed class RetryScheduleTests
     static FailureCause Cause(string kind) => new("processing", kind, FaultReason.InvalidValue, "why");
 
     [Fact]
-    public void A_temporary_failure_waits_longer_after_each_attempt_and_ends_after_the_last()
+    public void A_transient_failure_waits_longer_after_each_attempt_and_gives_up_after_the_last()
     {
         var schedule = new RetrySchedule(Delays, 5);
         Assert.Equal(
@@ -38,7 +38,7 @@ public sealed class RetryScheduleTests
     [Theory]
     [InlineData(FailureCause.Invalid)]
     [InlineData(FailureCause.Fatal)]
-    public void What_can_never_work_is_a_dead_letter_at_once_for_its_own_reason(string kind) =>
+    public void A_permanent_failure_is_dead_lettered_immediately_with_its_own_reason(string kind) =>
         Assert.Equal(
             RetryStep.GiveUp(FaultReason.InvalidValue),
             new RetrySchedule(Delays, 5).GetNextStep(1, Cause(kind))
@@ -57,7 +57,7 @@ public sealed class RetryScheduleTests
     }
 
     [Fact]
-    public void Altogether_a_record_waits_for_the_delay_after_each_attempt_but_the_last()
+    public void The_total_delay_is_the_sum_of_the_delays_between_attempts()
     {
         Assert.Equal(TimeSpan.FromSeconds(1 + 10 + 60 + 600), new RetrySchedule(Delays, 5).TotalDelay);
         Assert.Equal(TimeSpan.FromSeconds(1 + 10 + 10 + 10), new RetrySchedule([Delays[0], Delays[1]], 5).TotalDelay);
@@ -66,7 +66,7 @@ public sealed class RetryScheduleTests
     }
 
     [Fact]
-    public void With_one_attempt_nothing_is_tried_again() =>
+    public void With_one_attempt_nothing_is_retried() =>
         Assert.Equal(
             RetryStep.GiveUp(FaultReason.RetriesExhausted),
             new RetrySchedule(Delays, 1).GetNextStep(1, Cause(FailureCause.Transient))

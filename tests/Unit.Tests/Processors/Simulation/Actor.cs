@@ -1,10 +1,10 @@
 namespace Pipeline.Unit.Tests.Processors.Simulation;
 
 /// <summary>
-/// What runs by itself: a process, the store's server, the broker. A stopped one keeps what it has to do, as with
-/// SIGSTOP; an ended one forgets it, in the middle of whatever it was doing.
+/// An independent unit of execution: a process, the database server or the broker. A stopped actor keeps its pending
+/// tasks, as with SIGSTOP. An ended actor discards them, even in the middle of an operation.
 /// </summary>
-sealed class Actor(string name, Order order) : TaskScheduler
+sealed class Actor(string name, Order scheduler) : TaskScheduler
 {
     readonly List<Task> _held = [];
 
@@ -17,14 +17,14 @@ sealed class Actor(string name, Order order) : TaskScheduler
     public void Stop()
     {
         Stopped = true;
-        order.Withdraw(this, _held);
+        scheduler.Withdraw(this, _held);
     }
 
     public void Continue()
     {
         Stopped = false;
         foreach (var task in _held)
-            order.Add(this, task);
+            scheduler.Add(this, task);
         _held.Clear();
     }
 
@@ -32,7 +32,7 @@ sealed class Actor(string name, Order order) : TaskScheduler
     {
         Ended = true;
         _held.Clear();
-        order.Withdraw(this, []);
+        scheduler.Withdraw(this, []);
     }
 
     public Task<T> StartAsync<T>(Func<Task<T>> work) =>
@@ -45,16 +45,18 @@ sealed class Actor(string name, Order order) : TaskScheduler
 
     protected override void QueueTask(Task task)
     {
-        order.CheckThread();
+        scheduler.CheckThread();
         if (Ended)
             return;
         if (Stopped)
             _held.Add(task);
         else
-            order.Add(this, task);
+            scheduler.Add(this, task);
     }
 
-    /// <summary>Never: each continuation is a step of its own, so that any other may come before it.</summary>
+    /// <summary>
+    /// Never runs a task inline. Each continuation is a separate step, so that any other step can come before it.
+    /// </summary>
     protected override bool TryExecuteTaskInline(Task task, bool taskWasPreviouslyQueued) => false;
 
     protected override IEnumerable<Task> GetScheduledTasks() => [];

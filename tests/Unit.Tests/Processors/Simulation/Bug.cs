@@ -1,58 +1,61 @@
 namespace Pipeline.Unit.Tests.Processors.Simulation;
 
 /// <summary>
-/// Bugs planted on purpose, one at a time: a simulator that misses one of them is not to be trusted with the others.
+/// Bugs that are planted on purpose, one at a time. A simulator that misses one of them can't be trusted to find real
+/// ones.
 /// </summary>
 enum Bug
 {
     None,
 
-    /// <summary>The compare-and-swap of the offset does not look at the epoch.</summary>
+    /// <summary>The compare-and-swap of the offset ignores the epoch.</summary>
     FenceWithoutEpoch,
 
-    /// <summary>The offset moves in a transaction of its own, before the rows.</summary>
+    /// <summary>The offset advances in its own transaction, before the rows are stored.</summary>
     OffsetBeforeRows,
 
-    /// <summary>The rows are stored whatever the ledger knows.</summary>
+    /// <summary>Rows are stored without checking the ledger.</summary>
     LedgerNotAsked,
 
-    /// <summary>Ids that another transaction has not committed yet are taken for known at once.</summary>
+    /// <summary>Ids that another transaction hasn't committed yet count as known, without waiting for it.</summary>
     UncommittedIdsBelieved,
 
     /// <summary>A commit whose outcome is lost counts as a success.</summary>
     LostCommitIsSuccess,
 
-    /// <summary>A commit whose outcome is lost is sent again, under a fence that lets it.</summary>
+    /// <summary>A commit whose outcome is lost is sent again, and the fence doesn't reject it.</summary>
     LostCommitSentAgain,
 
-    /// <summary>After a failure the client reads on where it was instead of where the log was acquired.</summary>
+    /// <summary>
+    /// After a failure, the client continues from its old position instead of seeking to the acquired offset.
+    /// </summary>
     ReadsOnWithoutSeek,
 
-    /// <summary>A release gives up the log of whoever owns it now.</summary>
+    /// <summary>A former owner's release also releases the partition of the current owner.</summary>
     ReleaseUnderOldEpoch,
 
-    /// <summary>The first gap of an assignment is believed.</summary>
+    /// <summary>The first offset gap of an assignment is accepted without reading it again.</summary>
     GapBelievedAtOnce,
 
-    /// <summary>The new owner waits for the lock of a stopped one for ever.</summary>
+    /// <summary>The new owner waits forever for the lock of a suspended owner.</summary>
     ZombieSessionKept,
 
-    /// <summary>The topic's id is not asked for again after the batch was fetched.</summary>
+    /// <summary>The topic id isn't checked again after the batch was fetched.</summary>
     TopicAskedBefore,
 
-    /// <summary>Other partitions read while one record is read alone.</summary>
+    /// <summary>Other partitions keep parsing while one record is parsed in isolation.</summary>
     OthersReadBesideOneAlone,
 
-    /// <summary>The record about to be read alone is not committed before it is read.</summary>
+    /// <summary>The mark of an isolated record isn't committed before the record is parsed.</summary>
     NotMarked,
 
-    /// <summary>Likewise a batch, or a part of one.</summary>
+    /// <summary>The mark of a batch, or of a part of one, isn't committed before it is parsed.</summary>
     PartNotMarked,
 
-    /// <summary>An owner that vanishes counts against records that another one had marked before it.</summary>
+    /// <summary>An owner's crash counts against records that an earlier owner marked.</summary>
     AnyOwnerCounts,
 
-    /// <summary>What an owner had in hand when it vanished is taken to reach to the log's end.</summary>
+    /// <summary>The range that a crashed owner marked is assumed to extend to the end of the partition.</summary>
     WholeLogSuspected,
 
     /// <summary>After a new connection, the client continues without reading its last record again.</summary>
@@ -61,13 +64,13 @@ enum Bug
     /// <summary>A new owner checks only the partition's end, and not the last record.</summary>
     AnchorNotCompared,
 
-    /// <summary>A loss is taken to start one offset after the divergence.</summary>
+    /// <summary>A loss is assumed to start one offset after the divergence.</summary>
     DivergenceTooLate,
 
     /// <summary>The checksums of lost records stay in the history.</summary>
     LostChecksumsKept,
 
-    /// <summary>An idle owner doesn't check whether PostgreSQL has gone back.</summary>
+    /// <summary>An idle owner doesn't check whether PostgreSQL has reverted to an earlier state.</summary>
     IdleOwnerNotChecked,
 
     /// <summary>A partition that is added to a known topic is read from its oldest remaining record.</summary>

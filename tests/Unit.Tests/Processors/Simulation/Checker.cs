@@ -4,7 +4,7 @@ using Pipeline.Sinks.Postgres.Events;
 
 namespace Pipeline.Unit.Tests.Processors.Simulation;
 
-/// <summary>What must hold, whatever happens.</summary>
+/// <summary>The conditions that must hold under every fault.</summary>
 enum Invariant
 {
     Conservation,
@@ -20,7 +20,9 @@ enum Invariant
     NothingUnforeseen,
 }
 
-/// <summary>Looks at every commit, and at the whole when all is quiet. The first violation ends the run.</summary>
+/// <summary>
+/// Checks the invariants at every commit, and the whole state at the end. The first violation ends the run.
+/// </summary>
 sealed class Checker(World world)
 {
     readonly HashSet<Guid> _stored = [];
@@ -43,7 +45,7 @@ sealed class Checker(World world)
             if (!_stored.Add(stored.EventId) || !row.Rows.TryAdd(stored.Offset, copy))
                 Violated(Invariant.StoredOnce, $"{row} offset {stored.Offset}: id {stored.EventId} is stored already");
             if (row.Log.Find(stored.Offset, stored.LoggedAtUs).Message?.Value.SequenceEqual(stored.Value) != true)
-                Violated(Invariant.RowIsItsRecord, $"{row} offset {stored.Offset}: the row is another record's");
+                Violated(Invariant.RowIsItsRecord, $"{row} offset {stored.Offset}: the row belongs to another record");
         }
     }
 
@@ -74,12 +76,12 @@ sealed class Checker(World world)
     bool HasOutcome(SimulatedLog log, long offset, Entry entry) =>
         world.Store.Logs.Exists(row => row.Log == log && row.Records.GetValueOrDefault(offset) == entry);
 
-    public void Lettered(LogRow row, long offset, EventFault fault)
+    public void DeadLetterStored(LogRow row, long offset, EventFault fault)
     {
         if (!row.DeadLetters.TryAdd(offset, fault.Code))
             Violated(Invariant.Conservation, $"{row} offset {offset} is dead-lettered twice");
         var content = row.Records[offset].Content;
-        world.Met(Of(fault.Reason));
+        world.Cover(Of(fault.Reason));
         if (
             fault.Reason == FaultReason.KilledProcessor
             && content is not (Content.Lethal or Content.LethalWritten)
@@ -87,7 +89,7 @@ sealed class Checker(World world)
         )
             Violated(
                 Invariant.InnocentsLive,
-                $"{row} offset {offset} ({content}) is dead-lettered as one that kills; {row.WronglyCounted} of its owners did not end because of it"
+                $"{row} offset {offset} ({content}) is dead-lettered as a poison record, but {row.WronglyCounted} of its owners did not crash because of it"
             );
     }
 
@@ -104,17 +106,17 @@ sealed class Checker(World world)
     public void Counted(LogRow row, EventBatch batch, ResolvedEvents resolved)
     {
         if (batch.Absent > 0)
-            world.Met(Transition.GapCounted);
+            world.Cover(Transition.GapCounted);
         foreach (var repeated in resolved.Duplicates)
-            world.Met(
+            world.Cover(
                 row.Records[repeated.Offset].Content == Content.Respelled
                     ? Transition.SameContentOtherBytes
                     : Transition.Duplicate
             );
     }
 
-    /// <summary>Each offset passed has its outcome, in every state that anybody can see.</summary>
-    public void Balanced()
+    /// <summary>Checks that every consumed offset has an outcome. This must hold in every committed state.</summary>
+    public void CheckConservation()
     {
         foreach (var row in world.Store.Logs)
             if (row.Next - row.First != row.Stored + row.Duplicates + row.DeadLettered + row.Absent + row.Expired)
@@ -126,8 +128,8 @@ sealed class Checker(World world)
 
     public void MarkedAlone(LogRow row)
     {
-        world.Met(Transition.ReadAlone);
-        Marked(row, row.Trying!.Value + 1, deaths: 2);
+        world.Cover(Transition.ReadAlone);
+        Marked(row, row.Trying!.Value + 1, crashes: 2);
         row.ReadsAlone = true;
         if (row.Tries == CrashMarks.CrashesBeforeIsolation)
             row.WronglyCounted = 0;
@@ -136,32 +138,33 @@ sealed class Checker(World world)
     public void Marked(LogRow row)
     {
         var inParts = row.Tries == CrashMarks.CrashesBeforeSplitting;
-        world.Met(
+        world.Cover(
             row.TryingBefore == row.Next ? Transition.MarkLifted
             : inParts ? Transition.ReadInParts
             : Transition.ReadMarked
         );
-        Marked(row, row.TryingBefore, deaths: inParts ? 1 : 0);
+        Marked(row, row.TryingBefore, crashes: inParts ? 1 : 0);
     }
 
     /// <summary>
-    /// Records may be read slowly only after so many owners vanished that had each of them in hand, whatever happened
-    /// to others. The version before suspects whatever comes next, and leaves marks on it.
+    /// Checks that records are parsed in a slower mode only after enough owners crashed while they had marked each of
+    /// them. Crashes with other records don't count. The previous release is exempt, because it suspects and marks
+    /// whichever records come next.
     /// </summary>
-    void Marked(LogRow row, long before, int deaths)
+    void Marked(LogRow row, long before, int crashes)
     {
         var (from, end) = (
             row.Next,
-            world.Processes.Exists(p => p.IsOlder) || row.Log.Losses > 0 ? row.Next : Math.Min(before, row.Log.End)
+            world.Processes.Exists(p => p.IsPreviousRelease) || row.Log.Losses > 0 ? row.Next : Math.Min(before, row.Log.End)
         );
         for (var offset = from; offset < end; offset++)
-            if (row.Log.Entries[(int)offset].Message is not null && row.Deaths.GetValueOrDefault(offset) < deaths)
+            if (row.Log.Entries[(int)offset].Message is not null && row.Crashes.GetValueOrDefault(offset) < crashes)
                 Violated(
                     Invariant.SuspicionIsEarned,
-                    $"{row} offset {offset} is read as if {deaths} owners had vanished with it, not {row.Deaths.GetValueOrDefault(offset)}"
+                    $"{row} offset {offset} is read as if {crashes} owners had crashed on it, not {row.Crashes.GetValueOrDefault(offset)}"
                 );
-        // Nobody else is at work while one is read alone: whichever of them ended the process, the other would be held
-        // to be the cause.
+        // No other partition may be parsed while a record is isolated. If either one crashed the process, the other
+        // would be blamed too.
         if (
             world.Store.Logs.Find(l =>
                 l != row && l.Owner == row.Owner && l is { ReadsAlone: true, Trying: not null }
@@ -169,20 +172,21 @@ sealed class Checker(World world)
             { } alone
         )
             Violated(Invariant.InnocentsLive, $"{row} is marked while offset {alone.Trying} of {alone} is read alone");
-        row.InHandBefore = before;
+        row.MarkedEnd = before;
     }
 
     /// <summary>
-    /// The log has an owner anew: what the last one had in hand it has lost, by its end or by a failure.
+    /// Records that the partition has a new owner. The previous owner's marked range ended with its crash or with a
+    /// failure.
     /// </summary>
-    public void Acquired(LogRow row, bool vanished)
+    public void Acquired(LogRow row, bool crashed)
     {
-        for (var offset = row.Next; vanished && offset < row.InHandBefore; offset++)
-            row.Deaths[offset] = row.Deaths.GetValueOrDefault(offset) + 1;
-        row.InHandBefore = 0;
+        for (var offset = row.Next; crashed && offset < row.MarkedEnd; offset++)
+            row.Crashes[offset] = row.Crashes.GetValueOrDefault(offset) + 1;
+        row.MarkedEnd = 0;
     }
 
-    /// <summary>A statement failed: its batch is given up, and with it the turn to read alone.</summary>
+    /// <summary>Records a failed statement, which abandons its batch and releases the isolation lock.</summary>
     public void Failed(SimulatedSession session)
     {
         foreach (var row in world.Store.Logs)
@@ -194,37 +198,38 @@ sealed class Checker(World world)
     static bool IsAt(LogRow row, long offset, byte[] value) =>
         row.Log.Entries.ElementAtOrDefault((int)offset).Message?.Value is { } logged && logged.SequenceEqual(value);
 
-    /// <summary>An owner is being counted as vanished.</summary>
-    public void Vanished(LogRow row)
+    /// <summary>Records that a crash of the owner is being counted.</summary>
+    public void CrashCounted(LogRow row)
     {
-        world.Met(Transition.ProcessVanished);
+        world.Cover(Transition.ProcessVanished);
         if (row.Trying is not { } trying || row.Owner is not { } owner)
             return;
         var displaced = owner is { WasStopped: false, Actor.Ended: false };
-        var endedByAnother = owner.KilledBy is { } record && !IsAt(row, trying, record);
-        if (displaced || endedByAnother)
+        var killedByAnotherRecord = owner.KilledBy is { } record && !IsAt(row, trying, record);
+        if (displaced || killedByAnotherRecord)
             row.WronglyCounted++;
     }
 
     /// <summary>
-    /// A record ends the process that reads it: the process must not be in the middle of another that it reads alone.
+    /// Called when a record crashes the process that parses it. The process must not be parsing another record in
+    /// isolation.
     /// </summary>
     public void Dies(SimulatedProcess process, byte[] record)
     {
-        world.Met(Transition.KilledByRecord);
+        world.Cover(Transition.KilledByRecord);
         foreach (var row in world.Store.Logs)
             if (row.Owner == process && row.ReadsAlone && row.Trying is { } trying && !IsAt(row, trying, record))
                 Violated(
                     Invariant.InnocentsLive,
-                    $"{row} offset {trying} is being read alone while a record of another partition ends the process"
+                    $"{row} offset {trying} is being read alone while a record of another partition crashes the process"
                 );
     }
 
-    /// <summary>Everything is stored up to the ends of the logs: each offset is looked up.</summary>
-    public void Reckon()
+    /// <summary>Verifies every offset, once all partitions are stored up to their ends.</summary>
+    public void VerifyOutcomes()
     {
-        Balanced();
-        // A database that goes back in time may forget that it knew the topic.
+        CheckConservation();
+        // A database that reverts to an earlier state may lose its record of the topic.
         foreach (var rows in world.Store.Logs.GroupBy(row => row.Log))
             if (rows.Key.IsAddedLater && !world.Faults.StoreGoesBack && rows.Min(row => row.First) is > 0 and var first)
                 Violated(Invariant.NothingMissing, $"{rows.First()} was added later, but starts at offset {first}");
@@ -241,7 +246,7 @@ sealed class Checker(World world)
                 deadLetters += row.DeadLetters.ContainsKey(offset) ? 1 : 0;
                 var entry = row.Log.Losses > 0 ? row.Records.GetValueOrDefault(offset) : row.Log.Entries[(int)offset];
                 absent += entry.Content == Content.Marker ? 1 : 0;
-                Reckon(row, offset, entry);
+                VerifyOutcomes(row, offset, entry);
             }
             if ((stored, deadLetters, absent) != (row.Stored, row.DeadLettered, row.Absent))
                 Violated(
@@ -253,7 +258,7 @@ sealed class Checker(World world)
         }
     }
 
-    void Reckon(LogRow row, long offset, Entry entry)
+    void VerifyOutcomes(LogRow row, long offset, Entry entry)
     {
         var deadLetter = row.DeadLetters.GetValueOrDefault(offset);
         var isStored = row.Rows.ContainsKey(offset);
@@ -261,7 +266,7 @@ sealed class Checker(World world)
             world.Store.Ledger.TryGetValue(entry.Id, out var first)
             && (first.Log != row || first.First.Offset != offset)
             && first.Log.Rows.ContainsKey(first.First.Offset);
-        var foreseen = entry.Content switch
+        var isExpected = entry.Content switch
         {
             Content.Marker => !isStored && deadLetter is null,
             Content.WithoutId => isStored,
@@ -270,12 +275,12 @@ sealed class Checker(World world)
                 || (elsewhere && deadLetter is null),
             Content.Throws => deadLetter == "processor_failed",
             Content.Lethal => deadLetter == "killed_processor",
-            // Written only if its id is new.
+            // The record is written only if its id is new.
             Content.LethalWritten => deadLetter is "killed_processor" or "conflicting_duplicate"
                 || (elsewhere && deadLetter is null),
             _ => isStored || (elsewhere && deadLetter is null or "conflicting_duplicate"),
         };
-        if (!foreseen && deadLetter != "killed_processor")
+        if (!isExpected && deadLetter != "killed_processor")
             Violated(
                 Invariant.NothingMissing,
                 $"{row} offset {offset} holds a record that is {entry.Content} (id {entry.Id}); stored: {isStored}, dead letter: {deadLetter ?? "none"}, its id elsewhere: {elsewhere}"

@@ -3,8 +3,7 @@ using System.Diagnostics;
 namespace Pipeline.Unit.Tests.Processors.Simulation;
 
 /// <summary>
-/// Runs seed after seed on every core, each core a world of its own, until one fails, the time is up or there were
-/// enough.
+/// Runs consecutive seeds on every core, each in its own world, until one fails or the time or seed limit is reached.
 /// </summary>
 sealed class ManySeeds(int first, Bug bug = Bug.None)
 {
@@ -17,14 +16,13 @@ sealed class ManySeeds(int first, Bug bug = Bug.None)
 
     public long Steps { get; private set; }
 
-    public long StepsLeast { get; private set; } = long.MaxValue;
+    public long FewestSteps { get; private set; } = long.MaxValue;
 
-    /// <summary>Of those that failed, the lowest.</summary>
+    /// <summary>The failed run with the lowest seed.</summary>
     public RunResult? Failed { get; private set; }
 
-    /// <param name="enough">
-    /// Asked when the time is up; until it says so, the run goes on for up to four times as long, as on a busy machine.
-    /// </param>
+    /// <param name="enough">Checked when the time is up. Until it returns true, the run continues for up to four times
+    /// as long, which a busy machine may need.</param>
     public ManySeeds Run(TimeSpan time, int seedsMax, Func<Coverage, bool>? enough = null)
     {
         var watch = Stopwatch.StartNew();
@@ -63,7 +61,7 @@ sealed class ManySeeds(int first, Bug bug = Bug.None)
         {
             Count++;
             Steps += result.Steps;
-            StepsLeast = Math.Min(StepsLeast, result.Violation is null ? result.Steps : long.MaxValue);
+            FewestSteps = Math.Min(FewestSteps, result.Violation is null ? result.Steps : long.MaxValue);
             Coverage.Add(result.Coverage);
             if (result.Violation is not null && (Failed is null || result.Seed < Failed.Seed))
                 Failed = result;

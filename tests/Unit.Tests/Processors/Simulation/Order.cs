@@ -1,8 +1,8 @@
 namespace Pipeline.Unit.Tests.Processors.Simulation;
 
 /// <summary>
-/// One thread's world of order and time: what runs next is drawn from the seed, and time passes only when nothing is
-/// ready.
+/// A deterministic single-threaded scheduler. The seed decides which task runs next, and time advances only when no
+/// task is ready.
 /// </summary>
 sealed class Order(int seed)
 {
@@ -16,10 +16,10 @@ sealed class Order(int seed)
 
     public long Steps { get; private set; }
 
-    /// <summary>Whose step is being taken.</summary>
+    /// <summary>The actor whose step is running.</summary>
     public Actor? Running { get; private set; }
 
-    /// <summary>Of every choice made: equal for equal runs.</summary>
+    /// <summary>A hash of every choice so far. Identical runs have the same hash.</summary>
     public ulong Hash { get; private set; } = 14695981039346656037;
 
     public bool Chance(double of) => of > 0 && Random.NextDouble() < of;
@@ -35,11 +35,11 @@ sealed class Order(int seed)
         _ready.RemoveAll(r => r.Actor == actor);
     }
 
-    /// <summary>Runs one ready task, or lets time pass up to the next timer; false when neither is there.</summary>
+    /// <summary>Runs one ready task, or advances time to the next timer. Returns false if there is neither.</summary>
     public bool Step()
     {
         if (_escaped is not null)
-            throw new InvalidOperationException($"code ran outside the simulator's order:\n{_escaped}");
+            throw new InvalidOperationException($"code ran outside the simulator's scheduler:\n{_escaped}");
         if (_ready.Count == 0)
             return Clock.FireNext();
         var index = Random.Next(_ready.Count);
@@ -56,7 +56,9 @@ sealed class Order(int seed)
 
     public void Note(ulong value) => Hash = (Hash ^ value) * 1099511628211;
 
-    /// <summary>Work that comes from another thread has left the order, and the run could not be repeated.</summary>
+    /// <summary>
+    /// Detects work from another thread, which bypasses the scheduler and makes the run unrepeatable.
+    /// </summary>
     public void CheckThread()
     {
         if (Environment.CurrentManagedThreadId != _thread)

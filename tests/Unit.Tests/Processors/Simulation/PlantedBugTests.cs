@@ -1,6 +1,8 @@
 namespace Pipeline.Unit.Tests.Processors.Simulation;
 
-/// <summary>The simulator is told of nothing: each bug has to show by an invariant that holds without it.</summary>
+/// <summary>
+/// The checker doesn't know about the planted bug. Each bug must violate an invariant that holds without it.
+/// </summary>
 [Collection(nameof(SimulationRuns))]
 [Slow]
 public sealed class PlantedBugTests
@@ -40,7 +42,7 @@ public sealed class PlantedBugTests
     [InlineData(Bug.LostChecksumsKept, Invariant.StoredOnce)]
     [InlineData(Bug.IdleOwnerNotChecked, Invariant.EverythingIsStoredInTime)]
     [InlineData(Bug.TopicNotRecorded, Invariant.NothingMissing)]
-    internal void A_planted_bug_is_found_by_what_it_breaks(Bug bug, params Invariant[] breaks)
+    internal void A_planted_bug_violates_the_expected_invariant(Bug bug, params Invariant[] breaks)
     {
         var failed = new ManySeeds(1, bug).Run(TimeSpan.FromMinutes(1), SeedsMax, _ => false).Failed;
         Assert.True(failed is not null, $"{bug} was not found");

@@ -2,7 +2,7 @@ using Pipeline.Processors.Consuming;
 
 namespace Pipeline.Unit.Tests.Processors.Simulation;
 
-/// <summary>What came of a seed.</summary>
+/// <summary>The result of one seed.</summary>
 sealed record RunResult(
     int Seed,
     long Steps,
@@ -13,15 +13,16 @@ sealed record RunResult(
 );
 
 /// <summary>
-/// One seed: first everything goes wrong that can, then it works again, and all that the logs hold has to be accounted
-/// for in time.
+/// Runs one seed. Faults are injected first. Then they stop, and every record in the partitions must get its outcome in
+/// time.
 /// </summary>
 sealed class Run
 {
     public const int StepsMin = 300;
 
     /// <summary>
-    /// After healing. A record that kills takes six processes, a stopped owner of its lock five seconds.
+    /// The time limit for recovery. A poison record crashes six processes, and a suspended owner holds its lock for
+    /// five seconds.
     /// </summary>
     static readonly TimeSpan HealingMax = TimeSpan.FromMinutes(10);
 
@@ -54,7 +55,7 @@ sealed class Run
             world.Faults.KafkaGoesBack ? LoseTail : FailOver,
         ];
         _weights = [6, .. _actions.Skip(1).Select(_ => Order.Chance(0.4) ? Order.Random.NextDouble() * 2 : 0)];
-        // A topic that is deleted takes with it what was not stored, and with it what would have been seen.
+        // Recreate the topic less often, because that deletes unstored records and with them any evidence of a bug.
         _weights[6] *= 0.4;
         _weights[^1] = world.Faults.KafkaGoesBack || world.Faults.StoreGoesBack ? 3 : 0;
     }
@@ -63,7 +64,7 @@ sealed class Run
 
     public static RunResult Of(int seed, Bug bug = Bug.None) => new Run(new World(seed, bug), seed).ToEnd();
 
-    /// <summary>The last steps of a seed, for whoever has to understand it.</summary>
+    /// <summary>Returns the last steps of a seed, for debugging.</summary>
     public static IEnumerable<string> Trace(int seed, Bug bug, int lines)
     {
         var world = new World(seed, bug, traced: true);
@@ -75,7 +76,7 @@ sealed class Run
     {
         try
         {
-            GoWrong(StepsMin + Order.Random.Next(700));
+            InjectFaults(StepsMin + Order.Random.Next(700));
             if (_world.Checker.Violation is null)
                 Heal();
         }
@@ -93,7 +94,7 @@ sealed class Run
         );
     }
 
-    void GoWrong(int steps)
+    void InjectFaults(int steps)
     {
         foreach (var log in _world.Broker.Logs)
             _world.Broker.Append(log, Order.Random.Next(6));
@@ -107,7 +108,7 @@ sealed class Run
 
     void Heal()
     {
-        _world.Note("everything works again");
+        _world.Note("fault injection ends");
         _world.Faults.End();
         foreach (var process in _world.Processes.Where(p => p.Actor.Stopped).ToList())
             if (Order.Chance(0.5))
@@ -119,15 +120,15 @@ sealed class Run
                 _world.Checker.Violated(
                     Invariant.EverythingIsStoredInTime,
                     $"after {Order.Clock.Now} and {Order.Steps} steps: "
-                        + string.Join("; ", _world.Broker.Logs.Select(Standing))
+                        + string.Join("; ", _world.Broker.Logs.Select(DescribeProgress))
                 );
         if (_world.Checker.Violation is null)
-            _world.Checker.Reckon();
+            _world.Checker.VerifyOutcomes();
     }
 
-    string Standing(SimulatedLog log) =>
+    string DescribeProgress(SimulatedLog log) =>
         _world.Store.OpenLog(log.Partition) is { } row
-            ? $"{row} is stored up to {row.Next}, the log {log.TopicId} holds {log.Start} to {log.End}; tries {row.Tries}, trying {row.Trying}"
+            ? $"{row} is stored up to {row.Next}, the partition of {log.TopicId} holds {log.Start} to {log.End}; tries {row.Tries}, trying {row.Trying}"
             : $"partition {log.Partition} was never acquired";
 
     bool AllStored() =>
@@ -175,7 +176,9 @@ sealed class Run
             _world.Group.EndInOrder(process);
     }
 
-    /// <summary>Retention moves the log's start, rarely past what is not stored yet.</summary>
+    /// <summary>
+    /// Retention advances the partition's start offset, occasionally past records that aren't stored yet.
+    /// </summary>
     void Remove()
     {
         var log = AnyLog();
@@ -215,21 +218,23 @@ sealed class Run
         _failOver = _failOver is null ? _world.Store.Replicate() : null;
     }
 
-    /// <summary>While partitions change hands, so that owners of both logs meet.</summary>
+    /// <summary>
+    /// Recreates the topic during a rebalance, so that owners of the old and the new partitions overlap.
+    /// </summary>
     void MakeTopicAnew()
     {
         MoveAll();
         for (var steps = Order.Random.Next(60); steps > 0 && Order.Step(); steps--)
         {
-            // The new owners are on their way.
+            // Let the new owners start to acquire their partitions.
         }
-        _world.Broker.MakeTopic();
+        _world.Broker.CreateTopic();
         MoveAll();
         foreach (var log in _world.Broker.Logs)
             _world.Broker.Append(log, Order.Random.Next(20));
     }
 
-    /// <summary>The operator accepts what partitions have stopped for.</summary>
+    /// <summary>The operator accepts the losses and recreated topics that have stopped partitions.</summary>
     void Operate()
     {
         for (var partition = 0; partition < _world.Broker.Logs.Length; partition++)
@@ -245,7 +250,8 @@ sealed class Run
     void OperateAgain()
     {
         Operate();
-        // A log made anew that ends just where the old one was stored is noticed with its next record, no sooner.
+        // A recreated partition that ends exactly at the old stored offset is detected only when its next record
+        // arrives.
         foreach (var log in _world.Broker.Logs)
             if (_world.Store.OpenLog(log.Partition) is { } row && row.Log != log && row.Next == log.End)
                 _world.Broker.Append(log, 1);

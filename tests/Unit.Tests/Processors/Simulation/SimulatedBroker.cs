@@ -7,7 +7,7 @@ using Pipeline.Sinks.Offsets;
 namespace Pipeline.Unit.Tests.Processors.Simulation;
 
 /// <summary>
-/// One partition of one incarnation of the topic. What retention removes stays here for the reckoning at the end.
+/// One partition of one incarnation of the topic. Records that retention removes are kept here for the final check.
 /// </summary>
 sealed class SimulatedLog(string topicId, int partition)
 {
@@ -33,7 +33,7 @@ sealed class SimulatedLog(string topicId, int partition)
 
     public void LoseFrom(long offset) => _versions.Add(Entries[..(int)offset]);
 
-    /// <summary>A record's timestamp tells how many losses came before it.</summary>
+    /// <summary>A record's timestamp encodes how many losses came before it.</summary>
     public void Add(Entry entry) =>
         Entries.Add(
             Losses == 0 || entry.Message is not { } message
@@ -65,8 +65,8 @@ sealed class SimulatedLog(string topicId, int partition)
 }
 
 /// <summary>
-/// The topic's logs and what the cluster says of them. It keeps records and order; what clients lose is the poller's
-/// matter.
+/// The topic's partitions and their metadata. The broker keeps records and their order, and the poller simulates the
+/// records that clients skip.
 /// </summary>
 sealed class SimulatedBroker(World world) : ITopicMetadata
 {
@@ -86,7 +86,7 @@ sealed class SimulatedBroker(World world) : ITopicMetadata
 
     public string TopicId => Logs[0].TopicId;
 
-    public void MakeTopic()
+    public void CreateTopic()
     {
         var id = $"topic-{++_incarnation}";
         Logs = [.. Enumerable.Range(0, Math.Max(InitialPartitions, Logs.Length)).Select(p => new SimulatedLog(id, p))];
@@ -107,7 +107,7 @@ sealed class SimulatedBroker(World world) : ITopicMetadata
     public SimulatedLog? Log(string topicId, int partition) =>
         All.Find(l => l.TopicId == topicId && l.Partition == partition);
 
-    /// <summary>Mostly new valid events; of the others, what this seed's faults have.</summary>
+    /// <summary>Appends mostly new valid events. The seed's faults decide which other kinds occur.</summary>
     public void Append(SimulatedLog log, int count)
     {
         for (var i = 0; i < count; i++)
@@ -123,12 +123,12 @@ sealed class SimulatedBroker(World world) : ITopicMetadata
         world.WakePollers();
     }
 
-    public Task<string> ReadIdAsync(string topic) => Ask(() => TopicId);
+    public Task<string> ReadIdAsync(string topic) => QueryAsync(() => TopicId);
 
     public Task<PartitionExtent> ReadExtentAsync(TopicPartition partition) =>
-        Ask(() => new PartitionExtent(Logs[partition.Partition.Value].Start, Logs[partition.Partition.Value].End));
+        QueryAsync(() => new PartitionExtent(Logs[partition.Partition.Value].Start, Logs[partition.Partition.Value].End));
 
-    public Task<int> CountPartitionsAsync(string topic) => Ask(() => Logs.Length);
+    public Task<int> CountPartitionsAsync(string topic) => QueryAsync(() => Logs.Length);
 
     public Task<IRecordScanner> NewScanner(TopicPartition partition, CancellationToken _) =>
         Task.FromResult<IRecordScanner>(new Scanner(this, partition.Partition));
@@ -137,10 +137,10 @@ sealed class SimulatedBroker(World world) : ITopicMetadata
     {
         SimulatedLog Log => broker.Logs[partition];
 
-        public Task<long> ReadStableEndAsync() => broker.Ask(() => Log.End);
+        public Task<long> ReadStableEndAsync() => broker.QueryAsync(() => Log.End);
 
         public Task<List<ScannedRecord>> ReadAsync(long from, long next, CancellationToken cancellationToken) =>
-            broker.Ask(() =>
+            broker.QueryAsync(() =>
                 from < Log.Start || next > Log.End
                     ? throw new TopicUnavailableException("the range is outside the partition")
                     : Enumerable
@@ -153,18 +153,18 @@ sealed class SimulatedBroker(World world) : ITopicMetadata
         public void Dispose() { }
     }
 
-    /// <summary>What was true when the cluster was asked, which it may tell late.</summary>
-    Task<T> Ask<T>(Func<T> answer) =>
+    /// <summary>Returns the state at the time of the request. The response may be delayed.</summary>
+    Task<T> QueryAsync<T>(Func<T> read) =>
         _cluster.StartAsync(async () =>
         {
-            if (world.Order.Chance(world.Faults.ClusterSilent))
+            if (world.Order.Chance(world.Faults.ClusterUnavailable))
             {
-                world.Met(Transition.TopicUnavailable);
+                world.Cover(Transition.TopicUnavailable);
                 throw new TopicUnavailableException("the cluster does not say");
             }
-            var told = answer();
+            var response = read();
             if (world.Order.Chance(world.Faults.Slow))
                 await Task.Delay(world.Order.UpTo(TimeSpan.FromSeconds(3)), world.Order.Clock, CancellationToken.None);
-            return told;
+            return response;
         });
 }

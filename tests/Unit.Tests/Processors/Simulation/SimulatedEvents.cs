@@ -3,7 +3,7 @@ using Pipeline.Helpers.Samples;
 
 namespace Pipeline.Unit.Tests.Processors.Simulation;
 
-/// <summary>What an offset of a simulated log holds.</summary>
+/// <summary>The content at an offset of a simulated partition.</summary>
 enum Content
 {
     Marker,
@@ -27,7 +27,8 @@ readonly record struct Entry(Content Content, int Number, Message<byte[], byte[]
 }
 
 /// <summary>
-/// The events of all runs, made once: real JSON, read by the product's own parser. An event's number is its id.
+/// The events for all runs, created once. They are real JSON for the product's parser. An event's number determines its
+/// id.
 /// </summary>
 static class SimulatedEvents
 {
@@ -35,7 +36,7 @@ static class SimulatedEvents
 
     public const long TimestampMs = 1_767_225_600_000;
 
-    /// <summary>Of an event that ends the process which writes it.</summary>
+    /// <summary>The tool of an event that crashes the process that writes it.</summary>
     public const string LethalTool = "lethal";
 
     const byte LethalMark = (byte)'\t',

@@ -1,8 +1,9 @@
 namespace Pipeline.Unit.Tests.Processors.Simulation;
 
 /// <summary>
-/// Who has which partition. A process that is stopped or dead keeps its own until its session times out; a partition
-/// may be given on while its last owner still writes. Whatever ends is started again, as a supervisor would.
+/// Simulates the consumer group's partition assignment. A suspended or dead process keeps its partitions until its
+/// session times out, and a partition can be reassigned while its previous owner still writes. Processes that exit are
+/// restarted, as by a supervisor.
 /// </summary>
 sealed class SimulatedGroup(World world)
 {
@@ -23,16 +24,16 @@ sealed class SimulatedGroup(World world)
         if (_members.Count >= MembersMax)
             return;
         _members.Add(new SimulatedProcess(world, $"p{++_started}"));
-        Spread();
+        Rebalance();
     }
 
     public void Move(int partition)
     {
         if (_members.Count > 0)
-            Give(partition, _members[world.Order.Random.Next(_members.Count)]);
+            Reassign(partition, _members[world.Order.Random.Next(_members.Count)]);
     }
 
-    public void Stop(SimulatedProcess process, TimeSpan? continues)
+    public void Stop(SimulatedProcess process, TimeSpan? resumeAfter)
     {
         process.Stop();
         world.Order.Clock.After(SessionTimeout, () =>
@@ -40,7 +41,7 @@ sealed class SimulatedGroup(World world)
             if (process.Actor.Stopped)
                 Expel(process);
         });
-        if (continues is { } time)
+        if (resumeAfter is { } time)
             world.Order.Clock.After(time, () => Continue(process));
     }
 
@@ -51,7 +52,7 @@ sealed class SimulatedGroup(World world)
         process.Actor.Continue();
         if (!_members.Contains(process))
             _members.Add(process);
-        Spread();
+        Rebalance();
     }
 
     public void EndInOrder(SimulatedProcess process)
@@ -60,16 +61,15 @@ sealed class SimulatedGroup(World world)
             return;
         _ending.Add(process);
         _members.Remove(process);
-        process.Poller.Command(() => _ = process.Actor.StartAsync(process.EndInOrderAsync));
-        Spread();
+        process.Poller.Command(() => _ = process.Actor.StartAsync(process.ShutDownAsync));
+        Rebalance();
     }
 
-    /// <param name="told">
-    /// It left the group in order; else the group finds out by the timeout, or sooner if it comes back.
-    /// </param>
-    public void Ended(SimulatedProcess process, bool told)
+    /// <param name="leftGroup">Whether the process left gracefully. Otherwise the group notices at the session
+    /// timeout, or sooner if the process restarts.</param>
+    public void Ended(SimulatedProcess process, bool leftGroup)
     {
-        if (told)
+        if (leftGroup)
             Expel(process);
         else
             world.Order.Clock.After(world.Order.UpTo(SessionTimeout), () => Expel(process));
@@ -87,7 +87,7 @@ sealed class SimulatedGroup(World world)
     }
 
     /// <summary>Partitions without a member get one, and some of the others move.</summary>
-    void Spread()
+    void Rebalance()
     {
         for (var partition = 0; partition < world.Broker.Logs.Length; partition++)
             if (
@@ -98,7 +98,7 @@ sealed class SimulatedGroup(World world)
                 Move(partition);
     }
 
-    void Give(int partition, SimulatedProcess to)
+    void Reassign(int partition, SimulatedProcess to)
     {
         var from = _owners[partition];
         if (from == to)

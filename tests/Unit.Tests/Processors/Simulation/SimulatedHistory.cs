@@ -4,7 +4,9 @@ using Pipeline.Sinks.Offsets;
 
 namespace Pipeline.Unit.Tests.Processors.Simulation;
 
-/// <summary>The statements of <see cref="PostgresHistoryStore"/>. Each may be slow, fail, or lose its response.</summary>
+/// <summary>
+/// Simulates the statements of <see cref="PostgresHistoryStore"/>. Each may be slow, fail, or lose its response.
+/// </summary>
 sealed class SimulatedHistory(World world) : IHistoryStore
 {
     Dictionary<(string TopicId, int Partition), State> _states = [];
@@ -103,9 +105,9 @@ sealed class SimulatedHistory(World world) : IHistoryStore
             var log = world.Broker.Log(history.TopicId, history.Partition)!;
             if (state.Losses.Count >= log.Losses)
                 world.Checker.Violated(Invariant.NoFalseIncident, $"{history} has more incidents than losses");
-            world.Met(log.End < state.Head ? Transition.LossOfShortPartition : Transition.LossOfRegrownPartition);
+            world.Cover(log.End < state.Head ? Transition.LossOfShortPartition : Transition.LossOfRegrownPartition);
             if (state.Losses.Count > 0)
-                world.Met(Transition.SecondLoss);
+                world.Cover(Transition.SecondLoss);
             var offset = divergence.Offset + (world.Bug == Bug.DivergenceTooLate ? 1 : 0);
             _states[(history.TopicId, history.Partition)] = new State(
                 Math.Min(state.Head, offset),

@@ -4,54 +4,58 @@ using Pipeline.Sinks.Postgres.Events.Ledger;
 namespace Pipeline.Unit.Tests.Processors.Simulation;
 
 /// <summary>
-/// The ledger's statements, as EventLedger sends them: all ids as new ones under a savepoint, else those that are new,
-/// then what was known.
+/// Simulates the statements of EventLedger. It first inserts all ids as new under a savepoint. If that fails, it
+/// inserts only the new ids and then reads the known ones.
 /// </summary>
 sealed partial class SimulatedSession
 {
-    /// <summary>False when an id is known: the savepoint took the others back.</summary>
-    public async Task<bool> EnterNewAsync(LogRow row, List<EventRow> events)
+    /// <summary>Returns false if an id is known. The other ids are then rolled back to the savepoint.</summary>
+    public async Task<bool> InsertAllIdsAsync(LogRow row, List<EventRow> events)
     {
         var savepoint = _ids.Count;
         foreach (var first in events)
         {
-            if (await TryEnterAsync(row, first))
+            if (await TryInsertIdAsync(row, first))
                 continue;
-            world.Met(Transition.IdsKnownOnFastPath);
-            TakeIdsBack(savepoint);
+            world.Cover(Transition.IdsKnownOnFastPath);
+            RollBackIds(savepoint);
             WakeAwaiting();
             return false;
         }
         return true;
     }
 
-    /// <returns>How many were new.</returns>
-    public async Task<int> EnterAnyAsync(LogRow row, List<EventRow> events)
+    /// <returns>The number of new ids.</returns>
+    public async Task<int> InsertNewIdsAsync(LogRow row, List<EventRow> events)
     {
         var fresh = 0;
         foreach (var first in events)
-            fresh += await TryEnterAsync(row, first) ? 1 : 0;
+            fresh += await TryInsertIdAsync(row, first) ? 1 : 0;
         return fresh;
     }
 
-    /// <summary>Waits for whoever has entered the id and not committed it; false when it is there to stay.</summary>
-    async Task<bool> TryEnterAsync(LogRow row, EventRow first)
+    /// <summary>
+    /// Waits for any transaction that has inserted the id but not committed. Returns false if the id already exists.
+    /// </summary>
+    async Task<bool> TryInsertIdAsync(LogRow row, EventRow first)
     {
         while (store.Ledger.TryGetValue(first.EventId, out var entry))
         {
             if (entry.Writer is null || entry.Writer == this || world.Bug == Bug.UncommittedIdsBelieved)
                 return false;
-            world.Met(Transition.WaitedForIds);
+            world.Cover(Transition.WaitedForIds);
             await entry.Writer.WaitForEndAsync(this);
         }
-        // Between the end of a wait and here are steps of others.
+        // Other actors may have run since the wait ended.
         ThrowIfEnded();
         store.Ledger.Add(first.EventId, new LedgerEntry(row, first, this));
         _ids.Add(first.EventId);
         return true;
     }
 
-    /// <summary>Tells of each id that another place holds; its bytes only where the digests differ.</summary>
+    /// <summary>
+    /// Reports each id that is stored at another position. Loads its bytes only if the digests differ.
+    /// </summary>
     public void CompareKnown(LogRow row, DuplicateDetector ids)
     {
         foreach (var first in ids.FirstOccurrences)
@@ -72,12 +76,12 @@ sealed partial class SimulatedSession
                     }
                 );
         if (ids.KnownCount > 0)
-            world.Met(Transition.IdsKnownOnCarefulPath);
+            world.Cover(Transition.IdsKnownOnCarefulPath);
         foreach (var known in ids.GetDigestMismatches())
             known.Value = store.Logs.Find(l => l.LogId == known.LogId)?.Rows.GetValueOrDefault(known.Offset)?.Value;
     }
 
-    void TakeIdsBack(int keep)
+    void RollBackIds(int keep)
     {
         foreach (var id in _ids.Skip(keep))
             store.Ledger.Remove(id);

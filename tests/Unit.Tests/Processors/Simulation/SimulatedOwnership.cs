@@ -6,13 +6,16 @@ using Pipeline.Sinks.Postgres.Events;
 namespace Pipeline.Unit.Tests.Processors.Simulation;
 
 /// <summary>
-/// The statements of <see cref="PartitionOwnership"/>: lock or insert the row, end a stopped owner, raise the epoch.
+/// Simulates the statements of <see cref="PartitionOwnership"/>, which lock or insert the row, terminate a suspended
+/// owner's session and raise the epoch.
 /// </summary>
 sealed partial class SimulatedSession
 {
-    static readonly TimeSpan ZombiePatience = TimeSpan.FromSeconds(5);
+    static readonly TimeSpan ZombieLockTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>Where the open acquisition moves its log, past what retention took.</summary>
+    /// <summary>
+    /// The offset to which the current acquisition advances, past the records that retention deleted.
+    /// </summary>
     long? _movedTo;
 
     public async Task<Fence> AcquireAsync(
@@ -25,23 +28,23 @@ sealed partial class SimulatedSession
         {
             try
             {
-                if (await AskAsync(() => FindAsync(partition, extent), cancellationToken) is not { } row)
+                if (await ExecuteAsync(() => FindAsync(partition, extent), cancellationToken) is not { } row)
                 {
-                    await AskAsync(CommitAcquisitionAsync, cancellationToken, commit: true);
+                    await ExecuteAsync(CommitAcquisitionAsync, cancellationToken, commit: true);
                     continue;
                 }
-                var fence = await AskAsync(() => RaiseEpochAsync(row, partition, extent), cancellationToken);
-                await AskAsync(CommitAcquisitionAsync, cancellationToken, commit: true);
-                world.Met(Transition.Acquired);
+                var fence = await ExecuteAsync(() => RaiseEpochAsync(row, partition, extent), cancellationToken);
+                await ExecuteAsync(CommitAcquisitionAsync, cancellationToken, commit: true);
+                world.Cover(Transition.Acquired);
                 return fence;
             }
             catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.LockNotAvailable)
             {
-                await AskAsync(() => EndPreviousOwnerAsync(partition.Partition), cancellationToken);
+                await ExecuteAsync(() => EndPreviousOwnerAsync(partition.Partition), cancellationToken);
             }
             catch (PartitionMismatchException e)
             {
-                world.Met(
+                world.Cover(
                     e.Code switch
                     {
                         "records_expired" => Transition.MismatchExpired,
@@ -55,15 +58,15 @@ sealed partial class SimulatedSession
             }
             catch (OperationCanceledException)
             {
-                world.Met(Transition.AcquireCancelled);
+                world.Cover(Transition.AcquireCancelled);
                 throw;
             }
         }
     }
 
     /// <summary>
-    /// The row of this log, locked; one of another incarnation is closed if that is accepted, one that is missing is
-    /// inserted.
+    /// Locks and returns the partition's row. Closes the row of another incarnation of the topic if that was accepted,
+    /// and inserts a missing row.
     /// </summary>
     /// <returns>Null if the transaction adds a row that must be committed and then acquired.</returns>
     async Task<LogRow?> FindAsync(ConsumerPartition log, PartitionExtent extent)
@@ -74,9 +77,9 @@ sealed partial class SimulatedSession
             var stored = store.OpenLog(log.Partition);
             if (stored is not null)
             {
-                if (await LockAsync(stored, ZombiePatience))
-                    world.Met(Transition.AcquiredAfterWaiting);
-                // What was closed while we waited is not seen any more, nor is what came in its place.
+                if (await LockAsync(stored, ZombieLockTimeout))
+                    world.Cover(Transition.AcquiredAfterWaiting);
+                // The statement sees neither a row that was closed during the wait nor its replacement.
                 if (stored.Closed || stored.Removed)
                     stored = null;
             }
@@ -93,14 +96,14 @@ sealed partial class SimulatedSession
                 var row = await InsertAsync(log, first);
                 if (!IsInserting(row) || first == extent.Start)
                     return row;
-                world.Met(Transition.AddedPartitionExpired);
+                world.Cover(Transition.AddedPartitionExpired);
                 return null;
             }
             if (log.History!.GetResumePosition(stored.TopicId, stored.Next) is var (id, offset) && id != stored.TopicId)
             {
                 Change(() =>
                 {
-                    world.Met(Transition.NextGeneration);
+                    world.Cover(Transition.NextGeneration);
                     (stored.Closed, stored.Epoch, stored.Owner) = (true, stored.Epoch + 1, null);
                     store.Insert(id, stored.Log, offset);
                 });
@@ -136,7 +139,7 @@ sealed partial class SimulatedSession
             throw new PartitionMismatchException(log, "topic_changed", "simulated") { StoredTopicId = stored.TopicId };
         Change(() =>
         {
-            world.Met(Transition.NewTopicAccepted);
+            world.Cover(Transition.NewTopicAccepted);
             store.Acceptances.Remove(("new_log", log.Partition));
             stored.Closed = true;
             stored.Epoch++;
@@ -151,7 +154,7 @@ sealed partial class SimulatedSession
         _movedTo = start;
         Change(() =>
         {
-            world.Met(Transition.LossAccepted);
+            world.Cover(Transition.LossAccepted);
             store.Acceptances.Remove(("loss", log.Partition));
             stored.Losses.Add((stored.Next, start));
             stored.Expired += start - stored.Next;
@@ -160,7 +163,8 @@ sealed partial class SimulatedSession
     }
 
     /// <summary>
-    /// INSERT … ON CONFLICT DO NOTHING: a row of the same log, or an open one of another, stays as it is.
+    /// Simulates INSERT … ON CONFLICT DO NOTHING. A row of the same partition, or an open row of another incarnation,
+    /// stays unchanged.
     /// </summary>
     async Task<LogRow> InsertAsync(ConsumerPartition log, long start)
     {
@@ -177,7 +181,7 @@ sealed partial class SimulatedSession
                 _inserted.Lock.TryTake(this);
                 return _inserted;
             }
-            await LockAsync(present, ZombiePatience);
+            await LockAsync(present, ZombieLockTimeout);
             if (!present.Removed)
                 return present;
         }
@@ -196,14 +200,14 @@ sealed partial class SimulatedSession
             throw new PartitionMismatchException(log, "topic_changed", "closed before");
         }
         var next = _movedTo ?? row.Next;
-        var vanished = row.Owner is not null && row.Owner != process;
-        // Against records that are tried counts only an owner that marked them.
+        var crashed = row.Owner is not null && row.Owner != process;
+        // A crash counts against marked records only if the crashed owner marked them.
         var counts =
-            vanished
+            crashed
             && (
                 row.TryingEpoch == row.Epoch
-                || (row.Trying is null && (row.TryingBefore <= next || process.IsOlder))
-                || (row.Tries == 0 && !process.IsOlder)
+                || (row.Trying is null && (row.TryingBefore <= next || process.IsPreviousRelease))
+                || (row.Tries == 0 && !process.IsPreviousRelease)
                 || world.Bug == Bug.AnyOwnerCounts
             );
         var tries = next >= extent.End ? 0 : row.Tries + (counts ? 1 : 0);
@@ -214,17 +218,17 @@ sealed partial class SimulatedSession
             MarkedOffset = row.Trying,
             MarkedRangeEnd = row.TryingBefore,
         };
-        if (process.IsOlder)
-            fence = AsOlder(fence, extent);
+        if (process.IsPreviousRelease)
+            fence = AsPreviousRelease(fence, extent);
         else if (world.Bug == Bug.WholeLogSuspected)
             fence = fence with { MarkedRangeEnd = extent.End };
-        if (vanished && !counts)
-            world.Met(Transition.VanishedBeforeMarking);
+        if (crashed && !counts)
+            world.Cover(Transition.VanishedBeforeMarking);
         Change(() =>
         {
             if (counts)
-                world.Checker.Vanished(row);
-            world.Checker.Acquired(row, vanished);
+                world.Checker.CrashCounted(row);
+            world.Checker.Acquired(row, crashed);
             row.Epoch = fence.Epoch;
             row.Tries = tries;
             row.Owner = process;
@@ -235,12 +239,12 @@ sealed partial class SimulatedSession
     }
 
     /// <summary>
-    /// What makes a process read as those of the version before did: in batches without marks, and after three deaths
-    /// one by one whatever the log holds.
+    /// Makes a process behave like the previous release, which parses batches without marks and, after three crashes,
+    /// parses all remaining records one at a time.
     /// </summary>
-    Fence AsOlder(Fence fence, PartitionExtent extent)
+    Fence AsPreviousRelease(Fence fence, PartitionExtent extent)
     {
-        world.Met(Transition.AcquiredByOlder);
+        world.Cover(Transition.AcquiredByOlder);
         return fence.CrashCount < CrashMarks.CrashesBeforeIsolation && fence.MarkedOffset is null
             ? fence with
             {
@@ -264,23 +268,23 @@ sealed partial class SimulatedSession
     {
         if (store.OpenLog(partition)?.Backend is { } previous && previous != this && world.Bug != Bug.ZombieSessionKept)
         {
-            world.Met(Transition.AcquiredByEndingTheOwner);
+            world.Cover(Transition.AcquiredByEndingTheOwner);
             if (previous.Process.WasStopped)
-                world.Met(Transition.ZombieSessionEnded);
+                world.Cover(Transition.ZombieSessionEnded);
             previous.End();
         }
         return Task.FromResult(true);
     }
 
     public Task MarkRecordAttemptAsync(Fence fence, long offset, CancellationToken cancellationToken) =>
-        AskAsync(
+        ExecuteAsync(
             async () =>
             {
                 var row = RowOf(fence);
                 await LockAsync(row);
                 if (row.Closed || row.Epoch != fence.Epoch)
                 {
-                    world.Met(Transition.FencedWhileMarking);
+                    world.Cover(Transition.FencedWhileMarking);
                     Rollback();
                     throw new FencedException("another owner has the log");
                 }
@@ -299,14 +303,14 @@ sealed partial class SimulatedSession
         );
 
     public Task MarkRangeAttemptAsync(Fence fence, long endOffset, int tries, CancellationToken cancellationToken) =>
-        AskAsync(
+        ExecuteAsync(
             async () =>
             {
                 var row = RowOf(fence);
                 await LockAsync(row);
                 if (row.Closed || row.Epoch != fence.Epoch)
                 {
-                    world.Met(Transition.FencedWhileMarking);
+                    world.Cover(Transition.FencedWhileMarking);
                     Rollback();
                     throw new FencedException("another owner has the log");
                 }
@@ -328,26 +332,26 @@ sealed partial class SimulatedSession
         );
 
     public Task ReleaseAsync(Fence fence, CancellationToken cancellationToken) =>
-        AskAsync(
+        ExecuteAsync(
             async () =>
             {
                 var row = RowOf(fence);
                 await LockAsync(row);
                 if (row.Epoch != fence.Epoch && world.Bug != Bug.ReleaseUnderOldEpoch)
                 {
-                    world.Met(Transition.ReleaseUnderOldEpoch);
+                    world.Cover(Transition.ReleaseUnderOldEpoch);
                     Rollback();
                     return false;
                 }
-                world.Met(Transition.Released);
+                world.Cover(Transition.Released);
                 Change(() =>
                 {
                     world.Checker.Wrote(row, fence.Epoch);
-                    (row.Owner, row.Backend, row.Trying, row.TryingBefore, row.Tries, row.InHandBefore) = (
+                    (row.Owner, row.Backend, row.Trying, row.TryingBefore, row.Tries, row.MarkedEnd) = (
                         null,
                         null,
                         null,
-                        process.IsOlder ? row.TryingBefore : 0,
+                        process.IsPreviousRelease ? row.TryingBefore : 0,
                         0,
                         0
                     );
@@ -358,23 +362,23 @@ sealed partial class SimulatedSession
             cancellationToken
         );
 
-    /// <summary>The store goes back only with a failover, so the statement fails because its session has ended.</summary>
+    /// <summary>The store reverts only in a failover, so the statement fails because its session has ended.</summary>
     public Task CheckAsync(Fence fence, CancellationToken cancellationToken) =>
-        AskAsync(() => Task.FromResult(true), cancellationToken);
+        ExecuteAsync(() => Task.FromResult(true), cancellationToken);
 
     public bool IsInserting(LogRow row) => _inserted == row;
 
     public LogRow RowOf(Fence fence) => store.Logs.Find(l => l.LogId == fence.LogId)!;
 
-    /// <summary>Weeks of table events are the SQL's matter.</summary>
+    /// <summary>The weekly tables of <c>events</c> aren't simulated.</summary>
     public Task EnsureWeeklyTablesAsync(IEnumerable<long> loggedAtUs, CancellationToken cancellationToken) =>
         Task.CompletedTask;
 
-    /// <summary>Nothing here grows old.</summary>
+    /// <summary>Transaction id age isn't simulated.</summary>
     public Task VacuumAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public Task<IEventTransaction> BeginAsync(CancellationToken cancellationToken) =>
-        AskAsync(
+        ExecuteAsync(
             () =>
             {
                 InTransaction = true;

@@ -4,9 +4,9 @@ using Pipeline.Processors.Consuming;
 namespace Pipeline.Unit.Tests.Processors.Simulation;
 
 /// <summary>
-/// The poll thread of one simulated process: the rules of <see cref="RecordPoller"/> over a simulated client, which
-/// fetches ahead, seeks late, passes records over after the first seek of an assignment, and cannot read outside the
-/// log.
+/// The poll thread of one simulated process. It applies the rules of <see cref="RecordPoller"/> to a simulated client,
+/// which prefetches, seeks late, skips records after the first seek of an assignment, and can't read outside the
+/// partition's offset range.
 /// </summary>
 sealed class SimulatedPoller(SimulatedProcess process, World world) : IRecordSource
 {
@@ -24,10 +24,10 @@ sealed class SimulatedPoller(SimulatedProcess process, World world) : IRecordSou
         public bool Unpaused { get; set; }
         public bool StartedBefore { get; set; }
         public long Position { get; set; }
-        public long EndTold { get; set; } = -1;
+        public long ReportedEnd { get; set; } = -1;
     }
 
-    /// <summary>Polls once, some time soon.</summary>
+    /// <summary>Schedules one poll.</summary>
     public void Wake()
     {
         if (_woken)
@@ -54,7 +54,7 @@ sealed class SimulatedPoller(SimulatedProcess process, World world) : IRecordSou
         Command(() => TryStart(worker, offset, attempt));
     }
 
-    /// <summary>Events-postgres asks PostgreSQL instead.</summary>
+    /// <summary>Returns null, because events-postgres reads its offsets from PostgreSQL.</summary>
     public Task<long?> ReadCommittedOffsetAsync(TopicPartition partition, CancellationToken cancellationToken) =>
         Task.FromResult<long?>(null);
 
@@ -71,12 +71,12 @@ sealed class SimulatedPoller(SimulatedProcess process, World world) : IRecordSou
             if (Current(worker) is not { Unpaused: false } reader || !worker.IsStarted)
                 return;
             reader.Unpaused = true;
-            world.Met(Transition.Resumed);
+            world.Cover(Transition.Resumed);
         });
 
     public void StoreOffset(PartitionWorker worker, long nextOffset)
     {
-        // What the group remembers is information for lag tools, nothing more.
+        // The group's committed offsets are only information for lag tools.
     }
 
     public void Assign(int partition)
@@ -93,23 +93,23 @@ sealed class SimulatedPoller(SimulatedProcess process, World world) : IRecordSou
         if (_readers[partition] is not { } reader)
             return;
         _readers[partition] = null;
-        world.Met(
-            reader.Processor.Doing switch
+        world.Cover(
+            reader.Processor.ProcessorActivity switch
             {
-                Doing.Acquiring => Transition.RevokedWhileAcquiring,
-                Doing.Processing => Transition.RevokedInBatch,
+                ProcessorActivity.Acquiring => Transition.RevokedWhileAcquiring,
+                ProcessorActivity.Processing => Transition.RevokedInBatch,
                 _ => Transition.RevokedIdle,
             }
         );
         _ending.Add(reader.Worker.StopAsync());
     }
 
-    /// <summary>Completes when every worker has ended, as far as partitions were revoked.</summary>
+    /// <summary>Completes when the workers of all revoked partitions have stopped.</summary>
     public Task EndedAsync() => Task.WhenAll(_ending);
 
     public PartitionState? StateOf(int partition) => _readers[partition]?.Worker.State;
 
-    public bool InBatch => Array.Exists(_readers, r => r?.Processor.Doing == Doing.Processing);
+    public bool InBatch => Array.Exists(_readers, r => r?.Processor.ProcessorActivity == ProcessorActivity.Processing);
 
     void Poll()
     {
@@ -136,7 +136,7 @@ sealed class SimulatedPoller(SimulatedProcess process, World world) : IRecordSou
     bool HasMore(Reader reader)
     {
         var log = LogOf(reader, world);
-        return reader.Fetched.Count > 0 || reader.Position != log.End || reader.EndTold != log.End;
+        return reader.Fetched.Count > 0 || reader.Position != log.End || reader.ReportedEnd != log.End;
     }
 
     void Deliver(Reader reader)
@@ -154,7 +154,7 @@ sealed class SimulatedPoller(SimulatedProcess process, World world) : IRecordSou
         if (reader.Fetched.TryDequeue(out var record) && reader.Worker.Queue.Add(record))
         {
             reader.Unpaused = false;
-            world.Met(Transition.QueueFull);
+            world.Cover(Transition.QueueFull);
         }
         else if (reader.Worker.Queue.NeedsRewind)
             Rewind(reader);
@@ -162,17 +162,17 @@ sealed class SimulatedPoller(SimulatedProcess process, World world) : IRecordSou
 
     void Rewind(Reader reader)
     {
-        world.Met(Transition.Rewound);
+        world.Cover(Transition.Rewound);
         reader.Fetched.Clear();
-        (reader.Position, reader.EndTold) = (reader.Worker.Queue.Rewind(), -1);
+        (reader.Position, reader.ReportedEnd) = (reader.Worker.Queue.Rewind(), -1);
     }
 
-    /// <summary>A few records ahead, or the word that the log's end is reached.</summary>
+    /// <summary>Prefetches a few records, or reports the end of the partition.</summary>
     void Fetch(Reader reader, SimulatedLog log)
     {
         if (reader.Position == log.End)
         {
-            reader.EndTold = log.End;
+            reader.ReportedEnd = log.End;
             reader.Fetched.Enqueue(
                 new ConsumeResult<byte[], byte[]> { TopicPartitionOffset = At(reader, log.End), IsPartitionEOF = true }
             );
@@ -198,7 +198,7 @@ sealed class SimulatedPoller(SimulatedProcess process, World world) : IRecordSou
             return;
         if (world.Order.Chance(world.Faults.SeekFails))
         {
-            world.Met(Transition.SeekLater);
+            world.Cover(Transition.SeekLater);
             if (world.Order.Chance(0.2))
                 worker.Queue.MarkUnreadable();
             else
@@ -213,7 +213,7 @@ sealed class SimulatedPoller(SimulatedProcess process, World world) : IRecordSou
             reader.Fetched.Clear();
             reader.Position = worker.Anchor.Offset + Skipped(reader, worker.Anchor.Offset);
         }
-        reader.EndTold = -1;
+        reader.ReportedEnd = -1;
         reader.StartedBefore = true;
         worker.Queue.Restart(offset, worker.Anchor);
         worker.IsStarted = true;
@@ -222,7 +222,7 @@ sealed class SimulatedPoller(SimulatedProcess process, World world) : IRecordSou
     }
 
     /// <summary>
-    /// The client was seen to pass records over when the position that it had asked for came after the seek.
+    /// The real client has been observed to skip records when its position lookup completed after the seek.
     /// </summary>
     long Skipped(Reader reader, long offset)
     {
@@ -234,7 +234,7 @@ sealed class SimulatedPoller(SimulatedProcess process, World world) : IRecordSou
             || !world.Order.Chance(world.Faults.ClientSkips)
         )
             return 0;
-        world.Met(Transition.GapOfTheClient);
+        world.Cover(Transition.GapOfTheClient);
         var skipped = world.Order.Random.NextInt64(1, log.End - offset + 1);
         // Retention may then remove them before they are read again.
         if (!world.Faults.KafkaGoesBack && world.Order.Chance(0.05))
@@ -244,7 +244,7 @@ sealed class SimulatedPoller(SimulatedProcess process, World world) : IRecordSou
 
     void Halt(Reader reader)
     {
-        world.Met(Transition.Unreadable);
+        world.Cover(Transition.Unreadable);
         reader.Worker.IsUnreadable = true;
         reader.Worker.Queue.MarkUnreadable();
         Pause(reader);

@@ -10,8 +10,8 @@ using Pipeline.Processors.Verification;
 namespace Pipeline.Unit.Tests.Processors.Simulation;
 
 /// <summary>
-/// One process of the role events-postgres: the product's workers, turns, processor and readers over the simulated
-/// ends.
+/// One process with the role events-postgres. It runs the product's workers, concurrency limiters, processor and
+/// readers against the simulated broker and store.
 /// </summary>
 sealed class SimulatedProcess
 {
@@ -23,7 +23,7 @@ sealed class SimulatedProcess
     readonly CancellationTokenSource _abort = new();
     readonly WorkerSettings _workers;
     readonly ProcessorsOptions _options;
-    readonly ITopicMetadata _logs;
+    readonly ITopicMetadata _metadata;
     readonly IProcessor _processor;
 
     public SimulatedProcess(World world, string name)
@@ -32,7 +32,7 @@ sealed class SimulatedProcess
         Actor = world.NewActor(name);
         Poller = new SimulatedPoller(this, world);
         _options = world.Options;
-        _logs = world.Bug == Bug.TopicAskedBefore ? new RememberedTopic(world) : world.Broker;
+        _metadata = world.Bug == Bug.TopicAskedBefore ? new CachedTopicMetadata(world) : world.Broker;
         _workers = new WorkerSettings(
             "events-postgres",
             _options,
@@ -49,7 +49,7 @@ sealed class SimulatedProcess
             // Otherwise idle owners would use up the steps of every run.
             CheckInterval = world.Faults.StoreGoesBack ? TimeSpan.FromSeconds(10) : null,
         };
-        IsOlder = world.Order.Chance(world.Faults.Older);
+        IsPreviousRelease = world.Order.Chance(world.Faults.PreviousRelease);
         _processor = NewProcessor();
         world.Processes.Add(this);
     }
@@ -59,20 +59,20 @@ sealed class SimulatedProcess
     public SimulatedPoller Poller { get; }
 
     /// <summary>
-    /// Whether it has ever been stopped as a whole: from then on it may write what it should have written long ago.
+    /// Whether the process has ever been suspended. If so, it may send writes that are long out of date.
     /// </summary>
     public bool WasStopped { get; private set; }
 
-    /// <summary>Whether it is of the version before: a rolling upgrade runs both.</summary>
-    public bool IsOlder { get; }
+    /// <summary>Whether the process runs the previous release. A rolling upgrade runs both.</summary>
+    public bool IsPreviousRelease { get; }
 
-    /// <summary>The record that ended it, if one did.</summary>
+    /// <summary>The record that crashed the process, if any.</summary>
     public byte[]? KilledBy { get; private set; }
 
     IProcessor NewProcessor()
     {
         var clock = _world.Order.Clock;
-        var reading = new ParseGuard(
+        var parseGuard = new ParseGuard(
             new ConcurrencyLimiter(int.MaxValue),
             new ProcessingDeadline(_options.ProcessingDeadline, clock),
             new FailureLimit(_options.FaultyRecordsMax, clock)
@@ -90,26 +90,26 @@ sealed class SimulatedProcess
         };
         return new EventsPostgresProcessor(
             Kafka,
-            _logs,
+            _metadata,
             _ => _world.Store.For(this),
             Breaker.NeverOpen(Dependencies.Postgres),
-            reading,
+            parseGuard,
             _options,
             clock,
             NullLogger<EventsPostgresProcessor>.Instance,
             new StoredBatchReporter(Metrics, _options, clock),
-            createVerifier: (partition, beyondHead) => new(partition, beyondHead, history, _logs, detector)
+            createVerifier: (partition, beyondHead) => new(partition, beyondHead, history, _metadata, detector)
         );
     }
 
     public (PartitionWorker, WatchedProcessor) NewWorker(int partition)
     {
-        var place = new TopicPartition(SimulatedBroker.Topic, partition);
+        var topicPartition = new TopicPartition(SimulatedBroker.Topic, partition);
         var processor = new WatchedProcessor(
-            (_world.Bug == Bug.OthersReadBesideOneAlone ? NewProcessor() : _processor).Open(place, Poller),
+            (_world.Bug == Bug.OthersReadBesideOneAlone ? NewProcessor() : _processor).Open(topicPartition, Poller),
             _world
         );
-        return (new PartitionWorker(place, processor, Poller, _workers), processor);
+        return (new PartitionWorker(topicPartition, processor, Poller, _workers), processor);
     }
 
     public void Stop()
@@ -118,12 +118,12 @@ sealed class SimulatedProcess
         Actor.Stop();
     }
 
-    /// <summary>At once, wherever it is.</summary>
+    /// <summary>Kills the process immediately, whatever it is doing.</summary>
     public void Kill()
     {
         Actor.End();
         _world.Store.ClientGone(this);
-        _world.Group.Ended(this, told: false);
+        _world.Group.Ended(this, leftGroup: false);
     }
 
     public void KillBy(byte[] record)
@@ -132,24 +132,24 @@ sealed class SimulatedProcess
         Kill();
     }
 
-    /// <summary>Gives every partition up, waits for what is being written within the budget, and ends.</summary>
-    public async Task<bool> EndInOrderAsync()
+    /// <summary>Revokes all partitions, waits for pending writes within the stop budget, and exits.</summary>
+    public async Task<bool> ShutDownAsync()
     {
         if (Poller.InBatch)
-            _world.Met(Transition.StoppedInBatch);
+            _world.Cover(Transition.StoppedInBatch);
         for (var partition = 0; partition < _world.Broker.Logs.Length; partition++)
             Poller.Revoke(partition);
         using var budget = _world.Order.Clock.After(_options.StopBudget, () => Actor.Post(SpendBudget));
         await Poller.EndedAsync();
         Actor.End();
         _world.Store.ClientGone(this);
-        _world.Group.Ended(this, told: true);
+        _world.Group.Ended(this, leftGroup: true);
         return true;
     }
 
     void SpendBudget()
     {
-        _world.Met(Transition.StopBudgetSpent);
+        _world.Cover(Transition.StopBudgetSpent);
         _abort.Cancel();
     }
 
@@ -157,7 +157,7 @@ sealed class SimulatedProcess
     {
         if (e is not ProcessorFaultyException)
             _world.Checker.Violated(Invariant.NothingUnforeseen, e.ToString());
-        _world.Met(Transition.ProcessorFaulty);
+        _world.Cover(Transition.ProcessorFaulty);
         _world.Group.EndInOrder(this);
     }
 
@@ -172,16 +172,16 @@ sealed class SimulatedProcess
         }
     }
 
-    /// <summary>The planted bug: what was asked once is taken for true for a while.</summary>
-    sealed class RememberedTopic(World world) : ITopicMetadata
+    /// <summary>The planted bug: the topic id is cached for a while.</summary>
+    sealed class CachedTopicMetadata(World world) : ITopicMetadata
     {
-        (string Id, TimeSpan At)? _asked;
+        (string Id, TimeSpan At)? _cached;
 
         public async Task<string> ReadIdAsync(string topic)
         {
-            if (_asked is not { } asked || world.Order.Clock.Now - asked.At > TimeSpan.FromSeconds(20))
-                _asked = asked = (await world.Broker.ReadIdAsync(topic), world.Order.Clock.Now);
-            return asked.Id;
+            if (_cached is not { } cached || world.Order.Clock.Now - cached.At > TimeSpan.FromSeconds(20))
+                _cached = cached = (await world.Broker.ReadIdAsync(topic), world.Order.Clock.Now);
+            return cached.Id;
         }
 
         public Task<Pipeline.Sinks.Offsets.PartitionExtent> ReadExtentAsync(TopicPartition partition) =>

@@ -4,8 +4,8 @@ using Pipeline.Sinks.Postgres.Events;
 namespace Pipeline.Unit.Tests.Processors.Simulation;
 
 /// <summary>
-/// One session, seen from both ends: the client's, which may lose it at any statement, and the server's, which may
-/// notice much later. What a transaction changes is kept aside and applied by its commit.
+/// Simulates both ends of one session. The client can lose it at any statement, and the server may notice much later. A
+/// transaction's changes are buffered and applied on commit.
 /// </summary>
 sealed partial class SimulatedSession(SimulatedStore store, SimulatedProcess process, World world) : IEventSession
 {
@@ -30,10 +30,10 @@ sealed partial class SimulatedSession(SimulatedStore store, SimulatedProcess pro
     /// <summary>Whether the last batch of this session held only new ids.</summary>
     public bool ExpectNew { get; set; } = true;
 
-    /// <summary>Sends one statement, has it executed some time later, and waits for the answer.</summary>
-    public async Task<T> AskAsync<T>(
+    /// <summary>Sends one statement, which the server executes later, and waits for the response.</summary>
+    public async Task<T> ExecuteAsync<T>(
         Func<Task<T>> work,
-        CancellationToken stop,
+        CancellationToken cancellationToken,
         bool commit = false,
         bool copying = false
     )
@@ -43,9 +43,9 @@ sealed partial class SimulatedSession(SimulatedStore store, SimulatedProcess pro
         var succeeded = false;
         try
         {
-            var answer = await SendAsync(work, stop, commit, copying);
+            var response = await SendAsync(work, cancellationToken, commit, copying);
             succeeded = true;
-            return answer;
+            return response;
         }
         finally
         {
@@ -54,29 +54,29 @@ sealed partial class SimulatedSession(SimulatedStore store, SimulatedProcess pro
         }
     }
 
-    async Task<T> SendAsync<T>(Func<Task<T>> work, CancellationToken stop, bool commit, bool copying)
+    async Task<T> SendAsync<T>(Func<Task<T>> work, CancellationToken cancellationToken, bool commit, bool copying)
     {
         if (_broken)
             throw Lost();
-        stop.ThrowIfCancellationRequested();
+        cancellationToken.ThrowIfCancellationRequested();
         var fault = world.Faults.DrawStatement(commit);
         if (fault == StatementFault.RequestLost)
         {
-            world.Met(commit ? Transition.CommitLostNotApplied : Transition.RequestLost);
+            world.Cover(commit ? Transition.CommitLostNotApplied : Transition.RequestLost);
             Break();
             throw Lost();
         }
         var statement = ++_statement;
-        var answer = store.Server.StartAsync(() => ServeAsync(work, fault, commit, copying));
-        using var cancelling = stop.UnsafeRegister(_ => store.Server.Post(() => Cancel(statement)), null);
+        var response = store.Server.StartAsync(() => ServeAsync(work, fault, commit, copying));
+        using var cancelling = cancellationToken.UnsafeRegister(_ => store.Server.Post(() => Cancel(statement)), null);
         try
         {
-            return await answer;
+            return await response;
         }
         catch (PostgresException e)
-            when (e.SqlState == PostgresErrorCodes.QueryCanceled && stop.IsCancellationRequested)
+            when (e.SqlState == PostgresErrorCodes.QueryCanceled && cancellationToken.IsCancellationRequested)
         {
-            throw new OperationCanceledException("the statement was cancelled", e, stop);
+            throw new OperationCanceledException("the statement was cancelled", e, cancellationToken);
         }
         catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.AdminShutdown)
         {
@@ -92,56 +92,56 @@ sealed partial class SimulatedSession(SimulatedStore store, SimulatedProcess pro
             await Task.Delay(world.Order.UpTo(TimeSpan.FromSeconds(3)), world.Order.Clock, CancellationToken.None);
         if (fault == StatementFault.SessionDies)
         {
-            world.Met(commit ? Transition.CommitLostNotApplied : Transition.SessionDied);
+            world.Cover(commit ? Transition.CommitLostNotApplied : Transition.SessionDied);
             End();
         }
         ThrowIfEnded();
         if (fault == StatementFault.Fails)
         {
-            world.Met(Transition.StatementFailed);
+            world.Cover(Transition.StatementFailed);
             Rollback();
             throw SimulatedStore.Failure(
                 world.Order.Chance(0.5) ? PostgresErrorCodes.DeadlockDetected : PostgresErrorCodes.QueryCanceled
             );
         }
-        T answer;
+        T response;
         try
         {
-            answer = await work();
+            response = await work();
         }
         catch (PostgresException)
         {
-            // As the server does, before anybody asks for it: an aborted transaction holds nothing.
+            // Like PostgreSQL, release an aborted transaction's locks before the client sends ROLLBACK.
             Rollback();
             throw;
         }
         if (InTransaction && !copying && !_ended)
             _idle = world.Order.Clock.After(IdleInTransactionMax, EndIdle);
         if (fault != StatementFault.AnswerLost)
-            return answer;
-        world.Met(commit ? Transition.CommitLostApplied : Transition.AnswerLost);
+            return response;
+        world.Cover(commit ? Transition.CommitLostApplied : Transition.AnswerLost);
         Break();
         throw Lost();
     }
 
-    /// <summary>Locks the row up to the end of the transaction; true when somebody had to be waited for.</summary>
-    public async Task<bool> LockAsync(LogRow row, TimeSpan? patience = null)
+    /// <summary>Locks the row until the transaction ends. Returns true if it had to wait for the lock.</summary>
+    public async Task<bool> LockAsync(LogRow row, TimeSpan? timeout = null)
     {
         ThrowIfEnded();
         if (row.Lock.TryTake(this))
             return false;
-        if (await WaitAsync(w => row.Lock.Wait(this, w), patience) == WaitEnd.TimedOut)
+        if (await WaitAsync(w => row.Lock.Wait(this, w), timeout) == WaitEnd.TimedOut)
             throw SimulatedStore.Failure(PostgresErrorCodes.LockNotAvailable);
         return true;
     }
 
-    /// <summary>Until the transaction that this session has open has ended, or took its savepoint back.</summary>
+    /// <summary>Waits until this session's transaction ends or rolls back to its savepoint.</summary>
     public Task WaitForEndAsync(SimulatedSession waiting) => waiting.WaitAsync(_awaitingThis.Add, null);
 
-    async Task<WaitEnd> WaitAsync(Action<TaskCompletionSource<WaitEnd>> enqueue, TimeSpan? patience)
+    async Task<WaitEnd> WaitAsync(Action<TaskCompletionSource<WaitEnd>> enqueue, TimeSpan? timeout)
     {
         var wait = _wait = new TaskCompletionSource<WaitEnd>();
-        using var timer = patience is { } time
+        using var timer = timeout is { } time
             ? world.Order.Clock.After(time, () => wait.TrySetResult(WaitEnd.TimedOut))
             : null;
         enqueue(wait);
@@ -159,7 +159,7 @@ sealed partial class SimulatedSession(SimulatedStore store, SimulatedProcess pro
 
     public List<Action> CopyChanges() => [.. _changes];
 
-    /// <summary>What the transaction changes when it is committed.</summary>
+    /// <summary>Adds a change that is applied on commit.</summary>
     public void Change(Action change) => _changes.Add(change);
 
     public void Commit()
@@ -171,13 +171,13 @@ sealed partial class SimulatedSession(SimulatedStore store, SimulatedProcess pro
             store.Ledger[id].Writer = null;
         _ids.Clear();
         _inserted = null;
-        world.Checker.Balanced();
+        world.Checker.CheckConservation();
         EndTransaction();
     }
 
     public void Rollback()
     {
-        TakeIdsBack(0);
+        RollBackIds(0);
         if (_inserted is not null)
         {
             _inserted.Removed = true;
@@ -206,7 +206,7 @@ sealed partial class SimulatedSession(SimulatedStore store, SimulatedProcess pro
     }
 
     /// <summary>
-    /// The session ends at the server: whatever it had open is rolled back, and what it waits for it does not get.
+    /// Ends the session on the server. Its open transaction is rolled back, and its pending wait fails.
     /// </summary>
     public void End()
     {
@@ -231,11 +231,11 @@ sealed partial class SimulatedSession(SimulatedStore store, SimulatedProcess pro
     {
         if (!InTransaction || _ended)
             return;
-        world.Met(Transition.LockReleasedByIdleTimeout);
+        world.Cover(Transition.LockReleasedByIdleTimeout);
         End();
     }
 
-    /// <summary>The client knows that its session is lost; the server learns of it at once or later.</summary>
+    /// <summary>The client knows that its session is lost. The server notices immediately or later.</summary>
     void Break()
     {
         _broken = true;

@@ -4,9 +4,9 @@ using Pipeline.Sinks.Postgres.Events;
 namespace Pipeline.Unit.Tests.Processors.Simulation;
 
 /// <summary>
-/// The store with the semantics of its statements under READ COMMITTED: rows locked from the fence to the end of the
-/// transaction, ids unique among committed and uncommitted ones, sessions that die anywhere. What the SQL itself says
-/// is tested against PostgreSQL elsewhere.
+/// Simulates the store's statements under READ COMMITTED. Rows stay locked from the fence until the transaction ends,
+/// ids are unique across committed and uncommitted rows, and sessions can fail at any point. The SQL itself is tested
+/// against PostgreSQL elsewhere.
 /// </summary>
 sealed class SimulatedStore(World world)
 {
@@ -24,7 +24,7 @@ sealed class SimulatedStore(World world)
     /// <summary>Losses and new topics that the operator accepted and no acquisition has used.</summary>
     public HashSet<(string Kind, int Partition)> Acceptances { get; } = [];
 
-    /// <summary>By topic id, how many partitions it had at its first acquisition.</summary>
+    /// <summary>The number of partitions that each topic id had at its first acquisition.</summary>
     public Dictionary<string, int> KnownTopics { get; private set; } = [];
 
     public LogRow? OpenLog(int partition) => Logs.Find(l => l.Log.Partition == partition && !l.Closed && !l.Removed);
@@ -39,7 +39,7 @@ sealed class SimulatedStore(World world)
     public IEventStore For(SimulatedProcess process) => new Client(this, process, world);
 
     /// <summary>
-    /// A process is gone: its sessions end when the server notices, at once or when keep-alives fail.
+    /// Ends the sessions of a dead process when the server notices, either immediately or when keepalives fail.
     /// </summary>
     public void ClientGone(SimulatedProcess process)
     {
@@ -50,12 +50,12 @@ sealed class SimulatedStore(World world)
     /// <summary>All sessions end, as when the server is restarted.</summary>
     public void Restart()
     {
-        world.Met(Transition.StoreRestarted);
+        world.Cover(Transition.StoreRestarted);
         foreach (var session in _sessions.ToList())
             session.End();
     }
 
-    /// <summary>Copies what is committed, as a replica has it.</summary>
+    /// <summary>Copies the committed state, as a replica would.</summary>
     /// <returns>An action that fails over to the copy.</returns>
     public Action Replicate()
     {
@@ -66,7 +66,7 @@ sealed class SimulatedStore(World world)
         var restoreHistory = History.Replicate();
         return () =>
         {
-            world.Met(Transition.StoreWentBack);
+            world.Cover(Transition.StoreWentBack);
             Restart();
             restoreHistory();
             KnownTopics = topics;
@@ -79,13 +79,13 @@ sealed class SimulatedStore(World world)
         };
     }
 
-    /// <summary>A promotion raises every epoch, between two transactions of each log.</summary>
+    /// <summary>A promotion raises every partition's epoch between two of its transactions.</summary>
     public void RaiseEpochs()
     {
         foreach (var row in Logs.Where(l => !l.Closed && !l.Removed && l.Lock.Holder is null))
         {
             row.Epoch++;
-            world.Met(Transition.Promoted);
+            world.Cover(Transition.Promoted);
         }
     }
 
@@ -102,7 +102,7 @@ sealed class SimulatedStore(World world)
             {
                 if (world.Order.Chance(world.Faults.Unreachable))
                 {
-                    world.Met(Transition.AcquireUnavailable);
+                    world.Cover(Transition.AcquireUnavailable);
                     throw world.Order.Chance(0.5)
                         ? new NpgsqlException("the store is unreachable")
                         : Failure(PostgresErrorCodes.TooManyConnections);

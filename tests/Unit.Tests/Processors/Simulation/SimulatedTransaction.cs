@@ -13,7 +13,7 @@ sealed class SimulatedTransaction(SimulatedSession session, SimulatedStore store
     bool _committed;
 
     public Task AdvanceOffsetAsync(Fence fence, long nextOffset, CancellationToken cancellationToken) =>
-        session.AskAsync(
+        session.ExecuteAsync(
             async () =>
             {
                 var row = session.RowOf(fence);
@@ -21,11 +21,11 @@ sealed class SimulatedTransaction(SimulatedSession session, SimulatedStore store
                 var epochHolds = (row.Epoch == fence.Epoch && !row.Closed) || world.Bug == Bug.FenceWithoutEpoch;
                 if (!epochHolds || row.Next != fence.NextOffset || nextOffset <= fence.NextOffset)
                 {
-                    // Where the epoch holds, so does the offset: the second half of the comparison is needed by nobody
-                    // who kept to the first.
-                    world.Met(Transition.FencedByEpoch);
+                    // If the epoch matches, so does the offset. The offset comparison is redundant for any writer that
+                    // respects the epoch.
+                    world.Cover(Transition.FencedByEpoch);
                     if (session.Process.WasStopped)
-                        world.Met(Transition.ZombieWriteRefused);
+                        world.Cover(Transition.ZombieWriteRefused);
                     throw SimulatedStore.Failure(PostgresFaults.FencedSqlState);
                 }
                 Change(row, fence, () => (row.Next, row.Tries, row.Trying) = (nextOffset, 0, null));
@@ -46,13 +46,13 @@ sealed class SimulatedTransaction(SimulatedSession session, SimulatedStore store
         var row = session.RowOf(fence);
         var inKeyOrder = duplicates.FirstOccurrences.OrderBy(f => f.EventId).ToList();
         if (
-            session.ExpectNew && await session.AskAsync(() => session.EnterNewAsync(row, inKeyOrder), cancellationToken)
+            session.ExpectNew && await session.ExecuteAsync(() => session.InsertAllIdsAsync(row, inKeyOrder), cancellationToken)
         )
             return;
-        var fresh = await session.AskAsync(() => session.EnterAnyAsync(row, inKeyOrder), cancellationToken);
+        var fresh = await session.ExecuteAsync(() => session.InsertNewIdsAsync(row, inKeyOrder), cancellationToken);
         session.ExpectNew = fresh == duplicates.FirstOccurrences.Count;
         if (!session.ExpectNew)
-            await session.AskAsync(
+            await session.ExecuteAsync(
                 () =>
                 {
                     session.CompareKnown(row, duplicates);
@@ -64,15 +64,16 @@ sealed class SimulatedTransaction(SimulatedSession session, SimulatedStore store
             throw new FencedException("an id left the ledger between two statements");
     }
 
-    /// <summary>Nobody asks for an erasure here.</summary>
+    /// <summary>Erasures aren't simulated.</summary>
     public Task ApplyTombstonesAsync(EventBatch batch, CancellationToken cancellationToken) => Task.CompletedTask;
 
-    /// <summary>No event here tells a running total.</summary>
+    /// <summary>No simulated event reports a running total.</summary>
     public Task ApplyRunningTotalsAsync(ResolvedEvents resolved, CancellationToken cancellationToken) =>
         Task.CompletedTask;
 
     /// <summary>
-    /// In two halves: a process stopped between them is inside COPY, where no idle timeout ends its session.
+    /// Runs in two steps. A process that is suspended between them is inside COPY, where no idle timeout ends its
+    /// session.
     /// </summary>
     public async Task InsertEventsAsync(Fence fence, List<EventRow> rows, CancellationToken cancellationToken)
     {
@@ -80,16 +81,16 @@ sealed class SimulatedTransaction(SimulatedSession session, SimulatedStore store
             return;
         if (rows.Find(r => r.Tool == SimulatedEvents.LethalTool) is { } lethal && !session.Process.Actor.Ended)
         {
-            world.Met(Transition.KilledByWriting);
+            world.Cover(Transition.KilledByWriting);
             session.Process.KillBy([.. lethal.Value]);
         }
-        await session.AskAsync(() => Task.FromResult(true), cancellationToken, copying: true);
-        await session.AskAsync(
+        await session.ExecuteAsync(() => Task.FromResult(true), cancellationToken, copying: true);
+        await session.ExecuteAsync(
             () =>
             {
                 if (rows.Exists(r => r.Tool == "refused"))
                 {
-                    world.Met(rows.Count == 1 ? Transition.RefusedAlone : Transition.Halved);
+                    world.Cover(rows.Count == 1 ? Transition.RefusedAlone : Transition.Halved);
                     throw SimulatedStore.Failure(PostgresErrorCodes.UntranslatableCharacter);
                 }
                 var row = session.RowOf(fence);
@@ -105,7 +106,7 @@ sealed class SimulatedTransaction(SimulatedSession session, SimulatedStore store
         var row = session.RowOf(fence);
         return rows.Count == 0
             ? Task.CompletedTask
-            : Do(
+            : RunStatementAsync(
                 () =>
                     Change(row, fence, () =>
                         row.Activity = (
@@ -125,13 +126,13 @@ sealed class SimulatedTransaction(SimulatedSession session, SimulatedStore store
     )
     {
         var row = session.RowOf(fence);
-        return Do(() => Change(row, fence, () =>
+        return RunStatementAsync(() => Change(row, fence, () =>
                 {
                     world.Checker.Read(row, batch);
                     foreach (var deadLetter in batch.DeadLetters)
-                        world.Checker.Lettered(row, deadLetter.Offset, deadLetter.Fault);
+                        world.Checker.DeadLetterStored(row, deadLetter.Offset, deadLetter.Fault);
                     foreach (var conflict in resolved.Conflicting)
-                        world.Checker.Lettered(
+                        world.Checker.DeadLetterStored(
                             row,
                             conflict.Offset,
                             new EventFault(FaultReason.ConflictingDuplicate, "event_id")
@@ -149,7 +150,7 @@ sealed class SimulatedTransaction(SimulatedSession session, SimulatedStore store
         var again = world.Bug == Bug.LostCommitSentAgain ? session.CopyChanges() : [];
         try
         {
-            await session.AskAsync(
+            await session.ExecuteAsync(
                 () =>
                 {
                     session.Commit();
@@ -158,7 +159,7 @@ sealed class SimulatedTransaction(SimulatedSession session, SimulatedStore store
                 cancellationToken,
                 commit: true
             );
-            world.Met(Transition.Committed);
+            world.Cover(Transition.Committed);
         }
         catch (Exception e) when (e is not PostgresException)
         {
@@ -170,17 +171,19 @@ sealed class SimulatedTransaction(SimulatedSession session, SimulatedStore store
         _committed = true;
     }
 
-    Task Do(Action statement, CancellationToken stop) =>
-        session.AskAsync(
+    Task RunStatementAsync(Action statement, CancellationToken cancellationToken) =>
+        session.ExecuteAsync(
             () =>
             {
                 statement();
                 return Task.FromResult(true);
             },
-            stop
+            cancellationToken
         );
 
-    /// <summary>Applied by the commit, and checked there to be the owner's.</summary>
+    /// <summary>
+    /// Adds a change that the commit applies, after checking that the writer still owns the partition.
+    /// </summary>
     void Change(LogRow row, Fence fence, Action change) =>
         session.Change(() =>
         {
@@ -194,7 +197,7 @@ sealed class SimulatedTransaction(SimulatedSession session, SimulatedStore store
             return;
         try
         {
-            await Do(session.Rollback, CancellationToken.None);
+            await RunStatementAsync(session.Rollback, CancellationToken.None);
         }
         catch (NpgsqlException)
         {

@@ -1,5 +1,5 @@
 namespace Pipeline.Unit.Tests.Processors.Simulation;
 
-/// <summary>Runs of the simulator take every core there is: one after the other, and beside no other test.</summary>
+/// <summary>Simulator tests use every core, so they run one at a time and not in parallel with other tests.</summary>
 [CollectionDefinition(nameof(SimulationRuns), DisableParallelization = true)]
 public sealed class SimulationRuns;

@@ -4,9 +4,9 @@ using System.Globalization;
 namespace Pipeline.Unit.Tests.Processors.Simulation;
 
 /// <summary>
-/// The product's own state machines, run by a scheduler and a clock that one seed decides.
-/// <c>PIPELINE_SIMULATION_SECONDS</c> says for how long, <c>PIPELINE_SIMULATION_SEED</c> runs one seed alone and shows
-/// it.
+/// Runs the product's state machines with a scheduler and a clock that a seed controls.
+/// <c>PIPELINE_SIMULATION_SECONDS</c> sets the duration. <c>PIPELINE_SIMULATION_SEED</c> runs a single seed, and a
+/// failure prints its last steps.
 /// </summary>
 [Collection(nameof(SimulationRuns))]
 public sealed class SimulationTests
@@ -21,10 +21,10 @@ public sealed class SimulationTests
         );
 
     /// <summary>
-    /// All but one, which comes once in 10,000 seeds: a process that still acquires a deleted topic's log after another
-    /// has closed it.
+    /// Returns the transitions that never occurred, except for one that occurs once in 10,000 seeds: a process acquires
+    /// a deleted topic's partition after another process has closed it.
     /// </summary>
-    static IEnumerable<Transition> Unmet(Coverage coverage) =>
+    static IEnumerable<Transition> Uncovered(Coverage coverage) =>
         coverage.Missing.Where(t => t != Transition.StaleTopicRefused);
 
     [Fact]
@@ -33,24 +33,24 @@ public sealed class SimulationTests
 
     [Fact]
     [Slow]
-    public void Whatever_goes_wrong_every_offset_gets_its_one_outcome_and_every_transition_is_met()
+    public void Under_random_faults_every_offset_gets_exactly_one_outcome_and_every_transition_is_covered()
     {
         var given = int.TryParse(Environment.GetEnvironmentVariable("PIPELINE_SIMULATION_SEED"), out var seed);
         var first = given ? seed : Seeds.Next().Next(1_000_000_000);
         var watch = Stopwatch.StartNew();
         var seeds = new ManySeeds(first).Run(TimeSpan.FromSeconds(Seconds), given ? 1 : int.MaxValue, coverage =>
-            !Unmet(coverage).Any()
+            !Uncovered(coverage).Any()
         );
         Console.WriteLine(
             string.Create(
                 CultureInfo.InvariantCulture,
-                $"simulation: {seeds.Count:N0} seeds from {first} in {watch.Elapsed.TotalSeconds:F0} s ({seeds.Count / watch.Elapsed.TotalMinutes:N0} a minute), {seeds.Steps / Math.Max(1, seeds.Count):N0} steps each, at least {seeds.StepsLeast}"
+                $"simulation: {seeds.Count:N0} seeds from {first} in {watch.Elapsed.TotalSeconds:F0} s ({seeds.Count / watch.Elapsed.TotalMinutes:N0} a minute), {seeds.Steps / Math.Max(1, seeds.Count):N0} steps each, at least {seeds.FewestSteps}"
             )
         );
         Console.WriteLine(seeds.Coverage);
         AssertNoViolation(seeds);
         if (!given)
-            Assert.Empty(Unmet(seeds.Coverage));
+            Assert.Empty(Uncovered(seeds.Coverage));
     }
 
     static void AssertNoViolation(ManySeeds seeds)
@@ -59,11 +59,11 @@ public sealed class SimulationTests
             Assert.Fail(
                 $"seed {failed.Seed}: {invariant}: {text}\nPIPELINE_SIMULATION_SEED={failed.Seed} repeats it. Its last steps:\n{string.Join('\n', Run.Trace(failed.Seed, Bug.None, TraceLines))}"
             );
-        Assert.True(seeds.StepsLeast >= Run.StepsMin);
+        Assert.True(seeds.FewestSteps >= Run.StepsMin);
     }
 
     [Fact]
-    public void A_seed_repeated_takes_the_same_steps()
+    public void The_same_seed_takes_the_same_steps()
     {
         for (var seed = 1; seed <= 50; seed++)
         {
@@ -77,14 +77,14 @@ public sealed class SimulationTests
         Assert.Equal(50, Enumerable.Range(1, 50).Select(seed => Run.Of(seed).Hash).Distinct().Count());
 
     [Fact]
-    public void Work_from_another_thread_is_noticed()
+    public void Work_from_another_thread_is_detected()
     {
-        var order = new Order(1);
-        var actor = new Actor("a", order);
-        // A thread of its own: one of the pool may be the very thread that this test runs on.
+        var scheduler = new Order(1);
+        var actor = new Actor("a", scheduler);
+        // Use a dedicated thread, because a pool thread could be the one that runs this test.
         var other = new Thread(() => actor.Post(() => { }));
         other.Start();
         other.Join();
-        Assert.Throws<InvalidOperationException>(() => order.Step());
+        Assert.Throws<InvalidOperationException>(() => scheduler.Step());
     }
 }

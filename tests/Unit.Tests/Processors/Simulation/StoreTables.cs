@@ -12,7 +12,8 @@ enum WaitEnd
 }
 
 /// <summary>
-/// A row of table <c>offsets</c> with its outcomes. Only what is committed; what is not stands with its transaction.
+/// A row of the <c>offsets</c> table with its outcomes. It holds only committed state. Uncommitted changes stay in
+/// their transaction.
 /// </summary>
 sealed class LogRow(int logId, string topicId, SimulatedLog log, long first)
 {
@@ -33,25 +34,26 @@ sealed class LogRow(int logId, string topicId, SimulatedLog log, long first)
     public bool Closed { get; set; }
 
     /// <summary>
-    /// Whether the owner is between marking a record and the end of its batch, with everybody else kept waiting.
+    /// Whether the owner is between marking a record and finishing its batch, while its other partitions wait.
     /// </summary>
     public bool ReadsAlone { get; set; }
 
     /// <summary>
-    /// Owners that count against the record being tried, though they were only displaced, or ended by another record.
+    /// The number of crashes that count against the marked record although the owner was only displaced, or was killed
+    /// by another record.
     /// </summary>
     public int WronglyCounted { get; set; }
 
     /// <summary>
-    /// Up to where the owner has marked what it is about to read, since it acquired the log; what it has stored since
-    /// is behind <see cref="Next"/>.
+    /// The end of the range that the owner has marked since it acquired the partition. Offsets that it has stored since
+    /// then are before <see cref="Next"/>.
     /// </summary>
-    public long InHandBefore { get; set; }
+    public long MarkedEnd { get; set; }
 
-    /// <summary>How many owners vanished while they had an offset in hand.</summary>
-    public Dictionary<long, int> Deaths { get; private set; } = [];
+    /// <summary>For each offset, the number of owners that crashed while they had marked it.</summary>
+    public Dictionary<long, int> Crashes { get; private set; } = [];
 
-    /// <summary>Its insertion was rolled back.</summary>
+    /// <summary>Whether the row's insertion was rolled back.</summary>
     public bool Removed { get; set; }
 
     public RowLock Lock { get; private set; } = new();
@@ -72,14 +74,16 @@ sealed class LogRow(int logId, string topicId, SimulatedLog log, long first)
     /// <summary>Reason codes of the dead letters, by offset.</summary>
     public Dictionary<long, string> DeadLetters { get; private set; } = [];
 
-    /// <summary>Sum of table <c>activity</c> over this log: events, and their durations in ms.</summary>
+    /// <summary>
+    /// The totals of the <c>activity</c> table for this partition: events, and their duration in milliseconds.
+    /// </summary>
     public (long Events, double DurationMs) Activity { get; set; }
 
     public LogRow Copy()
     {
         var copy = (LogRow)MemberwiseClone();
         (copy.Lock, copy.Backend, copy.ReadsAlone) = (new RowLock(), null, false);
-        (copy.Deaths, copy.Losses) = (new(Deaths), [.. Losses]);
+        (copy.Crashes, copy.Losses) = (new(Crashes), [.. Losses]);
         (copy.Rows, copy.Records, copy.DeadLetters) = (new(Rows), new(Records), new(DeadLetters));
         return copy;
     }
@@ -87,7 +91,7 @@ sealed class LogRow(int logId, string topicId, SimulatedLog log, long first)
     public override string ToString() => $"{topicId}[{log.Partition}]";
 }
 
-/// <summary>An id of the ledger; uncommitted while it has a writer.</summary>
+/// <summary>An id in the ledger. It is uncommitted while it has a writer.</summary>
 sealed class LedgerEntry(LogRow row, EventRow first, SimulatedSession writer)
 {
     public LogRow Log => row;
@@ -95,7 +99,7 @@ sealed class LedgerEntry(LogRow row, EventRow first, SimulatedSession writer)
     public SimulatedSession? Writer { get; set; } = writer;
 }
 
-/// <summary>A row's lock: held up to the end of a transaction, granted in the order of asking.</summary>
+/// <summary>A row lock, which is held until the transaction ends and granted in request order.</summary>
 sealed class RowLock
 {
     readonly List<(SimulatedSession Session, TaskCompletionSource<WaitEnd> Wait)> _waiting = [];
@@ -127,5 +131,7 @@ sealed class RowLock
     }
 }
 
-/// <summary>A row of table <c>events</c>. It has its own copy of the bytes, because the consumer reuses its memory.</summary>
+/// <summary>
+/// A row of the <c>events</c> table. It has its own copy of the bytes, because the consumer reuses its memory.
+/// </summary>
 sealed record StoredRow(Guid EventId, double DurationMs, byte[] Value);

@@ -1,7 +1,7 @@
 namespace Pipeline.Unit.Tests.Processors.Simulation;
 
 /// <summary>
-/// What the state machines can go through. A run in which one of them never happened proves nothing about it, and
+/// The transitions of the state machines. A simulation that never reaches one of them proves nothing about it, and
 /// fails.
 /// </summary>
 enum Transition
@@ -88,7 +88,7 @@ sealed class Coverage
 
     readonly long[] _counts = new long[All.Length];
 
-    public void Met(Transition transition) => _counts[(int)transition]++;
+    public void Cover(Transition transition) => _counts[(int)transition]++;
 
     public long this[Transition transition] => _counts[(int)transition];
 

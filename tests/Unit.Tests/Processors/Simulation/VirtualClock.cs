@@ -1,7 +1,7 @@
 namespace Pipeline.Unit.Tests.Processors.Simulation;
 
 /// <summary>
-/// Time that passes only when told to. Timers fire in the order of their times, then of their making.
+/// A clock that advances only on request. Timers fire in order of due time, and then in the order they were scheduled.
 /// </summary>
 sealed class VirtualClock : TimeProvider
 {
@@ -26,11 +26,11 @@ sealed class VirtualClock : TimeProvider
         return timer;
     }
 
-    /// <summary>Calls back once, after this time.</summary>
+    /// <summary>Runs the action once, after the given time.</summary>
     public ITimer After(TimeSpan time, Action action) =>
         CreateTimer(static a => ((Action)a!)(), action, time, Timeout.InfiniteTimeSpan);
 
-    /// <summary>Goes to the time of the next timer and fires it; false when there is none.</summary>
+    /// <summary>Advances to the next timer and fires it. Returns false if there is none.</summary>
     public bool FireNext()
     {
         while (_timers.TryDequeue(out var timer, out var at))
@@ -46,7 +46,7 @@ sealed class VirtualClock : TimeProvider
 
     sealed class VirtualTimer(VirtualClock clock, TimerCallback callback, object? state) : ITimer
     {
-        /// <summary>Which entry of the queue counts; 0 when none does.</summary>
+        /// <summary>The number of this timer's valid queue entry, or 0 if it has none.</summary>
         public long Number { get; private set; }
 
         public void Fire()

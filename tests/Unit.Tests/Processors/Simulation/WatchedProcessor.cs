@@ -5,53 +5,53 @@ using Pipeline.Sinks.Offsets;
 namespace Pipeline.Unit.Tests.Processors.Simulation;
 
 /// <summary>What a partition's processor is doing.</summary>
-enum Doing
+enum ProcessorActivity
 {
     Nothing,
     Acquiring,
     Processing,
 }
 
-/// <summary>The product's processor, with a look at what it does.</summary>
+/// <summary>Wraps the product's processor to observe what it does.</summary>
 sealed class WatchedProcessor(IPartitionProcessor processor, World world) : IPartitionProcessor
 {
-    public Doing Doing { get; private set; }
+    public ProcessorActivity ProcessorActivity { get; private set; }
 
     public async Task<long> AcquireAsync(CancellationToken cancellationToken)
     {
-        Doing = Doing.Acquiring;
+        ProcessorActivity = ProcessorActivity.Acquiring;
         try
         {
             return await processor.AcquireAsync(cancellationToken);
         }
         catch (TopicUnavailableException e) when (e.Message.Contains("recreated", StringComparison.Ordinal))
         {
-            world.Met(Transition.TopicMadeAnewInAcquisition);
+            world.Cover(Transition.TopicMadeAnewInAcquisition);
             throw;
         }
         finally
         {
-            Doing = Doing.Nothing;
+            ProcessorActivity = ProcessorActivity.Nothing;
         }
     }
 
     public async Task<long> ProcessAsync(RecordBatch batch, CancellationToken cancellationToken)
     {
-        Doing = Doing.Processing;
+        ProcessorActivity = ProcessorActivity.Processing;
         try
         {
             var next = await (
                 world.Bug == Bug.GapBelievedAtOnce
-                    ? BelieveAsync(batch, cancellationToken)
+                    ? AcceptGapUnconfirmedAsync(batch, cancellationToken)
                     : processor.ProcessAsync(batch, cancellationToken)
             );
             if (next != batch.Next)
-                world.Met(Transition.GapReadTwice);
+                world.Cover(Transition.GapReadTwice);
             return next;
         }
         catch (TopicUnavailableException e)
         {
-            world.Met(
+            world.Cover(
                 e.Message.Contains("deleted before it was read", StringComparison.Ordinal) ? Transition.RemovedUnread
                 : e.Message.Contains("again to confirm", StringComparison.Ordinal) ? Transition.GapReadTwice
                 : e.Message.Contains("recreated", StringComparison.Ordinal) ? Transition.TopicMadeAnewInBatch
@@ -61,26 +61,28 @@ sealed class WatchedProcessor(IPartitionProcessor processor, World world) : IPar
         }
         finally
         {
-            Doing = Doing.Nothing;
+            ProcessorActivity = ProcessorActivity.Nothing;
         }
     }
 
-    /// <summary>The planted bug: the processor is told of the same gap again, without reading it again.</summary>
-    async Task<long> BelieveAsync(RecordBatch batch, CancellationToken stop)
+    /// <summary>
+    /// The planted bug: passes the same gap to the processor again, without reading it again from the broker.
+    /// </summary>
+    async Task<long> AcceptGapUnconfirmedAsync(RecordBatch batch, CancellationToken cancellationToken)
     {
         try
         {
-            var next = await processor.ProcessAsync(batch, stop);
+            var next = await processor.ProcessAsync(batch, cancellationToken);
             return next == batch.Next
                 ? next
                 : await processor.ProcessAsync(
                     new RecordBatch([.. batch.Records.Where(r => r.Offset >= next)], next, batch.Next),
-                    stop
+                    cancellationToken
                 );
         }
         catch (TopicUnavailableException e) when (e.Message.Contains("again to confirm", StringComparison.Ordinal))
         {
-            return await processor.ProcessAsync(batch, stop);
+            return await processor.ProcessAsync(batch, cancellationToken);
         }
     }
 
@@ -92,7 +94,7 @@ sealed class WatchedProcessor(IPartitionProcessor processor, World world) : IPar
         }
         catch (Exception)
         {
-            world.Met(Transition.NotReleased);
+            world.Cover(Transition.NotReleased);
             throw;
         }
     }

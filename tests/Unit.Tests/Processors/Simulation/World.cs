@@ -3,7 +3,7 @@ using Pipeline.Processors.Consuming;
 
 namespace Pipeline.Unit.Tests.Processors.Simulation;
 
-/// <summary>Everything of one run, made from one seed.</summary>
+/// <summary>The whole state of one run, created from one seed.</summary>
 sealed class World
 {
     [ThreadStatic]
@@ -32,7 +32,7 @@ sealed class World
         };
         Checker = new Checker(this);
         Broker = new SimulatedBroker(this);
-        Broker.MakeTopic();
+        Broker.CreateTopic();
         Store = new SimulatedStore(this);
         Group = new SimulatedGroup(this);
     }
@@ -48,16 +48,16 @@ sealed class World
     public ProcessorsOptions Options { get; }
     public List<SimulatedProcess> Processes { get; } = [];
 
-    /// <summary>Whether a topic made anew is taken as it comes.</summary>
+    /// <summary>Whether a recreated topic is accepted automatically.</summary>
     public bool AcceptNewLogs { get; }
 
     public IEnumerable<string> Trace => _trace?.Select(t => $"{t.Step, 7} {t.At.TotalSeconds, 9:F3} s  {t.Text}") ?? [];
 
     public Actor NewActor(string name) => new(name, Order);
 
-    public void Met(Transition transition)
+    public void Cover(Transition transition)
     {
-        Coverage.Met(transition);
+        Coverage.Cover(transition);
         Order.Note((ulong)transition);
         _trace?.Add((Order.Steps, Order.Clock.Now, $"{Order.Running?.Name ?? "-"}: {transition}"));
     }
@@ -70,10 +70,10 @@ sealed class World
             process.Poller.Wake();
     }
 
-    /// <summary>What waits for something that never comes: the process that asked is gone.</summary>
+    /// <summary>Returns a task that never completes, for callers whose process has ended.</summary>
     public static Task<T> NeverAsync<T>() => new TaskCompletionSource<T>().Task;
 
-    /// <summary>What reading a record's value does, called from within the product's parser.</summary>
+    /// <summary>Simulates the effect of parsing a record's value. The product's parser calls it.</summary>
     void Read(byte[]? value)
     {
         if (SimulatedEvents.Throws(value))

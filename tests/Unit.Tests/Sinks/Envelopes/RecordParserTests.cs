@@ -23,7 +23,7 @@ public sealed class RecordParserTests
 
     const string WithoutId = $$"""{"event_type": "annotation", "timestamp": "2026-12-01T10:00:00Z", {{Fields}}}""";
 
-    /// <summary>It has no id, type or time.</summary>
+    /// <summary>An event without an id, type or time.</summary>
     const string Partial = $"{{{Fields}}}";
 
     static readonly KeyValuePair<string, byte[]?>[] BinaryMode = Headers(
@@ -119,7 +119,7 @@ public sealed class RecordParserTests
     }
 
     [Fact]
-    public void Connect_timestamps_and_null_fields_say_the_same_as_the_plain_event()
+    public void A_Connect_payload_with_epoch_timestamps_and_null_fields_equals_the_plain_event()
     {
         var payload = JsonNode.Parse(Event)!;
         payload["timestamp"] = new DateTimeOffset(2026, 12, 1, 10, 0, 0, TimeSpan.Zero).ToUnixTimeMilliseconds();
@@ -138,7 +138,7 @@ public sealed class RecordParserTests
         Assert.Equal("too_large", Rejected(Framed(Event.Insert(1, $"\"x\":\"{large}\","))).Fingerprint);
     }
 
-    static readonly (string Fingerprint, string Says, byte[]? Value)[] Rejections =
+    static readonly (string Fingerprint, string ExpectedText, byte[]? Value)[] Rejections =
     [
         ("unsupported_format:avro", "Avro", [.. Frame, .. Avro]),
         ("unsupported_format:avro", "Avro", [.. Frame, 0, 0, 2, 0, 0, .. Avro]),
@@ -183,11 +183,11 @@ public sealed class RecordParserTests
     [MemberData(nameof(RejectionIndexes))]
     public void A_rejected_record_names_its_cause(int index)
     {
-        var (fingerprint, says, value) = Rejections[index];
+        var (fingerprint, expectedText, value) = Rejections[index];
         var deadLetter = Rejected(value);
         Assert.Equal(fingerprint, deadLetter.Fingerprint);
-        Assert.Equal(says == "", deadLetter.Message is null);
-        Assert.Contains(says, deadLetter.Message ?? "", StringComparison.Ordinal);
+        Assert.Equal(expectedText == "", deadLetter.Message is null);
+        Assert.Contains(expectedText, deadLetter.Message ?? "", StringComparison.Ordinal);
     }
 
     [Theory]

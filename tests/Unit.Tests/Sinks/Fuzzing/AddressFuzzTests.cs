@@ -6,9 +6,9 @@ namespace Pipeline.Unit.Tests.Sinks.Fuzzing;
 
 public sealed class AddressFuzzTests
 {
-    /// <summary>Nothing is connected to: the settings are read and compared with each other.</summary>
+    /// <summary>No connection is opened. The test only checks that validation and parsing agree.</summary>
     [Fact]
-    public Task An_address_of_PostgreSQL_is_read_or_said_to_be_unreadable() =>
+    public Task Any_PostgreSQL_connection_string_is_parsed_or_fails_validation() =>
         Fuzz.TextAsync(
             [
                 .. new[]
@@ -22,9 +22,9 @@ public sealed class AddressFuzzTests
             text =>
             {
                 var options = new PostgresOptions { ConnectionString = text };
-                var refusals = options.Validate(new ValidationContext(options)).ToList();
-                Assert.All(refusals, r => Assert.NotEmpty(r.ErrorMessage!));
-                if (refusals.Count > 0)
+                var errors = options.Validate(new ValidationContext(options)).ToList();
+                Assert.All(errors, r => Assert.NotEmpty(r.ErrorMessage!));
+                if (errors.Count > 0)
                     return false;
                 Assert.NotEmpty(options.Build("tests").Host!);
                 return true;
@@ -33,7 +33,7 @@ public sealed class AddressFuzzTests
         );
 
     [Fact]
-    public void An_unknown_keyword_without_a_value_is_named_as_a_fault()
+    public void An_unknown_keyword_without_a_value_fails_validation()
     {
         var options = new PostgresOptions { ConnectionString = "Host=localhost;t=" };
         Assert.Single(options.Validate(new ValidationContext(options)));

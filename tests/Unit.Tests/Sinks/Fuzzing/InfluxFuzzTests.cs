@@ -8,7 +8,9 @@ using static Pipeline.Helpers.Samples.Points;
 
 namespace Pipeline.Unit.Tests.Sinks.Fuzzing;
 
-/// <summary>What InfluxDB is told and asked holds users' texts as texts, and whatever it answers is read or called unreadable.</summary>
+/// <summary>
+/// User input stays data in writes and queries, and every InfluxDB response is either parsed or reported as unreadable.
+/// </summary>
 public sealed class InfluxFuzzTests
 {
     static readonly TimeSpan Step = TimeSpan.FromMinutes(5);
@@ -25,7 +27,7 @@ public sealed class InfluxFuzzTests
         "a user_id=b 1",
     ];
 
-    static bool IsRead(Func<PerformanceSeries> read)
+    static bool IsParsed(Func<PerformanceSeries> read)
     {
         try
         {
@@ -38,28 +40,28 @@ public sealed class InfluxFuzzTests
     }
 
     [Fact]
-    public async Task Its_answers()
+    public async Task Any_response_is_parsed_or_reported_as_unavailable()
     {
         await Fuzz.Utf8Async(
             [
                 """{"results":[{"statement_id":0,"series":[{"name":"efficiency_events","columns":["time","load_time","fps"],"values":[[1714564800000,null,60],[1714565100000,12.5,1e2]]}]}]}""",
             ],
-            answer => IsRead(() => InfluxQlPerformance.Read(answer, Step))
+            response => IsParsed(() => InfluxQlPerformance.Read(response, Step))
         );
         await Fuzz.Utf8Async(
             [
                 "name,tags,time,load_time,fps\nefficiency_events,,1714565100000,12.5,3e1\nefficiency_events,,1714564800000,,+Inf\n",
             ],
-            answer => IsRead(() => InfluxQlPerformance.ReadCsv(answer, Step))
+            response => IsParsed(() => InfluxQlPerformance.ReadCsv(response, Step))
         );
         await Fuzz.Utf8Async(
             ["""[{"time":"2024-05-01T12:00:00","fps":60.5},{"time":"2024-05-01T12:05:00Z","load_time":1e3}]"""],
-            answer => IsRead(() => Influx3Performance.Read(answer, Step))
+            response => IsParsed(() => Influx3Performance.Read(response, Step))
         );
     }
 
     [Fact]
-    public Task A_point_has_each_text_where_it_belongs_and_nothing_besides() =>
+    public Task Any_text_stays_within_its_own_tag_or_field_of_a_point() =>
         Fuzz.TextAsync(
             Texts,
             text =>
@@ -84,17 +86,17 @@ public sealed class InfluxFuzzTests
         );
 
     [Fact]
-    public Task A_question_is_the_same_whoever_is_asked_for() =>
+    public Task The_query_text_does_not_depend_on_user_input() =>
         Fuzz.TextAsync(
             Texts,
             text =>
             {
                 if (!IsId(text))
                     return false;
-                var (plain, asked) = (Parameters("ann"), Parameters(text));
-                Assert.Equal(plain.Keys, asked.Keys);
-                Assert.Equal(plain["q"], asked["q"]);
-                using var given = JsonDocument.Parse(asked["params"]);
+                var (plain, fuzzed) = (Parameters("ann"), Parameters(text));
+                Assert.Equal(plain.Keys, fuzzed.Keys);
+                Assert.Equal(plain["q"], fuzzed["q"]);
+                using var given = JsonDocument.Parse(fuzzed["params"]);
                 Assert.Equal(LineProtocol.TagAsStored(text), given.RootElement.GetProperty("user_id").GetString());
                 return true;
             },
@@ -112,7 +114,7 @@ public sealed class InfluxFuzzTests
             .Select(p => p.Split('=', 2))
             .ToDictionary(p => p[0], p => Uri.UnescapeDataString(p[1]));
 
-    /// <summary>As the contract has it.</summary>
+    /// <summary>Applies the event contract's rules for ids.</summary>
     static bool IsId(string text) =>
         text.EnumerateRunes().Count() is >= 1 and <= 128 && !text.Any(c => c is < ' ' or '\u007f');
 }

@@ -9,7 +9,7 @@ namespace Pipeline.Unit.Tests.Sinks.Influx;
 public sealed class EventPointTests
 {
     [Fact]
-    public void Is_the_line_of_the_contract() =>
+    public void An_event_is_written_as_the_line_that_the_contract_specifies() =>
         Assert.Equal(
             "efficiency_events,event_type=annotation,project_id=p,tool=pc-tool,user_id=u count=1i,event_id=\"0190a2c4-5b1e-7c3d-8a5f-0123456789ab\","
                 + "type=\"create\",annotationType=\"cuboid\",duration=5000.5,success=true,files=1 1704067200123"
@@ -24,7 +24,7 @@ public sealed class EventPointTests
         );
 
     [Fact]
-    public void The_batchs_tool_counts_where_the_event_has_none()
+    public void The_tool_of_the_batch_is_used_if_the_event_has_none()
     {
         Assert.Equal("batch tool", ParsedLine.Read(LineOf(Event("{}"), batchTool: "batch tool")).Tags["tool"]);
         Assert.Equal("own", ParsedLine.Read(LineOf(Event("{}", tool: "own"), batchTool: "batch tool")).Tags["tool"]);
@@ -32,7 +32,7 @@ public sealed class EventPointTests
     }
 
     [Fact]
-    public void Ids_have_the_one_spelling_that_is_asked_for()
+    public void Ids_are_normalized_to_the_form_that_queries_use()
     {
         var tags = ParsedLine.Read(LineOf(Event("{}", user: " Zoe\u0308\u00A0M ", project: " "))).Tags;
         Assert.Equal(("Zoë M", " "), (tags["user_id"], tags["project_id"]));
@@ -43,7 +43,7 @@ public sealed class EventPointTests
         Assert.Equal(["count", "event_id"], ParsedLine.Read(LineOf(Event("{}"))).Fields.Keys);
 
     [Fact]
-    public void A_corrected_time_is_the_points_and_the_field_says_by_how_much()
+    public void A_point_has_the_corrected_time_and_a_field_with_the_correction()
     {
         var corrected = ParsedLine.Read(
             LineOf(Event("{}", timestamp: "2024-01-01T00:00:00.123456Z"), correctedUs: -7_200_500)
@@ -66,20 +66,21 @@ public sealed class EventPointTests
     [InlineData("type", "false", "data_type")]
     [InlineData("success", "true", "success")]
     [InlineData("success", "1", "data_success")]
-    public void A_field_of_the_contract_under_another_type_is_renamed_because_the_first_type_in_a_shard_keeps_the_others_out(
+    public void A_contract_field_with_the_wrong_type_is_renamed_to_avoid_a_type_conflict_in_the_shard(
         string name,
         string value,
         string field
     )
     {
-        // A computation's data are free; in a performance event such a field is invalid before it gets here.
+        // The data of a computation event is free-form. In a performance event, validation rejects such a field
+        // earlier.
         var line = ParsedLine.Read(LineOf(Event($$"""{"{{name}}":{{value}}}""", type: "backend_computation")));
         Assert.Equal(value, line.Fields[field]);
         Assert.Equal(3, line.Fields.Count);
     }
 
     [Fact]
-    public void A_reduced_point_has_the_fields_of_the_contract_alone()
+    public void A_reduced_point_has_only_the_contract_fields()
     {
         var line = ParsedLine.Read(
             LineOf(Event("""{"fps":60,"x":1,"y":true,"duration":5,"nested":{"fps":1}}"""), contractOnly: true)
@@ -99,7 +100,7 @@ public sealed class EventPointTests
     [InlineData("type")]
     [InlineData("action")]
     [InlineData("annotationType")]
-    public void A_number_under_a_name_of_ours_is_renamed(string name)
+    public void A_number_under_a_reserved_name_is_renamed(string name)
     {
         foreach (var written in (string[])[name, $"\\u{(int)name[0]:x4}{name[1..]}"])
         {
@@ -120,7 +121,7 @@ public sealed class EventPointTests
         Assert.Equal(written, ParsedLine.Read(LineOf(Event($$"""{"x":{{sent}}}"""))).Fields["x"]);
 
     [Fact]
-    public void Only_three_texts_are_fields()
+    public void Only_three_string_properties_become_fields()
     {
         var line = ParsedLine.Read(
             LineOf(
@@ -139,7 +140,7 @@ public sealed class EventPointTests
     [InlineData("1969-12-31T23:59:59.9999Z", "-1")]
     [InlineData("0001-01-01T00:00:00Z", "-62135596800000")]
     [InlineData("9999-12-31T23:59:59.999Z", "253402300799999")]
-    public void The_time_is_cut_to_ms_and_numbered_by_the_id(string timestamp, string ms) =>
+    public void The_time_is_truncated_to_milliseconds_and_the_nanoseconds_come_from_the_id(string timestamp, string ms) =>
         Assert.Equal(
             BigInteger.Parse(ms, CultureInfo.InvariantCulture) * 1_000_000
                 + EventPoint.NanosecondsWithinMillisecond(Id),
@@ -150,7 +151,7 @@ public sealed class EventPointTests
         );
 
     [Fact]
-    public void Numbers_within_a_millisecond_spread_evenly()
+    public void Nanoseconds_within_a_millisecond_are_evenly_distributed()
     {
         var random = Seeds.Next();
         var tenths = new int[10];
@@ -164,14 +165,14 @@ public sealed class EventPointTests
     }
 
     [Fact]
-    public void Whatever_an_event_holds_its_line_reads_back()
+    public void The_line_of_any_event_can_be_parsed_back()
     {
         var random = Seeds.Next();
         var runes = "abc ,=\\\"';%\t\n\r\u0001é漢😀#{}".EnumerateRunes().ToArray();
-        string Text(int most, bool control)
+        string Text(int maxLength, bool control)
         {
             var text = string.Concat(
-                Enumerable.Range(0, random.Next(1, most)).Select(_ => runes[random.Next(runes.Length)].ToString())
+                Enumerable.Range(0, random.Next(1, maxLength)).Select(_ => runes[random.Next(runes.Length)].ToString())
             );
             return control ? text : string.Concat(text.Where(c => !char.IsControl(c))) + "x";
         }
@@ -199,14 +200,14 @@ public sealed class EventPointTests
             Assert.Equal('"' + action, line.Fields["action"]);
             Assert.Equal(number, Number(line.Fields.Single(f => f.Key.StartsWith('n')).Value));
             Assert.Equal(4, line.Fields.Count);
-            AssertNoBreakOutsideTexts(text);
+            AssertNoLineFeedOutsideStrings(text);
         }
 
-        // A space stands behind a backslash at the end, because line protocol cannot say it otherwise.
+        // A trailing backslash is followed by a space, because line protocol can't represent it otherwise.
         static string Read(string tag) => tag.EndsWith(@"\ ", StringComparison.Ordinal) ? tag[..^1] : tag;
     }
 
-    static void AssertNoBreakOutsideTexts(string line)
+    static void AssertNoLineFeedOutsideStrings(string line)
     {
         bool inside = false,
             valueStarts = false;
@@ -224,7 +225,7 @@ public sealed class EventPointTests
     }
 
     [Fact]
-    public void A_line_never_grows_with_what_was_written_before()
+    public void Clear_discards_everything_that_was_written_before()
     {
         var lines = new LineProtocol();
         lines.WriteString(Encoding.UTF8.GetBytes(new string('"', 100_000)));

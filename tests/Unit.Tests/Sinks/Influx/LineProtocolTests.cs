@@ -38,7 +38,7 @@ public sealed class LineProtocolTests
     [InlineData(@"a\", "\"a\\\\\"")]
     [InlineData("a\nb,c=d", "\"a\nb,c=d\"")]
     [InlineData("", "\"\"")]
-    public void Escapes_a_text(string text, string written) =>
+    public void Escapes_a_string(string text, string written) =>
         Assert.Equal(written, Write(l => l.WriteString(Encoding.UTF8.GetBytes(text))));
 
     [Theory]

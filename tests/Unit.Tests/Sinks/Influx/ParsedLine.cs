@@ -3,10 +3,11 @@ using System.Text;
 namespace Pipeline.Unit.Tests.Sinks.Influx;
 
 /// <summary>
-/// A second, independent reading of line protocol, as InfluxDB does it: measurement, tags, fields with their raw
-/// values, timestamp. In tags a comma, an equals sign or a space right behind a backslash is text. In field keys and
-/// texts a backslash and the character behind it are one pair: before a comma, an equals sign or a space, or in texts a
-/// quote or a backslash, it means that character; before any other, both are kept.
+/// An independent line protocol parser that follows InfluxDB's rules. It reads the measurement, the tags, the fields
+/// with their raw values, and the timestamp. In tags, a comma, equals sign or space directly after a backslash is
+/// literal. In field keys and strings, a backslash and the next character form a pair. The pair stands for that
+/// character if it is a comma, equals sign or space in a key, or a quote or backslash in a string. Otherwise both
+/// characters are kept.
 /// </summary>
 sealed class ParsedLine
 {

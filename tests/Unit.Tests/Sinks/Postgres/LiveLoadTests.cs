@@ -24,7 +24,7 @@ public sealed class LiveLoadTests
     }
 
     [Fact]
-    public async Task A_backlog_that_goes_on_does_not_stop_background_work()
+    public async Task A_persistent_backlog_does_not_block_background_work_forever()
     {
         var live = new LiveLoad(_clock);
         live.RecordBatch(5000, isFull: true);

@@ -15,7 +15,7 @@ public sealed class PostgresOptionsTests
     [InlineData("postgres://u:a:b@localhost/db", "localhost", 5432, "db", "u", "a:b")]
     [InlineData("postgres://u:p@[::1]:5433/db", "::1", 5433, "db", "u", "p")]
     [InlineData("Host=localhost;Port=5433;Database=db;Username=u;Password=p;", "localhost", 5433, "db", "u", "p")]
-    public void Reads_a_uri_or_keywords(
+    public void Build_accepts_a_URI_or_keywords(
         string text,
         string host,
         int port,
@@ -33,7 +33,7 @@ public sealed class PostgresOptionsTests
     }
 
     [Fact]
-    public void Reads_the_uris_parameters()
+    public void Build_applies_the_parameters_of_a_URI()
     {
         var built = new PostgresOptions
         {
@@ -44,7 +44,7 @@ public sealed class PostgresOptionsTests
     }
 
     [Fact]
-    public void Bounds_every_wait()
+    public void Build_sets_timeouts_and_TCP_keepalive()
     {
         var built = new PostgresOptions
         {
@@ -64,7 +64,7 @@ public sealed class PostgresOptionsTests
     [InlineData("Host=localhost;Minimum Pool Size=30", 30, 30)]
     [InlineData("Host=localhost;Connection Idle Lifetime=3", 20, 3)]
     [InlineData("Host=localhost;Connection Pruning Interval=60", 20, 60)]
-    public void Bounds_its_share_of_the_servers_connections(string text, int connections, int idleSeconds)
+    public void Build_limits_the_pool_size_and_the_idle_lifetime(string text, int connections, int idleSeconds)
     {
         var built = new PostgresOptions { ConnectionString = text }.Build("app");
         Assert.Equal((connections, idleSeconds), (built.MaxPoolSize, built.ConnectionIdleLifetime));
@@ -77,7 +77,7 @@ public sealed class PostgresOptionsTests
     [InlineData("Host=localhost;GSS Encryption Mode=Require", GssEncryptionMode.Require)]
     [InlineData("Host=localhost;GssEncryptionMode=Prefer", GssEncryptionMode.Prefer)]
     [InlineData("postgres://u:p@localhost/db?gssencmode=require", GssEncryptionMode.Require)]
-    public void Encrypts_by_kerberos_where_it_is_asked_for(string text, GssEncryptionMode expected) =>
+    public void GSS_encryption_is_off_unless_it_is_requested(string text, GssEncryptionMode expected) =>
         Assert.Equal(
             expected,
             new PostgresOptions { ConnectionString = text }
@@ -86,7 +86,7 @@ public sealed class PostgresOptionsTests
         );
 
     [Fact]
-    public void The_clients_own_variable_asks_for_kerberos_too()
+    public void Build_leaves_GSS_encryption_unset_if_PGGSSENCMODE_is_set()
     {
         var before = Environment.GetEnvironmentVariable("PGGSSENCMODE");
         Environment.SetEnvironmentVariable("PGGSSENCMODE", "prefer");
@@ -104,11 +104,13 @@ public sealed class PostgresOptionsTests
         }
     }
 
-    /// <summary>Seen from the server, which a socket that nobody disposed never tells that it is done.</summary>
+    /// <summary>
+    /// Checked from the server's side, which never sees the connection close if the client leaks its socket.
+    /// </summary>
     [Theory]
     [InlineData(0)]
     [InlineData(8)]
-    public async Task An_attempt_that_the_server_breaks_off_leaves_no_socket(int bytesRead)
+    public async Task A_connection_attempt_that_the_server_aborts_leaks_no_socket(int bytesRead)
     {
         using var server = new TcpListener(IPAddress.Loopback, 0);
         server.Start();
@@ -142,7 +144,7 @@ public sealed class PostgresOptionsTests
     [InlineData("Host=localhost;Colour=red")]
     [InlineData("postgres://u:p@localhost/db?colour=red")]
     [InlineData("postgres://")]
-    public void What_cannot_be_read_is_an_argument_at_fault(string text) =>
+    public void Build_throws_for_an_invalid_connection_string(string text) =>
         Assert.ThrowsAny<Exception>(() => new PostgresOptions { ConnectionString = text }.Build("app"));
 
     [Theory]
@@ -150,7 +152,7 @@ public sealed class PostgresOptionsTests
     [InlineData("Host=localhost;Connection Idle Lifetime=5;Connection Pruning Interval=60")]
     [InlineData("Host=localhost;Colour=red")]
     [InlineData("postgres://")]
-    public void What_cannot_work_is_told_by_validation(string text)
+    public void Validation_reports_an_unusable_connection_string(string text)
     {
         var options = new PostgresOptions { ConnectionString = text };
         Assert.Contains(

@@ -10,7 +10,7 @@ public sealed class TaskHistoryTests
         new(atUs, Guid.NewGuid(), action, TaskPerson.Create(person, null), null, "");
 
     [Fact]
-    public void Who_returns_a_task_and_then_does_it_has_submitted_it()
+    public void A_reviewer_who_returns_a_task_and_then_reworks_and_completes_it_counts_as_its_submitter()
     {
         TaskStep[] steps =
         [
@@ -24,7 +24,7 @@ public sealed class TaskHistoryTests
             [("ada", TaskOutcome.Returned), ("lea", TaskOutcome.Accepted)],
             done.Attempts.Select(e => (e.Step.Person.Key, e.Outcome!.Value))
         );
-        // Without a change it only says that the review is over.
+        // Without an edit by the reviewer, the completion only means that the review is over.
         Assert.Equal("ada", Assert.Single(new TaskHistory(steps, []).Attempts).Step.Person.Key);
     }
 

@@ -8,7 +8,7 @@ public sealed class SlotUnionTests
     static readonly DateTime Bucket = new(2024, 5, 6, 12, 0, 0, DateTimeKind.Utc);
 
     [Fact]
-    public void Any_number_of_rows_of_one_bucket_costs_the_memory_of_few()
+    public void Memory_use_does_not_grow_with_the_number_of_rows_in_one_bucket()
     {
         var slots = new SlotUnion();
         var (bits, row) = (new SlotBits(), new byte[SlotBits.Bytes]);

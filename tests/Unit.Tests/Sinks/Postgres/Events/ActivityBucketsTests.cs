@@ -13,7 +13,7 @@ public sealed class ActivityBucketsTests
     static readonly CountingRules Rules = new(CountingRules.DefaultLimitMs);
 
     [Fact]
-    public void Any_order_and_any_cut_give_the_same_sums()
+    public void Sums_do_not_depend_on_the_order_or_the_batching_of_events()
     {
         var random = Seeds.Next();
         var rows = Enumerable
@@ -80,7 +80,7 @@ public sealed class ActivityBucketsTests
     [InlineData(0.0025, 1, 3, 0)]
     [InlineData(0.00049, 1, 0, 0)]
     [InlineData(1.5, 1, 1500, 0)]
-    public void Durations_count_within_half_an_hour_and_round_half_up(double ms, long durations, long us, long outliers)
+    public void Durations_count_up_to_30_minutes_and_round_half_up(double ms, long durations, long us, long outliers)
     {
         var sums = Assert.Single(Buckets(Row(1, durationMs: ms)).ToSortedList()).Value;
         Assert.Equal(
@@ -95,7 +95,7 @@ public sealed class ActivityBucketsTests
     [InlineData(15 * Minute, 15 * Minute)]
     [InlineData(-1, -15 * Minute)]
     [InlineData(-Monday - 1, -Monday - (15 * Minute))]
-    public void Buckets_are_quarters_of_an_hour(long occurred, long bucket) =>
+    public void Buckets_are_15_minutes_long(long occurred, long bucket) =>
         Assert.Equal(
             Monday + bucket,
             Assert
@@ -104,8 +104,8 @@ public sealed class ActivityBucketsTests
         );
 
     /// <summary>
-    /// Up to midnight, and the slot that begins then. A row reaches half an hour back, the row before it three quarters
-    /// further.
+    /// Each event ends at midnight and also occupies the slot that starts then. A row covers the 30 minutes before its
+    /// bucket, and the previous row another 45 minutes.
     /// </summary>
     [Theory]
     [InlineData(EventType.Annotation, false, 2, 13, 0)]
@@ -114,7 +114,7 @@ public sealed class ActivityBucketsTests
     [InlineData(EventType.Annotation, false, 75, 181, 270)]
     [InlineData(EventType.TaskStatus, false, 50, 1, 0)]
     [InlineData(EventType.TaskStatus, true, 50, 181, 120)]
-    public void Slots_stand_in_the_bucket_of_the_event_and_earlier_ones_in_buckets_before_it(
+    public void Slots_are_stored_in_the_bucket_of_the_event_and_overflow_into_earlier_buckets(
         EventType type,
         bool tasksOccupyDuration,
         int minutes,
@@ -172,7 +172,7 @@ public sealed class ActivityBucketsTests
     }
 
     [Fact]
-    public void Rows_come_in_the_order_of_the_tables_key()
+    public void Rows_are_sorted_by_the_key_of_the_table()
     {
         var random = Seeds.Next();
         string[] names = ["", "a", "A", "b", "é", "\uE000", "😀", "aa", "~"];
@@ -189,7 +189,8 @@ public sealed class ActivityBucketsTests
             );
         var keys = buckets.ToSortedList().Select(b => (b.Key.Tenant, b.Key.UserId, b.Key.ProjectId)).ToList();
         Assert.Equal(keys.Count, keys.Distinct().Count());
-        // One order for every writer is what matters; it is not PostgreSQL's where a text leaves the basic plane.
+        // All writers only need to use the same order. It differs from PostgreSQL's for characters outside the Basic
+        // Multilingual Plane.
         Assert.Equal(
             keys.OrderBy(k => k.Tenant, StringComparer.Ordinal)
                 .ThenBy(k => k.UserId, StringComparer.Ordinal)

@@ -20,28 +20,28 @@ public sealed class DuplicateDetectorTests
     }
 
     [Fact]
-    public void One_id_of_two_tenants_is_two_events()
+    public void The_same_id_in_two_tenants_is_two_events()
     {
         EventRow[] rows = [Row(1, Id(7)), Row(2, Id(7), "other", tenant: "b")];
         Assert.Equal(rows, new DuplicateDetector(rows).Resolve().New.OrderBy(r => r.Offset));
     }
 
     [Fact]
-    public void Against_the_ledger_the_digest_decides_then_the_content_and_a_row_that_is_gone_is_a_duplicate()
+    public void A_known_id_is_compared_by_digest_then_by_content_and_is_a_duplicate_if_its_row_was_deleted()
     {
         EventRow same = Row(1, Id(1)),
             spaced = Row(2, Id(2)),
             other = Row(3, Id(3)),
-            gone = Row(4, Id(4)),
+            deleted = Row(4, Id(4)),
             erased = Row(5, Id(5)),
             fresh = Row(6, Id(6));
         EventRow again = Row(7, Id(3)),
             third = Row(8, Id(3), "third");
-        var duplicates = new DuplicateDetector([same, spaced, other, gone, erased, fresh, again, third]);
+        var duplicates = new DuplicateDetector([same, spaced, other, deleted, erased, fresh, again, third]);
         duplicates.MarkKnown(same, Known(same.Digest.ToArray(), 1));
         duplicates.MarkKnown(spaced, Known([1], 2));
         duplicates.MarkKnown(other, Known([1], 3));
-        duplicates.MarkKnown(gone, Known([1], 4));
+        duplicates.MarkKnown(deleted, Known([1], 4));
         duplicates.MarkKnown(erased, Known([], 5));
         var undecided = duplicates.GetDigestMismatches().ToDictionary(k => k.Offset);
         Assert.Equal([2, 3, 4], undecided.Keys.Order());

@@ -12,7 +12,7 @@ public sealed class JsonContentTests
     [InlineData("""{"a":1.5}""", """{"a":15e-1}""")]
     [InlineData("""{"a":100}""", """{"a":1E+2}""")]
     [InlineData("""{"a":0}""", """{"a":0.000}""")]
-    public void White_space_order_escapes_and_forms_of_numbers_do_not_count(string one, string other) =>
+    public void Whitespace_property_order_escapes_and_number_formats_are_ignored(string one, string other) =>
         Assert.True(Same(one, other));
 
     [Theory]
@@ -23,7 +23,7 @@ public sealed class JsonContentTests
     [InlineData("""{"a":9007199254740992}""", """{"a":9007199254740993}""")]
     [InlineData("""{"a":"x"}""", """{"A":"x"}""")]
     [InlineData("""{"a":null}""", """{"a":false}""")]
-    public void Values_count(string one, string other) => Assert.False(Same(one, other));
+    public void Different_values_are_not_equivalent(string one, string other) => Assert.False(Same(one, other));
 
     const string Strict =
         """{"event_id":"0190a2c4-5b1e-7c3d-8a5f-0123456789ab","event_type":"annotation","timestamp":"2024-01-01T00:00:00Z","user_id":"42","project_id":"p","data":{"type":"save","annotationType":"box","duration":5,"success":true}}""";
@@ -42,28 +42,29 @@ public sealed class JsonContentTests
     [InlineData("\"42\"", "43", false)]
     [InlineData("true}", "true,\"extra\":null}", false)]
     [InlineData("\"save\"", "\"saving\"", false)]
-    public void The_same_event_in_another_notation_says_the_same(string part, string instead, bool same)
+    public void The_same_event_in_another_notation_is_equivalent(string part, string replacement, bool same)
     {
         Assert.Contains(part, Strict, StringComparison.Ordinal);
-        Assert.Equal(same, Same(Strict, Strict.Replace(part, instead, StringComparison.Ordinal)));
-        Assert.Equal(same, Same("\ufeff" + Strict.Replace(part, instead, StringComparison.Ordinal), Strict));
+        Assert.Equal(same, Same(Strict, Strict.Replace(part, replacement, StringComparison.Ordinal)));
+        Assert.Equal(same, Same("\ufeff" + Strict.Replace(part, replacement, StringComparison.Ordinal), Strict));
     }
 
     /// <summary>
-    /// Whatever the contract lets in has to get an answer here: an exception would stop the processors for ever.
+    /// The comparison must handle every event that the contract accepts. An exception would block the processors
+    /// permanently.
     /// </summary>
     [Theory]
     [InlineData("""{"a":1e-99999999999}""", """{"a":1e-99999999999 }""")]
     [InlineData("""{"a":0e99999999999}""", """{"a":0E99999999999}""")]
     [InlineData("""{"a":1,"a":2}""", """{"a":1, "a":2}""")]
-    public void Odd_but_valid_events_get_an_answer(string one, string other)
+    public void Unusual_but_valid_events_are_compared_without_an_exception(string one, string other)
     {
         Same(one, other);
         Assert.False(Same(one, """{"b":1}"""));
     }
 
     [Fact]
-    public void The_deepest_event_that_the_contract_takes_is_compared()
+    public void An_event_of_the_maximum_depth_can_be_compared()
     {
         var deep =
             "{\"x\":" + new string('[', EventLimits.DepthMax - 1) + new string(']', EventLimits.DepthMax - 1) + "}";

@@ -4,7 +4,9 @@ using Pipeline.Sinks.Postgres.Events.Subjects;
 
 namespace Pipeline.Unit.Tests.Sinks.Postgres.Events;
 
-/// <summary>What is known of objects and tasks does not depend on the order in which their events came.</summary>
+/// <summary>
+/// The state of objects and annotation tasks doesn't depend on the order in which their events arrive.
+/// </summary>
 public sealed class SubjectStateTests
 {
     const int Rounds = 300;
@@ -22,7 +24,7 @@ public sealed class SubjectStateTests
     static readonly EventAction[] OnTasks = [EventAction.Submit, EventAction.Complete, EventAction.Modify];
 
     [Fact]
-    public void Objects()
+    public void Object_state_does_not_depend_on_event_order()
     {
         var random = Seeds.Next();
         for (var round = 0; round < Rounds; round++)
@@ -54,7 +56,7 @@ public sealed class SubjectStateTests
     }
 
     [Fact]
-    public void Tasks()
+    public void Task_state_does_not_depend_on_event_order()
     {
         var random = Seeds.Next();
         for (var round = 0; round < Rounds; round++)
@@ -83,7 +85,7 @@ public sealed class SubjectStateTests
         }
     }
 
-    /// <summary>By time, then the bytes of the user's UTF-8, then the bytes of the id.</summary>
+    /// <summary>Orders by time, then by the UTF-8 bytes of the user id, then by the bytes of the event id.</summary>
     static FirstEvent? First(IEnumerable<EventRow> rows, Func<EventRow, bool> counts) =>
         rows.Where(counts)
             .OrderBy(r => r.OccurredAtUs)
@@ -92,7 +94,7 @@ public sealed class SubjectStateTests
             .Select(FirstEvent.FromRow)
             .FirstOrDefault();
 
-    /// <summary>Few times, users and ids, so that ties are frequent.</summary>
+    /// <summary>Uses few distinct times, users and ids, so that ties are frequent.</summary>
     static List<EventRow> Rows(Random random, EventAction[] actions, EventType type) =>
         [
             .. Enumerable
