@@ -12,39 +12,39 @@ public enum BucketSize
 
 /// <summary>One bucket of a series.</summary>
 /// <param name="Start">
-/// Where the bucket begins by the calendar, as a UTC instant; before <paramref name="Window"/> where the question's
-/// window begins inside the bucket.
+/// The calendar start of the bucket, in UTC. It is earlier than <paramref name="Window"/> if the query's window starts
+/// inside the bucket.
 /// </param>
-/// <param name="Window">The part of the bucket inside the question's window.</param>
+/// <param name="Window">The part of the bucket inside the query's window.</param>
 public sealed record Bucket(DateTimeOffset Start, Window Window, Figures Figures);
 
 /// <summary>
-/// Buckets by the clock of a time zone: found by walking the quarter hours, so that days of 23 and 25 hours, midnights
-/// that a change of the clock skips, and zones at :30 or :45 need no rule of their own.
+/// Computes the buckets of a time zone by stepping through time in 15-minute steps. That needs no special rules for
+/// days of 23 or 25 hours, midnights that daylight saving time skips, or offsets of :30 and :45.
 /// </summary>
 static class Buckets
 {
-    static readonly TimeSpan Quarter = TimeSpan.FromMinutes(15);
+    static readonly TimeSpan Step = TimeSpan.FromMinutes(15);
 
     /// <summary>
-    /// No change of the clock puts the date back by more: a date that comes a second time within it is still the same
-    /// day.
+    /// No clock change goes back further than this. A date that starts a second time within this range is still the
+    /// same day.
     /// </summary>
-    const int QuartersLookedBack = 12;
+    const int LookbackSteps = 12;
 
-    /// <summary>The walk is long, and many questions are of one window.</summary>
+    /// <summary>Cached, because the computation is slow and many queries use the same window.</summary>
     static readonly ConcurrentDictionary<
         (DateTimeOffset, DateTimeOffset, BucketSize, string),
         IReadOnlyList<(DateTimeOffset Start, DateTimeOffset From, DateTimeOffset To)>
-    > Found = new();
+    > Cache = new();
 
-    /// <summary>Where a bucket that touches [from, to) begins: its own start and the stretch inside.</summary>
+    /// <summary>Returns each bucket that overlaps [from, to), with its start and the part inside that range.</summary>
     public static IReadOnlyList<(DateTimeOffset Start, DateTimeOffset From, DateTimeOffset To)> Touching(
         DateTimeOffset from,
         DateTimeOffset to,
         BucketSize size,
         TimeZoneInfo zone
-    ) => Found.GetOrAdd((from, to, size, zone.Id), _ => [.. Walk(from, to, size, zone)]);
+    ) => Cache.GetOrAdd((from, to, size, zone.Id), _ => [.. Walk(from, to, size, zone)]);
 
     static IEnumerable<(DateTimeOffset Start, DateTimeOffset From, DateTimeOffset To)> Walk(
         DateTimeOffset from,
@@ -54,27 +54,27 @@ static class Buckets
     )
     {
         var start = from;
-        while (!Begins(start, size, zone))
-            start -= Quarter;
+        while (!IsBucketStart(start, size, zone))
+            start -= Step;
         var inside = from;
-        for (var at = from + Quarter; at <= to; at += Quarter)
+        for (var at = from + Step; at <= to; at += Step)
         {
-            if (at < to && !Begins(at, size, zone))
+            if (at < to && !IsBucketStart(at, size, zone))
                 continue;
             yield return (start.ToUniversalTime(), inside.ToUniversalTime(), at.ToUniversalTime());
             start = inside = at;
         }
     }
 
-    static bool Begins(DateTimeOffset at, BucketSize size, TimeZoneInfo zone)
+    static bool IsBucketStart(DateTimeOffset at, BucketSize size, TimeZoneInfo zone)
     {
-        var (local, before) = (TimeZoneInfo.ConvertTime(at, zone), TimeZoneInfo.ConvertTime(at - Quarter, zone));
+        var (local, before) = (TimeZoneInfo.ConvertTime(at, zone), TimeZoneInfo.ConvertTime(at - Step, zone));
         if (size == BucketSize.Hour)
             return local.Minute == 0 || local.Hour != before.Hour;
         return local.Date != before.Date
             && Enumerable
-                .Range(1, QuartersLookedBack)
-                .All(back => Label(at - (back * Quarter), size, zone) < Label(at, size, zone));
+                .Range(1, LookbackSteps)
+                .All(back => Label(at - (back * Step), size, zone) < Label(at, size, zone));
     }
 
     /// <summary>The date, the Monday of its week, or the first of its month.</summary>

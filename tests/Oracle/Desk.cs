@@ -4,14 +4,14 @@ using System.Text.Json.Nodes;
 namespace Pipeline.Oracle;
 
 /// <summary>
-/// Writes the events of one user at work in one project on the hand-made day, received a second after they happen
-/// unless it is said otherwise.
+/// Creates the events of one user in one project on the hand-made day. By default, each is received one second after it
+/// occurs.
 /// </summary>
 sealed class Desk(string user, string project, string? tool = null, string? batchTool = null)
 {
     public const string Date = "2024-05-06";
 
-    /// <summary>Ids count up in the order of writing.</summary>
+    /// <summary>Event ids increase in the order of creation.</summary>
     static int s_written;
 
     public TraceEvent Annotates(
@@ -69,7 +69,7 @@ sealed class Desk(string user, string project, string? tool = null, string? batc
 
     public TraceEvent Computes(string at) => Write(at, "backend_computation", []);
 
-    /// <param name="at">A time of the day, or with its date.</param>
+    /// <param name="at">A time of day, or a date and a time.</param>
     TraceEvent Write(string at, string type, JsonObject fields, string? with = null)
     {
         var timestamp = (at.Length == 8 ? $"{Date}T{at}" : at) + "Z";

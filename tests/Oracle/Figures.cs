@@ -3,9 +3,9 @@ using System.Text.Json;
 namespace Pipeline.Oracle;
 
 /// <summary>
-/// Every figure of a level and a window, exactly. Each property is a JSON name of docs/reference/work-metrics.md in
-/// Pascal case; the defaults are what stands over nothing. Null: over nothing, or not offered with a filter by tool or
-/// annotation type.
+/// The exact value of every metric for one query and window. Each property is a JSON name from
+/// docs/reference/work-metrics.md in Pascal case, and its default is the value for no events. Null means that there is
+/// no data, or that the metric is unavailable with a filter by tool or annotation type.
 /// </summary>
 public sealed record Figures
 {
@@ -70,7 +70,8 @@ public sealed record Figures
     public decimal? ReviewTimeMeanS { get; init; }
 
     /// <summary>
-    /// As <c>events/stats</c> says it, whose older clients read two figures that are never null: 0 over nothing.
+    /// The values as <c>events/stats</c> returns them. For older clients, it returns 0 instead of null for two metrics
+    /// when there is no data.
     /// </summary>
     public Figures ForOlderClients() =>
         this with
@@ -79,11 +80,11 @@ public sealed record Figures
             IdleRatio = SessionTimeS is null ? null : IdleRatio ?? 0,
         };
 
-    /// <summary>By JSON name.</summary>
     public IReadOnlyDictionary<string, decimal?> ByJsonName() => JsonNames.Of(this);
 
     /// <summary>
-    /// A line for each figure that an answer of the product lacks or gives otherwise; see <see cref="JsonNames"/>.
+    /// Returns a line for each metric that is missing or different in the product's response. See <see
+    /// cref="JsonNames"/>.
     /// </summary>
-    public IEnumerable<string> DifferencesTo(JsonElement answer) => JsonNames.Differences(ByJsonName(), answer);
+    public IEnumerable<string> DifferencesTo(JsonElement response) => JsonNames.Differences(ByJsonName(), response);
 }

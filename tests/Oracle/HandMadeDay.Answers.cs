@@ -1,8 +1,8 @@
 namespace Pipeline.Oracle;
 
 /// <summary>
-/// The figures of the day, by hand. Every sum names its terms in the order of the events; a rate stands as the fraction
-/// that it is. What a record leaves out is its default: 0, or null where nothing enters.
+/// The expected metrics of the day, computed by hand. Sums list their terms in event order, and rates are written as
+/// fractions. An omitted property has its default: 0, or null if there is no data.
 /// </summary>
 public static partial class HandMadeDay
 {
@@ -17,8 +17,8 @@ public static partial class HandMadeDay
             IdleTimeS = 1910,
             IdleRatio = 1910m / 2330,
             ActiveUsers = 1,
-            // create o1, update o1, save o1, create o2, delete o2, complete, update o1 (outlier), modify o4: 5000 +
-            // 3000 + 1000 + 0 + 1500 + 4000 + 250 of seven.
+            // create o1, update o1, save o1, create o2, delete o2, complete, update o1 (outlier), modify o4. The seven
+            // valid durations are 5000 + 3000 + 1000 + 0 + 1500 + 4000 + 250.
             TotalAnnotations = 8,
             TotalTime = 14_750,
             AvgAnnotationTime = 14_750m / 7,
@@ -26,11 +26,11 @@ public static partial class HandMadeDay
             AnnotationsCompleted = 3,
             NetAnnotations = 1,
             AnnotationsPerHour = 3 * 3600m / 420,
-            // 4000, 5000: p50 half way, p90 nine tenths of the way.
+            // 4000, 5000: p50 at index 0.5, p90 at index 0.9.
             TimePerObjectP50Ms = 4500,
             TimePerObjectP90Ms = 4900,
             TimePerObjectMeanMs = 4500,
-            // The outlier failed. Saves: o1's, and the tool's that failed. One undo.
+            // The outlier failed. Saves: o1, and the failed save of the tool. One undo.
             SuccessRate = 7m / 8,
             SaveSuccessRate = 1m / 2,
             UndoRate = 1m / (1 + 8),
@@ -41,7 +41,7 @@ public static partial class HandMadeDay
             AssistEditRate = 1,
             FirstPassRate = 0,
             Items = 1,
-            // Slots 1–17 go on from t1's start; the next run names it at its end, slot 45, and the last but one at slot 408.
+            // t1 has slots 1–17, which follow its start, and slots 45 and 408, where events name it again.
             TasksSubmitted = 1,
             TasksTimed = 1,
             TaskTimeP50S = 10 * (17 + 1 + 1),
@@ -83,7 +83,7 @@ public static partial class HandMadeDay
             AnnotationsCompleted = 3,
             NetAnnotations = 3,
             AnnotationsPerHour = 3 * 3600m / 570,
-            // 3000, 7000, 8000, 12000: p50 at place 1.5, p90 at place 2.7.
+            // 3000, 7000, 8000, 12000: p50 at index 1.5, p90 at index 2.7.
             TimePerObjectP50Ms = 7500,
             TimePerObjectP90Ms = 10_800,
             TimePerObjectMeanMs = 7500,
@@ -115,7 +115,9 @@ public static partial class HandMadeDay
             Events = 19,
         };
 
-    /// <summary>Both users in alpha: sums of the two above, and ratios of sums.</summary>
+    /// <summary>
+    /// Both users in alpha. Totals are the sums of the two above, and rates are ratios of those sums.
+    /// </summary>
     public static Figures Alpha =>
         new()
         {
@@ -131,7 +133,7 @@ public static partial class HandMadeDay
             AnnotationsCompleted = 3 + 3,
             NetAnnotations = 1 + 3,
             AnnotationsPerHour = 6 * 3600m / 990,
-            // 3000, 4000, 5000, 7000, 8000, 12000: p50 at place 2.5, p90 at place 4.5.
+            // 3000, 4000, 5000, 7000, 8000, 12000: p50 at index 2.5, p90 at index 4.5.
             TimePerObjectP50Ms = 6000,
             TimePerObjectP90Ms = 10_000,
             TimePerObjectMeanMs = 6500,
@@ -150,7 +152,7 @@ public static partial class HandMadeDay
             TaskTimeMeanS = (190 + 20 + 40 + 130) / 4m,
             ItemsPerHour = 4 * 3600m / 990,
             TimePerItemS = 990m / 4,
-            // 2000, 3000: p95 at place 0.95.
+            // 2000, 3000: p95 at index 0.95.
             LoadP50Ms = 2500,
             LoadP95Ms = 2950,
             FrameSwitchP50Ms = 800,
@@ -184,7 +186,7 @@ public static partial class HandMadeDay
             AnnotationsCompleted = 2,
             NetAnnotations = 2,
             AnnotationsPerHour = 2 * 3600m / 90,
-            // 1000, 6000, 9000: p90 at place 1.8.
+            // 1000, 6000, 9000: p90 at index 1.8.
             TimePerObjectP50Ms = 6000,
             TimePerObjectP90Ms = 8400,
             TimePerObjectMeanMs = 16_000m / 3,
@@ -207,7 +209,7 @@ public static partial class HandMadeDay
             Events = 7,
         };
 
-    /// <summary>In both projects, their slots united.</summary>
+    /// <summary>Anna in both projects. Her time is the union of the slots of both.</summary>
     public static Figures Anna =>
         new()
         {
@@ -220,14 +222,14 @@ public static partial class HandMadeDay
             IdleTimeS = 1820,
             IdleRatio = 1820m / 2360,
             ActiveUsers = 1,
-            // 14750 of seven in alpha, 6000 + 2000 + 0 in beta.
+            // 14750 from seven durations in alpha, and 6000 + 2000 + 0 in beta.
             TotalAnnotations = 11,
             TotalTime = 22_750,
             AvgAnnotationTime = 2275,
             AnnotationsCompleted = 4,
             NetAnnotations = 2,
             AnnotationsPerHour = 4 * 3600m / 540,
-            // 4000, 5000, 6000: p90 at place 1.8.
+            // 4000, 5000, 6000: p90 at index 1.8.
             TimePerObjectP50Ms = 5000,
             TimePerObjectP90Ms = 5800,
             TimePerObjectMeanMs = 5000,
@@ -254,7 +256,7 @@ public static partial class HandMadeDay
             FrameSwitchP95Ms = 800,
             SaveP50Ms = 400,
             SaveP95Ms = 400,
-            // 30, 60: p5 at place 0.05.
+            // 30, 60: p5 at index 0.05.
             FpsP5 = 31.5m,
             FpsP50 = 45,
             Errors = 1,
@@ -263,7 +265,7 @@ public static partial class HandMadeDay
             Events = 23,
         };
 
-    /// <summary>In both projects. The slots of the two are far apart: sums.</summary>
+    /// <summary>Bo in both projects. His slots in the two are far apart, so the times are plain sums.</summary>
     public static Figures Bo =>
         new()
         {
@@ -280,7 +282,7 @@ public static partial class HandMadeDay
             AnnotationsCompleted = 3 + 1,
             NetAnnotations = 3 + 1,
             AnnotationsPerHour = 4 * 3600m / 620,
-            // 1000, 3000, 7000, 8000, 9000, 12000: p50 at place 2.5, p90 at place 4.5.
+            // 1000, 3000, 7000, 8000, 9000, 12000: p50 at index 2.5, p90 at index 4.5.
             TimePerObjectP50Ms = 7500,
             TimePerObjectP90Ms = 10_500,
             TimePerObjectMeanMs = 40_000m / 6,
@@ -323,7 +325,7 @@ public static partial class HandMadeDay
             ("2024-05-06T09:00:00Z", 710, 3160, 2, 4, 28),
             // Slots 360–719. Anna's second session.
             ("2024-05-06T10:00:00Z", 30, 50, 1, 0, 3),
-            // Slots 720–1079. Bo's second session begins in its last slot, by an event of the next hour.
+            // Slots 720–1079. Bo's second session begins in the last slot, because of an event in the next hour.
             ("2024-05-06T11:00:00Z", 10, 10, 1, 0, 0),
             // Slots 1080–1439. Bo: 1080–1101; anna: 1083–1084, her third session. o4, o6.
             ("2024-05-06T12:00:00Z", 240, 240, 1, 2, 7),
@@ -342,8 +344,8 @@ public static partial class HandMadeDay
         ];
 
     /// <summary>
-    /// Alpha by receipt on the day. Deliveries of 500, 1,000 and 3,600,000 ms: p95 at place 1.9. Of five sessions
-    /// anna's first and bo's first have a performance event.
+    /// Alpha on the whole day, by time of receipt. Deliveries took 500, 1,000 and 3,600,000 ms: p95 at index 1.9. Two
+    /// of the five sessions have a performance event: anna's first and bo's first.
     /// </summary>
     public static Quality QualityOfAlpha =>
         new()
@@ -357,7 +359,7 @@ public static partial class HandMadeDay
         };
 
     /// <summary>
-    /// Alpha by receipt from 12:00 to 12:15: anna's last event and bo's last six. One session begins then, anna's
+    /// Alpha, received from 12:00 to 12:15: anna's last event and bo's last six. One session begins then, anna's
     /// third; bo's second began at 11:59:50.
     /// </summary>
     public static Quality QualityOfAlphaAtNoon =>

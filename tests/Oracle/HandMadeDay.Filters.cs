@@ -1,9 +1,12 @@
 namespace Pipeline.Oracle;
 
-/// <summary>Figures of the day by hand, of one tool or of one kind of annotation alone.</summary>
+/// <summary>
+/// The expected metrics of the day for one tool or annotation type, computed by hand. Time metrics are unavailable with
+/// these filters.
+/// </summary>
 public static partial class HandMadeDay
 {
-    /// <summary>Alpha by the tool <c>wand</c>: create and save of o4 by bo, its modify by anna. Without time.</summary>
+    /// <summary>The tool <c>wand</c> in alpha: bo creates and saves o4, and anna modifies it.</summary>
     public static Figures AlphaByWand =>
         WithoutTime with
         {
@@ -24,9 +27,7 @@ public static partial class HandMadeDay
             Events = 3,
         };
 
-    /// <summary>
-    /// Alpha's polygons: anna's completion without an object, and the three events of o4. Without time.
-    /// </summary>
+    /// <summary>Polygons in alpha: anna's completion without an object, and the three events of o4.</summary>
     public static Figures AlphaPolygons =>
         WithoutTime with
         {
@@ -48,7 +49,7 @@ public static partial class HandMadeDay
             Events = 4,
         };
 
-    /// <summary>Beta by the tool <c>pen</c>, which only anna's batches name. Without time.</summary>
+    /// <summary>The tool <c>pen</c> in beta, which only the metadata of anna's batches specifies.</summary>
     public static Figures BetaByPen =>
         WithoutTime with
         {

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Pipeline.Oracle;
 
-/// <summary>The annotation figures of a user in one project.</summary>
+/// <summary>The annotation metrics of a user in one project.</summary>
 public sealed record ProjectRow(
     string ProjectId,
     long TotalAnnotations,
@@ -12,8 +12,9 @@ public sealed record ProjectRow(
 );
 
 /// <summary>
-/// Computes every metric of docs/reference/work-metrics.md from the events as they entered: plainly, slowly, by the
-/// definition, and without any code of the product, so that the product can be held to it. One oracle knows one tenant.
+/// The reference implementation of every metric in docs/reference/work-metrics.md. It computes them from the raw
+/// events, slowly and straight from their definitions. It shares no code with the product, so that tests can compare
+/// the two. An oracle covers one tenant.
 /// </summary>
 public sealed class MetricsOracle
 {
@@ -21,27 +22,27 @@ public sealed class MetricsOracle
         GapSMax = 600;
 
     readonly List<Occurrence> _events;
-    readonly Stories _stories;
+    readonly Stories _histories;
 
-    // A question of one user or one project looks at what it may count alone, so that a real trace can be asked for all
-    // of them.
+    // A query for one user or project scans only the relevant events, so that a test can query every user and project
+    // of a real trace.
     readonly ILookup<string, Occurrence> _ofUser,
         _ofProject;
-    readonly Func<string, Stories> _storiesOfUser,
-        _storiesOfProject;
+    readonly Func<string, Stories> _historiesOfUser,
+        _historiesOfProject;
 
     MetricsOracle(IEnumerable<Occurrence> events, IEnumerable<Occurrence> erased)
     {
         _events = [.. events];
-        _stories = Stories.Of(_events, [.. erased]);
-        (_ofUser, _storiesOfUser) = (_events.ToLookup(e => e.User), _stories.By(e => e.User));
-        (_ofProject, _storiesOfProject) = (_events.ToLookup(e => e.Project), _stories.By(e => e.Project));
+        _histories = Stories.Of(_events, [.. erased]);
+        (_ofUser, _historiesOfUser) = (_events.ToLookup(e => e.User), _histories.By(e => e.User));
+        (_ofProject, _historiesOfProject) = (_events.ToLookup(e => e.Project), _histories.By(e => e.Project));
     }
 
-    /// <summary>An oracle of these events, each id once: the first in the order given.</summary>
+    /// <summary>Creates an oracle for these events. Of several events with the same id, the first is used.</summary>
     /// <param name="erasures">
-    /// Events that were erased, of each erasure. What they say of a task, and that they changed it, stays, as said by somebody whom nobody knows,
-    /// because verdicts on others' work rest on it.
+    /// The erased events, one list per erasure. Their effects on tasks are kept under an anonymous user, because
+    /// verdicts on other people's work depend on them.
     /// </param>
     public static MetricsOracle Of(
         IEnumerable<TraceEvent> events,
@@ -76,53 +77,55 @@ public sealed class MetricsOracle
     public IReadOnlyList<string> AnnotationTypes =>
         InByteOrder(_events.Where(e => e.AnnotationType is not null).Select(e => e.AnnotationType!));
 
-    public Figures Ask(Question question) => Reckon(question).In(question.Window);
+    public Figures Ask(Question query) => Reckon(query).In(query.Window);
 
-    /// <summary>The level of a user: the question says in which window, projects and so on.</summary>
-    public Figures User(string user, Question? question = null) =>
-        Ask((question ?? new Question()) with { User = user });
+    /// <summary>The metrics of a user. The query can restrict the window, the projects and so on.</summary>
+    public Figures User(string user, Question? query = null) =>
+        Ask((query ?? new Question()) with { User = user });
 
-    /// <summary>The level of a project: the sum over its users, each with the time in that project alone.</summary>
-    public Figures Project(string project, Question? question = null) =>
-        Ask((question ?? new Question()) with { Projects = [project] });
+    /// <summary>The metrics of a project: the sum over its users, counting only their time in that project.</summary>
+    public Figures Project(string project, Question? query = null) =>
+        Ask((query ?? new Question()) with { Projects = [project] });
 
-    /// <summary>The question bucket by bucket.</summary>
-    public IReadOnlyList<Bucket> Series(Question question, BucketSize size, TimeZoneInfo zone) =>
-        Reckon(question).Series(question.Window, size, zone);
+    /// <summary>The result of the query for each bucket.</summary>
+    public IReadOnlyList<Bucket> Series(Question query, BucketSize size, TimeZoneInfo zone) =>
+        Reckon(query).Series(query.Window, size, zone);
 
     /// <summary>The projects in which the user has an annotation event in the window, in byte order.</summary>
     public IReadOnlyList<ProjectRow> ProjectsOf(string user, Window? window = null) =>
         [
             .. from project in InByteOrder(_ofUser[user].Select(e => e.Project))
-            let figures = Reckon(new Question { User = user, Projects = [project] }).WorkIn(window ?? Window.Open)
-            where figures.TotalAnnotations > 0
+            let metrics = Reckon(new Question { User = user, Projects = [project] }).WorkIn(window ?? Window.Open)
+            where metrics.TotalAnnotations > 0
             let last = _ofUser[user]
                 .Where(e => e.Project == project && e.IsAnnotation && (window ?? Window.Open).Holds(e.At))
                 .Max(e => e.At)
             select new ProjectRow(
                 project,
-                figures.TotalAnnotations,
-                figures.TotalTime,
-                figures.AvgAnnotationTime ?? 0,
+                metrics.TotalAnnotations,
+                metrics.TotalTime,
+                metrics.AvgAnnotationTime ?? 0,
                 Times.At(last)
             ),
         ];
 
-    /// <summary>Those with an event in the project, in byte order.</summary>
+    /// <summary>The users with an event in the project, in byte order.</summary>
     public IReadOnlyList<string> MembersOf(string project) => InByteOrder(_ofProject[project].Select(e => e.User));
 
     /// <summary>
     /// The rows that add up to a project: users with an event in the window, or with session time in it, in byte order.
     /// </summary>
-    public IReadOnlyList<(string User, Figures Figures)> UsersOf(string project, Question? question = null) =>
+    public IReadOnlyList<(string User, Figures Figures)> UsersOf(string project, Question? query = null) =>
         [
             .. from user in MembersOf(project)
-            let figures = Ask((question ?? new Question()) with { User = user, Projects = [project] })
-            where figures.Events > 0 || figures.SessionTimeS > 0
-            select (user, figures),
+            let metrics = Ask((query ?? new Question()) with { User = user, Projects = [project] })
+            where metrics.Events > 0 || metrics.SessionTimeS > 0
+            select (user, metrics),
         ];
 
-    /// <summary>Of a project, or of the whole tenant; the window is one of receipt.</summary>
+    /// <summary>
+    /// The data quality of a project or of the whole tenant. The window applies to the time of receipt.
+    /// </summary>
     public Quality Quality(string? project = null, Window? window = null)
     {
         var events = _events.Where(e => project is null || e.Project == project).ToList();
@@ -131,7 +134,7 @@ public sealed class MetricsOracle
 
     /// <summary>Tasks of a project by their state at a time: "to do", "in work", "submitted" …</summary>
     public IReadOnlyDictionary<string, int> TasksLeft(string project, DateTimeOffset at) =>
-        _stories
+        _histories
             .Tasks.Where(t => t.Events[0].Project == project)
             .SelectMany(t => t.Generations.Select(g => g.StateAt(Times.Us(at))))
             .OfType<string>()
@@ -142,14 +145,14 @@ public sealed class MetricsOracle
     /// <summary>How long submissions waited for the verdicts that were given in the window, in seconds.</summary>
     public IReadOnlyList<double> Waits(string project, Window window) =>
         [
-            .. from task in _stories.Tasks
+            .. from task in _histories.Tasks
             where task.Events[0].Project == project
             from submission in task.Generations.SelectMany(g => g.Submissions)
             where submission.Verdict is not null && window.Holds(submission.Verdict.At)
             select (submission.Verdict!.At - submission.Event.At) / 1e6,
         ];
 
-    /// <summary>By bucket of 15 minutes: those in which an event was received or a session began.</summary>
+    /// <summary>The data quality of each 15-minute bucket in which an event was received or a session began.</summary>
     public IReadOnlyList<(DateTimeOffset Bucket, Quality Quality)> QualityByReceipt(string? project = null)
     {
         var events = _events.Where(e => project is null || e.Project == project).ToList();
@@ -171,16 +174,16 @@ public sealed class MetricsOracle
         ];
     }
 
-    /// <summary>For many windows of one question; which one it names itself does not matter.</summary>
-    public Reckoning Reckon(Question question)
+    /// <summary>Prepares a query for evaluation over many windows. The query's own window is ignored.</summary>
+    public Reckoning Reckon(Question query)
     {
-        if (question.GapS is < GapSMin or > GapSMax)
-            throw new ArgumentOutOfRangeException(nameof(question), question.GapS, "The gap limit is 30 to 600 s.");
-        if (question.User is { } user)
-            return new Reckoning([.. _ofUser[user]], _storiesOfUser(user), question);
-        if (question.Projects is { Count: 1 } one)
-            return new Reckoning([.. _ofProject[one.Single()]], _storiesOfProject(one.Single()), question);
-        return new Reckoning(_events, _stories, question);
+        if (query.GapS is < GapSMin or > GapSMax)
+            throw new ArgumentOutOfRangeException(nameof(query), query.GapS, "The gap limit is 30 to 600 s.");
+        if (query.User is { } user)
+            return new Reckoning([.. _ofUser[user]], _historiesOfUser(user), query);
+        if (query.Projects is { Count: 1 } one)
+            return new Reckoning([.. _ofProject[one.Single()]], _historiesOfProject(one.Single()), query);
+        return new Reckoning(_events, _histories, query);
     }
 
     static List<string> InByteOrder(IEnumerable<string> names) =>

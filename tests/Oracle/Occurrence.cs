@@ -3,7 +3,7 @@ using System.Text.Json;
 
 namespace Pipeline.Oracle;
 
-/// <summary>An event read plainly, with its corrected time.</summary>
+/// <summary>A parsed event, with its time corrected for clock skew.</summary>
 sealed record Occurrence
 {
     const long AheadToleratedUs = 5 * Times.SecondUs,
@@ -13,7 +13,7 @@ sealed record Occurrence
     static readonly long Year2000Us = Times.Parse("2000-01-01T00:00:00Z");
     static readonly string[] TypesWithDuration = ["annotation", "task_status", "tool_efficiency", "user_interaction"];
 
-    /// <summary>In lower case, so that the order of the text is the order of the bytes.</summary>
+    /// <summary>In lowercase, so that text order equals byte order.</summary>
     public required string Id { get; init; }
     public required string Type { get; init; }
     public required string User { get; init; }
@@ -38,41 +38,43 @@ sealed record Occurrence
     public bool IsReset { get; init; }
 
     /// <summary>
-    /// The task it belongs to: that of <c>data.taskId</c> of task_status events, and of <c>task_id</c> of others.
+    /// The event's task: <c>data.taskId</c> for task_status events, and <c>task_id</c> for all others.
     /// </summary>
     public string? Task { get; init; }
     public bool Succeeded { get; init; }
 
-    /// <summary>In whole microseconds; null where there is none in range.</summary>
+    /// <summary>In whole microseconds. Null if the duration is missing or out of range.</summary>
     public long? DurationUs { get; init; }
     public bool IsOutlier { get; init; }
 
-    /// <summary>Null where there is none in range.</summary>
+    /// <summary>Null if the frame rate is missing or out of range.</summary>
     public decimal? Fps { get; init; }
 
-    /// <summary>Whose it was is not known any more, and it counts for nobody.</summary>
+    /// <summary>Whether the event was erased. Its user is then unknown, and it counts for no user.</summary>
     public bool IsErased { get; init; }
 
-    /// <summary>By which it went: afterwards nobody knows that two were of one person.</summary>
+    /// <summary>
+    /// The index of the erasure. A person's events from different erasures can't be linked to each other.
+    /// </summary>
     public int Erasure { get; init; }
 
     public bool IsAnnotation => Type == "annotation";
 
     /// <summary>
-    /// How long before <see cref="At"/> it began to occupy slots. A task's duration is the whole session of some
-    /// clients: such an event occupies its end alone.
+    /// How long before <see cref="At"/> the event starts to occupy slots. Some clients report a whole session as a
+    /// task's duration, so a task event occupies only its last slot.
     /// </summary>
     public long OccupiedUs => Type == "task_status" || IsWithoutIdle ? 0 : DurationUs ?? 0;
 
     /// <summary>
-    /// Whether its duration was measured without the time in which nobody worked: that lies somewhere in between.
+    /// Whether the duration excludes idle time. It is unknown when in the interval that idle time occurred.
     /// </summary>
     public bool IsWithoutIdle { get; init; }
 
-    /// <summary>Managing a task takes nobody's time.</summary>
+    /// <summary>Task management events don't count as working time.</summary>
     public bool TakesTime => !Is("task_status", "create", "assign", "prefill", "reopen", "delete");
 
-    /// <summary>What occupies slots of active time.</summary>
+    /// <summary>Whether the event occupies slots of active time.</summary>
     public bool IsWork => TypesWithDuration.Contains(Type) && TakesTime;
 
     public bool IsCompletion => Is("annotation", "create", "complete") && Succeeded;
@@ -98,7 +100,7 @@ sealed record Occurrence
         var duration = TypesWithDuration.Contains(type) && !isUnknown ? Number(fields, "duration") : null;
         var id = Text(root, "event_id") is { } named
             ? Guid.Parse(named)
-            : e.DerivedId ?? throw new ArgumentException("The JSON names no id and none was derived.", nameof(e));
+            : e.DerivedId ?? throw new ArgumentException("The event has neither an event_id nor a DerivedId.", nameof(e));
         return new Occurrence
         {
             Id = id.ToString("D"),
@@ -125,9 +127,9 @@ sealed record Occurrence
             IsWithoutIdle = type == "annotation" && Number(fields, "idleMs") is not null,
             Succeeded = fields.TryGetProperty("success", out var success) && success.ValueKind == JsonValueKind.True,
             DurationUs =
-                duration is { } d && IsIn(d, e.DurationMsMax) ? (long)decimal.Floor((Exact(d) * 1000) + 0.5m) : null,
-            IsOutlier = duration is { } o && !IsIn(o, e.DurationMsMax),
-            Fps = type == "performance" && Number(fields, "fps") is { } fps && IsIn(fps, FpsMax) ? Exact(fps) : null,
+                duration is { } d && IsInRange(d, e.DurationMsMax) ? (long)decimal.Floor((Exact(d) * 1000) + 0.5m) : null,
+            IsOutlier = duration is { } o && !IsInRange(o, e.DurationMsMax),
+            Fps = type == "performance" && Number(fields, "fps") is { } fps && IsInRange(fps, FpsMax) ? Exact(fps) : null,
         };
     }
 
@@ -142,8 +144,8 @@ sealed record Occurrence
     static long? Us(DateTimeOffset? time) => time is { } t ? Times.Us(t) : null;
 
     /// <summary>
-    /// By how much the sender's clock is known to be ahead. Only the time of the request itself tells a clock that is
-    /// behind.
+    /// How far the sender's clock is known to be ahead. A clock that is behind can be detected only from the send time
+    /// of the request itself.
     /// </summary>
     static long Skew(long? sentAt, long? attemptSentAt, long receivedAt)
     {
@@ -164,8 +166,10 @@ sealed record Occurrence
             );
     }
 
-    /// <summary>Whatever float64 can say is a number of the contract; only what is in range has to be exact.</summary>
-    static bool IsIn(JsonElement number, double max) => number.GetDouble() is var value && value >= 0 && value <= max;
+    /// <summary>
+    /// The contract allows any float64, so the range is checked as a double. Only values in range must be exact.
+    /// </summary>
+    static bool IsInRange(JsonElement number, double max) => number.GetDouble() is var value && value >= 0 && value <= max;
 
     static decimal Exact(JsonElement number) =>
         number.TryGetDecimal(out var value) ? value : (decimal)number.GetDouble();

@@ -4,8 +4,8 @@ using static Pipeline.Oracle.Numbers;
 namespace Pipeline.Oracle;
 
 /// <summary>
-/// What a trace says of the quality of its events, by the time of receipt. What only the pipeline knows (duplicates,
-/// dead letters, rejects, client drops) is not here.
+/// The data quality metrics that follow from a trace, by time of receipt. Metrics that only the pipeline knows
+/// (duplicates, dead letters, rejected and dropped events) are left out.
 /// </summary>
 public sealed record Quality
 {
@@ -15,15 +15,16 @@ public sealed record Quality
     public decimal? DeliveryP95Ms { get; init; }
     public long Outliers { get; init; }
 
-    /// <summary>By the time that sessions start, which has no receipt: of those that start in the window.</summary>
+    /// <summary>Covers the sessions that start in the window, because a session has no time of receipt.</summary>
     public decimal? Coverage { get; init; }
 
     public IReadOnlyDictionary<string, decimal?> ByJsonName() => JsonNames.Of(this);
 
     /// <summary>
-    /// A line for each figure that an answer of the product lacks or gives otherwise; see <see cref="JsonNames"/>.
+    /// Returns a line for each metric that is missing or different in the product's response. See <see
+    /// cref="JsonNames"/>.
     /// </summary>
-    public IEnumerable<string> DifferencesTo(JsonElement answer) => JsonNames.Differences(ByJsonName(), answer);
+    public IEnumerable<string> DifferencesTo(JsonElement response) => JsonNames.Differences(ByJsonName(), response);
 
     const long LateUs = 5 * 60 * Times.SecondUs;
 

@@ -1,15 +1,15 @@
 namespace Pipeline.Oracle;
 
 /// <summary>
-/// What is asked for. A user with all projects is the level of the user, one project with all users that of the
-/// project.
+/// A query for metrics. One user with all projects gives the user's metrics, and one project with all users gives the
+/// project's.
 /// </summary>
 public sealed record Question
 {
-    /// <summary>Null: every user.</summary>
+    /// <summary>Null selects all users.</summary>
     public string? User { get; init; }
 
-    /// <summary>Null: every project.</summary>
+    /// <summary>Null selects all projects.</summary>
     public IReadOnlyCollection<string>? Projects { get; init; }
 
     public Window Window { get; init; } = Window.Open;
@@ -17,17 +17,19 @@ public sealed record Question
     /// <summary>The gap limit of active time in seconds, 30 to 600.</summary>
     public int GapS { get; init; } = 100;
 
-    /// <summary>Null: events of every tool and of none.</summary>
+    /// <summary>Null selects all events, with or without a tool.</summary>
     public string? Tool { get; init; }
 
-    /// <summary>Null: every event. Else annotation events of this type alone, because others have none.</summary>
+    /// <summary>
+    /// Null selects all events. A value selects only annotation events, because no others have this field.
+    /// </summary>
     public string? AnnotationType { get; init; }
 
-    /// <summary>Time is not offered by tool or annotation type.</summary>
+    /// <summary>Time metrics are unavailable with a filter by tool or annotation type.</summary>
     internal bool OffersTime => Tool is null && AnnotationType is null;
 
     /// <summary>
-    /// Whether the event is of the user and the projects asked for, whatever its time, tool and annotation type.
+    /// Whether the event matches the user and projects, regardless of its time, tool and annotation type.
     /// </summary>
     internal bool HasPlaceOf(Occurrence e) =>
         (User is null || e.User == User) && (Projects is null || Projects.Contains(e.Project));

@@ -3,36 +3,38 @@ using static Pipeline.Oracle.Numbers;
 namespace Pipeline.Oracle;
 
 /// <summary>
-/// Works out the figures of one question for any window of it, table by table of docs/reference/work-metrics.md.
+/// Computes the metrics of one query for any window, following the tables of docs/reference/work-metrics.md.
 /// </summary>
 public sealed class Reckoning
 {
     const int ActiveSMin = 60;
 
     readonly IReadOnlyList<Occurrence> _all;
-    readonly Stories _stories;
-    readonly Question _question;
+    readonly Stories _histories;
+    readonly Question _query;
     readonly Lazy<UserTimes> _times;
 
-    internal Reckoning(IReadOnlyList<Occurrence> all, Stories stories, Question question)
+    internal Reckoning(IReadOnlyList<Occurrence> all, Stories histories, Question query)
     {
-        (_all, _stories, _question) = (all, stories, question);
-        _times = new(() => new UserTimes(all.Where(question.HasPlaceOf), question.GapS));
+        (_all, _histories, _query) = (all, histories, query);
+        _times = new(() => new UserTimes(all.Where(query.HasPlaceOf), query.GapS));
     }
 
     public Figures In(Window window)
     {
         var events = EventsIn(window);
-        var figures = _question.OffersTime ? TimeIn(window) : NoTime;
-        return Rated(Experience(Judged(Once(Work(figures, events), events, window), window), events));
+        var metrics = _query.OffersTime ? TimeIn(window) : NoTime;
+        return AddRates(AddPerformanceMetrics(AddReviewMetrics(AddOncePerEntityMetrics(AddPerEventMetrics(metrics, events), events, window), window), events));
     }
 
-    /// <summary>What each event counts in by itself, without the figures of time and of what counts once.</summary>
-    internal Figures WorkIn(Window window) => Work(new Figures(), EventsIn(window));
+    /// <summary>
+    /// Only the per-event metrics, without time metrics and without those that count once per object or task.
+    /// </summary>
+    internal Figures WorkIn(Window window) => AddPerEventMetrics(new Figures(), EventsIn(window));
 
     /// <summary>
-    /// The window bucket by bucket, empty ones too. Where it is open, from the bucket of the first slot that an event
-    /// occupies, or of the first event, to that of the last.
+    /// Returns every bucket of the window, including empty ones. An open window starts at the first event or occupied
+    /// slot, and ends at the last.
     /// </summary>
     public IReadOnlyList<Bucket> Series(Window window, BucketSize size, TimeZoneInfo zone)
     {
@@ -50,12 +52,12 @@ public sealed class Reckoning
         ];
     }
 
-    /// <summary>From the first slot or event to the last: some events take no time.</summary>
+    /// <summary>The range of all slots and events. Events are included because some occupy no slot.</summary>
     (long First, long Last)? Span
     {
         get
         {
-            var times = _all.Where(_question.HasPlaceOf).Select(e => e.At).ToList();
+            var times = _all.Where(_query.HasPlaceOf).Select(e => e.At).ToList();
             if (_times.Value.Span is { } slots)
                 times.AddRange([slots.First, slots.Last]);
             return times.Count == 0 ? null : (times.Min(), times.Max());
@@ -78,7 +80,7 @@ public sealed class Reckoning
         };
 
     bool IsCounted(Occurrence? e, Window window) =>
-        e is { IsErased: false } && _question.Covers(e) && window.Holds(e.At);
+        e is { IsErased: false } && _query.Covers(e) && window.Holds(e.At);
 
     Figures TimeIn(Window window)
     {
@@ -94,8 +96,8 @@ public sealed class Reckoning
         };
     }
 
-    /// <summary>What each event counts in by itself.</summary>
-    static Figures Work(Figures figures, List<Occurrence> events)
+    /// <summary>Adds the metrics to which each event contributes independently.</summary>
+    static Figures AddPerEventMetrics(Figures metrics, List<Occurrence> events)
     {
         var annotations = events.Where(e => e.IsAnnotation).ToList();
         var saves = events.Where(e => e.Is("annotation", "save") || e.Is("tool_efficiency", "save")).ToList();
@@ -105,7 +107,7 @@ public sealed class Reckoning
             .Where(e => e.IsCompletion && e.DurationUs > 0)
             .Select(e => Ms(e.DurationUs!.Value))
             .ToList();
-        return figures with
+        return metrics with
         {
             TotalAnnotations = annotations.Count,
             TotalTime = timed.Sum(e => Ms(e.DurationUs!.Value)),
@@ -119,32 +121,32 @@ public sealed class Reckoning
         };
     }
 
-    /// <summary>What counts once for an object or a task, where its first event is among those asked for.</summary>
-    Figures Once(Figures figures, List<Occurrence> events, Window window)
+    /// <summary>Adds the metrics that count an object or task once, if its first event matches the query.</summary>
+    Figures AddOncePerEntityMetrics(Figures metrics, List<Occurrence> events, Window window)
     {
         bool Counts(Occurrence? first) => IsCounted(first, window);
-        var loose = events.Where(e => e.IsAnnotation && e.ObjectId is null && e.Succeeded).ToList();
-        var completed = _stories.Objects.Where(o => Counts(o.FirstCompletion)).ToList();
+        var withoutObject = events.Where(e => e.IsAnnotation && e.ObjectId is null && e.Succeeded).ToList();
+        var completed = _histories.Objects.Where(o => Counts(o.FirstCompletion)).ToList();
         var assisted = completed.Where(o => o.FirstCompletion!.Source == "model").ToList();
-        var saved = _stories.Objects.Where(o => Counts(o.FirstSave)).ToList();
-        var submitted = _stories.Tasks.SelectMany(t => t.Attempts).Where(a => Counts(a.FirstSubmit)).ToList();
-        var added = completed.Count + loose.Count(e => e.Action == "create");
+        var saved = _histories.Objects.Where(o => Counts(o.FirstSave)).ToList();
+        var submitted = _histories.Tasks.SelectMany(t => t.Attempts).Where(a => Counts(a.FirstSubmit)).ToList();
+        var added = completed.Count + withoutObject.Count(e => e.Action == "create");
         var deleted =
-            _stories.Objects.Count(o => o.FirstCompletion is not null && Counts(o.FirstDelete))
-            + loose.Count(e => e.Action == "delete");
-        return figures with
+            _histories.Objects.Count(o => o.FirstCompletion is not null && Counts(o.FirstDelete))
+            + withoutObject.Count(e => e.Action == "delete");
+        return metrics with
         {
-            AnnotationsCompleted = completed.Count + loose.Count(e => e.IsCompletion),
+            AnnotationsCompleted = completed.Count + withoutObject.Count(e => e.IsCompletion),
             NetAnnotations = added - deleted,
             ReworkRate = Ratio(saved.Count(o => o.HasChangeAfter(o.FirstSave!)), saved.Count),
             AssistRate = Ratio(assisted.Count, completed.Count(o => o.FirstCompletion!.Source is not null)),
             AssistEditRate = Ratio(assisted.Count(o => o.HasChangeAfter(o.FirstCompletion!)), assisted.Count),
             FirstPassRate = Ratio(submitted.Count(t => t.PassedAtFirst), submitted.Count),
-            Items = _stories.Tasks.SelectMany(t => t.Attempts).Count(a => Counts(a.FirstItem)),
+            Items = _histories.Tasks.SelectMany(t => t.Attempts).Count(a => Counts(a.FirstItem)),
         };
     }
 
-    static Figures Experience(Figures figures, List<Occurrence> events)
+    static Figures AddPerformanceMetrics(Figures metrics, List<Occurrence> events)
     {
         List<decimal> Durations(string action) =>
             [
@@ -154,7 +156,7 @@ public sealed class Reckoning
             ];
         var (loads, switches, saves) = (Durations("load"), Durations("frame_switch"), Durations("save"));
         var fps = events.Where(e => e.Fps is not null).Select(e => e.Fps!.Value).ToList();
-        return figures with
+        return metrics with
         {
             LoadP50Ms = Percentile(loads, 0.5m),
             LoadP95Ms = Percentile(loads, 0.95m),
@@ -170,10 +172,10 @@ public sealed class Reckoning
         };
     }
 
-    /// <summary>Verdicts, where the submission is counted and where they were given, and the times of tasks.</summary>
-    Figures Judged(Figures figures, Window window)
+    /// <summary>Adds task times and verdicts. A verdict counts both for the submission and for the reviewer.</summary>
+    Figures AddReviewMetrics(Figures metrics, Window window)
     {
-        var tasks = _stories.Tasks.SelectMany(t => t.Generations).ToList();
+        var tasks = _histories.Tasks.SelectMany(t => t.Generations).ToList();
         var judged = tasks
             .SelectMany(t => t.Submissions.Select(s => (Submission: s, Reviews: t)))
             .Where(s => s.Submission.Verdict is not null)
@@ -184,7 +186,7 @@ public sealed class Reckoning
         long Count(string outcome) => own[outcome].Count();
         long Given(string outcome) => given[outcome].Count();
         var good = Count("accepted") + Count("fixed");
-        figures = figures with
+        metrics = metrics with
         {
             TasksSubmitted = tasks.Sum(t => t.Submissions.Count(s => IsCounted(s.Event, window))),
             TasksJudged = good + Count("returned"),
@@ -198,16 +200,16 @@ public sealed class Reckoning
             ReviewsFixed = Given("fixed"),
             ReviewsReturned = Given("returned"),
         };
-        if (!_question.OffersTime)
-            return figures;
-        var times = _stories
+        if (!_query.OffersTime)
+            return metrics;
+        var times = _histories
             .Tasks.SelectMany(t =>
                 t.Generations.Where(g => IsCounted(g.Submissions.FirstOrDefault()?.Event, window)).Select(t.TimesOf)
             )
             .ToList();
         var annotating = times.Where(t => t.Annotating > 0).Select(t => (decimal)t.Annotating).ToList();
         var reviewing = times.Where(t => t.Reviewing > 0).Select(t => (decimal)t.Reviewing).ToList();
-        return figures with
+        return metrics with
         {
             TasksTimed = annotating.Count,
             TaskTimeP50S = Percentile(annotating, 0.5m),
@@ -220,8 +222,8 @@ public sealed class Reckoning
         };
     }
 
-    /// <summary>What is divided by time, or divides it.</summary>
-    static Figures Rated(Figures f) =>
+    /// <summary>Adds the rates per hour and the time per item.</summary>
+    static Figures AddRates(Figures f) =>
         f with
         {
             AnnotationsPerHour = PerHour(f.AnnotationsCompleted, f.ActiveTimeS),

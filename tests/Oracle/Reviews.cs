@@ -5,7 +5,7 @@ sealed class Submission(Occurrence e, Submission? of)
 {
     public Occurrence Event => e;
 
-    /// <summary>The other's submission that this one corrects.</summary>
+    /// <summary>The submission by another user that this one corrects.</summary>
     public Submission? Correction => of;
 
     public Occurrence? Verdict { get; set; }
@@ -14,7 +14,7 @@ sealed class Submission(Occurrence e, Submission? of)
     public bool IsRedone { get; set; }
 }
 
-/// <summary>What became of one task: read from its task_status events in their order.</summary>
+/// <summary>The review history of one task, derived from its task_status events in order.</summary>
 sealed class Reviews
 {
     /// <summary>Stands for a missing submission id.</summary>
@@ -38,8 +38,8 @@ sealed class Reviews
 
     bool _isReopened;
 
-    /// <param name="status">Its task_status events in order, and what is known of erased ones.</param>
-    /// <param name="all">Every event that names it.</param>
+    /// <param name="status">The task's task_status events in order, including anonymized erased ones.</param>
+    /// <param name="all">All events of the task.</param>
     Reviews(IEnumerable<Occurrence> status, IReadOnlyList<Occurrence> all, long? deletedAt)
     {
         _all = all;
@@ -83,7 +83,7 @@ sealed class Reviews
         return generations;
     }
 
-    /// <summary>Where the task stands at that time; null before anything was said of it.</summary>
+    /// <summary>The task's state at that time, or null before its first event.</summary>
     public string? StateAt(long us) => States.Where(s => s.At < us).Select(s => s.State).LastOrDefault();
 
     public string OutcomeOf(Submission submission)
@@ -97,7 +97,7 @@ sealed class Reviews
         return submission.IsRedone || isChanged ? "fixed" : "accepted";
     }
 
-    /// <summary>Whether who is at the task then looks at somebody else's work.</summary>
+    /// <summary>Whether the user's time in the task at that moment counts as reviewing another user's work.</summary>
     public bool IsReviewing(string user, long before) =>
         !_annotators.Contains(user)
         && _handovers.LastOrDefault(h => h.Event.At < before) is { Submitter: { } submitter, Event: var e }
@@ -113,9 +113,9 @@ sealed class Reviews
                 return "to do";
             case "pause" when state is "returned" or "skipped":
                 return state;
-            case "start" or "pause" or "resume" or "modify" when !IsIn(state) && !IsIn(StateOf(NoId)):
+            case "start" or "pause" or "resume" or "modify" when !IsSubmittedOrAccepted(state) && !IsSubmittedOrAccepted(StateOf(NoId)):
                 return Set(NoId, "in work");
-            case "prefill" when !IsIn(state):
+            case "prefill" when !IsSubmittedOrAccepted(state):
                 return "submitted";
             case "review_fix":
                 var id = e.SubmissionId is { } named && StateOf(named) is not null ? named : NoId;
@@ -159,8 +159,8 @@ sealed class Reviews
         }
         var isRepeated =
             e.Action == "complete"
-                ? (!_isReopened && IsIn(StateOf(id)))
-                    || (id == NoId && IsIn(Overall()))
+                ? (!_isReopened && IsSubmittedOrAccepted(StateOf(id)))
+                    || (id == NoId && IsSubmittedOrAccepted(Overall()))
                     || (
                         _verdicts.GetValueOrDefault(id) is { } v
                         && v.User == e.User
@@ -213,7 +213,7 @@ sealed class Reviews
     List<Submission> SubmissionsOf(string id) =>
         _submissions.TryGetValue(id, out var own) ? own : _submissions[id] = [];
 
-    static bool IsIn(string? state) => state is "submitted" or "accepted";
+    static bool IsSubmittedOrAccepted(string? state) => state is "submitted" or "accepted";
 
     static bool IsChange(Occurrence e, long after, long until) =>
         e.Is("annotation", "create", "complete", "update", "modify", "delete") && e.At > after && e.At <= until;

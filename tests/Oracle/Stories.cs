@@ -1,12 +1,12 @@
 namespace Pipeline.Oracle;
 
 /// <summary>
-/// What happened to each object and each task, by whomever and whenever: what is counted once is decided over all
-/// events, then credited to its first.
+/// The events of each object and task, across all users and times. Metrics that count once are decided from the whole
+/// history, and then credited to the first matching event.
 /// </summary>
 sealed record Stories(IReadOnlyList<ObjectStory> Objects, IReadOnlyList<TaskStory> Tasks)
 {
-    /// <param name="erased">What is known of erased events: submissions, verdicts and changes of nobody.</param>
+    /// <param name="erased">The anonymized submissions, verdicts and changes that remain of erased events.</param>
     public static Stories Of(IReadOnlyList<Occurrence> events, IReadOnlyList<Occurrence> erased)
     {
         var ofTasks = events.Where(e => e.Task is not null).ToLookup(e => (e.Project, e.Task));
@@ -40,16 +40,17 @@ sealed record Stories(IReadOnlyList<ObjectStory> Objects, IReadOnlyList<TaskStor
     }
 
     /// <summary>
-    /// Those in which any of these places had a part, by place. Whatever is credited to a place is among them.
+    /// Indexes the histories by a key of their events, such as the user or project. The result for a key includes
+    /// everything that can be credited to it.
     /// </summary>
-    public Func<string, Stories> By(Func<Occurrence, string> place)
+    public Func<string, Stories> By(Func<Occurrence, string> keyOf)
     {
         var objects = Objects
-            .SelectMany(o => o.Events.Select(place).Distinct().Select(p => (Place: p, Story: o)))
-            .ToLookup(o => o.Place, o => o.Story);
+            .SelectMany(o => o.Events.Select(keyOf).Distinct().Select(p => (Owner: p, Story: o)))
+            .ToLookup(o => o.Owner, o => o.Story);
         var tasks = Tasks
-            .SelectMany(t => t.Events.Select(place).Distinct().Select(p => (Place: p, Story: t)))
-            .ToLookup(t => t.Place, t => t.Story);
+            .SelectMany(t => t.Events.Select(keyOf).Distinct().Select(p => (Owner: p, Story: t)))
+            .ToLookup(t => t.Owner, t => t.Story);
         return name => new Stories([.. objects[name]], [.. tasks[name]]);
     }
 }
@@ -77,7 +78,7 @@ sealed class TaskStory(IReadOnlyList<Occurrence> events, List<Reviews> generatio
     public IReadOnlyList<Attempt> Attempts { get; } =
     [.. events.GroupBy(e => e.SubmissionId).Select(g => new Attempt([.. g]))];
 
-    /// <summary>Active seconds of everybody in it: annotating, and reviewing.</summary>
+    /// <summary>The active seconds of all users in the task, split into annotating and reviewing.</summary>
     public (long Annotating, long Reviewing) TimesOf(Reviews generation) => times.Value.Of(generation);
 }
 

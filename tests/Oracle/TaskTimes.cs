@@ -1,8 +1,8 @@
 namespace Pipeline.Oracle;
 
 /// <summary>
-/// Gives each active slot of a person in a project to the task of the last event with a task that began before the slot
-/// ended, if the slots from there on are active, and it is less than eight hours ago.
+/// Assigns each active slot of a user in a project to a task. The task is that of the latest event with a task that
+/// began before the slot ended, provided that it began less than eight hours earlier and all slots since are active.
 /// </summary>
 sealed class TaskTimes
 {
@@ -26,15 +26,15 @@ sealed class TaskTimes
                 .OrderBy(m => m.Begun)
                 .ThenBy(m => Convert.ToHexString(System.Text.Encoding.UTF8.GetBytes(m.Task)), StringComparer.Ordinal)
                 .ToList();
-            var (at, unbroken) = (-1, 0L);
+            var (at, runStart) = (-1, 0L);
             foreach (var (i, slot) in slots.Index())
             {
                 var end = (slot + 1) * SlotUs;
                 while (at + 1 < marks.Count && marks[at + 1].Begun < end)
                     at++;
                 if (i == 0 || slots[i - 1] != slot - 1)
-                    unbroken = slot;
-                if (at < 0 || marks[at].Begun <= end - ReachUs || marks[at].Begun / SlotUs < unbroken)
+                    runStart = slot;
+                if (at < 0 || marks[at].Begun <= end - ReachUs || marks[at].Begun / SlotUs < runStart)
                     continue;
                 if (reviews.GetValueOrDefault((person.Key.Project, marks[at].Task)) is not [.., var last] generations)
                     continue;

@@ -3,9 +3,8 @@ using System.Text.Json.Nodes;
 namespace Pipeline.Oracle;
 
 /// <summary>
-/// A quarter of a year of a small team with reviewers, made up: tasks that are returned once or twice, put right by the
-/// reviewer, judged before their submission arrives, handed from one person to the next, and two people in one task at a
-/// time.
+/// Generates three months of events for a small team with reviewers. Tasks are returned once or twice, fixed by the
+/// reviewer, judged before their submission arrives, handed over, and worked on by two people at once.
 /// </summary>
 public static class TeamQuarter
 {
@@ -22,7 +21,7 @@ public static class TeamQuarter
         var events = new List<TraceEvent>();
         var returned = new Queue<(string Task, string By)>();
         var submitted = new Queue<(string Task, string By)>();
-        var made = 0;
+        var taskCount = 0;
         for (var day = 0; day < days; day++)
         {
             var date = Begin.AddDays(day);
@@ -30,46 +29,46 @@ public static class TeamQuarter
                 continue;
             foreach (var user in Annotators)
             {
-                var desk = new Person(user, date.AddHours(6).AddMinutes(random.Next(120)), random, events);
+                var person = new Person(user, date.AddHours(6).AddMinutes(random.Next(120)), random, events);
                 for (var i = random.Next(1, 4); i > 0; i--)
                     if (returned.TryPeek(out var again) && again.By == user)
                     {
-                        desk.Work(again.Task, random.Next(1, 6), "modify");
+                        person.Work(again.Task, random.Next(1, 6), "modify");
                         submitted.Enqueue(returned.Dequeue());
                     }
                     else
                     {
-                        var task = $"task-{++made}";
-                        desk.Says("create", task);
+                        var task = $"task-{++taskCount}";
+                        person.SendStatus("create", task);
                         if (random.Next(3) == 0)
-                            desk.Says("assign", task, Annotators[random.Next(Annotators.Length)]);
+                            person.SendStatus("assign", task, Annotators[random.Next(Annotators.Length)]);
                         if (random.Next(8) == 0)
                         {
-                            desk.Says("skip", task);
+                            person.SendStatus("skip", task);
                             continue;
                         }
-                        // Now and then somebody else began it, or is in it at the same time.
+                        // Sometimes another user started the task, or works on it at the same time.
                         if (random.Next(8) == 0)
-                            new Person(Annotators[random.Next(4)], desk.Now, random, events).Work(
+                            new Person(Annotators[random.Next(4)], person.Now, random, events).Work(
                                 task,
                                 3,
                                 "start",
                                 false
                             );
-                        desk.Work(task, random.Next(2, 12), "start");
+                        person.Work(task, random.Next(2, 12), "start");
                         submitted.Enqueue((task, user));
                     }
             }
             foreach (var user in Reviewers)
             {
-                var desk = new Person(user, date.AddHours(14).AddMinutes(random.Next(60)), random, events);
+                var person = new Person(user, date.AddHours(14).AddMinutes(random.Next(60)), random, events);
                 for (var i = random.Next(3, 9); i > 0 && submitted.TryDequeue(out var next); i--)
-                    if (desk.Reviews(next.Task))
+                    if (person.Review(next.Task))
                         returned.Enqueue(next);
             }
         }
         var sent = events.ToArray();
-        // Verdicts may arrive before what they judge: whoever sends it was offline.
+        // A verdict can arrive before its submission, for example if the annotator was offline.
         random.Shuffle(sent);
         return sent;
     }
@@ -101,36 +100,36 @@ public static class TeamQuarter
 
         public void Work(string task, int objects, string begin, bool submits = true)
         {
-            Says(begin, task);
+            SendStatus(begin, task);
             for (var i = 0; i < objects; i++)
-                Annotates(task, i, random.Next(4) == 0 ? "update" : "create");
+                Annotate(task, i, random.Next(4) == 0 ? "update" : "create");
             if (random.Next(6) == 0)
                 Wait(4000);
             if (!submits)
                 return;
             if (random.Next(2) == 0)
-                Says("complete", task);
-            Says("submit", task);
+                SendStatus("complete", task);
+            SendStatus("submit", task);
         }
 
-        /// <returns>Whether it goes back.</returns>
-        public bool Reviews(string task)
+        /// <returns>Whether the task is returned to the annotator.</returns>
+        public bool Review(string task)
         {
-            Says("start", task);
+            SendStatus("start", task);
             if (random.Next(4) == 0)
-                Annotates(task, 0, "modify");
+                Annotate(task, 0, "modify");
             if (random.Next(8) == 0)
-                Says("submit", task);
+                SendStatus("submit", task);
             var isGood = random.Next(10) < 7;
-            Says(isGood ? "mark_valid" : "mark_invalid", task);
+            SendStatus(isGood ? "mark_valid" : "mark_invalid", task);
             if (random.Next(15) == 0)
-                Says((isGood = !isGood) ? "mark_valid" : "mark_invalid", task);
+                SendStatus((isGood = !isGood) ? "mark_valid" : "mark_invalid", task);
             if (random.Next(5) == 0)
-                Says("complete", task);
+                SendStatus("complete", task);
             return !isGood;
         }
 
-        public void Says(string type, string task, string? assignee = null)
+        public void SendStatus(string type, string task, string? assignee = null)
         {
             Wait(30);
             var fields = new JsonObject { ["type"] = type, ["taskId"] = task };
@@ -139,7 +138,7 @@ public static class TeamQuarter
             Write("task_status", fields, null);
         }
 
-        void Annotates(string task, int number, string type)
+        void Annotate(string task, int number, string type)
         {
             Wait(90);
             Write(
@@ -152,7 +151,7 @@ public static class TeamQuarter
                     ["success"] = true,
                     ["objectId"] = $"{task}/{number}",
                 },
-                // Some tools name the task at its begin alone.
+                // Some tools specify the task only when it starts.
                 random.Next(3) == 0
                     ? null
                     : task

@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 
 namespace Pipeline.Oracle;
 
-/// <summary>Times are UTC microseconds since 1970 in here.</summary>
+/// <summary>The oracle represents times as microseconds since the Unix epoch.</summary>
 static partial class Times
 {
     public const long SecondUs = 1_000_000,
@@ -14,12 +14,15 @@ static partial class Times
 
     public static DateTimeOffset At(long us) => DateTimeOffset.UnixEpoch.AddTicks(us * TimeSpan.TicksPerMicrosecond);
 
-    /// <summary>RFC 3339: a fraction is cut behind the microsecond, a leap second is the second after it.</summary>
+    /// <summary>
+    /// Parses an RFC 3339 time. Fractions are truncated to microseconds, and a leap second becomes the following
+    /// second.
+    /// </summary>
     public static long Parse(string text)
     {
         var match = Rfc3339().Match(text);
         if (!match.Success)
-            throw new FormatException($"'{text}' is no RFC 3339 time.");
+            throw new FormatException($"'{text}' is not an RFC 3339 time.");
         var isLeap = match.Groups["second"].Value == "60";
         var whole =
             $"{match.Groups["minute"].Value.ToUpperInvariant()}:{(isLeap ? "59" : match.Groups["second"].Value)}{match.Groups["zone"].Value.ToUpperInvariant()}";

@@ -5,11 +5,11 @@ using System.Text.Json.Nodes;
 
 namespace Pipeline.Oracle;
 
-/// <summary>The JSON of the traces' events: every type, with each optional field absent, null or there.</summary>
+/// <summary>Generates event JSON of every type, with each optional field absent, null or set.</summary>
 sealed class TraceBodies
 {
     /// <summary>
-    /// U+FF41 sorts before an emoji by UTF-8 and after it by UTF-16; the last one needs every escape of our formats.
+    /// U+FF41 sorts before an emoji in UTF-8 and after it in UTF-16. The last name needs every escape in our formats.
     /// </summary>
     static readonly string[] UserNames =
     [
@@ -29,8 +29,8 @@ sealed class TraceBodies
     static readonly string[] AnnotationTypes = ["box", "polygon", "текст"];
 
     /// <summary>
-    /// In ms: ties at half a µs that float64 holds exactly, the largest one in range and the smallest above it, and one
-    /// that is no whole µs.
+    /// In milliseconds. They include rounding ties at half a µs that float64 represents exactly, the largest value in
+    /// range, the smallest above it, and one that isn't a whole number of µs.
     /// </summary>
     static readonly string[] Durations =
     [
@@ -63,7 +63,7 @@ sealed class TraceBodies
         _durations;
 
     /// <param name="durationMsMax">
-    /// Where it is more than the half hour that counts otherwise, there are hours of work, too.
+    /// If this exceeds the default of 30 minutes, durations of several hours are generated too.
     /// </param>
     public TraceBodies(Random random, int durationMsMax)
     {
@@ -184,7 +184,7 @@ sealed class TraceBodies
             ]),
             ["taskId"] = Pick(Tasks),
         };
-        // The first task keeps to the rules for events without a submission id.
+        // The first task never has a submission id, so that it covers the rules for events without one.
         if ((string?)fields["taskId"] != Tasks[0])
             Maybe(fields, "submissionId", () => Pick<JsonNode>(["a", "a", "7", Number("7"), "", true]));
         Maybe(fields, "reset", () => Pick<JsonNode>([true, true, false, "true"]));
@@ -196,7 +196,7 @@ sealed class TraceBodies
     JsonObject ToolEfficiency() =>
         new()
         {
-            // The tool of a figure is the event's own, never this one.
+            // Metrics must use the event's top-level tool, never this field.
             ["tool"] = Pick(["data-tool", "brush"]),
             ["action"] = Pick([
                 "undo",
@@ -248,7 +248,7 @@ sealed class TraceBodies
 
     JsonNode AnyDuration() => Number(Pick(_random.Next(5) == 0 ? DurationsBelowZero : _durations));
 
-    /// <summary>With a JSON number's own spelling.</summary>
+    /// <summary>Keeps the exact spelling of the JSON number.</summary>
     static JsonNode Number(string text) => JsonNode.Parse(text)!;
 
     void Maybe(JsonObject to, string field, Func<JsonNode> value)

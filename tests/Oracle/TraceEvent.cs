@@ -2,8 +2,8 @@ using System.Text;
 
 namespace Pipeline.Oracle;
 
-/// <summary>One event as it entered. Times are whole milliseconds, as the <c>ingest</c> header carries them.</summary>
-/// <param name="Bytes">The event's own JSON; valid by the contract.</param>
+/// <summary>An event as Ingest received it. Times are whole milliseconds, as in the <c>ingest</c> header.</summary>
+/// <param name="Bytes">The event's JSON, which must be valid.</param>
 public sealed record TraceEvent(byte[] Bytes, DateTimeOffset ReceivedAt)
 {
     public TraceEvent(string json, DateTimeOffset receivedAt)
@@ -12,10 +12,10 @@ public sealed record TraceEvent(byte[] Bytes, DateTimeOffset ReceivedAt)
     /// <summary>The batch's send time by the sender's clock.</summary>
     public DateTimeOffset? SentAt { get; init; }
 
-    /// <summary>When the request was sent that brought the event, by the same clock.</summary>
+    /// <summary>The send time of the request that delivered the event, by the sender's clock.</summary>
     public DateTimeOffset? AttemptSentAt { get; init; }
 
-    /// <summary>The tool of the batch's metadata: it counts where the event names none.</summary>
+    /// <summary>The tool in the batch's metadata. It applies if the event has none.</summary>
     public string? BatchTool { get; init; }
 
     public string Tenant { get; init; } = "default";
@@ -24,8 +24,8 @@ public sealed record TraceEvent(byte[] Bytes, DateTimeOffset ReceivedAt)
     public double DurationMsMax { get; init; } = 30 * 60 * 1000;
 
     /// <summary>
-    /// The id that the pipeline derives where the JSON names none. Whoever sends the event knows its batch and place
-    /// and resolves it.
+    /// The id that the pipeline derives if the JSON has none. The test that sends the event must set it, because it
+    /// depends on the batch and the position in it.
     /// </summary>
     public Guid? DerivedId { get; init; }
 }

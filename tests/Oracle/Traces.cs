@@ -3,13 +3,12 @@ using System.Globalization;
 namespace Pipeline.Oracle;
 
 /// <summary>
-/// Small traces that are hard to count: the same for the same seed, each event valid by the contract.
+/// Generates small traces of valid events that are full of edge cases. The same seed gives the same trace.
 /// </summary>
 public static class Traces
 {
     /// <summary>
-    /// Zones in whose days and hours the traces have corners: changes of the clock by an hour and by half of one, and
-    /// an offset of 5:45.
+    /// The time zones for which the traces have edge cases: clock changes of 60 and 30 minutes, and an offset of 5:45.
     /// </summary>
     public static readonly IReadOnlyList<string> Zones =
     [
@@ -21,12 +20,12 @@ public static class Traces
     ];
 
     /// <summary>
-    /// Events in the order in which they enter, which is not that of their times. Some enter twice as exact copies;
-    /// about one in twenty is of tenant <c>other</c>, now and then with an id that tenant <c>default</c> has too.
+    /// Returns events in arrival order, which differs from time order. Some arrive twice as exact copies. About one in
+    /// twenty belongs to tenant <c>other</c>, sometimes with an id that tenant <c>default</c> also uses.
     /// </summary>
-    /// <param name="events">How many there are before copies.</param>
+    /// <param name="events">The number of events, not counting copies.</param>
     /// <param name="durationMsMax">
-    /// The longest duration that counts. Events take up to so long, and some a little more.
+    /// The longest duration that counts. Most events stay within it, and some exceed it slightly.
     /// </param>
     public static IReadOnlyList<TraceEvent> Of(int seed, int events = 300, int durationMsMax = 30 * 60 * 1000) =>
         new TraceWriter(new Random(seed), durationMsMax).Write(events);
@@ -39,7 +38,7 @@ sealed class TraceWriter
         HourUs = 60 * MinuteUs,
         DayUs = 24 * HourUs;
 
-    /// <summary>Changes of the clock in both directions, and midnights into a Monday and into a year.</summary>
+    /// <summary>Clock changes in both directions, and midnights that start a week or a year.</summary>
     static readonly string[] Instants =
     [
         "2024-03-10T07:00:00Z",
@@ -54,7 +53,7 @@ sealed class TraceWriter
     ];
 
     /// <summary>
-    /// From one event of a user to the next, in µs: gaps of exactly 100 s and 30 min, and one slot more.
+    /// The gaps between a user's events, in µs. They include exactly 100 s and 30 min, and one slot more than each.
     /// </summary>
     static readonly long[] Steps =
     [
@@ -100,9 +99,9 @@ sealed class TraceWriter
     {
         var events = Enumerable.Range(0, count).Select(_ => Next()).ToList();
         events.AddRange(events.Where(_ => _random.Next(12) == 0).ToList());
-        var entered = events.ToArray();
-        _random.Shuffle(entered);
-        return entered;
+        var arrivals = events.ToArray();
+        _random.Shuffle(arrivals);
+        return arrivals;
     }
 
     TraceEvent Next()
@@ -130,7 +129,7 @@ sealed class TraceWriter
     }
 
     /// <summary>
-    /// Mostly a step after the user's last event, now and then the very instant of an event of anybody.
+    /// Usually returns a time shortly after the user's last event, and sometimes the exact time of any earlier event.
     /// </summary>
     long NextTime(string user)
     {
@@ -146,8 +145,8 @@ sealed class TraceWriter
     }
 
     /// <summary>
-    /// How an event of this time is stamped by its sender, received and sent. A clock that is known to be wrong tells
-    /// the event's age all the same, so that the corrected time is this one again.
+    /// Picks the timestamp and the times of receipt and sending for an event. A detectably wrong clock still gives the
+    /// event's true age, so the corrected time equals <paramref name="occurredAt"/>.
     /// </summary>
     (long Timestamp, long Received, long? Sent, long? Attempt) Sent(long occurredAt)
     {
@@ -164,7 +163,7 @@ sealed class TraceWriter
                     null
                 );
             case 6:
-                // Late by not more than, and by just more than, five minutes; by days.
+                // Delayed by five minutes, by just over five minutes, by hours or by days.
                 return (
                     occurredAt,
                     UpToMs(occurredAt) + Pick([5 * MinuteUs, (5 * MinuteUs) + MsUs, 2 * HourUs, 2 * DayUs]),
@@ -172,10 +171,10 @@ sealed class TraceWriter
                     null
                 );
             case 7:
-                // Dated after its receipt, which is kept as it is.
+                // The timestamp is after the time of receipt, and is not corrected.
                 return (occurredAt, UpToMs(occurredAt) - Pick([MsUs, HourUs, 23 * HourUs]), null, null);
             case 8:
-                // The request's own time decides alone: here that the clock is right, whatever the batch says.
+                // The request's send time takes precedence over the batch's. Here it shows that the clock is correct.
                 return (
                     occurredAt,
                     soon,
@@ -193,7 +192,7 @@ sealed class TraceWriter
 
     static long UpToMs(long us) => (us + MsUs - 1) / MsUs * MsUs;
 
-    /// <summary>The same instant, spelled in one of many ways.</summary>
+    /// <summary>Formats the time in one of many equivalent notations.</summary>
     string Timestamp(long us)
     {
         var offset = Pick([0, 0, 0, 60, 345, -210]);

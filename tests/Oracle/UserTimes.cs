@@ -1,7 +1,7 @@
 namespace Pipeline.Oracle;
 
 /// <summary>
-/// The 10-second slots of each user, over the events given: a user's projects are united before gaps are filled.
+/// The 10-second slots of each user in the given events. A user's projects are merged before gaps are filled.
 /// </summary>
 sealed class UserTimes(IEnumerable<Occurrence> events, int gapS)
 {
@@ -85,7 +85,9 @@ sealed class UserTimes(IEnumerable<Occurrence> events, int gapS)
             - (window.From is { } from ? Before(slots, from) : 0)
         );
 
-    /// <summary>How many slots start before a time, which as a multiple of 15 minutes is the start of one.</summary>
+    /// <summary>
+    /// Counts the slots that start before a time. The time is a multiple of 15 minutes, so it's a slot boundary.
+    /// </summary>
     static int Before(long[] slots, DateTimeOffset time) =>
         Array.BinarySearch(slots, Times.Us(time) / SlotUs) is >= 0 and var at
             ? at

@@ -1,6 +1,6 @@
 namespace Pipeline.Oracle;
 
-/// <summary>[from, to), both multiples of 15 minutes; a missing end is open.</summary>
+/// <summary>The range [from, to). Both ends are multiples of 15 minutes, and null means unbounded.</summary>
 public sealed record Window(DateTimeOffset? From, DateTimeOffset? To)
 {
     public static readonly Window Open = new(null, null);
@@ -18,5 +18,5 @@ public sealed record Window(DateTimeOffset? From, DateTimeOffset? To)
     static DateTimeOffset? OnGrid(DateTimeOffset? time) =>
         time is null || time.Value.UtcTicks % TimeSpan.FromMinutes(15).Ticks == 0
             ? time
-            : throw new ArgumentException($"{time:O} is no multiple of 15 minutes.", nameof(time));
+            : throw new ArgumentException($"{time:O} is not a multiple of 15 minutes.", nameof(time));
 }

@@ -15,7 +15,7 @@ public sealed class ConfigurationTests
         };
 
     [Fact]
-    public async Task A_valid_configuration_is_called_so()
+    public async Task Validate_accepts_a_valid_configuration_and_version_prints_the_version()
     {
         var (exit, output) = await RunAsync(Valid(), "--validate");
         Assert.Equal(0, exit);
@@ -26,7 +26,7 @@ public sealed class ConfigurationTests
     }
 
     [Fact]
-    public void A_topic_that_is_named_twice_is_made_once()
+    public void A_topic_that_is_configured_twice_is_required_once()
     {
         var options = new KafkaOptions
         {
@@ -38,7 +38,7 @@ public sealed class ConfigurationTests
     }
 
     [Fact]
-    public async Task Every_error_is_named_at_once_and_no_secret_with_it()
+    public async Task All_errors_are_reported_at_once_without_secrets()
     {
         var settings = Valid();
         settings["Pipeline__Kafka__BootstrapServers"] = "";
@@ -86,7 +86,7 @@ public sealed class ConfigurationTests
     [InlineData("Pipeline__Retention__Ledger", "-1")]
     [InlineData("Pipeline__Retention__Points", "00:59:59")]
     [InlineData("Pipeline__Retention__Weeks", "4")]
-    public async Task An_unknown_key_or_an_unreadable_value_is_refused(string key, string value)
+    public async Task An_unknown_key_or_an_invalid_value_is_rejected(string key, string value)
     {
         var settings = Valid();
         settings[key] = value;
@@ -96,7 +96,7 @@ public sealed class ConfigurationTests
     }
 
     [Fact]
-    public async Task Settings_of_the_other_host_may_stand_in_the_same_file()
+    public async Task Settings_of_Ingest_are_allowed_in_the_same_configuration()
     {
         var settings = Valid();
         settings["Pipeline__Ingest__BodyBytesMax"] = "4194304";
@@ -106,7 +106,7 @@ public sealed class ConfigurationTests
     }
 
     [Fact]
-    public async Task Names_in_the_schedules_that_nobody_has_are_errors_of_validate_and_the_shipped_ones_are_none()
+    public async Task Validate_accepts_the_shipped_schedules_and_rejects_unknown_metrics_and_algorithms()
     {
         var settings = Valid();
         settings["Pipeline__Processors__Roles"] = "analysis,schedules";
@@ -142,7 +142,7 @@ public sealed class ConfigurationTests
     }
 
     [Fact]
-    public async Task Addresses_of_the_engine_are_checked_before_anything_listens()
+    public async Task Invalid_engine_addresses_are_rejected_at_startup()
     {
         var settings = Valid();
         settings["Pipeline__Processors__Roles"] = "engine";
@@ -155,7 +155,7 @@ public sealed class ConfigurationTests
     }
 
     [Fact]
-    public async Task InfluxDB_and_RabbitMQ_may_be_left_out_whole_and_in_part_every_error_is_told()
+    public async Task InfluxDB_and_RabbitMQ_are_optional_but_partial_settings_are_errors()
     {
         var settings = Valid();
         settings.Remove("Pipeline__RabbitMq__Uri");
@@ -171,7 +171,7 @@ public sealed class ConfigurationTests
     }
 
     [Fact]
-    public void Roles_are_read_with_their_white_space()
+    public void Roles_are_trimmed_and_unknown_roles_are_rejected()
     {
         Assert.Equal(Roles.Default.ToHashSet(), new ProcessorsOptions().RoleSet);
         Assert.Equal(["events-influx"], new ProcessorsOptions { Roles = " events-influx ,," }.RoleSet);
@@ -184,7 +184,7 @@ public sealed class ConfigurationTests
     }
 
     [Fact]
-    public void The_consumer_is_set_up_to_lose_nothing_whatever_the_settings_say()
+    public void Client_settings_cannot_override_the_consumer_settings_that_prevent_data_loss()
     {
         var options = new KafkaOptions
         {

@@ -57,13 +57,13 @@ public sealed class BoundKeyTests
         );
         var readable = new HashSet<string>();
         foreach (var route in Routes(ingest))
-        foreach (var askedUser in Users)
-        foreach (var askedProject in Projects)
+        foreach (var queriedUser in Users)
+        foreach (var queriedProject in Projects)
         foreach (
             var task in route.Contains("{task_id}", StringComparison.Ordinal) ? ["a%2F1", "b", "none"] : new[] { "" }
         )
         {
-            var path = PathOf(route, askedUser, askedProject, task, user, project);
+            var path = PathOf(route, queriedUser, queriedProject, task, user, project);
             var response = await ingest.GetAsync(path, bound);
             var expected = await ingest.GetAsync(path, reference);
             var isOutside =

@@ -5,11 +5,13 @@ using Pipeline.Hosting.Access;
 
 namespace Pipeline.Ingest.Tests.Access;
 
-/// <summary>Every endpoint there is, also those of tomorrow, for every scope and for a foreign tenant.</summary>
+/// <summary>
+/// Checks every registered endpoint, including future ones, with every scope and with tenant-bound keys.
+/// </summary>
 public sealed partial class EndpointAccessTests
 {
-    /// <summary>What strangers see. /health tells them its status alone.</summary>
-    static readonly string[] Open =
+    /// <summary>The routes that need no key. /health returns only its status to an unauthenticated caller.</summary>
+    static readonly string[] PublicRoutes =
     [
         "/api/v1/access/redemption",
         "/api/v1/health",
@@ -33,7 +35,9 @@ public sealed partial class EndpointAccessTests
 
     static readonly Scope[] Scopes = [.. Enum.GetValues<Scope>().Where(s => s != Scope.None)];
 
-    /// <summary>By the path alone, so that an endpoint that says something else is noticed.</summary>
+    /// <summary>
+    /// Derives the scope from the path alone, so that an endpoint that declares another one fails the test.
+    /// </summary>
     static Scope Expected(string path) =>
         path switch
         {
@@ -89,23 +93,23 @@ public sealed partial class EndpointAccessTests
     private static partial Regex Parameter();
 
     [Fact]
-    public async Task Strangers_see_what_is_open_and_nothing_else()
+    public async Task Unauthenticated_callers_reach_only_the_public_routes()
     {
         var ingest = await GuardedIngest.GetAsync();
         Assert.Equal(
-            Open,
+            PublicRoutes,
             ingest
                 .Endpoints.Where(e => e.Metadata.GetMetadata<IAllowAnonymous>() is not null)
                 .Select(Pattern)
                 .Distinct()
                 .Order(StringComparer.Ordinal)
         );
-        foreach (var (method, path, endpoint) in Calls(ingest).Where(c => !Open.Contains(Pattern(c.Endpoint))))
+        foreach (var (method, path, endpoint) in Calls(ingest).Where(c => !PublicRoutes.Contains(Pattern(c.Endpoint))))
             (await ingest.SendAsync(method, path, key: null)).IsProblem(401, "no_key");
         (await ingest.GetAsync("/nowhere", key: null)).IsProblem(401, "no_key");
         Assert.Equal(["status"], (await ingest.GetAsync("/health", null)).Json.EnumerateObject().Select(p => p.Name));
         Assert.Equal(200, (await ingest.GetAsync("/docs", key: null)).Status);
-        // By this the page asks for a key.
+        // The security scheme makes the API page prompt for a key.
         var schemes = (await ingest.GetAsync("/openapi/v1.json", key: null))
             .Json.GetProperty("components")
             .GetProperty("securitySchemes");
@@ -113,17 +117,17 @@ public sealed partial class EndpointAccessTests
     }
 
     [Fact]
-    public async Task Every_call_needs_the_scope_that_its_path_tells_and_no_other()
+    public async Task Every_route_requires_exactly_the_scope_that_its_path_implies()
     {
         var ingest = await GuardedIngest.GetAsync();
         var keys = new Dictionary<Scope, (string Whole, string Bound)>();
         foreach (var scope in Scopes)
             keys[scope] = (await KeyAsync(ingest, $"{scope}"), await KeyAsync(ingest, $"{scope}", tenant: "acme"));
         var checkedCalls = 0;
-        foreach (var (method, path, endpoint) in Calls(ingest).Where(c => !Open.Contains(Pattern(c.Endpoint))))
+        foreach (var (method, path, endpoint) in Calls(ingest).Where(c => !PublicRoutes.Contains(Pattern(c.Endpoint))))
         {
             var needs = endpoint.Metadata.GetMetadata<CallNeeds>();
-            Assert.True(needs is not null, $"{method} {path} does not say what it needs");
+            Assert.True(needs is not null, $"{method} {path} declares no required scope");
             var expected = (method, path) switch
             {
                 ("PUT", "/api/v1/names") => Scope.Operations,
@@ -133,20 +137,20 @@ public sealed partial class EndpointAccessTests
             };
             Assert.Equal((path, expected), (path, needs.Scope));
             Assert.Equal((path, IsOwnPay(path)), (path, endpoint.Metadata.GetMetadata<ShowsOwnPay>() is not null));
-            foreach (var (scope, (whole, bound)) in keys)
+            foreach (var (scope, (unbound, bound)) in keys)
             {
-                var mayAsk = expected == Scope.None || scope == expected || scope == Alternative(path);
-                var code = mayAsk ? null : "scope_missing";
-                Assert.Equal((method, path, scope, code), (method, path, scope, await RefusedAsync(whole)));
+                var isAllowed = expected == Scope.None || scope == expected || scope == Alternative(path);
+                var code = isAllowed ? null : "scope_missing";
+                Assert.Equal((method, path, scope, code), (method, path, scope, await RejectionCodeAsync(unbound)));
                 code ??= needs.ForAllTenants ? "tenant_bound" : null;
-                Assert.Equal((method, path, scope, code), (method, path, scope, await RefusedAsync(bound)));
+                Assert.Equal((method, path, scope, code), (method, path, scope, await RejectionCodeAsync(bound)));
                 checkedCalls += 2;
             }
 
-            async Task<string?> RefusedAsync(string key)
+            async Task<string?> RejectionCodeAsync(string key)
             {
-                var answer = await ingest.SendAsync(method, path, key);
-                return answer.Status is 401 or 403 ? answer.Code : null;
+                var result = await ingest.SendAsync(method, path, key);
+                return result.Status is 401 or 403 ? result.Code : null;
             }
         }
         Assert.True(checkedCalls > 500, $"{checkedCalls} calls");
@@ -168,7 +172,7 @@ public sealed partial class EndpointAccessTests
         )
             .OrderByDescending(rule => rule.Route.Length)
             .ToList();
-        var calls = Calls(ingest).Where(c => c.Path == "/health" || !Open.Contains(Pattern(c.Endpoint))).ToList();
+        var calls = Calls(ingest).Where(c => c.Path == "/health" || !PublicRoutes.Contains(Pattern(c.Endpoint))).ToList();
         Assert.All(rules, rule => Assert.Contains(calls, c => Matches(rule.Route, c.Method, c.Endpoint)));
         foreach (var role in Rights.Roles.Keys)
         foreach (var tenant in new[] { "default", null })
@@ -207,7 +211,7 @@ public sealed partial class EndpointAccessTests
     static string[] Quoted(string cell) => [.. cell.Split('`').Where((_, i) => i % 2 == 1)];
 
     [Fact]
-    public async Task Routes_for_leads_are_closed_to_bound_keys_and_a_key_with_all_original_scopes_is_still_an_admins()
+    public async Task Lead_routes_reject_bound_keys_and_a_key_with_all_original_scopes_is_still_an_admin_key()
     {
         var ingest = await GuardedIngest.GetAsync();
         foreach (
@@ -234,7 +238,7 @@ public sealed partial class EndpointAccessTests
     }
 
     [Fact]
-    public async Task A_call_that_does_not_exist_says_so_to_whoever_has_a_key()
+    public async Task An_authenticated_caller_gets_404_for_an_unknown_route_and_405_for_a_wrong_method()
     {
         var ingest = await GuardedIngest.GetAsync();
         var key = await ingest.KeyAsync("reader", tenant: "acme");

@@ -17,8 +17,8 @@ using Pipeline.Support.Http;
 namespace Pipeline.Ingest.Tests.Access;
 
 /// <summary>
-/// An Ingest that asks for keys, in this process, so that its own list of endpoints can be walked. One for all tests;
-/// started by the first that asks.
+/// An Ingest host that requires API keys. It runs in the test process, so that tests can enumerate its endpoints. All
+/// tests share one instance, which starts on first use.
 /// </summary>
 public sealed class GuardedIngest : IAsyncLifetime
 {
@@ -48,7 +48,7 @@ public sealed class GuardedIngest : IAsyncLifetime
     static async Task<GuardedIngest> StartAsync()
     {
         const string Name = "guarded-ingest";
-        var made = new GuardedIngest
+        var ingest = new GuardedIngest
         {
             _topic = await TestTopic.CreateAsync($"{Name}-{Environment.ProcessId}", 2),
             _database = await TestDatabase.CreateAsync($"guarded_{Environment.ProcessId}"),
@@ -60,9 +60,9 @@ public sealed class GuardedIngest : IAsyncLifetime
             new Dictionary<string, string?>
             {
                 ["Pipeline:Kafka:BootstrapServers"] = TestServers.Kafka,
-                ["Pipeline:Kafka:EventsTopic"] = made._topic.Name,
-                ["Pipeline:Kafka:RequestsTopic"] = made._topic.Name,
-                ["Pipeline:Postgres:ConnectionString"] = made._database.Uri,
+                ["Pipeline:Kafka:EventsTopic"] = ingest._topic.Name,
+                ["Pipeline:Kafka:RequestsTopic"] = ingest._topic.Name,
+                ["Pipeline:Postgres:ConnectionString"] = ingest._database.Uri,
                 ["Pipeline:Auth:Mode"] = "Keys",
                 ["Pipeline:Limits:EventsPerSecond"] = "1",
                 ["Pipeline:Limits:AnalysesPerMinute"] = "60",
@@ -75,15 +75,15 @@ public sealed class GuardedIngest : IAsyncLifetime
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.AddIngest();
         builder.Services.AddSingleton(new StopTokens(default, default));
-        made._app = builder.Build();
-        made._app.MapIngest();
-        await made._app.StartAsync(TestContext.Current.CancellationToken);
-        made.Http = new HttpClient { BaseAddress = new Uri(made._app.Urls.Single()) };
-        // Before its first look at the log, events wait only a while.
-        await Until.TrueAsync("it is ready", TimeSpan.FromSeconds(60), async () =>
-            (await made.Http.GetAsync(new Uri("health/ready", UriKind.Relative))).IsSuccessStatusCode
+        ingest._app = builder.Build();
+        ingest._app.MapIngest();
+        await ingest._app.StartAsync(TestContext.Current.CancellationToken);
+        ingest.Http = new HttpClient { BaseAddress = new Uri(ingest._app.Urls.Single()) };
+        // Wait for the first backlog probe, because a batch waits for it only briefly.
+        await Until.TrueAsync("Ingest is ready", TimeSpan.FromSeconds(60), async () =>
+            (await ingest.Http.GetAsync(new Uri("health/ready", UriKind.Relative))).IsSuccessStatusCode
         );
-        return made;
+        return ingest;
     }
 
     /// <summary>Adds a key to the store, as <c>pipeline keys init</c> does.</summary>
@@ -106,7 +106,7 @@ public sealed class GuardedIngest : IAsyncLifetime
         return text.Text;
     }
 
-    /// <summary>As the host does once a minute.</summary>
+    /// <summary>Writes pending failed logins to the audit log, as the host does once a minute.</summary>
     internal Task EnterFailedLoginsAsync() =>
         _app!.Services.GetRequiredService<LoginWatch>().EnterAsync(TestContext.Current.CancellationToken);
 
@@ -123,13 +123,13 @@ public sealed class GuardedIngest : IAsyncLifetime
             request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", key);
         if (tenant is not null)
             request.Headers.Add("X-Tenant", tenant);
-        using var answer = await Http.SendAsync(request, TestContext.Current.CancellationToken);
-        return await Answer.OfAsync(answer);
+        using var response = await Http.SendAsync(request, TestContext.Current.CancellationToken);
+        return await Answer.OfAsync(response);
     }
 
     internal Task<Answer> GetAsync(string path, string? key) => SendAsync("GET", path, key);
 
-    /// <summary>Whose the events in the topic are.</summary>
+    /// <summary>Returns the tenant of each event in the topic.</summary>
     internal async Task<IEnumerable<string>> TenantsOfRecordsAsync() =>
         (await TopicRecords.ReadAsync(_topic!))
             .Where(r => r.Headers?.TryGetLastBytes(Topics.IngestHeaderName, out _) == true)

@@ -6,7 +6,7 @@ using Pipeline.Support.Http;
 
 namespace Pipeline.Ingest.Tests.Access;
 
-/// <summary>What one tenant stored, no other hears of.</summary>
+/// <summary>A tenant can't read the data of another tenant.</summary>
 public sealed class TenantTests
 {
     const string User = "anna-of-acme",
@@ -14,7 +14,7 @@ public sealed class TenantTests
         Name = "Anna Acme";
 
     [Fact]
-    public async Task No_call_tells_one_tenant_of_another()
+    public async Task No_route_returns_the_data_of_another_tenant()
     {
         var ingest = await GuardedIngest.GetAsync();
         const string Role = "figures,analyses,operations,keys";
@@ -23,7 +23,7 @@ public sealed class TenantTests
         var erasure = (await ingest.SendAsync("DELETE", "/api/v1/events/events/somebody", acme))
             .Json.GetProperty("erasure_id")
             .GetString()!;
-        string[] told = [];
+        string[] routesWithData = [];
         foreach (var endpoint in ingest.Endpoints)
         {
             var pattern = "/" + endpoint.RoutePattern.RawText!.Trim('/');
@@ -46,15 +46,15 @@ public sealed class TenantTests
                 await ingest.GetAsync(path + query, acme),
                 await ingest.GetAsync(path + query, other)
             );
-            if (Tells(own, task, erasure))
-                told = [.. told, pattern];
-            Assert.False(Tells(foreign, task, erasure), $"{path} tells another tenant: {foreign.Text}");
+            if (ContainsTenantData(own, task, erasure))
+                routesWithData = [.. routesWithData, pattern];
+            Assert.False(ContainsTenantData(foreign, task, erasure), $"{path} leaks data to another tenant: {foreign.Text}");
         }
-        // The test would see it: so many calls do tell the owner.
-        Assert.True(told.Length >= 12, string.Join('\n', told));
+        // Many routes do return the data to its owner, which proves that the test would detect a leak.
+        Assert.True(routesWithData.Length >= 12, string.Join('\n', routesWithData));
         (await ingest.GetAsync($"/api/v1/ops/dead-letters?tenant=acme", other)).IsProblem(403, "tenant_bound");
         (await ingest.SendAsync("GET", "/api/v1/users", other, tenant: "acme")).IsProblem(403, "tenant_bound");
-        // Whoever has a key for all says whom is meant.
+        // A key for all tenants selects the tenant with the X-Tenant header.
         var all = await ingest.KeyAsync("figures");
         Assert.DoesNotContain(User, (await ingest.GetAsync("/api/v1/users", all)).Text, StringComparison.Ordinal);
         Assert.Contains(
@@ -64,16 +64,19 @@ public sealed class TenantTests
         );
     }
 
-    /// <summary>An answer that repeats the path tells nothing.</summary>
-    static bool Tells(Answer answer, string task, string erasure) =>
-        answer.Status == 200
+    /// <summary>
+    /// Whether the response contains stored data. User and project ids don't count, because a response may echo them
+    /// from the path.
+    /// </summary>
+    static bool ContainsTenantData(Answer response, string task, string erasure) =>
+        response.Status == 200
         && (
-            answer.Text.Contains(Name, StringComparison.Ordinal)
-            || answer.Text.Contains("\"known\":true", StringComparison.Ordinal)
-            || answer.Text.Contains(task, StringComparison.Ordinal)
-            || answer.Text.Contains(erasure, StringComparison.Ordinal)
-            || answer.Text.Contains("a/b+c", StringComparison.Ordinal)
-            || answer.Text.Contains("\"annotations_completed\":5", StringComparison.Ordinal)
+            response.Text.Contains(Name, StringComparison.Ordinal)
+            || response.Text.Contains("\"known\":true", StringComparison.Ordinal)
+            || response.Text.Contains(task, StringComparison.Ordinal)
+            || response.Text.Contains(erasure, StringComparison.Ordinal)
+            || response.Text.Contains("a/b+c", StringComparison.Ordinal)
+            || response.Text.Contains("\"annotations_completed\":5", StringComparison.Ordinal)
         );
 
     static async Task<string> StoreAsync(GuardedIngest ingest, string acme)
@@ -122,7 +125,7 @@ public sealed class TenantTests
     static StringContent Json(string text) => new(text, Encoding.UTF8, "application/json");
 
     [Fact]
-    public async Task An_event_is_the_tenants_whose_key_it_came_with()
+    public async Task An_event_belongs_to_the_tenant_of_its_key()
     {
         var ingest = await GuardedIngest.GetAsync();
         var key = await ingest.KeyAsync("producer", tenant: "acme");

@@ -5,7 +5,7 @@ using System.Text.Json;
 
 namespace Pipeline.Ingest.Tests.Access;
 
-/// <summary>An issuer of tokens, whose public key lies in a file.</summary>
+/// <summary>A JWT issuer that writes its public key to a JWKS file.</summary>
 static class Tokens
 {
     public const string Issuer = "https://issuer.example",
@@ -16,13 +16,13 @@ static class Tokens
 
     public static readonly string KeysFile = WriteKeys();
 
-    /// <summary>What a dishonest sender has of it, too.</summary>
+    /// <summary>An attacker knows this key too, and can try it as an HMAC secret.</summary>
     public static byte[] PublicKey => Encoding.ASCII.GetBytes(Key.ExportSubjectPublicKeyInfoPem());
 
     static string WriteKeys()
     {
         var path = Path.Combine(Path.GetTempPath(), $"pipeline-jwks-{Environment.ProcessId}.json");
-        var open = Key.ExportParameters(includePrivateParameters: false);
+        var publicParameters = Key.ExportParameters(includePrivateParameters: false);
         File.WriteAllText(
             path,
             JsonSerializer.Serialize(
@@ -35,8 +35,8 @@ static class Tokens
                             kty = "RSA",
                             use = "sig",
                             kid = KeyId,
-                            n = Base64Url.EncodeToString(open.Modulus),
-                            e = Base64Url.EncodeToString(open.Exponent),
+                            n = Base64Url.EncodeToString(publicParameters.Modulus),
+                            e = Base64Url.EncodeToString(publicParameters.Exponent),
                         },
                     },
                 }

@@ -12,18 +12,18 @@ using static Pipeline.Helpers.Samples.Bodies;
 namespace Pipeline.Ingest.Tests.Backlog;
 
 /// <summary>
-/// What clients and operators are told while events-postgres does not keep up. Nobody stores anything here: the tests
-/// write its place themselves.
+/// What clients and operators see while events-postgres lags. No processor runs here: the tests write its offsets
+/// themselves.
 /// </summary>
 public sealed class BacklogTests
 {
     const int Partitions = 2;
 
-    /// <summary>It is looked at four times a second; the rest is a busy machine.</summary>
-    static readonly TimeSpan Noticed = TimeSpan.FromSeconds(60);
+    /// <summary>The backlog is probed four times a second. The rest of the timeout allows for a busy machine.</summary>
+    static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
 
     [Fact]
-    public async Task A_full_partition_refuses_its_own_users_alone_and_all_full_refuse_unread_until_more_is_stored()
+    public async Task A_full_partition_rejects_its_users_and_a_full_topic_rejects_every_batch_until_the_backlog_is_stored()
     {
         const string name = "bounded";
         await using var broker = await EmbeddedBroker.StartAsync($"{name}:{Partitions}");
@@ -32,7 +32,7 @@ public sealed class BacklogTests
             database: true,
             broker.Servers
         );
-        await Until.TrueAsync("the schema is there", Noticed, host.Database!.HasSchemaAsync);
+        await Until.TrueAsync("the schema exists", Timeout, host.Database!.HasSchemaAsync);
         await BacklogAsync(host, b =>
             b.GetProperty("kept_bytes").Deserialize<long?>() == RetentionLimits.Embedded.Bytes
         );
@@ -43,19 +43,19 @@ public sealed class BacklogTests
             .Select(g => g.First())
             .ToArray();
 
-        // 1. One user's partition: only that user waits.
-        var refused = await FillAsync(host, users[0]);
-        refused.IsProblem(503, "backlog_full");
-        Assert.Equal(("7", "0 retry backlog_full"), (refused.Header("Retry-After"), refused.Results[0]));
+        // 1. One partition is full, so only its user must retry.
+        var rejected = await FillAsync(host, users[0]);
+        rejected.IsProblem(503, "backlog_full");
+        Assert.Equal(("7", "0 retry backlog_full"), (rejected.Header("Retry-After"), rejected.Results[0]));
         var mixed = await host.PostAsync(Batch(Event(users[1]), Event(users[0]), "{}"));
         Assert.Equal((200, 1), (mixed.Status, mixed.Json.GetProperty("processed_count").GetInt32()));
         Assert.Equal(["1 retry backlog_full", "2 rejected missing_field"], mixed.Results);
         await AssertSameUsersInAnotherNotationAsync(host, users);
 
-        // 2. Every partition: the body is not read any more, and what does not depend on it goes on.
+        // 2. All partitions are full. Ingest no longer reads request bodies, but health checks and metrics still work.
         await FillAsync(host, users[1]);
         await BacklogAsync(host, b => b.GetProperty("closed_partitions").GetInt32() == Partitions);
-        await Until.TrueAsync("batches are refused whatever they hold", Noticed, async () =>
+        await Until.TrueAsync("batches are rejected regardless of their content", Timeout, async () =>
             (await host.PostAsync("{}")).Status == 503
         );
         Assert.Equal("HTTP/1.1 503 Service Unavailable", await StatusOfUnsentBodyAsync(host));
@@ -87,7 +87,7 @@ public sealed class BacklogTests
         );
         Assert.True(metrics.Value("pipeline_ingest_refused_batches_total", "code", "backlog_full") >= 1);
 
-        // 3. All is stored: events are taken again, by itself.
+        // 3. Once everything is stored, Ingest accepts events again without intervention.
         await StoreAsync(host, broker.Servers, name);
         await BacklogAsync(host, b =>
             b.GetProperty("closed_partitions").GetInt32() == 0 && b.GetProperty("unread_bytes").GetInt64() == 0
@@ -95,21 +95,23 @@ public sealed class BacklogTests
         Assert.Equal(200, (await host.PostAsync(Batch(users.Select(u => Event(u))))).Status);
     }
 
-    /// <summary>Such events are read from a copy; whose they are does not change.</summary>
+    /// <summary>
+    /// Events with a numeric timestamp are parsed from a normalized copy, which must have the same user.
+    /// </summary>
     static async Task AssertSameUsersInAnotherNotationAsync(IngestUnderTest host, string[] users)
     {
         var events = users.Select(u =>
             Event(u).Replace("\"2024-01-01T00:00:00Z\"", "1704067200", StringComparison.Ordinal)
         );
-        var answer = await host.PostAsync(Batch(events));
-        Assert.Equal((200, "0 retry backlog_full"), (answer.Status, Assert.Single(answer.Results)));
+        var response = await host.PostAsync(Batch(events));
+        Assert.Equal((200, "0 retry backlog_full"), (response.Status, Assert.Single(response.Results)));
     }
 
     [Fact]
     [Slow]
-    public async Task Where_records_expire_by_age_health_says_by_when_they_have_to_be_stored()
+    public async Task Health_reports_the_deadline_for_storing_records_if_retention_is_time_based()
     {
-        TestServers.NeedsRealKafka("a topic with a time");
+        TestServers.NeedsRealKafka("time-based retention");
         var name = $"aged-{Guid.NewGuid():N}";
         var start = TimeProvider.System.GetUtcNow();
         await using var topic = await TestTopic.CreateAsync(name, Partitions, settings: ("retention.ms", "3600000"));
@@ -118,14 +120,15 @@ public sealed class BacklogTests
             database: true,
             TestServers.Kafka
         );
-        await Until.TrueAsync("the schema is there", Noticed, host.Database!.HasSchemaAsync);
+        await Until.TrueAsync("the schema exists", Timeout, host.Database!.HasSchemaAsync);
         await BacklogAsync(host, b =>
             b.GetProperty("store_by").ValueKind == JsonValueKind.Null
             && b.GetProperty("kept_bytes").ValueKind == JsonValueKind.Null
         );
         Assert.Equal(200, (await host.PostAsync(Batch(Event("a")))).Status);
         var backlog = await BacklogAsync(host, b => b.GetProperty("store_by").ValueKind == JsonValueKind.String);
-        // A tenth of the hour is left for catching up. What is new counts from the look before it came.
+        // A tenth of the retention time is reserved for catching up. A new record's age counts from the last probe
+        // before it arrived.
         Assert.InRange(
             backlog.GetProperty("store_by").GetDateTimeOffset() - TimeSpan.FromMinutes(54),
             start,
@@ -136,7 +139,7 @@ public sealed class BacklogTests
     }
 
     [Fact]
-    public void Only_what_a_topic_deletes_is_a_bound()
+    public void Retention_limits_apply_only_if_the_cleanup_policy_includes_delete()
     {
         static RetentionLimits Of(string policy, string bytes) =>
             RetentionLimits.FromConfig(
@@ -154,24 +157,24 @@ public sealed class BacklogTests
         Assert.Contains("cleanup.policy", Of("compact", "5").Warning, StringComparison.Ordinal);
     }
 
-    /// <summary>Sends one user's events until none is taken.</summary>
+    /// <summary>Sends one user's events until a whole batch is rejected.</summary>
     static async Task<Answer> FillAsync(IngestUnderTest host, string user)
     {
         var body = Batch(Enumerable.Repeat(Event(user, data: $$"""{"x":"{{new string('x', 20_000)}}"}"""), 50));
         return await Until.TrueAsync(
-            $"{user} is refused",
-            Noticed,
+            $"{user} is rejected",
+            Timeout,
             () => host.PostAsync(body),
-            answer => answer.Status == 503
+            response => response.Status == 503
         );
     }
 
-    static Task<JsonElement> BacklogAsync(IngestUnderTest host, Func<JsonElement, bool> isSo) =>
+    static Task<JsonElement> BacklogAsync(IngestUnderTest host, Func<JsonElement, bool> condition) =>
         Until.TrueAsync(
             "the backlog is as expected",
-            Noticed,
+            Timeout,
             async () => (await host.GetAsync("/health")).Json.GetProperty("backlog"),
-            b => b.ValueKind == JsonValueKind.Object && isSo(b)
+            b => b.ValueKind == JsonValueKind.Object && condition(b)
         );
 
     static async Task<string?> StatusOfUnsentBodyAsync(IngestUnderTest host)
@@ -189,11 +192,11 @@ public sealed class BacklogTests
         return await reader
             .ReadLineAsync(TestContext.Current.CancellationToken)
             .AsTask()
-            .WaitAsync(Noticed, TestContext.Current.CancellationToken);
+            .WaitAsync(Timeout, TestContext.Current.CancellationToken);
     }
 
     /// <summary>
-    /// Writes what events-postgres would have written when it had stored all that is in the topic now.
+    /// Writes the offsets that events-postgres would have after storing everything that is now in the topic.
     /// </summary>
     static async Task StoreAsync(IngestUnderTest host, string servers, string topic)
     {
@@ -203,14 +206,14 @@ public sealed class BacklogTests
         var id = (await admin.DescribeTopicsAsync(TopicCollection.OfTopicNames([topic])))
             .TopicDescriptions[0]
             .TopicId.ToString();
-        foreach (var (partition, held) in await OffsetQueries.GetOffsetRangesAsync(new(admin), topic, Partitions))
+        foreach (var (partition, range) in await OffsetQueries.GetOffsetRangesAsync(new(admin), topic, Partitions))
             await host.Database!.RowsAsync(
                 "INSERT INTO rev_1.offsets (consumer, topic_id, partition, topic, first_offset, next_offset) VALUES ('events-postgres', $1, $2, $3, 0, $4)",
                 _ => 0,
                 id,
                 partition,
                 topic,
-                held.End
+                range.End
             );
     }
 }

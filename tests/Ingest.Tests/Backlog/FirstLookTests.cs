@@ -13,11 +13,11 @@ using static Pipeline.Helpers.Samples.Bodies;
 
 namespace Pipeline.Ingest.Tests.Backlog;
 
-/// <summary>An Ingest that has just started does not know yet whether the log is full.</summary>
+/// <summary>Until its first backlog probe, Ingest doesn't know whether the topic is full.</summary>
 public sealed class FirstLookTests
 {
     [Fact]
-    public async Task Before_it_every_valid_event_is_to_be_sent_again_and_none_is_in_the_log()
+    public async Task Before_the_first_probe_valid_events_get_retry_and_are_not_produced()
     {
         var name = $"unseen-{Guid.NewGuid():N}";
         await using var topic = await TestTopic.CreateAsync(name, 1);

@@ -8,17 +8,17 @@ using static Pipeline.Helpers.Samples.Bodies;
 
 namespace Pipeline.Ingest.Tests.Events;
 
-/// <summary>After a fatal error an idempotent producer refuses everything for good.</summary>
+/// <summary>After a fatal error, an idempotent producer rejects everything permanently.</summary>
 public sealed class EventProducerTests
 {
     const string Request = """{"request_id":"broken","algorithm":"sum","input":{"values":[1,1]}}""";
 
-    /// <summary>Longer than the test: no answer in it is that of a time that ran out.</summary>
+    /// <summary>Longer than the test, so that no response is caused by a timeout.</summary>
     static readonly TimeSpan DeliveryTimeout = TimeSpan.FromMinutes(2),
         Within = TimeSpan.FromSeconds(30);
 
     [Fact]
-    public async Task What_a_broken_producer_had_not_sent_is_answered_retry_and_the_next_one_takes_it()
+    public async Task After_a_fatal_error_unsent_records_get_retry_and_a_new_producer_accepts_them()
     {
         TestServers.NeedsRealKafka("how many records a topic has");
         var name = $"broken-{Guid.NewGuid():N}";
@@ -36,28 +36,28 @@ public sealed class EventProducerTests
         using var producer = host.Services.GetRequiredService<EventProducer>().RentClient();
         var batch = Batch(Event("a"), Event("b"), "{}");
 
-        // 1. Two events and a request wait in the client for a broker that says nothing.
-        var (posting, asking) = (
+        // 1. Two events and a job are queued in the client, because the broker doesn't respond.
+        var (posting, submitting) = (
             host.PostAsync("/api/v1/events/batch", batch),
             host.PostAsync("/api/v1/compute", Request)
         );
-        await Until.TrueAsync("the request has its row", Within, async () =>
+        await Until.TrueAsync("the job has a row", Within, async () =>
             await database.ValueAsync<long>("SELECT count(*) FROM control.tasks") == 1
         );
         using (var client = new DependentProducerBuilder<Null, Null>(producer.Client.Handle).Build())
-            await Until.TrueAsync("all three are with the client", Within, () => client.Flush(TimeSpan.Zero) == 3);
-        Assert.False(posting.IsCompleted || asking.IsCompleted);
+            await Until.TrueAsync("all three records are queued in the client", Within, () => client.Flush(TimeSpan.Zero) == 3);
+        Assert.False(posting.IsCompleted || submitting.IsCompleted);
 
-        // 2. The client breaks: nobody waits for what it will not do, and nothing is called accepted.
+        // 2. The client has a fatal error. Both requests return at once, and nothing is reported as accepted.
         FatalError.Raise(producer.Client.Handle);
         Assert.Equal(
             ["0 retry not_acknowledged", "1 retry not_acknowledged", "2 rejected missing_field"],
             (await posting.WaitAsync(Within)).Results
         );
-        (await asking.WaitAsync(Within)).IsProblem(503, "broker_unavailable");
+        (await submitting.WaitAsync(Within)).IsProblem(503, "broker_unavailable");
         Assert.Equal(0, await database.ValueAsync<long>("SELECT count(*) FROM control.tasks"));
 
-        // 3. The broker is back: the same again is accepted by the client that took the broken one's place.
+        // 3. The broker responds again, and a new client accepts the retries.
         relay.Release();
         Assert.Equal(
             ["2 rejected missing_field"],

@@ -5,22 +5,22 @@ using static Pipeline.Helpers.Samples.Bodies;
 
 namespace Pipeline.Ingest.Tests.Events;
 
-/// <summary>A tenant whose events become dead letters, as the processors note it in <c>control.floods</c>.</summary>
+/// <summary>A flood is a tenant's surge of dead letters. The processors record it in <c>control.floods</c>.</summary>
 public sealed class FloodTests
 {
-    /// <summary>It is looked for every 2 s; the rest is a busy machine.</summary>
-    static readonly TimeSpan Noticed = TimeSpan.FromSeconds(30);
+    /// <summary>Ingest polls for floods every 2 s. The rest of the timeout allows for a busy machine.</summary>
+    static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
-    const string Note =
+    const string InsertFlood =
         "INSERT INTO control.floods (tenant, dead_letters, records, until) VALUES ($1, 1500, 2000, now() + $2)";
 
     [Fact]
-    public async Task Health_and_metrics_tell_of_a_flood_until_it_is_over_and_nobody_is_refused()
+    public async Task Health_and_metrics_report_a_flood_until_it_ends_and_events_are_still_accepted()
     {
         await using var host = await IngestUnderTest.StartAsync([], database: true);
-        await Until.TrueAsync("the schema is there", Noticed, host.Database!.HasSchemaAsync);
-        await host.Database!.RowsAsync(Note, _ => 0, "over", TimeSpan.FromSeconds(-1));
-        await host.Database!.RowsAsync(Note, _ => 0, "default", TimeSpan.FromMinutes(5));
+        await Until.TrueAsync("the schema exists", Timeout, host.Database!.HasSchemaAsync);
+        await host.Database!.RowsAsync(InsertFlood, _ => 0, "over", TimeSpan.FromSeconds(-1));
+        await host.Database!.RowsAsync(InsertFlood, _ => 0, "default", TimeSpan.FromMinutes(5));
         var flood = Assert.Single(await FloodsAsync(host, 1));
         Assert.Equal(
             ("default", 1500, 2000),
@@ -40,7 +40,7 @@ public sealed class FloodTests
 
     [Fact]
     [ChildProcess]
-    public async Task While_PostgreSQL_hangs_a_known_flood_is_told_until_its_time_is_over()
+    public async Task A_known_flood_expires_while_PostgreSQL_hangs()
     {
         await using var database = await TestDatabase.CreateAsync($"ingest_flood_{Environment.ProcessId}");
         var (relay, uri) = Relay.Before(database.Uri);
@@ -48,26 +48,26 @@ public sealed class FloodTests
         await using var host = await IngestUnderTest.StartAsync(
             new() { ["Pipeline__Postgres__ConnectionString"] = uri }
         );
-        await Until.TrueAsync("the schema is there", Noticed, database.HasSchemaAsync);
-        await database.RowsAsync(Note, _ => 0, "default", TimeSpan.FromSeconds(15));
+        await Until.TrueAsync("the schema exists", Timeout, database.HasSchemaAsync);
+        await database.RowsAsync(InsertFlood, _ => 0, "default", TimeSpan.FromSeconds(15));
         await FloodsAsync(host, 1);
         relay.Hold();
-        await Until.TrueAsync("health says that PostgreSQL is away", Noticed, async () =>
-            !await PostgresIsWellAsync(host)
+        await Until.TrueAsync("health reports PostgreSQL as unavailable", Timeout, async () =>
+            !await IsPostgresHealthyAsync(host)
         );
         await FloodsAsync(host, 0);
-        Assert.False(await PostgresIsWellAsync(host));
+        Assert.False(await IsPostgresHealthyAsync(host));
     }
 
     static Task<List<JsonElement>> FloodsAsync(IngestUnderTest host, int count) =>
         Until.TrueAsync(
-            $"health tells of {count}",
-            Noticed,
+            $"health reports {count} floods",
+            Timeout,
             async () => (await host.GetAsync("/health")).Json.GetProperty("floods").EnumerateArray().ToList(),
             f => f.Count == count
         );
 
-    static async Task<bool> PostgresIsWellAsync(IngestUnderTest host) =>
+    static async Task<bool> IsPostgresHealthyAsync(IngestUnderTest host) =>
         (await host.GetAsync("/health")).Json.GetProperty("dependencies").GetProperty("postgres")
             is { ValueKind: JsonValueKind.Object } state
         && state.GetProperty("healthy").GetBoolean();

@@ -7,15 +7,15 @@ using static Pipeline.Helpers.Samples.Bodies;
 
 namespace Pipeline.Ingest.Tests.Events;
 
-/// <summary>What never became an event is counted beside the requests.</summary>
+/// <summary>Rejected and dropped events are counted, and the counts are saved outside the request path.</summary>
 public sealed class IngestCountsTests
 {
     [Fact]
     [Slow]
-    public async Task What_was_refused_and_dropped_is_shown_once_the_store_has_it_and_none_is_lost_at_a_stop()
+    public async Task Counts_of_rejected_and_dropped_events_appear_once_saved_and_are_flushed_at_shutdown()
     {
         await using var host = await StatisticsHost.StartAsync();
-        // While the store does not take them, requests go on and counts wait.
+        // While the table is locked, requests are still served and the counts stay in memory.
         var locked = await host.Database!.LockAsync("control.ingest_counts");
         (await host.PostAsync("""{"batch_id":"b","metadata":{"dropped":7,"tool":"t"},"events":[{},[]]}""")).IsProblem(
             422,
@@ -41,7 +41,8 @@ public sealed class IngestCountsTests
         );
         Assert.Contains("crash", quality.GetProperty("notes").GetRawText(), StringComparison.Ordinal);
 
-        // What is no whole number from 0 on is passed over; a batch that is to be sent again brings its number again.
+        // A dropped count that isn't a whole number in range is ignored. So is that of a batch that must be retried,
+        // because the retry carries it again.
         foreach (var dropped in (string[])["-1", "1.5", "1e30", "\"3\"", "null", "[5]", "{\"a\":1}", "1000000001"])
             (await host.PostAsync($$"""{"batch_id":"b","metadata":{"dropped":{{dropped}}},"events":[{}]}""")).IsProblem(
                 422,
@@ -54,7 +55,7 @@ public sealed class IngestCountsTests
             422,
             "nothing_valid"
         );
-        // Sent again, by a client that gives each batch an id of its own.
+        // A client that gives each batch a unique id resends one. Its dropped count is added only once.
         for (var attempt = 0; attempt < 3; attempt++)
             (
                 await host.PostAsync(
@@ -69,11 +70,11 @@ public sealed class IngestCountsTests
     }
 
     [Fact]
-    public async Task Counts_that_the_store_does_not_take_are_kept_within_a_bound()
+    public async Task Counts_that_cannot_be_saved_are_kept_up_to_a_limit()
     {
-        await using var nowhere = NpgsqlDataSource.Create("Host=127.0.0.1;Port=1;Username=nobody;Timeout=1");
+        await using var unreachable = NpgsqlDataSource.Create("Host=127.0.0.1;Port=1;Username=nobody;Timeout=1");
         using var counts = new IngestCounts(
-            new IngestCountWriter(nowhere),
+            new IngestCountWriter(unreachable),
             TimeProvider.System,
             NullLogger<IngestCounts>.Instance
         );

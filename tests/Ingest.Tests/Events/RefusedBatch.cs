@@ -5,13 +5,13 @@ using Pipeline.Support;
 namespace Pipeline.Ingest.Tests.Events;
 
 /// <summary>
-/// Stands before a real broker and damages the first batch of records on its way there. The broker refuses that batch;
-/// the client hears of it after <see cref="Tell"/>, and can send more until then.
+/// A relay in front of a real broker that corrupts the first record batch, so that the broker rejects it. The client
+/// gets the rejection only after <see cref="ReleaseResponses"/>, and can send more batches until then.
 /// </summary>
 sealed class RefusedBatch : IAsyncDisposable
 {
     const int FrameLengthBytes = 4,
-        // Behind the records stand a few bytes that say how many tagged fields follow.
+        // Skips the few bytes after the records that hold the numbers of tagged fields.
         FromEnd = 16;
 
     readonly Relay _relay;
@@ -22,7 +22,7 @@ sealed class RefusedBatch : IAsyncDisposable
     {
         var broker = servers.Split(',')[0].Split(':');
         var port = int.Parse(broker[1], CultureInfo.InvariantCulture);
-        _relay = new Relay(broker[0], port) { Requests = Damage, Answers = LeadHere };
+        _relay = new Relay(broker[0], port) { Requests = CorruptFirstBatch, Answers = RewriteBrokerPort };
         BinaryPrimitives.WriteInt32BigEndian(_brokerPort, port);
         BinaryPrimitives.WriteInt32BigEndian(_relayPort, _relay.Port);
     }
@@ -31,9 +31,9 @@ sealed class RefusedBatch : IAsyncDisposable
 
     public bool IsSent { get; private set; }
 
-    public void Tell() => _relay.Release();
+    public void ReleaseResponses() => _relay.Release();
 
-    void Damage(Memory<byte> requests)
+    void CorruptFirstBatch(Memory<byte> requests)
     {
         for (var rest = requests; !IsSent && rest.Length > FromEnd; )
         {
@@ -50,10 +50,10 @@ sealed class RefusedBatch : IAsyncDisposable
         }
     }
 
-    /// <summary>The broker names itself to the client, which would go there directly.</summary>
-    void LeadHere(Memory<byte> answer)
+    /// <summary>Replaces the broker's advertised port with the relay's, or the client would bypass the relay.</summary>
+    void RewriteBrokerPort(Memory<byte> response)
     {
-        for (var rest = answer.Span; rest.IndexOf(_brokerPort) is >= 0 and var at; rest = rest[at..])
+        for (var rest = response.Span; rest.IndexOf(_brokerPort) is >= 0 and var at; rest = rest[at..])
             _relayPort.CopyTo(rest[at..]);
     }
 

@@ -6,10 +6,10 @@ using static Pipeline.Helpers.Samples.Bodies;
 
 namespace Pipeline.Ingest.Tests.Host;
 
-/// <summary>What a client can send by mistake or by malice: an answer that says why, and never a 500.</summary>
+/// <summary>Invalid or malicious input gets a response that gives the reason, and never a 500.</summary>
 public sealed class BadInputTests
 {
-    public static TheoryData<string, string, int, string> Refused =>
+    public static TheoryData<string, string, int, string> InvalidBodies =>
         new()
         {
             { "empty body", "", 400, "empty_body" },
@@ -26,8 +26,8 @@ public sealed class BadInputTests
             { "an array", "[" + Performance + "]", 400, "not_an_object" },
         };
 
-    [Theory, MemberData(nameof(Refused))]
-    public async Task A_body_that_cannot_be_a_batch_is_refused_with_its_reason(
+    [Theory, MemberData(nameof(InvalidBodies))]
+    public async Task An_invalid_body_is_rejected_with_its_error_code(
         string what,
         string body,
         int status,
@@ -41,7 +41,7 @@ public sealed class BadInputTests
     }
 
     [Fact]
-    public async Task Bytes_that_are_not_utf8_cost_only_their_event()
+    public async Task Invalid_UTF8_rejects_only_the_event_that_contains_it()
     {
         await using var host = await IngestUnderTest.StartAsync();
         byte[] body =
@@ -56,9 +56,9 @@ public sealed class BadInputTests
             .. Event("v").Bytes(),
             .. "]}"u8,
         ];
-        var answer = await host.PostAsync(body);
-        Assert.Equal((200, "partial"), (answer.Status, answer.Json.GetProperty("status").GetString()));
-        Assert.Equal(["1 rejected invalid_utf8"], answer.Results);
+        var response = await host.PostAsync(body);
+        Assert.Equal((200, "partial"), (response.Status, response.Json.GetProperty("status").GetString()));
+        Assert.Equal(["1 rejected invalid_utf8"], response.Results);
         Assert.Equal(
             [Event("v"), Performance],
             (await host.RecordsAsync()).Select(r => Encoding.UTF8.GetString(r.Value)).Order(StringComparer.Ordinal)
@@ -95,7 +95,7 @@ public sealed class BadInputTests
         };
 
     [Theory, MemberData(nameof(Events))]
-    public async Task An_event_that_can_never_be_stored_is_rejected_alone(string bad, string reason)
+    public async Task An_invalid_event_is_rejected_and_the_rest_of_its_batch_is_accepted(string bad, string reason)
     {
         var host = await SharedHost.GetAsync();
         var alone = await host.PostAsync(Batch(bad));
@@ -115,17 +115,17 @@ public sealed class BadInputTests
         Assert.Equal((200, $"1 rejected {reason}"), (lines.Status, Assert.Single(lines.Results)));
     }
 
-    /// <summary>As <c>curl -d @file</c> sends a file of lines, a cut one, and one with a comment.</summary>
+    /// <summary>Covers lines that <c>curl -d @file</c> has joined, a truncated line, and a comment.</summary>
     [Theory]
     [InlineData("}{", "A second event starts on the same line, at byte 1")]
     [InlineData("", "The event is incomplete at byte")]
     [InlineData("}\n# of monday", "The event is not valid JSON: line 1, byte 0")]
-    public async Task A_line_that_is_no_event_is_told_where_and_why(string end, string why)
+    public async Task The_error_for_an_invalid_NDJSON_line_gives_the_position_and_the_reason(string end, string why)
     {
-        var answer = await (await SharedHost.GetAsync()).PostAsync(Performance[..^1] + end, "application/x-ndjson");
+        var response = await (await SharedHost.GetAsync()).PostAsync(Performance[..^1] + end, "application/x-ndjson");
         Assert.Contains(
             why,
-            answer.Json.GetProperty("results")[0].GetProperty("detail").GetString(),
+            response.Json.GetProperty("results")[0].GetProperty("detail").GetString(),
             StringComparison.Ordinal
         );
     }
@@ -137,7 +137,7 @@ public sealed class BadInputTests
     [InlineData("nonsense")]
     [InlineData("application/json; charset=iso-8859-1")]
     [InlineData("multipart/form-data; boundary=x")]
-    public async Task Another_content_type_is_refused(string? type) =>
+    public async Task An_unsupported_content_type_gets_415(string? type) =>
         (await (await SharedHost.GetAsync()).PostAsync(Batch(Performance).Bytes(), type)).IsProblem(
             415,
             "unsupported_media_type"
@@ -152,11 +152,11 @@ public sealed class BadInputTests
     [InlineData("application/octet-stream")]
     [InlineData("")]
     [InlineData(null)]
-    public async Task Json_and_beacons_are_taken(string? type) =>
+    public async Task JSON_and_beacon_content_types_are_accepted(string? type) =>
         Assert.Equal(200, (await (await SharedHost.GetAsync()).PostAsync(Batch(Performance).Bytes(), type)).Status);
 
     [Fact]
-    public async Task Encodings_are_taken_refused_or_named()
+    public async Task Gzip_and_Brotli_are_accepted_and_corrupt_or_unknown_encodings_are_rejected()
     {
         var host = await SharedHost.GetAsync();
         var body = Batch(Performance).Bytes();
@@ -174,7 +174,7 @@ public sealed class BadInputTests
     }
 
     [Fact]
-    public async Task Exactly_the_limit_is_taken_and_one_byte_more_is_not()
+    public async Task A_body_at_the_size_limit_is_accepted_and_one_byte_more_gets_413()
     {
         var host = await SharedHost.GetAsync();
         byte[] Body(int length) =>
@@ -195,7 +195,7 @@ public sealed class BadInputTests
     [ChildProcess("Ingest")]
     public async Task Truncated_gzip_is_rejected_and_a_bomb_of_50_mb_leaves_memory_flat()
     {
-        // Of its own, so that nobody else's requests take memory.
+        // Uses its own host, so that the requests of other tests don't affect its memory.
         await using var host = await IngestUnderTest.StartAsync(
             new() { ["Pipeline__Ingest__BodyBytesMax"] = "1000000" }
         );

@@ -41,7 +41,7 @@ public sealed class ConfigurationTests
     }
 
     [Fact]
-    public async Task Says_its_version()
+    public async Task The_version_option_prints_the_version()
     {
         var (exit, output) = await RunAsync([], "--version");
         Assert.Equal(0, exit);
@@ -49,7 +49,7 @@ public sealed class ConfigurationTests
     }
 
     [Fact]
-    public async Task A_valid_configuration_is_called_so_and_nothing_is_started()
+    public async Task Validate_accepts_a_valid_configuration_without_starting_the_host()
     {
         var (exit, output) = await RunAsync(Valid(), "--validate");
         Assert.Equal(0, exit);
@@ -66,7 +66,7 @@ public sealed class ConfigurationTests
     }
 
     [Fact]
-    public async Task Every_error_is_named_at_once_and_no_secret_with_it()
+    public async Task All_errors_are_reported_at_once_without_secrets()
     {
         var settings = Valid();
         settings["Pipeline__Kafka__BootstrapServers"] = "";
@@ -106,7 +106,7 @@ public sealed class ConfigurationTests
     [InlineData("Pipeline__Influx__QueryTimeout", "00:00:00")]
     [InlineData("Pipeline__Postgres__ConnectionString", "Host=")]
     [InlineData("Pipeline__Postgres__ConnectionString", "nonsense")]
-    public async Task An_unknown_key_or_an_unreadable_value_is_refused(string key, string value)
+    public async Task An_unknown_key_or_an_invalid_value_is_rejected(string key, string value)
     {
         var settings = Valid();
         settings[key] = value;
@@ -116,7 +116,7 @@ public sealed class ConfigurationTests
     }
 
     [Fact]
-    public async Task Settings_of_the_other_host_may_stand_in_the_same_file()
+    public async Task Settings_of_the_processors_are_allowed_in_the_same_configuration()
     {
         var settings = Valid();
         settings["Pipeline__Kafka__Partitions"] = "12";
@@ -126,7 +126,7 @@ public sealed class ConfigurationTests
     }
 
     [Fact]
-    public async Task A_plain_value_for_a_list_is_warned_of_and_another_programs_variable_is_its_own()
+    public async Task A_scalar_value_for_a_list_causes_a_warning_and_an_unrelated_variable_does_not()
     {
         var settings = Valid();
         settings["Pipeline"] = "production";
@@ -153,7 +153,7 @@ public sealed class ConfigurationTests
     }
 
     [Fact]
-    public async Task A_wildcard_with_credentials_is_refused_at_start()
+    public async Task A_wildcard_origin_with_credentials_is_rejected_at_startup()
     {
         var settings = Valid();
         settings["Pipeline__Ingest__AllowCredentials"] = "true";
@@ -164,7 +164,7 @@ public sealed class ConfigurationTests
     }
 
     [Fact]
-    public async Task A_stop_must_leave_the_broker_the_time_that_it_has_else()
+    public async Task The_stop_budget_must_be_longer_than_the_delivery_timeout()
     {
         var settings = Valid();
         settings["Pipeline__Ingest__StopBudget"] = "00:00:10";

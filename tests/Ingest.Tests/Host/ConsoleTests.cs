@@ -80,7 +80,7 @@ public sealed class ConsoleTests
     }
 
     [Fact]
-    public async Task A_bound_key_learns_its_limits()
+    public async Task The_me_route_returns_the_scopes_and_bounds_of_a_key()
     {
         var ingest = await GuardedIngest.GetAsync();
         var me = (await ingest.GetAsync("/api/v1/me", await ingest.KeyAsync("reader", "acme", "ada"))).Json;

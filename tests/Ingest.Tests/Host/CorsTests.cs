@@ -7,28 +7,28 @@ namespace Pipeline.Ingest.Tests.Host;
 public sealed class CorsTests
 {
     [Fact]
-    public async Task A_preflight_of_an_allowed_origin_is_answered_and_may_be_kept()
+    public async Task A_preflight_from_an_allowed_origin_succeeds_and_can_be_cached()
     {
-        var answer = await PreflightAsync("http://tool.example");
-        Assert.Equal((204, "http://tool.example"), (answer.Status, answer.Header("Access-Control-Allow-Origin")));
-        Assert.Contains("POST", answer.Header("Access-Control-Allow-Methods"), StringComparison.Ordinal);
+        var response = await PreflightAsync("http://tool.example");
+        Assert.Equal((204, "http://tool.example"), (response.Status, response.Header("Access-Control-Allow-Origin")));
+        Assert.Contains("POST", response.Header("Access-Control-Allow-Methods"), StringComparison.Ordinal);
         Assert.Contains(
             "content-type",
-            answer.Header("Access-Control-Allow-Headers"),
+            response.Header("Access-Control-Allow-Headers"),
             StringComparison.OrdinalIgnoreCase
         );
-        Assert.Equal("7200", answer.Header("Access-Control-Max-Age"));
-        // A beacon carries credentials, whether there are any or not: without this a browser does not send it.
-        Assert.Equal("true", answer.Header("Access-Control-Allow-Credentials"));
+        Assert.Equal("7200", response.Header("Access-Control-Max-Age"));
+        // A beacon always uses credentials mode, so the browser doesn't send it without this header.
+        Assert.Equal("true", response.Header("Access-Control-Allow-Credentials"));
     }
 
     [Theory]
     [InlineData("https://label.example/", null, "true")]
     [InlineData("https://label.example", "false", null)]
-    public async Task Credentials_are_answered_where_the_origin_is_named_unless_they_are_switched_off(
+    public async Task Credentials_are_allowed_for_a_listed_origin_unless_they_are_disabled(
         string origin,
         string? allow,
-        string? answered
+        string? expected
     )
     {
         var settings = new Dictionary<string, string> { ["Pipeline__Ingest__AllowedOrigins__0"] = origin };
@@ -37,14 +37,14 @@ public sealed class CorsTests
         await using var host = await IngestUnderTest.StartAsync(settings);
         using var request = new HttpRequestMessage(HttpMethod.Get, "/");
         request.Headers.Add("Origin", "https://label.example");
-        var answer = await host.SendAsync(request);
-        Assert.Equal("https://label.example", answer.Header("Access-Control-Allow-Origin"));
-        Assert.Equal(answered, answer.Header("Access-Control-Allow-Credentials"));
+        var response = await host.SendAsync(request);
+        Assert.Equal("https://label.example", response.Header("Access-Control-Allow-Origin"));
+        Assert.Equal(expected, response.Header("Access-Control-Allow-Credentials"));
     }
 
-    /// <summary>What docs/send/http.md tells to type: the answer that is shown there.</summary>
+    /// <summary>Runs the command in docs/send/http.md and expects the response that the page shows.</summary>
     [Fact]
-    public async Task The_preflight_of_the_manual_is_answered_as_it_says()
+    public async Task The_documented_preflight_gets_the_documented_response()
     {
         await using var host = await IngestUnderTest.StartAsync(
             new() { ["Pipeline__Ingest__AllowedOrigins__0"] = "https://label.example" }
@@ -56,12 +56,12 @@ public sealed class CorsTests
         var start = new ProcessStartInfo("bash", ["-c", command]) { RedirectStandardOutput = true };
         start.Environment["INGEST_URL"] = host.Http.BaseAddress!.ToString().TrimEnd('/');
         using var process = TestCosts.StartProcess(start);
-        var answer = (await process.StandardOutput.ReadToEndAsync()).Split('\n', StringSplitOptions.TrimEntries);
-        Assert.All(shown, line => Assert.Contains(line, answer));
+        var response = (await process.StandardOutput.ReadToEndAsync()).Split('\n', StringSplitOptions.TrimEntries);
+        Assert.All(shown, line => Assert.Contains(line, response));
     }
 
     [Fact]
-    public async Task Another_origin_is_allowed_nothing()
+    public async Task An_unlisted_origin_gets_no_allow_origin_header()
     {
         Assert.Null((await PreflightAsync("http://other.example")).Header("Access-Control-Allow-Origin"));
         Assert.Null(
@@ -72,25 +72,25 @@ public sealed class CorsTests
     [Theory]
     [InlineData("{", 400)]
     [InlineData("{\"batch_id\":\"b\",\"events\":[{}]}", 422)]
-    public async Task Scripts_may_read_errors_and_when_to_come_back(string body, int status)
+    public async Task Scripts_can_read_error_responses_and_the_Retry_After_header(string body, int status)
     {
-        var answer = await PostAsync("http://tool.example", body);
-        Assert.Equal((status, "http://tool.example"), (answer.Status, answer.Header("Access-Control-Allow-Origin")));
+        var response = await PostAsync("http://tool.example", body);
+        Assert.Equal((status, "http://tool.example"), (response.Status, response.Header("Access-Control-Allow-Origin")));
         Assert.Contains(
             "Retry-After",
-            answer.Header("Access-Control-Expose-Headers"),
+            response.Header("Access-Control-Expose-Headers"),
             StringComparison.OrdinalIgnoreCase
         );
     }
 
     [Fact]
-    public async Task Scripts_may_read_errors_of_the_servers_own_parser()
+    public async Task Scripts_can_read_the_404_of_an_unknown_route()
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, "/api/v1/nothing");
         request.Headers.Add("Origin", "http://tool.example");
-        var answer = await (await SharedHost.GetAsync()).SendAsync(request);
-        answer.IsProblem(404, "not_found");
-        Assert.Equal("http://tool.example", answer.Header("Access-Control-Allow-Origin"));
+        var response = await (await SharedHost.GetAsync()).SendAsync(request);
+        response.IsProblem(404, "not_found");
+        Assert.Equal("http://tool.example", response.Header("Access-Control-Allow-Origin"));
     }
 
     [Fact]
@@ -101,10 +101,10 @@ public sealed class CorsTests
         );
         using var request = new HttpRequestMessage(HttpMethod.Get, "/");
         request.Headers.Add("Origin", "http://any.example");
-        var answer = await host.SendAsync(request);
+        var response = await host.SendAsync(request);
         Assert.Equal(
             ("*", null),
-            (answer.Header("Access-Control-Allow-Origin"), answer.Header("Access-Control-Allow-Credentials"))
+            (response.Header("Access-Control-Allow-Origin"), response.Header("Access-Control-Allow-Credentials"))
         );
     }
 

@@ -7,22 +7,22 @@ using static Pipeline.Helpers.Samples.Bodies;
 
 namespace Pipeline.Ingest.Tests.Host;
 
-/// <summary>What arrives in the topic.</summary>
+/// <summary>The records that Ingest produces to the events topic.</summary>
 public sealed class DeliveryTests
 {
     [Fact]
-    public async Task The_older_clients_request_works_unchanged()
+    public async Task A_batch_for_the_Xtreme1_efficiency_service_is_accepted_unchanged()
     {
         await using var host = await IngestUnderTest.StartAsync();
-        var answer = await host.PostAsync(await File.ReadAllBytesAsync(Repository.Fixture("older-client-batch.json")));
+        var response = await host.PostAsync(await File.ReadAllBytesAsync(Repository.Fixture("older-client-batch.json")));
         Assert.Equal(
             (200, "success", "batch_001", 1, 1),
             (
-                answer.Status,
-                answer.Json.GetProperty("status").GetString(),
-                answer.Json.GetProperty("batch_id").GetString(),
-                answer.Json.GetProperty("processed_count").GetInt32(),
-                answer.Json.GetProperty("total_count").GetInt32()
+                response.Status,
+                response.Json.GetProperty("status").GetString(),
+                response.Json.GetProperty("batch_id").GetString(),
+                response.Json.GetProperty("processed_count").GetInt32(),
+                response.Json.GetProperty("total_count").GetInt32()
             )
         );
         var record = Assert.Single(await host.RecordsAsync());
@@ -42,10 +42,10 @@ public sealed class DeliveryTests
         string[] keys = ["plain", "é漢😀", "a;b%c", "A😀", "q\"\\", "'; DROP TABLE events;--"];
         var events = users.Select(u => Event(u).Replace(",", " ,\t", StringComparison.Ordinal)).ToArray();
         var before = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
-        var answer = await host.PostAsync(
+        var response = await host.PostAsync(
             $$"""{"events":[ {{string.Join(" ,\n", events)}} ],"metadata":{"tool":"t;é","version":"1%"},"sent_at":"2024-01-01T00:00:00.5Z","batch_id":"b;%é\"\\"}"""
         );
-        Assert.Equal((200, "b;%é\"\\"), (answer.Status, answer.Json.GetProperty("batch_id").GetString()));
+        Assert.Equal((200, "b;%é\"\\"), (response.Status, response.Json.GetProperty("batch_id").GetString()));
         var records = (await host.RecordsAsync()).OrderBy(r => HeaderOf(r).Position).ToList();
         Assert.Equal(events, records.Select(r => Encoding.UTF8.GetString(r.Value)));
         Assert.Equal(keys, records.Select(r => Encoding.UTF8.GetString(r.Key)));
@@ -69,16 +69,16 @@ public sealed class DeliveryTests
     }
 
     [Fact]
-    public async Task Lines_arrive_like_events_of_a_batch()
+    public async Task NDJSON_lines_are_produced_like_the_events_of_a_batch()
     {
         await using var host = await IngestUnderTest.StartAsync();
-        var answer = await host.PostAsync(
+        var response = await host.PostAsync(
             $"{Event("a")}\r\n\n  {Event("b")} \n{{bad\n",
             "application/x-ndjson",
             query: "?batch_id=b%3B1&tool=t&version=2&sent_at=2024-01-01T00:00:00Z"
         );
-        Assert.Equal((200, "b;1"), (answer.Status, answer.Json.GetProperty("batch_id").GetString()));
-        Assert.Equal(["2 rejected malformed_json"], answer.Results);
+        Assert.Equal((200, "b;1"), (response.Status, response.Json.GetProperty("batch_id").GetString()));
+        Assert.Equal(["2 rejected malformed_json"], response.Results);
         var records = (await host.RecordsAsync()).OrderBy(r => HeaderOf(r).Position).ToList();
         Assert.Equal([Event("a"), Event("b")], records.Select(r => Encoding.UTF8.GetString(r.Value)));
         Assert.Equal(
@@ -88,7 +88,7 @@ public sealed class DeliveryTests
     }
 
     [Fact]
-    public async Task A_second_header_says_when_the_request_was_sent_where_that_decides_about_the_clock()
+    public async Task The_attempt_sent_at_header_is_added_only_if_the_clock_of_the_client_is_skewed()
     {
         await using var host = await IngestUnderTest.StartAsync();
         var now = DateTimeOffset.UtcNow;
@@ -107,12 +107,12 @@ public sealed class DeliveryTests
         Assert.Equal(["ingest"], records["right"].Select(h => h.Key));
         Assert.Equal(["ingest", "attempt-sent-at"], records["slow"].Select(h => h.Key));
         Assert.Equal($"{slow.ToUnixTimeMilliseconds()}", Encoding.ASCII.GetString(records["slow"][1].GetValueBytes()));
-        var unread = await host.PostAsync(Batch(Performance), query: "?attempt_sent_at=now");
+        var unparsable = await host.PostAsync(Batch(Performance), query: "?attempt_sent_at=now");
         Assert.Equal(
             (200, "left_out"),
             (
-                unread.Status,
-                Assert.Single(unread.Json.GetProperty("warnings").EnumerateArray()).GetProperty("code").GetString()
+                unparsable.Status,
+                Assert.Single(unparsable.Json.GetProperty("warnings").EnumerateArray()).GetProperty("code").GetString()
             )
         );
     }
@@ -130,7 +130,7 @@ public sealed class DeliveryTests
     }
 
     [Fact]
-    public async Task A_body_cut_at_any_byte_of_its_first_kilobyte_arrives_the_same()
+    public async Task A_body_split_at_any_byte_of_its_first_kilobyte_gives_the_same_records()
     {
         await using var host = await IngestUnderTest.StartAsync();
         var body =
@@ -140,12 +140,12 @@ public sealed class DeliveryTests
         {
             using var request = new HttpRequestMessage(HttpMethod.Post, "/api/v1/events/batch")
             {
-                Content = new CutContent(body, cut),
+                Content = new SplitContent(body, cut),
             };
-            var answer = await host.SendAsync(request);
+            var response = await host.SendAsync(request);
             Assert.Equal(
                 (cut, expected.Status, expected.Json.GetProperty("results").GetRawText()),
-                (cut, answer.Status, answer.Json.GetProperty("results").GetRawText())
+                (cut, response.Status, response.Json.GetProperty("results").GetRawText())
             );
         }
         var records = await host.RecordsAsync();
@@ -160,7 +160,7 @@ public sealed class DeliveryTests
     public async Task Two_hundred_clients_at_once_are_served_and_nothing_is_lost()
     {
         await using var host = await IngestUnderTest.StartAsync();
-        var answers = await Task.WhenAll(
+        var batchCounts = await Task.WhenAll(
             Enumerable
                 .Range(0, 200)
                 .Select(async client =>
@@ -178,7 +178,7 @@ public sealed class DeliveryTests
                 })
         );
         var records = await host.RecordsAsync();
-        Assert.Equal(2 * answers.Sum(), records.Count);
+        Assert.Equal(2 * batchCounts.Sum(), records.Count);
         Assert.All(records, r =>
             Assert.Contains(
                 $"\"user_id\":\"{Encoding.UTF8.GetString(r.Key)}\"",
@@ -207,13 +207,13 @@ public sealed class DeliveryTests
         return header!;
     }
 
-    /// <summary>Two chunks, the second sent only when the first is on its way.</summary>
-    sealed class CutContent : HttpContent
+    /// <summary>Sends the body in two chunks, with a flush between them.</summary>
+    sealed class SplitContent : HttpContent
     {
         readonly byte[] _bytes;
         readonly int _cut;
 
-        public CutContent(byte[] bytes, int cut)
+        public SplitContent(byte[] bytes, int cut)
         {
             (_bytes, _cut) = (bytes, cut);
             Headers.ContentType = new("application/json");

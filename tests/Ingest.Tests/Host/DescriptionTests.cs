@@ -3,7 +3,7 @@ using Pipeline.Support.Http;
 
 namespace Pipeline.Ingest.Tests.Host;
 
-/// <summary>What the description of the API holds.</summary>
+/// <summary>The content of the OpenAPI document.</summary>
 public sealed class DescriptionTests
 {
     /// <summary>These routes exist only if API keys are enabled, and the shared host runs without keys.</summary>
@@ -36,16 +36,16 @@ public sealed class DescriptionTests
         "user_id",
     ];
 
-    static async Task<JsonElement> DescriptionAsync() =>
+    static async Task<JsonElement> DocumentAsync() =>
         (await (await SharedHost.GetAsync()).GetAsync("/openapi/v1.json")).Json;
 
     [Fact]
-    public async Task The_description_is_json_and_names_every_call()
+    public async Task The_OpenAPI_document_describes_every_route()
     {
-        var api = await DescriptionAsync();
+        var api = await DocumentAsync();
         Assert.StartsWith("3.", api.GetProperty("openapi").GetString(), StringComparison.Ordinal);
         Assert.Equal(RecordedPaths.Order(), api.GetProperty("paths").EnumerateObject().Select(p => p.Name).Order());
-        AssertSending(api);
+        AssertBatchOperation(api);
         AssertPerformance(api);
         AssertDeadLetters(api);
         await AssertSchemasAsync(api);
@@ -55,7 +55,7 @@ public sealed class DescriptionTests
     [Fact]
     public async Task Statistics_come_first_and_every_operation_is_in_a_named_section()
     {
-        var api = await DescriptionAsync();
+        var api = await DocumentAsync();
         var sections = api.GetProperty("tags").EnumerateArray().Select(t => t.GetProperty("name").GetString()).ToList();
         Assert.Equal("Statistics", sections[0]);
         Assert.DoesNotContain("Other", sections);
@@ -69,12 +69,12 @@ public sealed class DescriptionTests
         );
     }
 
-    static JsonElement Sending(JsonElement api) =>
+    static JsonElement BatchOperation(JsonElement api) =>
         api.GetProperty("paths").GetProperty("/api/v1/events/batch").GetProperty("post");
 
-    static void AssertSending(JsonElement api)
+    static void AssertBatchOperation(JsonElement api)
     {
-        var post = Sending(api);
+        var post = BatchOperation(api);
         Assert.Equal(
             ["application/json", "application/x-ndjson", "text/plain"],
             post.GetProperty("requestBody").GetProperty("content").EnumerateObject().Select(c => c.Name).Order()
@@ -156,7 +156,9 @@ public sealed class DescriptionTests
         );
     }
 
-    /// <summary>Each body that can be sent has an example that is taken as it is.</summary>
+    /// <summary>
+    /// Each request body has an example. The NDJSON example is also sent, and must be accepted unchanged.
+    /// </summary>
     static async Task AssertExamplesAsync(JsonElement api)
     {
         foreach (var path in (string[])["events/batch", "analyze", "analyze/batch", "compute"])
@@ -174,7 +176,7 @@ public sealed class DescriptionTests
                     : json.GetProperty("schema").GetProperty("required").EnumerateArray().Select(r => r.GetString()!)
             );
         }
-        var lines = Sending(api)
+        var lines = BatchOperation(api)
             .GetProperty("requestBody")
             .GetProperty("content")
             .GetProperty("application/x-ndjson")

@@ -12,8 +12,8 @@ using Pipeline.Support.Http;
 namespace Pipeline.Ingest.Tests.Host;
 
 /// <summary>
-/// The host's own parts in this process, for tests that need a clock of their own or the client of Kafka itself. Events
-/// and requests share one topic.
+/// Runs Ingest's services in the test process, for tests that need their own clock or access to the Kafka client.
+/// Events and analysis jobs share one topic.
 /// </summary>
 sealed class IngestInProcess : IAsyncDisposable
 {
@@ -61,24 +61,24 @@ sealed class IngestInProcess : IAsyncDisposable
         api.MapEvents();
         api.MapJobs();
         await app.StartAsync(TestContext.Current.CancellationToken);
-        await Until.TrueAsync("the schema is there", TimeSpan.FromSeconds(60), database.HasSchemaAsync);
+        await Until.TrueAsync("the schema exists", TimeSpan.FromSeconds(60), database.HasSchemaAsync);
         return new IngestInProcess(app);
     }
 
     public async Task<Answer> PostAsync(string path, string body)
     {
-        using var answer = await Http.PostAsync(
+        using var response = await Http.PostAsync(
             new Uri(path, UriKind.Relative),
             new StringContent(body, System.Text.Encoding.UTF8, "application/json"),
             TestContext.Current.CancellationToken
         );
-        return await Answer.OfAsync(answer);
+        return await Answer.OfAsync(response);
     }
 
     public async Task<Answer> GetAsync(string path)
     {
-        using var answer = await Http.GetAsync(new Uri(path, UriKind.Relative), TestContext.Current.CancellationToken);
-        return await Answer.OfAsync(answer);
+        using var response = await Http.GetAsync(new Uri(path, UriKind.Relative), TestContext.Current.CancellationToken);
+        return await Answer.OfAsync(response);
     }
 
     public async ValueTask DisposeAsync()

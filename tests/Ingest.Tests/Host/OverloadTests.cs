@@ -6,27 +6,27 @@ using static Pipeline.Helpers.Samples.Bodies;
 
 namespace Pipeline.Ingest.Tests.Host;
 
-/// <summary>A broker that is away, memory that is spent, clients that are slow or gone.</summary>
+/// <summary>Ingest with an unavailable broker, exhausted memory, and slow or disconnected clients.</summary>
 public sealed class OverloadTests
 {
     const string ClosedPort = "127.0.0.1:1";
 
     [Fact]
-    public async Task Without_a_broker_every_event_is_to_be_sent_again()
+    public async Task Without_a_broker_every_valid_event_gets_retry()
     {
         await using var host = await IngestUnderTest.StartAsync(
             new() { ["Pipeline__Kafka__DeliveryTimeout"] = "00:00:01", ["Pipeline__Ingest__RetryAfter"] = "00:00:07" },
             kafka: ClosedPort
         );
-        var answer = await host.PostAsync(Batch(Performance, Event("v")));
-        answer.IsProblem(503, "broker_unavailable");
-        Assert.Equal("7", answer.Header("Retry-After"));
-        Assert.Equal(["0 retry not_acknowledged", "1 retry not_acknowledged"], answer.Results);
+        var response = await host.PostAsync(Batch(Performance, Event("v")));
+        response.IsProblem(503, "broker_unavailable");
+        Assert.Equal("7", response.Header("Retry-After"));
+        Assert.Equal(["0 retry not_acknowledged", "1 retry not_acknowledged"], response.Results);
         Assert.Equal(
             (0, 2),
-            (answer.Json.GetProperty("processed_count").GetInt32(), answer.Json.GetProperty("total_count").GetInt32())
+            (response.Json.GetProperty("processed_count").GetInt32(), response.Json.GetProperty("total_count").GetInt32())
         );
-        // What can never be stored is said at once; what may be is not lost among it.
+        // An invalid event is rejected immediately, and a valid one in the same batch still gets retry.
         var mixed = await host.PostAsync(Batch("{}", Performance));
         Assert.Equal((200, "partial"), (mixed.Status, mixed.Json.GetProperty("status").GetString()));
         Assert.Equal(["0 rejected missing_field", "1 retry not_acknowledged"], mixed.Results);
@@ -37,7 +37,7 @@ public sealed class OverloadTests
             (ready.Status, ready.Json.GetProperty("status").GetString(), ready.Json.GetProperty("reason").GetString())
         );
         Assert.Equal(200, (await host.GetAsync("/health/live")).Status);
-        await Until.TrueAsync("health names what is away", TimeSpan.FromSeconds(20), async () =>
+        await Until.TrueAsync("health reports Kafka as unavailable", TimeSpan.FromSeconds(20), async () =>
             (await host.GetAsync("/health")) is { Status: 503 } health
             && health.Json.GetProperty("dependencies").GetProperty("kafka")
                 is { ValueKind: System.Text.Json.JsonValueKind.Object } kafka
@@ -47,7 +47,7 @@ public sealed class OverloadTests
     }
 
     [Fact]
-    public async Task When_the_bytes_in_flight_are_spent_clients_are_told_to_wait()
+    public async Task A_batch_gets_503_when_the_limit_of_in_flight_bytes_is_reached()
     {
         await using var host = await IngestUnderTest.StartAsync(
             new()
@@ -59,17 +59,17 @@ public sealed class OverloadTests
             kafka: ClosedPort
         );
         var body = (Batch(Performance)[..^1] + ",\"x\":\"" + new string('x', 400_000) + "\"}").Bytes();
-        // From its first look on it holds a body until the delivery is late.
+        // After its first backlog probe, Ingest holds each body until the delivery times out.
         await host.Process.LoggedAsync("Measuring the backlog of the events topic failed", TimeSpan.FromSeconds(60));
         var waiting = new[] { host.PostAsync(body), host.PostAsync(body) };
         await Until.TrueAsync("two bodies are in flight", TimeSpan.FromSeconds(60), async () =>
             (await host.MetricsAsync()).Value("pipeline_ingest_in_flight_bytes") > 800_000
         );
-        var refused = await host.PostAsync(body);
-        refused.IsProblem(503, "overloaded");
-        Assert.Equal("2", refused.Header("Retry-After"));
-        foreach (var answer in await Task.WhenAll(waiting))
-            answer.IsProblem(503, "broker_unavailable");
+        var rejected = await host.PostAsync(body);
+        rejected.IsProblem(503, "overloaded");
+        Assert.Equal("2", rejected.Header("Retry-After"));
+        foreach (var response in await Task.WhenAll(waiting))
+            response.IsProblem(503, "broker_unavailable");
         var metrics = await host.MetricsAsync();
         Assert.Equal(
             (0, 1_048_576, 1),
@@ -82,7 +82,7 @@ public sealed class OverloadTests
     }
 
     [Fact]
-    public async Task A_batch_that_is_told_to_wait_leaves_nothing_behind_and_scripts_may_read_why()
+    public async Task A_batch_rejected_for_overload_is_not_produced_and_its_response_has_CORS_headers()
     {
         await using var host = await IngestUnderTest.StartAsync(
             new()
@@ -98,7 +98,7 @@ public sealed class OverloadTests
                 .WriteAsync(
                     Encoding.ASCII.GetBytes(
                         "POST /api/v1/events/batch HTTP/1.1\r\nHost: a\r\nContent-Type: application/json\r\nContent-Length: 999999\r\n\r\n{"
-                            // Kestrel ends a body that comes too slowly on average.
+                            // Kestrel aborts a request whose body is below the minimum data rate.
                             + new string(' ', 100_000)
                     )
                 );
@@ -110,15 +110,15 @@ public sealed class OverloadTests
                 Content = new StringContent(Batch(Performance) + new string(' ', 100_000), null, "application/json"),
             };
             request.Headers.Add("Origin", "http://tool.example");
-            var refused = await host.SendAsync(request);
-            refused.IsProblem(503, "overloaded");
+            var rejected = await host.SendAsync(request);
+            rejected.IsProblem(503, "overloaded");
             Assert.Equal(
                 ("2", "http://tool.example"),
-                (refused.Header("Retry-After"), refused.Header("Access-Control-Allow-Origin"))
+                (rejected.Header("Retry-After"), rejected.Header("Access-Control-Allow-Origin"))
             );
             Assert.Contains(
                 "Retry-After",
-                refused.Header("Access-Control-Expose-Headers"),
+                rejected.Header("Access-Control-Expose-Headers"),
                 StringComparison.OrdinalIgnoreCase
             );
             Assert.Empty(await host.RecordsAsync());
@@ -131,7 +131,7 @@ public sealed class OverloadTests
     }
 
     [Fact]
-    public async Task Clients_that_go_away_give_their_bytes_back()
+    public async Task In_flight_bytes_are_released_when_a_client_disconnects()
     {
         var host = await SharedHost.GetAsync();
         for (var i = 0; i < 20; i++)
@@ -154,7 +154,7 @@ public sealed class OverloadTests
     }
 
     [Fact]
-    public async Task A_body_that_does_not_come_is_answered_408()
+    public async Task A_stalled_body_gets_408()
     {
         var host = await SharedHost.GetAsync();
         using var client = await ConnectAsync(host);
@@ -166,16 +166,16 @@ public sealed class OverloadTests
                 )
             );
         using var reader = new StreamReader(client.GetStream());
-        var answer = await reader
+        var response = await reader
             .ReadToEndAsync(TestContext.Current.CancellationToken)
             .WaitAsync(TimeSpan.FromSeconds(60), TestContext.Current.CancellationToken);
-        Assert.StartsWith("HTTP/1.1 408 ", answer, StringComparison.Ordinal);
-        Assert.Contains("application/problem+json", answer, StringComparison.Ordinal);
-        Assert.Contains("\"code\":\"slow_body\"", answer, StringComparison.Ordinal);
+        Assert.StartsWith("HTTP/1.1 408 ", response, StringComparison.Ordinal);
+        Assert.Contains("application/problem+json", response, StringComparison.Ordinal);
+        Assert.Contains("\"code\":\"slow_body\"", response, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task A_stop_answers_what_was_received_and_ends_in_order()
+    public async Task A_shutdown_exits_with_0_and_accepted_events_are_in_the_topic()
     {
         await using var host = await IngestUnderTest.StartAsync();
         Assert.Equal(200, (await host.PostAsync(Batch(Performance))).Status);

@@ -13,15 +13,15 @@ public sealed class PagesTests
     [InlineData("/api/v1/health/live")]
     [InlineData("/api/v1/health/ready")]
     [InlineData("/api/v1/health")]
-    public async Task Health_answers_under_both_roots_with_and_without_a_slash(string path)
+    public async Task Health_responds_under_both_roots_with_and_without_a_trailing_slash(string path)
     {
         var host = await SharedHost.GetAsync();
-        // Kafka may answer late once.
-        foreach (var written in (string[])[path, path + "/"])
+        // Poll, because a single Kafka health check may time out.
+        foreach (var variant in (string[])[path, path + "/"])
             await Until.TrueAsync(
-                $"{written} is well",
+                $"{variant} is healthy",
                 TimeSpan.FromSeconds(20),
-                async () => (await host.GetAsync(written)).Status,
+                async () => (await host.GetAsync(variant)).Status,
                 status => status == 200
             );
     }
@@ -30,7 +30,7 @@ public sealed class PagesTests
     public async Task Health_names_each_dependency()
     {
         var host = await SharedHost.GetAsync();
-        await Until.TrueAsync("both dependencies are well", TimeSpan.FromSeconds(20), async () =>
+        await Until.TrueAsync("both dependencies are healthy", TimeSpan.FromSeconds(20), async () =>
             (await host.GetAsync("/health")).Json.GetProperty("status").GetString() == "healthy"
         );
         var dependencies = (await host.GetAsync("/health")).Json.GetProperty("dependencies");
@@ -45,11 +45,11 @@ public sealed class PagesTests
     [Theory]
     [InlineData("/metrics")]
     [InlineData("/api/v1/metrics")]
-    public async Task Metrics_are_valid_exposition(string path)
+    public async Task Metrics_are_in_valid_Prometheus_exposition_format(string path)
     {
-        var answer = await (await SharedHost.GetAsync()).GetAsync(path);
-        Assert.Equal((200, "text/plain"), (answer.Status, answer.Type));
-        var read = Exposition.Read(answer.Text);
+        var response = await (await SharedHost.GetAsync()).GetAsync(path);
+        Assert.Equal((200, "text/plain"), (response.Status, response.Type));
+        var read = Exposition.Read(response.Text);
         Assert.Contains("pipeline_ingest_in_flight_bytes", read.Types.Keys);
         Assert.All(read.Types.Keys.Where(n => n.StartsWith("pipeline_", StringComparison.Ordinal)), n =>
             Assert.NotEmpty(read.Help[n])
@@ -57,7 +57,7 @@ public sealed class PagesTests
     }
 
     [Fact]
-    public async Task The_pages_come_from_this_host_alone()
+    public async Task The_API_pages_load_nothing_from_other_hosts()
     {
         var host = await SharedHost.GetAsync();
         foreach (
@@ -107,11 +107,11 @@ public sealed class PagesTests
     [InlineData("/api/v1", 404, "not_found")]
     [InlineData("/openapi/v2.json", 404, "not_found")]
     [InlineData("/api/v1/events/batch", 405, "method_not_allowed")]
-    public async Task Unknown_paths_and_methods_are_problems(string path, int status, string code) =>
+    public async Task Unknown_paths_and_methods_return_problem_details(string path, int status, string code) =>
         (await (await SharedHost.GetAsync()).GetAsync(path)).IsProblem(status, code);
 
     [Fact]
-    public async Task A_trailing_slash_is_the_same_call()
+    public async Task A_trailing_slash_reaches_the_same_route()
     {
         var host = await SharedHost.GetAsync();
         using var request = new HttpRequestMessage(HttpMethod.Post, "/api/v1/events/batch/")

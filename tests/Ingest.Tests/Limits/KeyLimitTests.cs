@@ -3,24 +3,26 @@ using Pipeline.Ingest.Tests.Access;
 
 namespace Pipeline.Ingest.Tests.Limits;
 
-/// <summary>The shared host lets a key send an event a second, ten at once, and ask for 60 analyses a minute.</summary>
+/// <summary>
+/// The shared host limits each key to one event per second, with a burst of ten, and to 60 analyses per minute.
+/// </summary>
 public sealed class KeyLimitTests
 {
     const string Path = "/api/v1/events/batch";
 
     [Fact]
-    public async Task A_key_that_sends_too_much_is_told_when_to_come_back_and_loses_nothing()
+    public async Task A_batch_over_the_rate_limit_gets_429_with_Retry_After_and_every_event_gets_retry()
     {
         var ingest = await GuardedIngest.GetAsync();
         var key = await ingest.KeyAsync("producer");
-        var refused = await ingest.SendAsync("POST", Path, key, Batch("greedy", 10));
-        for (var i = 0; i < 50 && refused.Status == 200; i++)
-            refused = await ingest.SendAsync("POST", Path, key, Batch("greedy", 10));
-        refused.IsProblem(429, "rate_limited");
-        Assert.InRange(int.Parse(refused.Header("Retry-After")!, null), 1, 10);
-        Assert.Equal("10", refused.Header("RateLimit-Limit"));
-        Assert.All(refused.Results, r => Assert.EndsWith("retry rate_limited", r, StringComparison.Ordinal));
-        // Colleagues who share the page's key, and other keys.
+        var rejected = await ingest.SendAsync("POST", Path, key, Batch("greedy", 10));
+        for (var i = 0; i < 50 && rejected.Status == 200; i++)
+            rejected = await ingest.SendAsync("POST", Path, key, Batch("greedy", 10));
+        rejected.IsProblem(429, "rate_limited");
+        Assert.InRange(int.Parse(rejected.Header("Retry-After")!, null), 1, 10);
+        Assert.Equal("10", rejected.Header("RateLimit-Limit"));
+        Assert.All(rejected.Results, r => Assert.EndsWith("retry rate_limited", r, StringComparison.Ordinal));
+        // Other users of the same key, and other keys, are not affected.
         Assert.Equal(200, (await ingest.SendAsync("POST", Path, key, Batch("ann", 3))).Status);
         Assert.Equal(
             200,
@@ -29,15 +31,15 @@ public sealed class KeyLimitTests
     }
 
     [Fact]
-    public async Task Analyses_are_counted_by_the_minute()
+    public async Task Analyses_are_rate_limited_per_minute()
     {
         var ingest = await GuardedIngest.GetAsync();
         var key = await ingest.KeyAsync("analyst");
-        var answers = new List<int>();
-        for (var i = 0; i < 600 && !answers.Contains(429); i++)
-            answers.Add((await ingest.SendAsync("POST", "/api/v1/analyze", key)).Status);
-        Assert.Equal(429, answers[^1]);
-        Assert.True(answers.Count > 60, $"{answers.Count}");
+        var statuses = new List<int>();
+        for (var i = 0; i < 600 && !statuses.Contains(429); i++)
+            statuses.Add((await ingest.SendAsync("POST", "/api/v1/analyze", key)).Status);
+        Assert.Equal(429, statuses[^1]);
+        Assert.True(statuses.Count > 60, $"{statuses.Count}");
         Assert.Equal(200, (await ingest.GetAsync("/api/v1/users", key)).Status);
     }
 

@@ -9,13 +9,13 @@ namespace Pipeline.Ingest.Tests.Privacy;
 
 public sealed class PrivacyTests(PrivateHost host) : IClassFixture<PrivateHost>
 {
-    const string Quarter = "2024-01-01T00:00Z",
-        NextQuarter = "2024-01-01T00:15Z";
+    const string FirstBucket = "2024-01-01T00:00Z",
+        NextBucket = "2024-01-01T00:15Z";
 
     IngestUnderTest Ingest => host.Ingest;
 
     [Fact]
-    public async Task What_goes_to_the_log_names_nobody_and_the_same_batch_stays_the_same()
+    public async Task Records_contain_no_personal_data_and_a_resent_batch_gives_identical_records()
     {
         const string body = """
             {"metadata": {"tool": "t"}, "events": [
@@ -48,8 +48,8 @@ public sealed class PrivacyTests(PrivateHost host) : IClassFixture<PrivateHost>
             ],
             records.Select(r => (Text(r.Key), Text(r.Value))).Distinct().OrderBy(r => r.Item2)
         );
-        // By these the processors know the events again.
-        Assert.Equal(2, records.Select(PlaceOf).Distinct().Count());
+        // The processors recognize duplicates by batch id and position.
+        Assert.Equal(2, records.Select(BatchPositionOf).Distinct().Count());
         Assert.Equal(first.Json.GetProperty("batch_id").GetString(), second.Json.GetProperty("batch_id").GetString());
         var after = await Ingest.MetricsAsync();
         foreach (var what in (string[])["name", "field", "pattern"])
@@ -57,32 +57,32 @@ public sealed class PrivacyTests(PrivateHost host) : IClassFixture<PrivateHost>
     }
 
     [Fact]
-    public async Task Figures_of_a_person_are_those_of_both_ids()
+    public async Task A_users_statistics_cover_both_the_id_and_the_pseudonym()
     {
-        await StatisticsHost.StoreAsync(Ingest, "bob", "old", Quarter, annotations: 1);
-        await StatisticsHost.StoreAsync(Ingest, "bob", "both", Quarter, annotations: 2, activeSlots: 60);
+        await StatisticsHost.StoreAsync(Ingest, "bob", "old", FirstBucket, annotations: 1);
+        await StatisticsHost.StoreAsync(Ingest, "bob", "both", FirstBucket, annotations: 2, activeSlots: 60);
         await StatisticsHost.StoreAsync(
             Ingest,
             PseudonymOf("bob"),
             "both",
-            NextQuarter,
+            NextBucket,
             annotations: 3,
             activeSlots: 60
         );
-        await StatisticsHost.StoreAsync(Ingest, "carl", "both", Quarter, annotations: 4);
-        var figures = await JsonAsync("events/stats/bob");
+        await StatisticsHost.StoreAsync(Ingest, "carl", "both", FirstBucket, annotations: 4);
+        var statistics = await JsonAsync("events/stats/bob");
         Assert.Equal(
             ("bob", true, 6, 2),
             (
-                figures.GetProperty("user_id").GetString(),
-                figures.GetProperty("known").GetBoolean(),
-                figures.GetProperty("total_annotations").GetInt32(),
-                figures.GetProperty("projects_count").GetInt32()
+                statistics.GetProperty("user_id").GetString(),
+                statistics.GetProperty("known").GetBoolean(),
+                statistics.GetProperty("total_annotations").GetInt32(),
+                statistics.GetProperty("projects_count").GetInt32()
             )
         );
         Assert.Equal(6, (await JsonAsync("events/raw-stats/bob")).GetProperty("events").GetInt32());
-        // One session of both, and not one of each.
-        Assert.Equal(1, figures.GetProperty("sessions").GetInt32());
+        // The activity of both ids forms one session, not one for each id.
+        Assert.Equal(1, statistics.GetProperty("sessions").GetInt32());
         var rows = (await JsonAsync("stats/export?user_id=bob&format=json")).EnumerateArray().ToList();
         Assert.Equal(
             [("bob", "both", 5), ("bob", "old", 1)],
@@ -114,7 +114,7 @@ public sealed class PrivacyTests(PrivateHost host) : IClassFixture<PrivateHost>
             )
         );
         Assert.Equal(
-            figures.GetProperty("active_time_s").GetDouble() / 3600,
+            statistics.GetProperty("active_time_s").GetDouble() / 3600,
             day.GetProperty("active_hours").GetDouble(),
             3
         );
@@ -136,7 +136,7 @@ public sealed class PrivacyTests(PrivateHost host) : IClassFixture<PrivateHost>
     }
 
     [Fact]
-    public async Task Tasks_of_a_person_are_those_of_both_ids()
+    public async Task A_users_tasks_cover_both_the_id_and_the_pseudonym()
     {
         await Ingest.Database!.RowsAsync(
             """
@@ -154,11 +154,11 @@ public sealed class PrivacyTests(PrivateHost host) : IClassFixture<PrivateHost>
     }
 
     [Fact]
-    public async Task An_erasure_is_of_both_ids_and_has_one_receipt()
+    public async Task An_erasure_covers_both_the_id_and_the_pseudonym_and_has_one_receipt()
     {
         using var request = new HttpRequestMessage(HttpMethod.Delete, "/api/v1/events/events/dora");
-        var answer = await Ingest.SendAsync(request);
-        Assert.Equal(202, answer.Status);
+        var response = await Ingest.SendAsync(request);
+        Assert.Equal(202, response.Status);
         Assert.Equal(
             ["dora", PseudonymOf("dora")],
             await Ingest.Database!.RowsAsync(
@@ -166,7 +166,7 @@ public sealed class PrivacyTests(PrivateHost host) : IClassFixture<PrivateHost>
                 r => r.GetString(0)
             )
         );
-        var id = answer.Json.GetProperty("erasure_id").GetString();
+        var id = response.Json.GetProperty("erasure_id").GetString();
         await Ingest.Database.RowsAsync(
             "UPDATE control.erasure_steps SET deleted = '{\"events\":2}', verified_at = now() WHERE erasure_id = $1::text::uuid",
             _ => 0,
@@ -180,22 +180,22 @@ public sealed class PrivacyTests(PrivateHost host) : IClassFixture<PrivateHost>
     }
 
     [Fact]
-    public async Task Names_of_people_are_left_out_and_those_of_projects_kept()
+    public async Task User_names_are_dropped_and_project_names_are_stored()
     {
         using var request = new HttpRequestMessage(HttpMethod.Put, "/api/v1/names")
         {
             Content = new StringContent("kind,id,name\nuser,5,Zoë\nproject,12,Streets\n", Encoding.UTF8, "text/csv"),
         };
-        var answer = await Ingest.SendAsync(request);
-        Assert.Equal("""{"set":1,"removed":0,"left_out":1}""", answer.Text);
+        var response = await Ingest.SendAsync(request);
+        Assert.Equal("""{"set":1,"removed":0,"left_out":1}""", response.Text);
         Assert.Equal(["Streets"], (await JsonAsync("names")).Texts("name"));
     }
 
     async Task<JsonElement> JsonAsync(string path)
     {
-        var answer = await Ingest.GetAsync($"/api/v1/{path}");
-        Assert.True(answer.Status == 200, answer.Text);
-        return answer.Json;
+        var response = await Ingest.GetAsync($"/api/v1/{path}");
+        Assert.True(response.Status == 200, response.Text);
+        return response.Json;
     }
 
     static double RemovedOf(Exposition metrics, string what) =>
@@ -203,7 +203,7 @@ public sealed class PrivacyTests(PrivateHost host) : IClassFixture<PrivateHost>
 
     static string Text(byte[] bytes) => Encoding.UTF8.GetString(bytes);
 
-    static (string?, int) PlaceOf(Message<byte[], byte[]> record)
+    static (string?, int) BatchPositionOf(Message<byte[], byte[]> record)
     {
         Assert.True(record.Headers.TryGetLastBytes(Topics.IngestHeaderName, out var bytes));
         Assert.True(IngestHeader.TryParse(bytes, out var header));
@@ -213,7 +213,7 @@ public sealed class PrivacyTests(PrivateHost host) : IClassFixture<PrivateHost>
 
 static class JsonTexts
 {
-    /// <summary>A field of each item of a list.</summary>
+    /// <summary>Returns one field of each item of a JSON array.</summary>
     public static IEnumerable<string?> Texts(this JsonElement list, string field) =>
         list.EnumerateArray().Select(i => i.GetProperty(field).GetString());
 }

@@ -4,7 +4,7 @@ using Pipeline.Support.Http;
 
 namespace Pipeline.Ingest.Tests.Privacy;
 
-/// <summary>One host with every option of privacy on.</summary>
+/// <summary>A shared host with every privacy option enabled.</summary>
 public sealed class PrivateHost : IAsyncLifetime
 {
     internal static readonly Pseudonyms Pseudonyms = new(
@@ -27,7 +27,7 @@ public sealed class PrivateHost : IAsyncLifetime
             },
             database: true
         );
-        await Until.TrueAsync("the schema is there", TimeSpan.FromSeconds(60), Ingest.Database!.HasSchemaAsync);
+        await Until.TrueAsync("the schema exists", TimeSpan.FromSeconds(60), Ingest.Database!.HasSchemaAsync);
     }
 
     public ValueTask DisposeAsync() => Ingest.DisposeAsync();

@@ -6,7 +6,7 @@ using Pipeline.Support;
 
 namespace Pipeline.Ingest.Tests.Tasks;
 
-/// <summary>The same request comes again after its task was given up, because nobody had read a record of it.</summary>
+/// <summary>A client resubmits a job that was abandoned because no processor had read its record.</summary>
 public sealed class GivenUpRequestTests
 {
     const string Body = """{"request_id":"again","algorithm":"sum","input":{"values":[1,1]}}""";
@@ -16,7 +16,7 @@ public sealed class GivenUpRequestTests
     static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Its_task_begins_anew_with_a_record_of_its_own_and_another_request_of_its_id_stays_a_conflict()
+    public async Task A_resubmitted_job_restarts_with_a_new_record_and_a_different_request_with_its_id_gets_409()
     {
         TestServers.NeedsRealKafka("how many records a topic has");
         var name = $"again-{Guid.NewGuid():N}";
@@ -29,7 +29,7 @@ public sealed class GivenUpRequestTests
             TimeSpan.FromSeconds(10)
         );
         Assert.Equal(202, (await host.PostAsync("/api/v1/compute", Body)).Status);
-        await GiveUpAsync(database);
+        await AbandonAsync(database);
         (await host.PostAsync("/api/v1/compute", Body.Replace("1,1", "1,2", StringComparison.Ordinal))).IsProblem(
             409,
             "request_conflict"
@@ -43,10 +43,10 @@ public sealed class GivenUpRequestTests
     }
 
     /// <summary>
-    /// Whoever reads the record then does not execute it: the client must not be told that all is well.
+    /// A processor doesn't execute the record of an abandoned job, so that record alone must not lead to a 202.
     /// </summary>
     [Fact]
-    public async Task Given_up_while_the_broker_is_waited_for_it_is_produced_again_before_its_client_is_answered()
+    public async Task A_job_abandoned_while_waiting_for_the_broker_is_produced_again_before_the_response()
     {
         TestServers.NeedsRealKafka("how many records a topic has");
         var name = $"again-{Guid.NewGuid():N}";
@@ -64,23 +64,23 @@ public sealed class GivenUpRequestTests
             clock
         );
 
-        var asking = host.PostAsync("/api/v1/compute", Body);
-        await Until.TrueAsync("the request has its row", Within, async () => (await RowsAsync(database)).Count == 1);
-        await GiveUpAsync(database);
+        var submitting = host.PostAsync("/api/v1/compute", Body);
+        await Until.TrueAsync("the job has a row", Within, async () => (await RowsAsync(database)).Count == 1);
+        await AbandonAsync(database);
         clock.Advance(TimeSpan.FromSeconds(1));
         relay.Release();
-        var answer = await asking;
-        Assert.Equal((202, "submitted"), (answer.Status, answer.Json.GetProperty("status").GetString()));
+        var response = await submitting;
+        Assert.Equal((202, "submitted"), (response.Status, response.Json.GetProperty("status").GetString()));
         Assert.Equal(2, (await topic.EndsAsync()).Values.Sum());
         Assert.Equal(["{1}|0|f"], await RowsAsync(database));
     }
 
-    static async Task GiveUpAsync(TestDatabase database)
+    static async Task AbandonAsync(TestDatabase database)
     {
         await using var store = NpgsqlDataSource.Create(
             TestServers.PostgresSettings(new Uri(database.Uri).AbsolutePath.Trim('/'))
         );
-        await Until.TrueAsync("it is given up", Within, async () =>
+        await Until.TrueAsync("the job is abandoned", Within, async () =>
             await new JobResultStore(store).AbandonUnreadAsync(TimeSpan.Zero, Stop) == 1
         );
         Assert.Equal(["{1,8}|0|not_read|t"], await RowsAsync(database));

@@ -10,25 +10,25 @@ using Pipeline.Support.Http;
 
 namespace Pipeline.Ingest.Tests.Tasks;
 
-/// <summary>A client that asks for an analysis is answered although the broker's word does not come.</summary>
+/// <summary>A client that submits a job gets a response even if the delivery report never arrives.</summary>
 public sealed class RequestProducerTests
 {
     const string Id = "owed",
         Body = """{"request_id":"owed","algorithm":"sum","input":{"values":[1,1]}}""";
 
-    /// <summary>Longer than the test: by the client's own clock no report is due while it runs.</summary>
+    /// <summary>Longer than the test, so that the Kafka client itself never reports a timeout.</summary>
     static readonly TimeSpan DeliveryTimeout = TimeSpan.FromMinutes(2),
         Within = TimeSpan.FromSeconds(30);
 
     static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     /// <summary>
-    /// The broker hangs, and the host's clock runs ahead of the client's: the report is owed when the deadline is over,
-    /// as by a producer that is being replaced. The row of a new request goes with the answer, its record comes to the
-    /// topic later.
+    /// The broker hangs, and the host's clock runs ahead of the Kafka client's. The deadline therefore passes without a
+    /// delivery report, as it does when a producer is being replaced. The new job's row is deleted before the response,
+    /// and its record reaches the topic later.
     /// </summary>
     [Fact]
-    public async Task When_a_report_is_owed_the_client_is_answered_without_a_row_and_asked_again_the_request_ends_once()
+    public async Task Submit_returns_503_without_a_delivery_report_and_the_retried_job_completes_once()
     {
         TestServers.NeedsRealKafka("how many records a topic has");
         var name = $"owed-{Guid.NewGuid():N}";
@@ -48,76 +48,76 @@ public sealed class RequestProducerTests
             DeliveryTimeout,
             clock
         );
-        Task<Answer> AskAsync() => host.PostAsync("/api/v1/compute", Body);
+        Task<Answer> SubmitAsync() => host.PostAsync("/api/v1/compute", Body);
 
-        // 1. The row is there; the record goes to the client of Kafka next. Twice the delivery timeout, and nobody said
-        // anything.
-        var asking = AskAsync();
-        await Until.TrueAsync("the request has its row", Within, async () =>
+        // 1. The row is inserted and the record goes to the Kafka client. Twice the delivery timeout passes without a
+        // delivery report.
+        var submitting = SubmitAsync();
+        await Until.TrueAsync("the job has a row", Within, async () =>
             await CountAsync(database, "state = 1") == 1
         );
-        await Until.TrueAsync("the client is answered", Within, async () =>
+        await Until.TrueAsync("the client gets a response", Within, async () =>
         {
             clock.Advance(DeliveryTimeout / 4);
-            // Others of the host ask PostgreSQL by the same clock, and a question that it cuts short may take an answer of
-            // the next one on its connection with it.
-            await Task.WhenAny(asking, Task.Delay(TimeSpan.FromMilliseconds(500)));
-            return asking.IsCompleted;
+            // Advance slowly. Other services time their PostgreSQL queries by the same clock, and canceling one query
+            // can also cancel the next one on its connection.
+            await Task.WhenAny(submitting, Task.Delay(TimeSpan.FromMilliseconds(500)));
+            return submitting.IsCompleted;
         });
-        var answer = await asking;
-        answer.IsProblem(503, "broker_unavailable");
+        var response = await submitting;
+        response.IsProblem(503, "broker_unavailable");
         Assert.Contains(
             new TimeoutException().Message,
-            answer.Json.GetProperty("detail").GetString(),
+            response.Json.GetProperty("detail").GetString(),
             StringComparison.Ordinal
         );
-        Assert.NotNull(answer.Header("Retry-After"));
+        Assert.NotNull(response.Header("Retry-After"));
         Assert.Equal(
             (0, 404),
             (await CountAsync(database, "true"), (await host.GetAsync($"/api/v1/task/{Id}")).Status)
         );
 
-        // 2. The broker is back, and takes what it was owed; nobody was told that it would.
+        // 2. The broker responds again and accepts the pending record, although the client got a 503.
         relay.Release();
         await Until.TrueAsync("the record is in the topic", Within, async () =>
             (await topic.EndsAsync()).Values.Sum() == 1
         );
         Assert.Equal(0, await CountAsync(database, "true"));
 
-        // 3. Asked again it is accepted: a second record, and one row for both.
-        var again = await AskAsync();
+        // 3. A retry is accepted. There are now two records and one row.
+        var again = await SubmitAsync();
         Assert.Equal((202, "submitted"), (again.Status, again.Json.GetProperty("status").GetString()));
         Assert.Equal((2, 1), ((await topic.EndsAsync()).Values.Sum(), await CountAsync(database, "state = 1")));
 
-        // 4. Both are read, one after the other, as processors do it.
-        await EndsOnceAsync(database);
+        // 4. Both records are processed one after the other, as a processor would.
+        await AssertCompletesOnceAsync(database);
         Assert.Equal(
             (202, "completed"),
-            (await AskAsync() is var last ? last.Status : 0, last.Json.GetProperty("status").GetString())
+            (await SubmitAsync() is var last ? last.Status : 0, last.Json.GetProperty("status").GetString())
         );
         Assert.Equal(2, (await topic.EndsAsync()).Values.Sum());
     }
 
-    static async Task EndsOnceAsync(TestDatabase database)
+    static async Task AssertCompletesOnceAsync(TestDatabase database)
     {
         await using var store = NpgsqlDataSource.Create(
             TestServers.PostgresSettings(new Uri(database.Uri).AbsolutePath.Trim('/'))
         );
-        var (execution, answers) = (
+        var (execution, results) = (
             new JobExecutionStore(store, "one", TimeSpan.FromMinutes(1)),
             new JobResultStore(store)
         );
-        var task = new NewJob(
+        var job = new NewJob(
             new JobKey("default", Id),
             SHA256.HashData(Encoding.UTF8.GetBytes(Body)),
             "sum",
             AnalysisPriority.Normal
         );
-        var result = new JobResult(task.Key, TaskState.Completed, """{"value":2}""", null, null);
-        Assert.Equal([Admission.Execute], await execution.AdmitAsync([(task, true)], Stop));
-        Assert.Equal(1, await answers.WriteAsync([result], Stop));
-        Assert.Equal([Admission.Finished], await execution.AdmitAsync([(task, true)], Stop));
-        Assert.Equal(0, await answers.WriteAsync([result], Stop));
+        var result = new JobResult(job.Key, TaskState.Completed, """{"value":2}""", null, null);
+        Assert.Equal([Admission.Execute], await execution.AdmitAsync([(job, true)], Stop));
+        Assert.Equal(1, await results.WriteAsync([result], Stop));
+        Assert.Equal([Admission.Finished], await execution.AdmitAsync([(job, true)], Stop));
+        Assert.Equal(0, await results.WriteAsync([result], Stop));
         Assert.Equal(
             ["owed|{1,2,4,7}|1"],
             await database.RowsAsync("SELECT concat_ws('|', request_id, states, attempts) FROM control.tasks", r =>

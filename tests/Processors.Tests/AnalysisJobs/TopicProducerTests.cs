@@ -41,7 +41,7 @@ public sealed class TopicProducerTests
 
         // 1. Two calls wait for a broker that doesn't respond.
         Task[] waiting = [ProduceAsync("a", "b"), ProduceAsync("c")];
-        await Until.TrueAsync("all three are with the client", Within, () =>
+        await Until.TrueAsync("all three records are queued in the client", Within, () =>
             producer.CurrentClient!.Flush(TimeSpan.Zero) == 3
         );
         Assert.DoesNotContain(waiting, w => w.IsCompleted);
@@ -55,7 +55,7 @@ public sealed class TopicProducerTests
             );
 
         // 3. The retries go through a new client.
-        await Until.TrueAsync("the broken one is out", Within, () => producer.CurrentClient is null);
+        await Until.TrueAsync("the failed client is discarded", Within, () => producer.CurrentClient is null);
         relay.GoOn();
         await ProduceAsync("a", "b").WaitAsync(Within);
         await ProduceAsync("c").WaitAsync(Within);

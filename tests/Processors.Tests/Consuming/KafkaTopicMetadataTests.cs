@@ -17,30 +17,31 @@ public sealed class KafkaTopicMetadataTests
             .Build();
 
     [Fact]
-    public async Task Callers_that_come_meanwhile_share_the_next_question()
+    public async Task Calls_during_a_pending_request_share_the_next_request()
     {
         await using var topic = await TestTopic.CreateAsync($"logs-share-{Environment.ProcessId}", 1);
-        // The broker answers once all have asked.
+        // The relay holds the broker's response until all calls have started.
         var (relay, address) = Relay.Before($"kafka://{TestServers.Kafka.Split(',')[0]}");
         await using var _ = relay;
         relay.Hold();
         var servers = new Uri(address).Authority;
         using var admin = Admin(servers);
         using var describer = new TopicDescriber(new KafkaOptions { BootstrapServers = servers }.CreateAdminConfig());
-        var logs = new KafkaTopicMetadata(
+        var metadata = new KafkaTopicMetadata(
             new(admin),
             describer,
             Breaker.NeverOpen(Dependencies.Kafka),
             TimeProvider.System
         );
-        var first = logs.ReadIdAsync(topic.Name);
-        var others = Enumerable.Range(0, 100).Select(_ => logs.ReadIdAsync(topic.Name)).ToList();
-        // Asked after the call: none of them may take the answer to the first question, and all take the same.
+        var first = metadata.ReadIdAsync(topic.Name);
+        var others = Enumerable.Range(0, 100).Select(_ => metadata.ReadIdAsync(topic.Name)).ToList();
+        // These calls started after the first request was sent, so its response could be stale. They share the next
+        // request.
         Assert.All(others, o => Assert.NotSame(first, o));
         Assert.All(others, o => Assert.Same(others[0], o));
         relay.Release();
         Assert.Single((await Task.WhenAll([first, .. others])).Distinct());
-        var later = logs.ReadIdAsync(topic.Name);
+        var later = metadata.ReadIdAsync(topic.Name);
         Assert.NotSame(others[0], later);
         Assert.Equal(await first, await later);
     }
@@ -65,7 +66,7 @@ public sealed class KafkaTopicMetadataTests
     }
 
     [Fact]
-    public async Task A_topic_made_anew_has_another_id_at_once()
+    public async Task A_recreated_topic_has_a_new_id_immediately()
     {
         TestServers.NeedsRealKafka("deleting a topic");
         await using var topic = await TestTopic.CreateAsync($"logs-anew-{Environment.ProcessId}", 2);
@@ -73,19 +74,19 @@ public sealed class KafkaTopicMetadataTests
         using var describer = new TopicDescriber(
             new KafkaOptions { BootstrapServers = TestServers.Kafka }.CreateAdminConfig()
         );
-        var logs = new KafkaTopicMetadata(
+        var metadata = new KafkaTopicMetadata(
             new(admin),
             describer,
             Breaker.NeverOpen(Dependencies.Kafka),
             TimeProvider.System
         );
-        var before = await logs.ReadIdAsync(topic.Name);
+        var before = await metadata.ReadIdAsync(topic.Name);
         await topic.MakeAnewAsync();
-        Assert.NotEqual(before, await logs.ReadIdAsync(topic.Name));
+        Assert.NotEqual(before, await metadata.ReadIdAsync(topic.Name));
     }
 
     [Fact]
-    public async Task The_extent_is_what_the_log_holds_now()
+    public async Task The_extent_is_the_current_offset_range_of_the_partition()
     {
         TestServers.NeedsRealKafka("removing records");
         await using var topic = await TestTopic.CreateAsync($"logs-extent-{Environment.ProcessId}", 2);
@@ -93,22 +94,22 @@ public sealed class KafkaTopicMetadataTests
         using var describer = new TopicDescriber(
             new KafkaOptions { BootstrapServers = TestServers.Kafka }.CreateAdminConfig()
         );
-        var logs = new KafkaTopicMetadata(
+        var metadata = new KafkaTopicMetadata(
             new(admin),
             describer,
             Breaker.NeverOpen(Dependencies.Kafka),
             TimeProvider.System
         );
-        var place = new TopicPartition(topic.Name, 1);
-        Assert.Equal(new PartitionExtent(0, 0), await logs.ReadExtentAsync(place));
+        var partition = new TopicPartition(topic.Name, 1);
+        Assert.Equal(new PartitionExtent(0, 0), await metadata.ReadExtentAsync(partition));
         await topic.PublishAsync(Enumerable.Range(0, 5).Select(i => new TopicRecord([1], [(byte)i], 1)));
-        Assert.Equal(new PartitionExtent(0, 5), await logs.ReadExtentAsync(place));
+        Assert.Equal(new PartitionExtent(0, 5), await metadata.ReadExtentAsync(partition));
         await topic.RemoveBeforeAsync([new(1, 3)]);
-        Assert.Equal(new PartitionExtent(3, 5), await logs.ReadExtentAsync(place));
+        Assert.Equal(new PartitionExtent(3, 5), await metadata.ReadExtentAsync(partition));
     }
 
     [Fact]
-    public async Task The_ids_are_those_that_the_client_reads_too_and_a_question_makes_no_topic()
+    public async Task Topic_ids_match_those_of_the_admin_client_and_a_request_creates_no_topic()
     {
         await using var topic = await TestTopic.CreateAsync($"logs-ids-{Environment.ProcessId}", 2);
         using var admin = Admin(TestServers.Kafka);
@@ -122,13 +123,13 @@ public sealed class KafkaTopicMetadataTests
         var described = (await admin.DescribeTopicsAsync(TopicCollection.OfTopicNames([topic.Name]))).TopicDescriptions[
             0
         ];
-        var asked = Enumerable
+        var requests = Enumerable
             .Range(0, 20)
             .Select(_ =>
                 describer.ReadIdsAsync([topic.Name], TimeSpan.FromSeconds(10), TestContext.Current.CancellationToken)
             )
             .ToList();
-        foreach (var ids in asked)
+        foreach (var ids in requests)
             Assert.Equal([new(topic.Name, described.TopicId.ToString())], await ids);
         var missing = $"{topic.Name}-missing";
         for (var i = 0; i < 2; i++)
@@ -142,7 +143,7 @@ public sealed class KafkaTopicMetadataTests
     }
 
     [Fact]
-    public async Task A_topic_or_a_broker_that_is_missing_is_unavailable_and_asked_again_later()
+    public async Task A_missing_topic_or_broker_is_reported_as_unavailable_and_the_failure_is_not_cached()
     {
         using (var admin = Admin(TestServers.Kafka))
         using (
@@ -151,7 +152,7 @@ public sealed class KafkaTopicMetadataTests
             )
         )
         {
-            var logs = new KafkaTopicMetadata(
+            var metadata = new KafkaTopicMetadata(
                 new(admin),
                 describer,
                 Breaker.NeverOpen(Dependencies.Kafka),
@@ -160,20 +161,20 @@ public sealed class KafkaTopicMetadataTests
             var name = $"logs-missing-{Environment.ProcessId}";
             if (!TestServers.IsEmbedded)
             {
-                await Assert.ThrowsAsync<TopicUnavailableException>(() => logs.ReadIdAsync(name));
+                await Assert.ThrowsAsync<TopicUnavailableException>(() => metadata.ReadIdAsync(name));
                 await using var topic = await TestTopic.CreateAsync(name, 1);
-                Assert.NotEmpty(await logs.ReadIdAsync(name));
+                Assert.NotEmpty(await metadata.ReadIdAsync(name));
             }
         }
-        using var away = Admin("127.0.0.1:1");
-        var none = new KafkaTopicMetadata(
-            new(away),
+        using var unreachableAdmin = Admin("127.0.0.1:1");
+        var unreachable = new KafkaTopicMetadata(
+            new(unreachableAdmin),
             new TopicDescriber(new KafkaOptions { BootstrapServers = "127.0.0.1:1" }.CreateAdminConfig()),
             Breaker.NeverOpen(Dependencies.Kafka),
             TimeProvider.System
         );
-        var asked = Enumerable.Range(0, 3).Select(_ => none.ReadIdAsync("any")).ToList();
-        foreach (var question in asked)
-            await Assert.ThrowsAsync<TopicUnavailableException>(() => question);
+        var requests = Enumerable.Range(0, 3).Select(_ => unreachable.ReadIdAsync("any")).ToList();
+        foreach (var request in requests)
+            await Assert.ThrowsAsync<TopicUnavailableException>(() => request);
     }
 }

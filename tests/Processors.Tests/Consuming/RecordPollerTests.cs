@@ -8,12 +8,12 @@ namespace Pipeline.Processors.Tests.Consuming;
 
 public sealed class RecordPollerTests
 {
-    static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    static readonly TimeSpan Within = TimeSpan.FromSeconds(60);
 
     [Fact]
-    public async Task An_error_of_the_group_names_no_topic_and_ends_nothing()
+    public async Task A_group_error_without_a_topic_does_not_stop_the_poller()
     {
-        TestServers.NeedsRealKafka("a group that refuses a member");
+        TestServers.NeedsRealKafka("a group that rejects a member");
         await using var topic = await TestTopic.CreateAsync($"poller-{Environment.ProcessId}", 1);
         var consumer = new CountingProcessor(topic.Name);
         var kafka = new KafkaOptions
@@ -21,8 +21,8 @@ public sealed class RecordPollerTests
             BootstrapServers = TestServers.Kafka,
             GroupPrefix = $"t{Guid.NewGuid():N}.",
         }.CreateConsumerConfig(consumer.Name);
-        // The first member shares partitions out in a way that ours does not know: the group refuses ours until the
-        // other has left.
+        // The first member uses an assignment strategy that ours doesn't support, so the group rejects ours until the
+        // first one leaves.
         using var other = new ConsumerBuilder<byte[], byte[]>(
             new ConsumerConfig
             {
@@ -32,12 +32,12 @@ public sealed class RecordPollerTests
             }
         ).SetLogHandler((_, _) => { }).Build();
         other.Subscribe(topic.Name);
-        await Until.TrueAsync("the other has the partition", Patience, () =>
+        await Until.TrueAsync("the other member has the partition", Within, () =>
             other.Consume(TimeSpan.FromMilliseconds(100)) is null && other.Assignment.Count == 1
         );
 
         await using var member = new Member(consumer, kafka);
-        await Until.TrueAsync("the group refuses it", Patience, () =>
+        await Until.TrueAsync("the group rejects the member", Within, () =>
             member.Polling.IsCompleted
             || member.Log.Lines.Any(l =>
                 l.Contains(nameof(ErrorCode.InconsistentGroupProtocol), StringComparison.Ordinal)
@@ -47,15 +47,15 @@ public sealed class RecordPollerTests
 
         other.Close();
         await topic.PublishAsync([new TopicRecord([1], [1], 0), new TopicRecord([1], [2], 0)]);
-        await Until.TrueAsync("both records are processed", Patience, () => consumer.Records == 2);
+        await Until.TrueAsync("both records are processed", Within, () => consumer.Records == 2);
     }
 
     [Fact]
-    public async Task A_client_that_would_choose_the_newer_group_protocol_joins_by_the_classic_one()
+    public async Task The_poller_uses_the_classic_group_protocol_even_if_the_newer_one_is_configured()
     {
         await using var topic = await TestTopic.CreateAsync($"poller-protocol-{Environment.ProcessId}", 1);
         var consumer = new CountingProcessor(topic.Name);
-        // What the client's default is to become.
+        // This is the client's future default.
         var options = new KafkaOptions
         {
             BootstrapServers = TestServers.Kafka,
@@ -64,31 +64,31 @@ public sealed class RecordPollerTests
         };
         await using var member = new Member(consumer, options.CreateConsumerConfig(consumer.Name));
         await topic.PublishAsync([new TopicRecord([1], [1], 0)]);
-        await Until.TrueAsync("the record is processed", Patience, () =>
+        await Until.TrueAsync("the record is processed", Within, () =>
             member.Polling.IsCompleted || consumer.Records == 1
         );
         Assert.False(member.Polling.IsCompleted, member.Polling.Exception?.Message);
     }
 
     [Fact]
-    public async Task A_partition_that_was_never_acquired_keeps_what_its_group_has_committed()
+    public async Task A_partition_that_was_never_acquired_keeps_its_committed_offset()
     {
         await using var topic = await TestTopic.CreateAsync($"poller-place-{Environment.ProcessId}", 1);
         await topic.PublishAsync(Enumerable.Range(0, 5).Select(i => new TopicRecord([1], [(byte)i], 0)));
-        var consumer = new CountingProcessor(topic.Name) { Waits = true };
+        var consumer = new CountingProcessor(topic.Name) { BlocksOnAcquire = true };
         var kafka = new KafkaOptions
         {
             BootstrapServers = TestServers.Kafka,
             GroupPrefix = $"t{Guid.NewGuid():N}.",
         }.CreateConsumerConfig(consumer.Name);
-        var place = new TopicPartition(topic.Name, 0);
+        var topicPartition = new TopicPartition(topic.Name, 0);
         using var group = new ConsumerBuilder<byte[], byte[]>(
             new ConsumerConfig { BootstrapServers = TestServers.Kafka, GroupId = kafka.GroupId }
         ).Build();
-        group.Commit([new TopicPartitionOffset(place, 5)]);
+        group.Commit([new TopicPartitionOffset(topicPartition, 5)]);
         await using (new Member(consumer, kafka))
-            await Until.TrueAsync("it is being acquired", Patience, () => consumer.IsAcquiring);
-        Assert.Equal(5, group.Committed([place], Patience)[0].Offset.Value);
+            await Until.TrueAsync("the partition is being acquired", Within, () => consumer.IsAcquiring);
+        Assert.Equal(5, group.Committed([topicPartition], Within)[0].Offset.Value);
     }
 
     [Fact]
@@ -108,8 +108,8 @@ public sealed class RecordPollerTests
 
         var member = new Member(consumer, kafka, isStopped: true);
         await using (member)
-            await Until.TrueAsync("the client has joined in the background", Patience, () =>
-                admin.ListGroup(kafka.GroupId, Patience) is { State: "Stable" }
+            await Until.TrueAsync("the client has joined in the background", Within, () =>
+                admin.ListGroup(kafka.GroupId, Within) is { State: "Stable" }
             );
 
         Assert.Equal(0, member.WorkersCreated);
@@ -130,10 +130,10 @@ public sealed class RecordPollerTests
 
         await using var member = new Member(consumer, kafka.CreateConsumerConfig(consumer.Name));
 
-        await Until.TrueAsync("the record is processed", Patience, () => consumer.Records == 1);
+        await Until.TrueAsync("the record is processed", Within, () => consumer.Records == 1);
     }
 
-    /// <summary>A member of a group, as a host runs it.</summary>
+    /// <summary>A consumer group member, set up as in the host.</summary>
     sealed class Member : IAsyncDisposable
     {
         readonly ServiceProvider _services = new ServiceCollection().AddMetrics().BuildServiceProvider();
@@ -187,7 +187,7 @@ public sealed class RecordPollerTests
         }
     }
 
-    /// <summary>Consumes from the log's start and counts.</summary>
+    /// <summary>Counts records from the start of the partition.</summary>
     sealed class CountingProcessor(string topic) : IProcessor, IPartitionProcessor
     {
         public string Name => "counting";
@@ -200,15 +200,15 @@ public sealed class RecordPollerTests
 
         public IPartitionProcessor Open(TopicPartition partition, IRecordSource source) => this;
 
-        /// <summary>Whether a partition is acquired for as long as it is its owner.</summary>
-        public bool Waits { get; init; }
+        /// <summary>Whether <see cref="AcquireAsync"/> blocks until it is canceled.</summary>
+        public bool BlocksOnAcquire { get; init; }
 
         public bool IsAcquiring { get; private set; }
 
         public async Task<long> AcquireAsync(CancellationToken cancellationToken)
         {
             IsAcquiring = true;
-            if (Waits)
+            if (BlocksOnAcquire)
                 await Task.Delay(Timeout.Infinite, cancellationToken);
             return 0;
         }

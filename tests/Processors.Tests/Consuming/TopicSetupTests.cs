@@ -4,9 +4,7 @@ using Pipeline.Support;
 
 namespace Pipeline.Processors.Tests.Consuming;
 
-/// <summary>
-/// On one broker. What three of them hold, and what they do while one is away, the fault suite shows.
-/// </summary>
+/// <summary>Topic creation with one broker. The fault tests cover three brokers, including the loss of one.</summary>
 public sealed class TopicSetupTests : IDisposable
 {
     readonly KafkaOptions _options = new() { BootstrapServers = TestServers.Kafka, Partitions = 3 };
@@ -23,9 +21,9 @@ public sealed class TopicSetupTests : IDisposable
     static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task One_broker_gets_topics_with_one_replica_and_that_is_nothing_to_warn_of()
+    public async Task With_one_broker_topics_get_one_replica_without_a_warning()
     {
-        TestServers.NeedsRealKafka("making topics");
+        TestServers.NeedsRealKafka("creating topics");
         var name = $"setup-one-{Environment.ProcessId}";
         try
         {
@@ -47,7 +45,7 @@ public sealed class TopicSetupTests : IDisposable
     }
 
     [Fact]
-    public async Task A_topic_with_fewer_replicas_than_are_wanted_is_used_and_named()
+    public async Task A_topic_with_too_few_replicas_is_used_with_a_warning()
     {
         await using var topic = await TestTopic.CreateAsync($"setup-few-{Environment.ProcessId}", 3);
         _options.ReplicationFactor = 2;
@@ -58,17 +56,17 @@ public sealed class TopicSetupTests : IDisposable
     }
 
     [Fact]
-    public async Task More_replicas_than_the_cluster_can_hold_are_waited_for_and_no_lesser_topic_is_made()
+    public async Task Setup_waits_for_enough_brokers_instead_of_creating_a_topic_with_fewer_replicas()
     {
-        TestServers.NeedsRealKafka("making topics");
+        TestServers.NeedsRealKafka("creating topics");
         var name = $"setup-more-{Environment.ProcessId}";
         _options.ReplicationFactor = 2;
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(Stop);
-        var ensuring = EnsureAsync(name, stop.Token);
-        await Until.TrueAsync("it says why it waits", TimeSpan.FromSeconds(30), () =>
+        using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(Stop);
+        var ensuring = EnsureAsync(name, cancellation.Token);
+        await Until.TrueAsync("the reason for waiting is logged", TimeSpan.FromSeconds(30), () =>
             _log.Lines.Any(l => l.Contains("replication factor", StringComparison.OrdinalIgnoreCase))
         );
-        await stop.CancelAsync();
+        await cancellation.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => ensuring);
         Assert.Equal(
             ErrorCode.UnknownTopicOrPart,
@@ -76,14 +74,14 @@ public sealed class TopicSetupTests : IDisposable
         );
     }
 
-    Task EnsureAsync(string topic, CancellationToken stop) =>
+    Task EnsureAsync(string topic, CancellationToken cancellationToken) =>
         new TopicSetup(
             new(_admin),
             _describer,
             new RequiredTopics(_options, [topic]),
             TimeProvider.System,
             _log
-        ).EnsureAsync(stop);
+        ).EnsureAsync(cancellationToken);
 
     public void Dispose()
     {

@@ -10,7 +10,7 @@ public sealed class DeadLetterOutboxTests
     const string Unpublished = "pipeline.dead_letters WHERE published_at IS NULL";
 
     [Fact]
-    public async Task Letters_of_both_tables_are_told_in_the_order_of_their_logs_and_once()
+    public async Task Dead_letters_of_both_tables_are_published_once_in_offset_order()
     {
         await using var failures = await FailuresUnderTest.StartAsync();
         await failures.WriteDeadLettersAsync(700, "log-b");
@@ -19,7 +19,7 @@ public sealed class DeadLetterOutboxTests
         await failures.StartOutboxAsync();
         await failures.DeadLettersAsync(0, Unpublished);
         await failures.Rabbit.HoldsAsync(failures.Rabbit.Names.DeadLetters, 1403);
-        var places = new List<(string, int, long)>();
+        var positions = new List<(string, int, long)>();
         for (var i = 0; i < 1403; i++)
         {
             var message = await failures.Rabbit.TakeAsync(failures.Rabbit.Names.DeadLetters);
@@ -33,22 +33,22 @@ public sealed class DeadLetterOutboxTests
                 )
             );
             Assert.True(dead);
-            places.Add((deadLetter!.Source.TopicId, deadLetter.Source.Partition, deadLetter.Offset));
+            positions.Add((deadLetter!.Source.TopicId, deadLetter.Source.Partition, deadLetter.Offset));
             Assert.Equal("ffffffffffffffffffff", Convert.ToHexStringLower(deadLetter.Value!));
             Assert.Equal(
                 [("ingest", "\x01"), ("other", null)],
                 deadLetter.Headers.Select(h => (h.Key, h.Value is null ? null : Encoding.UTF8.GetString(h.Value)))
             );
         }
-        Assert.Equal(places.Take(1400).Order(), places.Take(1400));
-        Assert.Equal(1403, places.Distinct().Count());
-        // One that becomes visible late has a lower number than those that were published.
+        Assert.Equal(positions.Take(1400).Order(), positions.Take(1400));
+        Assert.Equal(1403, positions.Distinct().Count());
+        // A dead letter that is committed late can have a lower offset than those already published.
         await failures.WriteDeadLettersAsync(1, "log-a", from: -1);
         await failures.Rabbit.HoldsAsync(failures.Rabbit.Names.DeadLetters, 1);
     }
 
     [Fact]
-    public async Task A_chunk_is_bounded_in_bytes_and_a_letter_larger_than_the_bound_goes_alone()
+    public async Task A_chunk_has_a_size_limit_and_a_larger_dead_letter_is_published_alone()
     {
         await using var failures = await FailuresUnderTest.StartAsync();
         await failures.WriteDeadLettersAsync(6, valueBytes: 3_000_000);
@@ -57,7 +57,7 @@ public sealed class DeadLetterOutboxTests
         await failures.StartOutboxAsync();
         await failures.DeadLettersAsync(0, Unpublished);
         await failures.Rabbit.HoldsAsync(failures.Rabbit.Names.DeadLetters, 12);
-        // A chunk is marked at one time.
+        // All rows of a chunk have the same published_at.
         var chunks = await failures.Database.RowsAsync(
             "SELECT count(*)::int, sum(octet_length(value))::bigint FROM pipeline.dead_letters GROUP BY published_at ORDER BY published_at",
             r => (DeadLetters: r.GetInt32(0), Bytes: r.GetInt64(1))
@@ -69,7 +69,7 @@ public sealed class DeadLetterOutboxTests
     }
 
     [Fact]
-    public async Task One_process_publishes_and_when_its_session_ends_the_next_one_goes_on()
+    public async Task Only_one_outbox_publishes_and_another_takes_over_when_its_session_ends()
     {
         await using var failures = await FailuresUnderTest.StartAsync();
         var first = await failures.StartOutboxAsync();
@@ -92,21 +92,21 @@ public sealed class DeadLetterOutboxTests
     }
 
     [Fact]
-    public async Task An_outbox_that_is_stopped_while_it_waits_gives_its_place_up()
+    public async Task An_idle_outbox_releases_its_lock_when_it_is_stopped()
     {
         await using var failures = await FailuresUnderTest.StartAsync();
         const string locks =
             "pg_locks WHERE locktype = 'advisory' AND database = (SELECT oid FROM pg_database WHERE datname = current_database())";
         var outbox = await failures.StartOutboxAsync();
         await Until.TrueAsync(
-            "it has the place",
+            "the outbox holds the lock",
             TimeSpan.FromSeconds(20),
             () => failures.CountAsync(locks),
             n => n == 1
         );
         await failures.StopAsync(outbox);
         await Until.TrueAsync(
-            "the place is free",
+            "the lock is released",
             TimeSpan.FromSeconds(5),
             () => failures.CountAsync(locks),
             n => n == 0
@@ -114,7 +114,7 @@ public sealed class DeadLetterOutboxTests
     }
 
     [Fact]
-    public async Task While_RabbitMQ_does_not_answer_nothing_is_marked_and_afterwards_all_is_told()
+    public async Task Dead_letters_stay_unpublished_while_RabbitMQ_hangs_and_are_published_afterward()
     {
         await using var failures = await FailuresUnderTest.StartAsync();
         await using var relay = new RabbitRelay(new Uri(failures.Rabbit.Options.Uri));
@@ -128,7 +128,7 @@ public sealed class DeadLetterOutboxTests
         relay.Hold();
         await failures.StartOutboxAsync(failures.Rabbit.Publisher(new RabbitMqConnector(slow, TimeProvider.System)));
         await failures.WriteDeadLettersAsync(30);
-        await Until.TrueAsync("the outbox was refused", TimeSpan.FromSeconds(20), () => relay.Connections > 1);
+        await Until.TrueAsync("the outbox has timed out and reconnected", TimeSpan.FromSeconds(20), () => relay.Connections > 1);
         Assert.Equal(30, await failures.CountAsync(Unpublished));
         slow.PublishTimeout = failures.Rabbit.Options.PublishTimeout;
         relay.GoOn();
@@ -137,7 +137,7 @@ public sealed class DeadLetterOutboxTests
     }
 
     [Fact]
-    public async Task What_was_confirmed_and_not_marked_is_told_again()
+    public async Task Dead_letters_that_were_confirmed_but_not_marked_are_published_again()
     {
         await using var failures = await FailuresUnderTest.StartAsync();
         var crashes = 2;
@@ -150,7 +150,7 @@ public sealed class DeadLetterOutboxTests
         await failures.StartOutboxAsync(publisher);
         await failures.DeadLettersAsync(0, Unpublished);
         await failures.Rabbit.HoldsAsync(failures.Rabbit.Names.DeadLetters, 60);
-        // Whoever reads them knows them by their place.
+        // The receiver recognizes duplicates by their topic, partition and offset.
         await failures.StartReceiverAsync();
         await failures.Rabbit.HoldsAsync(failures.Rabbit.Names.DeadLetters, 0);
         Assert.Equal(20, await failures.CountAsync("pipeline.dead_letters"));

@@ -12,7 +12,7 @@ namespace Pipeline.Processors.Tests.DeadLetters;
 public sealed class DeadLetterReceiverTests
 {
     [Fact]
-    public async Task A_letter_is_stored_once_with_everything_it_says_as_published()
+    public async Task A_dead_letter_is_stored_once_with_all_its_fields_and_marked_as_published()
     {
         await using var failures = await FailuresUnderTest.StartAsync();
         var deadLetter = FailureMessage.Write(
@@ -54,12 +54,12 @@ public sealed class DeadLetterReceiverTests
             ],
             rows
         );
-        await Until.TrueAsync("it is counted once", TimeSpan.FromSeconds(60), () => Interlocked.Read(ref counted) == 1);
+        await Until.TrueAsync("the dead letter is counted once", TimeSpan.FromSeconds(60), () => Interlocked.Read(ref counted) == 1);
     }
 
     [Fact]
     [Slow]
-    public async Task A_policy_that_limits_deliveries_takes_away_no_dead_letter_however_many_stops_it_meets()
+    public async Task A_delivery_limit_policy_drops_no_dead_letter_however_often_the_receiver_stops()
     {
         await using var server = await OwnRabbit.StartAsync();
         await server.ControlAsync("set_policy", "general", ".*", """{"delivery-limit":2}""", "--apply-to", "queues");
@@ -68,10 +68,10 @@ public sealed class DeadLetterReceiverTests
         await failures.Publisher.PublishAsync([FailureMessage.Write(Record(), queue, isDeadLetter: true)], Rabbit.Stop);
         for (var stops = 0; stops < 6; stops++)
         {
-            // PostgreSQL is away, so that it holds the dead letter until it is stopped, and gives it back.
+            // PostgreSQL is unavailable, so the receiver holds the dead letter until it stops, and then requeues it.
             var restarts = failures.Work.States.GetValueOrDefault(queue)?.Restarts ?? 0;
             var receiver = await failures.StartReceiverAsync("postgres://nobody@127.0.0.1:1/none");
-            await Until.TrueAsync("it holds the dead letter", TimeSpan.FromSeconds(60), () =>
+            await Until.TrueAsync("the receiver holds the dead letter", TimeSpan.FromSeconds(60), () =>
                 failures.Work.States.TryGetValue(queue, out var state) && state.Restarts > restarts
             );
             await failures.StopAsync(receiver);
@@ -82,10 +82,10 @@ public sealed class DeadLetterReceiverTests
         await failures.Rabbit.HoldsAsync(queue, 0);
     }
 
-    /// <summary>A server whose users may write to exchanges of their own alone.</summary>
+    /// <summary>The RabbitMQ user has no permission to write to the default exchange.</summary>
     [Fact]
     [Slow]
-    public async Task A_letter_that_was_given_back_and_cannot_be_sent_anew_is_stored_all_the_same()
+    public async Task A_requeued_dead_letter_is_stored_even_if_it_cannot_be_republished()
     {
         await using var server = await OwnRabbit.StartAsync();
         await using var failures = await FailuresUnderTest.StartAsync(await Rabbit.StartOnAsync(server.Uri));
@@ -93,7 +93,7 @@ public sealed class DeadLetterReceiverTests
         await failures.Publisher.PublishAsync([FailureMessage.Write(Record(), queue, isDeadLetter: true)], Rabbit.Stop);
         var receiver = await failures.StartReceiverAsync("postgres://nobody@127.0.0.1:1/none");
         await Until.DoneAsync(
-            "it holds the dead letter",
+            "the receiver holds the dead letter",
             () => Task.FromResult(failures.Work.States.TryGetValue(queue, out var state) && state.Restarts > 0),
             holds => holds
         );
@@ -106,7 +106,7 @@ public sealed class DeadLetterReceiverTests
     }
 
     [Fact]
-    public async Task A_letter_that_stands_in_the_revision_is_not_stored_beside_it()
+    public async Task A_dead_letter_that_is_already_in_the_revision_is_not_stored_again()
     {
         await using var failures = await FailuresUnderTest.StartAsync();
         await failures.WriteDeadLettersAsync(40);
@@ -118,7 +118,7 @@ public sealed class DeadLetterReceiverTests
     }
 
     [Fact]
-    public async Task Garbage_becomes_a_letter_and_holds_nobody_up()
+    public async Task Unreadable_messages_become_dead_letters_and_do_not_block_the_queue()
     {
         await using var failures = await FailuresUnderTest.StartAsync();
         var names = failures.Rabbit.Names;
@@ -127,7 +127,7 @@ public sealed class DeadLetterReceiverTests
             await c.BasicPublishAsync("", names.DeadLetters, "garbage"u8.ToArray(), Rabbit.Stop);
             await c.BasicPublishAsync("", names.DeadLetters, "garbage"u8.ToArray(), Rabbit.Stop);
             await c.BasicPublishAsync(names.DeadLetters, "any.key", Array.Empty<byte>(), Rabbit.Stop);
-            // It passes through the retry queue to no consumer at all.
+            // This message passes through the retry queue, but has no work queue to go to.
             await c.BasicPublishAsync(
                 "",
                 names.RetryQueue(failures.Rabbit.Options.Delays[0]),
@@ -135,7 +135,7 @@ public sealed class DeadLetterReceiverTests
                 Rabbit.Stop
             );
         });
-        // One that looks like ours, with a text that no table holds.
+        // The first message has our format, but contains text that PostgreSQL can't store.
         await failures.Publisher.PublishAsync(
             [
                 FailureMessage.Write(Record(8) with { Tenant = "nul \0" }, names.DeadLetters, isDeadLetter: true),
@@ -157,7 +157,7 @@ public sealed class DeadLetterReceiverTests
     }
 
     [Fact]
-    public async Task While_PostgreSQL_does_not_answer_nothing_is_lost_and_it_goes_on_by_itself()
+    public async Task The_receiver_loses_nothing_while_PostgreSQL_hangs_and_resumes_afterward()
     {
         await using var failures = await FailuresUnderTest.StartAsync();
         await using var relay = new RabbitRelay(new Uri(failures.Database.Uri));
@@ -173,7 +173,7 @@ public sealed class DeadLetterReceiverTests
             ],
             Rabbit.Stop
         );
-        await Until.TrueAsync("PostgreSQL was asked in vain", TimeSpan.FromSeconds(30), () => relay.Connections > 2);
+        await Until.TrueAsync("several connection attempts have failed", TimeSpan.FromSeconds(30), () => relay.Connections > 2);
         Assert.Equal(0, await failures.CountAsync("control.dead_letters"));
         relay.GoOn();
         await failures.DeadLettersAsync(100);
@@ -181,10 +181,10 @@ public sealed class DeadLetterReceiverTests
     }
 
     [Fact]
-    public async Task A_retry_whose_road_is_gone_is_a_letter_that_says_so()
+    public async Task A_retry_whose_work_queue_was_deleted_becomes_a_dead_letter_with_that_reason()
     {
         await using var failures = await FailuresUnderTest.StartAsync("failing");
-        // Connected, the publisher makes no queue anew.
+        // Connect first, because a connected publisher doesn't declare the queues again.
         await failures.Publisher.PingAsync(Rabbit.Stop);
         await failures.Rabbit.DoAsync(c =>
             c.QueueDeleteAsync(failures.Rabbit.Names.WorkQueue("failing"), cancellationToken: Rabbit.Stop)

@@ -8,12 +8,12 @@ namespace Pipeline.Processors.Tests.Events;
 
 public sealed class KilledRecordsTests
 {
-    static readonly ConsumerPartition Log = new("events-influx", "t", "id", 0);
+    static readonly ConsumerPartition Partition = new("events-influx", "t", "id", 0);
 
     static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task What_events_postgres_has_not_passed_is_waited_for_while_it_goes_on()
+    public async Task The_wait_for_events_postgres_continues_only_while_it_makes_progress()
     {
         await using var database = await TestDatabase.CreateAsync($"killed_{Environment.ProcessId}");
         await using var pool = NpgsqlDataSource.Create(
@@ -21,49 +21,49 @@ public sealed class KilledRecordsTests
                 "pipeline-under-test"
             )
         );
-        var killed = new PoisonRecords(pool);
+        var poisonRecords = new PoisonRecords(pool);
         var clock = new ManualClock(DateTimeOffset.UnixEpoch);
-        Task Passed(int seconds = 30) =>
-            killed.WaitUntilPassedAsync(Log, 100, TimeSpan.FromSeconds(seconds), clock, Stop);
+        Task WaitUntilPassed(int seconds = 30) =>
+            poisonRecords.WaitUntilPassedAsync(Partition, 100, TimeSpan.FromSeconds(seconds), clock, Stop);
 
-        // No patience where events-postgres runs in no process of ours, and an end of it without a schema, or without
-        // the log.
-        await Passed(seconds: 0);
-        await StandsStillAsync(Passed());
+        // The timeout is zero if this process doesn't run events-postgres. The wait also times out if the schema or the
+        // partition's offset is missing.
+        await WaitUntilPassed(seconds: 0);
+        await AssertTimesOutAsync(WaitUntilPassed());
         await new Migrations(pool).ApplyAsync(Stop);
-        await StandsStillAsync(Passed());
+        await AssertTimesOutAsync(WaitUntilPassed());
 
         await database.RowsAsync(
             "INSERT INTO rev_1.offsets (consumer, topic_id, partition, topic, first_offset, next_offset) VALUES ('events-postgres', 'id', 0, 't', 0, 10)",
             _ => 0
         );
-        var waiting = Passed();
+        var waiting = WaitUntilPassed();
         foreach (var next in (int[])[20, 30, 40])
         {
-            await WaitsAsync();
+            await WaitUntilIdleAsync();
             await database.RowsAsync($"UPDATE rev_1.offsets SET next_offset = {next}", _ => 0);
-            await LookAsync(TimeSpan.FromSeconds(20));
-            await WaitsAsync();
+            await AdvanceClockAsync(TimeSpan.FromSeconds(20));
+            await WaitUntilIdleAsync();
         }
         Assert.False(waiting.IsCompleted);
         await database.RowsAsync("UPDATE rev_1.offsets SET next_offset = 100", _ => 0);
-        await LookAsync(TimeSpan.FromSeconds(1));
+        await AdvanceClockAsync(TimeSpan.FromSeconds(1));
         await waiting.WaitAsync(TimeSpan.FromSeconds(10), Stop);
 
-        Task WaitsAsync() =>
-            Until.TrueAsync("it waits for its next look", TimeSpan.FromSeconds(10), () => clock.Waiting > 0);
+        Task WaitUntilIdleAsync() =>
+            Until.TrueAsync("the next poll is scheduled", TimeSpan.FromSeconds(10), () => clock.Waiting > 0);
 
-        async Task LookAsync(TimeSpan by)
+        async Task AdvanceClockAsync(TimeSpan by)
         {
-            await WaitsAsync();
+            await WaitUntilIdleAsync();
             clock.Advance(by);
         }
 
-        async Task StandsStillAsync(Task waiting)
+        async Task AssertTimesOutAsync(Task waiting)
         {
-            await LookAsync(TimeSpan.FromSeconds(29));
+            await AdvanceClockAsync(TimeSpan.FromSeconds(29));
             Assert.False(waiting.IsCompleted);
-            await LookAsync(TimeSpan.FromSeconds(2));
+            await AdvanceClockAsync(TimeSpan.FromSeconds(2));
             await waiting.WaitAsync(TimeSpan.FromSeconds(10), Stop);
         }
     }

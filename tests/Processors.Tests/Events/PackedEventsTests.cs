@@ -8,7 +8,7 @@ using Pipeline.Processors.Tests.Metrics;
 
 namespace Pipeline.Processors.Tests.Events;
 
-/// <summary>A packed row gives back the bytes that were sent, and the same tasks as a plain row.</summary>
+/// <summary>A packed row returns the bytes that were sent, and the same tasks as a plain row.</summary>
 public sealed class PackedEventsTests
 {
     const string Usual = """

@@ -14,18 +14,18 @@ using Pipeline.Support;
 namespace Pipeline.Processors.Tests.Events;
 
 /// <summary>
-/// An owner that stood still between asking which log the topic's is and taking it over: the topic was made anew
-/// meanwhile, and another owner has the new log. Found by the simulator (seed 467135820): the old log took the new
-/// one's place, whose events then nobody could store.
+/// An owner stalls between reading the topic id and acquiring the partition. Meanwhile the topic is recreated, and
+/// another owner acquires the new partition. The simulator found (seed 467135820) that the old partition then replaced
+/// the new one, whose events could no longer be stored.
 /// </summary>
 public sealed class SlowOwnerTests
 {
-    static readonly TopicPartition Place = new("efficiency.events", 0);
+    static readonly TopicPartition EventsPartition = new("efficiency.events", 0);
 
     static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task An_owner_that_still_holds_the_deleted_log_does_not_close_the_new_one()
+    public async Task An_owner_with_the_id_of_a_deleted_topic_does_not_close_the_new_partition()
     {
         await using var store = await Store.MigratedAsync();
         await store.Writer().AcquireAsync(Store.Log(topicId: "new"), new PartitionExtent(0, 10), Stop);
@@ -35,20 +35,20 @@ public sealed class SlowOwnerTests
             (await Assert.ThrowsAsync<TopicUnavailableException>(() => slow.AcquireAsync(Stop))).Message,
             StringComparison.Ordinal
         );
-        Assert.Equal(["new open"], await LogsAsync(store));
+        Assert.Equal(["new open"], await PartitionStatesAsync(store));
     }
 
     [Fact]
-    public async Task The_log_that_is_the_topics_now_takes_the_place_of_the_older_one()
+    public async Task Acquiring_a_recreated_topic_closes_the_partition_of_the_old_one()
     {
         await using var store = await Store.MigratedAsync();
         await store.Writer().AcquireAsync(Store.Log(topicId: "old"), new PartitionExtent(0, 10), Stop);
         await using var consumer = Consumer(store, "new", "new", "new");
         Assert.Equal(0, await consumer.AcquireAsync(Stop));
-        Assert.Equal(["new open", "old closed"], await LogsAsync(store));
+        Assert.Equal(["new open", "old closed"], await PartitionStatesAsync(store));
     }
 
-    static Task<List<string>> LogsAsync(Store store) =>
+    static Task<List<string>> PartitionStatesAsync(Store store) =>
         store.Database.RowsAsync(
             "SELECT topic_id || CASE WHEN closed_at IS NULL THEN ' open' ELSE ' closed' END FROM rev_1.offsets ORDER BY 1",
             r => r.GetString(0)
@@ -62,8 +62,8 @@ public sealed class SlowOwnerTests
         );
         var options = new ProcessorsOptions { BatchEventsMax = 1_000 };
         return new EventsPostgresProcessor(
-            new KafkaOptions { EventTopics = [new TopicOptions { Name = Place.Topic }] },
-            new Answers(ids),
+            new KafkaOptions { EventTopics = [new TopicOptions { Name = EventsPartition.Topic }] },
+            new ScriptedMetadata(ids),
             _ => new PostgresEventStore(
                 store.Sessions,
                 new PartitionOwnership(new OwnershipRules("slow", AcceptRecreatedTopics: true, "tenant"))
@@ -74,11 +74,11 @@ public sealed class SlowOwnerTests
             TimeProvider.System,
             NullLogger<EventsPostgresProcessor>.Instance,
             new StoredBatchReporter(metrics, options, TimeProvider.System)
-        ).Open(Place, null!);
+        ).Open(EventsPartition, null!);
     }
 
-    /// <summary>What the cluster says, one answer after the other.</summary>
-    sealed class Answers(string[] ids) : ITopicMetadata
+    /// <summary>Returns the given topic ids, one per call.</summary>
+    sealed class ScriptedMetadata(string[] ids) : ITopicMetadata
     {
         int _next;
 

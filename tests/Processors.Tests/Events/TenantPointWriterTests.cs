@@ -9,20 +9,22 @@ using static Pipeline.Helpers.Samples.Records;
 
 namespace Pipeline.Processors.Tests.Events;
 
-/// <summary>On real servers: where points of several tenants go, and what one costs the others.</summary>
+/// <summary>
+/// Each tenant's points go to its own bucket, and one tenant's failure doesn't affect the others. Uses real servers.
+/// </summary>
 public sealed class TenantPointWriterTests : IAsyncLifetime
 {
     static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     Store _postgres = null!;
     InfluxStore _influx = null!;
-    BucketFailures _troubles = null!;
+    BucketFailures _bucketFailures = null!;
 
     public async ValueTask InitializeAsync()
     {
         _postgres = await Store.MigratedAsync();
         _influx = await InfluxStore.CreateAsync($"tenants_{Guid.NewGuid():N}");
-        _troubles = new BucketFailures(TimeProvider.System, NullLogger<BucketFailures>.Instance);
+        _bucketFailures = new BucketFailures(TimeProvider.System, NullLogger<BucketFailures>.Instance);
     }
 
     public async ValueTask DisposeAsync()
@@ -46,7 +48,7 @@ public sealed class TenantPointWriterTests : IAsyncLifetime
     InfluxPoints Points(InfluxWriter writer) =>
         new(
             writer,
-            new TenantPointWriter(writer, new PointBuckets(_postgres.Pool), _troubles),
+            new TenantPointWriter(writer, new PointBuckets(_postgres.Pool), _bucketFailures),
             TestBreaker.New(Dependencies.Influx)
         );
 
@@ -69,17 +71,17 @@ public sealed class TenantPointWriterTests : IAsyncLifetime
             batch.Add(i, record);
         }
         // The last one's user was erased.
-        var stretches = batch.GroupByTenant(new HashSet<int> { 6 });
-        Assert.Equal([new("default", 0, 2), new("acme", 2, 5), new("other", 5, 6)], stretches);
-        foreach (var stretch in stretches)
-            Assert.Equal(new PointWriteResult(0), await WriteAsync(points, stretch.Tenant, batch.GetLines(stretch)));
+        var ranges = batch.GroupByTenant(new HashSet<int> { 6 });
+        Assert.Equal([new("default", 0, 2), new("acme", 2, 5), new("other", 5, 6)], ranges);
+        foreach (var range in ranges)
+            Assert.Equal(new PointWriteResult(0), await WriteAsync(points, range.Tenant, batch.GetLines(range)));
         Assert.Equal(["u1", "u4"], await UsersAsync(_influx));
         Assert.Equal(["u0", "u3", "u5"], await UsersAsync(_influx.Of("acme")));
         Assert.Equal(["u2"], await UsersAsync(_influx.Of("other")));
-        Assert.Empty(_troubles.All);
+        Assert.Empty(_bucketFailures.All);
     }
 
-    /// <summary>Points whose bucket took long to make are refused once, and come again.</summary>
+    /// <summary>Retries, because a write fails once if creating its bucket was slow.</summary>
     static async Task<PointWriteResult> WriteAsync(InfluxPoints points, string tenant, ReadOnlyMemory<byte> lines)
     {
         while (true)
@@ -97,30 +99,31 @@ public sealed class TenantPointWriterTests : IAsyncLifetime
         (await store.CountsAsync("user_id")).Keys.Order(StringComparer.Ordinal);
 
     [Fact]
-    public async Task A_bucket_that_our_token_may_not_make_costs_its_own_tenant_alone()
+    public async Task A_bucket_that_the_token_cannot_create_affects_only_its_tenant()
     {
         if (_influx.IsV1)
             Assert.Skip("This test needs InfluxDB 2. Set INFLUXD to its binary.");
         using var writer = Writer(await _influx.TokenOfAsync());
         var points = Points(writer);
-        var refused = await WriteAsync(points, "acme", Line("a"));
-        Assert.Contains("rejected the request to create it", refused.SkipReason, StringComparison.Ordinal);
+        var rejected = await WriteAsync(points, "acme", Line("a"));
+        Assert.Contains("rejected the request to create it", rejected.SkipReason, StringComparison.Ordinal);
         Assert.Equal(new PointWriteResult(0), await WriteAsync(points, "default", Line("d")));
-        var trouble = Assert.Single(_troubles.All);
-        Assert.Equal(("acme", true), (trouble.Tenant, trouble.Refused));
+        var failure = Assert.Single(_bucketFailures.All);
+        Assert.Equal(("acme", true), (failure.Tenant, failure.Refused));
         Assert.Equal(["d"], await UsersAsync(_influx));
         Assert.Empty(await UsersAsync(_influx.Of("acme")));
 
-        // While nobody's points are taken, all wait: a token is wrong for a moment where it is changed.
-        using var stranger = Writer("wrong");
+        // If no tenant can write, the write is retried instead of skipped, because a token can be briefly invalid
+        // during rotation.
+        using var unauthorized = Writer("wrong");
         await Assert.ThrowsAsync<InfluxUnavailableException>(() =>
-            Points(stranger).WriteAsync("other", Line("o"), Stop)
+            Points(unauthorized).WriteAsync("other", Line("o"), Stop)
         );
-        Assert.Single(_troubles.All);
+        Assert.Single(_bucketFailures.All);
     }
 
     [Fact]
-    public async Task Headers_that_name_any_number_of_tenants_make_a_hundred_buckets()
+    public async Task At_most_100_tenants_get_a_bucket()
     {
         await _postgres.ExecuteAsync(
             "INSERT INTO control.point_buckets SELECT 'tenant-' || n FROM generate_series(1, 99) AS n"
@@ -135,7 +138,7 @@ public sealed class TenantPointWriterTests : IAsyncLifetime
                 StringComparison.Ordinal
             );
         Assert.Null((await WriteAsync(points, "tenant-7", Line("u"))).SkipReason);
-        Assert.Equal("*", Assert.Single(_troubles.All).Tenant);
+        Assert.Equal("*", Assert.Single(_bucketFailures.All).Tenant);
         Assert.Equal(100, await _postgres.CountAsync("control.point_buckets"));
     }
 

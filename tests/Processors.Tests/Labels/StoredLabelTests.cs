@@ -10,7 +10,7 @@ using static Pipeline.Processors.Tests.Imports.Undo.UploadedStore;
 
 namespace Pipeline.Processors.Tests.Labels;
 
-/// <summary>Labels that meet crashes, erasures, undos, retention and replays.</summary>
+/// <summary>How crashes, erasures, undos, retention and replays affect stored labels.</summary>
 public sealed class StoredLabelTests : IAsyncLifetime
 {
     static readonly DateTime July = new(2026, 7, 1, 0, 0, 0, DateTimeKind.Utc),

@@ -89,12 +89,12 @@ public sealed class AgreementTests
         var oracle = MetricsOracle.Of(trace);
         await using var store = await MetricsStore.CreateAsync();
         await store.WriteAsync(trace, _ => random.Next(Partitions), () => random.Next(1, 60));
-        var stop = TestContext.Current.CancellationToken;
+        var cancellationToken = TestContext.Current.CancellationToken;
         var reader = new MemberReader(store.Pool);
         var all = new List<Member>();
         for (Member? after = null; ; after = all[^1])
         {
-            var page = await reader.ReadAsync(Topics.DefaultTenant, null, null, after, 3, stop);
+            var page = await reader.ReadAsync(Topics.DefaultTenant, null, null, after, 3, cancellationToken);
             all.AddRange(page);
             if (page.Count < 3)
                 break;
@@ -107,17 +107,17 @@ public sealed class AgreementTests
         {
             Assert.Equal(
                 all.Where(m => m.UserId == user),
-                await reader.ReadAsync(Topics.DefaultTenant, null, user, null, 100, stop)
+                await reader.ReadAsync(Topics.DefaultTenant, null, user, null, 100, cancellationToken)
             );
             var query = new MetricsQuery(Topics.DefaultTenant, user, null);
-            var tools = await store.Reader.ReadAsync(query with { Split = MetricsSplit.Tool }, stop);
+            var tools = await store.Reader.ReadAsync(query with { Split = MetricsSplit.Tool }, cancellationToken);
             foreach (var tool in oracle.Tools)
                 Assert.Empty(
                     oracle
                         .User(user, new Question { Tool = tool })
                         .DifferencesTo(JsonSerializer.SerializeToElement(tools.ValuesAt(tool, 0), Json))
                 );
-            var types = await store.Reader.ReadAsync(query with { Split = MetricsSplit.AnnotationType }, stop);
+            var types = await store.Reader.ReadAsync(query with { Split = MetricsSplit.AnnotationType }, cancellationToken);
             foreach (var type in oracle.AnnotationTypes)
                 Assert.Empty(
                     oracle
@@ -125,8 +125,8 @@ public sealed class AgreementTests
                         .DifferencesTo(JsonSerializer.SerializeToElement(types.ValuesAt(type, 0), Json))
                 );
             foreach (var zone in Oracle.Traces.Zones.Select(TimeZoneInfo.FindSystemTimeZoneById))
-                await CompareRhythmAsync(store, oracle, query, zone);
-            var raw = await new RawCountsReader(store.Pool).ReadAsync(query, stop);
+                await CompareWorkPatternAsync(store, oracle, query, zone);
+            var raw = await new RawCountsReader(store.Pool).ReadAsync(query, cancellationToken);
             foreach (var by in raw.GroupBy(r => r.By).Where(g => g.Key != RawCountsBy.AnnotationType))
                 Assert.Equal(oracle.User(user).Events, by.Sum(r => r.Events));
             Assert.Equal(
@@ -137,14 +137,14 @@ public sealed class AgreementTests
     }
 
     /// <summary>Groups the oracle's hourly series by local time.</summary>
-    static async Task CompareRhythmAsync(
+    static async Task CompareWorkPatternAsync(
         MetricsStore store,
         MetricsOracle oracle,
         MetricsQuery query,
         TimeZoneInfo zone
     )
     {
-        var rhythm = await new WorkPatternReader(store.Pool).ReadAsync(
+        var pattern = await new WorkPatternReader(store.Pool).ReadAsync(
             query,
             zone,
             TestContext.Current.CancellationToken
@@ -153,7 +153,7 @@ public sealed class AgreementTests
             .Series(new Question { User = query.UserId }, BucketSize.Hour, zone)
             .Select(b => (Local: TimeZoneInfo.ConvertTime(b.Window.From!.Value, zone), b.Figures))
             .ToList();
-        foreach (var (hour, sums) in rhythm.Hours.Index())
+        foreach (var (hour, sums) in pattern.Hours.Index())
         {
             var expected = hours.Where(h => h.Local.Hour == hour).Select(h => h.Figures).ToList();
             Assert.Equal(
@@ -165,14 +165,14 @@ public sealed class AgreementTests
                 (sums.ActiveSlots * 10, sums.Annotations, sums.Completed)
             );
         }
-        foreach (var (day, sums) in rhythm.Weekdays.Index())
+        foreach (var (day, sums) in pattern.Weekdays.Index())
             Assert.Equal(
                 hours.Where(h => ((int)h.Local.DayOfWeek + 6) % 7 == day).Sum(h => h.Figures.ActiveTimeS),
                 sums.ActiveSlots * 10
             );
         Assert.Equal(
             hours.Where(h => h.Figures.ActiveTimeS > 0).Select(h => h.Local.Date).Distinct().Count(),
-            rhythm.ActiveDays
+            pattern.ActiveDays
         );
     }
 
@@ -194,7 +194,7 @@ public sealed class AgreementTests
     internal static async Task AssertAgreesAsync(MetricsReader reader, MetricsOracle oracle, Random random)
     {
         var times = oracle.Users.SelectMany(u => oracle.ProjectsOf(u)).Select(p => p.LastActivity).Order().ToList();
-        var middle = Quarter(times[times.Count / 2]);
+        var middle = BucketStart(times[times.Count / 2]);
         Window[] windows = [Window.Open, new(middle.AddHours(-2), middle.AddHours(3)), new(null, middle)];
         foreach (var window in windows)
         {
@@ -257,35 +257,35 @@ public sealed class AgreementTests
         );
     }
 
-    internal static async Task CompareAsync(MetricsReader reader, MetricsOracle oracle, Question question)
+    internal static async Task CompareAsync(MetricsReader reader, MetricsOracle oracle, Question oracleQuery)
     {
-        var query = new MetricsQuery(Topics.DefaultTenant, question.User, question.Projects?.Single())
+        var query = new MetricsQuery(Topics.DefaultTenant, oracleQuery.User, oracleQuery.Projects?.Single())
         {
             Edges =
             [
-                question.Window.From?.UtcDateTime ?? TimeLimits.Beginning,
-                question.Window.To?.UtcDateTime ?? TimeLimits.End,
+                oracleQuery.Window.From?.UtcDateTime ?? TimeLimits.Beginning,
+                oracleQuery.Window.To?.UtcDateTime ?? TimeLimits.End,
             ],
-            GapSeconds = question.GapS,
-            Tool = question.Tool,
-            AnnotationType = question.AnnotationType,
+            GapSeconds = oracleQuery.GapS,
+            Tool = oracleQuery.Tool,
+            AnnotationType = oracleQuery.AnnotationType,
         };
         var result = await reader.ReadAsync(query, TestContext.Current.CancellationToken);
         Assert.True(result.Known);
         var differences = oracle
-            .Ask(question)
+            .Ask(oracleQuery)
             .DifferencesTo(JsonSerializer.SerializeToElement(result.Values(), Json))
             .ToList();
-        Assert.True(differences.Count == 0, $"{question}\n{string.Join('\n', differences)}");
-        if (question.User is null && question.Projects is not null && query.IncludesTime)
-            await CompareUsersAsync(reader, oracle, question, query);
+        Assert.True(differences.Count == 0, $"{oracleQuery}\n{string.Join('\n', differences)}");
+        if (oracleQuery.User is null && oracleQuery.Projects is not null && query.IncludesTime)
+            await CompareUsersAsync(reader, oracle, oracleQuery, query);
     }
 
     /// <summary>The metrics of a project's users must add up to the project's.</summary>
     static async Task CompareUsersAsync(
         MetricsReader reader,
         MetricsOracle oracle,
-        Question question,
+        Question oracleQuery,
         MetricsQuery query
     )
     {
@@ -296,15 +296,15 @@ public sealed class AgreementTests
             },
             TestContext.Current.CancellationToken
         );
-        var users = oracle.UsersOf(question.Projects!.Single(), question);
+        var users = oracle.UsersOf(oracleQuery.Projects!.Single(), oracleQuery);
         Assert.Equal(
             users.Select(u => u.User).Order(StringComparer.Ordinal),
             result.Parts.Order(StringComparer.Ordinal)
         );
-        foreach (var (user, figures) in users)
-            Assert.Empty(figures.DifferencesTo(JsonSerializer.SerializeToElement(result.Values(user), Json)));
+        foreach (var (user, expectedMetrics) in users)
+            Assert.Empty(expectedMetrics.DifferencesTo(JsonSerializer.SerializeToElement(result.Values(user), Json)));
     }
 
-    static DateTimeOffset Quarter(DateTimeOffset time) =>
+    static DateTimeOffset BucketStart(DateTimeOffset time) =>
         new(time.UtcTicks - (time.UtcTicks % TimeSpan.FromMinutes(15).Ticks), TimeSpan.Zero);
 }

@@ -111,30 +111,30 @@ public sealed class DailyRollupTests
         var writing = Task.WhenAll(
             parts.Select((p, i) => MetricsStore.WriteAsync(writers[i], p.Key, p.Events, () => p.Random.Next(1, 25)))
         );
-        var (passes, ended) = (0, 0);
-        async Task AddUpAsync()
+        var (passes, crashes) = (0, 0);
+        async Task RunRollupsAsync()
         {
-            for (var of = new Random(seed); !writing.IsCompleted || passes < 20; passes++)
+            for (var crashRandom = new Random(seed); !writing.IsCompleted || passes < 20; passes++)
             {
                 // Every other pass crashes in its first transaction. The rest crash later or not at all.
-                var left = passes % 2 == 0 ? 1 : of.Next(1, 40);
+                var left = passes % 2 == 0 ? 1 : crashRandom.Next(1, 40);
                 try
                 {
-                    await store.AddUpAsync(days[Math.Min(passes / 2, days.Count - 1)].AddHours(30), _ => End(--left));
+                    await store.AddUpAsync(days[Math.Min(passes / 2, days.Count - 1)].AddHours(30), _ => CrashIfZero(--left));
                 }
                 catch (CrashException)
                 {
-                    ended++;
+                    crashes++;
                 }
             }
         }
-        var adding = AddUpAsync();
+        var rollingUp = RunRollupsAsync();
         await store.EraseAsync(erased);
-        while (!writing.IsCompleted || !adding.IsCompleted)
+        while (!writing.IsCompleted || !rollingUp.IsCompleted)
             Assert.Empty(await store.WrongDaysAsync());
         await writing;
-        await adding;
-        Assert.True(ended > 0);
+        await rollingUp;
+        Assert.True(crashes > 0);
         await store.FollowAsync();
         var oracle = MetricsOracle.Of(trace.Where(e => ErasureTests.UserOf(e) != erased));
         await AgreementTests.AssertAgreesAsync(store.Reader, oracle, random);
@@ -164,11 +164,11 @@ public sealed class DailyRollupTests
         if (point == RollupFailpoint.InsideChanged)
             await store.AddUpAsync(DateTime.UtcNow);
         else
-            await EndAsync(store, point, time);
+            await CrashAsync(store, point, time);
         // These events are late for days that are partly rolled up.
         await store.WriteAsync([.. trace.Skip(half)], _ => random.Next(Partitions), () => random.Next(1, 60));
         if (point == RollupFailpoint.InsideChanged)
-            await EndAsync(store, point, time);
+            await CrashAsync(store, point, time);
         Assert.Empty(await store.WrongDaysAsync());
         await AgreementTests.AssertAgreesAsync(store.Reader, MetricsOracle.Of(trace), random);
         await store.AddUpAsync(DateTime.UtcNow);
@@ -188,15 +188,15 @@ public sealed class DailyRollupTests
         Assert.Equal(0, await store.Database.ValueAsync<long>("SELECT count(*) FROM pipeline.activity_days"));
     }
 
-    static async Task EndAsync(MetricsStore store, RollupFailpoint point, int time)
+    static async Task CrashAsync(MetricsStore store, RollupFailpoint point, int time)
     {
         var left = time;
         await Assert.ThrowsAsync<CrashException>(() =>
-            store.AddUpAsync(DateTime.UtcNow, p => End(p == point ? --left : 1))
+            store.AddUpAsync(DateTime.UtcNow, p => CrashIfZero(p == point ? --left : 1))
         );
     }
 
-    static void End(int left)
+    static void CrashIfZero(int left)
     {
         if (left == 0)
             throw new CrashException();
@@ -226,13 +226,13 @@ public sealed class DailyRollupTests
     static async Task CompareSeriesAsync(
         MetricsReader reader,
         MetricsOracle oracle,
-        Question question,
+        Question oracleQuery,
         BucketSize size,
         TimeZoneInfo zone
     )
     {
-        var series = oracle.Series(question, size, zone);
-        var query = new MetricsQuery(Topics.DefaultTenant, question.User, question.Projects?.Single())
+        var series = oracle.Series(oracleQuery, size, zone);
+        var query = new MetricsQuery(Topics.DefaultTenant, oracleQuery.User, oracleQuery.Projects?.Single())
         {
             Edges = [.. series.Select(b => b.Window.From!.Value.UtcDateTime), series[^1].Window.To!.Value.UtcDateTime],
         };
@@ -244,7 +244,7 @@ public sealed class DailyRollupTests
                 .ToList();
             Assert.True(
                 differences.Count == 0,
-                $"{question} {bucket.Window} in {zone.Id}\n{string.Join('\n', differences)}"
+                $"{oracleQuery} {bucket.Window} in {zone.Id}\n{string.Join('\n', differences)}"
             );
         }
     }

@@ -25,19 +25,19 @@ public sealed class ErasureTests
         await store.FollowAsync();
         var left = MetricsOracle.Of(trace.Where(e => UserOf(e) != user), erasures: trace.Where(e => UserOf(e) == user));
         await AgreementTests.AssertAgreesAsync(store.Reader, left, random);
-        await AssertNothingNamesAsync(store, user);
+        await AssertUserIdIsAbsentAsync(store, user);
         Assert.Empty(await store.WrongDaysAsync());
         await store.AddUpAsync(DateTime.UtcNow);
         Assert.Empty(await store.WrongDaysAsync());
         await AgreementTests.AssertAgreesAsync(store.Reader, left, random);
-        await AssertNothingNamesAsync(store, user);
+        await AssertUserIdIsAbsentAsync(store, user);
 
         // Resending everything restores nothing: stored and erased events are both duplicates.
         var events = await store.Database.ValueAsync<long>("SELECT count(*) FROM rev_1.events");
         await store.WriteAsync([.. trace.Reverse()], _ => random.Next(Partitions), () => random.Next(1, 60));
         Assert.Equal(events, await store.Database.ValueAsync<long>("SELECT count(*) FROM rev_1.events"));
         await AgreementTests.AssertAgreesAsync(store.Reader, left, random);
-        await AssertNothingNamesAsync(store, user);
+        await AssertUserIdIsAbsentAsync(store, user);
         Assert.Equal(
             0,
             await store.Database.ValueAsync<long>("SELECT count(*) FROM pipeline.conservation WHERE difference <> 0")
@@ -56,8 +56,8 @@ public sealed class ErasureTests
         await store.AddUpAsync(DateTime.UtcNow);
         var user = oracle.Users.MaxBy(u => oracle.User(u).Events)!;
         var middle = oracle.ProjectsOf(user)[0].LastActivity;
-        var quarter = middle.UtcDateTime.AddTicks(-(middle.UtcTicks % TimeSpan.FromMinutes(15).Ticks));
-        var (from, to) = (quarter.AddMinutes(-15 * random.Next(0, 12)), quarter.AddMinutes(15 * random.Next(1, 8)));
+        var bucketStart = middle.UtcDateTime.AddTicks(-(middle.UtcTicks % TimeSpan.FromMinutes(15).Ticks));
+        var (from, to) = (bucketStart.AddMinutes(-15 * random.Next(0, 12)), bucketStart.AddMinutes(15 * random.Next(1, 8)));
         await store.EraseAsync(user, from, to);
         var window = new Window(from, to);
         var gone = oracle.User(user, new Question { Window = window }).Events;
@@ -103,7 +103,7 @@ public sealed class ErasureTests
             await store.EraseAsync(user);
             Assert.Equal(others, await OthersAsync());
             Assert.Empty(await store.WrongDaysAsync());
-            await AssertNothingNamesAsync(store, user);
+            await AssertUserIdIsAbsentAsync(store, user);
             Assert.Equal(
                 0,
                 await store.Database.ValueAsync<long>(
@@ -140,7 +140,7 @@ public sealed class ErasureTests
             user,
             System.Text.Json.JsonSerializer.Serialize(new { rows = new[] { new { user } } })
         );
-        await AssertNothingNamesAsync(store, user);
+        await AssertUserIdIsAbsentAsync(store, user);
 
         await store.Database.RowsAsync("UPDATE control.planted SET tenant = 'default'", _ => 0);
         string[] expected = ["text", "json", "jsonb", "key", "array", "composite", "bytes", "binary", "bytes_array"];
@@ -148,7 +148,7 @@ public sealed class ErasureTests
             expected.Select(name => $"control.planted.in_{name}"),
             await UserIdSearch.ColumnsAsync(store.Database, user)
         );
-        await AssertNothingNamesAsync(store, "another user");
+        await AssertUserIdIsAbsentAsync(store, "another user");
     }
 
     const string Counts =
@@ -179,7 +179,7 @@ public sealed class ErasureTests
         return e.Tenant == "default" ? json.RootElement.GetProperty("user_id").GetString()! : "";
     }
 
-    static async Task AssertNothingNamesAsync(MetricsStore store, string user) =>
+    static async Task AssertUserIdIsAbsentAsync(MetricsStore store, string user) =>
         Assert.Empty(await UserIdSearch.ColumnsAsync(store.Database, user));
 
     static T Pick<T>(IReadOnlyList<T> from, Random random) => from[random.Next(from.Count)];

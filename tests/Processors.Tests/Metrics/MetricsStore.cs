@@ -58,13 +58,13 @@ sealed class MetricsStore : IAsyncDisposable
     }
 
     /// <summary>Runs the daily rollup as if it were the given time.</summary>
-    public async Task<RollupPass> AddUpAsync(DateTime now, Action<RollupFailpoint>? armed = null)
+    public async Task<RollupPass> AddUpAsync(DateTime now, Action<RollupFailpoint>? failpoint = null)
     {
         await using var session = (await DailyRollup.TryOpenSessionAsync(_store.Work, Stop))!;
         await session.Command(AllowPauses).RunAsync(Stop);
         try
         {
-            return await new DailyRollup(session, armed, keysPerTransaction: 2).RunPassAsync(now, Stop);
+            return await new DailyRollup(session, failpoint, keysPerTransaction: 2).RunPassAsync(now, Stop);
         }
         finally
         {
@@ -143,12 +143,12 @@ sealed class MetricsStore : IAsyncDisposable
             Assert.Equal(WeekDrop.Dropped, await weeks.TryDropAsync("rev_1", week, Stop));
     }
 
-    /// <summary>Brings states, verdicts and times of tasks up to what is stored, as a processor does.</summary>
-    public async Task<FollowerPass> FollowAsync(Action<FollowerFailpoint>? armed = null, int rangeOffsets = 5000)
+    /// <summary>Updates task states, verdicts and times from the stored events, as a processor does.</summary>
+    public async Task<FollowerPass> FollowAsync(Action<FollowerFailpoint>? failpoint = null, int rangeOffsets = 5000)
     {
         await using var session = await TaskFollower.TryOpenSessionAsync(_store.Work, Stop);
         await session!.Command(AllowPauses).RunAsync(Stop);
-        return await new TaskFollower(session!, armed, rangeOffsets).RunPassAsync(TimeSpan.Zero, Stop);
+        return await new TaskFollower(session!, failpoint, rangeOffsets).RunPassAsync(TimeSpan.Zero, Stop);
     }
 
     public async Task<EventWriter> OwnerAsync(int partition)

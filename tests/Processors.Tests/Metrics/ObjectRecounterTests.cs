@@ -39,7 +39,7 @@ public sealed class ObjectRecounterTests
         await store.WriteAsync([.. trace.Take(half)], _ => random.Next(Partitions), () => random.Next(1, 60));
         Assert.True(await store.Database.ValueAsync<long>(ApplyOldRules) > 0);
         await Assert.ThrowsAsync<CrashException>(() =>
-            store.AddUpAsync(DateTime.UtcNow, point => EndAt(point == RollupFailpoint.InsideRecount))
+            store.AddUpAsync(DateTime.UtcNow, point => CrashIf(point == RollupFailpoint.InsideRecount))
         );
         // Batches change some of them before a pass does.
         await store.WriteAsync([.. trace.Skip(half)], _ => random.Next(Partitions), () => random.Next(1, 60));
@@ -57,9 +57,9 @@ public sealed class ObjectRecounterTests
         );
     }
 
-    static void EndAt(bool here)
+    static void CrashIf(bool condition)
     {
-        if (here)
+        if (condition)
             throw new CrashException();
     }
 

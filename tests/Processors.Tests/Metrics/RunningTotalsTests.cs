@@ -70,7 +70,7 @@ public sealed class RunningTotalsTests
     }
 
     [Fact]
-    public async Task Work_of_no_person_takes_no_time_and_appears_in_no_list_of_people()
+    public async Task A_system_user_has_no_active_time_and_appears_in_no_list_of_people()
     {
         await using var store = await MetricsStore.CreateAsync();
         Edit[] edits =
@@ -109,7 +109,7 @@ public sealed class RunningTotalsTests
     [Theory]
     [InlineData(1)]
     [InlineData(4)]
-    public async Task A_system_users_total_counts_for_nobody_and_replaces_a_higher_one(int batchEvents)
+    public async Task A_system_users_total_is_not_credited_and_replaces_a_higher_one(int batchEvents)
     {
         await using var store = await MetricsStore.CreateAsync();
         Edit[] edits =

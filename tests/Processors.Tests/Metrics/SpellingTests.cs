@@ -10,31 +10,31 @@ namespace Pipeline.Processors.Tests.Metrics;
 public sealed class SpellingTests
 {
     const string Composed = "Zoë Müller",
-        Apart = "Zoe\u0308 Mu\u0308ller",
-        Unbroken = "Zoë\u00A0Müller";
+        Decomposed = "Zoe\u0308 Mu\u0308ller",
+        NonBreaking = "Zoë\u00A0Müller";
 
     static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Theory]
     [InlineData(Composed)]
-    [InlineData(Apart)]
-    [InlineData(Unbroken)]
-    public async Task An_erasure_covers_every_spelling_of_the_user_and_no_other_user(string asked)
+    [InlineData(Decomposed)]
+    [InlineData(NonBreaking)]
+    public async Task An_erasure_covers_every_spelling_of_the_user_and_no_other_user(string spelling)
     {
         await using var store = await MetricsStore.CreateAsync();
         await store.WriteAsync(
-            [.. ((string[])[Composed, Apart, Unbroken, "Zoë", "Müller"]).Select(Click)],
+            [.. ((string[])[Composed, Decomposed, NonBreaking, "Zoë", "Müller"]).Select(Click)],
             _ => 0,
             () => 10
         );
         // Simulate rows from a release that did not normalize ids.
-        await store.Database.RowsAsync("UPDATE rev_1.events SET user_id = $1 WHERE \"offset\" = 1", _ => 0, Apart);
+        await store.Database.RowsAsync("UPDATE rev_1.events SET user_id = $1 WHERE \"offset\" = 1", _ => 0, Decomposed);
         await store.Database.RowsAsync(
             "INSERT INTO rev_1.members SELECT 'default', 'p', $1 ON CONFLICT DO NOTHING",
             _ => 0,
-            Apart
+            Decomposed
         );
-        await store.EraseAsync(asked);
+        await store.EraseAsync(spelling);
         Assert.Equal(
             ["Müller", "Zoë"],
             await store.Database.RowsAsync("SELECT DISTINCT user_id FROM pipeline.events ORDER BY 1", r =>
@@ -48,14 +48,14 @@ public sealed class SpellingTests
             )
         );
         // A resent event is recognized as erased in any spelling.
-        await store.WriteAsync([Click(Unbroken)], _ => 1, () => 10);
+        await store.WriteAsync([Click(NonBreaking)], _ => 1, () => 10);
         Assert.Equal(2, await store.Database.ValueAsync<long>("SELECT count(*) FROM pipeline.events"));
     }
 
     [Theory]
-    [InlineData(Apart)]
-    [InlineData(Unbroken)]
-    public async Task A_query_with_another_spelling_finds_the_rows_of_both(string asked)
+    [InlineData(Decomposed)]
+    [InlineData(NonBreaking)]
+    public async Task A_query_with_another_spelling_finds_the_rows_of_both(string spelling)
     {
         await using var store = await MetricsStore.CreateAsync();
         await store.WriteAsync([Click(Composed)], _ => 0, () => 10);
@@ -65,14 +65,14 @@ public sealed class SpellingTests
             VALUES (1, 'default', $1, 'p', '2024-01-01T00:00Z', 4, '', '', 5, 0, 0, 0, 0, '2024-01-01T00:00Z', '2024-01-01T00:00Z')
             """,
             _ => 0,
-            asked
+            spelling
         );
         foreach (var project in (string?[])[null, "p", " p\u00A0"])
             Assert.Equal(
                 (project, 6),
                 (
                     project,
-                    (await store.Reader.ReadAsync(MetricsQuery.For(Topics.DefaultTenant, asked, project), Stop))
+                    (await store.Reader.ReadAsync(MetricsQuery.For(Topics.DefaultTenant, spelling, project), Stop))
                         .Values()
                         .Events
                 )
@@ -83,7 +83,7 @@ public sealed class SpellingTests
         );
         Assert.Equal(
             1,
-            (await store.Reader.ReadAsync(MetricsQuery.For(Topics.DefaultTenant, asked, null), Stop))
+            (await store.Reader.ReadAsync(MetricsQuery.For(Topics.DefaultTenant, spelling, null), Stop))
                 .Values()
                 .ActiveUsers
         );

@@ -16,7 +16,7 @@ public sealed class TaskTests
     static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_quarter_of_a_team_with_reviewers_agrees_with_the_oracle()
+    public async Task Three_months_of_a_team_with_reviewers_agree_with_the_oracle()
     {
         var random = new Random(AgreementTests.Seed);
         var trace = TeamQuarter.Of(AgreementTests.Seed);

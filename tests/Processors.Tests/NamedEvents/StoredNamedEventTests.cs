@@ -8,7 +8,7 @@ using Pipeline.Sinks.Postgres.Events;
 
 namespace Pipeline.Processors.Tests.NamedEvents;
 
-/// <summary>Named events that meet crashes, undos, retention and replays from rows.</summary>
+/// <summary>How crashes, undos, retention and replays from rows affect named events.</summary>
 public sealed class StoredNamedEventTests : IAsyncLifetime
 {
     static readonly DateTime July = new(2026, 7, 1, 0, 0, 0, DateTimeKind.Utc),
@@ -46,7 +46,7 @@ public sealed class StoredNamedEventTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_undo_takes_back_interactions_and_turns_no_custom_event_into_work()
+    public async Task An_undo_removes_interactions_and_turns_no_custom_event_into_work()
     {
         var upload = await StoreAsync(July.AddDays(1), Event("ann", "user_interaction"));
         await StoreAsync(July.AddDays(2), Event("ann"));

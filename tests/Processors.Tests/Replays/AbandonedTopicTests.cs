@@ -95,7 +95,7 @@ public sealed class AbandonedTopicTests
         using var end = CancellationTokenSource.CreateLinkedTokenSource(Stop);
         var waiting = partition.AcquireAsync(end.Token);
         await Until.DoneAsync(
-            "the replay has the log",
+            "the replay has the partition",
             () => store.CountAsync($"{replay.Revision}.offsets WHERE topic_id = 'quiet-id'"),
             count => count == 1
         );
@@ -114,7 +114,7 @@ public sealed class AbandonedTopicTests
         await Assert.ThrowsAsync<TopicUnavailableException>(() => waiting);
         waiting = partition.AcquireAsync(end.Token);
         await Until.DoneAsync(
-            "the replay has both logs",
+            "the replay has both partitions",
             () =>
                 store.CountAsync(
                     $"{replay.Revision}.offsets WHERE topic = 'quiet' AND (topic_id, next_offset) IN (('quiet-id', 2), ('quiet-new', 0))"
@@ -204,10 +204,10 @@ public sealed class AbandonedTopicTests
     static ReplayPartition Open(Store store, Replay replay, TimeProvider clock, EmptyTopic kafka)
     {
         var records = new StoredRecords(store.Pool);
-        var logs = new ReplayTopicMetadata(kafka);
+        var metadata = new ReplayTopicMetadata(kafka);
         var events = new EventsPostgresProcessor(
             new KafkaOptions { EventTopics = [new TopicOptions { Name = Quiet.Topic }] },
-            logs,
+            metadata,
             topic => new PostgresEventStore(
                 store.Sessions,
                 new PartitionOwnership(new OwnershipRules("one", true, topic.Tenant) { Replay = replay.Revision })
@@ -228,7 +228,7 @@ public sealed class AbandonedTopicTests
         };
         return new ReplayPartition(
             Quiet,
-            logs,
+            metadata,
             partition => events.Open(partition, null!),
             replay,
             [Quiet.Topic],
@@ -242,7 +242,7 @@ public sealed class AbandonedTopicTests
                 Quiet,
                 PastHeadAction.Continue,
                 new PostgresHistoryStore(store.Pool, Breaker.NeverOpen(Dependencies.Postgres)),
-                logs,
+                metadata,
                 null!
             )
         );

@@ -37,7 +37,7 @@ sealed class AgedStore : IAsyncDisposable
 
     static readonly TopicOptions Topic = new() { Name = "efficiency.events", TrustHeaders = true };
 
-    readonly List<ConsumeResult<byte[], byte[]>>[] _logs =
+    readonly List<ConsumeResult<byte[], byte[]>>[] _partitions =
     [
         .. Enumerable.Range(0, Partitions).Select(_ => new List<ConsumeResult<byte[], byte[]>>()),
     ];
@@ -71,20 +71,20 @@ sealed class AgedStore : IAsyncDisposable
         foreach (var e in events)
         {
             var partition = partitionOf(e);
-            _logs[partition].Add(Record(partition, _logs[partition].Count, e));
+            _partitions[partition].Add(Record(partition, _partitions[partition].Count, e));
         }
     }
 
     /// <summary>Produces a dead letter's record again, as a redrive does.</summary>
     public void Redrive(StoredDeadLetter deadLetter, byte[] value, int partition)
     {
-        var original = _logs[deadLetter.Partition][(int)deadLetter.Offset].Message;
+        var original = _partitions[deadLetter.Partition][(int)deadLetter.Offset].Message;
         var header = RedriveHeader.Of(TopicId, deadLetter.Partition, deadLetter.Offset, deadLetter.Value, null);
-        _logs[partition]
+        _partitions[partition]
             .Add(
                 new ConsumeResult<byte[], byte[]>
                 {
-                    TopicPartitionOffset = new TopicPartitionOffset(Topic.Name, partition, _logs[partition].Count),
+                    TopicPartitionOffset = new TopicPartitionOffset(Topic.Name, partition, _partitions[partition].Count),
                     Message = new Message<byte[], byte[]>
                     {
                         Key = original.Key,
@@ -94,7 +94,7 @@ sealed class AgedStore : IAsyncDisposable
                             { Topics.IngestHeaderName, original.Headers.GetLastBytes(Topics.IngestHeaderName) },
                             { Topics.RedriveHeaderName, header.Encode() },
                         },
-                        Timestamp = _logs[partition].LastOrDefault()?.Message.Timestamp ?? original.Timestamp,
+                        Timestamp = _partitions[partition].LastOrDefault()?.Message.Timestamp ?? original.Timestamp,
                     },
                 }
             );
@@ -131,14 +131,14 @@ sealed class AgedStore : IAsyncDisposable
     {
         for (var partition = 0; partition < Partitions; partition++)
         {
-            var place = new ConsumerPartition(Roles.EventsPostgres, Topic.Name, TopicId, partition);
+            var source = new ConsumerPartition(Roles.EventsPostgres, Topic.Name, TopicId, partition);
             var rules = new OwnershipRules("one", true, Topics.DefaultTenant) { Replay = replay };
             await using var writer = new EventWriter(
                 new PostgresEventStore(_store.Sessions, new PartitionOwnership(rules), failpoint)
             );
-            await writer.AcquireAsync(place, new PartitionExtent(0, long.MaxValue), Stop);
-            var log = _logs[partition];
-            var (end, kafka) = ((long)(log.Count * share), (long)(log.Count * lost));
+            await writer.AcquireAsync(source, new PartitionExtent(0, long.MaxValue), Stop);
+            var partitionRecords = _partitions[partition];
+            var (end, kafka) = ((long)(partitionRecords.Count * share), (long)(partitionRecords.Count * lost));
             while (writer.NextOffset < end)
             {
                 var from = writer.NextOffset;
@@ -146,11 +146,11 @@ sealed class AgedStore : IAsyncDisposable
                     from < kafka
                         ? await RowsAsync(partition, from, Math.Min(end, kafka))
                         : new RecordBatch(
-                            log[(int)from..(int)Math.Min(end, from + 500)],
+                            partitionRecords[(int)from..(int)Math.Min(end, from + 500)],
                             from,
                             Math.Min(end, from + 500)
                         );
-                await WriteAsync(writer, place, records, replay is not null);
+                await WriteAsync(writer, source, records, replay is not null);
             }
             await writer.ReleaseAsync(Stop);
         }
@@ -167,7 +167,7 @@ sealed class AgedStore : IAsyncDisposable
         );
     }
 
-    async Task WriteAsync(EventWriter writer, ConsumerPartition place, RecordBatch records, bool isReplay)
+    async Task WriteAsync(EventWriter writer, ConsumerPartition source, RecordBatch records, bool isReplay)
     {
         var builder = new PostgresBatchBuilder(Topic, TopicId, Records.Reading(), TimeProvider.System);
         var batch = builder.Build(records);
@@ -184,8 +184,8 @@ sealed class AgedStore : IAsyncDisposable
                 new TrafficRuleReader(Pool),
                 new LiveCopies(Pool)
             );
-            TrafficRuleFilter.Apply(batch, await live.ReadTrafficRulesAsync(place, batch, Stop));
-            await live.ApplyAsync(place, batch, Stop);
+            TrafficRuleFilter.Apply(batch, await live.ReadTrafficRulesAsync(source, batch, Stop));
+            await live.ApplyAsync(source, batch, Stop);
         }
         else
             TrafficRuleFilter.Apply(

@@ -60,13 +60,13 @@ public sealed class EarlierDaysTests
             store.TryCopyEarlierDaysAsync(replay, () => throw new InvalidOperationException("killed"))
         );
         Assert.True(await store.TryCopyEarlierDaysAsync(replay));
-        Assert.InRange(await AssertAlikeAsync(store, replay, "rev_1", replay.Revision), 301, long.MaxValue);
+        Assert.InRange(await AssertRevisionsEqualAsync(store, replay, "rev_1", replay.Revision), 301, long.MaxValue);
 
         // Work on old objects and tasks continues, and late events arrive.
         store.Log(events[^800..^400], PartitionOf);
         await store.StoreAsync();
         await store.StoreAsync(replay.Revision);
-        await AssertAlikeAsync(store, replay, "rev_1", replay.Revision);
+        await AssertRevisionsEqualAsync(store, replay, "rev_1", replay.Revision);
 
         await store.PromoteAsync(replay);
         var replaced = (await store.Replays.FindAsync("rev_1", Stop))!;
@@ -74,7 +74,7 @@ public sealed class EarlierDaysTests
         await store.StoreAsync();
         await store.StoreAsync("rev_1");
         await store.EraseAsync("7");
-        await AssertAlikeAsync(store, replaced, replay.Revision, "rev_1");
+        await AssertRevisionsEqualAsync(store, replaced, replay.Revision, "rev_1");
         Assert.Equal(
             0,
             await store.Database.ValueAsync<long>("SELECT count(*) FROM pipeline.activity WHERE user_id IN ('6', '7')")
@@ -139,7 +139,7 @@ public sealed class EarlierDaysTests
         await store.StoreAsync(replay.Revision, lost: 1);
         Assert.True(await store.TryCopyEarlierDaysAsync(replay));
 
-        await AssertAlikeAsync(store, replay, "rev_1", replay.Revision);
+        await AssertRevisionsEqualAsync(store, replay, "rev_1", replay.Revision);
         await store.PromoteAsync(replay);
         Assert.Equal(before, await store.Database.ValueAsync<long>(earlierRows));
         var removed = $"SELECT monday::text FROM {replay.Revision}.weeks WHERE removed_at IS NOT NULL";
@@ -164,7 +164,7 @@ public sealed class EarlierDaysTests
     }
 
     /// <returns>How many 15-minute buckets were compared.</returns>
-    static async Task<long> AssertAlikeAsync(AgedStore store, Replay replay, string live, string other)
+    static async Task<long> AssertRevisionsEqualAsync(AgedStore store, Replay replay, string live, string other)
     {
         await store.FollowAsync(null, other);
         var diff = await store.DiffAsync(replay);

@@ -21,7 +21,7 @@ public sealed class ErasureReplayTests
         await StoreAsync(store, TaskEvent(1, "bob", "submit"), TaskEvent(2, "rita", "mark_valid"));
         await store.EraseAsync("rita");
         var replay = await store.BeginAsync(new ReplayRequest("again"));
-        // As a replay that an earlier release started.
+        // Simulate a replay that an earlier release started.
         await store.Database.RowsAsync($"DELETE FROM {replay.Revision}.task_steps", _ => 0);
         await store.StoreAsync(replay.Revision);
         await store.FollowAsync([null]);
@@ -30,7 +30,7 @@ public sealed class ErasureReplayTests
 
         await store.FollowAsync(replay.Revision);
         var diff = await store.DiffAsync(replay);
-        // Bob's bucket, and that of the verdict, which belongs to nobody.
+        // Two buckets differ: Bob's, and that of the verdict, whose user was erased.
         Assert.Equal((1, 0, 2, 2), (diff.DifferingTasks, diff.PendingTasks, diff.Differing, diff.Compared));
         Assert.Equal(
             from user in (string?[])[null, "bob"]

@@ -40,10 +40,10 @@ static class ServedStatistics
             var query = new MetricsQuery(Tenant, null, project) { Edges = Weeks };
             foreach (var split in (MetricsSplit[])[MetricsSplit.User, MetricsSplit.Tool, MetricsSplit.AnnotationType])
             {
-                var answer = await metrics.ReadAsync(query with { Split = split }, Stop);
-                foreach (var part in answer.Parts.Order())
+                var metricsResult = await metrics.ReadAsync(query with { Split = split }, Stop);
+                foreach (var part in metricsResult.Parts.Order())
                     for (var week = 0; week < Weeks.Length - 1; week++)
-                        Add($"metrics of {project}, {split} {part}, week {week}", answer.ValuesAt(part, week));
+                        Add($"metrics of {project}, {split} {part}, week {week}", metricsResult.ValuesAt(part, week));
             }
             foreach (var (week, sums) in (await quality.ReadAsync(query, Stop)).Index())
                 Add($"quality of {project}, week {week}", new QualityMetrics(sums, (project is not null, false)));

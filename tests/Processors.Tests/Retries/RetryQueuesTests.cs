@@ -14,7 +14,7 @@ public sealed class RetryQueuesTests
     const string Consumer = "failing";
 
     [Fact]
-    public async Task A_record_that_fails_in_passing_is_tried_until_it_succeeds()
+    public async Task A_record_with_a_transient_failure_is_retried_until_it_succeeds()
     {
         await using var failures = await FailuresUnderTest.StartAsync(Consumer);
         var attempts = new ConcurrentQueue<FailedRecord>();
@@ -25,7 +25,7 @@ public sealed class RetryQueuesTests
         });
         var step = await failures.Retries.RetryOrDeadLetterAsync(Record(), Rabbit.Stop);
         Assert.Equal(RetryStep.RetryAfter(failures.Rabbit.Options.Delays[0]), step);
-        await Until.TrueAsync("it was tried four times", TimeSpan.FromSeconds(30), () => attempts.Count == 4);
+        await Until.TrueAsync("the record was tried four times", TimeSpan.FromSeconds(30), () => attempts.Count == 4);
         await failures.Rabbit.HoldsAsync(failures.Rabbit.Names.WorkQueue(Consumer), 0);
         Assert.Equal([1, 2, 3, 4], attempts.Select(r => r.Attempt));
         var last = attempts.Last();
@@ -42,7 +42,7 @@ public sealed class RetryQueuesTests
     }
 
     [Fact]
-    public async Task After_the_last_attempt_it_is_a_dead_letter_with_its_bytes_and_its_last_cause()
+    public async Task After_the_last_attempt_a_record_becomes_a_dead_letter_with_its_bytes_and_last_cause()
     {
         await using var failures = await FailuresUnderTest.StartAsync(Consumer);
         var tried = 0;
@@ -63,7 +63,7 @@ public sealed class RetryQueuesTests
     }
 
     [Fact]
-    public async Task What_is_invalid_is_a_dead_letter_at_once_at_the_first_attempt_or_at_a_later_one()
+    public async Task An_invalid_record_becomes_a_dead_letter_immediately_on_any_attempt()
     {
         await using var failures = await FailuresUnderTest.StartAsync(Consumer);
         await failures.StartRetriesAsync(Consumer, (_, _) =>
@@ -88,7 +88,7 @@ public sealed class RetryQueuesTests
     }
 
     [Fact]
-    public async Task Garbage_in_a_work_queue_is_a_dead_letter_and_holds_nobody_up()
+    public async Task Unreadable_messages_become_dead_letters_and_do_not_block_the_work_queue()
     {
         await using var failures = await FailuresUnderTest.StartAsync(Consumer);
         var tried = 0;
@@ -110,12 +110,12 @@ public sealed class RetryQueuesTests
     }
 
     [Fact]
-    public async Task A_message_whose_receivers_die_again_and_again_is_a_dead_letter_that_says_so()
+    public async Task A_message_whose_receivers_keep_crashing_becomes_a_dead_letter_with_that_reason()
     {
         await using var failures = await FailuresUnderTest.StartAsync(Consumer);
         await failures.Retries.RetryOrDeadLetterAsync(Record(), Rabbit.Stop);
         for (var death = 0; death <= failures.Rabbit.Options.DeliveryLimit; death++)
-            await DieWithAsync(failures.Rabbit, failures.Rabbit.Names.WorkQueue(Consumer));
+            await CrashHoldingMessagesAsync(failures.Rabbit, failures.Rabbit.Names.WorkQueue(Consumer));
         await failures.StartReceiverAsync();
         await failures.DeadLettersAsync(1);
         Assert.Equal(
@@ -128,22 +128,22 @@ public sealed class RetryQueuesTests
     }
 
     [Fact]
-    public async Task What_a_dead_process_held_is_tried_one_at_a_time()
+    public async Task Messages_of_a_crashed_process_are_retried_one_at_a_time()
     {
         await using var failures = await FailuresUnderTest.StartAsync(Consumer);
         await failures.Retries.RetryOrDeadLetterAsync([.. Enumerable.Range(0, 12).Select(i => Record(i))], Rabbit.Stop);
-        await DieWithAsync(failures.Rabbit, failures.Rabbit.Names.WorkQueue(Consumer), messages: 12);
-        var (atATime, most) = (0, 0);
+        await CrashHoldingMessagesAsync(failures.Rabbit, failures.Rabbit.Names.WorkQueue(Consumer), messages: 12);
+        var (concurrent, maxConcurrent) = (0, 0);
         var done = new ConcurrentBag<long>();
-        await failures.StartRetriesAsync(Consumer, async (record, stop) =>
+        await failures.StartRetriesAsync(Consumer, async (record, cancellationToken) =>
         {
-            most = Math.Max(most, Interlocked.Increment(ref atATime));
-            await Task.Delay(20, stop);
-            Interlocked.Decrement(ref atATime);
+            maxConcurrent = Math.Max(maxConcurrent, Interlocked.Increment(ref concurrent));
+            await Task.Delay(20, cancellationToken);
+            Interlocked.Decrement(ref concurrent);
             done.Add(record.Offset);
         });
         await Until.TrueAsync("all were tried", TimeSpan.FromSeconds(20), () => done.Count == 12);
-        Assert.Equal(1, most);
+        Assert.Equal(1, maxConcurrent);
         await failures.Rabbit.HoldsAsync(failures.Rabbit.Names.IsolationQueue(Consumer), 0);
         await failures.Rabbit.HoldsAsync(failures.Rabbit.Names.DeadLetters, 0);
     }
@@ -153,7 +153,7 @@ public sealed class RetryQueuesTests
     {
         await using var failures = await FailuresUnderTest.StartAsync(Consumer);
         await failures.Retries.RetryOrDeadLetterAsync([.. Enumerable.Range(0, 12).Select(i => Record(i))], Rabbit.Stop);
-        await DieWithAsync(failures.Rabbit, failures.Rabbit.Names.WorkQueue(Consumer), messages: 12);
+        await CrashHoldingMessagesAsync(failures.Rabbit, failures.Rabbit.Names.WorkQueue(Consumer), messages: 12);
         var clock = new FakeTimeProvider();
         var done = new ConcurrentBag<long>();
         await failures.StartRetriesAsync(
@@ -202,10 +202,11 @@ public sealed class RetryQueuesTests
     }
 
     [Fact]
-    public async Task A_message_that_no_queue_could_hold_again_is_a_dead_letter_and_holds_nobody_up()
+    public async Task A_message_that_cannot_be_republished_becomes_a_dead_letter_and_does_not_block_the_queue()
     {
         await using var failures = await FailuresUnderTest.StartAsync(Consumer);
-        // Forged, or of another version: their place, or what they say besides, fits into no message of ours.
+        // These messages are forged or from another version. Their source or other fields exceed the limits of our
+        // format.
         FailedRecord[] odd =
         [
             Record(1) with
@@ -248,7 +249,7 @@ public sealed class RetryQueuesTests
     }
 
     [Fact]
-    public async Task A_record_whose_connection_was_lost_is_handed_over_once()
+    public async Task A_record_whose_connection_was_lost_is_dead_lettered_only_once()
     {
         await using var failures = await FailuresUnderTest.StartAsync(Consumer);
         await using var relay = new RabbitRelay(new Uri(failures.Rabbit.Options.Uri));
@@ -256,12 +257,12 @@ public sealed class RetryQueuesTests
         var (tried, lost) = (0, new TaskCompletionSource());
         await failures.StartRetriesAsync(
             Consumer,
-            async (_, isLost) =>
+            async (_, connectionLost) =>
             {
                 begun.Release();
                 if (Interlocked.Increment(ref tried) == 1)
                 {
-                    await Task.Delay(TimeSpan.FromSeconds(60), isLost).ContinueWith(_ => { }, TaskScheduler.Default);
+                    await Task.Delay(TimeSpan.FromSeconds(60), connectionLost).ContinueWith(_ => { }, TaskScheduler.Default);
                     lost.TrySetResult();
                 }
                 throw new RecordFailedException(
@@ -279,26 +280,26 @@ public sealed class RetryQueuesTests
         await failures.Rabbit.HoldsAsync(failures.Rabbit.Names.DeadLetters, 1);
     }
 
-    /// <summary>Takes messages and ends without an answer.</summary>
-    static Task DieWithAsync(Rabbit rabbit, string queue, int messages = 1) =>
+    /// <summary>Receives messages and closes the channel without acknowledging them, like a crashed consumer.</summary>
+    static Task CrashHoldingMessagesAsync(Rabbit rabbit, string queue, int messages = 1) =>
         rabbit.DoAsync(async c =>
         {
             for (var taken = 0; taken < messages; taken++)
-                await Until.TrueAsync("it is delivered", TimeSpan.FromSeconds(20), async () =>
+                await Until.TrueAsync("a message is delivered", TimeSpan.FromSeconds(20), async () =>
                     await c.BasicGetAsync(queue, autoAck: false, Rabbit.Stop) is not null
                 );
         });
 
     [Fact]
-    public async Task A_stop_lets_the_record_at_hand_finish_and_its_successor_goes_on()
+    public async Task A_shutdown_finishes_the_current_record_and_the_next_receiver_continues()
     {
         await using var failures = await FailuresUnderTest.StartAsync(Consumer);
         var (begun, finish) = (new TaskCompletionSource(), new TaskCompletionSource());
         var done = new ConcurrentBag<long>();
-        async Task HandleAsync(FailedRecord record, CancellationToken stop)
+        async Task HandleAsync(FailedRecord record, CancellationToken cancellationToken)
         {
             begun.TrySetResult();
-            await finish.Task.WaitAsync(stop);
+            await finish.Task.WaitAsync(cancellationToken);
             done.Add(record.Offset);
         }
         var first = await failures.StartRetriesAsync(Consumer, HandleAsync);

@@ -13,7 +13,7 @@ public sealed class ServerStatesTests
     static CancellationToken Stop => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Kafka_tells_the_disk_of_each_log_directory_where_it_wants_no_password()
+    public async Task Kafka_reports_the_disk_space_of_each_log_directory_unless_it_requires_SASL()
     {
         TestServers.NeedsRealKafka("log directories");
         var kafka = new KafkaOptions { BootstrapServers = TestServers.Kafka };
@@ -30,13 +30,13 @@ public sealed class ServerStatesTests
     }
 
     [Fact]
-    public async Task A_broker_that_does_not_answer_in_time_is_named_and_ends_no_other_answer()
+    public async Task A_broker_that_times_out_is_reported_as_a_problem_without_an_exception()
     {
         using var silent = new TcpListener(IPAddress.Loopback, 0);
         silent.Start();
         var address = (IPEndPoint)silent.LocalEndpoint;
         using var deadline = new CancellationTokenSource();
-        var asked = new KafkaStateReader(new KafkaOptions(), null!).ReadAsync(
+        var reading = new KafkaStateReader(new KafkaOptions(), null!).ReadAsync(
             new BrokerMetadata(1, $"{address.Address}", address.Port),
             deadline.Token
         );
@@ -44,18 +44,18 @@ public sealed class ServerStatesTests
         await deadline.CancelAsync();
         Assert.Equal(
             (Dependencies.Kafka, $"{address}", "the request timed out"),
-            Assert.Single(await asked) is var state ? (state.Server, state.Address, state.Problem) : default
+            Assert.Single(await reading) is var state ? (state.Server, state.Address, state.Problem) : default
         );
     }
 
     [Fact]
     [Slow]
-    public async Task RabbitMQ_tells_version_and_disk_by_its_management_API_and_one_that_refuses_is_named()
+    public async Task The_RabbitMQ_management_API_gives_version_and_disk_space_and_a_401_is_reported()
     {
         await using var server = await OwnRabbit.StartAsync(withManagement: true);
         var options = new RabbitMqOptions { Uri = server.Uri, ManagementUrl = server.ManagementUrl };
         var state = await Until.DoneAsync(
-            "it has looked at its disk",
+            "RabbitMQ has measured its free disk space",
             async () => Assert.Single(await ReadAsync(options)),
             s => s.FreeBytes > 0
         );

@@ -5,7 +5,10 @@ using Pipeline.Sinks.Offsets;
 
 namespace Pipeline.Processors.Tests.Verification;
 
-/// <summary>A partition. A letter is a record, a dot is an offset without one, and a dash has expired.</summary>
+/// <summary>
+/// A fake partition, written as text. A letter is a record, a dot is an offset without one, and a dash is an expired
+/// offset.
+/// </summary>
 sealed class Letters(string letters) : IRecordScanner, ITopicMetadata
 {
     public string Text { get; set; } = letters;

@@ -7,7 +7,7 @@ using Pipeline.Processors.Tests.Replays;
 namespace Pipeline.Processors.Tests.Imports.Undo;
 
 /// <summary>
-/// After any history, the statistics equal those of a store that never received the events that were taken back.
+/// After any history, the statistics equal those of a store that never received the events that were undone.
 /// Histories are random: overlapping uploads, live events, records still in Kafka, undos that fail halfway, erasures,
 /// a replay and a second read of all records.
 /// </summary>
@@ -76,7 +76,7 @@ public sealed class UndoInvariantTests
         return [.. events.Select((json, i) => SourceEvent.Of($"{i}", Varied(json, random))).OrderBy(e => e.At)];
     }
 
-    /// <summary>Nobody with running totals is erased, because an erased total isn't always recoverable.</summary>
+    /// <summary>Users with running totals are never erased, because an erased total isn't always recoverable.</summary>
     static JsonNode Varied(JsonNode json, Random random)
     {
         var data = json["data"]!.AsObject();
@@ -117,7 +117,7 @@ public sealed class UndoInvariantTests
         }
     }
 
-    /// <returns>The number of events that are taken back.</returns>
+    /// <returns>The number of events that are undone.</returns>
     async Task<int> UndoAsync(AgedStore store, Random random)
     {
         const string Arrivals = """

@@ -8,7 +8,7 @@ using static Pipeline.Processors.Tests.Imports.Undo.UploadedStore;
 
 namespace Pipeline.Processors.Tests.Imports.Undo;
 
-/// <summary>An undo that meets uploads, batches, erasures and retention.</summary>
+/// <summary>How an undo interacts with uploads, batches, erasures and retention.</summary>
 public sealed class UndoTests : IAsyncLifetime
 {
     static readonly DateTime July = new(2026, 7, 1, 0, 0, 0, DateTimeKind.Utc);
@@ -132,7 +132,7 @@ public sealed class UndoTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_time_of_an_erased_person_goes_to_nobody_else()
+    public async Task The_time_of_an_erased_user_is_not_credited_to_another_user()
     {
         await StoreAsync([Total("ann", 100)]);
         var upload = await StoreAsync([Total("bob", 120)]);
@@ -152,17 +152,17 @@ public sealed class UndoTests : IAsyncLifetime
         Assert.True((await _store.UndoAsync(otherPerson)).IsDone);
         Assert.True((await _store.UndoAsync(old)).IsRejected);
         Assert.True((await _store.UndoAsync(sameDay)).IsRejected);
-        Assert.True((await TakeBackAsync("ann")).IsRejected);
+        Assert.True((await UndoDayAsync("ann")).IsRejected);
         Assert.Equal("abe 4, ann 3", await SecondsAsync());
     }
 
     [Fact]
-    public async Task Taking_back_a_day_leaves_other_people_days_sources_and_listed_uploads()
+    public async Task Undoing_a_day_keeps_other_people_days_sources_and_listed_uploads()
     {
         _store.Send([Box("ann", 1), Box("ann", 2, day: 1), Box("bob", 4)], await _store.NowAsync());
         _store.Send([Box("ann", 8)], await _store.NowAsync(), tool: "other");
         await StoreAsync([Box("ann", 1), Box("ann", 16)]);
-        Assert.Equal(1, (await TakeBackAsync("ann")).EventsRemoved);
+        Assert.Equal(1, (await UndoDayAsync("ann")).EventsRemoved);
         Assert.Equal("ann 26, bob 4", await SecondsAsync());
         Assert.Equal(0, await _store.Database.ValueAsync<long>("SELECT count(user_ids) FROM control.undos"));
     }
@@ -208,7 +208,7 @@ public sealed class UndoTests : IAsyncLifetime
         return upload;
     }
 
-    async Task<UndoStatus> TakeBackAsync(string user) =>
+    async Task<UndoStatus> UndoDayAsync(string user) =>
         await _store.RunAsync(
             await _store.Undos().UndoUnlistedAsync(Tenant, Source, [user], (July, July.AddDays(1)), Stop)
         );

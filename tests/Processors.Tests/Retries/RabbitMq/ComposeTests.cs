@@ -5,7 +5,8 @@ using YamlDotNet.RepresentationModel;
 namespace Pipeline.Processors.Tests.Retries.RabbitMq;
 
 /// <summary>
-/// What compose/compose.yaml runs in RabbitMQ's container before the image's own entry point, with a stand-in for that.
+/// Runs the script that compose/compose.yaml puts before the entry point of the RabbitMQ image, with a stub for that
+/// entry point.
 /// </summary>
 [SupportedOSPlatform("linux")]
 public sealed class ComposeTests : IDisposable
@@ -13,7 +14,7 @@ public sealed class ComposeTests : IDisposable
     readonly string _folder = Directory.CreateTempSubdirectory("pipeline-compose-").FullName;
 
     [Fact]
-    public async Task Without_a_password_the_server_is_not_started_and_with_one_as_the_image_does_it()
+    public async Task The_script_starts_RabbitMQ_only_if_a_password_is_set()
     {
         var entryPoint = Path.Combine(_folder, "docker-entrypoint.sh");
         await File.WriteAllTextAsync(entryPoint, "#!/bin/sh\necho \"started $*, password $RABBITMQ_DEFAULT_PASS\"\n");
@@ -38,7 +39,7 @@ public sealed class ComposeTests : IDisposable
             new StringReader(await File.ReadAllTextAsync(Path.Combine(Repository.Root, "compose", "compose.yaml")))
         );
         var server = file.Documents[0].RootNode["services"]["rabbitmq"];
-        // A doubled dollar sign is how Compose is told to leave one alone.
+        // Compose escapes a dollar sign by doubling it.
         var command = ((YamlSequenceNode)server["entrypoint"])
             .Concat((YamlSequenceNode)server["command"])
             .Select(n => ((YamlScalarNode)n).Value!.Replace("$$", "$", StringComparison.Ordinal))

@@ -15,7 +15,7 @@ public sealed class FailureMessageTests
 
     static readonly byte[] Sampled = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01"u8.ToArray();
 
-    /// <summary>The plain one, and others with parts that are absent, empty or large.</summary>
+    /// <summary>A typical record, and variants with missing, empty or large fields.</summary>
     static FailedRecord[] EveryShape()
     {
         var plain = Plain;
@@ -81,7 +81,7 @@ public sealed class FailureMessageTests
     }
 
     [Fact]
-    public async Task What_went_through_a_queue_is_what_was_put_in()
+    public async Task A_record_is_unchanged_after_a_round_trip_through_a_queue()
     {
         await using var rabbit = await Rabbit.StartAsync();
         await rabbit.DeclareAsync();
@@ -155,7 +155,7 @@ public sealed class FailureMessageTests
             );
             await channel.BasicRejectAsync(due!.DeliveryTag, requeue: false, Rabbit.Stop);
             // Closing the channel any earlier could lose the rejection.
-            await Until.TrueAsync("it is a dead letter", TimeSpan.FromSeconds(30), async () =>
+            await Until.TrueAsync("the message is dead-lettered", TimeSpan.FromSeconds(30), async () =>
                 await channel.MessageCountAsync(rabbit.Names.DeadLetters, Rabbit.Stop) > 0
             );
         });
@@ -180,7 +180,7 @@ public sealed class FailureMessageTests
     }
 
     [Fact]
-    public void Only_a_record_that_is_sampled_takes_its_trace_along()
+    public void Only_a_sampled_record_propagates_its_traceparent()
     {
         static object? Trace(FailedRecord record) =>
             FailureMessage
@@ -195,7 +195,7 @@ public sealed class FailureMessageTests
     }
 
     [Fact]
-    public void A_message_of_a_stranger_is_none_of_ours_whatever_it_holds()
+    public void TryRead_rejects_foreign_and_malformed_messages_without_throwing()
     {
         Assert.False(FailureMessage.TryRead(new BasicProperties(), [], out _, out _));
         var ours = FailureMessage.Write(Record(), "", isDeadLetter: false);
@@ -229,7 +229,7 @@ public sealed class FailureMessageTests
     }
 
     [Fact]
-    public void A_letter_of_a_stranger_keeps_its_bytes_and_its_name_is_their_digest()
+    public void A_foreign_message_keeps_its_bytes_and_is_identified_by_a_digest()
     {
         var properties = new BasicProperties
         {
@@ -252,10 +252,10 @@ public sealed class FailureMessageTests
     }
 
     [Fact]
-    public void Letters_of_strangers_are_told_apart_by_their_headers_where_their_bytes_are_alike()
+    public void Foreign_messages_with_equal_bodies_are_distinguished_by_their_headers()
     {
-        // As of a later version of ours, whose place stands in the headers.
-        static string Place(params (string, object?)[] headers) =>
+        // A later message version could have an empty body and its position in the headers.
+        static string DigestOf(params (string, object?)[] headers) =>
             DeadLetterMessageReader
                 .Read("q", new BasicProperties { Headers = headers.ToDictionary(h => h.Item1, h => h.Item2) }, [], At)
                 .Source.TopicId;
@@ -263,15 +263,15 @@ public sealed class FailureMessageTests
             4,
             new[]
             {
-                Place(),
-                Place(("pipeline-offset", 1L)),
-                Place(("pipeline-offset", 2L)),
-                Place(("a", "b"u8.ToArray())),
+                DigestOf(),
+                DigestOf(("pipeline-offset", 1L)),
+                DigestOf(("pipeline-offset", 2L)),
+                DigestOf(("a", "b"u8.ToArray())),
             }
                 .Distinct()
                 .Count()
         );
-        Assert.Equal(Place(("a", 1L), ("b", 2L)), Place(("b", 2L), ("a", 1L), ("x-delivery-count", 3L)));
+        Assert.Equal(DigestOf(("a", 1L), ("b", 2L)), DigestOf(("b", 2L), ("a", 1L), ("x-delivery-count", 3L)));
         var later = FailureMessage.Write(Record(), "", isDeadLetter: false);
         later.Properties.Headers!["pipeline-version"] = 2;
         var deadLetter = DeadLetterMessageReader.Read("q", later.Properties, later.Body.ToArray(), At);

@@ -15,10 +15,10 @@ using Pipeline.Support;
 
 namespace Pipeline.Processors.Tests.Retries.RabbitMq;
 
-/// <summary>The parts that have to do with failures, on a database and with queues of one test.</summary>
+/// <summary>The retry and dead-letter services, with a database and queues for one test.</summary>
 sealed class FailuresUnderTest : IAsyncDisposable
 {
-    static int _made;
+    static int _databaseCount;
 
     readonly List<IHostedService> _running = [];
     readonly List<IAsyncDisposable> _deadLetters = [];
@@ -56,7 +56,7 @@ sealed class FailuresUnderTest : IAsyncDisposable
     public static async Task<FailuresUnderTest> StartAsync(Rabbit rabbit)
     {
         var database = await TestDatabase.CreateAsync(
-            $"failures_{Environment.ProcessId}_{Interlocked.Increment(ref _made)}"
+            $"failures_{Environment.ProcessId}_{Interlocked.Increment(ref _databaseCount)}"
         );
         var failures = new FailuresUnderTest(rabbit, database);
         await new Migrations(failures.Pool).ApplyAsync(Stop);
@@ -71,7 +71,7 @@ sealed class FailuresUnderTest : IAsyncDisposable
         StartAsync(
             new DeadLetterReceiver(
                 new DeadLetterStore(
-                    new DeadLetterWriter(postgres is null ? Pool : Source(postgres, pooling: true, patienceS: 3)),
+                    new DeadLetterWriter(postgres is null ? Pool : Source(postgres, pooling: true, timeoutSeconds: 3)),
                     TestBreaker.New(Dependencies.Postgres),
                     SchemaReady.Completed,
                     Rabbit.Metrics,
@@ -109,31 +109,31 @@ sealed class FailuresUnderTest : IAsyncDisposable
         );
     }
 
-    /// <param name="over">Where it receives from, if not straight from the server.</param>
+    /// <param name="relayUri">The URI of a relay to receive through, or null to connect directly.</param>
     public Task<IHostedService> StartRetriesAsync(
         string consumer,
         Func<FailedRecord, CancellationToken, Task> handle,
-        string? over = null,
+        string? relayUri = null,
         TimeProvider? clock = null
     ) =>
         StartAsync(
             new RetryReceiver(
                 new ConsumerRetryHandlers(consumer, handle),
                 Retries,
-                Receiver(over),
+                Receiver(relayUri),
                 new RecordMessageHandler(Retries, Work, NullLogger<RecordMessageHandler>.Instance),
                 clock ?? TimeProvider.System
             )
         );
 
-    RabbitMqReceiver Receiver(string? over = null)
+    RabbitMqReceiver Receiver(string? relayUri = null)
     {
-        var connector = over is null
+        var connector = relayUri is null
             ? Rabbit.Connector
             : new RabbitMqConnector(
                 new RabbitMqOptions
                 {
-                    Uri = over,
+                    Uri = relayUri,
                     Prefix = Rabbit.Options.Prefix,
                     RetryDelays = Rabbit.Options.RetryDelays,
                 },
@@ -172,14 +172,14 @@ sealed class FailuresUnderTest : IAsyncDisposable
             topicId
         );
 
-    /// <param name="patienceS">Less where PostgreSQL hangs on purpose.</param>
-    static NpgsqlDataSource Source(string uri, bool pooling, int patienceS = 30)
+    /// <param name="timeoutSeconds">Tests that make PostgreSQL hang use a shorter timeout.</param>
+    static NpgsqlDataSource Source(string uri, bool pooling, int timeoutSeconds = 30)
     {
         var settings = new PostgresOptions
         {
             ConnectionString = uri,
-            CommandTimeout = TimeSpan.FromSeconds(patienceS),
-            ConnectTimeout = TimeSpan.FromSeconds(patienceS),
+            CommandTimeout = TimeSpan.FromSeconds(timeoutSeconds),
+            ConnectTimeout = TimeSpan.FromSeconds(timeoutSeconds),
         }.Build("pipeline-under-test");
         settings.Pooling = pooling;
         return NpgsqlDataSource.Create(settings);
@@ -196,8 +196,8 @@ sealed class FailuresUnderTest : IAsyncDisposable
     {
         foreach (var service in _running)
             await service.StopAsync(CancellationToken.None);
-        foreach (var made in _deadLetters)
-            await made.DisposeAsync();
+        foreach (var deadLetterSource in _deadLetters)
+            await deadLetterSource.DisposeAsync();
         await Rabbit.DisposeAsync();
         await Pool.DisposeAsync();
         await Database.DisposeAsync();

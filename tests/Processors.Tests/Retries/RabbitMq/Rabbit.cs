@@ -10,7 +10,8 @@ using RabbitMQ.Client;
 namespace Pipeline.Processors.Tests.Retries.RabbitMq;
 
 /// <summary>
-/// Exchanges and queues of one test, told apart by their prefix and deleted after it, and an outsider's view of them.
+/// The exchanges and queues of one test, with a separate connection to inspect them. They have a unique prefix and are
+/// deleted after the test.
 /// </summary>
 sealed class Rabbit : IAsyncDisposable
 {
@@ -37,7 +38,7 @@ sealed class Rabbit : IAsyncDisposable
 
     public static Task<Rabbit> StartAsync(params string[] consumers) => StartOnAsync(TestServers.RabbitMq, consumers);
 
-    /// <param name="uri">Another server than the run's.</param>
+    /// <param name="uri">A server to use instead of the shared one.</param>
     public static async Task<Rabbit> StartOnAsync(string uri, params string[] consumers)
     {
         var options = new RabbitMqOptions
@@ -67,8 +68,8 @@ sealed class Rabbit : IAsyncDisposable
     public async Task DeclareAsync() => await Topology.DeclareAsync(_connection, Stop);
 
     /// <summary>
-    /// On a channel of its own, which the server may close. A publish returns when it is confirmed: a quorum queue can
-    /// lose what is still on its way when the channel closes (rabbitmq/ra, issue 393).
+    /// Runs the action on its own channel, which the server may close. Publishes wait for confirmation, because a
+    /// quorum queue can lose in-flight messages when the channel closes (rabbitmq/ra, issue 393).
     /// </summary>
     public async Task DoAsync(Func<IChannel, Task> act)
     {
@@ -97,7 +98,7 @@ sealed class Rabbit : IAsyncDisposable
         return (await channel.QueueDeclarePassiveAsync(queue, Stop)).ConsumerCount;
     }
 
-    /// <summary>Counts lag behind a little in quorum queues.</summary>
+    /// <summary>Waits for the message count, which lags slightly in quorum queues.</summary>
     public Task HoldsAsync(string queue, uint messages) =>
         Until.TrueAsync(
             $"{queue} holds {messages}",
@@ -109,7 +110,7 @@ sealed class Rabbit : IAsyncDisposable
     public async Task<BasicGetResult> TakeAsync(string queue) =>
         (
             await Until.TrueAsync(
-                $"{queue} gives a message",
+                $"{queue} delivers a message",
                 TimeSpan.FromSeconds(30),
                 () => GetAsync(queue),
                 m => m is not null

@@ -8,7 +8,7 @@ namespace Pipeline.Processors.Tests.Retries.RabbitMq;
 public sealed class RabbitMqPublisherTests
 {
     [Fact]
-    public async Task A_list_arrives_whole_and_in_order()
+    public async Task A_batch_of_messages_arrives_complete_and_in_order()
     {
         await using var rabbit = await Rabbit.StartAsync();
         var publisher = rabbit.Publisher();
@@ -31,7 +31,7 @@ public sealed class RabbitMqPublisherTests
     }
 
     [Fact]
-    public async Task A_message_that_no_queue_takes_is_a_failure_and_its_target_is_made_anew_for_the_next()
+    public async Task An_unroutable_message_fails_and_the_next_publish_recreates_its_queue_or_exchange()
     {
         await using var rabbit = await Rabbit.StartAsync();
         var publisher = rabbit.Publisher();
@@ -49,7 +49,7 @@ public sealed class RabbitMqPublisherTests
     }
 
     [Fact]
-    public async Task Without_an_answer_it_fails_at_the_deadline_and_the_next_publish_has_another_connection()
+    public async Task An_unconfirmed_publish_times_out_and_the_next_one_uses_a_new_connection()
     {
         await using var rabbit = await Rabbit.StartAsync();
         await using var relay = new RabbitRelay(new Uri(rabbit.Options.Uri));
@@ -75,14 +75,15 @@ public sealed class RabbitMqPublisherTests
         Assert.Contains(" 1 s", timeout.Message, StringComparison.Ordinal);
         relay.GoOn();
         options.PublishTimeout = usual;
-        // It answers questions again; whether it takes messages only a publish can tell.
+        // The server responds again, but a ping still fails because of the recent publish timeout. A successful publish
+        // clears that.
         await Assert.ThrowsAsync<RabbitMqUnavailableException>(() => publisher.PingAsync(Rabbit.Stop));
         await publisher.PublishAsync([deadLetter], Rabbit.Stop);
         await publisher.PingAsync(Rabbit.Stop);
     }
 
     [Fact]
-    public async Task A_question_that_is_not_answered_is_unavailable_and_no_other_failure()
+    public async Task A_ping_without_a_response_reports_RabbitMQ_as_unavailable()
     {
         await using var rabbit = await Rabbit.StartAsync();
         await using var relay = new RabbitRelay(new Uri(rabbit.Options.Uri));
@@ -102,7 +103,7 @@ public sealed class RabbitMqPublisherTests
         relay.GoOn();
         options.PublishTimeout = usual;
         relay.Cut();
-        await Until.TrueAsync("it answers again", TimeSpan.FromSeconds(20), async () =>
+        await Until.TrueAsync("RabbitMQ responds again", TimeSpan.FromSeconds(20), async () =>
         {
             try
             {
@@ -118,7 +119,7 @@ public sealed class RabbitMqPublisherTests
 
     [Fact]
     [Slow]
-    public async Task A_server_that_falls_silent_costs_its_connection_and_not_the_process()
+    public async Task Missed_heartbeats_close_connections_without_crashing_the_process()
     {
         await using var rabbit = await Rabbit.StartAsync();
         await using var relay = new RabbitRelay(new Uri(rabbit.Options.Uri));
@@ -136,7 +137,7 @@ public sealed class RabbitMqPublisherTests
         foreach (var connection in connections)
             _ = await connection.CreateChannelAsync(cancellationToken: Rabbit.Stop);
         relay.Hold();
-        // By missed heartbeats: nobody asks them anything.
+        // The connections are idle, so only missed heartbeats can close them.
         await Until.TrueAsync("every connection is closed", TimeSpan.FromSeconds(90), () =>
             connections.All(c => !c.IsOpen)
         );
@@ -150,11 +151,11 @@ public sealed class RabbitMqPublisherTests
     }
 
     [Fact]
-    public async Task A_server_that_is_not_there_is_unavailable()
+    public async Task An_unreachable_server_is_reported_as_unavailable()
     {
         await using var rabbit = await Rabbit.StartAsync();
-        var nobody = new RabbitMqOptions { Uri = "amqp://127.0.0.1:1", PublishTimeout = TimeSpan.FromSeconds(1) };
-        var publisher = rabbit.Publisher(new RabbitMqConnector(nobody, TimeProvider.System));
+        var unreachable = new RabbitMqOptions { Uri = "amqp://127.0.0.1:1", PublishTimeout = TimeSpan.FromSeconds(1) };
+        var publisher = rabbit.Publisher(new RabbitMqConnector(unreachable, TimeProvider.System));
         await Assert.ThrowsAsync<RabbitMqUnavailableException>(() =>
             publisher.PublishAsync([FailureMessage.Write(Record(), "", isDeadLetter: true)], Rabbit.Stop)
         );

@@ -7,18 +7,18 @@ public sealed class RabbitMqReceiverTests
     const string Consumer = "failing";
 
     [Fact]
-    public async Task After_lost_connections_one_consumer_receives_from_each_queue_and_after_the_stop_none()
+    public async Task Each_queue_has_one_consumer_after_reconnects_and_none_after_shutdown()
     {
         await using var failures = await FailuresUnderTest.StartAsync(Consumer);
         await using var relay = new RabbitRelay(new Uri(failures.Rabbit.Options.Uri));
-        var (atATime, most, done) = (0, 0, 0);
+        var (concurrent, maxConcurrent, done) = (0, 0, 0);
         var receiver = await failures.StartRetriesAsync(
             Consumer,
-            async (_, stop) =>
+            async (_, cancellationToken) =>
             {
-                most = Math.Max(most, Interlocked.Increment(ref atATime));
-                await Task.Delay(20, stop);
-                Interlocked.Decrement(ref atATime);
+                maxConcurrent = Math.Max(maxConcurrent, Interlocked.Increment(ref concurrent));
+                await Task.Delay(20, cancellationToken);
+                Interlocked.Decrement(ref concurrent);
                 Interlocked.Increment(ref done);
             },
             relay.Uri
@@ -28,20 +28,20 @@ public sealed class RabbitMqReceiverTests
         {
             if (cuts > 0)
                 relay.Cut();
-            await Until.TrueAsync($"each queue is received from after {cuts} cuts", TimeSpan.FromSeconds(60), () =>
+            await Until.TrueAsync($"each queue has a consumer after {cuts} disconnects", TimeSpan.FromSeconds(60), () =>
                 queues.All(q =>
                     failures.Work.States.TryGetValue(q, out var state) && state.Running && state.Restarts >= cuts
                 )
             );
         }
 
-        // What is tried alone is where a second consumer does harm: each of them takes one.
+        // A second consumer would be harmful on the isolation queue, because two records would run at once.
         await Task.WhenAll(Enumerable.Range(0, 40).Select(i => failures.Retries.IsolateAsync(Record(i), Rabbit.Stop)));
         await Until.TrueAsync("all were tried", TimeSpan.FromSeconds(60), () => done == 40);
-        Assert.Equal(1, most);
+        Assert.Equal(1, maxConcurrent);
         foreach (var queue in queues)
             await Until.TrueAsync(
-                $"one receives from {queue}",
+                $"{queue} has one consumer",
                 TimeSpan.FromSeconds(30),
                 () => failures.Rabbit.ConsumersAsync(queue),
                 n => n == 1
@@ -49,7 +49,7 @@ public sealed class RabbitMqReceiverTests
         await failures.StopAsync(receiver);
         foreach (var queue in queues)
             await Until.TrueAsync(
-                $"nobody receives from {queue}",
+                $"{queue} has no consumer",
                 TimeSpan.FromSeconds(10),
                 () => failures.Rabbit.ConsumersAsync(queue),
                 n => n == 0

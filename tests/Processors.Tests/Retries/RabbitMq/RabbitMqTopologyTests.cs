@@ -6,7 +6,7 @@ namespace Pipeline.Processors.Tests.Retries.RabbitMq;
 public sealed class RabbitMqTopologyTests
 {
     [Fact]
-    public async Task Declared_again_it_changes_nothing_and_another_delay_is_another_queue()
+    public async Task Declaring_the_topology_is_idempotent_and_a_new_delay_adds_a_queue()
     {
         await using var rabbit = await Rabbit.StartAsync("one", "two");
         await rabbit.DeclareAsync();
@@ -28,7 +28,7 @@ public sealed class RabbitMqTopologyTests
     [InlineData("ttl")]
     [InlineData("target")]
     [InlineData("overflow")]
-    public async Task A_queue_of_another_kind_is_named_and_left_as_it_is(string difference)
+    public async Task A_queue_with_different_arguments_is_reported_and_left_unchanged(string difference)
     {
         await using var rabbit = await Rabbit.StartAsync("one");
         var name = rabbit.Names.RetryQueue(rabbit.Options.Delays[0]);
@@ -87,7 +87,7 @@ public sealed class RabbitMqTopologyTests
     }
 
     [Fact]
-    public async Task An_exchange_of_another_kind_is_named()
+    public async Task An_exchange_of_a_different_type_is_reported()
     {
         await using var rabbit = await Rabbit.StartAsync();
         await rabbit.DoAsync(c =>

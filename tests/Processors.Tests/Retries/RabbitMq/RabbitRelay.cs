@@ -4,7 +4,7 @@ using System.Net.Sockets;
 namespace Pipeline.Processors.Tests.Retries.RabbitMq;
 
 /// <summary>
-/// Stands between a client and the server. Held, it takes bytes and passes none on, as a hanging network does.
+/// A TCP proxy between a client and a server. After <see cref="Hold"/>, it discards all bytes, like a hanging network.
 /// </summary>
 sealed class RabbitRelay : IAsyncDisposable
 {
@@ -28,15 +28,15 @@ sealed class RabbitRelay : IAsyncDisposable
 
     public string Uri { get; }
 
-    /// <summary>How many connections there were.</summary>
+    /// <summary>The number of connections accepted so far.</summary>
     public int Connections { get; private set; }
 
     public void Hold() => _held = true;
 
-    /// <summary>New connections get through; what was swallowed stays so.</summary>
+    /// <summary>Forwards bytes again. Discarded bytes stay lost.</summary>
     public void GoOn() => _held = false;
 
-    /// <summary>Ends every connection; new ones get through.</summary>
+    /// <summary>Closes all open connections. New ones are still accepted.</summary>
     public void Cut()
     {
         while (_open.TryTake(out var client))
@@ -55,8 +55,8 @@ sealed class RabbitRelay : IAsyncDisposable
                 await server.ConnectAsync(_target.Host, _target.Port, _end.Token);
                 _open.Add(client);
                 _open.Add(server);
-                _ = PassAsync(client, server);
-                _ = PassAsync(server, client);
+                _ = ForwardAsync(client, server);
+                _ = ForwardAsync(server, client);
             }
         }
         catch (Exception) when (_end.IsCancellationRequested)
@@ -65,7 +65,7 @@ sealed class RabbitRelay : IAsyncDisposable
         }
     }
 
-    async Task PassAsync(TcpClient from, TcpClient to)
+    async Task ForwardAsync(TcpClient from, TcpClient to)
     {
         var buffer = new byte[64 * 1024];
         try
@@ -76,7 +76,7 @@ sealed class RabbitRelay : IAsyncDisposable
         }
         catch (Exception)
         {
-            // One side ended; so does the other.
+            // One side closed the connection, so close the other side too.
         }
         from.Dispose();
         to.Dispose();
