@@ -8,17 +8,17 @@ using Pipeline.Helpers.Algorithms;
 
 namespace Pipeline.Analysis.Tests;
 
-/// <summary>docs/analyze/add-an-algorithm.md, step by step, as a reader would follow it.</summary>
+/// <summary>Follows docs/analyze/add-an-algorithm.md step by step, as a reader would.</summary>
 [Collection(PythonFolder.Collection)]
 public sealed partial class AddAnAlgorithmTests
 {
-    static readonly TimeSpan Plenty = TimeSpan.FromSeconds(60);
+    static readonly TimeSpan LongTimeout = TimeSpan.FromSeconds(60);
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Token => TestContext.Current.CancellationToken;
 
     static string Guide => File.ReadAllText(Path.Combine(Repository.Root, "docs/analyze/add-an-algorithm.md"));
 
-    /// <summary>The guide's blocks of one language, without their indent.</summary>
+    /// <summary>Returns the guide's code blocks in one language, without their indentation.</summary>
     static List<string> Blocks(string language) =>
         [
             .. Fence()
@@ -34,52 +34,52 @@ public sealed partial class AddAnAlgorithmTests
     private static partial Regex Fence();
 
     [Fact]
-    public async Task The_Python_one_answers_after_each_step_without_a_restart()
+    public async Task The_Python_example_works_after_each_step_without_a_restart()
     {
         var (python, json) = (Blocks("python"), Blocks("json"));
         Assert.Equal((2, 2), (python.Count, json.Count));
         await using var folder = new PythonFolder(misbehaving: false);
-        var workers = await folder.NeededAsync();
+        var workers = await folder.StartOrSkipAsync();
         var settings = new AnalysisSettings { CacheFrom = TimeSpan.Zero };
         var engine = Engines.New(settings, workers);
 
         folder.Write("mean_step.py", python[0]);
-        var least = await AnsweredAsync(engine, """{"algorithm":"mean_step","input":{"values":[1,2,4,8]}}""", o =>
+        var minimal = await RunUntilAsync(engine, """{"algorithm":"mean_step","input":{"values":[1,2,4,8]}}""", o =>
             o.Fault is null
         );
-        Assert.Equal("""{"value":2.3333333333333335}""", Encoding.UTF8.GetString(least.Result.Span));
+        Assert.Equal("""{"value":2.3333333333333335}""", Encoding.UTF8.GetString(minimal.Result.Span));
         Assert.Contains(engine.Algorithms, a => a is { Name: "mean_step", Source: null, Complexity: null });
         Assert.Equal(
             "algorithm_failed",
-            (await AskAsync(engine, """{"algorithm":"mean_step","input":{"values":[1]}}""")).Fault!.Code
+            (await RunAsync(engine, """{"algorithm":"mean_step","input":{"values":[1]}}""")).Fault!.Code
         );
 
         folder.Write("mean_step.py", python[1]);
-        var full = await AnsweredAsync(engine, json[0], o => o.Metadata?.AlgorithmVersion == "1.0");
+        var full = await RunUntilAsync(engine, json[0], o => o.Metadata?.AlgorithmVersion == "1.0");
         Assert.Equal(
             JsonDocument.Parse(json[1]).RootElement.GetProperty("value").GetDouble(),
             JsonDocument.Parse(full.Result).RootElement.GetProperty("value").GetDouble()
         );
         Assert.Equal(
             "too_few_values",
-            (await AskAsync(engine, """{"algorithm":"mean_step","input":{"values":[1]}}""")).Fault!.Code
+            (await RunAsync(engine, """{"algorithm":"mean_step","input":{"values":[1]}}""")).Fault!.Code
         );
         Assert.Equal(
             "/parameters/lag",
-            (await AskAsync(engine, """{"algorithm":"mean_step","parameters":{"lag":0},"input":{"values":[1,2]}}"""))
+            (await RunAsync(engine, """{"algorithm":"mean_step","parameters":{"lag":0},"input":{"values":[1,2]}}"""))
                 .Fault!
                 .Path
         );
-        // An edited file is another algorithm, whatever version it says and whatever is remembered.
+        // An edited file counts as a new algorithm, even if its version is unchanged and a result is cached.
         folder.Write("mean_step.py", python[1].Replace(".mean()", ".max()", StringComparison.Ordinal));
-        await AnsweredAsync(engine, json[0], o =>
+        await RunUntilAsync(engine, json[0], o =>
             JsonDocument.Parse(o.Result).RootElement.GetProperty("value").GetDouble() == 6
         );
         folder.Write("strange.py", "def strange(data, params):\n    return {'$array': 7}\n");
         Assert.Contains(
             "not a valid result",
             (
-                await AnsweredAsync(engine, """{"algorithm":"strange","input":{"values":[1]}}""", o =>
+                await RunUntilAsync(engine, """{"algorithm":"strange","input":{"values":[1]}}""", o =>
                     o.Fault?.Code != "unknown_algorithm"
                 )
             )
@@ -94,7 +94,7 @@ public sealed partial class AddAnAlgorithmTests
     }
 
     [Fact]
-    public void The_native_one_stands_in_the_sources_as_it_is_shown()
+    public void The_native_example_matches_the_source_code()
     {
         var sources = Path.Combine(Repository.Root, "src", "Analysis", "Native", "OrderAlgorithms.cs");
         Assert.Contains(
@@ -106,12 +106,12 @@ public sealed partial class AddAnAlgorithmTests
 
     static string Unindented(string text) => string.Join('\n', text.Trim().Split('\n').Select(l => l.Trim()));
 
-    static Task<AnalysisOutcome> AskAsync(AnalysisEngine engine, string json)
+    static Task<AnalysisOutcome> RunAsync(AnalysisEngine engine, string json)
     {
         Assert.Null(AnalysisRequestReader.Read(Encoding.UTF8.GetBytes(json), out var request));
-        return engine.ExecuteAsync(request!, Stop);
+        return engine.ExecuteAsync(request!, Token);
     }
 
-    static Task<AnalysisOutcome> AnsweredAsync(AnalysisEngine engine, string json, Func<AnalysisOutcome, bool> isSo) =>
-        Until.TrueAsync("the file was noticed", Plenty, () => AskAsync(engine, json), isSo);
+    static Task<AnalysisOutcome> RunUntilAsync(AnalysisEngine engine, string json, Func<AnalysisOutcome, bool> condition) =>
+        Until.TrueAsync("the changed file is loaded", LongTimeout, () => RunAsync(engine, json), condition);
 }

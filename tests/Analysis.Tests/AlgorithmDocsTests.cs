@@ -5,28 +5,28 @@ using Pipeline.Benchmarks;
 namespace Pipeline.Analysis.Tests;
 
 /// <summary>
-/// docs/reference/algorithms.md says of the algorithms what they say of themselves, and what was measured of them.
+/// Checks that docs/reference/algorithms.md matches the algorithms' own descriptions and their benchmark results.
 /// </summary>
 [Collection(PythonFolder.Collection)]
 [Lint]
 public sealed class AlgorithmDocsTests
 {
     [Fact]
-    public void The_table_of_the_native_algorithms_is_what_the_registry_makes_of_it() =>
-        IsWritten("native", [.. NativeAlgorithms.ByName.Values.Select(a => a.Description)]);
+    public void The_table_of_native_algorithms_matches_the_registry() =>
+        AssertPageIsCurrent("native", [.. NativeAlgorithms.ByName.Values.Select(a => a.Description)]);
 
     [Fact]
-    public async Task The_table_of_the_Python_algorithms_is_what_their_files_make_of_it()
+    public async Task The_table_of_Python_algorithms_matches_their_files()
     {
         await using var folder = new PythonFolder(misbehaving: false);
         var files = Path.Combine(Repository.Root, "python", "algorithms");
-        var python = await folder.NeededAsync(o => o.PythonAlgorithms = files);
+        var python = await folder.StartOrSkipAsync(o => o.PythonAlgorithms = files);
         Assert.Empty(python.Catalogue.Faults);
         Assert.Equal(Directory.EnumerateFiles(files, "*.py").Count(), python.Catalogue.Entries.Count);
-        IsWritten("python", [.. python.Catalogue.Entries.Values.Select(e => e.Algorithm)]);
+        AssertPageIsCurrent("python", [.. python.Catalogue.Entries.Values.Select(e => e.Algorithm)]);
     }
 
-    static void IsWritten(string engine, AlgorithmDescription[] algorithms)
+    static void AssertPageIsCurrent(string engine, AlgorithmDescription[] algorithms)
     {
         Assert.All(algorithms, a =>
             Assert.False(
@@ -35,10 +35,10 @@ public sealed class AlgorithmDocsTests
             )
         );
         var page = File.ReadAllText(AlgorithmPage.PathIn(Repository.Root));
-        var wanted = AlgorithmPage.With(page, engine, algorithms, AlgorithmPage.Measured(Repository.Root));
+        var expected = AlgorithmPage.With(page, engine, algorithms, AlgorithmPage.Measured(Repository.Root));
         Assert.True(
-            page == wanted,
-            $"docs/reference/algorithms.md lags behind; ./dev bench algorithm-page writes it. It lacks:\n{string.Join('\n', wanted.Split('\n').Except(page.Split('\n')))}"
+            page == expected,
+            $"docs/reference/algorithms.md is out of date. Run ./dev bench algorithm-page. Missing lines:\n{string.Join('\n', expected.Split('\n').Except(page.Split('\n')))}"
         );
     }
 }

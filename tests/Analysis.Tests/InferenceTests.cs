@@ -49,7 +49,7 @@ public sealed class InferenceTests
     {
         await using var folder = new PythonFolder(misbehaving: false);
         folder.Write("reference.py", Reference);
-        var python = Engines.New(new AnalysisSettings { CacheBytesMax = 0 }, await folder.NeededAsync());
+        var python = Engines.New(new AnalysisSettings { CacheBytesMax = 0 }, await folder.StartOrSkipAsync());
         var (random, smallestP) = (new Random(20261226), 1.0);
         (int Rows, int Regressors, double Slope, double Confidence)[] cases =
         [

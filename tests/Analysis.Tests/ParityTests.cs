@@ -8,21 +8,20 @@ using Pipeline.Helpers.Algorithms;
 namespace Pipeline.Analysis.Tests;
 
 /// <summary>
-/// What exists natively and in Python gives the same answers: which of them executes a request is the engine's choice,
-/// and nobody should notice.
+/// An algorithm that exists both natively and in Python gives the same results in both. The engine chooses the
+/// implementation, and clients shouldn't notice a difference.
 /// </summary>
 [Collection(PythonFolder.Collection)]
 public sealed class ParityTests
 {
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Token => TestContext.Current.CancellationToken;
 
     /// <summary>
-    /// Of what the two may differ, beside the largest number of the same figure: two solvers of well-conditioned
-    /// problems.
+    /// The allowed difference, relative to the larger of the two values. Both solvers get well-conditioned problems.
     /// </summary>
     const double Tolerance = 1e-9;
 
-    static readonly JsonElement Bare = JsonElement.Parse("""{"intercept":false}""");
+    static readonly JsonElement NoIntercept = JsonElement.Parse("""{"intercept":false}""");
 
     static IEnumerable<(string Algorithm, AnalysisInput Input, JsonElement? Parameters)> Cases()
     {
@@ -44,7 +43,7 @@ public sealed class ParityTests
                 [.. columns.Select(c => (ReadOnlyMemory<double>)c), y]
             );
             yield return ("linear_regression", input, null);
-            yield return ("linear_regression", input, Bare);
+            yield return ("linear_regression", input, NoIntercept);
         }
         yield return ("linear_regression", new ValuesInput(new double[] { 2, 4.5, 5, 9, 10.25 }), null);
         // As many points as coefficients, and a target that does not vary.
@@ -57,10 +56,10 @@ public sealed class ParityTests
     }
 
     [Fact]
-    public async Task What_exists_natively_and_in_Python_gives_the_same_answers()
+    public async Task Native_and_Python_implementations_give_the_same_results()
     {
         await using var folder = new PythonFolder(misbehaving: false);
-        var python = await folder.NeededAsync(o => o.PythonAlgorithms = "");
+        var python = await folder.StartOrSkipAsync(o => o.PythonAlgorithms = "");
         Assert.Equal(
             Cases().Select(c => c.Algorithm).Distinct(),
             python.Catalogue.Entries.Keys.Intersect(NativeAlgorithms.ByName.Keys)
@@ -69,7 +68,7 @@ public sealed class ParityTests
         var engine = Engines.New(settings, python);
         foreach (var (algorithm, input, parameters) in Cases())
         {
-            var answers = new List<JsonElement>();
+            var results = new List<JsonElement>();
             foreach (var native in (bool[])[true, false])
             {
                 var outcome = await engine.ExecuteAsync(
@@ -81,21 +80,21 @@ public sealed class ParityTests
                         input,
                         new AnalysisOptions(PreferNative: native)
                     ),
-                    Stop
+                    Token
                 );
                 Assert.Null(outcome.Fault);
                 Assert.Equal(native ? "native" : "python", outcome.Metadata!.Engine);
-                answers.Add(JsonElement.Parse(outcome.Result.Span));
+                results.Add(JsonElement.Parse(outcome.Result.Span));
             }
-            AssertAlike(answers[0], answers[1], algorithm);
+            AssertAlike(results[0], results[1], algorithm);
         }
     }
 
     [Fact]
-    public async Task What_cannot_be_computed_is_refused_alike()
+    public async Task Native_and_Python_implementations_reject_invalid_input_with_the_same_error()
     {
         await using var folder = new PythonFolder(misbehaving: false);
-        var python = await folder.NeededAsync(o => o.PythonAlgorithms = "");
+        var python = await folder.StartOrSkipAsync(o => o.PythonAlgorithms = "");
         var settings = new AnalysisSettings { CacheBytesMax = 0 };
         var engine = Engines.New(settings, python);
         foreach (
@@ -127,7 +126,7 @@ public sealed class ParityTests
                                 input,
                                 new AnalysisOptions(PreferNative: native)
                             ),
-                            Stop
+                            Token
                         )
                     ).Fault
                 );
@@ -137,7 +136,9 @@ public sealed class ParityTests
         }
     }
 
-    /// <summary>Every figure that the native answer has, Python's has too, under the same name.</summary>
+    /// <summary>
+    /// Asserts that the Python result has every field of the native result, with the same name and value.
+    /// </summary>
     static void AssertAlike(JsonElement native, JsonElement python, string path)
     {
         switch (native.ValueKind)
@@ -152,7 +153,7 @@ public sealed class ParityTests
                 {
                     Assert.True(
                         python.TryGetProperty(field.Name, out var other),
-                        $"{path}/{field.Name} is the native one's alone"
+                        $"{path}/{field.Name} is missing from the Python result"
                     );
                     AssertAlike(field.Value, other, $"{path}/{field.Name}");
                 }

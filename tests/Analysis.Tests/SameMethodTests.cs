@@ -7,20 +7,22 @@ using Pipeline.Helpers.Algorithms;
 
 namespace Pipeline.Analysis.Tests;
 
-/// <summary>What has one name means one thing, whoever computes it.</summary>
+/// <summary>A method or field with the same name has the same meaning in every algorithm and engine.</summary>
 [Collection(PythonFolder.Collection)]
 public sealed class SameMethodTests
 {
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    /// <summary>Few different values, so that ties, quartiles of no distance and equal halves come often.</summary>
+    /// <summary>
+    /// Uses few distinct values, so that ties, zero interquartile ranges and equal halves are common.
+    /// </summary>
     static IEnumerable<double[]> Series(Random random)
     {
         yield return [5, 5, 5, 6];
         yield return [5, 5, 5, 5, 5, 5, 5, 5, 5, 6];
         yield return [7];
         yield return [1, 2];
-        // Exactly one and a half ranges beyond the quartile, which is not beyond the fence.
+        // One value is exactly 1.5 interquartile ranges beyond the quartile, which is still inside the fence.
         yield return [1, 2, 3, 4, 5, 6, 7, 13, 14];
         for (var i = 0; i < 60; i++)
             yield return
@@ -38,7 +40,7 @@ public sealed class SameMethodTests
     public async Task A_rule_finds_the_same_anomalies_natively_and_in_Python(string method)
     {
         await using var folder = new PythonFolder(misbehaving: false);
-        var engine = Engine(await folder.NeededAsync(o => o.PythonAlgorithms = ""));
+        var engine = Engine(await folder.StartOrSkipAsync(o => o.PythonAlgorithms = ""));
         var (random, found) = (Seeds.Next(), 0);
         foreach (var x in Series(random).Where(x => method != "zscore" || x.Length > 1))
         {
@@ -62,8 +64,8 @@ public sealed class SameMethodTests
         Assert.True(found > 10, $"only {found} anomalies");
     }
 
-    /// <summary>Whatever an algorithm needs besides.</summary>
-    static readonly Dictionary<string, string> Needed = new()
+    /// <summary>The parameters that some algorithms require.</summary>
+    static readonly Dictionary<string, string> RequiredParameters = new()
     {
         ["kmeans"] = """{"k":2}""",
         ["ewma"] = """{"span":3}""",
@@ -71,17 +73,17 @@ public sealed class SameMethodTests
     };
 
     [Fact]
-    public async Task Every_algorithm_says_that_there_are_no_values_as_the_mean_does()
+    public async Task Every_algorithm_returns_the_same_error_for_empty_input()
     {
         await using var folder = new PythonFolder(misbehaving: false);
-        var engine = Engine(await folder.NeededAsync(o => o.PythonAlgorithms = ""));
-        var asked = 0;
+        var engine = Engine(await folder.StartOrSkipAsync(o => o.PythonAlgorithms = ""));
+        var requests = 0;
         // threshold accepts empty input, which AnalysisEngineTests checks.
         foreach (var algorithm in engine.Algorithms.Where(a => a.Reads.Length > 0 && a.Name != "threshold"))
         foreach (var input in Empty(algorithm.Reads))
         foreach (var native in (bool[])[true, false])
         {
-            var parameters = Needed.TryGetValue(algorithm.Name, out var json)
+            var parameters = RequiredParameters.TryGetValue(algorithm.Name, out var json)
                 ? JsonElement.Parse(json)
                 : (JsonElement?)null;
             var outcome = await engine.ExecuteAsync(
@@ -93,18 +95,18 @@ public sealed class SameMethodTests
                     input,
                     new AnalysisOptions(PreferNative: native)
                 ),
-                Stop
+                Token
             );
             Assert.Equal(
                 (algorithm.Name, AnalysisFaultCode.TooFewValues, "There are no values."),
                 (algorithm.Name, outcome.Fault?.Reason, outcome.Fault?.Message)
             );
-            asked++;
+            requests++;
         }
-        Assert.True(asked > 50, $"only {asked} asked");
+        Assert.True(requests > 50, $"only {requests} requests were made");
     }
 
-    /// <summary>Nothing, and for those that leave missing values out, nothing that is left.</summary>
+    /// <summary>Returns an empty input of each kind that the algorithm accepts.</summary>
     static IEnumerable<AnalysisInput> Empty(string[] reads)
     {
         if (reads.Contains("values"))
@@ -172,7 +174,7 @@ public sealed class SameMethodTests
                 pairs,
                 AnalysisOptions.Default
             ),
-            Stop
+            Token
         );
         Assert.Equal(2, JsonElement.Parse(outcome.Result.Span).GetProperty("n").GetInt32());
     }
@@ -199,7 +201,7 @@ public sealed class SameMethodTests
                 new ValuesInput(x),
                 AnalysisOptions.Default
             ),
-            Stop
+            Token
         );
         Assert.True(outcome.Fault is null, $"{algorithm} of [{string.Join(", ", x)}]: {outcome.Fault?.Message}");
         return JsonElement.Parse(outcome.Result.Span);

@@ -21,12 +21,12 @@ public sealed class CacheTests
             },
             kafka: "127.0.0.1:1"
         );
-        var answer = await host.SendAsync(new HttpRequestMessage(new HttpMethod(method), Path));
-        Assert.Equal(200, answer.Status);
-        Assert.False(answer.Json.GetProperty("complete").GetBoolean());
-        var engine = Assert.Single(answer.Json.GetProperty("engines").EnumerateArray());
+        var response = await host.SendAsync(new HttpRequestMessage(new HttpMethod(method), Path));
+        Assert.Equal(200, response.Status);
+        Assert.False(response.Json.GetProperty("complete").GetBoolean());
+        var engine = Assert.Single(response.Json.GetProperty("engines").EnumerateArray());
         Assert.Equal("http://127.0.0.1:1/", engine.GetProperty("address").GetString());
-        Assert.All([engine, answer.Json.GetProperty("store")], e =>
+        Assert.All([engine, response.Json.GetProperty("store")], e =>
             Assert.NotEmpty(e.GetProperty("error").GetString()!)
         );
         Assert.Equal(

@@ -7,38 +7,38 @@ public sealed class CachedResultsTests
 {
     static readonly TimeSpan Hour = TimeSpan.FromHours(1);
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task Engines_share_a_result_until_it_expires_or_is_evicted_as_least_recently_used()
     {
         await using var store = await Store.MigratedAsync();
         var (one, two) = (new CachedResults(store.Pool), new CachedResults(store.Pool));
-        Assert.Null(await one.FindAsync([1], Hour, Stop));
+        Assert.Null(await one.FindAsync([1], Hour, Token));
         for (byte key = 1; key <= 4; key++)
-            await one.AddAsync([key], "mean", new byte[800], Stop);
-        await one.AddAsync([2], "mean", "again"u8.ToArray(), Stop);
-        Assert.Equal("again"u8.ToArray(), await two.FindAsync([2], Hour, Stop));
-        Assert.Null(await two.FindAsync([2], TimeSpan.Zero, Stop));
+            await one.AddAsync([key], "mean", new byte[800], Token);
+        await one.AddAsync([2], "mean", "again"u8.ToArray(), Token);
+        Assert.Equal("again"u8.ToArray(), await two.FindAsync([2], Hour, Token));
+        Assert.Null(await two.FindAsync([2], TimeSpan.Zero, Token));
         // Results 1 and 3 were last used long ago. Only result 1 is used again.
         await store.Database.RowsAsync(
             "UPDATE control.cached_results SET used_at = now() - interval '1 day' WHERE key IN ('\\x01', '\\x03') RETURNING 1",
             r => r.GetInt32(0)
         );
-        Assert.NotNull(await two.FindAsync([1], Hour, Stop));
-        Assert.Equal(1, await two.TrimAsync(Hour, (3 * 1000) - 1, Stop));
+        Assert.NotNull(await two.FindAsync([1], Hour, Token));
+        Assert.Equal(1, await two.TrimAsync(Hour, (3 * 1000) - 1, Token));
         var found = new List<bool>();
         for (byte key = 1; key <= 4; key++)
-            found.Add(await two.FindAsync([key], Hour, Stop) is not null);
+            found.Add(await two.FindAsync([key], Hour, Token) is not null);
         Assert.Equal([true, true, false, true], found);
         await store.Database.RowsAsync(
             "UPDATE control.cached_results SET made_at = now() - interval '2 hours' WHERE key = '\\x04' RETURNING 1",
             r => r.GetInt32(0)
         );
-        Assert.Equal(1, await two.TrimAsync(Hour, 1 << 20, Stop));
+        Assert.Equal(1, await two.TrimAsync(Hour, 1 << 20, Token));
         Assert.Equal(
             (true, false),
-            (await one.FindAsync([1], Hour, Stop) is not null, await one.FindAsync([4], Hour, Stop) is not null)
+            (await one.FindAsync([1], Hour, Token) is not null, await one.FindAsync([4], Hour, Token) is not null)
         );
     }
 
@@ -47,13 +47,13 @@ public sealed class CachedResultsTests
     {
         await using var store = await Store.MigratedAsync();
         var results = new CachedResults(store.Pool);
-        Assert.Equal(new CachedResultsSize(0, 0), await results.GetSizeAsync(Stop));
+        Assert.Equal(new CachedResultsSize(0, 0), await results.GetSizeAsync(Token));
         foreach (var (key, algorithm) in ((byte, string)[])[(1, "mean"), (2, "' OR true--"), (3, "mean")])
-            await results.AddAsync([key], algorithm, new byte[800], Stop);
-        Assert.Equal(new CachedResultsSize(3, 3000), await results.GetSizeAsync(Stop));
-        Assert.Equal(0, await results.PurgeAsync("Mean", Stop));
-        Assert.Equal(1, await results.PurgeAsync("' OR true--", Stop));
-        Assert.Equal(2, await results.PurgeAsync(null, Stop));
-        Assert.Equal(new CachedResultsSize(0, 0), await results.GetSizeAsync(Stop));
+            await results.AddAsync([key], algorithm, new byte[800], Token);
+        Assert.Equal(new CachedResultsSize(3, 3000), await results.GetSizeAsync(Token));
+        Assert.Equal(0, await results.PurgeAsync("Mean", Token));
+        Assert.Equal(1, await results.PurgeAsync("' OR true--", Token));
+        Assert.Equal(2, await results.PurgeAsync(null, Token));
+        Assert.Equal(new CachedResultsSize(0, 0), await results.GetSizeAsync(Token));
     }
 }

@@ -5,8 +5,8 @@ using Pipeline.Support;
 namespace Pipeline.Analysis.Tests.Grpc;
 
 /// <summary>
-/// Clients that others wrote: Debian's grpcio, which finds the messages by reflection, and npm's grpc-js, which has the
-/// .proto.
+/// Tests third-party clients: Debian's grpcio, which discovers the messages by reflection, and npm's grpc-js, which
+/// uses the .proto file.
 /// </summary>
 public sealed class GrpcClientTests
 {
@@ -15,7 +15,7 @@ public sealed class GrpcClientTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Grpcio_calls_without_the_proto(bool bySocket)
+    public async Task Python_grpcio_can_call_the_server_without_the_proto_file(bool bySocket)
     {
         await SkipWithoutGrpcioAsync();
         await CallAsync(bySocket, address => RunAsync(Python, ["-B", Repository.Fixture("grpc/client.py"), address]));
@@ -24,7 +24,7 @@ public sealed class GrpcClientTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Grpc_js_calls_with_the_proto(bool bySocket)
+    public async Task Grpc_js_can_call_the_server_with_the_proto_file(bool bySocket)
     {
         var modules = await NodeJs.RequireGrpcClientAsync();
         var protos = Path.Combine(Repository.Root, "src", "Analysis", "Grpc");
@@ -39,7 +39,7 @@ public sealed class GrpcClientTests
         await using var server = await GrpcServer.StartAsync(engine);
         var (exit, output) = await run(bySocket ? "unix:" + server.Socket : server.Http2.Authority);
         Assert.True(exit == 0 && output.TrimEnd().EndsWith("all is well", StringComparison.Ordinal), output);
-        // What the client gave up was ended here.
+        // The call that the client abandoned was cancelled on the server too.
         await engine.Cancelled.Task.WaitAsync(TimeSpan.FromSeconds(60));
     }
 

@@ -5,12 +5,13 @@ using Pipeline.Processors.Analysis.Grpc.Messages;
 namespace Pipeline.Analysis.Tests.Grpc;
 
 /// <summary>
-/// Clients of the older engine bring their own names: a file of their own has them, and the same numbers.
+/// Clients of the legacy engine use different names. A separate .proto file has those names with the same field
+/// numbers.
 /// </summary>
 public sealed class OlderClientTests
 {
     [Fact]
-    public void Both_files_are_the_same_on_the_wire()
+    public void Both_proto_files_have_the_same_wire_format()
     {
         var (ours, theirs) = (AnalyticsReflection.Descriptor, Analytics.AnalyticsReflection.Descriptor);
         Assert.Equal(ours.Services.Single().Methods.Select(Shape), theirs.Services.Single().Methods.Select(Shape));
@@ -20,7 +21,7 @@ public sealed class OlderClientTests
     static string Shape(MethodDescriptor method) =>
         $"{method.Name} {method.IsServerStreaming} {Shape(method.InputType)} {Shape(method.OutputType)}";
 
-    /// <summary>Numbers and types of all fields; no names.</summary>
+    /// <summary>Describes the numbers and types of all fields, without their names.</summary>
     static string Shape(MessageDescriptor message) =>
         string.Join(
             ' ',
@@ -33,7 +34,7 @@ public sealed class OlderClientTests
         );
 
     [Fact]
-    public async Task The_documented_client_runs_as_it_is()
+    public async Task The_documented_legacy_client_runs_unchanged()
     {
         await GrpcClientTests.SkipWithoutGrpcioAsync();
         var (stubs, engine) = (Path.GetTempFileName(), new MeanEngine());

@@ -19,14 +19,14 @@ public sealed class JobErasureTests
 {
     static readonly TimeSpan Within = TimeSpan.FromSeconds(30);
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task Only_results_that_name_an_erased_user_are_erased()
     {
         await using var store = await Store.MigratedAsync();
         var execution = new JobExecutionStore(store.Pool, "one", TimeSpan.FromMinutes(1));
-        (string Id, string Tenant, string? Metadata)[] tasks =
+        (string Id, string Tenant, string? Metadata)[] jobs =
         [
             ("names", "default", """{"engine":"native","users":["anna","bert"]}"""),
             ("others", "default", """{"engine":"native","rows":["anna"],"users":["bert"]}"""),
@@ -35,24 +35,24 @@ public sealed class JobErasureTests
             ("tenant's", "acme", """{"users":["anna"]}"""),
             ("series", "default", """{"rows":["2026-11-21T00:00:00Z"],"user_id":"anna"}"""),
         ];
-        foreach (var (task, tenant, metadata) in tasks)
+        foreach (var (requestId, tenant, metadata) in jobs)
         {
             await execution.AdmitAsync(
-                [(new NewJob(new JobKey(tenant, task), [1], "kmeans", AnalysisPriority.Normal), true)],
-                Stop
+                [(new NewJob(new JobKey(tenant, requestId), [1], "kmeans", AnalysisPriority.Normal), true)],
+                Token
             );
             await new JobResultStore(store.Pool).WriteAsync(
-                [new JobResult(new JobKey(tenant, task), TaskState.Completed, "{}", null, metadata)],
-                Stop
+                [new JobResult(new JobKey(tenant, requestId), TaskState.Completed, "{}", null, metadata)],
+                Token
             );
         }
         var requests = new ErasureRequests(store.Pool);
-        var id = await requests.CreateAsync("default", "anna", null, null, Stop);
-        var request = (await requests.PendingAsync(ErasureRequests.Postgres, Stop)).Single(r => r.Id == id);
+        var id = await requests.CreateAsync("default", "anna", null, null, Token);
+        var request = (await requests.PendingAsync(ErasureRequests.Postgres, Token)).Single(r => r.Id == id);
         var erasure = new PostgresErasure(store.Sessions, AllFeatures.Catalog);
-        Assert.Equal(2, (await erasure.FindAsync(request, Stop))["control.tasks"]);
-        Assert.Equal(2, (await erasure.EraseAsync(request, Stop))["analyses"]);
-        Assert.Empty(await erasure.FindAsync(request, Stop));
+        Assert.Equal(2, (await erasure.FindAsync(request, Token))["control.tasks"]);
+        Assert.Equal(2, (await erasure.EraseAsync(request, Token))["analyses"]);
+        Assert.Empty(await erasure.FindAsync(request, Token));
         Assert.Equal(
             ["none", "others", "tenant's", "unmade"],
             await store.Database.RowsAsync("SELECT request_id FROM control.tasks ORDER BY 1", r => r.GetString(0))
@@ -71,13 +71,13 @@ public sealed class JobErasureTests
         Task AdmitAsync(string id) =>
             execution.AdmitAsync(
                 [(new NewJob(new JobKey("default", id), [1], "kmeans", AnalysisPriority.Normal), true)],
-                Stop
+                Token
             );
         await AdmitAsync("under way");
         await AdmitAsync("of another");
         var logged = await store.Database.ValueAsync<DateTime>("SELECT clock_timestamp()");
         var requests = new ErasureRequests(store.Pool);
-        var id = await requests.CreateAsync("default", "anna", null, null, Stop);
+        var id = await requests.CreateAsync("default", "anna", null, null, Token);
         // The events that this job reads still exist.
         await AdmitAsync("before it was carried out");
         await requests.RecordAttemptAsync(
@@ -86,7 +86,7 @@ public sealed class JobErasureTests
             new Dictionary<string, long>(),
             null,
             verified: true,
-            Stop
+            Token
         );
         await AdmitAsync("of who returned");
         // The erasure deleted this job's row, and its record is read again.
@@ -100,7 +100,7 @@ public sealed class JobErasureTests
                     true
                 ),
             ],
-            Stop
+            Token
         );
         Assert.Equal(
             5,
@@ -112,7 +112,7 @@ public sealed class JobErasureTests
                     Result("of who returned", "anna"),
                     Result("read again", "anna"),
                 ],
-                Stop
+                Token
             )
         );
         Assert.Equal(
@@ -147,14 +147,14 @@ public sealed class JobErasureTests
         await using var store = await Store.MigratedAsync();
         await new JobExecutionStore(store.Pool, "one", TimeSpan.FromMinutes(1)).AdmitAsync(
             [(new NewJob(new JobKey("default", "written"), [1], "kmeans", AnalysisPriority.Normal), true)],
-            Stop
+            Token
         );
-        await using var holder = await store.Sessions.OpenConnectionAsync(Stop);
-        await using var held = await holder.BeginTransactionAsync(Stop);
+        await using var holder = await store.Sessions.OpenConnectionAsync(Token);
+        await using var held = await holder.BeginTransactionAsync(Token);
         await using (
             var row = new NpgsqlCommand("SELECT FROM control.tasks WHERE request_id = 'written' FOR UPDATE", holder)
         )
-            await row.ExecuteNonQueryAsync(Stop);
+            await row.ExecuteNonQueryAsync(Token);
         var writing = new JobResultStore(store.Pool).WriteAsync(
             [
                 new JobResult(
@@ -165,24 +165,24 @@ public sealed class JobErasureTests
                     """{"users":["bert"]}"""
                 ),
             ],
-            Stop
+            Token
         );
         await Until.TrueAsync("the result waits for the row", Within, async () =>
             writing.IsCompleted ? await writing > 0 : await WaitingAsync(store, "%UPDATE control.tasks%")
         );
         var requests = new ErasureRequests(store.Pool);
-        var creating = requests.CreateAsync("default", "bert", null, null, Stop);
+        var creating = requests.CreateAsync("default", "bert", null, null, Token);
         await Until.TrueAsync("the erasure waits or finishes", Within, async () =>
             creating.IsCompleted || await WaitingAsync(store, "UPDATE control.tombstone_state%")
         );
         Assert.False(creating.IsCompleted);
-        await held.RollbackAsync(Stop);
+        await held.RollbackAsync(Token);
         Assert.Equal(1, await writing);
         var id = await creating;
-        var request = (await requests.PendingAsync(ErasureRequests.Postgres, Stop)).Single(r => r.Id == id);
+        var request = (await requests.PendingAsync(ErasureRequests.Postgres, Token)).Single(r => r.Id == id);
         Assert.Equal(
             1,
-            (await new PostgresErasure(store.Sessions, AllFeatures.Catalog).EraseAsync(request, Stop))["analyses"]
+            (await new PostgresErasure(store.Sessions, AllFeatures.Catalog).EraseAsync(request, Token))["analyses"]
         );
     }
 
@@ -196,7 +196,7 @@ public sealed class JobErasureTests
     public async Task Dead_letters_of_requests_for_the_events_of_a_user_are_erased_with_the_user()
     {
         await using var store = await Store.MigratedAsync();
-        var log = new ConsumerPartition("analysis", "analysis.requests", "id", 0);
+        var partition = new ConsumerPartition("analysis", "analysis.requests", "id", 0);
         static DeadLetter DeadLetter(long offset, string user, long? loggedAtUs = null) =>
             new()
             {
@@ -211,19 +211,19 @@ public sealed class JobErasureTests
                 LoggedAtUs = loggedAtUs ?? (DateTime.UtcNow - DateTime.UnixEpoch).Ticks / 10,
             };
         await new DeadLetterWriter(store.Pool).WriteAsync(
-            log,
+            partition,
             [DeadLetter(1, @"\u0061nna"), DeadLetter(2, "bert"), DeadLetter(3, "anna")],
-            Stop
+            Token
         );
         var requests = new ErasureRequests(store.Pool);
-        var id = await requests.CreateAsync("default", "anna", null, null, Stop);
-        var request = (await requests.PendingAsync(ErasureRequests.Postgres, Stop)).Single(r => r.Id == id);
+        var id = await requests.CreateAsync("default", "anna", null, null, Token);
+        var request = (await requests.PendingAsync(ErasureRequests.Postgres, Token)).Single(r => r.Id == id);
         Assert.Equal(
             2,
-            (await new PostgresErasure(store.Sessions, AllFeatures.Catalog).EraseAsync(request, Stop))["dead_letters"]
+            (await new PostgresErasure(store.Sessions, AllFeatures.Catalog).EraseAsync(request, Token))["dead_letters"]
         );
         // This one arrives after the erasure.
-        await new DeadLetterWriter(store.Pool).WriteAsync(log, [DeadLetter(4, @"a\u006ena", 1)], Stop);
+        await new DeadLetterWriter(store.Pool).WriteAsync(partition, [DeadLetter(4, @"a\u006ena", 1)], Token);
         Assert.Equal(
             [2L],
             await store.Database.RowsAsync("SELECT \"offset\" FROM control.dead_letters", r => r.GetInt64(0))

@@ -9,9 +9,9 @@ namespace Pipeline.Analysis.Tests.Jobs;
 public sealed class JobStoreTests
 {
     static readonly TimeSpan Lease = TimeSpan.FromMinutes(1),
-        Over = TimeSpan.FromMilliseconds(1);
+        Expired = TimeSpan.FromMilliseconds(1);
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Token => TestContext.Current.CancellationToken;
 
     internal static JobKey Key(string id) => new("default", id);
 
@@ -42,17 +42,17 @@ public sealed class JobStoreTests
     {
         await using var store = await Store.MigratedAsync();
         var requests = new JobSubmissionStore(store.Pool);
-        Assert.True(await requests.SubmitAsync(Task("a"), Stop) is (Submission.New, TaskState.Submitted, _));
-        var (known, state, at) = await requests.SubmitAsync(Task("a"), Stop);
+        Assert.True(await requests.SubmitAsync(Task("a"), Token) is (Submission.New, TaskState.Submitted, _));
+        var (known, state, at) = await requests.SubmitAsync(Task("a"), Token);
         Assert.Equal((Submission.Known, TaskState.Submitted), (known, state));
-        Assert.True(await requests.SubmitAsync(Task("a", 2), Stop) is (Submission.Conflict, TaskState.Submitted, _));
+        Assert.True(await requests.SubmitAsync(Task("a", 2), Token) is (Submission.Conflict, TaskState.Submitted, _));
         Assert.Equal(
             Submission.New,
-            (await requests.SubmitAsync(Task("a") with { Key = new("other", "a") }, Stop)).Submission
+            (await requests.SubmitAsync(Task("a") with { Key = new("other", "a") }, Token)).Submission
         );
-        await requests.RemoveAsync(Task("a", 2), at, Stop);
+        await requests.RemoveAsync(Task("a", 2), at, Token);
         Assert.Equal("1|0", (await StateAsync(store, "a' AND tenant = 'default")));
-        await requests.RemoveAsync(Task("a"), at, Stop);
+        await requests.RemoveAsync(Task("a"), at, Token);
         Assert.Equal("none", await StateAsync(store, "a' AND tenant = 'default"));
     }
 
@@ -78,9 +78,9 @@ public sealed class JobStoreTests
             if (batch == Batches)
                 await store.Database.RowsAsync(Grow, _ => 0, OtherJobs);
             var ids = Enumerable.Range(0, BatchSize).Column(i => $"{batch}-{i}");
-            await process.AdmitAsync(ids.Column(id => (Task(id), false)), Stop);
-            await process.AdmitAsync(ids.Column(id => (Task(id), true)), Stop);
-            Assert.Equal(BatchSize, await results.WriteAsync(ids.Column(id => Result(id, "1")), Stop));
+            await process.AdmitAsync(ids.Column(id => (Task(id), false)), Token);
+            await process.AdmitAsync(ids.Column(id => (Task(id), true)), Token);
+            Assert.Equal(BatchSize, await results.WriteAsync(ids.Column(id => Result(id, "1")), Token));
         }
         // A session reports its statistics when it ends.
         store.Pool.Clear();
@@ -103,14 +103,14 @@ public sealed class JobStoreTests
         {
             InvalidRequestDigest = "ab",
         };
-        await process.AdmitAsync([(invalid, false)], Stop);
-        Assert.Equal(1, await results.WriteAsync([error], Stop));
-        Assert.Equal([Admission.Finished], await process.AdmitAsync([(invalid, false)], Stop));
+        await process.AdmitAsync([(invalid, false)], Token);
+        Assert.Equal(1, await results.WriteAsync([error], Token));
+        Assert.Equal([Admission.Finished], await process.AdmitAsync([(invalid, false)], Token));
 
-        Assert.Equal([Admission.Execute], await process.AdmitAsync([(Task("a"), true)], Stop));
-        Assert.Equal([Admission.Conflict], await process.AdmitAsync([(invalid, false)], Stop));
-        Assert.Equal(0, await results.WriteAsync([error], Stop));
-        Assert.Equal(1, await results.WriteAsync([error, Result("a", "5")], Stop));
+        Assert.Equal([Admission.Execute], await process.AdmitAsync([(Task("a"), true)], Token));
+        Assert.Equal([Admission.Conflict], await process.AdmitAsync([(invalid, false)], Token));
+        Assert.Equal(0, await results.WriteAsync([error], Token));
+        Assert.Equal(1, await results.WriteAsync([error, Result("a", "5")], Token));
         Assert.Equal("1,2,4,7|1|p|5", await StateAsync(store, "a"));
     }
 
@@ -119,20 +119,20 @@ public sealed class JobStoreTests
     {
         await using var store = await Store.MigratedAsync();
         var requests = new JobSubmissionStore(store.Pool);
-        var first = await requests.SubmitAsync(Task("a"), Stop);
-        var second = await requests.SubmitAsync(Task("a"), Stop);
+        var first = await requests.SubmitAsync(Task("a"), Token);
+        var second = await requests.SubmitAsync(Task("a"), Token);
         Assert.Equal((Submission.New, Submission.Known), (first.Submission, second.Submission));
         // The second submission was produced and acknowledged, so the job must exist and keep its id.
-        await requests.RemoveAsync(Task("a"), first.At, Stop);
+        await requests.RemoveAsync(Task("a"), first.At, Token);
         Assert.Equal("1|0", await StateAsync(store, "a"));
-        Assert.Equal(Submission.Conflict, (await requests.SubmitAsync(Task("a", 2), Stop)).Submission);
+        Assert.Equal(Submission.Conflict, (await requests.SubmitAsync(Task("a", 2), Token)).Submission);
         // A row that wasn't resubmitted is deleted. A row that a processor has read is not.
-        var alone = await requests.SubmitAsync(Task("b"), Stop);
-        await requests.RemoveAsync(Task("b"), alone.At, Stop);
+        var alone = await requests.SubmitAsync(Task("b"), Token);
+        await requests.RemoveAsync(Task("b"), alone.At, Token);
         Assert.Equal("none", await StateAsync(store, "b"));
-        var read = await requests.SubmitAsync(Task("c"), Stop);
-        await Process(store, "one").AdmitAsync([(Task("c"), true)], Stop);
-        await requests.RemoveAsync(Task("c"), read.At, Stop);
+        var read = await requests.SubmitAsync(Task("c"), Token);
+        await Process(store, "one").AdmitAsync([(Task("c"), true)], Token);
+        await requests.RemoveAsync(Task("c"), read.At, Token);
         Assert.Equal("1,2,4|1|one", await StateAsync(store, "c"));
     }
 
@@ -142,11 +142,11 @@ public sealed class JobStoreTests
         await using var store = await Store.MigratedAsync();
         var requests = new JobSubmissionStore(store.Pool);
         foreach (var id in (string[])["submitted", "cancelled", "conflict"])
-            await requests.SubmitAsync(Task(id), Stop);
-        Assert.True(await requests.CancelAsync(Key("cancelled"), Stop));
-        Assert.False(await requests.CancelAsync(Key("cancelled"), Stop));
+            await requests.SubmitAsync(Task(id), Token);
+        Assert.True(await requests.CancelAsync(Key("cancelled"), Token));
+        Assert.False(await requests.CancelAsync(Key("cancelled"), Token));
         var (one, two) = (Process(store, "one"), Process(store, "two"));
-        Assert.Equal([Admission.Execute], await two.AdmitAsync([(Task("begun"), true)], Stop));
+        Assert.Equal([Admission.Execute], await two.AdmitAsync([(Task("begun"), true)], Token));
         Assert.Equal(
             [
                 Admission.Execute,
@@ -165,7 +165,7 @@ public sealed class JobStoreTests
                     (Task("conflict", 9), true),
                     (Task("begun"), true),
                 ],
-                Stop
+                Token
             )
         );
         Assert.Equal(
@@ -180,7 +180,7 @@ public sealed class JobStoreTests
             ]
         );
         // The same process reads it again after its batch failed. That is not a crash.
-        Assert.Equal([Admission.Execute], await one.AdmitAsync([(Task("new"), true)], Stop));
+        Assert.Equal([Admission.Execute], await one.AdmitAsync([(Task("new"), true)], Token));
         Assert.Equal("1,2,4,2,4|2|one", await StateAsync(store, "new"));
     }
 
@@ -188,28 +188,28 @@ public sealed class JobStoreTests
     public async Task A_job_abandoned_as_unread_does_not_run_but_a_released_job_does()
     {
         await using var store = await Store.MigratedAsync();
-        await new JobSubmissionStore(store.Pool).SubmitAsync(Task("unread"), Stop);
-        await System.Threading.Tasks.Task.Delay(20, Stop);
-        await new JobResultStore(store.Pool).AbandonUnreadAsync(Over, Stop);
+        await new JobSubmissionStore(store.Pool).SubmitAsync(Task("unread"), Token);
+        await System.Threading.Tasks.Task.Delay(20, Token);
+        await new JobResultStore(store.Pool).AbandonUnreadAsync(Expired, Token);
         var (one, two) = (Process(store, "one"), Process(store, "two"));
         Assert.Equal(
             [Admission.TooLate, Admission.Execute],
-            await one.AdmitAsync([(Task("unread"), true), (Task("begun"), true)], Stop)
+            await one.AdmitAsync([(Task("unread"), true), (Task("begun"), true)], Token)
         );
-        await two.ReleaseAsync([Key("begun")], Stop);
-        Assert.Equal([Admission.Interrupted], await two.AdmitAsync([(Task("begun"), true)], Stop));
-        await one.ReleaseAsync([Key("begun"), Key("unread"), Key("none")], Stop);
-        Assert.Equal([Admission.Execute], await two.AdmitAsync([(Task("begun"), true)], Stop));
+        await two.ReleaseAsync([Key("begun")], Token);
+        Assert.Equal([Admission.Interrupted], await two.AdmitAsync([(Task("begun"), true)], Token));
+        await one.ReleaseAsync([Key("begun"), Key("unread"), Key("none")], Token);
+        Assert.Equal([Admission.Execute], await two.AdmitAsync([(Task("begun"), true)], Token));
         Assert.Equal(
             ["1,8|0|not_read", "1,2,4,2,2,4|2|two"],
             [await StateAsync(store, "unread"), await StateAsync(store, "begun")]
         );
         // A job that another process took over, or that has finished, must stop.
-        await new JobSubmissionStore(store.Pool).SubmitAsync(Task("ended"), Stop);
-        await new JobResultStore(store.Pool).WriteAsync([Result("ended", "1")], Stop);
+        await new JobSubmissionStore(store.Pool).SubmitAsync(Task("ended"), Token);
+        await new JobResultStore(store.Pool).WriteAsync([Result("ended", "1")], Token);
         Assert.Equal(
             [Key("begun"), Key("ended")],
-            (await one.RenewAsync([Key("begun"), Key("ended")], Stop)).OrderBy(k => k.RequestId)
+            (await one.RenewAsync([Key("begun"), Key("ended")], Token)).OrderBy(k => k.RequestId)
         );
     }
 
@@ -223,36 +223,36 @@ public sealed class JobStoreTests
             Process(store, "one")
         );
         foreach (var id in (string[])["a", "ended"])
-            await requests.SubmitAsync(Task(id), Stop);
+            await requests.SubmitAsync(Task(id), Token);
         await results.WriteAsync(
             [new(Key("ended"), TaskState.Abandoned, null, new("timeout", "late", ""), null)],
-            Stop
+            Token
         );
-        await System.Threading.Tasks.Task.Delay(20, Stop);
-        await results.AbandonUnreadAsync(Over, Stop);
-        Assert.True(await requests.IsAbandonedUnreadAsync(Task("a"), Stop));
-        Assert.False(await requests.IsAbandonedUnreadAsync(Task("a", 2), Stop));
-        Assert.True(await requests.SubmitAsync(Task("a", 2), Stop) is (Submission.Conflict, TaskState.Abandoned, _));
-        Assert.True(await requests.SubmitAsync(Task("ended"), Stop) is (Submission.Known, TaskState.Abandoned, _));
-        Assert.True(await requests.SubmitAsync(Task("a"), Stop) is (Submission.Known, TaskState.Submitted, _));
+        await System.Threading.Tasks.Task.Delay(20, Token);
+        await results.AbandonUnreadAsync(Expired, Token);
+        Assert.True(await requests.IsAbandonedUnreadAsync(Task("a"), Token));
+        Assert.False(await requests.IsAbandonedUnreadAsync(Task("a", 2), Token));
+        Assert.True(await requests.SubmitAsync(Task("a", 2), Token) is (Submission.Conflict, TaskState.Abandoned, _));
+        Assert.True(await requests.SubmitAsync(Task("ended"), Token) is (Submission.Known, TaskState.Abandoned, _));
+        Assert.True(await requests.SubmitAsync(Task("a"), Token) is (Submission.Known, TaskState.Submitted, _));
         Assert.Equal(["1|0", "1,8|0|timeout"], [await StateAsync(store, "a"), await StateAsync(store, "ended")]);
-        Assert.False(await requests.IsAbandonedUnreadAsync(Task("a"), Stop));
-        Assert.Equal([Admission.Execute], await one.AdmitAsync([(Task("a"), true)], Stop));
+        Assert.False(await requests.IsAbandonedUnreadAsync(Task("a"), Token));
+        Assert.Equal([Admission.Execute], await one.AdmitAsync([(Task("a"), true)], Token));
     }
 
     [Fact]
     public async Task A_process_does_not_rerun_its_own_job_whose_result_is_not_stored_yet()
     {
         await using var store = await Store.MigratedAsync();
-        var (one, two, answered) = (Process(store, "one"), Process(store, "two"), Task("a") with { HasResult = true });
-        Assert.Equal([Admission.Execute], await one.AdmitAsync([(answered, true)], Stop));
-        Assert.Equal([Admission.Finished], await one.AdmitAsync([(answered, true)], Stop));
-        Assert.Equal([Admission.Finished], await one.AdmitAsync([(answered, false)], Stop));
+        var (one, two, withResult) = (Process(store, "one"), Process(store, "two"), Task("a") with { HasResult = true });
+        Assert.Equal([Admission.Execute], await one.AdmitAsync([(withResult, true)], Token));
+        Assert.Equal([Admission.Finished], await one.AdmitAsync([(withResult, true)], Token));
+        Assert.Equal([Admission.Finished], await one.AdmitAsync([(withResult, false)], Token));
         Assert.Equal("1,2,4|1|one", await StateAsync(store, "a"));
-        Assert.Equal([Admission.Interrupted], await two.AdmitAsync([(answered, true)], Stop));
+        Assert.Equal([Admission.Interrupted], await two.AdmitAsync([(withResult, true)], Token));
         // After a release, the earlier result no longer counts.
-        await one.ReleaseAsync([Key("a")], Stop);
-        Assert.Equal([Admission.Execute], await one.AdmitAsync([(answered, true)], Stop));
+        await one.ReleaseAsync([Key("a")], Token);
+        Assert.Equal([Admission.Execute], await one.AdmitAsync([(withResult, true)], Token));
     }
 
     [Fact]
@@ -261,12 +261,12 @@ public sealed class JobStoreTests
         await using var store = await Store.MigratedAsync();
         var one = Process(store, "one");
         for (var i = 0; i < 110; i++)
-            await one.AdmitAsync([(Task("a"), true)], Stop);
-        await new JobResultStore(store.Pool).WriteAsync([Result("a", "1")], Stop);
-        var task = (await new JobReader(store.Pool).FindAsync(Key("a"), Stop))!;
+            await one.AdmitAsync([(Task("a"), true)], Token);
+        await new JobResultStore(store.Pool).WriteAsync([Result("a", "1")], Token);
+        var job = (await new JobReader(store.Pool).FindAsync(Key("a"), Token))!;
         Assert.Equal(
             ("completed", 202, "completed"),
-            (task.Status, task.Transitions.Count, task.Transitions[^1].Status)
+            (job.Status, job.Transitions.Count, job.Transitions[^1].Status)
         );
     }
 
@@ -274,38 +274,38 @@ public sealed class JobStoreTests
     public async Task One_process_runs_a_job_and_another_takes_over_only_after_the_lease_expires()
     {
         await using var store = await Store.MigratedAsync();
-        var (one, two, brief) = (Process(store, "one"), Process(store, "two"), Process(store, "brief", Over));
-        Assert.Equal(Claim.Missing, await one.ClaimAsync(Task("a"), false, Stop));
-        await one.AdmitAsync([(Task("a"), false), (Task("b"), false)], Stop);
-        Assert.Equal(Claim.Acquired, await one.ClaimAsync(Task("a"), false, Stop));
-        Assert.Equal(Claim.Leased, await two.ClaimAsync(Task("a"), true, Stop));
-        Assert.Equal(Claim.Acquired, await one.ClaimAsync(Task("a"), false, Stop));
+        var (one, two, brief) = (Process(store, "one"), Process(store, "two"), Process(store, "brief", Expired));
+        Assert.Equal(Claim.Missing, await one.ClaimAsync(Task("a"), false, Token));
+        await one.AdmitAsync([(Task("a"), false), (Task("b"), false)], Token);
+        Assert.Equal(Claim.Acquired, await one.ClaimAsync(Task("a"), false, Token));
+        Assert.Equal(Claim.Leased, await two.ClaimAsync(Task("a"), true, Token));
+        Assert.Equal(Claim.Acquired, await one.ClaimAsync(Task("a"), false, Token));
         Assert.Equal("1,2,3,4,3,4|2|one", await StateAsync(store, "a"));
-        Assert.Equal(Claim.Acquired, await brief.ClaimAsync(Task("b"), false, Stop));
-        await System.Threading.Tasks.Task.Delay(20, Stop);
-        Assert.Equal(Claim.LeaseExpired, await two.ClaimAsync(Task("b"), false, Stop));
-        Assert.Equal(Claim.Acquired, await two.ClaimAsync(Task("b"), true, Stop));
+        Assert.Equal(Claim.Acquired, await brief.ClaimAsync(Task("b"), false, Token));
+        await System.Threading.Tasks.Task.Delay(20, Token);
+        Assert.Equal(Claim.LeaseExpired, await two.ClaimAsync(Task("b"), false, Token));
+        Assert.Equal(Claim.Acquired, await two.ClaimAsync(Task("b"), true, Token));
         Assert.Equal("1,2,3,4,3,4|2|two", await StateAsync(store, "b"));
         // The record is read again while its isolation message exists. A second message is created only later, when the
         // first may have been lost.
         Assert.Equal(
             [Admission.InterruptedInIsolation, Admission.Interrupted],
-            await brief.AdmitAsync([(Task("b"), true), (Task("a"), true)], Stop)
+            await brief.AdmitAsync([(Task("b"), true), (Task("a"), true)], Token)
         );
         Assert.Equal("1,2,3,4,3,4|2|two", await StateAsync(store, "b"));
         await store.Database.RowsAsync(
             "UPDATE control.tasks SET tried_alone_at = tried_alone_at - interval '10 minutes'",
             _ => 0
         );
-        Assert.Equal([Admission.Interrupted], await brief.AdmitAsync([(Task("b"), true)], Stop));
+        Assert.Equal([Admission.Interrupted], await brief.AdmitAsync([(Task("b"), true)], Token));
         // The process that lost the lease can't record a retry.
-        await brief.MarkRetryingAsync([Key("b")], Stop);
-        await two.MarkRetryingAsync([Key("b")], Stop);
+        await brief.MarkRetryingAsync([Key("b")], Token);
+        await two.MarkRetryingAsync([Key("b")], Token);
         Assert.Equal("1,2,3,4,3,4,5,6|2", await StateAsync(store, "b"));
-        await new JobResultStore(store.Pool).WriteAsync([Result("b", "1")], Stop);
-        Assert.Equal(Claim.Finished, await one.ClaimAsync(Task("b"), true, Stop));
+        await new JobResultStore(store.Pool).WriteAsync([Result("b", "1")], Token);
+        Assert.Equal(Claim.Finished, await one.ClaimAsync(Task("b"), true, Token));
         // The row belongs to a different request: the original was deleted and its id reused.
-        Assert.Equal(Claim.Finished, await two.ClaimAsync(Task("a", 2), true, Stop));
+        Assert.Equal(Claim.Finished, await two.ClaimAsync(Task("a", 2), true, Token));
         Assert.Equal("1,2,3,4,3,4|2|one", await StateAsync(store, "a"));
     }
 
@@ -317,7 +317,7 @@ public sealed class JobStoreTests
         for (var n = 0; n < 20; n++)
         {
             var admissions = await System.Threading.Tasks.Task.WhenAll(
-                Enumerable.Range(1, 6).Select(p => one.AdmitAsync([(Task($"{n}", (byte)p), true)], Stop))
+                Enumerable.Range(1, 6).Select(p => one.AdmitAsync([(Task($"{n}", (byte)p), true)], Token))
             );
             Assert.Equal(
                 [Admission.Execute, .. Enumerable.Repeat(Admission.Conflict, 5)],
@@ -330,26 +330,26 @@ public sealed class JobStoreTests
     public async Task Admission_waits_for_a_concurrent_insert_and_then_uses_that_row()
     {
         await using var store = await Store.MigratedAsync();
-        await using var other = await store.Sessions.OpenConnectionAsync(Stop);
-        await using var making = await other.BeginTransactionAsync(Stop);
+        await using var other = await store.Sessions.OpenConnectionAsync(Token);
+        await using var transaction = await other.BeginTransactionAsync(Token);
         await using (
             var insert = new Npgsql.NpgsqlCommand(
                 "INSERT INTO control.tasks (tenant, request_id, digest, algorithm, priority, state, states, entered, submitted_at) VALUES ('default', 'a', '\\x01', 'sum', 2, 1, '{1}', ARRAY[now()], now())",
                 other
             )
         )
-            await insert.ExecuteNonQueryAsync(Stop);
+            await insert.ExecuteNonQueryAsync(Token);
         var admitting = Process(store, "one")
-            .AdmitAsync([(Task("b"), true), (Task("a"), true), (Task("c"), false)], Stop);
+            .AdmitAsync([(Task("b"), true), (Task("a"), true), (Task("c"), false)], Token);
         while (
             await store.Database.ValueAsync<long>(
                 "SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND wait_event_type = 'Lock'"
             ) == 0
             && !admitting.IsCompleted
         )
-            await System.Threading.Tasks.Task.Delay(10, Stop);
+            await System.Threading.Tasks.Task.Delay(10, Token);
         Assert.False(admitting.IsCompleted);
-        await making.CommitAsync(Stop);
+        await transaction.CommitAsync(Token);
         Assert.Equal([Admission.Execute, Admission.Execute, Admission.Execute], await admitting);
         Assert.Equal(
             ["1,2,4|1|one", "1,2,4|1|one", "1,2|0"],
@@ -362,18 +362,18 @@ public sealed class JobStoreTests
     {
         await using var store = await Store.MigratedAsync();
         var (one, two) = (Process(store, "one", TimeSpan.FromSeconds(10)), Process(store, "two"));
-        await one.AdmitAsync([(Task("a"), true), (Task("b"), true)], Stop);
+        await one.AdmitAsync([(Task("a"), true), (Task("b"), true)], Token);
         for (var i = 0; i < 24; i++)
         {
-            await System.Threading.Tasks.Task.Delay(500, Stop);
-            Assert.Empty(await one.RenewAsync([Key("a")], Stop));
+            await System.Threading.Tasks.Task.Delay(500, Token);
+            Assert.Empty(await one.RenewAsync([Key("a")], Token));
         }
         Assert.Equal(
             (Claim.Leased, Claim.LeaseExpired),
-            (await two.ClaimAsync(Task("a"), false, Stop), await two.ClaimAsync(Task("b"), false, Stop))
+            (await two.ClaimAsync(Task("a"), false, Token), await two.ClaimAsync(Task("b"), false, Token))
         );
-        await new JobSubmissionStore(store.Pool).CancelAsync(Key("b"), Stop);
-        Assert.Equal([Key("b")], await one.RenewAsync([Key("a"), Key("b")], Stop));
+        await new JobSubmissionStore(store.Pool).CancelAsync(Key("b"), Token);
+        Assert.Equal([Key("b")], await one.RenewAsync([Key("a"), Key("b")], Token));
     }
 
     [Fact]
@@ -381,7 +381,7 @@ public sealed class JobStoreTests
     {
         await using var store = await Store.MigratedAsync();
         var results = new JobResultStore(store.Pool);
-        await Process(store, "one").AdmitAsync([(Task("a"), true), (Task("b"), true), (Task("c"), true)], Stop);
+        await Process(store, "one").AdmitAsync([(Task("a"), true), (Task("b"), true), (Task("c"), true)], Token);
         Assert.Equal(
             2,
             await results.WriteAsync(
@@ -391,25 +391,25 @@ public sealed class JobStoreTests
                     new(Key("b"), TaskState.Abandoned, null, new("timeout", "late", "/x"), null),
                     Result("unknown", "1"),
                 ],
-                Stop
+                Token
             )
         );
-        Assert.Equal(0, await results.WriteAsync([Result("a", "3"), Result("b", "3")], Stop));
-        Assert.False(await new JobSubmissionStore(store.Pool).CancelAsync(Key("a"), Stop));
-        await new JobSubmissionStore(store.Pool).CancelAsync(Key("c"), Stop);
-        Assert.Equal(0, await results.WriteAsync([Result("c", "3")], Stop));
+        Assert.Equal(0, await results.WriteAsync([Result("a", "3"), Result("b", "3")], Token));
+        Assert.False(await new JobSubmissionStore(store.Pool).CancelAsync(Key("a"), Token));
+        await new JobSubmissionStore(store.Pool).CancelAsync(Key("c"), Token);
+        Assert.Equal(0, await results.WriteAsync([Result("c", "3")], Token));
         Assert.Equal(
             ["1,2,4,7|1|one|1", "1,2,4,8|1|one|timeout", "1,2,4,9|1|one"],
             [await StateAsync(store, "a"), await StateAsync(store, "b"), await StateAsync(store, "c")]
         );
-        var task = (await new JobReader(store.Pool).FindAsync(Key("b"), Stop))!;
+        var job = (await new JobReader(store.Pool).FindAsync(Key("b"), Token))!;
         Assert.Equal(
             (new JobError("timeout", "late", "/x"), "abandoned", 4),
-            (task.Error, task.Status, task.Transitions[^1].Sequence)
+            (job.Error, job.Status, job.Transitions[^1].Sequence)
         );
         Assert.True(
-            task.Transitions.Zip(task.Transitions.Skip(1)).All(t => t.First.At <= t.Second.At)
-                && task.FinishedAt >= task.SubmittedAt
+            job.Transitions.Zip(job.Transitions.Skip(1)).All(t => t.First.At <= t.Second.At)
+                && job.FinishedAt >= job.SubmittedAt
         );
     }
 
@@ -418,17 +418,17 @@ public sealed class JobStoreTests
     {
         await using var store = await Store.MigratedAsync();
         var results = new JobResultStore(store.Pool);
-        await Process(store, "one").AdmitAsync([(Task("before"), false)], Stop);
-        Assert.Equal(0, await results.AbandonLostAsync(TimeSpan.Zero, Stop));
+        await Process(store, "one").AdmitAsync([(Task("before"), false)], Token);
+        Assert.Equal(0, await results.AbandonLostAsync(TimeSpan.Zero, Token));
         await store.ExecuteAsync(
             """
             INSERT INTO control.incidents (topic, topic_id, partition, generation, is_event_topic, from_offset, to_offset)
             VALUES ('t', 'T', 0, 1, false, 0, 1)
             """
         );
-        await Process(store, "one").AdmitAsync([(Task("after"), false)], Stop);
-        Assert.Equal(0, await results.AbandonLostAsync(TimeSpan.FromHours(1), Stop));
-        Assert.Equal(1, await results.AbandonLostAsync(TimeSpan.Zero, Stop));
+        await Process(store, "one").AdmitAsync([(Task("after"), false)], Token);
+        Assert.Equal(0, await results.AbandonLostAsync(TimeSpan.FromHours(1), Token));
+        Assert.Equal(1, await results.AbandonLostAsync(TimeSpan.Zero, Token));
         Assert.Equal(
             ["1,2,8|0|not_read", "1,2|0"],
             [await StateAsync(store, "before"), await StateAsync(store, "after")]
@@ -440,15 +440,15 @@ public sealed class JobStoreTests
     {
         await using var store = await Store.MigratedAsync();
         var (requests, results) = (new JobSubmissionStore(store.Pool), new JobResultStore(store.Pool));
-        await requests.SubmitAsync(Task("unread"), Stop);
-        await Process(store, "one").AdmitAsync([(Task("queued"), false)], Stop);
-        Assert.Equal(0, await results.AbandonUnreadAsync(TimeSpan.FromHours(1), Stop));
-        await System.Threading.Tasks.Task.Delay(20, Stop);
-        Assert.Equal(1, await results.AbandonUnreadAsync(Over, Stop));
+        await requests.SubmitAsync(Task("unread"), Token);
+        await Process(store, "one").AdmitAsync([(Task("queued"), false)], Token);
+        Assert.Equal(0, await results.AbandonUnreadAsync(TimeSpan.FromHours(1), Token));
+        await System.Threading.Tasks.Task.Delay(20, Token);
+        Assert.Equal(1, await results.AbandonUnreadAsync(Expired, Token));
         Assert.Equal("1,8|0|not_read", await StateAsync(store, "unread"));
-        Assert.Equal(0, await results.DeleteFinishedAsync(TimeSpan.FromHours(1), Stop));
-        await System.Threading.Tasks.Task.Delay(20, Stop);
-        Assert.Equal(1, await results.DeleteFinishedAsync(Over, Stop));
+        Assert.Equal(0, await results.DeleteFinishedAsync(TimeSpan.FromHours(1), Token));
+        await System.Threading.Tasks.Task.Delay(20, Token);
+        Assert.Equal(1, await results.DeleteFinishedAsync(Expired, Token));
         Assert.Equal(["none", "1,2|0"], [await StateAsync(store, "unread"), await StateAsync(store, "queued")]);
     }
 }

@@ -2,13 +2,13 @@ using Pipeline.Numerics;
 
 namespace Pipeline.Analysis.Tests.Numerics;
 
-/// <summary>Every kernel on one series, its figures in a row.</summary>
+/// <summary>Runs every kernel on one series and returns all results as one sequence.</summary>
 static class Everything
 {
     public static IEnumerable<double> Of(double[] x, NanPolicy nan)
     {
         var window = 1 + (x.Length / 3);
-        double[] many = new double[x.Length + 1],
+        double[] buffer = new double[x.Length + 1],
             y = [.. x.Reverse()];
         yield return Sum.Of(x, nan).Value;
         yield return Mean.Of(x, nan).Value;
@@ -19,8 +19,8 @@ static class Everything
         yield return Shape.Skewness(x, false, nan).Value;
         yield return Shape.Kurtosis(x, true, nan).Value;
         var s = Summary.Of(x, 1, true, nan).Value;
-        foreach (var figure in new[] { s.Count, s.Min, s.Max, s.Mean, s.Deviation, s.Skewness, s.Kurtosis })
-            yield return figure;
+        foreach (var value in new[] { s.Count, s.Min, s.Max, s.Mean, s.Deviation, s.Skewness, s.Kurtosis })
+            yield return value;
         yield return Median.Of(x, nan).Value;
         yield return Median.AbsoluteDeviation(x, Median.NormalScale, nan).Value;
         for (var method = QuantileMethod.R1; method <= QuantileMethod.R9; method++)
@@ -28,17 +28,17 @@ static class Everything
                 yield return Quantiles.Of(x, p, method, nan).Value;
         yield return Correlation.Of(x, y, nan).Value;
         yield return (double)
-            Autocorrelation.Of(x, 0, nan, many.AsSpan(0, Math.Min(19, x.Length)), CancellationToken.None).Fault;
-        foreach (var figure in many.AsSpan(0, Math.Min(19, x.Length)).ToArray())
-            yield return figure;
-        yield return (double)Ewma.Of(x, 0.3, true, nan, many).Fault;
+            Autocorrelation.Of(x, 0, nan, buffer.AsSpan(0, Math.Min(19, x.Length)), CancellationToken.None).Fault;
+        foreach (var value in buffer.AsSpan(0, Math.Min(19, x.Length)).ToArray())
+            yield return value;
+        yield return (double)Ewma.Of(x, 0.3, true, nan, buffer).Fault;
         foreach (
             var rolling in new[]
             {
-                Rolling.Mean(x, window, nan, many),
-                Rolling.Deviation(x, window + 1, 1, nan, many),
-                Rolling.Min(x, window, nan, many),
-                Rolling.Max(x, window, nan, many),
+                Rolling.Mean(x, window, nan, buffer),
+                Rolling.Deviation(x, window + 1, 1, nan, buffer),
+                Rolling.Min(x, window, nan, buffer),
+                Rolling.Max(x, window, nan, buffer),
             }
         )
             yield return rolling.Value;

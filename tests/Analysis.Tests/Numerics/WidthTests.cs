@@ -7,17 +7,17 @@ using Pipeline.Numerics;
 namespace Pipeline.Analysis.Tests.Numerics;
 
 /// <summary>
-/// The width is chosen once a process, so each is tried in a process of its own: this test's assembly, which writes a
-/// digest of all figures into the file that it is given.
+/// The SIMD width is chosen once per process, so each width is tested in a child process. The child runs this test
+/// assembly and writes a digest of all results to the given file.
 /// </summary>
 public sealed class WidthTests(ITestOutputHelper output)
 {
-    const string Into = "PIPELINE_KERNEL_DIGEST";
+    const string DigestFileVariable = "PIPELINE_KERNEL_DIGEST";
 
     [Fact]
-    public async Task Every_width_and_any_number_of_cores_give_the_same_bits()
+    public async Task Every_SIMD_width_and_core_count_gives_bit_identical_results()
     {
-        if (Environment.GetEnvironmentVariable(Into) is { Length: > 0 } file)
+        if (Environment.GetEnvironmentVariable(DigestFileVariable) is { Length: > 0 } file)
         {
             File.WriteAllText(file, Digest());
             return;
@@ -31,23 +31,23 @@ public sealed class WidthTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void An_unknown_width_is_refused_by_name() =>
+    public void An_unknown_width_is_rejected_and_named_in_the_error() =>
         Assert.Contains("'1024'", Assert.Throws<ArgumentException>(() => Simd.Choose("1024")).Message);
 
     static string Digest()
     {
         using var sha = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        var figures = Enumerable
+        var results = Enumerable
             .Range(0, 300)
             .SelectMany(i => Everything.Of(Series.Of(i, 3000), i % 2 == 0 ? NanPolicy.Propagate : NanPolicy.Omit))
             .Concat(Large());
-        foreach (var figure in figures)
-            // All NaN are one.
-            sha.AppendData(BitConverter.GetBytes(double.IsNaN(figure) ? double.NaN : figure));
+        foreach (var result in results)
+            // Treat all NaN bit patterns as equal.
+            sha.AppendData(BitConverter.GetBytes(double.IsNaN(result) ? double.NaN : result));
         return Convert.ToHexString(sha.GetHashAndReset());
     }
 
-    /// <summary>Long enough for many segments and every core.</summary>
+    /// <summary>Uses a series that is long enough for many segments and all cores.</summary>
     static IEnumerable<double> Large()
     {
         var random = new Random(5);
@@ -79,15 +79,15 @@ public sealed class WidthTests(ITestOutputHelper output)
             RedirectStandardOutput = true,
             Environment =
             {
-                [Into] = file,
+                [DigestFileVariable] = file,
                 ["PIPELINE_SIMD"] = width,
                 ["DOTNET_PROCESSOR_COUNT"] = $"{cores}",
             },
         };
         using var child = TestCosts.StartProcess(start);
-        var said = await child.StandardOutput.ReadToEndAsync();
+        var childOutput = await child.StandardOutput.ReadToEndAsync();
         await child.WaitForExitAsync();
-        Assert.True(child.ExitCode == 0, said);
+        Assert.True(child.ExitCode == 0, childOutput);
         var digest = await File.ReadAllTextAsync(file);
         File.Delete(file);
         return digest;

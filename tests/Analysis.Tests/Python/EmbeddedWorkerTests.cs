@@ -3,13 +3,13 @@ using Pipeline.Support;
 
 namespace Pipeline.Analysis.Tests.Python;
 
-/// <summary>Workers that are programs of their own, as every system can have them.</summary>
+/// <summary>Tests workers that run as standalone programs, which is possible on every operating system.</summary>
 [Collection(PythonFolder.Collection)]
 [Slow]
 public sealed class EmbeddedWorkerTests
 {
-    static readonly TimeSpan Plenty = TimeSpan.FromMinutes(2),
-        Late = TimeSpan.FromSeconds(3);
+    static readonly TimeSpan LongTimeout = TimeSpan.FromMinutes(2),
+        ShortTimeout = TimeSpan.FromSeconds(3);
 
     static Task<PythonOutcome> CallAsync(
         PythonEngine engine,
@@ -17,25 +17,25 @@ public sealed class EmbeddedWorkerTests
         double[] values,
         string parameters = "{}",
         TimeSpan? deadline = null
-    ) => engine.CallAsync(PythonCall.Create(algorithm, values, deadline ?? Plenty, parameters), CancellationToken.None);
+    ) => engine.CallAsync(PythonCall.Create(algorithm, values, deadline ?? LongTimeout, parameters), CancellationToken.None);
 
-    static void One(PythonOptions options) => (options.Python, options.PythonWorkersMax) = (PythonUse.Embedded, 1);
+    static void UseOneEmbeddedWorker(PythonOptions options) => (options.Python, options.PythonWorkersMax) = (PythonUse.Embedded, 1);
 
     [Fact]
-    public async Task An_algorithm_answers_the_same_as_in_a_forked_worker()
+    public async Task An_embedded_worker_returns_the_same_result_as_a_forked_worker()
     {
         await using var folder = new PythonFolder(misbehaving: false);
-        var forked = await folder.NeededAsync(o => o.PythonAlgorithms = "");
-        var embedded = await folder.NeededAsync(o =>
+        var forked = await folder.StartOrSkipAsync(o => o.PythonAlgorithms = "");
+        var embedded = await folder.StartOrSkipAsync(o =>
         {
-            One(o);
+            UseOneEmbeddedWorker(o);
             o.PythonAlgorithms = "";
         });
         Assert.Equal(
             forked.Catalogue.Entries.Keys.Order(StringComparer.Ordinal),
             embedded.Catalogue.Entries.Keys.Order(StringComparer.Ordinal)
         );
-        // In the frame, and through the memory that both sides share.
+        // The small input is sent in the frame, and the large one through shared memory.
         foreach (var n in (int[])[50, 20_000])
         {
             double[] values = [.. Enumerable.Range(0, n).Select(i => (i % 7) + (100.0 * (i % 3)))];
@@ -53,15 +53,15 @@ public sealed class EmbeddedWorkerTests
     }
 
     [Fact]
-    public async Task What_misbehaves_costs_one_call()
+    public async Task A_misbehaving_algorithm_fails_only_its_own_call()
     {
         await using var folder = new PythonFolder();
-        var engine = await folder.NeededAsync(One);
+        var engine = await folder.StartOrSkipAsync(UseOneEmbeddedWorker);
         foreach (
             var (algorithm, code, exitCode) in ((string, PythonErrorCode, int?)[])
                 [
                     ("spins", PythonErrorCode.Timeout, null),
-                    // Its alarm does not end it: the host kills the process.
+                    // The alarm doesn't stop this algorithm, so the host kills the process.
                     ("blocks_the_alarm", PythonErrorCode.Timeout, null),
                     ("aborts", PythonErrorCode.Crashed, 128 + 6),
                     ("exits", PythonErrorCode.Crashed, 3),
@@ -69,7 +69,7 @@ public sealed class EmbeddedWorkerTests
                 ]
         )
         {
-            var deadline = code == PythonErrorCode.Timeout ? Late : Plenty;
+            var deadline = code == PythonErrorCode.Timeout ? ShortTimeout : LongTimeout;
             var outcome = await CallAsync(engine, algorithm, [1], deadline: deadline);
             Assert.Equal((code, exitCode), (outcome.Error!.Code, outcome.Error.ExitCode));
             var next = await CallAsync(engine, "echo", [1, 2]);
@@ -81,7 +81,7 @@ public sealed class EmbeddedWorkerTests
 
     [Fact]
     [ChildProcess]
-    public async Task A_killed_host_leaves_no_worker_that_is_in_an_endless_loop()
+    public async Task Killing_the_host_also_stops_workers_that_are_in_an_endless_loop()
     {
         await using var folder = new PythonFolder();
         await using var host = new HostProcess(
@@ -92,32 +92,32 @@ public sealed class EmbeddedWorkerTests
             folder.Folder,
             "embedded"
         );
-        await host.LoggedAsync("calls run", Plenty);
+        await host.LoggedAsync("calls run", LongTimeout);
         Assert.True(folder.Processes().Count > 2);
         await host.KillAsync();
         await Until.TrueAsync("no worker is left", TimeSpan.FromSeconds(10), () => folder.Processes().Count == 0);
     }
 
     [Fact]
-    public async Task Without_an_interpreter_or_its_library_it_says_so()
+    public async Task A_missing_interpreter_or_library_is_named_in_the_error()
     {
         await using var folder = new PythonFolder();
         var engine = await folder.StartAsync(o =>
         {
-            One(o);
+            UseOneEmbeddedWorker(o);
             o.PythonInterpreter = "/nowhere/python3";
         });
         var error = (await CallAsync(engine, "echo", [1])).Error!;
         Assert.Equal(PythonErrorCode.Unavailable, error.Code);
         Assert.Contains("/nowhere/python3", error.Message, StringComparison.Ordinal);
-        // The interpreter answers, and the library that it names cannot be loaded.
+        // The interpreter passes the check, but the library that it reports can't be loaded.
         var fake = Path.Combine(folder.Folder, "python3");
         File.WriteAllText(fake, "#!/bin/sh\necho 'ok 3.11.2'\necho /nowhere/libpython3.so\n");
         if (!OperatingSystem.IsWindows())
             File.SetUnixFileMode(fake, UnixFileMode.UserRead | UnixFileMode.UserExecute);
         engine = await folder.StartAsync(o =>
         {
-            One(o);
+            UseOneEmbeddedWorker(o);
             o.PythonInterpreter = fake;
         });
         Assert.Equal(PythonStatus.Restarting, engine.State.Status);

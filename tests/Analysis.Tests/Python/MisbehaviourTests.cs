@@ -4,14 +4,14 @@ using Pipeline.Analysis.Python;
 namespace Pipeline.Analysis.Tests.Python;
 
 /// <summary>
-/// Real workers that do what they ought not to: each is a typed error within its deadline, its worker is replaced, and
-/// no other call notices.
+/// Runs misbehaving algorithms in real workers. Each returns a typed error within its deadline, its worker is replaced,
+/// and other calls aren't affected.
 /// </summary>
 [Collection(PythonFolder.Collection)]
 public sealed class MisbehaviourTests : IClassFixture<MisbehaviourTests.Running>
 {
-    static readonly TimeSpan Plenty = TimeSpan.FromSeconds(60),
-        Late = TimeSpan.FromSeconds(5);
+    static readonly TimeSpan LongTimeout = TimeSpan.FromSeconds(60),
+        ShortTimeout = TimeSpan.FromSeconds(5);
 
     readonly Running _running;
     readonly PythonEngine _engine;
@@ -19,7 +19,7 @@ public sealed class MisbehaviourTests : IClassFixture<MisbehaviourTests.Running>
     public MisbehaviourTests(Running running)
     {
         (_running, _engine) = (running, running.Engine);
-        PythonFolder.Needs(_engine);
+        PythonFolder.SkipIfUnavailable(_engine);
     }
 
     public sealed class Running : IAsyncLifetime
@@ -50,16 +50,16 @@ public sealed class MisbehaviourTests : IClassFixture<MisbehaviourTests.Running>
     [InlineData("recurses", "AlgorithmFailed", "RecursionError")]
     [InlineData("returns_a_number", "AlgorithmFailed", "int instead of dict")]
     [InlineData("returns_too_much", "ResultTooLarge", "75497472 bytes")]
-    public async Task Is_a_typed_error(string algorithm, string code, string words)
+    public async Task A_misbehaving_algorithm_returns_a_typed_error(string algorithm, string code, string expectedText)
     {
-        await using var others = Others();
-        var outcome = await CallAsync(algorithm, Plenty);
+        await using var others = StartOtherCalls();
+        var outcome = await CallAsync(algorithm, LongTimeout);
         Assert.Equal(code, outcome.Error?.Code.ToString());
         if (code != "ProtocolError")
-            Assert.Contains(words, outcome.Error!.Message, StringComparison.Ordinal);
-        await ReplacedAsync(
+            Assert.Contains(expectedText, outcome.Error!.Message, StringComparison.Ordinal);
+        await WaitForReplacementAsync(
             outcome.Worker,
-            unless: code is "ResultTooLarge" || algorithm is "recurses" or "returns_a_number"
+            workerSurvives: code is "ResultTooLarge" || algorithm is "recurses" or "returns_a_number"
         );
     }
 
@@ -69,52 +69,52 @@ public sealed class MisbehaviourTests : IClassFixture<MisbehaviourTests.Running>
     [InlineData("spins", true)]
     [InlineData("blocks_the_alarm", false)]
     [InlineData("catches_everything", false)]
-    public async Task Ends_at_its_deadline(string algorithm, bool byAlarm)
+    public async Task A_hanging_algorithm_is_stopped_at_its_deadline(string algorithm, bool byAlarm)
     {
-        await using var others = Others();
+        await using var others = StartOtherCalls();
         var began = System.Diagnostics.Stopwatch.GetTimestamp();
-        var outcome = await CallAsync(algorithm, Late);
+        var outcome = await CallAsync(algorithm, ShortTimeout);
         var took = System.Diagnostics.Stopwatch.GetElapsedTime(began);
         Assert.Equal(PythonErrorCode.Timeout, outcome.Error?.Code);
-        // The alarm's answer has a traceback; a machine that is very busy may need the kill.
+        // After the alarm, the error has a traceback. On a very busy machine, the worker may be killed instead.
         if (!byAlarm)
             Assert.Contains("killed", outcome.Error!.Message, StringComparison.Ordinal);
-        Seeds.Say($"ended after {took.TotalSeconds:F1} s; the deadline is {Late.TotalSeconds} s");
-        Assert.True(took >= Late - TimeSpan.FromMilliseconds(300), "The call ended before its deadline.");
-        await ReplacedAsync(outcome.Worker);
+        Seeds.Say($"ended after {took.TotalSeconds:F1} s; the deadline is {ShortTimeout.TotalSeconds} s");
+        Assert.True(took >= ShortTimeout - TimeSpan.FromMilliseconds(300), "The call ended before its deadline.");
+        await WaitForReplacementAsync(outcome.Worker);
     }
 
     [Theory]
     [InlineData("prints")]
     [InlineData("kills_all_it_can")]
     [InlineData("forks_and_waits")]
-    public async Task Has_its_result_all_the_same(string algorithm)
+    public async Task An_algorithm_that_prints_sends_signals_or_forks_still_returns_its_result(string algorithm)
     {
-        await using var others = Others();
-        var outcome = await CallAsync(algorithm, Plenty);
+        await using var others = StartOtherCalls();
+        var outcome = await CallAsync(algorithm, LongTimeout);
         Assert.Null(outcome.Error);
         Assert.NotNull(outcome.Result);
     }
 
     [Fact]
-    public async Task What_it_printed_last_goes_with_the_crash()
+    public async Task A_crash_error_includes_the_last_output_of_the_worker()
     {
         Assert.Contains(
             "about to read address 0",
-            (await CallAsync("segfaults", Plenty)).Error!.Output,
+            (await CallAsync("segfaults", LongTimeout)).Error!.Output,
             StringComparison.Ordinal
         );
-        // The worker may have printed for other calls before.
+        // The worker may also have printed output during earlier calls.
         Assert.Equal(
             ("good bye", 3),
-            (await CallAsync("exits", Plenty)).Error is { } error
+            (await CallAsync("exits", LongTimeout)).Error is { } error
                 ? (error.Output!.Trim().Split('\n')[^1], error.ExitCode)
                 : default
         );
     }
 
     [Fact]
-    public async Task Opens_no_socket_and_writes_no_file()
+    public async Task An_algorithm_cannot_open_sockets_or_modify_files()
     {
         Assert.SkipUnless(
             _engine.State.Isolation is { } level
@@ -122,7 +122,7 @@ public sealed class MisbehaviourTests : IClassFixture<MisbehaviourTests.Running>
                 && level["system_calls"] == "filtered",
             "this kernel allows neither Landlock nor seccomp"
         );
-        var error = (await CallAsync("opens_a_socket", Plenty)).Error!;
+        var error = (await CallAsync("opens_a_socket", LongTimeout)).Error!;
         Assert.Equal(PythonErrorCode.AlgorithmFailed, error.Code);
         Assert.Contains("PermissionError", error.Message, StringComparison.Ordinal);
         var here = Path.Combine(_running.Folder.Folder, "kept.txt");
@@ -137,13 +137,13 @@ public sealed class MisbehaviourTests : IClassFixture<MisbehaviourTests.Running>
             }
         )
         {
-            error = (await CallAsync(algorithm, Plenty, JsonSerializer.Serialize(new { path }))).Error!;
+            error = (await CallAsync(algorithm, LongTimeout, JsonSerializer.Serialize(new { path }))).Error!;
             Assert.Equal(PythonErrorCode.AlgorithmFailed, error.Code);
             Assert.Contains("PermissionError", error.Message, StringComparison.Ordinal);
         }
         Assert.Equal("kept", File.ReadAllText(here));
         Assert.False(File.Exists("/tmp/pipeline-test-left") || File.Exists("/dev/shm/pipeline-test-left"));
-        // Whatever this run may have left would be there now.
+        // Any shared memory that this run leaked would be visible now.
         Assert.DoesNotContain(Directory.GetFileSystemEntries("/dev/shm").Except(_running.SharedBefore), f =>
             f.Contains("pipeline", StringComparison.Ordinal)
             || Path.GetFileName(f).StartsWith("psm_", StringComparison.Ordinal)
@@ -151,9 +151,9 @@ public sealed class MisbehaviourTests : IClassFixture<MisbehaviourTests.Running>
     }
 
     [Fact]
-    public async Task Sees_no_password_of_ours()
+    public async Task An_algorithm_cannot_see_the_PIPELINE_environment_variables()
     {
-        var shown = (await CallAsync("shows_the_environment", Plenty))
+        var shown = (await CallAsync("shows_the_environment", LongTimeout))
             .Result!.Json.EnumerateObject()
             .Select(p => p.Name)
             .ToList();
@@ -161,26 +161,26 @@ public sealed class MisbehaviourTests : IClassFixture<MisbehaviourTests.Running>
     }
 
     [Fact]
-    public async Task Garbage_that_comes_after_the_answer_costs_no_call()
+    public async Task Garbage_written_after_the_result_does_not_fail_later_calls()
     {
-        Assert.Null((await CallAsync("writes_garbage_later", Plenty)).Error);
-        // It left a thread: its worker is gone before it writes.
+        Assert.Null((await CallAsync("writes_garbage_later", LongTimeout)).Error);
+        // The algorithm left a thread running, so its worker is retired before the thread writes.
         for (var i = 0; i < 40; i++)
         {
-            Assert.Null((await CallAsync("echo", Plenty)).Error);
+            Assert.Null((await CallAsync("echo", LongTimeout)).Error);
             await Task.Delay(10);
         }
         Assert.True(_engine.Pool.Retired["threads"] > 0);
     }
 
     [Fact]
-    public async Task A_worker_that_dies_with_shared_memory_leaves_none()
+    public async Task A_crashed_worker_does_not_leak_shared_memory()
     {
         var large = new double[1024 * 1024];
         for (var i = 0; i < 3; i++)
             Assert.Equal(
                 PythonErrorCode.Crashed,
-                (await _engine.CallAsync(PythonCall.Create("segfaults", large, Plenty), CancellationToken.None))
+                (await _engine.CallAsync(PythonCall.Create("segfaults", large, LongTimeout), CancellationToken.None))
                     .Error
                     ?.Code
             );
@@ -191,15 +191,15 @@ public sealed class MisbehaviourTests : IClassFixture<MisbehaviourTests.Running>
     }
 
     [Fact]
-    public async Task A_cancelled_call_is_called_so_and_its_worker_replaced()
+    public async Task A_cancelled_call_returns_Cancelled_and_its_worker_is_replaced()
     {
-        using var stop = new CancellationTokenSource();
-        var running = _engine.CallAsync(PythonCall.Create("sleeps_visibly", new double[] { 1 }, Plenty), stop.Token);
+        using var cancellation = new CancellationTokenSource();
+        var running = _engine.CallAsync(PythonCall.Create("sleeps_visibly", new double[] { 1 }, LongTimeout), cancellation.Token);
         await _running.Folder.WaitForSleepingWorkerAsync();
-        await stop.CancelAsync();
+        await cancellation.CancelAsync();
         var outcome = await running;
         Assert.Equal(PythonErrorCode.Cancelled, outcome.Error?.Code);
-        await ReplacedAsync(outcome.Worker);
+        await WaitForReplacementAsync(outcome.Worker);
     }
 
     Task<PythonOutcome> CallAsync(string algorithm, TimeSpan deadline, string parameters = "{}") =>
@@ -208,34 +208,36 @@ public sealed class MisbehaviourTests : IClassFixture<MisbehaviourTests.Running>
             CancellationToken.None
         );
 
-    /// <summary>The worker and all that it started are gone, and there are as many as before.</summary>
-    async Task ReplacedAsync(int? worker, bool unless = false)
+    /// <summary>
+    /// Waits until the worker and its child processes have exited and the pool is back to its original size.
+    /// </summary>
+    async Task WaitForReplacementAsync(int? worker, bool workerSurvives = false)
     {
         Assert.NotNull(worker);
         await Until.TrueAsync("no process is left over", TimeSpan.FromSeconds(30), () =>
         {
-            var there = _running.Folder.Processes();
-            // The zygote, the process outside its namespace, two workers.
-            return there.Count <= 4 && (unless || !there.Contains(worker.Value)) && _engine.Pool.WorkerCount == 2;
+            var processes = _running.Folder.Processes();
+            // The four processes are the zygote, the process outside its namespace and two workers.
+            return processes.Count <= 4 && (workerSurvives || !processes.Contains(worker.Value)) && _engine.Pool.WorkerCount == 2;
         });
     }
 
-    /// <summary>Calls of somebody else, all the while.</summary>
-    OtherCalls Others() => new(_engine);
+    /// <summary>Starts unrelated calls that keep running in the background and must all succeed.</summary>
+    OtherCalls StartOtherCalls() => new(_engine);
 
     sealed class OtherCalls : IAsyncDisposable
     {
-        readonly CancellationTokenSource _stop = new();
+        readonly CancellationTokenSource _cancellation = new();
         readonly Task _calls;
 
         public OtherCalls(PythonEngine engine) =>
             _calls = Task.Run(async () =>
             {
                 var wrong = new List<string>();
-                for (var n = 0; n < 3 || !_stop.IsCancellationRequested; n++)
+                for (var n = 0; n < 3 || !_cancellation.IsCancellationRequested; n++)
                 {
                     var outcome = await engine.CallAsync(
-                        PythonCall.Create("echo", new double[] { n, 1 }, Plenty),
+                        PythonCall.Create("echo", new double[] { n, 1 }, LongTimeout),
                         CancellationToken.None
                     );
                     if (outcome.Error is not null || outcome.Result!.Json.GetProperty("sum").GetDouble() != n + 1)
@@ -247,9 +249,9 @@ public sealed class MisbehaviourTests : IClassFixture<MisbehaviourTests.Running>
 
         public async ValueTask DisposeAsync()
         {
-            await _stop.CancelAsync();
+            await _cancellation.CancelAsync();
             await _calls;
-            _stop.Dispose();
+            _cancellation.Dispose();
         }
     }
 }

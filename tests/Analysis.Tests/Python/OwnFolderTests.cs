@@ -8,7 +8,7 @@ namespace Pipeline.Analysis.Tests.Python;
 [Collection(PythonFolder.Collection)]
 public sealed class OwnFolderTests
 {
-    static readonly TimeSpan Plenty = TimeSpan.FromMinutes(2);
+    static readonly TimeSpan LongTimeout = TimeSpan.FromMinutes(2);
 
     [Theory]
     [InlineData(PythonUse.On)]
@@ -20,7 +20,7 @@ public sealed class OwnFolderTests
         folder.Write("pca.py", "OWN = True\n" + Define("my_pca"));
         folder.Write("importer.py", "from pca import OWN\n" + Define("importer"));
         folder.Write("sentiment_words.txt", "not a word list");
-        var engine = await folder.NeededAsync(o => (o.Python, o.PythonWorkersMax) = (mode, 1));
+        var engine = await folder.StartOrSkipAsync(o => (o.Python, o.PythonWorkersMax) = (mode, 1));
 
         Assert.Empty(engine.Catalogue.Faults);
         Assert.Empty(engine.Pool.Retired);
@@ -30,11 +30,11 @@ public sealed class OwnFolderTests
         Assert.True(await GetSentimentAsync(engine) > 0);
 
         folder.Write("models.py", "import no_such_package\n" + Define("kmeans"));
-        await Until.TrueAsync("the error is found", Plenty, () => engine.Catalogue.Faults.Count == 1);
+        await Until.TrueAsync("the error is found", LongTimeout, () => engine.Catalogue.Faults.Count == 1);
         Assert.Contains("models.py", GetFault(engine, "kmeans").Message, StringComparison.Ordinal);
 
         File.Delete(Path.Combine(folder.Folder, "models.py"));
-        await Until.TrueAsync("kmeans is back", Plenty, () => engine.Catalogue.Entries.ContainsKey("kmeans"));
+        await Until.TrueAsync("kmeans is back", LongTimeout, () => engine.Catalogue.Entries.ContainsKey("kmeans"));
         Assert.False(await RunsOwnCodeAsync(engine, "kmeans"));
     }
 
@@ -63,7 +63,7 @@ public sealed class OwnFolderTests
         foreach (var file in Directory.EnumerateFiles(Path.Combine(Repository.Root, "python", "algorithms")))
             folder.Write(Path.GetFileName(file), File.ReadAllText(file));
         folder.Write("sentiment_words.txt", "");
-        var engine = await folder.NeededAsync();
+        var engine = await folder.StartOrSkipAsync();
 
         Assert.Empty(engine.Catalogue.Faults);
         Assert.Equal("native", Choose(engine, "linear_regression").Engine);
@@ -71,7 +71,7 @@ public sealed class OwnFolderTests
 
         var ofCopy = Choose(engine, "sentiment_analysis").CodeFingerprint;
         File.Delete(Path.Combine(folder.Folder, "sentiment_analysis.py"));
-        await Until.TrueAsync("the cache key changes", Plenty, () =>
+        await Until.TrueAsync("the cache key changes", LongTimeout, () =>
             Choose(engine, "sentiment_analysis").CodeFingerprint != ofCopy
         );
         Assert.True(await GetSentimentAsync(engine) > 0);
@@ -93,8 +93,8 @@ public sealed class OwnFolderTests
             Assert.DoesNotMatch("no algorithm|Did you mean", fault.Message);
         }
         File.WriteAllText(gate, "");
-        await engine.Ready.WaitAsync(Plenty, TestContext.Current.CancellationToken);
-        PythonFolder.Needs(engine);
+        await engine.Ready.WaitAsync(LongTimeout, TestContext.Current.CancellationToken);
+        PythonFolder.SkipIfUnavailable(engine);
 
         var own = Choose(engine, "threshold").Python;
         Assert.Same(own, Assert.Single(new AlgorithmRegistry(engine).All, a => a.Name == "threshold"));
@@ -102,11 +102,11 @@ public sealed class OwnFolderTests
         Assert.Equal("python", Choose(engine, "mean", preferNative: false).Engine);
 
         folder.Write("rules.py", "def threshold(:\n");
-        await Until.TrueAsync("the error is found", Plenty, () => engine.Catalogue.Faults.Count == 1);
+        await Until.TrueAsync("the error is found", LongTimeout, () => engine.Catalogue.Faults.Count == 1);
         Assert.Equal(AnalysisFaultCode.UnknownAlgorithm, GetFault(engine, "threshold").Reason);
 
         File.Delete(Path.Combine(folder.Folder, "rules.py"));
-        await Until.TrueAsync("the file is removed", Plenty, () => engine.Catalogue.Faults.Count == 0);
+        await Until.TrueAsync("the file is removed", LongTimeout, () => engine.Catalogue.Faults.Count == 0);
         Assert.Equal("native", Choose(engine, "threshold").Engine);
     }
 
@@ -136,7 +136,7 @@ public sealed class OwnFolderTests
             Algorithm = name,
             Parameters = JsonElement.Parse(name == "kmeans" ? """{"k":2}""" : "{}"),
             Columns = name == "pca" ? [new("x", x), new("y", y)] : [new(null, x)],
-            Timeout = Plenty,
+            Timeout = LongTimeout,
         };
         return (await CallAsync(engine, call)).TryGetProperty("own", out _);
     }
@@ -147,7 +147,7 @@ public sealed class OwnFolderTests
         {
             Algorithm = "sentiment_analysis",
             Texts = ["This is good, and it is for you."],
-            Timeout = Plenty,
+            Timeout = LongTimeout,
         };
         return (await CallAsync(engine, call)).GetProperty("scores")[0].GetProperty("compound").GetDouble();
     }

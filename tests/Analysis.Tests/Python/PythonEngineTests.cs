@@ -8,7 +8,7 @@ namespace Pipeline.Analysis.Tests.Python;
 [Collection(PythonFolder.Collection)]
 public sealed class PythonEngineTests
 {
-    static readonly TimeSpan Plenty = TimeSpan.FromSeconds(60);
+    static readonly TimeSpan LongTimeout = TimeSpan.FromSeconds(60);
 
     static Task<PythonOutcome> CallAsync(
         PythonEngine engine,
@@ -16,13 +16,13 @@ public sealed class PythonEngineTests
         double[] values,
         string parameters = "{}",
         TimeSpan? deadline = null
-    ) => engine.CallAsync(PythonCall.Create(algorithm, values, deadline ?? Plenty, parameters), CancellationToken.None);
+    ) => engine.CallAsync(PythonCall.Create(algorithm, values, deadline ?? LongTimeout, parameters), CancellationToken.None);
 
     [Fact]
     public async Task The_algorithms_of_this_repository_are_found_and_run()
     {
         await using var folder = new PythonFolder(misbehaving: false);
-        var engine = await folder.NeededAsync(o => o.PythonAlgorithms = "");
+        var engine = await folder.StartOrSkipAsync(o => o.PythonAlgorithms = "");
         Assert.Equal(
             [
                 "anomaly_detection",
@@ -48,7 +48,7 @@ public sealed class PythonEngineTests
             {
                 Algorithm = "sentiment_analysis",
                 Texts = ["VADER is smart, handsome, and funny!", "naïve “quotes” 😀 \u0000"],
-                Timeout = Plenty,
+                Timeout = LongTimeout,
             },
             CancellationToken.None
         );
@@ -60,7 +60,7 @@ public sealed class PythonEngineTests
             {
                 Algorithm = "linear_regression",
                 Columns = [new("x", x), new("y", y)],
-                Timeout = Plenty,
+                Timeout = LongTimeout,
             },
             CancellationToken.None
         );
@@ -75,11 +75,11 @@ public sealed class PythonEngineTests
     }
 
     [Fact]
-    public async Task Numbers_of_any_amount_come_through_as_they_are()
+    public async Task Arrays_of_any_size_up_to_the_limit_are_transferred_unchanged()
     {
         await using var folder = new PythonFolder();
-        var engine = await folder.NeededAsync(o => o.PythonArrayBytesMax = 16 * 1024 * 1024);
-        // Below and above what goes through shared memory, and up to the limit.
+        var engine = await folder.StartOrSkipAsync(o => o.PythonArrayBytesMax = 16 * 1024 * 1024);
+        // The sizes are below and above the threshold for shared memory, and go up to the limit.
         foreach (var n in (int[])[0, 1, 8191, 8192, 100_000, 2 * 1024 * 1024])
         {
             var outcome = await CallAsync(engine, "echo", [.. Enumerable.Range(0, n).Select(i => (double)i)]);
@@ -109,14 +109,14 @@ public sealed class PythonEngineTests
     }
 
     [Fact]
-    public async Task Waiting_is_bounded_and_ends_at_the_deadline()
+    public async Task The_wait_queue_is_bounded_and_a_waiting_call_fails_at_its_deadline()
     {
         await using var folder = new PythonFolder();
-        var engine = await folder.NeededAsync(o => (o.PythonWorkersMax, o.PythonWaitersMax) = (1, 1));
+        var engine = await folder.StartOrSkipAsync(o => (o.PythonWorkersMax, o.PythonWaitersMax) = (1, 1));
         var running = CallAsync(engine, "sleeps", [1], """{"s": 10}""");
-        await Until.TrueAsync("it runs", Plenty, () => engine.Pool.Idle == 0);
+        await Until.TrueAsync("the first call is running", LongTimeout, () => engine.Pool.Idle == 0);
         var waiting = CallAsync(engine, "echo", [1], deadline: TimeSpan.FromSeconds(5));
-        await Until.TrueAsync("one waits", Plenty, () => engine.Pool.Waiting == 1 || waiting.IsCompleted);
+        await Until.TrueAsync("the second call is waiting", LongTimeout, () => engine.Pool.Waiting == 1 || waiting.IsCompleted);
         if (!waiting.IsCompleted)
             Assert.Equal(PythonErrorCode.Busy, (await CallAsync(engine, "echo", [1])).Error?.Code);
         Assert.Equal(PythonErrorCode.Busy, (await waiting).Error?.Code);
@@ -129,10 +129,10 @@ public sealed class PythonEngineTests
     }
 
     [Fact]
-    public async Task Workers_are_replaced_after_so_many_calls()
+    public async Task A_worker_is_replaced_after_the_maximum_number_of_calls()
     {
         await using var folder = new PythonFolder();
-        var engine = await folder.NeededAsync(o => (o.PythonWorkersMax, o.PythonWorkerCallsMax) = (1, 5));
+        var engine = await folder.StartOrSkipAsync(o => (o.PythonWorkersMax, o.PythonWorkerCallsMax) = (1, 5));
         var workers = new List<int?>();
         for (var i = 0; i < 12; i++)
             workers.Add((await CallAsync(engine, "ticks", [1])).Worker);
@@ -141,7 +141,7 @@ public sealed class PythonEngineTests
     }
 
     [Fact]
-    public async Task Without_an_interpreter_it_says_which_package_is_missing()
+    public async Task Python_is_unavailable_without_an_interpreter_and_a_missing_package_is_named()
     {
         await using var folder = new PythonFolder();
         var fake = Path.Combine(folder.Folder, "python3");
@@ -182,7 +182,7 @@ public sealed class PythonEngineTests
 
     static async Task SkipWithoutDebiansPackagesAsync()
     {
-        var (_, output) = await Bash.RunAsync("/usr/bin/python3 -B python/worker.py --check", Plenty);
+        var (_, output) = await Bash.RunAsync("/usr/bin/python3 -B python/worker.py --check", LongTimeout);
         Assert.SkipWhen(
             !File.Exists("/usr/bin/python3") || output.StartsWith("missing: ", StringComparison.Ordinal),
             "apt-get install python3-numpy python3-scipy python3-sklearn python3-statsmodels"
@@ -202,7 +202,7 @@ public sealed class PythonEngineTests
     }
 
     [Fact]
-    public async Task A_worker_of_another_protocol_version_is_refused_by_name()
+    public async Task A_worker_with_another_protocol_version_is_rejected_and_both_versions_are_named()
     {
         Assert.SkipUnless(File.Exists("/usr/bin/python3"), "This test needs /usr/bin/python3: apt-get install python3");
         await using var folder = new PythonFolder();
@@ -227,7 +227,7 @@ public sealed class PythonEngineTests
     }
 
     [Fact]
-    public async Task Off_looks_for_nothing()
+    public async Task Calls_return_Unavailable_while_Python_is_off()
     {
         using var engine = new PythonEngine(
             new PythonOptions { Python = PythonUse.Off },
@@ -243,7 +243,7 @@ public sealed class PythonEngineTests
     }
 
     [Fact]
-    public void Wrong_options_are_named()
+    public void Validation_names_each_invalid_option()
     {
         var options = new PythonOptions
         {

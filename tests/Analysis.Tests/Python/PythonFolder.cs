@@ -6,7 +6,7 @@ namespace Pipeline.Analysis.Tests.Python;
 /// <summary>A folder of algorithms that a test may change, and engines that run them in real processes.</summary>
 sealed class PythonFolder : IAsyncDisposable
 {
-    /// <summary>Those who start Python do so one after the other: each takes a core or two.</summary>
+    /// <summary>Tests that start Python run sequentially, because each needs one or two cores.</summary>
     public const string Collection = "Python";
 
     static readonly TimeSpan ReadyWithin = TimeSpan.FromMinutes(2);
@@ -24,7 +24,7 @@ sealed class PythonFolder : IAsyncDisposable
 
     public void Write(string file, string text)
     {
-        // By a rename, as an editor saves: nobody reads half a file.
+        // Rename the file into place, as editors do, so that the engine never reads a partial file.
         var next = Path.Combine(Folder, "." + file);
         File.WriteAllText(next, text);
         File.Move(next, Path.Combine(Folder, file), overwrite: true);
@@ -37,7 +37,7 @@ sealed class PythonFolder : IAsyncDisposable
         return engine;
     }
 
-    /// <summary>An engine that has just begun to look for an interpreter.</summary>
+    /// <summary>Starts an engine without waiting until it is ready.</summary>
     public PythonEngine Begin(Action<PythonOptions>? set = null)
     {
         var options = new PythonOptions
@@ -52,25 +52,25 @@ sealed class PythonFolder : IAsyncDisposable
         set?.Invoke(options);
         var engine = new PythonEngine(options, TimeProvider.System, NullLogger<PythonEngine>.Instance);
         _engines.Add(engine);
-        // ExecuteAsync yields at once: what is begun here is the wait for nothing.
+        // ExecuteAsync yields immediately, so there is nothing to wait for.
         _ = engine.StartAsync(CancellationToken.None);
         return engine;
     }
 
-    /// <summary>Where the packages are missing there is nothing to test.</summary>
-    public static void Needs(PythonEngine engine) =>
+    /// <summary>Skips the test if Python or its packages are missing.</summary>
+    public static void SkipIfUnavailable(PythonEngine engine) =>
         Assert.SkipWhen(engine.State.Status == PythonStatus.Unavailable, engine.State.Reason);
 
-    /// <summary>An engine, or a skipped test.</summary>
-    public async Task<PythonEngine> NeededAsync(Action<PythonOptions>? set = null)
+    /// <summary>Starts an engine, or skips the test if Python is unavailable.</summary>
+    public async Task<PythonEngine> StartOrSkipAsync(Action<PythonOptions>? set = null)
     {
         var engine = await StartAsync(set);
-        Needs(engine);
+        SkipIfUnavailable(engine);
         return engine;
     }
 
     /// <summary>
-    /// Processes of this folder's zygotes and workers, as the system sees them: a fork keeps its parent's command line.
+    /// Lists the process ids of this folder's zygotes and workers. A forked process keeps its parent's command line.
     /// </summary>
     public List<int> Processes() =>
         [
@@ -93,7 +93,7 @@ sealed class PythonFolder : IAsyncDisposable
     {
         try
         {
-            // A process that has ended and was not waited for has no command line.
+            // A zombie process has an empty command line.
             return File.ReadAllText(Path.Combine(process, file));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -111,7 +111,7 @@ sealed class PythonFolder : IAsyncDisposable
         }
         try
         {
-            await Until.TrueAsync("every process of it has ended", TimeSpan.FromSeconds(10), () =>
+            await Until.TrueAsync("all Python processes have exited", TimeSpan.FromSeconds(10), () =>
                 Processes().Count == 0
             );
         }

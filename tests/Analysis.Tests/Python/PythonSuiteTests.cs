@@ -3,7 +3,7 @@ using Pipeline.Support;
 
 namespace Pipeline.Analysis.Tests.Python;
 
-/// <summary>The Python side's own tests and types, by Debian's pytest and mypy.</summary>
+/// <summary>Runs the Python code's own tests and type checks with Debian's pytest and mypy.</summary>
 [Collection(PythonFolder.Collection)]
 public sealed class PythonSuiteTests
 {
@@ -12,7 +12,7 @@ public sealed class PythonSuiteTests
     [Fact]
     public async Task Pytest_passes()
     {
-        await NeedsAsync("pytest", "numpy", "scipy", "sklearn", "statsmodels");
+        await SkipWithoutModulesAsync("pytest", "numpy", "scipy", "sklearn", "statsmodels");
         var (exit, output) = await RunAsync("-B", "-m", "pytest", "-q");
         Seeds.Say(output.TrimEnd().Split('\n')[^1]);
         Assert.True(exit == 0, output);
@@ -20,9 +20,9 @@ public sealed class PythonSuiteTests
 
     [Fact]
     [Lint]
-    public async Task Mypy_finds_nothing_even_when_strict()
+    public async Task Mypy_passes_in_strict_mode()
     {
-        await NeedsAsync("mypy", "numpy", "pytest");
+        await SkipWithoutModulesAsync("mypy", "numpy", "pytest");
         var (exit, output) = await RunAsync("-m", "mypy", "--strict", "--cache-dir", "/dev/null");
         Assert.True(exit == 0, output);
     }
@@ -30,7 +30,7 @@ public sealed class PythonSuiteTests
     [Fact]
     public async Task The_wheel_builds_and_is_enough_to_load_and_call_an_algorithm()
     {
-        await NeedsAsync("setuptools", "wheel", "numpy");
+        await SkipWithoutModulesAsync("setuptools", "wheel", "numpy");
         var folder = Directory.CreateTempSubdirectory("pipeline-test-wheel-").FullName;
         try
         {
@@ -57,7 +57,7 @@ public sealed class PythonSuiteTests
         }
     }
 
-    static async Task NeedsAsync(params string[] modules)
+    static async Task SkipWithoutModulesAsync(params string[] modules)
     {
         var (exit, output) = File.Exists(Interpreter)
             ? await RunAsync("-c", "import " + string.Join(", ", modules))
@@ -76,7 +76,7 @@ public sealed class PythonSuiteTests
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
-        // One core: two others run tests beside this.
+        // Use one core, because other tests run at the same time.
         start.Environment["OPENBLAS_NUM_THREADS"] = "1";
         using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(5));
         using var process = TestCosts.StartProcess(start);

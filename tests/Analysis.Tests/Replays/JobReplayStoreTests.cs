@@ -16,17 +16,17 @@ public sealed class JobReplayStoreTests
 {
     static readonly JobReplayRange Range = new("analysis.requests", "id", 0, 0, 100);
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Token => TestContext.Current.CancellationToken;
 
     static JobReplayClaims Claims(Store store, string owner, TimeSpan? lease = null) =>
         new(store.Pool, owner, lease ?? TimeSpan.FromMinutes(1));
 
     static async Task<JobReplayClaims> StartedAsync(Store store, string name)
     {
-        await new JobReplayStore(store.Pool).CreateAsync(name, new JobReplayScope(), 100, null, Stop);
+        await new JobReplayStore(store.Pool).CreateAsync(name, new JobReplayScope(), 100, null, Token);
         var claims = Claims(store, "me");
-        Assert.Equal(name, await claims.ClaimAsync(Stop));
-        await claims.BeginAsync(name, [Range], null, Stop);
+        Assert.Equal(name, await claims.ClaimAsync(Token));
+        await claims.BeginAsync(name, [Range], null, Token);
         return claims;
     }
 
@@ -51,24 +51,24 @@ public sealed class JobReplayStoreTests
         var claims = await StartedAsync(store, "erased");
         var requests = new ReplayedJobStore(store.Pool);
         Task WriteAsync(int offset, ReplayedJob request) =>
-            requests.WriteAsync("erased", claims.Owner, Range with { Next = offset }, request, Stop);
+            requests.WriteAsync("erased", claims.Owner, Range with { Next = offset }, request, Token);
         await WriteAsync(0, Outcome("annas", "anna", "bert"));
         await WriteAsync(1, Outcome("berts", "bert"));
 
         var erasures = new ErasureRequests(store.Pool);
-        var id = await erasures.CreateAsync("default", "anna", null, null, Stop);
-        var request = (await erasures.PendingAsync(ErasureRequests.Postgres, Stop)).Single(r => r.Id == id);
+        var id = await erasures.CreateAsync("default", "anna", null, null, Token);
+        var request = (await erasures.PendingAsync(ErasureRequests.Postgres, Token)).Single(r => r.Id == id);
         var erasure = new PostgresErasure(store.Sessions, AllFeatures.Catalog);
-        Assert.Equal(1, (await erasure.FindAsync(request, Stop))["control.replayed_requests"]);
-        Assert.Equal(1, (await erasure.EraseAsync(request, Stop))["replayed_requests"]);
-        Assert.Empty(await erasure.FindAsync(request, Stop));
+        Assert.Equal(1, (await erasure.FindAsync(request, Token))["control.replayed_requests"]);
+        Assert.Equal(1, (await erasure.EraseAsync(request, Token))["replayed_requests"]);
+        Assert.Empty(await erasure.FindAsync(request, Token));
         Assert.Equal(["berts"], await KeptAsync(store));
 
         // Read before the erasure, and stored after it.
         await WriteAsync(2, Outcome("annas again", "anna"));
         await WriteAsync(3, Outcome("nobodys"));
         Assert.Equal(["berts", "nobodys"], await KeptAsync(store));
-        Assert.Equal(4, Assert.Single(await claims.GetRangesAsync("erased", Stop)).Next);
+        Assert.Equal(4, Assert.Single(await claims.GetRangesAsync("erased", Token)).Next);
     }
 
     [Fact]
@@ -77,55 +77,55 @@ public sealed class JobReplayStoreTests
         await using var store = await Store.MigratedAsync();
         var requests = new ReplayedJobStore(store.Pool);
         var first = await StartedAsync(store, "mine");
-        Assert.Null(await Claims(store, "other").ClaimAsync(Stop));
-        Assert.Equal(1, await first.RecordAttemptAsync("mine", "id/0/0", Stop));
+        Assert.Null(await Claims(store, "other").ClaimAsync(Token));
+        Assert.Equal(1, await first.RecordAttemptAsync("mine", "id/0/0", Token));
         await store.Database.RowsAsync("UPDATE control.request_replays SET lease_until = now() - interval '1 s'", _ =>
             0
         );
         var other = Claims(store, "other");
-        Assert.Equal("mine", await other.ClaimAsync(Stop));
-        Assert.Equal(2, await other.RecordAttemptAsync("mine", "id/0/0", Stop));
-        Assert.False(await first.RenewAsync("mine", Stop));
+        Assert.Equal("mine", await other.ClaimAsync(Token));
+        Assert.Equal(2, await other.RecordAttemptAsync("mine", "id/0/0", Token));
+        Assert.False(await first.RenewAsync("mine", Token));
         await Assert.ThrowsAsync<JobReplayLostException>(() =>
-            requests.WriteAsync("mine", first.Owner, Range, Outcome("a"), Stop)
+            requests.WriteAsync("mine", first.Owner, Range, Outcome("a"), Token)
         );
         Assert.Empty(await KeptAsync(store));
-        await requests.WriteAsync("mine", other.Owner, Range, Outcome("a"), Stop);
-        Assert.True((await requests.FindAsync("mine", new JobKey("default", "a"), [1], Stop)).ShouldSkip);
+        await requests.WriteAsync("mine", other.Owner, Range, Outcome("a"), Token);
+        Assert.True((await requests.FindAsync("mine", new JobKey("default", "a"), [1], Token)).ShouldSkip);
 
-        await new JobReplayStore(store.Pool).DiscardAsync("mine", Stop);
+        await new JobReplayStore(store.Pool).DiscardAsync("mine", Token);
         await Assert.ThrowsAsync<JobReplayLostException>(() =>
-            requests.WriteAsync("mine", other.Owner, Range with { Next = 1 }, Outcome("b"), Stop)
+            requests.WriteAsync("mine", other.Owner, Range with { Next = 1 }, Outcome("b"), Token)
         );
-        await new JobReplayStore(store.Pool).CreateAsync("old", new JobReplayScope(), 100, null, Stop);
-        Assert.Equal(["mine"], await other.RemoveAsync(TimeSpan.FromDays(1), Stop));
-        Assert.Equal(["old"], await other.RemoveAsync(TimeSpan.Zero, Stop));
+        await new JobReplayStore(store.Pool).CreateAsync("old", new JobReplayScope(), 100, null, Token);
+        Assert.Equal(["mine"], await other.RemoveAsync(TimeSpan.FromDays(1), Token));
+        Assert.Equal(["old"], await other.RemoveAsync(TimeSpan.Zero, Token));
         Assert.Empty(await KeptAsync(store));
     }
 
     [Fact]
-    public async Task Releasing_a_replay_takes_back_only_the_own_attempt()
+    public async Task Releasing_a_replay_undoes_only_the_attempt_of_the_releasing_process()
     {
         await using var store = await Store.MigratedAsync();
         var dies = await StartedAsync(store, "tried");
-        Assert.Equal(1, await dies.RecordAttemptAsync("tried", "id/0/0", Stop));
+        Assert.Equal(1, await dies.RecordAttemptAsync("tried", "id/0/0", Token));
         await store.Database.RowsAsync("UPDATE control.request_replays SET lease_until = now() - interval '1 s'", _ =>
             0
         );
         foreach (var (owner, tries) in new[] { ("waits", false), ("stops", true), ("waits too", false) })
         {
             var claims = Claims(store, owner);
-            Assert.Equal("tried", await claims.ClaimAsync(Stop));
+            Assert.Equal("tried", await claims.ClaimAsync(Token));
             if (tries)
-                Assert.Equal(2, await claims.RecordAttemptAsync("tried", "id/0/0", Stop));
-            await claims.ReleaseAsync("tried", TimeSpan.Zero, null, Stop);
+                Assert.Equal(2, await claims.RecordAttemptAsync("tried", "id/0/0", Token));
+            await claims.ReleaseAsync("tried", TimeSpan.Zero, null, Token);
         }
         var last = Claims(store, "last");
-        Assert.Equal("tried", await last.ClaimAsync(Stop));
-        Assert.Equal(2, await last.RecordAttemptAsync("tried", "id/0/0", Stop));
+        Assert.Equal("tried", await last.ClaimAsync(Token));
+        Assert.Equal(2, await last.RecordAttemptAsync("tried", "id/0/0", Token));
         // The release failed, and the same process claims the replay again.
-        Assert.Equal("tried", await last.ClaimAsync(Stop));
-        Assert.Equal(2, await last.RecordAttemptAsync("tried", "id/0/0", Stop));
+        Assert.Equal("tried", await last.ClaimAsync(Token));
+        Assert.Equal(2, await last.RecordAttemptAsync("tried", "id/0/0", Token));
     }
 
     [Fact]
@@ -133,7 +133,7 @@ public sealed class JobReplayStoreTests
     {
         await using var store = await Store.MigratedAsync();
         var replays = new JobReplayStore(store.Pool);
-        Task<JobReplay?> RequestAsync(string? name) => replays.CreateAsync(name, new JobReplayScope(), 100, null, Stop);
+        Task<JobReplay?> RequestAsync(string? name) => replays.CreateAsync(name, new JobReplayScope(), 100, null, Token);
         Assert.NotNull(await RequestAsync("requests-1"));
         Assert.Null(await RequestAsync("requests-1"));
         Assert.Equal("requests-2", (await RequestAsync(null))?.Name);
@@ -164,21 +164,21 @@ public sealed class JobReplayStoreTests
                     new ReplayedResult("""{"value":1}""", null, "1", 2),
                     new ReplayedResult($$"""{"value":2,"text":"{{(i == 3 ? text : "")}}"}""", null, "2", 4)
                 ),
-                Stop
+                Token
             );
         var diffs = new JobDiffReader(store.Pool);
-        Assert.Equal(new JobDiffCounts(6, 2, 4, 0, 0, 0, 0, 2, 4), await diffs.CountAsync("paged", 1e-9, Stop));
+        Assert.Equal(new JobDiffCounts(6, 2, 4, 0, 0, 0, 0, 2, 4), await diffs.CountAsync("paged", 1e-9, Token));
         var (seen, after) = (new List<string>(), (JobDiffPageKey?)null);
         do
         {
-            var (page, next) = await diffs.ListAsync("paged", 1e-9, null, 1, after, Stop);
+            var (page, next) = await diffs.ListAsync("paged", 1e-9, null, 1, after, Token);
             if (after is null)
                 Assert.Equal(Base64Url.EncodeToString("difference\nInfinity\ndefault\n5"u8), next);
             after = Cursor<JobDiffPageKey>.TryParse(next, out var cursor) ? cursor!.After : null;
             seen.AddRange(page.Select(r => $"{r.RequestId}:{r.Difference}:{r.Now.Result is null}"));
         } while (after is not null);
         Assert.Equal(["5::False", "3:0.5:True", "4:0.5:False", "2:0.1:False"], seen);
-        var whole = Assert.Single((await diffs.ListAsync("paged", 0, "3", 5, null, Stop)).Requests);
+        var whole = Assert.Single((await diffs.ListAsync("paged", 0, "3", 5, null, Token)).Requests);
         Assert.Equal(text, whole.Now.Result?.GetProperty("text").GetString());
     }
 
@@ -190,32 +190,32 @@ public sealed class JobReplayStoreTests
             new JobExecutionStore(store.Pool, "one", TimeSpan.FromMinutes(1)),
             new ReplayedJobStore(store.Pool)
         );
-        var task = new JobKey("default", "a");
-        await execution.AdmitAsync([(new NewJob(task, [1], "kmeans", AnalysisPriority.Normal), true)], Stop);
+        var key = new JobKey("default", "a");
+        await execution.AdmitAsync([(new NewJob(key, [1], "kmeans", AnalysisPriority.Normal), true)], Token);
         // The job hasn't finished.
-        Assert.True(await requests.FindAsync("r", task, [1], Stop) is { ShouldSkip: false, Result: null });
+        Assert.True(await requests.FindAsync("r", key, [1], Token) is { ShouldSkip: false, Result: null });
         await new JobResultStore(store.Pool).WriteAsync(
             [
                 new JobResult(
-                    task,
+                    key,
                     TaskState.Completed,
                     """{"value":1}""",
                     null,
                     """{"algorithm_version":"1.0","duration_ms":2.5,"users":["anna","bert"],"user_id":"dora"}"""
                 ),
             ],
-            Stop
+            Token
         );
-        var found = await requests.FindAsync("r", task, [1], Stop);
+        var found = await requests.FindAsync("r", key, [1], Token);
         Assert.False(found.ShouldSkip);
         Assert.Equal(
             ("""{"value":1}""", "1.0", 2.5, "anna bert dora"),
             (found.Result!.Result, found.Result.Version, found.Result.DurationMs, string.Join(' ', found.Result.Users))
         );
         // A different request with the same id.
-        Assert.True((await requests.FindAsync("r", task, [2], Stop)).ShouldSkip);
+        Assert.True((await requests.FindAsync("r", key, [2], Token)).ShouldSkip);
         Assert.True(
-            await requests.FindAsync("r", new JobKey("acme", "a"), [1], Stop) is { ShouldSkip: false, Result: null }
+            await requests.FindAsync("r", new JobKey("acme", "a"), [1], Token) is { ShouldSkip: false, Result: null }
         );
         const string cached = """{"duration_ms":0.1,"cached":true}""";
         Assert.Null(OriginalJob.Read("{}", null, cached, null).DurationMs);

@@ -8,15 +8,15 @@ using static Pipeline.Helpers.Algorithms.NativeEngine;
 namespace Pipeline.Unit.Tests.Analysis;
 
 /// <summary>
-/// Requests as clients write them, through the engine with its native algorithms. Python's have tests of their own.
+/// Runs JSON requests through the engine with its native algorithms. The Python algorithms have their own tests.
 /// </summary>
 public sealed class AnalysisEngineTests
 {
     readonly AnalysisSettings _settings = new() { CacheFrom = TimeSpan.Zero };
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Token => TestContext.Current.CancellationToken;
 
-    Task<AnalysisOutcome> AskAsync(string json) => NativeEngine.New(_settings, out _).ExecuteAsync(Request(json), Stop);
+    Task<AnalysisOutcome> RunAsync(string json) => NativeEngine.New(_settings, out _).ExecuteAsync(Request(json), Token);
 
     [Theory]
     [InlineData("sum", "{}", "[1,2,3,4]", """{"value":10,"n":4}""")]
@@ -61,9 +61,9 @@ public sealed class AnalysisEngineTests
     [InlineData("threshold", """{"max":0}""", "[-1,0,1]", """{"anomalies":[2],"low":null,"high":0,"n":3}""")]
     [InlineData("threshold", """{"min":2}""", "[null,null]", """{"anomalies":[],"low":2,"high":null,"n":0}""")]
     [InlineData("threshold", """{"min":2}""", "[]", """{"anomalies":[],"low":2,"high":null,"n":0}""")]
-    public async Task A_native_algorithm_answers(string algorithm, string parameters, string values, string result)
+    public async Task A_native_algorithm_returns_the_expected_result(string algorithm, string parameters, string values, string result)
     {
-        var outcome = await AskAsync(
+        var outcome = await RunAsync(
             $$$"""{"algorithm":"{{{algorithm}}}","parameters":{{{parameters}}},"input":{"values":{{{values}}}}}"""
         );
         Assert.Null(outcome.Fault);
@@ -96,14 +96,14 @@ public sealed class AnalysisEngineTests
         """{"algorithm":"matrix_multiply","parameters":{"matrix_a":[[1,2],[3,4]],"matrix_b":[[5,6],[7,8]]},"timeout_seconds":30}""",
         """{"matrix":[[19,22],[43,50]],"rows":2,"columns":2}"""
     )]
-    public async Task Columns_and_matrices_are_answered(string request, string result)
+    public async Task Columns_raw_floats_and_matrices_give_the_expected_result(string request, string result)
     {
-        var outcome = await AskAsync(request);
+        var outcome = await RunAsync(request);
         Assert.Null(outcome.Fault);
         AssertClose(JsonDocument.Parse(result).RootElement, JsonDocument.Parse(outcome.Result).RootElement);
     }
 
-    /// <summary>The same but for the last bits of numbers.</summary>
+    /// <summary>Asserts that two JSON values are equal, except for rounding errors in numbers.</summary>
     static void AssertClose(JsonElement expected, JsonElement actual)
     {
         Assert.Equal(expected.ValueKind, actual.ValueKind);
@@ -132,20 +132,20 @@ public sealed class AnalysisEngineTests
     }
 
     [Fact]
-    public async Task A_result_that_is_known_is_not_computed_again_whatever_the_order_of_the_parameters()
+    public async Task A_cached_result_is_reused_regardless_of_parameter_order_until_it_is_purged()
     {
         var engine = NativeEngine.New(_settings, out var cache);
         var first = await engine.ExecuteAsync(
             Request("""{"algorithm":"std","parameters":{"ddof":0,"nan":"omit"},"input":{"values":[1,2]}}"""),
-            Stop
+            Token
         );
         var again = await engine.ExecuteAsync(
             Request("""{"algorithm":"std","parameters":{"nan":"omit", "ddof":0},"input":{"values":[1,2]}}"""),
-            Stop
+            Token
         );
         var other = await engine.ExecuteAsync(
             Request("""{"algorithm":"std","parameters":{"nan":"omit","ddof":0},"input":{"values":[1,3]}}"""),
-            Stop
+            Token
         );
         Assert.Equal(
             (false, true, false),
@@ -160,7 +160,7 @@ public sealed class AnalysisEngineTests
             (
                 await engine.ExecuteAsync(
                     Request("""{"algorithm":"std","parameters":{"ddof":0,"nan":"omit"},"input":{"values":[1,2]}}"""),
-                    Stop
+                    Token
                 )
             )
                 .Metadata!
@@ -169,12 +169,12 @@ public sealed class AnalysisEngineTests
     }
 
     [Fact]
-    public async Task Values_and_a_column_of_that_name_are_two_inputs()
+    public async Task Values_and_a_column_named_values_have_separate_cache_entries()
     {
         var engine = NativeEngine.New(_settings, out var cache);
-        await engine.ExecuteAsync(Request("""{"algorithm":"mean","input":{"values":[1,2]}}"""), Stop);
+        await engine.ExecuteAsync(Request("""{"algorithm":"mean","input":{"values":[1,2]}}"""), Token);
         Assert.False(
-            (await engine.ExecuteAsync(Request("""{"algorithm":"mean","input":{"columns":{"values":[1,2]}}}"""), Stop))
+            (await engine.ExecuteAsync(Request("""{"algorithm":"mean","input":{"columns":{"values":[1,2]}}}"""), Token))
                 .Metadata!
                 .IsCached
         );
@@ -182,44 +182,44 @@ public sealed class AnalysisEngineTests
     }
 
     [Fact]
-    public async Task A_matrix_of_correlations_is_bounded()
+    public async Task A_correlation_matrix_with_too_many_columns_is_rejected()
     {
         var columns = string.Join(',', Enumerable.Range(0, 1001).Select(i => $"\"c{i}\":[1,2]"));
         Assert.Equal(
             "too_large",
-            (await AskAsync("""{"algorithm":"correlation","input":{"columns":{""" + columns + "}}}")).Fault!.Code
+            (await RunAsync("""{"algorithm":"correlation","input":{"columns":{""" + columns + "}}}")).Fault!.Code
         );
     }
 
     [Fact]
-    public async Task Results_are_forgotten_by_age_and_by_bytes()
+    public async Task Cached_results_are_evicted_by_age_and_by_size()
     {
         var clock = new ManualClock(DateTimeOffset.UnixEpoch);
         _settings.CacheBytesMax = 1500;
         var engine = NativeEngine.New(_settings, out var cache, clock);
-        Task<AnalysisOutcome> AskAsync(int value) =>
-            engine.ExecuteAsync(Request($$$"""{"algorithm":"mean","input":{"values":[{{{value}}}]}}"""), Stop);
+        Task<AnalysisOutcome> RunAsync(int value) =>
+            engine.ExecuteAsync(Request($$$"""{"algorithm":"mean","input":{"values":[{{{value}}}]}}"""), Token);
         for (var i = 0; i < 20; i++)
         {
-            await AskAsync(i);
+            await RunAsync(i);
             Assert.True(cache.Statistics.Bytes <= _settings.CacheBytesMax);
         }
-        Assert.True((await AskAsync(19)).Metadata!.IsCached);
-        Assert.False((await AskAsync(0)).Metadata!.IsCached);
+        Assert.True((await RunAsync(19)).Metadata!.IsCached);
+        Assert.False((await RunAsync(0)).Metadata!.IsCached);
         clock.Advance(_settings.CacheFor);
-        Assert.False((await AskAsync(19)).Metadata!.IsCached);
+        Assert.False((await RunAsync(19)).Metadata!.IsCached);
     }
 
     [Fact]
-    public async Task A_fault_is_never_remembered()
+    public async Task An_error_is_not_cached()
     {
         var engine = NativeEngine.New(_settings, out var cache);
-        await engine.ExecuteAsync(Request("""{"algorithm":"mean","input":{"values":[]}}"""), Stop);
+        await engine.ExecuteAsync(Request("""{"algorithm":"mean","input":{"values":[]}}"""), Token);
         Assert.Equal(0, cache.Statistics.Entries);
     }
 
     [Fact]
-    public async Task A_deadline_ends_the_wait_and_what_still_runs_holds_its_place()
+    public async Task A_slow_request_times_out_and_its_slot_is_freed_when_the_kernel_finishes()
     {
         _settings.MaxConcurrent = 1;
         var engine = NativeEngine.New(_settings, out _);
@@ -235,11 +235,11 @@ public sealed class AnalysisEngineTests
             new ValuesInput(values),
             new AnalysisOptions(TimeoutMs: 50)
         );
-        Assert.Equal("timeout", (await engine.ExecuteAsync(slow, Stop)).Fault!.Code);
-        // The kernel looks at its token between pieces; until then nobody else gets its place.
-        await Until.TrueAsync("the kernel has ended", TimeSpan.FromSeconds(60), async () =>
+        Assert.Equal("timeout", (await engine.ExecuteAsync(slow, Token)).Fault!.Code);
+        // The kernel checks its cancellation token only between chunks, and keeps its slot until then.
+        await Until.TrueAsync("the kernel has finished", TimeSpan.FromSeconds(60), async () =>
         {
-            var next = await engine.ExecuteAsync(Request("""{"algorithm":"mean","input":{"values":[1]}}"""), Stop);
+            var next = await engine.ExecuteAsync(Request("""{"algorithm":"mean","input":{"values":[1]}}"""), Token);
             Assert.True(next.Fault is null or { Code: "overloaded" });
             return next.Fault is null;
         });
@@ -247,16 +247,16 @@ public sealed class AnalysisEngineTests
     }
 
     [Fact]
-    public async Task Whoever_gives_up_is_told_so()
+    public async Task A_cancelled_request_returns_the_cancelled_error()
     {
-        using var given = new CancellationTokenSource();
-        await given.CancelAsync();
+        using var cancellation = new CancellationTokenSource();
+        await cancellation.CancelAsync();
         Assert.Equal(
             "cancelled",
             (
                 await NativeEngine
                     .New(_settings, out _)
-                    .ExecuteAsync(Request("""{"algorithm":"mean","input":{"values":[1]}}"""), given.Token)
+                    .ExecuteAsync(Request("""{"algorithm":"mean","input":{"values":[1]}}"""), cancellation.Token)
             )
                 .Fault!
                 .Code
@@ -264,10 +264,10 @@ public sealed class AnalysisEngineTests
     }
 
     [Fact]
-    public void Every_algorithm_says_what_it_is()
+    public void Every_native_algorithm_has_a_summary_and_described_parameters()
     {
         var algorithms = NativeEngine.New(_settings, out _).Algorithms;
-        string[] wanted =
+        string[] expected =
         [
             "mean",
             "median",
@@ -297,7 +297,7 @@ public sealed class AnalysisEngineTests
             "dawid_skene",
             "iou_matching",
         ];
-        Assert.Equal(wanted.Order(StringComparer.Ordinal), algorithms.Select(a => a.Name));
+        Assert.Equal(expected.Order(StringComparer.Ordinal), algorithms.Select(a => a.Name));
         Assert.All(algorithms, a =>
         {
             Assert.EndsWith(".", a.Summary, StringComparison.Ordinal);
@@ -309,9 +309,9 @@ public sealed class AnalysisEngineTests
     }
 
     [Fact]
-    public async Task An_algorithm_of_Python_alone_is_told_to_be_away()
+    public async Task A_Python_only_algorithm_is_unknown_while_Python_is_off_and_the_error_names_the_setting()
     {
-        var outcome = await AskAsync("""{"algorithm":"kmeans","input":{"values":[1,2]}}""");
+        var outcome = await RunAsync("""{"algorithm":"kmeans","input":{"values":[1,2]}}""");
         Assert.Equal("unknown_algorithm", outcome.Fault!.Code);
         Assert.Contains("Pipeline:Analysis:Python is off", outcome.Fault.Message, StringComparison.Ordinal);
     }

@@ -4,10 +4,10 @@ using static Pipeline.Helpers.Algorithms.NativeEngine;
 
 namespace Pipeline.Unit.Tests.Analysis;
 
-/// <summary>Requests that the native algorithms cannot answer, and what the client is told.</summary>
+/// <summary>Requests that the native algorithms reject, and the errors that the client receives.</summary>
 public sealed class AnalysisFaultTests
 {
-    static Task<AnalysisOutcome> AskAsync(string json) =>
+    static Task<AnalysisOutcome> RunAsync(string json) =>
         NativeEngine
             .New(new AnalysisSettings { CacheFrom = TimeSpan.Zero }, out _)
             .ExecuteAsync(Request(json), TestContext.Current.CancellationToken);
@@ -180,14 +180,14 @@ public sealed class AnalysisFaultTests
         "/input/values",
         "takes only parameters"
     )]
-    public async Task What_cannot_be_answered_is_a_fault_with_its_place(
+    public async Task An_invalid_request_returns_an_error_with_a_code_and_a_path(
         string request,
         string code,
         string path,
         string message
     )
     {
-        var outcome = await AskAsync(request);
+        var outcome = await RunAsync(request);
         Assert.Equal((code, path), (outcome.Fault!.Code, outcome.Fault.Path));
         Assert.Contains(message, outcome.Fault.Message, StringComparison.Ordinal);
         Assert.True(outcome.Result.IsEmpty);
@@ -195,10 +195,10 @@ public sealed class AnalysisFaultTests
     }
 
     [Fact]
-    public async Task A_long_name_of_a_parameter_is_not_repeated_whole()
+    public async Task A_long_parameter_name_is_truncated_in_the_error()
     {
         var fault = (
-            await AskAsync(
+            await RunAsync(
                 """{"algorithm":"mean","parameters":{"NAME":1},"input":{"values":[1]}}""".Replace(
                     "NAME",
                     new string('n', 10_000),

@@ -6,7 +6,7 @@ namespace Pipeline.Unit.Tests.Contracts;
 public sealed class ConnectErrorsTests
 {
     [Fact]
-    public async Task A_bare_error_of_the_socket_is_a_failure_to_connect()
+    public async Task An_unwrapped_SocketException_becomes_a_connection_error()
     {
         using var http = new HttpClient(new ConnectErrors(new Reset()));
         var failure = await Assert.ThrowsAsync<HttpRequestException>(() =>
@@ -16,7 +16,9 @@ public sealed class ConnectErrorsTests
         Assert.IsType<SocketException>(failure.InnerException);
     }
 
-    /// <summary>What the handler throws when it asks a connection that is already reset for its other end.</summary>
+    /// <summary>
+    /// Throws what the HTTP handler throws when it reads the remote endpoint of a connection that was already reset.
+    /// </summary>
     sealed class Reset : HttpMessageHandler
     {
         protected override Task<HttpResponseMessage> SendAsync(

@@ -9,10 +9,10 @@ using Pipeline.Unit.Tests.Contracts.Events;
 
 namespace Pipeline.Unit.Tests.Contracts;
 
-/// <summary>Whatever comes, the contract's parsers answer, and what they take reads the same elsewhere.</summary>
+/// <summary>The contract's parsers never throw, and other parsers read accepted input the same way.</summary>
 public sealed class FuzzTests
 {
-    /// <summary>In the contract's forms, and as other clients write them.</summary>
+    /// <summary>Events in the canonical format and in the alternative formats of other clients.</summary>
     static readonly string[] Events =
     [
         EventText.Annotation,
@@ -22,7 +22,7 @@ public sealed class FuzzTests
     ];
 
     [Fact]
-    public Task An_event_that_is_taken_is_the_same_to_any_reader_of_JSON() => Fuzz.Utf8Async(Events, value =>
+    public Task An_accepted_event_reads_the_same_with_JsonDocument() => Fuzz.Utf8Async(Events, value =>
         {
             var parsed = default(ParsedEvent);
             var fault = EventParser.Parse(value, ref parsed);
@@ -51,7 +51,7 @@ public sealed class FuzzTests
         });
 
     [Fact]
-    public Task A_time_that_is_read_can_be_written_and_read_again() =>
+    public Task A_parsed_time_round_trips() =>
         Fuzz.TextAsync(
             [
                 "2024-01-01T00:00:00Z",
@@ -74,7 +74,7 @@ public sealed class FuzzTests
         );
 
     [Fact]
-    public Task A_header_that_is_read_is_written_as_one_that_says_the_same() =>
+    public Task A_parsed_ingest_header_round_trips() =>
         Fuzz.Utf8Async(
             ["1;1704067200123;team%3B1;b%25%C3%A9;999;1704067199000;pc-tool;1.0.0", "1;1;;;;;;"],
             value =>
@@ -92,7 +92,7 @@ public sealed class FuzzTests
         );
 
     [Fact]
-    public async Task The_other_headers_are_read_as_they_are_written()
+    public async Task Parsed_redrive_and_attempt_headers_round_trip()
     {
         await Fuzz.Utf8Async(
             ["1;AAAAAAAAAAAAAAAAAAAAAQ;3;7;0190a2c4-5b1e-7c3d-8a5f-0123456789ab"],
@@ -120,7 +120,7 @@ public sealed class FuzzTests
     }
 
     [Fact]
-    public Task The_one_spelling_of_an_id_is_its_own() =>
+    public Task Id_normalization_is_idempotent() =>
         Fuzz.TextAsync(
             ["José García", "Jose\u0301 Garci\u0301a", "\u1112\u1161\u11ab\uac00", "a\u0323\u0307\u0301", "क\u093c"],
             text =>
@@ -143,7 +143,7 @@ public sealed class FuzzTests
     ];
 
     [Fact]
-    public Task A_request_is_read_or_its_fault_has_a_place() => Fuzz.Utf8Async(Requests, value =>
+    public Task An_analysis_request_is_parsed_or_rejected_with_a_path() => Fuzz.Utf8Async(Requests, value =>
         {
             if (AnalysisRequestReader.Read(value, out var request) is { } fault)
             {
@@ -157,7 +157,7 @@ public sealed class FuzzTests
         });
 
     [Fact]
-    public async Task Batches_and_results_of_analyses_are_read_or_refused()
+    public async Task Analysis_batches_and_results_are_parsed_or_rejected()
     {
         await Fuzz.Utf8Async([$$"""{"requests":[{{string.Join(" , ", Requests)}}]}"""], value =>
         {

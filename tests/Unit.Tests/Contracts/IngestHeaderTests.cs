@@ -16,7 +16,7 @@ public sealed class IngestHeaderTests
     );
 
     [Fact]
-    public void Is_written_as_the_contract_says() =>
+    public void The_header_is_encoded_as_the_contract_specifies() =>
         Assert.Equal(
             "1;1704067200123;team%3B1;b%25%3B%C3%A9%F0%9F%98%80%20%22%27%5C;999;1704067199000;pc-tool;1.0.0",
             Encoding.ASCII.GetString(Full.Encode())
@@ -34,7 +34,7 @@ public sealed class IngestHeaderTests
     public void An_absent_tenant_is_the_default_one() => Assert.Equal(Topics.DefaultTenant, Read("1;1;;;;;;")!.Tenant);
 
     [Fact]
-    public void What_is_written_is_read_back()
+    public void An_encoded_header_round_trips()
     {
         var random = Seeds.Next();
         var runes = "ab;%é漢😀 \"'\\=,&+/?#~".EnumerateRunes().ToArray();
@@ -61,7 +61,7 @@ public sealed class IngestHeaderTests
     }
 
     [Fact]
-    public void A_batchs_template_writes_what_each_header_alone_would()
+    public void The_batch_template_writes_the_same_bytes_as_Encode()
     {
         var template = new IngestHeader.Template(
             Full.ReceivedAtMs,
@@ -108,11 +108,11 @@ public sealed class IngestHeaderTests
     [InlineData("1;1;t;%zz;0;;;")]
     [InlineData("1;1;t;%;0;;;")]
     [InlineData("1;1;t;%ff;0;;;")]
-    public void What_this_version_did_not_write_is_refused(string text) => Assert.Null(Read(text));
+    public void A_malformed_header_or_an_unknown_version_is_rejected(string text) => Assert.Null(Read(text));
 
-    /// <summary>It remembers the header before; what it says must not depend on that.</summary>
+    /// <summary>The parser caches the previous header, which must not affect its result.</summary>
     [Fact]
-    public void A_parser_that_remembers_says_what_one_that_does_not_says()
+    public void The_caching_parser_agrees_with_the_stateless_parser()
     {
         var random = Seeds.Next();
         var parser = new IngestHeader.Parser();
@@ -132,19 +132,19 @@ public sealed class IngestHeaderTests
     }
 
     [Fact]
-    public void Texts_are_bounded()
+    public void A_header_with_an_overlong_field_is_rejected()
     {
         Assert.NotNull(Read($"1;1;t;{new string('x', 128)};0;;;"));
         Assert.Null(Read($"1;1;t;{new string('x', 300)};0;;;"));
         Assert.Null(Read($"1;1;t;{new string('x', 100_000)};0;;;"));
     }
 
-    /// <summary>An event may be dated a day after its receipt: the sum has to stay inside the calendar.</summary>
+    /// <summary>An event's time may be one day after its receipt, and that must still be a valid date.</summary>
     [Fact]
-    public void A_receipt_at_the_end_of_the_calendar_is_refused() => Assert.Null(Read("1;253402300799999;t;b;0;;;"));
+    public void A_receipt_time_at_the_maximum_date_is_rejected() => Assert.Null(Read("1;253402300799999;t;b;0;;;"));
 
     [Fact]
-    public void Any_bytes_get_a_verdict()
+    public void A_corrupted_header_is_rejected_or_round_trips()
     {
         var random = Seeds.Next();
         var valid = Full.Encode();

@@ -17,7 +17,7 @@ public sealed class RedriveHeaderTests
     [InlineData("AbCd-_09", "AbCd-_09")]
     [InlineData("a/b+c==", "a%2Fb%2Bc%3D%3D")]
     [InlineData("t;é", "t%3B%C3%A9")]
-    public void What_is_written_is_read_back(string topicId, string written)
+    public void An_encoded_header_round_trips(string topicId, string written)
     {
         var header = new RedriveHeader(topicId, 11, long.MaxValue, Id);
         Assert.Equal($"1;{written};11;9223372036854775807;{Id}", Encoding.ASCII.GetString(header.Encode()));
@@ -40,13 +40,13 @@ public sealed class RedriveHeaderTests
     [InlineData("1;a/b;0;1;0190a2c4-5b1e-7c3d-8a5f-0123456789ab")]
     [InlineData("1;%zz;0;1;0190a2c4-5b1e-7c3d-8a5f-0123456789ab")]
     [InlineData("1;é;0;1;0190a2c4-5b1e-7c3d-8a5f-0123456789ab")]
-    public void What_this_version_did_not_write_is_refused(string text) => Assert.Null(Read(text));
+    public void A_malformed_header_or_an_unknown_version_is_rejected(string text) => Assert.Null(Read(text));
 
     [Fact]
-    public void An_event_of_a_batch_keeps_the_id_that_its_batch_gives_it()
+    public void An_event_with_a_batch_keeps_the_id_derived_from_the_batch()
     {
         Assert.Equal(EventIdentity.FromBatch("b", 4, "{}"u8), RedriveHeader.Of("t", 1, 2, "{}"u8, Batch).DerivedId);
-        // White space and a mark around the object are no part of the event.
+        // White space and a byte order mark around the object are not part of the event.
         Assert.Equal(
             EventIdentity.FromBatch("b", 4, "{}"u8),
             RedriveHeader.Of("t", 1, 2, "\uFEFF \r\n{}\t"u8, Batch).DerivedId
@@ -54,10 +54,10 @@ public sealed class RedriveHeaderTests
     }
 
     [Fact]
-    public void An_event_without_a_batch_keeps_the_id_of_its_place()
+    public void An_event_without_a_batch_keeps_the_id_derived_from_its_offset()
     {
-        var ofLog = EventIdentity.FromLog("t", 1, 2);
-        Assert.Equal(ofLog, RedriveHeader.Of("t", 1, 2, "{}"u8, null).DerivedId);
-        Assert.Equal(ofLog, RedriveHeader.Of("t", 1, 2, "{}"u8, Batch with { BatchId = null }).DerivedId);
+        var fromOffset = EventIdentity.FromLog("t", 1, 2);
+        Assert.Equal(fromOffset, RedriveHeader.Of("t", 1, 2, "{}"u8, null).DerivedId);
+        Assert.Equal(fromOffset, RedriveHeader.Of("t", 1, 2, "{}"u8, Batch with { BatchId = null }).DerivedId);
     }
 }

@@ -1,48 +1,48 @@
 namespace Pipeline.Unit.Tests.Harness;
 
-/// <summary>What tests wait with: work that goes on is waited for, work that stands still is not.</summary>
+/// <summary>The polling helper keeps waiting while work makes progress, and times out when the work stalls.</summary>
 public sealed class UntilTests
 {
-    /// <summary>Nothing may stand still from one look to the next.</summary>
-    static readonly Patience None = new(TimeSpan.Zero, TimeSpan.FromMinutes(1));
+    /// <summary>Requires progress between any two polls.</summary>
+    static readonly Patience NoStallAllowed = new(TimeSpan.Zero, TimeSpan.FromMinutes(1));
 
     [Fact]
-    public async Task While_what_is_looked_at_moves_it_is_waited_for()
+    public async Task The_wait_continues_while_the_polled_value_changes()
     {
         var n = 0;
-        Assert.Equal(5, await Until.DoneAsync("five", None, () => Task.FromResult(++n), seen => seen == 5));
+        Assert.Equal(5, await Until.DoneAsync("five", NoStallAllowed, () => Task.FromResult(++n), seen => seen == 5));
     }
 
     [Fact]
-    public async Task While_something_else_moves_it_is_waited_for()
+    public async Task The_wait_continues_while_a_separate_progress_value_changes()
     {
-        var looks = 0;
+        var polls = 0;
         Assert.True(
             await Until.DoneAsync(
-                "the fifth look",
-                None,
-                () => Task.FromResult(++looks == 5),
-                so => so,
-                () => Task.FromResult($"{looks}")
+                "the fifth poll",
+                NoStallAllowed,
+                () => Task.FromResult(++polls == 5),
+                done => done,
+                () => Task.FromResult($"{polls}")
             )
         );
     }
 
     [Fact]
-    public async Task When_nothing_moves_any_more_it_says_what_it_saw_last()
+    public async Task A_stalled_wait_times_out_and_reports_the_last_value()
     {
         var n = 0;
-        var given = await Assert.ThrowsAsync<TimeoutException>(() =>
-            Until.DoneAsync("five", None, () => Task.FromResult<int[]>([n = Math.Min(n + 1, 3)]), seen => seen[0] == 5)
+        var error = await Assert.ThrowsAsync<TimeoutException>(() =>
+            Until.DoneAsync("five", NoStallAllowed, () => Task.FromResult<int[]>([n = Math.Min(n + 1, 3)]), seen => seen[0] == 5)
         );
-        Assert.Equal("nothing has moved for 0 s: five; seen last: [3]", given.Message);
+        Assert.Equal("nothing has moved for 0 s: five; seen last: [3]", error.Message);
     }
 
     [Fact]
-    public async Task However_much_moves_it_ends()
+    public async Task The_total_timeout_applies_even_while_there_is_progress()
     {
         var n = 0;
-        var given = await Assert.ThrowsAsync<TimeoutException>(() =>
+        var error = await Assert.ThrowsAsync<TimeoutException>(() =>
             Until.DoneAsync(
                 "never",
                 new Patience(TimeSpan.FromMinutes(1), TimeSpan.Zero),
@@ -52,7 +52,7 @@ public sealed class UntilTests
         );
         Assert.StartsWith(
             "still not after 0 s, though something moves: never; seen last: ",
-            given.Message,
+            error.Message,
             StringComparison.Ordinal
         );
     }

@@ -7,7 +7,7 @@ public sealed class ClientSettingsTests
     static readonly KeyValuePair<string, string> NoGaps = new("enable_gapless_guarantee", "true");
 
     [Fact]
-    public void What_only_a_numbering_producer_can_promise_keeps_no_question_from_being_asked()
+    public void The_gapless_guarantee_needs_an_idempotent_producer_and_is_omitted_for_admin_clients()
     {
         Assert.Null(ClientSettings.Error(ClientSettings.Asking([NoGaps])));
         Assert.Null(ClientSettings.Error([.. ClientSettings.Named([NoGaps]), new("enable.idempotence", "true")]));
@@ -15,6 +15,6 @@ public sealed class ClientSettingsTests
     }
 
     [Fact]
-    public void A_name_that_the_client_does_not_know_is_told() =>
+    public void An_unknown_property_is_named_in_the_error() =>
         Assert.Contains("sasl.pasword", ClientSettings.Error([new("sasl.pasword", "any")]), StringComparison.Ordinal);
 }

@@ -4,76 +4,76 @@ namespace Pipeline.Unit.Tests.Hosting;
 
 public sealed class ConcurrencyLimiterTests
 {
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task No_more_than_the_bound_are_out_and_the_next_comes_when_one_is_given_back()
+    public async Task A_caller_over_the_limit_waits_until_a_permit_is_released()
     {
-        var turns = new ConcurrencyLimiter(2);
-        var first = await turns.AcquireAsync(exclusive: false, Stop);
-        await turns.AcquireAsync(exclusive: false, Stop);
-        var third = turns.AcquireAsync(exclusive: false, Stop);
+        var limiter = new ConcurrencyLimiter(2);
+        var first = await limiter.AcquireAsync(exclusive: false, Token);
+        await limiter.AcquireAsync(exclusive: false, Token);
+        var third = limiter.AcquireAsync(exclusive: false, Token);
         Assert.False(third.IsCompleted);
         first.Dispose();
-        await third.WaitAsync(TimeSpan.FromSeconds(10), Stop);
+        await third.WaitAsync(TimeSpan.FromSeconds(10), Token);
     }
 
     [Fact]
     public async Task A_changed_limit_applies_when_the_next_permit_is_returned()
     {
         var limit = 2;
-        var turns = new ConcurrencyLimiter(() => limit);
+        var limiter = new ConcurrencyLimiter(() => limit);
         var (first, second) = (
-            await turns.AcquireAsync(exclusive: false, Stop),
-            await turns.AcquireAsync(exclusive: false, Stop)
+            await limiter.AcquireAsync(exclusive: false, Token),
+            await limiter.AcquireAsync(exclusive: false, Token)
         );
         limit = 1;
         first.Dispose();
-        Task[] waiting = [.. Enumerable.Range(0, 3).Select(_ => turns.AcquireAsync(exclusive: false, Stop))];
-        Assert.DoesNotContain(waiting, turn => turn.IsCompleted);
+        Task[] waiting = [.. Enumerable.Range(0, 3).Select(_ => limiter.AcquireAsync(exclusive: false, Token))];
+        Assert.DoesNotContain(waiting, permit => permit.IsCompleted);
         limit = 3;
         second.Dispose();
-        await Task.WhenAll(waiting).WaitAsync(TimeSpan.FromSeconds(60), Stop);
+        await Task.WhenAll(waiting).WaitAsync(TimeSpan.FromSeconds(60), Token);
     }
 
     [Fact]
-    public async Task One_that_is_to_be_alone_waits_for_all_others_and_keeps_later_ones_waiting()
+    public async Task An_exclusive_caller_waits_for_all_permits_and_blocks_later_callers()
     {
-        var turns = new ConcurrencyLimiter(10);
-        var first = await turns.AcquireAsync(exclusive: false, Stop);
-        var second = await turns.AcquireAsync(exclusive: false, Stop);
-        var alone = turns.AcquireAsync(exclusive: true, Stop);
-        var later = turns.AcquireAsync(exclusive: false, Stop);
+        var limiter = new ConcurrencyLimiter(10);
+        var first = await limiter.AcquireAsync(exclusive: false, Token);
+        var second = await limiter.AcquireAsync(exclusive: false, Token);
+        var exclusive = limiter.AcquireAsync(exclusive: true, Token);
+        var later = limiter.AcquireAsync(exclusive: false, Token);
         first.Dispose();
-        Assert.False(alone.IsCompleted);
+        Assert.False(exclusive.IsCompleted);
         second.Dispose();
-        var held = await alone.WaitAsync(TimeSpan.FromSeconds(10), Stop);
+        var held = await exclusive.WaitAsync(TimeSpan.FromSeconds(10), Token);
         Assert.False(later.IsCompleted);
         held.Dispose();
-        await later.WaitAsync(TimeSpan.FromSeconds(10), Stop);
+        await later.WaitAsync(TimeSpan.FromSeconds(10), Token);
     }
 
     [Fact]
-    public async Task Who_gives_up_waiting_holds_up_nobody()
+    public async Task A_cancelled_waiter_does_not_block_later_callers()
     {
-        var turns = new ConcurrencyLimiter(1);
-        var first = await turns.AcquireAsync(exclusive: false, Stop);
-        using var impatient = new CancellationTokenSource();
-        var alone = turns.AcquireAsync(exclusive: true, impatient.Token);
-        var later = turns.AcquireAsync(exclusive: false, Stop);
-        await impatient.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => alone);
+        var limiter = new ConcurrencyLimiter(1);
+        var first = await limiter.AcquireAsync(exclusive: false, Token);
+        using var cancellation = new CancellationTokenSource();
+        var exclusive = limiter.AcquireAsync(exclusive: true, cancellation.Token);
+        var later = limiter.AcquireAsync(exclusive: false, Token);
+        await cancellation.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => exclusive);
         first.Dispose();
-        await later.WaitAsync(TimeSpan.FromSeconds(10), Stop);
+        await later.WaitAsync(TimeSpan.FromSeconds(10), Token);
     }
 
     [Fact]
-    public async Task Under_load_from_all_sides_the_bound_and_the_solitude_hold()
+    public async Task The_limit_and_exclusivity_hold_under_concurrent_load()
     {
         const int max = 3;
-        var turns = new ConcurrencyLimiter(max);
+        var limiter = new ConcurrencyLimiter(max);
         int shared = 0,
-            alone = 0,
+            exclusiveCount = 0,
             taken = 0;
         await Task.WhenAll(
             Enumerable
@@ -85,45 +85,45 @@ public sealed class ConcurrencyLimiterTests
                             var random = new Random(worker);
                             for (var i = 0; i < 500; i++)
                             {
-                                var solitary = random.Next(5) == 0;
-                                using var impatient = CancellationTokenSource.CreateLinkedTokenSource(Stop);
+                                var isExclusive = random.Next(5) == 0;
+                                using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(Token);
                                 if (random.Next(4) == 0)
-                                    impatient.CancelAfter(TimeSpan.FromMicroseconds(random.Next(200)));
+                                    cancellation.CancelAfter(TimeSpan.FromMicroseconds(random.Next(200)));
                                 try
                                 {
-                                    using var turn = await turns.AcquireAsync(solitary, impatient.Token);
-                                    var (others, solitaries) = (
+                                    using var permit = await limiter.AcquireAsync(isExclusive, cancellation.Token);
+                                    var (holders, exclusiveHolders) = (
                                         Interlocked.Increment(ref shared),
-                                        solitary ? Interlocked.Increment(ref alone) : Volatile.Read(ref alone)
+                                        isExclusive ? Interlocked.Increment(ref exclusiveCount) : Volatile.Read(ref exclusiveCount)
                                     );
-                                    Assert.InRange(others, 1, solitary ? 1 : max);
-                                    Assert.Equal(solitary ? 1 : 0, solitaries);
+                                    Assert.InRange(holders, 1, isExclusive ? 1 : max);
+                                    Assert.Equal(isExclusive ? 1 : 0, exclusiveHolders);
                                     await Task.Yield();
-                                    if (solitary)
-                                        Interlocked.Decrement(ref alone);
+                                    if (isExclusive)
+                                        Interlocked.Decrement(ref exclusiveCount);
                                     Interlocked.Decrement(ref shared);
                                     Interlocked.Increment(ref taken);
                                 }
                                 catch (OperationCanceledException)
                                 {
-                                    // Given up; the next one counts.
+                                    // The wait was cancelled. Continue with the next attempt.
                                 }
                             }
                         },
-                        Stop
+                        Token
                     )
                 )
         );
-        Assert.True(taken > 1000, $"only {taken} turns were taken");
-        using var last = await turns.AcquireAsync(exclusive: true, Stop).WaitAsync(TimeSpan.FromSeconds(10), Stop);
+        Assert.True(taken > 1000, $"only {taken} permits were acquired");
+        using var last = await limiter.AcquireAsync(exclusive: true, Token).WaitAsync(TimeSpan.FromSeconds(10), Token);
     }
 
     [Fact]
     public async Task The_released_wrapper_waits_for_an_exclusive_permit()
     {
-        var turns = new Turns(max: 2);
-        var first = await turns.TakeAsync(alone: true, stop: default);
-        var second = turns.TakeAsync(alone: false, stop: default);
+        var limiter = new Turns(max: 2);
+        var first = await limiter.TakeAsync(alone: true, stop: default);
+        var second = limiter.TakeAsync(alone: false, stop: default);
         Assert.False(second.IsCompleted);
 
         first.Dispose();

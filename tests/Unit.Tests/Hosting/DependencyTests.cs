@@ -4,14 +4,14 @@ namespace Pipeline.Unit.Tests.Hosting;
 
 public sealed class DependencyTests
 {
-    static readonly CancellationToken Stop = TestContext.Current.CancellationToken;
+    static readonly CancellationToken Token = TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Nothing_is_known_before_the_first_answer()
+    public async Task The_state_is_unknown_until_the_first_probe()
     {
         var dependency = new Dependency("store", TimeProvider.System, _ => Task.CompletedTask);
         Assert.Null(dependency.State);
-        await dependency.AskAsync(Stop);
+        await dependency.AskAsync(Token);
         Assert.True(dependency.State is { Healthy: true, LastError: null, LastErrorAt: null, LatencyMs: >= 0 });
     }
 
@@ -22,34 +22,34 @@ public sealed class DependencyTests
         var dependency = new Dependency("store", TimeProvider.System, _ =>
             fails ? Task.FromException(new IOException("down")) : Task.CompletedTask
         );
-        await dependency.AskAsync(Stop);
+        await dependency.AskAsync(Token);
         Assert.True(dependency.State is { Healthy: false, LastError: "down", LastErrorAt: not null });
         fails = false;
-        await dependency.AskAsync(Stop);
+        await dependency.AskAsync(Token);
         Assert.True(dependency.State is { Healthy: true, LastError: "down", LastErrorAt: not null });
     }
 
     [Fact]
-    public async Task One_that_hangs_is_unhealthy_after_the_timeout_even_if_it_ignores_the_token()
+    public async Task A_hanging_probe_is_unhealthy_after_the_timeout_even_if_it_ignores_cancellation()
     {
         var dependency = new Dependency("store", TimeProvider.System, _ => new TaskCompletionSource().Task);
-        await dependency.AskAsync(Stop).WaitAsync(TimeSpan.FromSeconds(20), Stop);
+        await dependency.AskAsync(Token).WaitAsync(TimeSpan.FromSeconds(20), Token);
         Assert.True(dependency.State is { Healthy: false, LatencyMs: > 2000 });
     }
 
     [Fact]
-    public async Task A_stop_says_nothing_about_the_dependency()
+    public async Task A_cancelled_probe_does_not_change_the_state()
     {
-        using var stop = new CancellationTokenSource();
+        using var cancellation = new CancellationTokenSource();
         var dependency = new Dependency("store", TimeProvider.System, token => Task.Delay(Timeout.Infinite, token));
-        var asking = dependency.AskAsync(stop.Token);
-        await stop.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => asking);
+        var probe = dependency.AskAsync(cancellation.Token);
+        await cancellation.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => probe);
         Assert.Null(dependency.State);
     }
 
     [Fact]
-    public async Task The_watch_asks_every_dependency_and_finds_it_by_name()
+    public async Task DependencyWatch_probes_every_dependency_and_reports_health_by_name()
     {
         var watch = new DependencyWatch(
             [
@@ -59,11 +59,11 @@ public sealed class DependencyTests
             TimeProvider.System
         );
         Assert.False(watch.IsHealthy("good"));
-        await watch.StartAsync(Stop);
-        await Until.TrueAsync("both were asked", TimeSpan.FromSeconds(10), () =>
+        await watch.StartAsync(Token);
+        await Until.TrueAsync("both dependencies were probed", TimeSpan.FromSeconds(10), () =>
             watch.Dependencies.All(d => d.State is not null)
         );
-        await watch.StopAsync(Stop);
+        await watch.StopAsync(Token);
         Assert.True(watch.IsHealthy("good"));
         Assert.False(watch.IsHealthy("bad"));
         Assert.False(watch.IsHealthy("unknown"));

@@ -5,7 +5,7 @@ namespace Pipeline.Unit.Tests.Hosting;
 public sealed class FailedLoginsTests
 {
     [Fact]
-    public void A_million_tries_from_many_addresses_are_a_few_entries_that_count_them_all()
+    public void A_million_failed_logins_from_many_addresses_are_counted_in_a_few_entries()
     {
         var logins = new FailedLogins();
         for (var i = 0; i < 1_000_000; i++)

@@ -14,7 +14,7 @@ public sealed class HostCommandsTests
     [InlineData("/urls http://127.0.0.1:0")]
     [InlineData("urls=http://127.0.0.1:0 Logging:LogLevel:Default=Debug")]
     [InlineData("--accept anything at all --whatever")]
-    public void Commands_and_settings_are_taken(string line) => Assert.Null(Commands.Unknown(Words(line)));
+    public void Known_commands_and_settings_are_accepted(string line) => Assert.Null(Commands.Unknown(Words(line)));
 
     [Theory]
     [InlineData("start", "start")]
@@ -26,7 +26,7 @@ public sealed class HostCommandsTests
     [InlineData("-v", "-v")]
     [InlineData("-v=1", "-v=1")]
     [InlineData("--urls=x --accept", "--accept")]
-    public void What_the_platform_would_pass_over_is_named(string line, string unknown) =>
+    public void An_argument_that_the_configuration_would_ignore_is_reported(string line, string unknown) =>
         Assert.Equal(unknown, Commands.Unknown(Words(line)));
 
     static string[] Words(string line) => line.Split(' ', StringSplitOptions.RemoveEmptyEntries);

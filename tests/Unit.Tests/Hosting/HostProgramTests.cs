@@ -17,7 +17,7 @@ public sealed class HostProgramTests
     }
 
     [Fact]
-    public async Task A_service_that_is_canceled_by_the_stop_gives_exit_code_0() =>
+    public async Task A_service_that_is_canceled_by_shutdown_gives_exit_code_0() =>
         Assert.Equal(0, await RunAsync(lifetime => lifetime.StopApplication()));
 
     static Task<int> RunAsync(Action<IHostApplicationLifetime> afterStart) =>

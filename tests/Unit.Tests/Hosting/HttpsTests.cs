@@ -12,10 +12,10 @@ using Pipeline.Hosting.Https;
 
 namespace Pipeline.Unit.Tests.Hosting;
 
-/// <summary>HTTPS by Kestrel's own settings, and what the hosts add to them.</summary>
+/// <summary>Tests HTTPS configured with Kestrel's own settings, and what the hosts add to it.</summary>
 public sealed class HttpsTests : IDisposable
 {
-    static readonly CancellationToken Stop = TestContext.Current.CancellationToken;
+    static readonly CancellationToken Token = TestContext.Current.CancellationToken;
 
     readonly TestAuthority _authority = new();
     readonly FakeTimeProvider _clock = new();
@@ -26,7 +26,7 @@ public sealed class HttpsTests : IDisposable
     string KeyPath => Path.Combine(_folder, "server.key");
 
     [Fact]
-    public async Task It_speaks_TLS_1_2_and_1_3_or_1_3_alone_where_settings_say_so()
+    public async Task The_server_accepts_TLS_1_2_and_1_3_and_can_be_restricted_to_1_3()
     {
         Write(_authority.Sign());
         await using var usual = await StartAsync();
@@ -44,17 +44,17 @@ public sealed class HttpsTests : IDisposable
         Write(first);
         await using var app = await StartAsync();
         using var client = _authority.NewClient();
-        var connection = await client.GetStringAsync(app.Urls.First(), Stop);
+        var connection = await client.GetStringAsync(app.Urls.First(), Token);
         var before = await CertificateAsync(app);
 
-        // A certificate without its key serves nobody: the former one stays until the key has come.
-        await File.WriteAllTextAsync(CertificatePath, second.Certificate, Stop);
+        // A certificate is unusable without its key, so the previous one stays in use until the key is written.
+        await File.WriteAllTextAsync(CertificatePath, second.Certificate, Token);
         _clock.Advance(TimeSpan.FromSeconds(2));
         Assert.Equal(before, await CertificateAsync(app));
-        await File.WriteAllTextAsync(KeyPath, second.Key, Stop);
+        await File.WriteAllTextAsync(KeyPath, second.Key, Token);
         _clock.Advance(TimeSpan.FromSeconds(2));
         Assert.NotEqual(before, await CertificateAsync(app));
-        Assert.Equal(connection, await client.GetStringAsync(app.Urls.First(), Stop));
+        Assert.Equal(connection, await client.GetStringAsync(app.Urls.First(), Token));
     }
 
     [Theory]
@@ -63,17 +63,17 @@ public sealed class HttpsTests : IDisposable
     [InlineData("pipeline.example:8443", false)]
     [InlineData("localhost", false)]
     [InlineData("127.0.0.1", false)]
-    public async Task Browsers_are_told_to_come_by_HTTPS_alone_where_that_harms_no_neighbour(string host, bool told)
+    public async Task HSTS_is_sent_only_for_a_non_loopback_host_on_the_default_port(string host, bool hasHsts)
     {
         Write(_authority.Sign());
         await using var app = await StartAsync();
-        // The certificate is checked for the name in the header.
+        // The client would validate the certificate against the Host header, so validation is turned off.
         using var client = new HttpClient(
             new SocketsHttpHandler { SslOptions = { RemoteCertificateValidationCallback = (_, _, _, _) => true } }
         );
         using var request = new HttpRequestMessage(HttpMethod.Get, app.Urls.First()) { Headers = { Host = host } };
-        using var answer = await client.SendAsync(request, Stop);
-        Assert.Equal(told, answer.Headers.Contains("Strict-Transport-Security"));
+        using var response = await client.SendAsync(request, Token);
+        Assert.Equal(hasHsts, response.Headers.Contains("Strict-Transport-Security"));
     }
 
     [Fact]
@@ -113,15 +113,15 @@ public sealed class HttpsTests : IDisposable
         var app = builder.Build();
         app.UseHstsOnDefaultPort();
         app.MapGet("/", (HttpContext http) => http.Connection.Id);
-        await app.StartAsync(Stop);
+        await app.StartAsync(Token);
         return app;
     }
 
-    /// <summary>What a new connection is shown.</summary>
+    /// <summary>Returns the hash of the certificate that the server presents to a new connection.</summary>
     static async Task<string?> CertificateAsync(WebApplication app, SslProtocols protocols = SslProtocols.None)
     {
         using var client = new TcpClient();
-        await client.ConnectAsync(IPAddress.Loopback, new Uri(app.Urls.First()).Port, Stop);
+        await client.ConnectAsync(IPAddress.Loopback, new Uri(app.Urls.First()).Port, Token);
         await using var tls = new SslStream(client.GetStream());
         await tls.AuthenticateAsClientAsync(
             new SslClientAuthenticationOptions
@@ -130,7 +130,7 @@ public sealed class HttpsTests : IDisposable
                 EnabledSslProtocols = protocols,
                 RemoteCertificateValidationCallback = (_, _, _, _) => true,
             },
-            Stop
+            Token
         );
         return tls.RemoteCertificate?.GetCertHashString();
     }

@@ -9,7 +9,7 @@ public sealed class LargeBlocksTests
     readonly LargeBlocks _blocks = new(Bytes);
 
     [Fact]
-    public void Whatever_is_asked_for_a_whole_block_is_given_and_more_than_one_is_refused()
+    public void Rent_always_returns_a_whole_block_and_rejects_larger_sizes()
     {
         using var pool = _blocks.Create();
         Assert.Equal(Bytes, pool.MaxBufferSize);
@@ -20,7 +20,7 @@ public sealed class LargeBlocksTests
     }
 
     [Fact]
-    public void A_block_is_had_by_one_at_a_time_however_often_it_is_given_back()
+    public void A_block_that_is_disposed_twice_is_returned_to_the_pool_only_once()
     {
         using var one = _blocks.Create();
         using var other = _blocks.Create();
@@ -30,7 +30,7 @@ public sealed class LargeBlocksTests
         block.Dispose();
         Assert.True(block.Memory.IsEmpty);
         Assert.Equal(Bytes, _blocks.KeptBytes);
-        // The next one has the same memory, whichever pool it is of; the one after has not.
+        // The next rental reuses that memory, even from another pool. The one after it gets new memory.
         using var again = other.Rent();
         using var next = other.Rent();
         Assert.Equal(0, _blocks.KeptBytes);
@@ -39,7 +39,7 @@ public sealed class LargeBlocksTests
     }
 
     [Fact]
-    public void No_more_than_so_much_is_kept()
+    public void The_pool_keeps_at_most_KeptBytesMax()
     {
         using var pool = _blocks.Create();
         var all = Enumerable.Range(0, (LargeBlocks.KeptBytesMax / Bytes) + 10).Select(_ => pool.Rent()).ToList();
@@ -48,7 +48,7 @@ public sealed class LargeBlocksTests
     }
 
     [Fact]
-    public async Task Of_many_who_take_and_give_back_no_two_have_the_same()
+    public async Task Concurrent_renters_never_share_a_block()
     {
         using var pool = _blocks.Create();
         await Parallel.ForEachAsync(Enumerable.Range(1, 2000), TestContext.Current.CancellationToken, async (i, _) =>

@@ -1,6 +1,6 @@
 namespace Pipeline.Unit.Tests.Hosting;
 
-/// <summary>What looks through the logs of every host that tests start.</summary>
+/// <summary>Tests the scanner that searches for secrets in the logs of every host that a test starts.</summary>
 public sealed class LoggedSecretsTests
 {
     static readonly string[] Given = LoggedSecrets.Of([
@@ -30,5 +30,5 @@ public sealed class LoggedSecretsTests
     [InlineData("Uri must look like amqp://user:password@127.0.0.1:5672/vhost.")]
     [InlineData("""{"url":"http://localhost:80","owner":"ann@example.org"}""")]
     [InlineData("Failed to connect to 127.0.0.1:5432 at 10:20, see user@example.org")]
-    public void Other_lines_are_none(string line) => Assert.Empty(LoggedSecrets.In(line, Given));
+    public void A_line_without_a_secret_is_not_reported(string line) => Assert.Empty(LoggedSecrets.In(line, Given));
 }

@@ -47,7 +47,7 @@ public sealed class RequestTracesTests : IAsyncLifetime
     [InlineData("BREW", "things/7", "HTTP /things/{id}", "_OTHER", 200, null)]
     [InlineData("GET", "nowhere", "GET", "GET", 404, null)]
     [InlineData("GET", "fails", "GET /fails", "GET", 500, "System.InvalidOperationException")]
-    public async Task A_span_says_what_was_asked_and_answered(
+    public async Task A_span_describes_the_request_and_the_response(
         string method,
         string path,
         string name,
@@ -57,9 +57,9 @@ public sealed class RequestTracesTests : IAsyncLifetime
     )
     {
         using var request = new HttpRequestMessage(new HttpMethod(method), path);
-        using var answer = await _client.SendAsync(request, TestContext.Current.CancellationToken);
-        Assert.Equal(status, (int)answer.StatusCode);
-        // Listeners hear every server of the process.
+        using var response = await _client.SendAsync(request, TestContext.Current.CancellationToken);
+        Assert.Equal(status, (int)response.StatusCode);
+        // A listener receives the spans of every server in the process.
         var span = await Until.DoneAsync(
             "the span has ended",
             () =>

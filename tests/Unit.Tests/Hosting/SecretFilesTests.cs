@@ -7,7 +7,7 @@ public sealed class SecretFilesTests : IDisposable
     readonly string _file = Path.GetTempFileName();
 
     [Fact]
-    public void A_setting_may_lie_in_a_file_and_the_command_line_goes_before_it()
+    public void A_setting_can_be_read_from_a_file_and_the_command_line_overrides_it()
     {
         File.WriteAllText(_file, "of the file\n");
         string[] given =

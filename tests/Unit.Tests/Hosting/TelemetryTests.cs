@@ -22,7 +22,7 @@ public sealed class TelemetryTests : IAsyncLifetime
         _app.MapMetrics();
         await _app.StartAsync();
         _client.BaseAddress = new Uri(_app.Urls.Single());
-        // As a Prometheus asks.
+        // Prometheus sends this Accept header.
         _client.DefaultRequestHeaders.Accept.ParseAdd(
             "application/openmetrics-text;version=1.0.0;q=0.5,text/plain;version=0.0.4;q=0.2"
         );
@@ -31,7 +31,7 @@ public sealed class TelemetryTests : IAsyncLifetime
     async Task<Exposition> ScrapeAsync(string path = "metrics") => Exposition.Read(await _client.GetStringAsync(path));
 
     [Fact]
-    public async Task Every_kind_of_instrument_is_valid_exposition()
+    public async Task Every_kind_of_instrument_is_exported_in_valid_Prometheus_format()
     {
         _meter.CreateCounter<long>("longs", description: "first line\nsecond \\ line").Add(3);
         _meter.CreateCounter<double>("doubles_total").Add(1.5);
@@ -67,7 +67,7 @@ public sealed class TelemetryTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Labels_of_any_text_come_back()
+    public async Task Label_values_with_special_characters_round_trip()
     {
         string[] values = ["plain", "with \"quotes\"", "back\\slash", "line\nfeed", "a=b,c}", "é漢😀", ""];
         var counter = _meter.CreateCounter<long>("n");
@@ -83,7 +83,7 @@ public sealed class TelemetryTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Scrapes_at_once_do_not_mix()
+    public async Task Concurrent_scrapes_do_not_interfere()
     {
         var counter = _meter.CreateCounter<long>("n");
         counter.Add(1);
@@ -92,9 +92,9 @@ public sealed class TelemetryTests : IAsyncLifetime
         );
     }
 
-    /// <summary>Units and scopes are no part of a name.</summary>
+    /// <summary>Units and scopes are not added to the name.</summary>
     [Fact]
-    public async Task A_metric_is_called_as_its_instrument()
+    public async Task A_metric_is_named_after_its_instrument()
     {
         _meter.CreateHistogram<double>("request.duration", unit: "s").Record(1);
         _meter.CreateCounter<long>("read", unit: "By").Add(1);

@@ -3,15 +3,15 @@ using Pipeline.Oracle;
 
 namespace Pipeline.Unit.Tests.MetricOracle;
 
-/// <summary>The oracle against a day whose every figure was worked out by hand.</summary>
+/// <summary>Compares the oracle with a day whose metrics were all calculated by hand.</summary>
 public sealed class HandMadeDayTests
 {
     static readonly MetricsOracle Oracle = MetricsOracle.Of(HandMadeDay.Events);
     static readonly Question Day = new() { Window = HandMadeDay.Day };
 
-    public static TheoryData<string> Levels => [.. Answers.Keys];
+    public static TheoryData<string> Levels => [.. Cases.Keys];
 
-    static Dictionary<string, (Figures ByHand, Question Question)> Answers =>
+    static Dictionary<string, (Figures ByHand, Question Question)> Cases =>
         new()
         {
             ["anna"] = (HandMadeDay.Anna, Day with { User = "anna" }),
@@ -33,14 +33,14 @@ public sealed class HandMadeDayTests
         };
 
     [Theory, MemberData(nameof(Levels))]
-    public void Has_the_figures_worked_out_by_hand(string level)
+    public void The_oracle_matches_the_metrics_calculated_by_hand(string level)
     {
-        var (byHand, question) = Answers[level];
-        SameFigures.Assert(byHand, Oracle.Ask(question));
+        var (byHand, query) = Cases[level];
+        SameMetrics.Assert(byHand, Oracle.Ask(query));
     }
 
     [Fact]
-    public void Has_the_hours_worked_out_by_hand() =>
+    public void The_oracle_matches_the_hourly_series_calculated_by_hand() =>
         Assert.Equal(
             HandMadeDay.HoursOfAlpha,
             Oracle
@@ -58,7 +58,7 @@ public sealed class HandMadeDayTests
         );
 
     [Fact]
-    public void Has_the_rows_worked_out_by_hand()
+    public void The_oracle_matches_the_project_and_user_rows_calculated_by_hand()
     {
         Assert.Equal(HandMadeDay.ProjectsOfAnna, Oracle.ProjectsOf("anna", HandMadeDay.Day));
         Assert.Equal(HandMadeDay.ProjectsOfBo, Oracle.ProjectsOf("bo", HandMadeDay.Day));
@@ -66,7 +66,7 @@ public sealed class HandMadeDayTests
     }
 
     [Fact]
-    public void Has_the_quality_worked_out_by_hand()
+    public void The_oracle_matches_the_quality_metrics_calculated_by_hand()
     {
         Assert.Equal(HandMadeDay.QualityOfAlpha, Oracle.Quality("alpha", HandMadeDay.Day));
         Assert.Equal(
@@ -76,12 +76,12 @@ public sealed class HandMadeDayTests
     }
 }
 
-/// <summary>How an answer of the product is held to the oracle's figures.</summary>
+/// <summary>Tests how a response from the product is compared with the oracle's metrics.</summary>
 [Slow]
 public sealed class DifferenceTests
 {
     [Fact]
-    public void Names_each_figure_that_is_missing_or_another()
+    public void The_comparison_lists_each_missing_or_different_metric()
     {
         Assert.Equal(
             [
@@ -91,51 +91,52 @@ public sealed class DifferenceTests
                 "events: 7 expected, not there",
             ],
             (HandMadeDay.Beta with { Errors = 2 }).DifferencesTo(
-                Answer(
+                Response(
                     HandMadeDay.Beta,
                     ("undo_rate", null),
                     ("first_pass_rate", 0),
                     ("errors", 3),
-                    ("events", NotThere)
+                    ("events", Missing)
                 )
             )
         );
-        Assert.Empty(HandMadeDay.Beta.DifferencesTo(Answer(HandMadeDay.Beta)));
+        Assert.Empty(HandMadeDay.Beta.DifferencesTo(Response(HandMadeDay.Beta)));
     }
 
     [Fact]
-    public void Percentiles_may_be_one_in_a_hundred_off_and_nothing_else_may()
+    public void Percentiles_may_differ_by_one_percent_and_other_metrics_must_be_exact()
     {
         Assert.Empty(
             HandMadeDay.Beta.DifferencesTo(
-                Answer(HandMadeDay.Beta, ("time_per_object_p50_ms", 6060), ("fps_p5", 29.7m))
+                Response(HandMadeDay.Beta, ("time_per_object_p50_ms", 6060), ("fps_p5", 29.7m))
             )
         );
         Assert.Equal(
             ["time_per_object_p50_ms: 6000 expected, 6061 given"],
-            HandMadeDay.Beta.DifferencesTo(Answer(HandMadeDay.Beta, ("time_per_object_p50_ms", 6061)))
+            HandMadeDay.Beta.DifferencesTo(Response(HandMadeDay.Beta, ("time_per_object_p50_ms", 6061)))
         );
         Assert.Equal(
             ["total_time: 18000 expected, 18001 given"],
-            HandMadeDay.Beta.DifferencesTo(Answer(HandMadeDay.Beta, ("total_time", 18_001)))
+            HandMadeDay.Beta.DifferencesTo(Response(HandMadeDay.Beta, ("total_time", 18_001)))
         );
     }
 
-    const decimal NotThere = decimal.MinValue;
+    const decimal Missing = decimal.MinValue;
 
-    static JsonElement Answer(Figures figures, params (string Name, decimal? Value)[] changed)
+    static JsonElement Response(Figures figures, params (string Name, decimal? Value)[] changed)
     {
-        var answer = figures.ByJsonName().ToDictionary();
+        var response = figures.ByJsonName().ToDictionary();
         foreach (var (name, value) in changed)
-            answer[name] = value;
-        return JsonSerializer.SerializeToElement(answer.Where(f => f.Value != NotThere).ToDictionary());
+            response[name] = value;
+        return JsonSerializer.SerializeToElement(response.Where(f => f.Value != Missing).ToDictionary());
     }
 }
 
-static class SameFigures
+static class SameMetrics
 {
     /// <summary>
-    /// Fails with every figure that differs. A fraction may differ in its last digits, which decimals cannot hold.
+    /// Fails with a list of the metrics that differ. Fractions may differ in their last digits, which a decimal can't
+    /// represent exactly.
     /// </summary>
     public static void Assert(Figures expected, Figures actual)
     {

@@ -6,8 +6,8 @@ using Pipeline.Oracle;
 namespace Pipeline.Unit.Tests.MetricOracle;
 
 /// <summary>
-/// The corners of firsts, changes, percentiles and times. What is expected stands as a literal, worked out from the
-/// definition.
+/// Edge cases of first occurrences, changes, percentiles and times. The expected values are literals, calculated from
+/// the definitions.
 /// </summary>
 public sealed partial class OracleCountTests
 {
@@ -15,10 +15,10 @@ public sealed partial class OracleCountTests
         Later = "2024-05-06T12:00:00.000001Z";
 
     [Fact]
-    public void Of_completions_at_one_instant_the_user_least_by_bytes_has_the_first()
+    public void Simultaneous_completions_are_credited_to_the_user_who_sorts_first_in_UTF_8()
     {
-        // By UTF-16 the emoji (D83D…) would come before the full-width letter (FF41); by UTF-8 it is F0… after
-        // EF….
+        // In UTF-16 the emoji (D83D…) sorts before the full-width letter (FF41). In UTF-8 it sorts after it (F0… and
+        // EF…).
         var oracle = MetricsOracle.Of([
             Raw.Annotation(Noon, "create", "o", "😀"),
             Raw.Annotation(Noon, "complete", "o", "ａ"),
@@ -30,7 +30,7 @@ public sealed partial class OracleCountTests
     }
 
     [Fact]
-    public void Of_completions_at_one_instant_by_one_user_the_id_least_by_bytes_is_the_first()
+    public void Among_simultaneous_completions_by_one_user_the_lowest_event_id_counts()
     {
         const string Low = "0000000A-0000-4000-8000-000000000000",
             High = "a0000000-0000-4000-8000-000000000000";
@@ -52,7 +52,7 @@ public sealed partial class OracleCountTests
     }
 
     [Fact]
-    public void A_change_counts_whenever_and_by_whomever_but_only_strictly_after_the_save()
+    public void A_change_by_any_user_counts_as_rework_only_if_it_is_strictly_after_the_save()
     {
         Assert.Equal(0, ReworkOf(Raw.Annotation(Noon, "update", "o", "v")));
         Assert.Equal(1, ReworkOf(Raw.Annotation(Later, "update", "o", "v", success: "false")));
@@ -68,7 +68,7 @@ public sealed partial class OracleCountTests
     }
 
     [Fact]
-    public void Only_what_succeeded_is_a_first_create_delete_or_save()
+    public void Only_a_successful_event_counts_as_the_first_create_delete_or_save()
     {
         var oracle = MetricsOracle.Of([
             Raw.Annotation(Noon, "create", "o", "u", success: "false"),
@@ -107,7 +107,7 @@ public sealed partial class OracleCountTests
         TraceEvent[] On(string? o) =>
             [.. types.Select((type, i) => Raw.Annotation($"2024-05-06T12:00:0{i}Z", type, o))];
         Assert.Equal(net, MetricsOracle.Of(On("o")).Project("p").NetAnnotations);
-        // Without an object each counts: a create, and a delete.
+        // Without an object id, every create and every delete counts.
         Assert.Equal(
             types.Count(t => t == "create") - types.Count(t => t == "delete"),
             MetricsOracle.Of(On(null)).Project("p").NetAnnotations
@@ -115,7 +115,7 @@ public sealed partial class OracleCountTests
     }
 
     [Fact]
-    public void A_task_passes_at_first_with_one_submit_and_no_modify_after_it()
+    public void A_task_passes_first_time_if_it_has_one_submit_and_no_later_modify()
     {
         Assert.Equal(1, FirstPass("modify", "submit"));
         Assert.Equal(0, FirstPass("submit", "modify"));
@@ -139,9 +139,9 @@ public sealed partial class OracleCountTests
     }
 
     [Fact]
-    public void Percentiles_are_linear_between_the_two_order_statistics()
+    public void Percentiles_interpolate_linearly_between_order_statistics()
     {
-        // n = 4: p50 stands at place 1.5, between 20 and 30; p95 at place 2.85, between 30 and 1000.
+        // With n = 4, p50 is at index 1.5, between 20 and 30, and p95 is at index 2.85, between 30 and 1000.
         var oracle = MetricsOracle.Of(new[] { "1000", "30", "10", "20" }.Select(ms => Raw.Load(Noon, ms)));
         Assert.Equal((25m, 854.5m), (oracle.User("u").LoadP50Ms, oracle.User("u").LoadP95Ms));
         Assert.Equal(0.063m, MetricsOracle.Of([Raw.Load(Noon, "0.0625")]).User("u").LoadP95Ms);
@@ -162,7 +162,7 @@ public sealed partial class OracleCountTests
     [InlineData("2024-05-06T13:00:00Z", "2024-05-06T11:01:00Z")]
     [InlineData("2024-05-06T11:59:00Z", Noon)]
     [InlineData("2024-04-06T11:59:00Z", Noon)]
-    public void A_clock_that_is_more_than_five_seconds_ahead_is_corrected_and_a_delay_is_none(
+    public void A_clock_more_than_five_seconds_ahead_is_corrected_but_a_delay_is_not(
         string? sentAt,
         string occurredAt
     )
@@ -178,7 +178,7 @@ public sealed partial class OracleCountTests
     }
 
     [Fact]
-    public void An_id_counts_once_in_its_tenant_as_the_first_of_the_given_order()
+    public void Only_the_first_event_with_an_id_counts_within_a_tenant()
     {
         const string Id = "00000000-0000-4000-8000-0000000000AA";
         var (first, second) = (
@@ -197,7 +197,7 @@ public sealed partial class OracleCountTests
     }
 
     [Fact]
-    public void An_event_without_an_id_counts_by_the_derived_one()
+    public void An_event_without_an_id_is_identified_by_its_derived_id()
     {
         var e = new TraceEvent(
             """{"event_type":"error","timestamp":"2024-01-01T00:00:00Z","user_id":"u","project_id":"p","data":{"type":"t","message":"m"}}""",
@@ -223,7 +223,7 @@ public sealed partial class OracleCountTests
     }
 
     [Fact]
-    public void Fractions_beyond_a_microsecond_are_cut_and_offsets_are_undone() =>
+    public void Timestamps_are_truncated_to_microseconds_and_converted_to_UTC() =>
         Assert.Equal(
             1,
             MetricsOracle
@@ -253,9 +253,9 @@ public sealed partial class OracleCountTests
     }
 
     [Fact]
-    public void Has_a_figure_for_each_name_that_the_definitions_publish()
+    public void The_oracle_computes_every_documented_metric()
     {
-        string[] knownToThePipelineAlone =
+        string[] pipelineOnlyMetrics =
         [
             "duplicates",
             "dead_letters",
@@ -271,7 +271,7 @@ public sealed partial class OracleCountTests
         foreach (Match name in Name().Matches(row.Split('|')[1]))
             names.Add(name.Groups[1].Value);
         Assert.Equal(
-            names.Except(knownToThePipelineAlone).Order(),
+            names.Except(pipelineOnlyMetrics).Order(),
             new Figures().ByJsonName().Keys.Concat(new Quality().ByJsonName().Keys).Order()
         );
     }

@@ -5,12 +5,12 @@ using Pipeline.Oracle;
 namespace Pipeline.Unit.Tests.MetricOracle;
 
 /// <summary>
-/// The corners of slots, sessions and buckets. What is expected stands as a literal, worked out from the definition.
+/// Edge cases of slots, sessions and buckets. The expected values are literals, calculated from the definitions.
 /// </summary>
 public sealed class OracleTimeTests
 {
     [Fact]
-    public void Slots_exactly_the_gap_apart_are_joined_and_one_slot_more_is_not()
+    public void Slots_are_joined_if_they_are_at_most_the_gap_apart()
     {
         Assert.Equal(110, ActiveS(100, "12:00:00", "12:01:40"));
         Assert.Equal(20, ActiveS(100, "12:00:00", "12:01:50"));
@@ -23,12 +23,12 @@ public sealed class OracleTimeTests
     }
 
     [Fact]
-    public void Thirty_minutes_are_one_session_and_ten_seconds_more_are_two()
+    public void A_pause_of_30_minutes_continues_a_session_and_a_longer_one_ends_it()
     {
         var joined = Of("12:00:00", "12:30:00").User("u");
-        var parted = Of("12:00:00", "12:30:10").User("u");
+        var split = Of("12:00:00", "12:30:10").User("u");
         Assert.Equal((1, 1810, 1790), (joined.Sessions, joined.SessionTimeS, joined.IdleTimeS));
-        Assert.Equal((2, 20, 0), (parted.Sessions, parted.SessionTimeS, parted.IdleTimeS));
+        Assert.Equal((2, 20, 0), (split.Sessions, split.SessionTimeS, split.IdleTimeS));
     }
 
     [Theory]
@@ -40,15 +40,16 @@ public sealed class OracleTimeTests
     [InlineData("-0.001", 10, 1)]
     public void A_duration_occupies_the_slots_from_its_start_to_its_end(string ms, long activeS, long outliers)
     {
-        var figures = MetricsOracle.Of([Raw.Load("2024-05-06T12:00:00Z", ms)]).User("u");
-        Assert.Equal((activeS, outliers), (figures.ActiveTimeS, figures.DurationOutliers));
+        var metrics = MetricsOracle.Of([Raw.Load("2024-05-06T12:00:00Z", ms)]).User("u");
+        Assert.Equal((activeS, outliers), (metrics.ActiveTimeS, metrics.DurationOutliers));
     }
 
     /// <summary>
-    /// 45 minutes for one large mask, where that counts, and where it does not; and a task that was open as long.
+    /// Covers a 45-minute mask with and without a raised duration limit, and an annotation task that was open for a
+    /// long time.
     /// </summary>
     [Fact]
-    public void A_long_duration_is_work_where_it_counts_and_a_tasks_is_none()
+    public void A_long_duration_counts_only_within_the_limit_and_a_task_duration_never_counts()
     {
         var mask = Raw.Annotation("2024-05-06T12:00:00Z", "create", ms: "2700000");
         var (longer, usual) = (
@@ -73,7 +74,7 @@ public sealed class OracleTimeTests
     }
 
     [Fact]
-    public void A_session_over_the_edge_of_a_window_counts_where_it_starts_and_its_time_where_its_slots_are()
+    public void A_session_counts_in_the_window_where_it_starts_and_its_time_is_split_between_windows()
     {
         // 11:59:30 and 12:01:00 are 90 s apart: slots 11:59:30 to 12:01:00 are active, three of them before noon.
         var oracle = Of("11:59:30", "12:01:00");
@@ -90,18 +91,18 @@ public sealed class OracleTimeTests
     }
 
     [Fact]
-    public void A_window_between_two_events_holds_time_without_events()
+    public void A_window_between_two_events_has_session_time_but_no_events()
     {
-        var figures = Of("11:40:00", "12:09:00")
+        var metrics = Of("11:40:00", "12:09:00")
             .User("u", new Question { Window = Window.Of("2024-05-06T11:45:00Z", "2024-05-06T12:00:00Z") });
         Assert.Equal(
             (0, 0, 900, 0, 1m),
-            (figures.Events, figures.ActiveTimeS, figures.SessionTimeS, figures.ActiveUsers, figures.IdleRatio)
+            (metrics.Events, metrics.ActiveTimeS, metrics.SessionTimeS, metrics.ActiveUsers, metrics.IdleRatio)
         );
     }
 
     [Fact]
-    public void A_users_projects_are_united_before_gaps_are_filled_and_a_project_knows_only_its_own()
+    public void Gaps_are_filled_across_projects_for_a_user_but_not_for_a_single_project()
     {
         var oracle = MetricsOracle.Of([
             Raw.Click("2024-05-06T12:00:00Z", project: "p"),
@@ -122,13 +123,13 @@ public sealed class OracleTimeTests
     [InlineData("America/New_York", "2024-11-03T12:00:00Z", "2024-11-03T04:00:00Z", 25)]
     [InlineData("Australia/Lord_Howe", "2024-10-06T00:00:00Z", "2024-10-05T13:30:00Z", 23.5)]
     [InlineData("Asia/Kathmandu", "2024-05-06T00:00:00Z", "2024-05-05T18:15:00Z", 24)]
-    // Cairo's clocks went from 00:00 to 01:00: that day had no midnight and begins at 01:00.
+    // Cairo's clocks went from 00:00 to 01:00, so that day has no midnight and begins at 01:00.
     [InlineData("Africa/Cairo", "2024-04-26T12:00:00Z", "2024-04-25T22:00:00Z", 23)]
-    // Havana's went from 01:00 back to 00:00: that day has two midnights and begins at the first.
+    // Havana's clocks went from 01:00 back to 00:00, so that day has two midnights and begins at the first.
     [InlineData("America/Havana", "2024-11-03T12:00:00Z", "2024-11-03T04:00:00Z", 25)]
-    // St. John's went at 00:01 back to 23:01: that day began, ended and began again.
+    // The clocks in St. John's went from 00:01 back to 23:01, so that day began, ended and began again.
     [InlineData("America/St_Johns", "2010-11-07T12:00:00Z", "2010-11-07T02:30:00Z", 25)]
-    public void A_day_is_as_long_as_its_zone_makes_it(string zone, string at, string start, double hours)
+    public void The_start_and_length_of_a_day_follow_its_time_zone(string zone, string at, string start, double hours)
     {
         var noon = DateTimeOffset.Parse(at, CultureInfo.InvariantCulture);
         var window = new Window(noon.AddDays(-2), noon.AddDays(2));
@@ -140,7 +141,7 @@ public sealed class OracleTimeTests
     }
 
     [Fact]
-    public void Hours_begin_at_full_hours_of_the_zone_and_the_hour_that_comes_twice_is_two()
+    public void Hourly_buckets_follow_local_time_and_a_repeated_hour_is_two_buckets()
     {
         Assert.Equal(
             ["09:15", "10:15"],
@@ -191,7 +192,7 @@ public sealed class OracleTimeTests
     }
 
     [Fact]
-    public void Windows_off_the_quarter_hour_and_gaps_out_of_range_are_refused()
+    public void Windows_not_aligned_to_15_minutes_and_gaps_out_of_range_are_rejected()
     {
         Assert.Throws<ArgumentException>(() => Window.Of("2024-05-06T12:01:00Z", "2024-05-06T13:00:00Z"));
         Assert.Throws<ArgumentOutOfRangeException>(() => Of("12:00:00").User("u", new Question { GapS = 29 }));
@@ -207,7 +208,7 @@ public sealed class OracleTimeTests
 
     static TimeZoneInfo Zone(string name) => TimeZoneInfo.FindSystemTimeZoneById(name);
 
-    /// <summary>Clicks at these times, of 6 May 2024 where they name no date.</summary>
+    /// <summary>Creates an oracle with clicks at these times. A time without a date is on 6 May 2024.</summary>
     static MetricsOracle Of(params string[] times) =>
         MetricsOracle.Of(
             times.Select(t => Raw.Click(t.Contains('T', StringComparison.Ordinal) ? t : $"2024-05-06T{t}Z"))

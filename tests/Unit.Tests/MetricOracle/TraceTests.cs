@@ -3,13 +3,15 @@ using Pipeline.Oracle;
 
 namespace Pipeline.Unit.Tests.MetricOracle;
 
-/// <summary>What holds for any trace, and that the traces have the corners they are made for.</summary>
+/// <summary>
+/// Checks invariants that hold for any trace, and that the generated traces contain the intended edge cases.
+/// </summary>
 public sealed class TraceTests
 {
     const int Rounds = 10;
 
     [Fact]
-    public void The_same_seed_writes_the_same_trace()
+    public void The_same_seed_generates_the_same_trace()
     {
         static IEnumerable<(string, DateTimeOffset, DateTimeOffset?, DateTimeOffset?, string?, string)> Flat(
             int seed
@@ -24,7 +26,7 @@ public sealed class TraceTests
     }
 
     [Fact]
-    public void The_order_of_entry_changes_nothing()
+    public void The_order_of_events_does_not_change_the_metrics()
     {
         var random = Seeds.Next();
         for (var round = 0; round < Rounds; round++)
@@ -33,41 +35,41 @@ public sealed class TraceTests
             var before = MetricsOracle.Of(trace);
             random.Shuffle(trace);
             var after = MetricsOracle.Of(trace);
-            foreach (var question in Questions(before))
-                SameFigures.Assert(before.Ask(question), after.Ask(question));
+            foreach (var query in Queries(before))
+                SameMetrics.Assert(before.Ask(query), after.Ask(query));
         }
     }
 
     [Fact]
-    public void Users_add_up_to_their_project_and_buckets_to_their_window()
+    public void Users_sum_to_their_project_and_buckets_sum_to_their_window()
     {
         var random = Seeds.Next();
         for (var round = 0; round < Rounds; round++)
         {
             var oracle = MetricsOracle.Of(Traces.Of(random.Next()));
-            foreach (var question in Questions(oracle))
+            foreach (var query in Queries(oracle))
             {
-                var whole = Sums(oracle.Ask(question));
+                var whole = Sums(oracle.Ask(query));
                 foreach (var zone in Traces.Zones)
                     Assert.Equal(
                         whole,
                         Sums([
                             .. oracle
-                                .Series(question, BucketSize.Day, TimeZoneInfo.FindSystemTimeZoneById(zone))
+                                .Series(query, BucketSize.Day, TimeZoneInfo.FindSystemTimeZoneById(zone))
                                 .Select(b => b.Figures),
                         ])
                     );
-                if (question.User is null)
+                if (query.User is null)
                     Assert.Equal(
                         whole,
-                        Sums([.. oracle.UsersOf(question.Projects!.Single(), question).Select(u => u.Figures)])
+                        Sums([.. oracle.UsersOf(query.Projects!.Single(), query).Select(u => u.Figures)])
                     );
             }
         }
     }
 
     [Fact]
-    public void Time_grows_with_the_gap_and_with_the_projects_and_never_beyond_the_session()
+    public void Time_grows_with_the_gap_and_the_projects_and_active_time_never_exceeds_session_time()
     {
         var random = Seeds.Next();
         for (var round = 0; round < Rounds; round++)
@@ -76,12 +78,12 @@ public sealed class TraceTests
             var oracle = MetricsOracle.Of(trace);
             foreach (var user in oracle.Users)
             {
-                var figures = oracle.User(user);
-                Assert.True(figures.ActiveTimeS <= figures.SessionTimeS);
-                Assert.True(figures.ActiveTimeS <= oracle.User(user, new Question { GapS = 600 }).ActiveTimeS);
-                Assert.True(figures.ActiveTimeS >= oracle.User(user, new Question { GapS = 30 }).ActiveTimeS);
+                var metrics = oracle.User(user);
+                Assert.True(metrics.ActiveTimeS <= metrics.SessionTimeS);
+                Assert.True(metrics.ActiveTimeS <= oracle.User(user, new Question { GapS = 600 }).ActiveTimeS);
+                Assert.True(metrics.ActiveTimeS >= oracle.User(user, new Question { GapS = 30 }).ActiveTimeS);
                 Assert.True(
-                    figures.SessionTimeS
+                    metrics.SessionTimeS
                         >= oracle.Projects.Max(p => oracle.User(user, new Question { Projects = [p] }).SessionTimeS)
                 );
             }
@@ -89,11 +91,11 @@ public sealed class TraceTests
     }
 
     [Fact]
-    public void The_traces_have_the_corners_they_are_made_for()
+    public void The_generated_traces_contain_the_intended_edge_cases()
     {
         var all = Enumerable.Range(0, 20).Select(seed => Traces.Of(seed)).ToList();
         var events = all.SelectMany(t => t).Where(e => e.Tenant == "default").ToList();
-        var figures = all.Select(t => MetricsOracle.Of(t))
+        var metrics = all.Select(t => MetricsOracle.Of(t))
             .SelectMany(o =>
                 o.Projects.SelectMany(p => o.Series(new Question { Projects = [p] }, BucketSize.Day, TimeZoneInfo.Utc))
             )
@@ -113,9 +115,9 @@ public sealed class TraceTests
                 .Count()
         );
         Assert.All(quality, q => Assert.True(q.Skewed > 0 && q.Outliers > 0 && q.LateShare is > 0 and < 1));
-        foreach (var name in figures[0].ByJsonName().Keys)
+        foreach (var name in metrics[0].ByJsonName().Keys)
             Assert.True(
-                figures.Select(f => f.ByJsonName()[name]).Distinct().Count() > 1,
+                metrics.Select(f => f.ByJsonName()[name]).Distinct().Count() > 1,
                 $"{name} is the same in all traces."
             );
         foreach (
@@ -129,7 +131,7 @@ public sealed class TraceTests
                 "undo_rate",
             }
         )
-            Assert.Contains(figures, f => f.ByJsonName()[rate] is > 0 and < 1);
+            Assert.Contains(metrics, f => f.ByJsonName()[rate] is > 0 and < 1);
 
         static bool Has(TraceEvent e, string field) =>
             JsonDocument.Parse(e.Bytes).RootElement.TryGetProperty(field, out var value)
@@ -137,7 +139,7 @@ public sealed class TraceTests
     }
 
     /// <summary>Every user, every project, and each project by a tool and by an annotation type.</summary>
-    static IEnumerable<Question> Questions(MetricsOracle oracle) =>
+    static IEnumerable<Question> Queries(MetricsOracle oracle) =>
         [
             .. oracle.Users.Select(u => new Question { User = u }),
             .. oracle.Projects.Select(p => new Question { Projects = [p] }),
@@ -146,8 +148,8 @@ public sealed class TraceTests
         ];
 
     /// <summary>
-    /// What adds up: counts and times. Users do not, who may be active in two buckets. Time that is not offered counts
-    /// as none.
+    /// Sums the additive metrics, which are counts and times. User counts aren't additive, because a user may be active
+    /// in two buckets. A null time counts as zero.
     /// </summary>
     static (long?, long?, long?, long, decimal, long, long, long, long, long, long) Sums(params Figures[] all) =>
         (

@@ -14,8 +14,8 @@ public sealed class ActiveTimeTests
         long[] edges = [100, 110, 120],
             counted = new long[2],
             runs = new long[2];
-        // 90 bounds the gap to 100 from outside; 108 and 119 are 11 slots apart, which is more than 100 s; 125 is
-        // outside.
+        // Slot 90 is outside the range but fills the gap up to 100. Slots 108 and 119 are 11 slots apart, which is more
+        // than 100 s. Slot 125 is outside the range.
         ActiveTime.Count(ActiveTime.Runs([90, 100, 108, 119, 125], 100), edges, counted, runs);
         Assert.Equal([9L, 1L], counted);
         Assert.Equal([0L, 1L], runs);
@@ -78,7 +78,7 @@ public sealed class ActiveTimeTests
             for (var i = 0; i < counted.Length; i++)
             {
                 Assert.Equal(filled.Count(s => s >= edges[i] && s < edges[i + 1]), counted[i]);
-                // Two runs may touch without being one only where the gap is below a slot, which no gap is.
+                // Two separate runs could touch only if the gap were shorter than a slot, which isn't allowed.
                 Assert.Equal(starts.Count(s => s >= edges[i] && s < edges[i + 1]), runs[i]);
             }
             Assert.Equal(
@@ -98,8 +98,8 @@ public sealed class ActiveTimeTests
     public void A_work_pattern_has_each_active_slot_in_its_local_hour_and_on_its_local_weekday(string zone)
     {
         var random = Seeds.Next();
-        var clocks = TimeZoneInfo.FindSystemTimeZoneById(zone);
-        // Around the changes of the clocks in March 2024.
+        var timeZone = TimeZoneInfo.FindSystemTimeZoneById(zone);
+        // The range is in March 2024, when daylight saving time changes.
         var (from, to) = (Monday + (70 * 8640), Monday + (100 * 8640));
         var slots = Enumerable
             .Range(0, 3000)
@@ -107,26 +107,26 @@ public sealed class ActiveTimeTests
             .Distinct()
             .Order()
             .ToList();
-        var rhythm = new WorkPattern(clocks, from, to);
+        var pattern = new WorkPattern(timeZone, from, to);
         foreach (var (first, last) in ActiveTime.Runs(slots, 600))
-            rhythm.AddActive(first, last);
+            pattern.AddActive(first, last);
         var local = ActiveTime
             .Runs(slots, 600)
             .SelectMany(r => Enumerable.Range(0, (int)(r.Last - r.First + 1)).Select(i => r.First + i))
             .Where(s => s >= from && s < to)
             .Select(s =>
-                TimeZoneInfo.ConvertTimeFromUtc(DateTime.UnixEpoch.AddSeconds(s * ActiveTime.SlotSeconds), clocks)
+                TimeZoneInfo.ConvertTimeFromUtc(DateTime.UnixEpoch.AddSeconds(s * ActiveTime.SlotSeconds), timeZone)
             )
             .ToList();
         Assert.Equal(
             Enumerable.Range(0, 24).Select(h => (long)local.Count(t => t.Hour == h)),
-            rhythm.Hours.Select(h => h.ActiveSlots)
+            pattern.Hours.Select(h => h.ActiveSlots)
         );
         Assert.Equal(
             Enumerable.Range(1, 7).Select(d => (long)local.Count(t => (int)t.DayOfWeek == d % 7)),
-            rhythm.Weekdays.Select(d => d.ActiveSlots)
+            pattern.Weekdays.Select(d => d.ActiveSlots)
         );
-        Assert.Equal(local.Select(t => t.Date).Distinct().Count(), rhythm.ActiveDays);
+        Assert.Equal(local.Select(t => t.Date).Distinct().Count(), pattern.ActiveDays);
     }
 
     [Fact]
@@ -169,7 +169,7 @@ public sealed class ActiveTimeTests
         Assert.Null(RobustTrend.Slope([]));
         Assert.Null(RobustTrend.Slope([1, null]));
         Assert.Equal(2, RobustTrend.Slope([1, null, 5, 7, null]));
-        // A quarter of the points may be anything.
+        // Outliers in up to a quarter of the points don't affect the slope.
         Assert.Equal(
             -3,
             RobustTrend

@@ -28,7 +28,7 @@ public sealed partial class MetricCatalogTests
     [InlineData("sucess_rate", "success_rate")]
     [InlineData("fps", "fps_p5")]
     [InlineData("", "items")]
-    public void The_nearest_name_is_the_one_that_was_meant(string written, string meant) =>
+    public void A_misspelled_metric_name_suggests_the_intended_one(string written, string meant) =>
         Assert.Equal(meant, MetricCatalog.Nearest(written).First());
 
     [Fact]

@@ -7,7 +7,7 @@ public sealed class BadInputTests
     static readonly double[] Huge = [1e308, 1.5e308, 1e308];
 
     [Fact]
-    public void Nothing_is_empty_and_too_few_says_how_many()
+    public void Empty_input_is_an_error_and_too_few_values_reports_the_required_count()
     {
         Assert.Equal(KernelFault.Empty, Sum.Of([], NanPolicy.Propagate).Error.Fault);
         Assert.Equal(KernelFault.Empty, Median.Of([double.NaN], NanPolicy.Omit).Error.Fault);
@@ -36,7 +36,7 @@ public sealed class BadInputTests
     }
 
     [Fact]
-    public void Columns_and_matrices_that_do_not_fit_say_their_sizes()
+    public void Mismatched_columns_and_matrices_report_their_sizes()
     {
         Assert.Equal(
             new KernelError(KernelFault.RaggedColumns, 2, 3),
@@ -80,7 +80,7 @@ public sealed class BadInputTests
     }
 
     [Fact]
-    public void A_dependent_column_is_named()
+    public void A_linearly_dependent_column_is_identified()
     {
         double[] y = [1, 2, 3, 5, 8],
             a = [1, 2, 3, 4, 6],
@@ -98,7 +98,7 @@ public sealed class BadInputTests
     }
 
     [Fact]
-    public void A_result_beyond_doubles_is_an_overflow_and_one_on_the_way_is_not()
+    public void Overflow_is_reported_for_a_result_but_not_for_an_intermediate_value()
     {
         Assert.Equal(
             new Outcome<double>(double.PositiveInfinity, KernelError.Overflow),
@@ -133,7 +133,7 @@ public sealed class BadInputTests
     }
 
     [Fact]
-    public void Raise_names_the_first_that_is_no_finite_number()
+    public void The_Raise_policy_reports_the_index_of_the_first_non_finite_value()
     {
         double[] x = [1, 2, double.NegativeInfinity, double.NaN];
         KernelError[] errors =

@@ -4,7 +4,7 @@ using Pipeline.Numerics;
 namespace Pipeline.Unit.Tests.Numerics;
 
 /// <summary>
-/// What the kernels say by their definitions, written out plainly here, and what must not change a result.
+/// Compares the kernels with straightforward implementations of their definitions, and checks their invariants.
 /// </summary>
 public sealed class KernelTests
 {
@@ -14,9 +14,12 @@ public sealed class KernelTests
         return [.. Enumerable.Range(0, count).Select(_ => (random.NextDouble() * 10) - 3)];
     }
 
-    /// <summary>Equal by comparison; which one is left must not depend on where they stand, nor on the cores.</summary>
+    /// <summary>
+    /// The two zeros compare as equal. Which one is returned must not depend on their positions or on the number of
+    /// cores.
+    /// </summary>
     [Fact]
-    public void The_least_of_both_zeros_is_the_negative_one_and_the_greatest_the_positive_one()
+    public void Min_prefers_negative_zero_and_max_prefers_positive_zero()
     {
         var random = new Random(5);
         foreach (var length in (int[])[2, 7, 8, 9, 16, 17, 40, 1000, 40_000, 200_000])
@@ -25,25 +28,25 @@ public sealed class KernelTests
                 negative = [.. positive.Select(v => -v)];
             negative[random.Next(length)] = -0.0;
             positive[random.Next(length)] = 0.0;
-            Zero(0.0, Extremes.Min(positive, NanPolicy.Propagate).Value);
-            Zero(-0.0, Extremes.Max(negative, NanPolicy.Propagate).Value);
+            AssertSameBits(0.0, Extremes.Min(positive, NanPolicy.Propagate).Value);
+            AssertSameBits(-0.0, Extremes.Max(negative, NanPolicy.Propagate).Value);
             positive[random.Next(length)] = -0.0;
             negative[random.Next(length)] = 0.0;
-            Zero(-0.0, Extremes.Min(positive, NanPolicy.Propagate).Value);
-            Zero(0.0, Extremes.Max(negative, NanPolicy.Propagate).Value);
-            var strange = random.Next(length);
-            positive[strange] = double.NaN;
+            AssertSameBits(-0.0, Extremes.Min(positive, NanPolicy.Propagate).Value);
+            AssertSameBits(0.0, Extremes.Max(negative, NanPolicy.Propagate).Value);
+            var nanIndex = random.Next(length);
+            positive[nanIndex] = double.NaN;
             Assert.True(double.IsNaN(Extremes.Min(positive, NanPolicy.Propagate).Value));
-            positive[(strange + 1) % length] = double.NegativeInfinity;
+            positive[(nanIndex + 1) % length] = double.NegativeInfinity;
             Assert.Equal(double.NegativeInfinity, Extremes.Min(positive, NanPolicy.Omit).Value);
         }
 
-        static void Zero(double expected, double actual) =>
+        static void AssertSameBits(double expected, double actual) =>
             Assert.Equal(BitConverter.DoubleToInt64Bits(expected), BitConverter.DoubleToInt64Bits(actual));
     }
 
     [Fact]
-    public void What_is_omitted_might_as_well_not_have_come()
+    public void Omitting_NaN_gives_the_same_result_as_input_without_it()
     {
         for (var seed = 0; seed < 200; seed++)
         {
@@ -69,7 +72,7 @@ public sealed class KernelTests
     }
 
     [Fact]
-    public void Infinities_add_up_as_IEEE_754_has_it()
+    public void Infinities_are_summed_according_to_IEEE_754()
     {
         Assert.Equal(double.PositiveInfinity, Mean.Of([1, double.PositiveInfinity], NanPolicy.Propagate).Value);
         Assert.Equal(double.NaN, Sum.Of([double.NegativeInfinity, double.PositiveInfinity], NanPolicy.Omit).Value);
@@ -81,7 +84,7 @@ public sealed class KernelTests
     }
 
     [Fact]
-    public void A_sum_is_exact_where_doubles_could_hold_it_and_does_not_depend_on_order()
+    public void A_sum_is_correctly_rounded_regardless_of_order()
     {
         for (var seed = 0; seed < 50; seed++)
         {
@@ -94,7 +97,7 @@ public sealed class KernelTests
     }
 
     [Fact]
-    public void Constants_have_no_variation_at_all()
+    public void Constant_input_has_exactly_zero_variance()
     {
         foreach (
             var (value, count) in new[] { (0.1, 10), (1e8 / 3, 5000), (-1e-300, 7), (1e300, 70_000), (3.3, 200_001) }
@@ -115,7 +118,7 @@ public sealed class KernelTests
     }
 
     [Fact]
-    public void A_power_of_two_scales_deviations_and_leaves_shapes()
+    public void Scaling_by_a_power_of_two_scales_the_deviation_and_preserves_the_shape()
     {
         var x = Random(4, 3333);
         foreach (var power in new[] { -1000, -500, -70, 70, 500, 1000 })
@@ -138,7 +141,7 @@ public sealed class KernelTests
     }
 
     [Fact]
-    public void Autocorrelation_of_every_lag_is_what_its_definition_says()
+    public void Autocorrelation_matches_its_definition_for_every_lag()
     {
         foreach (var n in new[] { 1, 2, 9, 300, 5001, 140_000 })
         {
@@ -157,7 +160,7 @@ public sealed class KernelTests
     }
 
     [Fact]
-    public void The_matrix_of_correlations_is_that_of_its_pairs()
+    public void The_correlation_matrix_matches_the_pairwise_correlations()
     {
         ReadOnlyMemory<double>[] columns =
         [
@@ -183,7 +186,7 @@ public sealed class KernelTests
     }
 
     [Fact]
-    public void Rolling_figures_are_those_of_each_window_alone()
+    public void Rolling_statistics_match_those_of_each_separate_window()
     {
         for (var seed = 0; seed < 60; seed++)
         {
@@ -222,7 +225,7 @@ public sealed class KernelTests
     }
 
     [Fact]
-    public void Weighted_averages_are_pandas()
+    public void Exponentially_weighted_averages_match_pandas()
     {
         double[] x = [1, 2, double.NaN, 4],
             y = new double[4];
@@ -236,7 +239,7 @@ public sealed class KernelTests
     }
 
     [Fact]
-    public void A_value_lies_in_the_bin_whose_lower_edge_it_reaches()
+    public void A_histogram_bin_includes_its_lower_edge()
     {
         var (counts, edges) = (new long[4], new double[5]);
         Histogram.Of([0, 1, 1, 2, 3, 4], null, NanPolicy.Raise, counts, edges);
@@ -253,7 +256,7 @@ public sealed class KernelTests
     }
 
     [Fact]
-    public void Each_rule_finds_the_value_that_does_not_belong()
+    public void Each_anomaly_rule_finds_the_outlier()
     {
         double[] x = [.. Random(8, 50), 100, double.NaN];
         foreach (
@@ -270,8 +273,8 @@ public sealed class KernelTests
             Assert.Equal(50, found[0]);
             Assert.InRange(fences.Value.Score(100), 3, 100);
         }
-        // More than half of the values are equal: the mean distance is 0.1, so that 6 is 8 deviations off; of four
-        // values 0.25, and 3.2.
+        // More than half of the values are equal, so the mean absolute deviation is used. It is 0.1, which gives 6 a
+        // score of 8. With four values it is 0.25, and the score is 3.2.
         double[] equal = [5, 5, 5, 5, 5, 5, 5, 5, 5, 6];
         Assert.Equal(1, Anomalies.Beyond(equal, Anomalies.ByMedian(equal, 3.5, NanPolicy.Raise).Value, []));
         Assert.Equal(
@@ -308,7 +311,7 @@ public sealed class KernelTests
     }
 
     [Fact]
-    public void A_product_that_is_called_off_says_so() =>
+    public void A_cancelled_matrix_product_throws() =>
         Assert.Throws<OperationCanceledException>(() =>
             MatrixProduct.Of(
                 new double[1],

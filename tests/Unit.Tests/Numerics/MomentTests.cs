@@ -4,17 +4,17 @@ using Pipeline.Numerics;
 namespace Pipeline.Unit.Tests.Numerics;
 
 /// <summary>
-/// A block's deviations are taken from the mean of the block before, or, where that is far off, from its own: held to
-/// sums without rounding.
+/// The kernel measures a block's deviations from the previous block's mean, or from the block's own mean if the
+/// previous one is too far away. These tests compare the results with exact sums.
 /// </summary>
 public sealed class MomentTests(ITestOutputHelper output)
 {
     /// <summary>
-    /// In standard deviations of a block: none, within what is corrected for, at its edge, beyond it, and so far that
-    /// blocks vary by nothing beside their distance.
+    /// The step between blocks is in standard deviations of a block. It is zero, within the range that the kernel
+    /// corrects for, at the edge of that range, beyond it, or so large that the variation within a block is negligible.
     /// </summary>
     [Theory, InlineData(0), InlineData(0.1), InlineData(0.125), InlineData(0.3), InlineData(20), InlineData(1e6)]
-    public void Moments_are_right_wherever_the_block_before_lies(double step)
+    public void Moments_are_accurate_for_any_distance_between_block_means(double step)
     {
         var random = new Random(7);
         foreach (var (count, back) in new[] { (1025, 1), (9_000, 1), (40_000, 1), (150_000, 2) })
@@ -53,22 +53,22 @@ public sealed class MomentTests(ITestOutputHelper output)
     }
 
     /// <summary>
-    /// Deviations are rounded before they are added up, so that the mean is off by an ulp of the values' size and not
-    /// of its own.
+    /// Deviations are rounded before they are summed, so the error of the mean is an ulp of the values' magnitude and
+    /// not of the mean itself.
     /// </summary>
     [Theory, InlineData(2000), InlineData(100_000)]
-    public void The_mean_of_values_that_cancel_is_good_to_an_ulp_of_their_size(int count)
+    public void The_mean_of_values_that_cancel_is_accurate_to_an_ulp_of_their_magnitude(int count)
     {
         var random = new Random(11);
         for (var draw = 0; draw < 10; draw++)
         {
             double[] x = [.. Enumerable.Range(0, count).Select(_ => (double)random.GetItems([-9, 1, 8], 1)[0])];
-            var off = Rational.Of(Summary.Of(x, 1, true, NanPolicy.Raise).Value.Mean) - Exact.Of(x).Mean;
-            Assert.InRange(Math.Abs(off.Nearest()), 0, x.Average(Math.Abs) * Math.Pow(2, -52));
+            var error = Rational.Of(Summary.Of(x, 1, true, NanPolicy.Raise).Value.Mean) - Exact.Of(x).Mean;
+            Assert.InRange(Math.Abs(error.Nearest()), 0, x.Average(Math.Abs) * Math.Pow(2, -52));
         }
     }
 
-    /// <summary>Of whole numbers.</summary>
+    /// <summary>The exact moments of a series of integers.</summary>
     readonly record struct Exact(Rational Mean, Rational Deviation, double Skewness, double Kurtosis)
     {
         public static Exact Of(double[] x)

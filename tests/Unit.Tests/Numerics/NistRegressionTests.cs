@@ -4,7 +4,10 @@ namespace Pipeline.Unit.Tests.Numerics;
 
 public sealed class NistRegressionTests(ITestOutputHelper output)
 {
-    /// <summary>Name, and how many digits the worst coefficient and the worst of the other figures must have.</summary>
+    /// <summary>
+    /// Each row has the data set, the correct digits required of every coefficient, and those required of every other
+    /// statistic.
+    /// </summary>
     public static TheoryData<string, double, double> Sets =>
         new()
         {
@@ -58,7 +61,7 @@ public sealed class NistRegressionTests(ITestOutputHelper output)
     }
 
     [Theory, MemberData(nameof(Sets))]
-    public void Certified_coefficients_are_those_of_the_fixture(string name, double digits, double othersDigits)
+    public void The_certified_coefficients_match_the_exact_solution_for_the_fixture(string name, double digits, double othersDigits)
     {
         Assert.InRange(digits, 0, othersDigits + 5);
         var set = NistSet.Read(name);
@@ -105,7 +108,7 @@ public sealed class NistRegressionTests(ITestOutputHelper output)
 
     static Rational Power(Rational x, int k) => Enumerable.Repeat(x, k).Aggregate((Rational)1, (a, b) => a * b);
 
-    /// <summary>The normal equations by elimination: without rounding there is nothing wrong with them.</summary>
+    /// <summary>Solves the normal equations by elimination, which is safe in exact arithmetic.</summary>
     static Rational[] Exact(Rational[][] rows, Rational[] y)
     {
         var n = rows[0].Length;

@@ -38,7 +38,9 @@ sealed class NistSet
 
     public string[] Setting(string name) => _settings[name];
 
-    /// <summary>The values of a univariate set, as decimals; those given by a rule are made by it.</summary>
+    /// <summary>
+    /// Returns the values of a univariate set as decimal strings. Sets that are defined by a rule are generated.
+    /// </summary>
     public string[] Values(string name) =>
         name == "PiDigits" ? PiDigits(5000)
         : _settings.TryGetValue("pair", out var pair)
@@ -46,8 +48,8 @@ sealed class NistSet
         : [.. Rows.SelectMany(r => r)];
 
     /// <summary>
-    /// Machin: π = 16 arctan 1/5 − 4 arctan 1/239. The 957th digit, 8, is a 3 in NIST's list, and so it is in the
-    /// certified values.
+    /// Uses Machin's formula, π = 16 arctan 1/5 − 4 arctan 1/239. The 957th digit is 8, but NIST's list has a 3 there,
+    /// and the certified values are based on that list.
     /// </summary>
     static string[] PiDigits(int count)
     {

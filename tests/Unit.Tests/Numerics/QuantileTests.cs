@@ -21,7 +21,8 @@ public sealed class QuantileTests
     }
 
     /// <summary>
-    /// Hyndman and Fan (1996) as R's help has it: Q = (1 − γ) xⱼ + γ xⱼ₊₁ with j = ⌊np + m⌋, ranks from 1.
+    /// Hyndman and Fan (1996), as given in R's documentation: Q = (1 − γ) xⱼ + γ xⱼ₊₁ with j = ⌊np + m⌋ and ranks from
+    /// 1.
     /// </summary>
     static double Defined(double[] sorted, double p, QuantileMethod method)
     {
@@ -60,7 +61,7 @@ public sealed class QuantileTests
         InlineData("infinities"),
         InlineData("two heaps")
     ]
-    public void Selection_finds_what_sorting_finds(string kind)
+    public void Selection_returns_the_same_values_as_sorting(string kind)
     {
         foreach (var n in new[] { 1, 2, 25, 1000, 8191, 8192, 50_000, 400_000 })
         {
@@ -102,7 +103,7 @@ public sealed class QuantileTests
     }
 
     [Fact]
-    public void A_thousand_quantiles_come_in_the_order_asked_for()
+    public void A_thousand_quantiles_are_returned_in_the_requested_order()
     {
         var random = new Random(3);
         double[] x = [.. Enumerable.Range(0, 20_000).Select(_ => random.NextDouble())],

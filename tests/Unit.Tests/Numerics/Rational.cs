@@ -3,14 +3,14 @@ using System.Numerics;
 
 namespace Pipeline.Unit.Tests.Numerics;
 
-/// <summary>Numbers without rounding, to hold the kernels to.</summary>
-readonly record struct Rational(BigInteger Over, BigInteger Under)
+/// <summary>An exact rational number, used as the reference for the kernels.</summary>
+readonly record struct Rational(BigInteger Numerator, BigInteger Denominator)
 {
     public static Rational Zero => new(0, 1);
 
     public static implicit operator Rational(int value) => new(value, 1);
 
-    /// <summary>The value of a double, every bit of it.</summary>
+    /// <summary>Converts a double exactly.</summary>
     public static Rational Of(double value)
     {
         var bits = BitConverter.DoubleToInt64Bits(value);
@@ -20,7 +20,7 @@ readonly record struct Rational(BigInteger Over, BigInteger Under)
         return shift >= 0 ? new(digits << shift, 1) : new Rational(digits, BigInteger.One << -shift).Reduced();
     }
 
-    /// <summary>A number as it is written: -0.246781078275479E-02.</summary>
+    /// <summary>Parses a decimal number such as -0.246781078275479E-02.</summary>
     public static Rational Parse(string text)
     {
         var parts = text.Split('E', 'e');
@@ -34,23 +34,23 @@ readonly record struct Rational(BigInteger Over, BigInteger Under)
     }
 
     public static Rational operator +(Rational a, Rational b) =>
-        new Rational((a.Over * b.Under) + (b.Over * a.Under), a.Under * b.Under).Reduced();
+        new Rational((a.Numerator * b.Denominator) + (b.Numerator * a.Denominator), a.Denominator * b.Denominator).Reduced();
 
     public static Rational operator -(Rational a, Rational b) =>
-        new Rational((a.Over * b.Under) - (b.Over * a.Under), a.Under * b.Under).Reduced();
+        new Rational((a.Numerator * b.Denominator) - (b.Numerator * a.Denominator), a.Denominator * b.Denominator).Reduced();
 
     public static Rational operator *(Rational a, Rational b) =>
-        new Rational(a.Over * b.Over, a.Under * b.Under).Reduced();
+        new Rational(a.Numerator * b.Numerator, a.Denominator * b.Denominator).Reduced();
 
     public static Rational operator /(Rational a, Rational b) =>
-        new Rational(a.Over * b.Under * b.Under.Sign * b.Over.Sign, a.Under * BigInteger.Abs(b.Over)).Reduced();
+        new Rational(a.Numerator * b.Denominator * b.Denominator.Sign * b.Numerator.Sign, a.Denominator * BigInteger.Abs(b.Numerator)).Reduced();
 
     public static Rational Sum(IEnumerable<Rational> terms) => terms.Aggregate(Zero, (a, b) => a + b);
 
-    /// <summary>To 60 digits.</summary>
+    /// <summary>Returns the square root, accurate to 60 digits.</summary>
     public Rational Root()
     {
-        var scaled = Over * BigInteger.Pow(10, 200) / Under;
+        var scaled = Numerator * BigInteger.Pow(10, 200) / Denominator;
         var root = BigInteger.Pow(10, 1 + (int)(BigInteger.Log10(scaled + 1) / 2));
         while (true)
         {
@@ -61,40 +61,40 @@ readonly record struct Rational(BigInteger Over, BigInteger Under)
         }
     }
 
-    /// <summary>The nearest double; half-way, the even one.</summary>
+    /// <summary>Rounds to the nearest double, with ties to even.</summary>
     public double Nearest()
     {
-        if (Over.IsZero)
+        if (Numerator.IsZero)
             return 0;
-        var shift = (int)(Under.GetBitLength() - BigInteger.Abs(Over).GetBitLength()) + 54;
+        var shift = (int)(Denominator.GetBitLength() - BigInteger.Abs(Numerator).GetBitLength()) + 54;
         var (quotient, rest) = BigInteger.DivRem(
-            BigInteger.Abs(Over) << Math.Max(shift, 0),
-            Under << Math.Max(-shift, 0)
+            BigInteger.Abs(Numerator) << Math.Max(shift, 0),
+            Denominator << Math.Max(-shift, 0)
         );
         var drop = (int)quotient.GetBitLength() - 53;
         var (kept, lost) = (quotient >> drop, quotient & ((BigInteger.One << drop) - 1));
         var half = BigInteger.One << (drop - 1);
         if (lost > half || (lost == half && (!rest.IsZero || !kept.IsEven)))
             kept++;
-        return Math.ScaleB((double)(long)kept, drop - shift) * Over.Sign;
+        return Math.ScaleB((double)(long)kept, drop - shift) * Numerator.Sign;
     }
 
     /// <summary>
-    /// How many leading digits of <paramref name="certified"/> this has: −log₁₀ of the relative error (of the error
-    /// itself where zero is certified), at most 15, at least 0.
+    /// Returns how many leading digits agree with <paramref name="certified"/>, from 0 to 15. This is −log₁₀ of the
+    /// relative error, or of the absolute error if the certified value is zero.
     /// </summary>
     public double Digits(Rational certified)
     {
         var error = this - certified;
-        if (error.Over.IsZero)
+        if (error.Numerator.IsZero)
             return 15;
-        var relative = certified.Over.IsZero ? error : error / certified;
-        return Math.Clamp(BigInteger.Log10(relative.Under) - BigInteger.Log10(BigInteger.Abs(relative.Over)), 0, 15);
+        var relative = certified.Numerator.IsZero ? error : error / certified;
+        return Math.Clamp(BigInteger.Log10(relative.Denominator) - BigInteger.Log10(BigInteger.Abs(relative.Numerator)), 0, 15);
     }
 
     Rational Reduced()
     {
-        var common = BigInteger.GreatestCommonDivisor(Over, Under);
-        return common.IsOne ? this : new(Over / common, Under / common);
+        var common = BigInteger.GreatestCommonDivisor(Numerator, Denominator);
+        return common.IsOne ? this : new(Numerator / common, Denominator / common);
     }
 }

@@ -11,11 +11,11 @@ using Pipeline.Processors.Analysis.Grpc.Messages;
 
 namespace Pipeline.Unit.Tests.Analysis.Fuzzing;
 
-/// <summary>Whatever is asked of the engine, and whatever a worker answers, is read or refused.</summary>
+/// <summary>Any request to the engine and any frame from a worker is either parsed or rejected.</summary>
 public sealed class RequestFuzzTests
 {
     [Fact]
-    public Task The_query_of_a_float64_body() =>
+    public Task Any_query_string_of_a_float64_request_is_parsed_or_rejected() =>
         Fuzz.TextAsync(
             [
                 "algorithm=mean&request_id=r&parameters={\"a\":[1,null]}&options={\"timeout_ms\":5000}",
@@ -45,9 +45,11 @@ public sealed class RequestFuzzTests
         )
         .RootElement;
 
-    /// <summary>Parameters are texts there, and each has the type that the algorithm wants, or is refused.</summary>
+    /// <summary>
+    /// gRPC parameters are strings. Each is converted to the type that the algorithm expects, or is rejected.
+    /// </summary>
     [Fact]
-    public Task The_message_of_a_gRPC_call()
+    public Task Any_gRPC_message_is_parsed_or_rejected()
     {
         var request = new AnalyzeRequest
         {
@@ -83,7 +85,7 @@ public sealed class RequestFuzzTests
         });
     }
 
-    /// <summary>Half of a surrogate pair throws where a text is needed.</summary>
+    /// <summary>Reads every string, which throws if the string contains an unpaired surrogate.</summary>
     static void AssertReadable(JsonElement json)
     {
         if (json.ValueKind == JsonValueKind.String)
@@ -99,12 +101,12 @@ public sealed class RequestFuzzTests
     }
 
     [Fact]
-    public Task The_head_of_a_workers_frame()
+    public Task Any_frame_prefix_from_a_worker_is_parsed_or_rejected()
     {
-        var head = new byte[FramePrefix.Bytes];
-        new FramePrefix(FrameType.Result, 10, 8).Write(head);
+        var prefix = new byte[FramePrefix.Bytes];
+        new FramePrefix(FrameType.Result, 10, 8).Write(prefix);
         return Fuzz.BytesAsync(
-            [head],
+            [prefix],
             bytes =>
             {
                 Array.Resize(ref bytes, FramePrefix.Bytes);

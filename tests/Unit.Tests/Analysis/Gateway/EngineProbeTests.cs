@@ -117,7 +117,7 @@ public sealed class EngineProbeTests
         await received.Task.WaitAsync(Long, Token);
         directory.Update(EngineSource.Registered, [new Uri("http://127.0.0.1:1/")]);
         var stopped = draining.StopAsync(Token);
-        await Until.TrueAsync("it rejects connections", Long, async () =>
+        await Until.TrueAsync("the engine rejects connections", Long, async () =>
         {
             await ProbeAsync(directory, engine, Long);
             return engine.ProbeError?.Contains("refused", StringComparison.Ordinal) == true;

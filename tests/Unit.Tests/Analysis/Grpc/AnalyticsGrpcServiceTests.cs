@@ -10,7 +10,7 @@ public sealed class AnalyticsGrpcServiceTests : IAsyncLifetime
     const string Analyze = "analytics.AnalyticsEngine/Analyze",
         Batch = "analytics.AnalyticsEngine/BatchAnalyze";
 
-    static readonly TimeSpan Plenty = TimeSpan.FromSeconds(60);
+    static readonly TimeSpan LongTimeout = TimeSpan.FromSeconds(60);
 
     readonly MeanEngine _engine = new();
     GrpcServer _server = null!;
@@ -23,13 +23,13 @@ public sealed class AnalyticsGrpcServiceTests : IAsyncLifetime
 
     async Task<AnalyzeResponse> AnalyzeAsync(AnalyzeRequest request)
     {
-        var answer = await Client.CallAsync(Analyze, request);
-        Assert.Equal("0", answer.Status);
-        return answer.Read(AnalyzeResponse.Parser);
+        var reply = await Client.CallAsync(Analyze, request);
+        Assert.Equal("0", reply.Status);
+        return reply.Read(AnalyzeResponse.Parser);
     }
 
     [Fact]
-    public async Task The_documented_call_works_as_it_is()
+    public async Task The_documented_call_works_unchanged()
     {
         var response = await AnalyzeAsync(
             new AnalyzeRequest
@@ -50,16 +50,19 @@ public sealed class AnalyticsGrpcServiceTests : IAsyncLifetime
         );
     }
 
-    /// <summary>The message cannot tell it from none: what reads a series answers as it does by HTTP.</summary>
+    /// <summary>
+    /// Protobuf can't distinguish an empty series from a missing one. With an empty series, an algorithm responds as it
+    /// does over HTTP.
+    /// </summary>
     [Fact]
-    public async Task A_call_without_data_brings_an_empty_series()
+    public async Task A_call_without_data_passes_an_empty_series()
     {
         await AnalyzeAsync(new AnalyzeRequest { Algorithm = "mean" });
         Assert.Equal(0, Assert.IsType<ValuesInput>(_engine.Last?.Input).Values.Length);
     }
 
     [Fact]
-    public async Task Algorithms_of_several_series_take_columns_and_those_of_language_texts()
+    public async Task Columns_and_texts_are_passed_to_the_engine_and_invalid_inputs_are_rejected()
     {
         await AnalyzeAsync(
             new AnalyzeRequest
@@ -124,7 +127,7 @@ public sealed class AnalyticsGrpcServiceTests : IAsyncLifetime
     [InlineData("either", "five", "\"five\"")]
     [InlineData("any", "5", "\"5\"")]
     [InlineData("unheard_of", "5", "\"5\"")]
-    public async Task A_string_is_read_by_the_schema(string name, string text, string json)
+    public async Task A_parameter_string_is_converted_to_the_type_in_the_schema(string name, string text, string json)
     {
         Assert.True(
             (await AnalyzeAsync(new AnalyzeRequest { Algorithm = "mean", Params = { [name] = text } })).Success
@@ -142,7 +145,7 @@ public sealed class AnalyticsGrpcServiceTests : IAsyncLifetime
     [InlineData("start", "{}", "array")]
     [InlineData("start", "[1", "array")]
     [InlineData("more", "[]", "object")]
-    public async Task A_string_that_is_none_of_it_is_the_requests_fault(string name, string text, string wanted)
+    public async Task A_parameter_string_of_the_wrong_type_is_an_invalid_parameters_error(string name, string text, string expectedType)
     {
         var response = await AnalyzeAsync(
             new AnalyzeRequest
@@ -153,14 +156,14 @@ public sealed class AnalyticsGrpcServiceTests : IAsyncLifetime
             }
         );
         Assert.Equal(
-            ("r", false, "", $"invalid_parameters: {name} must be of type {wanted}."),
+            ("r", false, "", $"invalid_parameters: {name} must be of type {expectedType}."),
             (response.RequestId, response.Success, response.ResultJson, response.Error)
         );
         Assert.Null(_engine.Last);
     }
 
     [Fact]
-    public async Task Options_that_are_given_count_and_absent_ones_are_their_defaults()
+    public async Task Options_are_applied_and_missing_options_use_their_defaults()
     {
         await AnalyzeAsync(
             new AnalyzeRequest
@@ -206,7 +209,7 @@ public sealed class AnalyticsGrpcServiceTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_no_request_may_hold_is_its_own_fault()
+    public async Task An_invalid_request_gets_its_error_in_the_response_message()
     {
         foreach (
             var request in new AnalyzeRequest[]
@@ -239,18 +242,18 @@ public sealed class AnalyticsGrpcServiceTests : IAsyncLifetime
     [InlineData(AnalysisFaultCode.AlgorithmFailed, "0", "algorithm_failed")]
     [InlineData(AnalysisFaultCode.NotAllowed, "0", "not_allowed")]
     [InlineData(AnalysisFaultCode.TooFewValues, "0", "too_few_values")]
-    public async Task A_fault_is_a_status_alone_where_it_is_not_the_requests(
+    public async Task An_error_becomes_a_gRPC_status_only_if_the_request_did_not_cause_it_and_never_in_a_batch(
         AnalysisFaultCode code,
         string status,
         string name
     )
     {
         var request = new AnalyzeRequest { RequestId = "r", Algorithm = $"{code}" };
-        var answer = await Client.CallAsync(Analyze, request);
-        Assert.Equal(status, answer.Status);
+        var reply = await Client.CallAsync(Analyze, request);
+        Assert.Equal(status, reply.Status);
         Assert.Equal(
             $"{name}: As it was asked for.",
-            status == "0" ? answer.Read(AnalyzeResponse.Parser).Error : answer.Message
+            status == "0" ? reply.Read(AnalyzeResponse.Parser).Error : reply.Message
         );
         var batch = await Client.CallAsync(
             Batch,
@@ -269,9 +272,9 @@ public sealed class AnalyticsGrpcServiceTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_batch_answers_each_as_it_is_ready()
+    public async Task A_batch_streams_each_response_as_soon_as_it_is_ready()
     {
-        Assert.SkipWhen(Environment.ProcessorCount < 2, "with one processor a batch goes one by one");
+        Assert.SkipWhen(Environment.ProcessorCount < 2, "With one core, the requests of a batch run sequentially.");
         using var response = await Client.SendAsync(
             GrpcWire.Request(
                 Batch,
@@ -298,7 +301,7 @@ public sealed class AnalyticsGrpcServiceTests : IAsyncLifetime
 
     static async Task<AnalyzeResponse> NextAsync(Stream body)
     {
-        using var deadline = new CancellationTokenSource(Plenty);
+        using var deadline = new CancellationTokenSource(LongTimeout);
         var prefix = new byte[5];
         await body.ReadExactlyAsync(prefix, deadline.Token);
         var message = new byte[System.Buffers.Binary.BinaryPrimitives.ReadInt32BigEndian(prefix.AsSpan(1))];
@@ -307,7 +310,7 @@ public sealed class AnalyticsGrpcServiceTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_batch_is_bounded_in_length_and_in_what_runs_at_once()
+    public async Task A_batch_is_limited_in_size_and_concurrency()
     {
         var batch = new BatchRequest
         {
@@ -316,11 +319,11 @@ public sealed class AnalyticsGrpcServiceTests : IAsyncLifetime
                 Enumerable.Range(0, 1000).Select(i => new AnalyzeRequest { RequestId = $"{i}", Algorithm = "mean" }),
             },
         };
-        var answer = await Client.CallAsync(Batch, batch);
-        Assert.Equal("0", answer.Status);
+        var reply = await Client.CallAsync(Batch, batch);
+        Assert.Equal("0", reply.Status);
         Assert.Equal(
             1000,
-            answer.Messages.Select(m => AnalyzeResponse.Parser.ParseFrom(m).RequestId).Distinct().Count()
+            reply.Messages.Select(m => AnalyzeResponse.Parser.ParseFrom(m).RequestId).Distinct().Count()
         );
         Assert.InRange(_engine.MostAtOnce, 1, Environment.ProcessorCount);
         batch.Requests.Add(new AnalyzeRequest());
@@ -329,12 +332,12 @@ public sealed class AnalyticsGrpcServiceTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_deadline_of_a_call_ends_what_it_runs()
+    public async Task An_expired_deadline_cancels_the_running_analysis()
     {
         Assert.Equal(
             "4",
             (await Client.CallAsync(Analyze, new AnalyzeRequest { Algorithm = "wait" }, ("grpc-timeout", "3S"))).Status
         );
-        await _engine.Cancelled.Task.WaitAsync(Plenty);
+        await _engine.Cancelled.Task.WaitAsync(LongTimeout);
     }
 }

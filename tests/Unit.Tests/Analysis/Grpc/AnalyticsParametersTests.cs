@@ -6,12 +6,14 @@ namespace Pipeline.Unit.Tests.Analysis.Grpc;
 
 public sealed class AnalyticsParametersTests
 {
-    /// <summary>As a request in JSON has them: half a character would fail where its text is needed.</summary>
+    /// <summary>
+    /// The rules for JSON requests apply, because an unpaired surrogate would throw when the string is read.
+    /// </summary>
     [Theory]
     [InlineData("[\"\\ud83d\"]")]
     [InlineData("[\"\\u0000\"]")]
     [InlineData("[1")]
-    public void A_list_that_JSON_requests_may_not_hold_is_refused(string text)
+    public void A_list_parameter_that_is_invalid_in_a_JSON_request_is_rejected(string text)
     {
         using var schema = JsonDocument.Parse("""{"properties":{"list":{"type":"array"}}}""");
         var given = new Dictionary<string, string> { ["list"] = text };

@@ -9,13 +9,13 @@ using Pipeline.Processors.Analysis.Grpc.Messages;
 
 namespace Pipeline.Unit.Tests.Analysis.Grpc;
 
-/// <summary>What a call may send, and what becomes of it when something is wrong, by requests made by hand.</summary>
+/// <summary>Tests message limits and error handling with hand-built gRPC requests.</summary>
 public sealed class GrpcMessagesTests : IAsyncLifetime
 {
     const string Analyze = "analytics.AnalyticsEngine/Analyze",
         Batch = "analytics.AnalyticsEngine/BatchAnalyze";
 
-    static readonly TimeSpan Plenty = TimeSpan.FromSeconds(60);
+    static readonly TimeSpan LongTimeout = TimeSpan.FromSeconds(60);
 
     readonly MeanEngine _engine = new();
     GrpcServer _server = null!;
@@ -39,29 +39,29 @@ public sealed class GrpcMessagesTests : IAsyncLifetime
         };
 
     [Fact]
-    public async Task A_message_goes_in_and_out_by_tcp_and_by_a_unix_socket()
+    public async Task A_call_works_over_TCP_and_over_a_Unix_socket()
     {
         foreach (var client in new[] { Client, _server.SocketClient })
         {
-            var answer = await client.CallAsync(Analyze, Mean(name: "a"));
+            var reply = await client.CallAsync(Analyze, Mean(name: "a"));
             Assert.Equal(
                 (HttpStatusCode.OK, "0", "", false),
-                (answer.Http, answer.Status, answer.Message, answer.IsTrailersOnly)
+                (reply.Http, reply.Status, reply.Message, reply.IsTrailersOnly)
             );
-            Assert.Equal("application/grpc", answer.Response.Content.Headers.ContentType?.MediaType);
-            Assert.Equal("a", answer.Read(AnalyzeResponse.Parser).RequestId);
+            Assert.Equal("application/grpc", reply.Response.Content.Headers.ContentType?.MediaType);
+            Assert.Equal("a", reply.Read(AnalyzeResponse.Parser).RequestId);
         }
     }
 
     [Fact]
-    public async Task A_large_message_in_small_pieces_comes_whole()
+    public async Task A_large_message_arrives_complete_and_a_truncated_prefix_returns_INTERNAL()
     {
-        var answer = await Client.CallAsync(Analyze, Mean(1_000_000));
+        var reply = await Client.CallAsync(Analyze, Mean(1_000_000));
         Assert.Equal(
             1_000_000,
             Assert.IsType<Pipeline.Contracts.Analysis.ValuesInput>(_engine.Last!.Input).Values.Length
         );
-        Assert.Equal("0", answer.Status);
+        Assert.Equal("0", reply.Status);
         var pieces = new OpenContent(GrpcWire.Frame([], length: 3)[..4]);
         var call = Client.CallAsync(GrpcWire.Request(Analyze, pieces));
         pieces.End.SetResult();
@@ -71,7 +71,7 @@ public sealed class GrpcMessagesTests : IAsyncLifetime
     [Theory]
     [InlineData("application/json")]
     [InlineData("application/grpc-web")]
-    public async Task Another_content_type_is_415(string type)
+    public async Task A_wrong_content_type_returns_415(string type)
     {
         var body = new ByteArrayContent(GrpcWire.Frame([]))
         {
@@ -84,7 +84,7 @@ public sealed class GrpcMessagesTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Http_1_is_told_to_upgrade()
+    public async Task An_HTTP_1_request_returns_426()
     {
         using var client = new HttpClient { BaseAddress = _server.Http1 };
         var body = new ByteArrayContent(GrpcWire.Frame([]))
@@ -97,11 +97,11 @@ public sealed class GrpcMessagesTests : IAsyncLifetime
     [Theory]
     [InlineData("analytics.AnalyticsEngine/Nothing")]
     [InlineData("no.Such/Analyze")]
-    public async Task A_method_that_is_not_there_is_unimplemented(string path)
+    public async Task An_unknown_method_returns_UNIMPLEMENTED(string path)
     {
-        var answer = await Client.CallAsync(path, new AnalyzeRequest());
-        Assert.Equal((HttpStatusCode.OK, "12", true), (answer.Http, answer.Status, answer.IsTrailersOnly));
-        Assert.Equal("application/grpc", answer.Response.Content.Headers.ContentType?.MediaType);
+        var reply = await Client.CallAsync(path, new AnalyzeRequest());
+        Assert.Equal((HttpStatusCode.OK, "12", true), (reply.Http, reply.Status, reply.IsTrailersOnly));
+        Assert.Equal("application/grpc", reply.Response.Content.Headers.ContentType?.MediaType);
         var other = new ByteArrayContent([])
         {
             Headers = { ContentType = new MediaTypeHeaderValue("application/json") },
@@ -110,11 +110,11 @@ public sealed class GrpcMessagesTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_fault_that_nobody_foresaw_is_internal_and_tells_nothing()
+    public async Task An_unexpected_exception_returns_INTERNAL_without_its_message()
     {
-        var answer = await Client.CallAsync(Analyze, new AnalyzeRequest { Algorithm = "throws" });
-        Assert.Equal(("13", true), (answer.Status, answer.IsTrailersOnly));
-        Assert.DoesNotContain("secret", answer.Message, StringComparison.Ordinal);
+        var reply = await Client.CallAsync(Analyze, new AnalyzeRequest { Algorithm = "throws" });
+        Assert.Equal(("13", true), (reply.Status, reply.IsTrailersOnly));
+        Assert.DoesNotContain("secret", reply.Message, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -125,28 +125,28 @@ public sealed class GrpcMessagesTests : IAsyncLifetime
     [InlineData("0200000000")]
     [InlineData("0100000000")]
     [InlineData("000000000108")]
-    public async Task A_body_that_is_not_one_message_is_internal(string hex)
+    public async Task A_body_that_is_not_exactly_one_message_returns_INTERNAL(string hex)
     {
-        var answer = await Client.CallAsync(Analyze, Convert.FromHexString(hex));
-        Assert.Equal(("13", true), (answer.Status, answer.IsTrailersOnly));
+        var reply = await Client.CallAsync(Analyze, Convert.FromHexString(hex));
+        Assert.Equal(("13", true), (reply.Status, reply.IsTrailersOnly));
     }
 
     [Fact]
-    public async Task A_message_over_the_limit_is_refused_by_its_prefix()
+    public async Task A_message_over_the_limit_is_rejected_based_on_its_length_prefix()
     {
-        // Nothing of it comes, and the request goes on: the answer can only be by what it claims.
+        // The message is never sent and the request stays open, so the response can only depend on the declared length.
         var body = new OpenContent(GrpcWire.Frame([], length: GrpcServer.MessageBytesMax + 1));
-        var answer = await Client.CallAsync(GrpcWire.Request(Analyze, body));
+        var reply = await Client.CallAsync(GrpcWire.Request(Analyze, body));
         body.End.SetResult();
         Assert.Equal(
             ("8", $"The message is larger than the limit of {GrpcServer.MessageBytesMax} bytes."),
-            (answer.Status, answer.Message)
+            (reply.Status, reply.Message)
         );
         Assert.Equal("8", (await Client.CallAsync(Analyze, GrpcWire.Frame([], length: -1))).Status);
     }
 
     [Fact]
-    public async Task A_small_message_that_unpacks_to_more_than_the_limit_is_refused()
+    public async Task A_small_message_that_decompresses_beyond_the_limit_is_rejected()
     {
         var bomb = GrpcWire.Frame(GrpcWire.Gzip(new byte[GrpcServer.MessageBytesMax + 1]), flag: 1);
         Assert.InRange(bomb.Length, 1, GrpcServer.MessageBytesMax / 10);
@@ -158,47 +158,47 @@ public sealed class GrpcMessagesTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_compressed_message_is_answered_by_a_compressed_one_where_the_client_takes_it()
+    public async Task A_response_is_compressed_only_if_the_request_was_and_the_client_accepts_it()
     {
         var packed = GrpcWire.Frame(GrpcWire.Gzip(Mean(10_000).ToByteArray()), flag: 1);
-        var answer = await Client.CallAsync(
+        var reply = await Client.CallAsync(
             Analyze,
             packed,
             ("grpc-encoding", "gzip"),
             ("grpc-accept-encoding", "identity, gzip")
         );
-        Assert.Equal((true, true), (answer.WasCompressed, answer.Read(AnalyzeResponse.Parser).Success));
+        Assert.Equal((true, true), (reply.WasCompressed, reply.Read(AnalyzeResponse.Parser).Success));
         var plain = await Client.CallAsync(Analyze, packed, ("grpc-encoding", "gzip"));
         Assert.Equal((false, true), (plain.WasCompressed, plain.Read(AnalyzeResponse.Parser).Success));
-        var asked = await Client.CallAsync(Analyze, Mean(10_000), ("grpc-accept-encoding", "identity, gzip"));
-        Assert.Equal((false, true), (asked.WasCompressed, asked.Read(AnalyzeResponse.Parser).Success));
+        var uncompressedRequest = await Client.CallAsync(Analyze, Mean(10_000), ("grpc-accept-encoding", "identity, gzip"));
+        Assert.Equal((false, true), (uncompressedRequest.WasCompressed, uncompressedRequest.Read(AnalyzeResponse.Parser).Success));
     }
 
     [Fact]
-    public async Task An_unknown_compression_is_unimplemented_and_told_which_are_known()
+    public async Task An_unknown_compression_returns_UNIMPLEMENTED_with_the_supported_encodings()
     {
-        var answer = await Client.CallAsync(Analyze, GrpcWire.Frame([], flag: 1), ("grpc-encoding", "snappy"));
-        Assert.Equal(("12", true), (answer.Status, answer.IsTrailersOnly));
+        var reply = await Client.CallAsync(Analyze, GrpcWire.Frame([], flag: 1), ("grpc-encoding", "snappy"));
+        Assert.Equal(("12", true), (reply.Status, reply.IsTrailersOnly));
         Assert.Contains(
             "gzip",
-            answer.Response.Headers.GetValues("grpc-accept-encoding").Single(),
+            reply.Response.Headers.GetValues("grpc-accept-encoding").Single(),
             StringComparison.Ordinal
         );
     }
 
     [Fact]
-    public async Task A_deadline_holds_for_a_handler_that_knows_of_none()
+    public async Task The_deadline_applies_to_a_handler_that_ignores_cancellation()
     {
-        var answer = await Client.CallAsync(
+        var reply = await Client.CallAsync(
             Analyze,
             new AnalyzeRequest { Algorithm = "stubborn" },
             ("grpc-timeout", "200m")
         );
-        Assert.Equal(("4", true), (answer.Status, answer.IsTrailersOnly));
+        Assert.Equal(("4", true), (reply.Status, reply.IsTrailersOnly));
     }
 
     [Fact]
-    public async Task A_deadline_holds_for_a_request_that_does_not_end()
+    public async Task The_deadline_applies_to_a_request_body_that_never_ends()
     {
         var body = new OpenContent(GrpcWire.Frame([]));
         using var response = await Client.SendAsync(
@@ -210,36 +210,36 @@ public sealed class GrpcMessagesTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_deadline_holds_for_a_client_that_does_not_read()
+    public async Task The_deadline_applies_to_a_client_that_does_not_read()
     {
-        // More than any client has room for.
+        // The responses don't fit into any client's receive buffer.
         var flood = new BatchRequest { Requests = { Enumerable.Range(0, 200).Select(_ => Mean(10_000)) } };
         using var response = await Client.SendAsync(
             GrpcWire.Request(Batch, new ByteArrayContent(GrpcWire.Frame(flood)), ("grpc-timeout", "10S")),
             HttpCompletionOption.ResponseHeadersRead
         );
-        await Until.TrueAsync("nothing is held", Plenty, () => _server.BytesInFlight == 0);
+        await Until.TrueAsync("no bytes are in flight", LongTimeout, () => _server.BytesInFlight == 0);
         await Assert.ThrowsAnyAsync<Exception>(() => response.Content.ReadAsByteArrayAsync());
     }
 
     [Fact]
-    public async Task A_client_that_goes_ends_the_handler()
+    public async Task A_call_that_the_client_cancels_also_cancels_the_handler()
     {
-        using var stop = new CancellationTokenSource();
+        using var cancellation = new CancellationTokenSource();
         var call = Client.SendAsync(
             GrpcWire.Request(Analyze, new ByteArrayContent(GrpcWire.Frame(new AnalyzeRequest { Algorithm = "wait" }))),
-            stop.Token
+            cancellation.Token
         );
-        await _engine.Waiting.Task.WaitAsync(Plenty);
-        await stop.CancelAsync();
+        await _engine.Waiting.Task.WaitAsync(LongTimeout);
+        await cancellation.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => call);
-        await _engine.Cancelled.Task.WaitAsync(Plenty);
-        // The connection lives on.
+        await _engine.Cancelled.Task.WaitAsync(LongTimeout);
+        // The connection is still usable.
         Assert.Equal("0", (await Client.CallAsync(Analyze, Mean())).Status);
     }
 
     [Fact]
-    public async Task Messages_beyond_what_may_be_held_are_refused_with_the_time_to_wait_and_room_comes_back()
+    public async Task Messages_over_the_in_flight_limit_are_rejected_with_a_retry_delay_until_memory_is_freed()
     {
         await using var server = await GrpcServer.StartAsync(
             _engine,
@@ -247,16 +247,16 @@ public sealed class GrpcMessagesTests : IAsyncLifetime
         );
         var body = new OpenContent(GrpcWire.Frame([], length: 200_000));
         var first = server.Client.CallAsync(GrpcWire.Request(Analyze, body));
-        await Until.TrueAsync("the first is being read", Plenty, () => server.BytesInFlight > 0);
-        var refused = await server.Client.CallAsync(Analyze, Mean(25_000));
-        Assert.Equal(("8", true), (refused.Status, refused.IsTrailersOnly));
-        Assert.Equal("1000", refused.Response.Headers.GetValues("grpc-retry-pushback-ms").Single());
-        var details = refused.Response.Headers.GetValues("grpc-status-details-bin").Single();
+        await Until.TrueAsync("the first message is being read", LongTimeout, () => server.BytesInFlight > 0);
+        var rejected = await server.Client.CallAsync(Analyze, Mean(25_000));
+        Assert.Equal(("8", true), (rejected.Status, rejected.IsTrailersOnly));
+        Assert.Equal("1000", rejected.Response.Headers.GetValues("grpc-retry-pushback-ms").Single());
+        var details = rejected.Response.Headers.GetValues("grpc-status-details-bin").Single();
         var status = Status.Parser.ParseFrom(
             Convert.FromBase64String(details.PadRight((details.Length + 3) & ~3, '='))
         );
         Assert.Equal((8, 1), (status.Code, status.Details.Single().Unpack<RetryInfo>().RetryDelay.Seconds));
-        // Small ones are answered all the same.
+        // Small messages are still accepted.
         Assert.Equal("0", (await server.Client.CallAsync(Analyze, Mean())).Status);
         body.End.SetResult();
         Assert.Equal("13", (await first).Status);
@@ -271,24 +271,24 @@ public sealed class GrpcMessagesTests : IAsyncLifetime
                 )
             ).Status
         );
-        await Until.TrueAsync("nothing is held", Plenty, () => server.BytesInFlight == 0);
+        await Until.TrueAsync("no bytes are in flight", LongTimeout, () => server.BytesInFlight == 0);
     }
 
     [Fact]
-    public async Task A_message_that_does_not_come_ends_its_call()
+    public async Task A_call_times_out_if_its_message_does_not_arrive()
     {
         await using var server = await GrpcServer.StartAsync(
             _engine,
             new AnalysisSettings { BodyTimeout = TimeSpan.FromMilliseconds(300) }
         );
         var body = new OpenContent(GrpcWire.Frame([], length: 100));
-        var answer = await server.Client.CallAsync(GrpcWire.Request(Analyze, body));
+        var reply = await server.Client.CallAsync(GrpcWire.Request(Analyze, body));
         body.End.SetResult();
-        Assert.Equal(("4", "The message did not arrive within 0.3 s."), (answer.Status, answer.Message));
+        Assert.Equal(("4", "The message did not arrive within 0.3 s."), (reply.Status, reply.Message));
     }
 
     [Fact]
-    public async Task Calls_without_end_do_not_hold_up_a_server_that_stops()
+    public async Task Open_streaming_calls_do_not_block_server_shutdown()
     {
         var server = await GrpcServer.StartAsync(_engine);
         using var watch = await server.Client.SendAsync(
@@ -308,17 +308,17 @@ public sealed class GrpcMessagesTests : IAsyncLifetime
                 )
             );
         var stopping = server.StopAsync();
-        await Task.WhenAll(calls.Select(EndedAsync)).WaitAsync(Plenty);
-        // The calls have ended, and their bodies have not: these, and the connection, are the client's to close.
+        await Task.WhenAll(calls.Select(WaitForEndAsync)).WaitAsync(LongTimeout);
+        // The calls have ended, but the client must still close the request bodies and the connection.
         foreach (var body in open.Values)
             body.End.SetResult();
         server.Client.Dispose();
-        await stopping.WaitAsync(Plenty);
+        await stopping.WaitAsync(LongTimeout);
         await server.DisposeAsync();
     }
 
-    /// <summary>However it ends.</summary>
-    static async Task EndedAsync(HttpResponseMessage call)
+    /// <summary>Waits until the call ends, whether it succeeds or fails.</summary>
+    static async Task WaitForEndAsync(HttpResponseMessage call)
     {
         try
         {
@@ -326,7 +326,7 @@ public sealed class GrpcMessagesTests : IAsyncLifetime
         }
         catch (Exception e) when (e is HttpRequestException or IOException)
         {
-            // The server ended it.
+            // The server aborted the call.
         }
     }
 }

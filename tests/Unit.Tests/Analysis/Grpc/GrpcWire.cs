@@ -6,8 +6,8 @@ using Google.Protobuf;
 
 namespace Pipeline.Unit.Tests.Analysis.Grpc;
 
-/// <summary>What came back, undecoded.</summary>
-sealed record GrpcAnswer(
+/// <summary>The raw response to a gRPC call.</summary>
+sealed record GrpcReply(
     HttpStatusCode Http,
     string? Status,
     string Message,
@@ -21,7 +21,7 @@ sealed record GrpcAnswer(
         where T : IMessage<T> => parser.ParseFrom(Messages.Single());
 }
 
-/// <summary>gRPC by hand, so that it can be done wrongly.</summary>
+/// <summary>A hand-written gRPC client, so that tests can send invalid requests.</summary>
 static class GrpcWire
 {
     public static byte[] Frame(byte[] message, byte flag = 0, int? length = null)
@@ -62,31 +62,31 @@ static class GrpcWire
         return request;
     }
 
-    public static Task<GrpcAnswer> CallAsync(
+    public static Task<GrpcReply> CallAsync(
         this HttpClient client,
         string path,
         IMessage message,
         params (string Name, string Value)[] headers
     ) => client.CallAsync(path, Frame(message), headers);
 
-    public static Task<GrpcAnswer> CallAsync(
+    public static Task<GrpcReply> CallAsync(
         this HttpClient client,
         string path,
         byte[] body,
         params (string Name, string Value)[] headers
     ) => client.CallAsync(Request(path, new ByteArrayContent(body), headers));
 
-    public static async Task<GrpcAnswer> CallAsync(this HttpClient client, HttpRequestMessage request)
+    public static async Task<GrpcReply> CallAsync(this HttpClient client, HttpRequestMessage request)
     {
         using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         var response = await client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, deadline.Token);
         var body = await response.Content.ReadAsByteArrayAsync(deadline.Token);
         var isTrailersOnly = response.Headers.Contains("grpc-status");
-        var place = isTrailersOnly ? response.Headers : response.TrailingHeaders;
-        return new GrpcAnswer(
+        var statusHeaders = isTrailersOnly ? response.Headers : response.TrailingHeaders;
+        return new GrpcReply(
             response.StatusCode,
-            Value(place, "grpc-status"),
-            Value(place, "grpc-message") ?? "",
+            Value(statusHeaders, "grpc-status"),
+            Value(statusHeaders, "grpc-message") ?? "",
             isTrailersOnly,
             body is [1, ..],
             Split(body),
@@ -118,7 +118,9 @@ static class GrpcWire
     }
 }
 
-/// <summary>A body that begins and does not end before it is told to.</summary>
+/// <summary>
+/// A request body that sends its first bytes and then stays open until <see cref="End"/> is completed.
+/// </summary>
 sealed class OpenContent(byte[] beginning) : HttpContent
 {
     public TaskCompletionSource End { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);

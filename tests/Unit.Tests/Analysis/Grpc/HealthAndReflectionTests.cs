@@ -6,7 +6,7 @@ using HealthProtocol = Grpc.Health.V1;
 
 namespace Pipeline.Unit.Tests.Analysis.Grpc;
 
-/// <summary>What the gRPC server tells of itself: whether it is ready, and what can be called.</summary>
+/// <summary>Tests the gRPC health and reflection services.</summary>
 public sealed class HealthAndReflectionTests : IAsyncLifetime
 {
     GrpcServer _server = null!;
@@ -18,9 +18,9 @@ public sealed class HealthAndReflectionTests : IAsyncLifetime
     public ValueTask DisposeAsync() => _server.DisposeAsync();
 
     [Fact]
-    public async Task Health_is_the_hosts_readiness()
+    public async Task The_health_check_reports_the_readiness_of_the_host()
     {
-        async Task<(bool, ServingStatus)> AskAsync(string service) =>
+        async Task<(bool, ServingStatus)> CheckHealthAsync(string service) =>
             (
                 (await Client.CallAsync("analytics.AnalyticsEngine/HealthCheck", new HealthCheckRequest()))
                     .Read(HealthCheckResponse.Parser)
@@ -34,9 +34,9 @@ public sealed class HealthAndReflectionTests : IAsyncLifetime
                     .Read(HealthProtocol.HealthCheckResponse.Parser)
                     .Status
             );
-        Assert.Equal((true, ServingStatus.Serving), await AskAsync(""));
+        Assert.Equal((true, ServingStatus.Serving), await CheckHealthAsync(""));
         _server.IsReady = false;
-        Assert.Equal((false, ServingStatus.NotServing), await AskAsync("analytics.AnalyticsEngine"));
+        Assert.Equal((false, ServingStatus.NotServing), await CheckHealthAsync("analytics.AnalyticsEngine"));
         Assert.Equal(
             "5",
             (
@@ -49,7 +49,7 @@ public sealed class HealthAndReflectionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Health_can_be_watched()
+    public async Task The_health_watch_streams_readiness_changes()
     {
         using var response = await Client.SendAsync(
             GrpcWire.Request("grpc.health.v1.Health/Watch", new ByteArrayContent(GrpcWire.Frame([]))),
@@ -73,9 +73,9 @@ public sealed class HealthAndReflectionTests : IAsyncLifetime
     [Theory]
     [InlineData("v1")]
     [InlineData("v1alpha")]
-    public async Task Services_and_messages_can_be_found(string version)
+    public async Task Reflection_lists_the_services_and_finds_the_proto_file(string version)
     {
-        var asked = new[]
+        var requests = new[]
         {
             new ServerReflectionRequest { ListServices = "*" },
             new ServerReflectionRequest { FileContainingSymbol = "analytics.AnalyticsEngine.Analyze" },
@@ -83,11 +83,11 @@ public sealed class HealthAndReflectionTests : IAsyncLifetime
             new ServerReflectionRequest { FileByFilename = "analytics.proto" },
             new ServerReflectionRequest { FileContainingSymbol = "no.Such" },
         };
-        var answer = await Client.CallAsync(
+        var reply = await Client.CallAsync(
             $"grpc.reflection.{version}.ServerReflection/ServerReflectionInfo",
-            [.. asked.SelectMany(r => GrpcWire.Frame(r))]
+            [.. requests.SelectMany(r => GrpcWire.Frame(r))]
         );
-        var answers = answer.Messages.Select(ServerReflectionResponse.Parser.ParseFrom).ToList();
+        var responses = reply.Messages.Select(ServerReflectionResponse.Parser.ParseFrom).ToList();
         Assert.Equal(
             [
                 "analytics.AnalyticsEngine",
@@ -95,14 +95,14 @@ public sealed class HealthAndReflectionTests : IAsyncLifetime
                 "grpc.reflection.v1alpha.ServerReflection",
                 "grpc.reflection.v1.ServerReflection",
             ],
-            answers[0].ListServicesResponse.Service.Select(s => s.Name)
+            responses[0].ListServicesResponse.Service.Select(s => s.Name)
         );
-        Assert.All(answers[1..4], a =>
+        Assert.All(responses[1..4], a =>
             Assert.Equal(
                 AnalyticsReflection.Descriptor.SerializedData,
                 a.FileDescriptorResponse.FileDescriptorProto.Single()
             )
         );
-        Assert.Equal(5, answers[4].ErrorResponse.ErrorCode);
+        Assert.Equal(5, responses[4].ErrorResponse.ErrorCode);
     }
 }

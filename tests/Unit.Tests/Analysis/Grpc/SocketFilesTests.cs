@@ -3,34 +3,34 @@ using Pipeline.Analysis.Grpc;
 
 namespace Pipeline.Unit.Tests.Analysis.Grpc;
 
-/// <summary>Who gets the file of a Unix socket, and what becomes of it.</summary>
+/// <summary>Tests the ownership and cleanup of a Unix socket file.</summary>
 public sealed class SocketFilesTests : IDisposable
 {
     readonly string _folder = Directory.CreateTempSubdirectory("pipeline-test-socket-").FullName;
 
-    string Place => Path.Combine(_folder, "engine.sock");
+    string SocketPath => Path.Combine(_folder, "engine.sock");
 
-    UnixDomainSocketEndPoint EndPoint => new(Place);
+    UnixDomainSocketEndPoint EndPoint => new(SocketPath);
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
-    public void It_is_for_this_user_alone_and_goes_with_its_server()
+    public void The_socket_file_is_private_to_the_user_and_is_deleted_with_its_server()
     {
         using (var files = new SocketFiles())
         using (var socket = files.Bind(EndPoint))
         {
             socket.Listen();
-            Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, new FileInfo(Place).UnixFileMode);
+            Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, new FileInfo(SocketPath).UnixFileMode);
         }
         Assert.Empty(Directory.GetFiles(_folder));
     }
 
     [Fact]
-    public void What_a_killed_process_left_is_replaced()
+    public void A_socket_file_left_by_a_killed_process_is_replaced()
     {
-        Abandon();
-        File.WriteAllText(Place + ".lock", "");
+        CreateStaleSocketFile();
+        File.WriteAllText(SocketPath + ".lock", "");
         using var files = new SocketFiles();
         using var socket = files.Bind(EndPoint);
         socket.Listen();
@@ -38,7 +38,7 @@ public sealed class SocketFilesTests : IDisposable
     }
 
     [Fact]
-    public void One_that_is_served_stays_whoever_serves_it()
+    public void A_socket_file_that_is_in_use_is_not_replaced()
     {
         using var files = new SocketFiles();
         using var socket = files.Bind(EndPoint);
@@ -51,23 +51,23 @@ public sealed class SocketFilesTests : IDisposable
         );
         Connect();
 
-        // Another program's, that knows of no lock.
-        var place = Path.Combine(_folder, "other");
+        // This socket belongs to another program, which doesn't use the lock file.
+        var otherPath = Path.Combine(_folder, "other");
         using var other = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-        other.Bind(new UnixDomainSocketEndPoint(place));
+        other.Bind(new UnixDomainSocketEndPoint(otherPath));
         other.Listen();
-        File.WriteAllText(place + ".lock", "");
-        Assert.Throws<IOException>(() => others.Bind(new UnixDomainSocketEndPoint(place)));
-        Assert.True(File.Exists(place));
+        File.WriteAllText(otherPath + ".lock", "");
+        Assert.Throws<IOException>(() => others.Bind(new UnixDomainSocketEndPoint(otherPath)));
+        Assert.True(File.Exists(otherPath));
     }
 
     [Fact]
-    public void A_file_that_is_not_ours_stays()
+    public void Bind_fails_on_a_regular_file_or_in_a_missing_folder()
     {
-        File.WriteAllText(Place, "a dead letter");
+        File.WriteAllText(SocketPath, "a dead letter");
         using var files = new SocketFiles();
         Assert.Throws<IOException>(() => files.Bind(EndPoint));
-        Assert.Equal("a dead letter", File.ReadAllText(Place));
+        Assert.Equal("a dead letter", File.ReadAllText(SocketPath));
         Assert.Throws<IOException>(() =>
             files.Bind(new UnixDomainSocketEndPoint(Path.Combine(_folder, "no", "folder")))
         );
@@ -80,13 +80,13 @@ public sealed class SocketFilesTests : IDisposable
     }
 
     /// <summary>
-    /// A socket's file without its socket: a closed one would take its file along, so that another name is made for it.
+    /// Creates a socket file without a listener. Closing a socket deletes its file, so the file is renamed first.
     /// </summary>
-    void Abandon()
+    void CreateStaleSocketFile()
     {
         var bound = Path.Combine(_folder, "bound");
         using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         socket.Bind(new UnixDomainSocketEndPoint(bound));
-        File.Move(bound, Place);
+        File.Move(bound, SocketPath);
     }
 }

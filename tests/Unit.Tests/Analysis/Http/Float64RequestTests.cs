@@ -11,10 +11,10 @@ public sealed class Float64RequestTests
     [InlineData("parameters=", "/parameters")]
     [InlineData("parameters={", "/parameters")]
     [InlineData("options=x", "/options")]
-    public void What_is_no_JSON_is_refused_by_its_name(string query, string path)
+    public void A_query_parameter_with_invalid_JSON_is_rejected_with_its_path(string query, string path)
     {
-        var asked = new QueryCollection(QueryHelpers.ParseQuery($"algorithm=mean&{query}"));
-        var fault = Assert.Throws<AnalysisException>(() => Float64Request.Read(asked)).Fault;
+        var parameters = new QueryCollection(QueryHelpers.ParseQuery($"algorithm=mean&{query}"));
+        var fault = Assert.Throws<AnalysisException>(() => Float64Request.Read(parameters)).Fault;
         Assert.Equal((AnalysisFaultCode.MalformedRequest, path), (fault.Reason, fault.Path));
     }
 }

@@ -6,7 +6,7 @@ namespace Pipeline.Unit.Tests.Analysis.Python;
 public sealed class FrameTests
 {
     [Fact]
-    public void A_frame_is_its_head_its_header_and_its_payload()
+    public void A_frame_consists_of_a_prefix_a_header_and_a_payload()
     {
         var writer = new FrameWriter();
         for (var i = 0; i < 2; i++)
@@ -26,6 +26,6 @@ public sealed class FrameTests
     [InlineData("504C505901006300020000000000000000")]
     [InlineData("504C505901000700010000010000000000")]
     [InlineData("504C50590100070002000000FFFFFFFF00")]
-    public void What_is_no_frame_is_refused_before_room_is_made_for_it(string hex) =>
+    public void An_invalid_frame_prefix_is_rejected(string hex) =>
         Assert.Throws<FrameException>(() => FramePrefix.Read(Convert.FromHexString(hex.PadRight(32, '0'))));
 }

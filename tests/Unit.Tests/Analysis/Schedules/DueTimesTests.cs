@@ -70,13 +70,13 @@ public sealed class DueTimesTests
         var random = Seeds.Next();
         for (var round = 0; round < 200; round++)
         {
-            string Field(int least, int most) =>
+            string Field(int min, int max) =>
                 random.Next(4) switch
                 {
                     0 => "*",
                     1 => $"*/{random.Next(1, 9)}",
-                    2 => $"{random.Next(least, most + 1)}",
-                    _ => $"{least}-{random.Next(least, most + 1)}",
+                    2 => $"{random.Next(min, max + 1)}",
+                    _ => $"{min}-{random.Next(min, max + 1)}",
                 };
             var (minute, hour, day, month, weekday) = (
                 Field(0, 59),
@@ -97,7 +97,7 @@ public sealed class DueTimesTests
             var found = DueTimes.Parse($"{minute} {hour} {day} {month} {weekday}").GetPreviousOccurrence(now);
             var time = new DateTime(now.Ticks - (now.Ticks % TimeSpan.TicksPerMinute), DateTimeKind.Utc);
             var isDue = Matcher(minute, hour, day, month, weekday);
-            for (var looked = 0; looked < 400 * 1440 && !isDue(time); looked++)
+            for (var steps = 0; steps < 400 * 1440 && !isDue(time); steps++)
                 time = time.AddMinutes(-1);
             if (isDue(time))
                 Assert.Equal(time, found);
@@ -108,8 +108,8 @@ public sealed class DueTimesTests
 
     static Func<DateTime, bool> Matcher(string minute, string hour, string day, string month, string weekday)
     {
-        static bool[] Table(string field, int least) =>
-            [.. Enumerable.Range(0, 60).Select(v => Holds(field, v, least))];
+        static bool[] Table(string field, int min) =>
+            [.. Enumerable.Range(0, 60).Select(v => Matches(field, v, min))];
         var (minutes, hours, months) = (Table(minute, 0), Table(hour, 0), Table(month, 1));
         var (days, weekdays) = (Table(day, 1), Table(weekday, 0));
         return time =>
@@ -123,9 +123,9 @@ public sealed class DueTimesTests
             );
     }
 
-    static bool Holds(string field, int value, int least) =>
+    static bool Matches(string field, int value, int min) =>
         field.Split('/', '-') is var parts && field[0] == '*'
-            ? parts.Length == 1 || (value - least) % int.Parse(parts[1], CultureInfo.InvariantCulture) == 0
+            ? parts.Length == 1 || (value - min) % int.Parse(parts[1], CultureInfo.InvariantCulture) == 0
         : parts.Length == 1 ? value == int.Parse(field, CultureInfo.InvariantCulture)
         : value >= int.Parse(parts[0], CultureInfo.InvariantCulture)
             && value <= int.Parse(parts[1], CultureInfo.InvariantCulture);

@@ -40,10 +40,10 @@ public sealed class ScheduleFileTests
     {
         var schedule = Assert.Single(Read(Good));
         var due = new DateTime(2026, 11, 22, 4, 20, 0, DateTimeKind.Utc);
-        var (task, bytes) = schedule.Request(due, "p", "anna");
+        var (job, bytes) = schedule.Request(due, "p", "anna");
         Assert.Null(AnalysisRequestReader.Read(bytes, out var request));
         Assert.Equal(
-            (task.Key.RequestId, "anomaly_detection", AnalysisPriority.Low, 300_000),
+            (job.Key.RequestId, "anomaly_detection", AnalysisPriority.Low, 300_000),
             (request!.RequestId, request.Algorithm, request.Priority, request.Options.TimeoutMs)
         );
         Assert.Equal(
@@ -57,7 +57,7 @@ public sealed class ScheduleFileTests
             request.Input
         );
         Assert.Equal(bytes, Read(Good).Single().Request(due, "p", "anna").Request);
-        Assert.DoesNotContain("anna", task.Key.RequestId, StringComparison.Ordinal);
+        Assert.DoesNotContain("anna", job.Key.RequestId, StringComparison.Ordinal);
         Assert.Equal(
             4,
             new[] { ("p", "anna"), ("p", "bert"), ("q", "anna"), ("p", null) }
@@ -65,8 +65,8 @@ public sealed class ScheduleFileTests
                 .Distinct()
                 .Count()
         );
-        Assert.NotEqual(task.Key, schedule.Request(due.AddDays(1), "p", "anna").Job.Key);
-        Assert.InRange(task.Key.RequestId.Length, 1, AnalysisLimits.RequestIdCharactersMax);
+        Assert.NotEqual(job.Key, schedule.Request(due.AddDays(1), "p", "anna").Job.Key);
+        Assert.InRange(job.Key.RequestId.Length, 1, AnalysisLimits.RequestIdCharactersMax);
         Assert.Empty(Read(""));
     }
 
@@ -74,11 +74,11 @@ public sealed class ScheduleFileTests
     [Fact]
     public void Encodings_and_line_endings_make_no_difference()
     {
-        var wanted = Read(Good).Single().Request(DateTime.UnixEpoch, "p", null).Request;
+        var expected = Read(Good).Single().Request(DateTime.UnixEpoch, "p", null).Request;
         foreach (var encoding in (Encoding[])[new UTF8Encoding(true), Encoding.Unicode, Encoding.BigEndianUnicode])
         foreach (var lineEnd in (string[])["\n", "\r\n", "\r"])
             Assert.Equal(
-                wanted,
+                expected,
                 Read(Good.ReplaceLineEndings(lineEnd), encoding).Single().Request(DateTime.UnixEpoch, "p", null).Request
             );
     }
@@ -97,7 +97,7 @@ public sealed class ScheduleFileTests
 
     /// <summary>Two local days, one of which has 25 hours.</summary>
     [Fact]
-    public void Days_are_those_of_the_schedules_zone()
+    public void Days_follow_the_time_zone_of_the_schedule()
     {
         var schedule = Read(
                 Good.Replace("cron:", "time_zone: Europe/Berlin\n  cron:", StringComparison.Ordinal)

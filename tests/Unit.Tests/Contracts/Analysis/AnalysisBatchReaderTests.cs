@@ -6,7 +6,7 @@ namespace Pipeline.Unit.Tests.Contracts.Analysis;
 public sealed class AnalysisBatchReaderTests
 {
     [Fact]
-    public void Each_request_is_found_as_it_stands()
+    public void The_reader_returns_the_exact_bytes_of_each_request()
     {
         var json = """ {"requests": [ {"algorithm":"a","x":[1,{"y":2}]} , 7,"text" ]} """u8.ToArray();
         Assert.Null(AnalysisBatchReader.Read(json, out var requests));
@@ -27,11 +27,11 @@ public sealed class AnalysisBatchReaderTests
     [InlineData("""{"\ud83d":[1]}""", AnalysisFaultCode.InvalidRequest)]
     [InlineData("""{"requests":[1}""", AnalysisFaultCode.MalformedRequest)]
     [InlineData("""{"requests":[1]} x""", AnalysisFaultCode.MalformedRequest)]
-    public void What_is_no_batch_is_refused(string json, AnalysisFaultCode code) =>
+    public void An_invalid_batch_is_rejected(string json, AnalysisFaultCode code) =>
         Assert.Equal(code, AnalysisBatchReader.Read(Encoding.UTF8.GetBytes(json), out _)!.Reason);
 
     [Fact]
-    public void A_thousand_requests_are_the_most()
+    public void A_batch_is_limited_to_1000_requests()
     {
         static byte[] Batch(int n) =>
             Encoding.UTF8.GetBytes($$"""{"requests":[{{string.Join(',', Enumerable.Repeat("1", n))}}]}""");

@@ -20,7 +20,7 @@ public sealed class AnalysisRequestReaderTests
     }
 
     [Fact]
-    public void An_older_clients_request_is_read_as_it_is()
+    public void A_request_from_a_legacy_client_is_accepted_unchanged()
     {
         var request = Read(
             """{"algorithm":"matrix_multiply","parameters":{"matrix_a":[[1,2],[3,4]],"matrix_b":[[5,6],[7,8]]},"timeout_seconds":30}"""
@@ -33,7 +33,7 @@ public sealed class AnalysisRequestReaderTests
     }
 
     [Fact]
-    public void What_is_left_out_has_its_default()
+    public void Omitted_fields_get_their_defaults()
     {
         var request = Read("""{"algorithm":"mean","input":{"values":[1,2.5,-3e2]}}""");
         Assert.Equal(AnalysisPriority.Normal, request.Priority);
@@ -45,7 +45,7 @@ public sealed class AnalysisRequestReaderTests
     }
 
     [Fact]
-    public void Null_is_as_if_it_were_absent()
+    public void A_null_field_is_treated_as_omitted()
     {
         var request = Read(
             """{"request_id":null,"algorithm":"mean","parameters":null,"priority":null,"input":null,"options":null}"""
@@ -57,7 +57,7 @@ public sealed class AnalysisRequestReaderTests
     }
 
     [Fact]
-    public void Every_option_is_taken()
+    public void Every_option_is_parsed()
     {
         var request = Read(
             """{"request_id":"r-1","algorithm":"kmeans","priority":"high","options":{"prefer_native":false,"allow_python":false,"timeout_ms":1,"include_metadata":true}}"""
@@ -100,7 +100,7 @@ public sealed class AnalysisRequestReaderTests
     }
 
     [Fact]
-    public void Texts_and_stored_events_are_inputs_too()
+    public void Texts_and_stored_events_are_valid_inputs()
     {
         Assert.Equal(
             ["schön", "\"quoted\""],
@@ -197,7 +197,7 @@ public sealed class AnalysisRequestReaderTests
         "invalid_request",
         "/input/events/days"
     )]
-    public void A_fault_is_named_with_its_place(string json, string code, string path)
+    public void An_invalid_request_returns_an_error_with_a_code_and_a_path(string json, string code, string path)
     {
         var fault = Fault(json);
         Assert.Equal((code, path), (fault.Code, fault.Path));
@@ -209,7 +209,7 @@ public sealed class AnalysisRequestReaderTests
     [InlineData("""{"algorithm":"a","options":{"NAME":1}}""", "/options")]
     [InlineData("""{"algorithm":"a","input":{"columns":{"NAME":1}}}""", "/input/columns")]
     [InlineData("""{"algorithm":"a","input":{"columns":{"NAME":[1],"NAME":[1]}}}""", "/input/columns")]
-    public void A_long_name_is_not_repeated_whole(string json, string path)
+    public void A_long_field_name_is_truncated_in_the_error(string json, string path)
     {
         var fault = Fault(json.Replace("NAME", new string('n', 10_000), StringComparison.Ordinal));
         Assert.Equal($"{path}/{new string('n', 64)}…", fault.Path);
@@ -227,14 +227,14 @@ public sealed class AnalysisRequestReaderTests
     }
 
     [Fact]
-    public void Bytes_that_are_no_text_are_malformed() =>
+    public void A_request_with_invalid_UTF_8_is_malformed() =>
         Assert.Equal(
             "malformed_request",
             AnalysisRequestReader.Read([.. "{\"algorithm\":\""u8, 0xFF, .. "\"}"u8], out _)!.Code
         );
 
     [Fact]
-    public void Too_many_texts_are_too_large()
+    public void A_request_with_too_many_texts_is_too_large()
     {
         var texts = string.Join(',', Enumerable.Repeat("\"\"", AnalysisLimits.TextsMax + 1));
         var fault = Fault(
@@ -247,7 +247,7 @@ public sealed class AnalysisRequestReaderTests
     [InlineData(0)]
     [InlineData(1)]
     [InlineData(2)]
-    public void Whatever_the_bytes_nothing_is_thrown(int kind)
+    public void Truncated_or_corrupted_requests_never_throw(int kind)
     {
         var random = new Random(20261122 + kind);
         var valid =

@@ -6,7 +6,7 @@ namespace Pipeline.Unit.Tests.Contracts.Analysis;
 public sealed class AnalysisResultReaderTests
 {
     [Fact]
-    public void What_the_processors_write_is_read()
+    public void Completed_and_abandoned_results_are_parsed()
     {
         Assert.Null(
             AnalysisResultReader.Read(
@@ -49,14 +49,14 @@ public sealed class AnalysisResultReaderTests
     [InlineData("""{"request_id":"r","status":"abandoned"}""")]
     [InlineData("""{"request_id":"r","status":"abandoned","error":{}}""")]
     [InlineData("""{"request_id":"\ud800","status":"completed","result":{}}""")]
-    public void What_is_no_result_is_refused_with_a_sentence(string json)
+    public void An_invalid_result_is_rejected_with_a_message(string json)
     {
         Assert.NotEmpty(AnalysisResultReader.Read(Encoding.UTF8.GetBytes(json), out var result)!);
         Assert.Null(result);
     }
 
     [Fact]
-    public void Ids_are_counted_in_characters_as_requests_count_them()
+    public void Results_and_requests_both_limit_ids_by_code_points()
     {
         var id = string.Concat(Enumerable.Repeat("😀", AnalysisLimits.RequestIdCharactersMax));
         Assert.Null(
@@ -87,7 +87,7 @@ public sealed class AnalysisResultReaderTests
     [InlineData("""{"duration_ms":1e999999}""")]
     [InlineData("""{"duration_ms":1,"engine":{"of":[0,-1e400]}}""")]
     [InlineData("[]")]
-    public void Metadata_that_no_statistics_could_read_are_left_out_and_the_answer_stays(string metadata)
+    public void Invalid_metadata_is_dropped_and_the_result_is_kept(string metadata)
     {
         Assert.Null(
             AnalysisResultReader.Read(
@@ -103,7 +103,7 @@ public sealed class AnalysisResultReaderTests
     [Theory]
     [InlineData("0001-01-01T00:00:00+01:00")]
     [InlineData("9999-12-31T23:59:59-01:00")]
-    public void Times_outside_the_calendar_are_a_fault(string time)
+    public void A_time_outside_the_supported_range_is_rejected(string time)
     {
         var fault = AnalysisRequestReader.Read(
             Encoding.UTF8.GetBytes(

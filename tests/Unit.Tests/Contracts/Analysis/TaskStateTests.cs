@@ -7,24 +7,24 @@ public sealed class TaskStateTests
     static readonly TaskState[] All = [.. Enum.GetValues<TaskState>().Where(s => s != TaskState.None)];
 
     [Fact]
-    public void Every_state_is_known_by_its_name()
+    public void Every_state_is_parsed_from_its_name()
     {
         Assert.All(All, s => Assert.Equal(s, TaskStates.Parse(s.Name())));
         Assert.Equal(TaskState.None, TaskStates.Parse("done"));
     }
 
     [Fact]
-    public void Nothing_follows_a_final_state() =>
+    public void A_final_state_has_no_transitions() =>
         Assert.All(All.Where(s => s.IsFinal()), from => Assert.All(All, to => Assert.False(from.MayBecome(to))));
 
     [Fact]
-    public void From_every_other_state_a_task_can_end_in_each_final_one() =>
+    public void Every_non_final_state_can_move_to_every_final_state() =>
         Assert.All(All.Where(s => !s.IsFinal()), from =>
             Assert.All(All.Where(s => s.IsFinal()), to => Assert.True(from.MayBecome(to)))
         );
 
     [Fact]
-    public void Failed_is_a_step_and_never_an_end()
+    public void Failed_is_not_final_and_leads_to_a_retry()
     {
         Assert.False(TaskState.Failed.IsFinal());
         Assert.True(
@@ -35,7 +35,7 @@ public sealed class TaskStateTests
     }
 
     [Fact]
-    public void What_runs_is_scheduled_again_by_who_takes_it_over_and_what_was_only_submitted_never_is()
+    public void Only_a_queued_running_or_retrying_job_can_become_scheduled()
     {
         Assert.All((TaskState[])[TaskState.Queued, TaskState.Running, TaskState.Retrying], from =>
             Assert.True(from.MayBecome(TaskState.Scheduled))
@@ -46,6 +46,6 @@ public sealed class TaskStateTests
     }
 
     [Fact]
-    public void A_request_that_is_read_again_after_a_crash_queues_again() =>
+    public void An_unfinished_job_can_be_queued_again_after_a_crash() =>
         Assert.All(All.Where(s => !s.IsFinal()), from => Assert.True(from.MayBecome(TaskState.Queued)));
 }

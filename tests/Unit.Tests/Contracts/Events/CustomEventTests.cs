@@ -29,7 +29,7 @@ public sealed class CustomEventTests
     [InlineData("custom", "name", """{"name":"a1","by":{},"source":"[removed]"}""")]
     [InlineData("custom", "data.name", """{"name":"a1","by":{"name":"Ada"},"source":"[removed]"}""")]
     [InlineData("user_interaction", "name", """{"by":{},"source":"a1"}""")]
-    public void Privacy_rules_spare_only_the_events_own_name(string type, string field, string expected)
+    public void Privacy_rules_keep_only_the_name_of_a_custom_event(string type, string field, string expected)
     {
         var redactor = new JsonRedactor(new(new()), "default", PersonFields.InEvents, new(new([field]), new(["a1"])));
 

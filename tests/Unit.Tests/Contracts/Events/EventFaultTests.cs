@@ -22,7 +22,7 @@ public sealed class EventFaultTests
     [InlineData("/* c */ {}")]
     [InlineData("{\"a\":nan}")]
     [InlineData("\ufeff\ufeff{}")]
-    public void What_is_not_json_is_malformed(string text) => Refused(FaultReason.MalformedJson, null, text);
+    public void Invalid_JSON_is_rejected_as_malformed(string text) => AssertRejected(FaultReason.MalformedJson, null, text);
 
     [Theory]
     [InlineData("5")]
@@ -30,10 +30,10 @@ public sealed class EventFaultTests
     [InlineData("\"{}\"")]
     [InlineData("[{}]")]
     [InlineData("true")]
-    public void Only_an_object_is_an_event(string text) => Refused(FaultReason.NotAnObject, null, text);
+    public void Only_an_object_is_an_event(string text) => AssertRejected(FaultReason.NotAnObject, null, text);
 
     [Fact]
-    public void Bytes_that_are_not_utf8_are_refused_wherever_they_stand()
+    public void Invalid_UTF_8_is_rejected_in_values_and_in_names()
     {
         var value = Annotation.Bytes();
         byte[][] wrong =
@@ -65,12 +65,12 @@ public sealed class EventFaultTests
     [InlineData("data.extra", "\"\\u0000\"")]
     [InlineData("data.extra", "{\"\\udfff\":1}")]
     [InlineData("unknown", "\"\\\\\\u0000\"")]
-    public void Half_surrogates_and_nul_are_refused(string field, string json) =>
-        Refused(FaultReason.InvalidString, null, With(field, json));
+    public void Unpaired_surrogates_and_NUL_are_rejected(string field, string json) =>
+        AssertRejected(FaultReason.InvalidString, null, With(field, json));
 
     [Fact]
-    public void A_name_with_half_a_surrogate_is_refused() =>
-        Refused(
+    public void A_field_name_with_an_unpaired_surrogate_is_rejected() =>
+        AssertRejected(
             FaultReason.InvalidString,
             null,
             Annotation.Replace("\"metadata\"", "\"\\ud800data\"", StringComparison.Ordinal)
@@ -83,10 +83,10 @@ public sealed class EventFaultTests
     [InlineData("\"\\ud83d\\ude00\"")]
     [InlineData("\"\\uD83D\\uDE00\"")]
     [InlineData("\"\\ufffe\"")]
-    public void What_only_looks_like_them_is_text(string json)
+    public void Escapes_that_only_resemble_unpaired_surrogates_or_NUL_are_accepted(string json)
     {
-        Accepted(With("user_id", json));
-        Accepted(With("data.extra", json));
+        AssertAccepted(With("user_id", json));
+        AssertAccepted(With("data.extra", json));
     }
 
     [Theory]
@@ -94,22 +94,22 @@ public sealed class EventFaultTests
     [InlineData("-1e400")]
     [InlineData("1E309")]
     [InlineData("179769313486231580793728971405301e277")]
-    public void Numbers_beyond_a_float_are_refused_wherever_they_stand(string number)
+    public void A_number_outside_the_range_of_a_double_is_rejected_in_any_field(string number)
     {
         foreach (var field in (string[])["data.duration", "data.extra", "unknown"])
-            Refused(FaultReason.NumberOutOfRange, null, With(field, number));
-        Refused(FaultReason.NumberOutOfRange, null, With("data.extra", $$"""{"a":[{"b":{{number}}}]}"""));
+            AssertRejected(FaultReason.NumberOutOfRange, null, With(field, number));
+        AssertRejected(FaultReason.NumberOutOfRange, null, With("data.extra", $$"""{"a":[{"b":{{number}}}]}"""));
     }
 
     [Fact]
-    public void Long_numbers_count_by_their_value()
+    public void A_long_number_is_validated_by_its_value_and_not_its_length()
     {
-        Refused(FaultReason.NumberOutOfRange, null, With("data.extra", new string('9', 400)));
-        Accepted(With("data.extra", new string('9', 308)));
-        Accepted(With("data.extra", "0." + new string('1', 400)));
-        Accepted(With("data.extra", "1e308"));
-        Accepted(With("data.extra", "1e-400"));
-        Accepted(With("data.extra", "-0"));
+        AssertRejected(FaultReason.NumberOutOfRange, null, With("data.extra", new string('9', 400)));
+        AssertAccepted(With("data.extra", new string('9', 308)));
+        AssertAccepted(With("data.extra", "0." + new string('1', 400)));
+        AssertAccepted(With("data.extra", "1e308"));
+        AssertAccepted(With("data.extra", "1e-400"));
+        AssertAccepted(With("data.extra", "-0"));
     }
 
     [Theory]
@@ -123,11 +123,11 @@ public sealed class EventFaultTests
     [InlineData("event_id")]
     [InlineData("data")]
     [InlineData("metadata")]
-    public void A_field_of_the_contract_may_stand_once(string field)
+    public void A_duplicate_top_level_field_is_rejected(string field)
     {
         var name = $"\"{field}\":";
-        Refused(FaultReason.DuplicateField, field, Annotation.Insert(1, $"{name}null,"));
-        Refused(
+        AssertRejected(FaultReason.DuplicateField, field, Annotation.Insert(1, $"{name}null,"));
+        AssertRejected(
             FaultReason.DuplicateField,
             field,
             Annotation.Insert(1, $"\"\\u{(int)field[0]:x4}{field[1..]}\":[{{}}],")
@@ -140,8 +140,8 @@ public sealed class EventFaultTests
     [InlineData("success")]
     [InlineData("fps")]
     [InlineData("fingerprint")]
-    public void A_field_of_data_may_stand_once(string field) =>
-        Refused(
+    public void A_duplicate_data_field_is_rejected(string field) =>
+        AssertRejected(
             FaultReason.DuplicateField,
             "data." + field,
             With("data", $$"""{"{{field}}":1,"x":{},"{{field}}":1}""")
@@ -155,8 +155,8 @@ public sealed class EventFaultTests
     [InlineData("data")]
     public void A_required_field_that_is_absent_or_null_is_missing(string field)
     {
-        Refused(FaultReason.MissingField, field, With(field, null));
-        Refused(FaultReason.MissingField, field, With(field, "null"));
+        AssertRejected(FaultReason.MissingField, field, With(field, null));
+        AssertRejected(FaultReason.MissingField, field, With(field, "null"));
     }
 
     [Theory]
@@ -167,24 +167,24 @@ public sealed class EventFaultTests
     [InlineData("session_id")]
     [InlineData("timestamp")]
     [InlineData("event_id")]
-    public void A_text_is_no_truth_no_fraction_and_no_structure(string field)
+    public void A_string_field_rejects_booleans_floats_objects_and_arrays(string field)
     {
         foreach (var json in (string[])["true", "false", "{}", "[]", "[\"a\"]", "1.5e3"])
-            Refused(FaultReason.WrongType, field, With(field, json));
+            AssertRejected(FaultReason.WrongType, field, With(field, json));
     }
 
     [Fact]
-    public void Data_is_an_object()
+    public void Data_must_be_an_object()
     {
         foreach (var json in (string[])["5", "true", "\"\"", "[]", "\"{}\""])
-            Refused(FaultReason.WrongType, "data", With("data", json));
+            AssertRejected(FaultReason.WrongType, "data", With("data", json));
     }
 
     [Theory]
     [InlineData("\"annotations\"")]
     [InlineData("\"other\"")]
-    public void An_event_type_is_one_of_seven(string json) =>
-        Refused(FaultReason.InvalidValue, "event_type", With("event_type", json));
+    public void An_unknown_event_type_is_rejected(string json) =>
+        AssertRejected(FaultReason.InvalidValue, "event_type", With("event_type", json));
 
     [Theory]
     [InlineData("\"2024-01-01\"")]
@@ -192,12 +192,12 @@ public sealed class EventFaultTests
     [InlineData("\"2024-02-30T00:00:00Z\"")]
     [InlineData("\"now\"")]
     [InlineData("\"\"")]
-    public void A_timestamp_is_rfc_3339(string json) =>
-        Refused(FaultReason.InvalidTimestamp, null, With("timestamp", json));
+    public void An_invalid_timestamp_is_rejected(string json) =>
+        AssertRejected(FaultReason.InvalidTimestamp, null, With("timestamp", json));
 
     [Fact]
-    public void A_timestamp_of_any_length_is_refused_without_harm() =>
-        Refused(
+    public void A_very_long_timestamp_is_rejected() =>
+        AssertRejected(
             FaultReason.InvalidTimestamp,
             null,
             With("timestamp", $"\"2024-01-01T00:00:00.{new string('1', 5000)}Z\"")
@@ -207,26 +207,26 @@ public sealed class EventFaultTests
     [InlineData("\"00000000-0000-0000-0000-000000000000\"")]
     [InlineData("\"0190a2c4-5b1e-7c3d-8a5f-0123456789ag\"")]
     [InlineData("\"0190a2c4-5b1e-7c3d-8a5f-0123456789a\"")]
-    public void An_event_id_is_a_uuid_that_is_not_all_zero(string json) =>
-        Refused(FaultReason.InvalidEventId, null, With("event_id", json));
+    public void An_event_id_must_be_a_non_zero_UUID(string json) =>
+        AssertRejected(FaultReason.InvalidEventId, null, With("event_id", json));
 
     [Fact]
-    public void An_event_id_in_capitals_is_the_same_id() =>
+    public void An_uppercase_event_id_is_the_same_id() =>
         Assert.Equal(
             Guid.Parse("0190a2c4-5b1e-7c3d-8a5f-0123456789ab"),
             Valid(With("event_id", "\"0190A2C4-5B1E-7C3D-8A5F-0123456789AB\"").Bytes()).EventId
         );
 
     [Fact]
-    public void An_event_of_exactly_the_limit_is_taken_and_one_byte_more_is_not()
+    public void An_event_at_the_size_limit_is_accepted_and_one_byte_more_is_rejected()
     {
-        var room = EventLimits.EventBytesMax - Encoding.UTF8.GetByteCount(With("data.extra", "\"\""));
-        Accepted(With("data.extra", $"\"{new string('x', room)}\""));
-        Refused(FaultReason.TooLarge, null, With("data.extra", $"\"{new string('x', room + 1)}\""));
+        var padding = EventLimits.EventBytesMax - Encoding.UTF8.GetByteCount(With("data.extra", "\"\""));
+        AssertAccepted(With("data.extra", $"\"{new string('x', padding)}\""));
+        AssertRejected(FaultReason.TooLarge, null, With("data.extra", $"\"{new string('x', padding + 1)}\""));
     }
 
     [Fact]
-    public void Every_reason_has_a_code_of_its_own_and_a_sentence()
+    public void Every_fault_reason_has_a_unique_code_and_a_message()
     {
         var reasons = Enum.GetValues<FaultReason>()
             .Where(r => r != FaultReason.None)

@@ -16,17 +16,17 @@ public sealed class EventKeyTests
     [InlineData("user_id")]
     [InlineData("project_id")]
     [InlineData("data.annotationType")]
-    public void Empty_is_refused_where_a_key_is_required(string field) =>
-        Refused(FaultReason.InvalidLength, field, With(field, "\"\""));
+    public void An_empty_string_is_rejected_for_a_required_key(string field) =>
+        AssertRejected(FaultReason.InvalidLength, field, With(field, "\"\""));
 
     [Theory, MemberData(nameof(Characters))]
-    public void A_hundred_and_twenty_eight_code_points_are_taken_and_one_more_is_not(string character)
+    public void A_key_with_128_code_points_is_accepted_and_one_with_129_is_rejected(string character)
     {
         foreach (string field in Fields.Select(f => f.Data))
         foreach (var write in (Func<string, string>[])[s => s, Escaped, HalfEscaped])
         {
-            Accepted(With(field, Quoted(character, EventLimits.KeyCharactersMax, write)));
-            Refused(
+            AssertAccepted(With(field, Quoted(character, EventLimits.KeyCharactersMax, write)));
+            AssertRejected(
                 FaultReason.InvalidLength,
                 field,
                 With(field, Quoted(character, EventLimits.KeyCharactersMax + 1, write))
@@ -35,7 +35,7 @@ public sealed class EventKeyTests
     }
 
     [Theory, MemberData(nameof(Characters))]
-    public void A_key_of_the_greatest_length_is_read_back(string character)
+    public void A_key_of_the_maximum_length_is_read_back(string character)
     {
         var text = string.Concat(Enumerable.Repeat(character, EventLimits.KeyCharactersMax));
         foreach (var write in (Func<string, string>[])[s => s, Escaped, HalfEscaped])
@@ -46,14 +46,14 @@ public sealed class EventKeyTests
     }
 
     [Fact]
-    public void Far_too_long_is_refused_without_harm()
+    public void A_very_long_key_is_rejected()
     {
         foreach (var length in (int[])[600, 5000, 200_000])
         {
-            Refused(FaultReason.InvalidLength, "user_id", With("user_id", $"\"{new string('x', length)}\""));
-            Refused(FaultReason.InvalidLength, "user_id", With("user_id", $"\"\\n{new string('x', length)}\""));
+            AssertRejected(FaultReason.InvalidLength, "user_id", With("user_id", $"\"{new string('x', length)}\""));
+            AssertRejected(FaultReason.InvalidLength, "user_id", With("user_id", $"\"\\n{new string('x', length)}\""));
         }
-        Refused(FaultReason.InvalidLength, "event_type", With("event_type", $"\"{new string('x', 5000)}\""));
+        AssertRejected(FaultReason.InvalidLength, "event_type", With("event_type", $"\"{new string('x', 5000)}\""));
     }
 
     [Theory]
@@ -66,11 +66,11 @@ public sealed class EventKeyTests
     [InlineData("\\f")]
     [InlineData("\\u007f")]
     [InlineData("\u007f")]
-    public void Control_characters_are_refused(string character)
+    public void Control_characters_in_a_key_are_rejected(string character)
     {
         foreach (string field in Fields.Select(f => f.Data))
         foreach (var json in (string[])[$"\"{character}\"", $"\"a{character}b\"", $"\"é{character}\""])
-            Refused(FaultReason.ControlCharacter, field, With(field, json));
+            AssertRejected(FaultReason.ControlCharacter, field, With(field, json));
     }
 
     [Theory]
@@ -82,14 +82,14 @@ public sealed class EventKeyTests
     [InlineData("\\\\")]
     [InlineData("\u0085\u2028\u200b")]
     [InlineData(" ")]
-    public void Other_characters_are_text(string text) => Accepted(With("user_id", $"\"{text}\""));
+    public void Punctuation_and_Unicode_separators_in_a_key_are_accepted(string text) => AssertAccepted(With("user_id", $"\"{text}\""));
 
     [Fact]
-    public void Texts_that_are_no_key_may_hold_control_characters_and_any_length()
+    public void A_string_that_is_not_a_key_may_have_control_characters_and_any_length()
     {
-        Accepted(With("data.error", $"\"line\\nline\\t{new string('x', 100_000)}\""));
-        Accepted(With("data.error", "\"\""));
-        Accepted(With("data.extra", "\"\\u0001\""));
+        AssertAccepted(With("data.error", $"\"line\\nline\\t{new string('x', 100_000)}\""));
+        AssertAccepted(With("data.error", "\"\""));
+        AssertAccepted(With("data.extra", "\"\\u0001\""));
     }
 
     static string Quoted(string character, int count, Func<string, string> write) =>
@@ -103,7 +103,7 @@ public sealed class EventKeyTests
         return json.ToString();
     }
 
-    /// <summary>All but the first code point as it is.</summary>
+    /// <summary>Escapes only the first code point.</summary>
     static string HalfEscaped(string text)
     {
         var first = char.IsSurrogate(text[0]) ? 2 : 1;

@@ -6,7 +6,7 @@ namespace Pipeline.Unit.Tests.Contracts.Events;
 public sealed class EventNamesTests
 {
     [Fact]
-    public void The_numbers_of_event_types_are_the_stored_ones() =>
+    public void Event_type_numbers_match_the_stored_values() =>
         Assert.Equal(
             [
                 "annotation",
@@ -22,7 +22,7 @@ public sealed class EventNamesTests
         );
 
     [Fact]
-    public void A_reason_is_found_by_its_code_and_says_a_sentence()
+    public void Every_fault_reason_is_parsed_from_its_code_and_has_a_message()
     {
         foreach (var reason in Enum.GetValues<FaultReason>().Where(r => r != FaultReason.None))
         {
@@ -35,7 +35,7 @@ public sealed class EventNamesTests
     }
 
     [Fact]
-    public void A_type_is_found_by_its_name_and_by_nothing_near_it()
+    public void An_event_type_is_parsed_only_from_its_exact_name()
     {
         foreach (var type in Enum.GetValues<EventType>().Where(t => t != EventType.None))
         {
@@ -48,7 +48,7 @@ public sealed class EventNamesTests
     }
 
     [Fact]
-    public void A_data_field_is_found_by_its_name_and_by_nothing_near_it()
+    public void A_data_field_is_parsed_only_from_its_exact_name()
     {
         var fields = Enumerable.Range(0, DataFields.Count).Select(i => (DataField)i).ToList();
         Assert.Equal(fields, Enum.GetValues<DataField>().Where(f => f != DataField.Unknown).Order());
@@ -58,7 +58,7 @@ public sealed class EventNamesTests
             Assert.Equal("data." + field.Name(), field.Path());
             Assert.Equal(DataField.Unknown, DataFields.Parse(Encoding.UTF8.GetBytes(field.Name() + "_")));
             Assert.Equal(DataField.Unknown, DataFields.Parse(Encoding.UTF8.GetBytes("X" + field.Name()[1..])));
-            // snake_case and camelCase as the enumeration's own names say them.
+            // The JSON name, in snake_case or camelCase, has the same words as the enum member.
             Assert.Equal(field.ToString(), field.Name().Replace("_", "", StringComparison.Ordinal), ignoreCase: true);
         }
         Assert.Equal(DataField.Unknown, DataFields.Parse([]));

@@ -5,7 +5,9 @@ using static Pipeline.Unit.Tests.Contracts.Events.EventText;
 
 namespace Pipeline.Unit.Tests.Contracts.Events;
 
-/// <summary>What other clients write: each form with its one reading, and those that have two.</summary>
+/// <summary>
+/// Alternative formats that other clients send. Unambiguous ones are normalized, and ambiguous ones are rejected.
+/// </summary>
 public sealed class EventNormalizerTests
 {
     [Theory]
@@ -40,7 +42,7 @@ public sealed class EventNormalizerTests
         "\"0190a2c4-5b1e-7c3d-8a5f-0123456789ab\"",
         "id_form"
     )]
-    public void A_form_of_another_client_is_read_as_the_contracts(string field, string sent, string readAs, string code)
+    public void An_alternative_format_is_normalized_with_a_note(string field, string sent, string readAs, string code)
     {
         var value = With(field, sent).Bytes();
         var parsed = Valid(value);
@@ -50,7 +52,7 @@ public sealed class EventNormalizerTests
             field.Split('.').Aggregate(read.RootElement, (at, name) => at.GetProperty(name)).GetRawText()
         );
         Assert.Equal((code, field), (Assert.Single(parsed.Notes!).Code, parsed.Notes![0].Field));
-        // All else is as in the strict form, and the sender's bytes stay where they are.
+        // The rest of the event is unchanged, and Start and Length still refer to the original bytes.
         Assert.Equal(With(field, readAs), Encoding.UTF8.GetString(parsed.Rewritten!));
         Assert.Equal((0, value.Length), (parsed.Start, parsed.Length));
     }
@@ -73,7 +75,7 @@ public sealed class EventNormalizerTests
     [InlineData("timestamp", "\" 9999-12-31T23:59:59-23:59\"", FaultReason.InvalidTimestamp)]
     [InlineData("event_id", "5", FaultReason.WrongType)]
     [InlineData("event_id", "\"evt-5\"", FaultReason.InvalidEventId)]
-    public void What_may_mean_two_things_or_none_is_refused(string field, string sent, FaultReason reason) =>
+    public void An_ambiguous_or_invalid_value_is_rejected(string field, string sent, FaultReason reason) =>
         Assert.Equal(reason, Fault(With(field, sent)).Reason);
 
     [Theory]
@@ -83,7 +85,7 @@ public sealed class EventNormalizerTests
     [InlineData("event_id")]
     [InlineData("data.objectId")]
     [InlineData("data.source")]
-    public void An_empty_text_of_an_optional_field_is_none(string field)
+    public void An_empty_string_in_an_optional_field_becomes_null(string field)
     {
         var parsed = Valid(With(field, "\"\"").Bytes());
         Assert.Equal(
@@ -107,7 +109,7 @@ public sealed class EventNormalizerTests
     [InlineData("metadata", "{\"a\":[1e999]}")]
     [InlineData("tool", "\"\\ud800\"")]
     [InlineData("data.error", "{\"code\":[5]}")]
-    public void What_only_describes_an_event_refuses_none(string field, string sent) =>
+    public void An_invalid_descriptive_field_is_dropped_and_the_event_is_accepted(string field, string sent) =>
         Assert.Equal(
             (NoteCodes.LeftOut, field),
             (
@@ -116,7 +118,7 @@ public sealed class EventNormalizerTests
             )
         );
 
-    /// <summary>The event is a level, and so is its metadata.</summary>
+    /// <summary>The event and its metadata object each count as one level.</summary>
     [Theory]
     [InlineData(62, 0)]
     [InlineData(63, 1)]
@@ -129,9 +131,9 @@ public sealed class EventNormalizerTests
                 ?? 0
         );
 
-    /// <summary>As C# writes members of enumerations.</summary>
+    /// <summary>C# serializes enum members as numbers by default.</summary>
     [Fact]
-    public void A_number_where_a_word_belongs_is_an_unknown_word()
+    public void A_number_in_an_enum_field_is_an_unknown_word()
     {
         var value = With("data.type", "1").Bytes();
         var parsed = Valid(value);
@@ -156,7 +158,7 @@ public sealed class EventNormalizerTests
     [Theory]
     [InlineData("save")]
     [InlineData("update")]
-    public void A_word_of_objects_says_nothing_of_tasks(string word)
+    public void An_annotation_action_is_an_unknown_word_in_a_task_event(string word)
     {
         var value = OfType("task_status", $$"""{"type":"{{word}}","taskId":"t"}""").Bytes();
         var parsed = Valid(value);
@@ -200,7 +202,7 @@ public sealed class EventNormalizerTests
     [InlineData("\"sam-2\"", ObjectSource.Other)]
     [InlineData("\"\"", ObjectSource.None)]
     [InlineData("null", ObjectSource.None)]
-    public void Who_names_a_source_names_one_even_if_nobody_knows_it(string json, ObjectSource source)
+    public void An_unknown_source_is_Other_and_an_empty_source_is_None(string json, ObjectSource source)
     {
         var value = With("data.source", json).Bytes();
         var parsed = Valid(value);
@@ -208,7 +210,7 @@ public sealed class EventNormalizerTests
     }
 
     [Fact]
-    public void An_unknown_word_is_kept_and_free_text_is_nobodys_business()
+    public void An_unknown_word_is_kept_with_a_note_and_free_text_gets_no_note()
     {
         var value = With("data.type", "\"Ended\"").Bytes();
         var parsed = Valid(value);
@@ -225,7 +227,7 @@ public sealed class EventNormalizerTests
     }
 
     [Fact]
-    public void No_form_belongs_to_two_words()
+    public void Every_synonym_maps_to_exactly_one_word()
     {
         foreach (var list in (WordList[])[EventWords.Types, EventWords.Annotation, EventWords.Task, EventWords.Source])
         foreach (var word in list.Words)
@@ -269,15 +271,15 @@ public sealed class EventNormalizerTests
     [InlineData("01/02/2024 00:00:00Z")]
     [InlineData("2024-01-01 25:00:00Z")]
     [InlineData("2024-01-01 00:00:00 EST")]
-    // Seconds of 1985 or milliseconds of 1970.
+    // This could be seconds in 1985 or milliseconds in 1970.
     [InlineData("500000000")]
     [InlineData("-1704067200")]
     [InlineData("20240101")]
     [InlineData("NaN")]
-    public void A_time_that_may_be_two_is_none(string text) => Assert.False(TimeForms.TryParse(text.Bytes(), out _));
+    public void An_ambiguous_or_invalid_time_is_not_parsed(string text) => Assert.False(TimeForms.TryParse(text.Bytes(), out _));
 
     [Fact]
-    public void A_byte_order_mark_is_passed_over_and_the_places_stay()
+    public void A_byte_order_mark_is_skipped_and_positions_stay_correct()
     {
         var value = ("\ufeff" + Annotation).Bytes();
         var parsed = Valid(value);
@@ -292,12 +294,12 @@ public sealed class EventNormalizerTests
         "{\"a\":[1,2],\"b\":[0,-Infinity]}",
         "data.box.b is Infinity, which is not valid JSON. Send null or omit the field."
     )]
-    public void A_number_that_json_does_not_have_is_named_with_its_field(string field, string json, string detail)
+    public void The_error_for_NaN_or_Infinity_names_the_field(string field, string json, string detail)
     {
         var value = With(field, json).Bytes();
         Assert.Equal(FaultReason.NotFinite, Fault(value).Reason);
         Assert.Equal(detail, FaultDetail.Of(Fault(value), value));
-        Accepted(With(field, "\"NaN, \\\" Infinity\""));
+        AssertAccepted(With(field, "\"NaN, \\\" Infinity\""));
     }
 
     [Theory]
@@ -313,7 +315,7 @@ public sealed class EventNormalizerTests
         "{\"a\":{\"b\":\"\\u0000\"}}",
         "a.b contains \\u0000 or an unpaired surrogate, which PostgreSQL cannot store as text. Remove it."
     )]
-    public void Bytes_that_cannot_be_kept_are_shown_with_their_place(string json, string detail) =>
+    public void The_error_for_invalid_content_gives_its_position_or_field(string json, string detail) =>
         Assert.Equal(detail, FaultDetail.Of(Fault(json), json.Bytes()));
 
     [Theory]
@@ -332,7 +334,7 @@ public sealed class EventNormalizerTests
         "user_id must be a string of 1 to 128 characters without control characters, or an integer; true was sent."
     )]
     [InlineData("user_id", null, "user_id is required: a string of 1 to 128 characters")]
-    public void A_refusal_names_the_field_what_was_sent_and_what_is_wanted(string field, string? sent, string detail) =>
+    public void The_error_names_the_field_the_sent_value_and_the_expected_format(string field, string? sent, string detail) =>
         Assert.StartsWith(
             detail,
             FaultDetail.Of(Fault(With(field, sent)), With(field, sent).Bytes()),
@@ -340,7 +342,7 @@ public sealed class EventNormalizerTests
         );
 
     [Fact]
-    public void A_refusal_for_a_missing_field_names_the_one_that_is_nearly_it()
+    public void The_error_for_a_missing_field_suggests_a_similarly_named_field()
     {
         var value = With("data", """{"type":"create","annotation_type":"box","duration":1,"success":true}""").Bytes();
         Assert.EndsWith(

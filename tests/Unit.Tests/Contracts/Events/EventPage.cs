@@ -5,8 +5,8 @@ using Pipeline.Contracts.Events;
 namespace Pipeline.Unit.Tests.Contracts.Events;
 
 /// <summary>
-/// The part of <c>docs/reference/event-types.md</c> that the rules in the code say: each type with its fields, words
-/// and an example, and the table of other clients' words.
+/// Generates the part of <c>docs/reference/event-types.md</c> that comes from the validation rules: each event type
+/// with its fields, allowed values and an example, and the table of synonyms.
 /// </summary>
 static class EventPage
 {
@@ -88,7 +88,7 @@ static class EventPage
 public sealed class EventPageTests
 {
     [Fact]
-    public void The_page_of_events_says_what_the_rules_say()
+    public void The_event_types_page_matches_the_validation_rules()
     {
         const string Page = "docs/reference/event-types.md";
         GeneratedFile.AssertCurrent(Page, EventPage.With(File.ReadAllText(Repository.PathOf(Page))), "EventPage");
@@ -102,7 +102,7 @@ public sealed class EventPageTests
     }
 
     [Fact]
-    public void The_schema_names_what_is_required_and_what_is_not()
+    public void The_schema_marks_required_and_optional_fields()
     {
         var schema = EventSchema.Document();
         Assert.Equal(

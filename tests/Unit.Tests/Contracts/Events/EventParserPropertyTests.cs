@@ -9,7 +9,7 @@ namespace Pipeline.Unit.Tests.Contracts.Events;
 public sealed class EventParserPropertyTests
 {
     [Fact]
-    public void However_an_event_is_written_its_fields_are_the_same()
+    public void The_parsed_fields_do_not_depend_on_JSON_formatting()
     {
         var random = Seeds.Next();
         var shapes = new JsonShapes(random);
@@ -80,7 +80,7 @@ public sealed class EventParserPropertyTests
     }
 
     [Fact]
-    public void Every_truncation_is_a_fault_and_never_an_exception()
+    public void Every_truncated_event_is_rejected_without_an_exception()
     {
         var value = Annotation.Trim().Bytes();
         for (var length = 0; length < value.Length; length++)
@@ -88,7 +88,7 @@ public sealed class EventParserPropertyTests
     }
 
     [Fact]
-    public void Every_change_of_a_byte_is_a_verdict_and_never_an_exception()
+    public void Changing_any_byte_never_causes_an_exception()
     {
         foreach (
             var text in (string[])
@@ -105,7 +105,7 @@ public sealed class EventParserPropertyTests
                 for (var b = 0; b < 256; b++)
                 {
                     value[at] = (byte)b;
-                    Judge(value);
+                    AssertRejectedOrReadable(value);
                 }
                 value[at] = kept;
             }
@@ -113,7 +113,7 @@ public sealed class EventParserPropertyTests
     }
 
     [Fact]
-    public void Random_bytes_are_a_fault_and_never_an_exception()
+    public void Random_bytes_are_rejected_without_an_exception()
     {
         var random = Seeds.Next();
         for (var round = 0; round < 20_000; round++)
@@ -163,7 +163,7 @@ public sealed class EventParserPropertyTests
             "\"x\"",
         ];
         for (var round = 0; round < 50_000; round++)
-            Judge(
+            AssertRejectedOrReadable(
                 string.Concat(
                         Enumerable.Range(0, random.Next(1, 14)).Select(_ => fragments[random.Next(fragments.Length)])
                     )
@@ -171,8 +171,8 @@ public sealed class EventParserPropertyTests
             );
     }
 
-    /// <summary>What is taken as an event has to be readable as one by others too.</summary>
-    static void Judge(byte[] value)
+    /// <summary>Asserts that an event that the parser accepts is also valid for other JSON readers.</summary>
+    static void AssertRejectedOrReadable(byte[] value)
     {
         if (Fault(value).Exists)
             return;

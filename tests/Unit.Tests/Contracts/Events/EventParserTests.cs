@@ -8,7 +8,7 @@ namespace Pipeline.Unit.Tests.Contracts.Events;
 public sealed class EventParserTests
 {
     [Fact]
-    public void Reads_every_field_of_an_event()
+    public void The_parser_reads_every_field_of_an_event()
     {
         var value = Annotation.Bytes();
         var parsed = Valid(value);
@@ -31,7 +31,7 @@ public sealed class EventParserTests
     }
 
     [Fact]
-    public void The_place_of_data_is_the_whole_object()
+    public void The_data_token_covers_the_whole_object()
     {
         var value =
             """ {"event_type":"performance","timestamp":"2024-01-01T00:00:00Z","user_id":"u","project_id":"p","data": {"fps" : 60 } } """.Bytes();
@@ -45,46 +45,46 @@ public sealed class EventParserTests
     }
 
     [Fact]
-    public void Takes_the_older_clients_event()
+    public void The_events_of_the_legacy_client_are_accepted()
     {
         var batch = JsonDocument.Parse(
             File.ReadAllBytes(Helpers.Repository.PathOf("tests/Fixtures/older-client-batch.json"))
         );
         foreach (var item in batch.RootElement.GetProperty("events").EnumerateArray())
-            Accepted(item.GetRawText());
+            AssertAccepted(item.GetRawText());
     }
 
     [Fact]
-    public void Takes_every_event_of_the_sample_trace()
+    public void Every_event_of_the_sample_trace_is_accepted()
     {
         foreach (var line in File.ReadLines(Helpers.Repository.PathOf("tests/Fixtures/activity-2000.ndjson")))
             Assert.Equal((EventFault.None, line), (Fault(line), line));
     }
 
     [Fact]
-    public void Takes_optional_fields_that_are_absent_or_null()
+    public void Optional_fields_may_be_absent_or_null()
     {
         foreach (
             var field in (string[])
                 ["event_id", "task_id", "session_id", "tool", "metadata", "data.objectId", "data.source", "data.error"]
         )
         {
-            Accepted(With(field, null));
-            Accepted(With(field, "null"));
+            AssertAccepted(With(field, null));
+            AssertAccepted(With(field, "null"));
         }
     }
 
     [Fact]
-    public void Keeps_unknown_fields_without_looking_at_their_meaning()
+    public void Unknown_fields_are_accepted_without_validation()
     {
-        Accepted(With("unknown", """{"user_id":5,"duration":"x","unknown":[null,true,false,0.5e-3]}"""));
-        Accepted(With("data.unknown", """{"duration":-1}"""));
-        // The contract's names are exact.
-        Accepted(With("User_Id", "5"));
+        AssertAccepted(With("unknown", """{"user_id":5,"duration":"x","unknown":[null,true,false,0.5e-3]}"""));
+        AssertAccepted(With("data.unknown", """{"duration":-1}"""));
+        // Field names are case-sensitive, so this is an unknown field.
+        AssertAccepted(With("User_Id", "5"));
     }
 
     [Fact]
-    public void Reads_names_and_values_that_are_escaped_throughout()
+    public void Escaped_names_and_values_are_decoded()
     {
         var value = ( /*lang=json*/
                 """
@@ -104,14 +104,14 @@ public sealed class EventParserTests
 
     [Fact]
     public void The_first_fault_in_the_text_is_the_one_reported() =>
-        Refused(
+        AssertRejected(
             FaultReason.DuplicateField,
             "user_id",
             """{"user_id":"a","user_id":"b","data":{"duration":1,"duration":2}}"""
         );
 
     [Fact]
-    public void Leaves_the_reader_behind_the_event_whatever_its_fault()
+    public void The_reader_is_positioned_after_the_event_even_if_the_event_is_invalid()
     {
         string[] events =
         [

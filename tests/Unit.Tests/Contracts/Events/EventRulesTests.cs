@@ -4,11 +4,12 @@ using static Pipeline.Unit.Tests.Contracts.Events.EventText;
 
 namespace Pipeline.Unit.Tests.Contracts.Events;
 
-/// <summary>The contract's table of what <c>data</c> holds, written out once more.</summary>
+/// <summary>An independent copy of the contract's table of <c>data</c> fields.</summary>
 public sealed class EventRulesTests
 {
     /// <summary>
-    /// Type, field, required, and of what kind: key, text, number, positive, boolean or a list of values.
+    /// Each row has the event type, the field, whether it is required, and its kind: key, text, number, positive,
+    /// boolean or a list of values.
     /// </summary>
     public static TheoryData<string, string, bool, string> Rows =>
         new()
@@ -49,15 +50,15 @@ public sealed class EventRulesTests
     static readonly string[] Samples = ["\"text\"", "\"\"", "5", "-5", "0.5", "true", "false", "{}", "[]"];
 
     [Theory, MemberData(nameof(Rows))]
-    public void Holds_its_field_to_its_row(string type, string field, bool required, string kind)
+    public void Each_data_field_is_validated_according_to_its_row(string type, string field, bool required, string kind)
     {
         var path = "data." + field;
         foreach (var absent in (string?[])[null, "null"])
         {
             if (required)
-                Refused(FaultReason.MissingField, path, Event(type, field, absent));
+                AssertRejected(FaultReason.MissingField, path, Event(type, field, absent));
             else
-                Accepted(Event(type, field, absent));
+                AssertAccepted(Event(type, field, absent));
         }
         foreach (var json in Samples)
             Assert.Equal(
@@ -76,13 +77,13 @@ public sealed class EventRulesTests
         ((IEnumerable<TheoryDataRow<string, string, bool, string>>)Rows).Where(row => row.Data.Item4.Contains(' '));
 
     [Theory, MemberData(nameof(RowsWithWords))]
-    public void Knows_exactly_the_words_of_its_list(string type, string field, bool required, string kind)
+    public void Listed_values_are_recognized_and_other_values_get_a_note(string type, string field, bool required, string kind)
     {
         Assert.Equal(required, kind.Contains("start", StringComparison.Ordinal));
         foreach (var value in kind.Split(' '))
         {
-            Accepted(Event(type, field, $"\"{value}\""));
-            Accepted(Event(type, field, $"\"\\u{(int)value[0]:x4}{value[1..]}\""));
+            AssertAccepted(Event(type, field, $"\"{value}\""));
+            AssertAccepted(Event(type, field, $"\"\\u{(int)value[0]:x4}{value[1..]}\""));
             Assert.Null(Valid(Event(type, field, $"\"{value}\"").Bytes()).Notes);
             Assert.Equal(
                 NoteCodes.Word,
@@ -93,17 +94,17 @@ public sealed class EventRulesTests
             NoteCodes.UnknownWord,
             Assert.Single(Valid(Event(type, field, "\"whatever\"").Bytes()).Notes!).Code
         );
-        Refused(FaultReason.InvalidLength, "data." + field, Event(type, field, $"\"{new string('x', 5000)}\""));
+        AssertRejected(FaultReason.InvalidLength, "data." + field, Event(type, field, $"\"{new string('x', 5000)}\""));
     }
 
     [Theory]
     [InlineData("performance")]
     [InlineData("backend_computation")]
-    public void Data_may_be_empty_where_nothing_is_required(string type) => Accepted(OfType(type, "{}"));
+    public void Data_may_be_empty_where_nothing_is_required(string type) => AssertAccepted(OfType(type, "{}"));
 
     [Fact]
-    public void Free_data_is_not_looked_at() =>
-        Accepted(
+    public void Free_form_data_is_not_validated() =>
+        AssertAccepted(
             OfType(
                 "backend_computation",
                 """{"type":5,"duration":"x","success":[],"tool":{},"action":null,"fps":"fast"}"""
@@ -111,8 +112,8 @@ public sealed class EventRulesTests
         );
 
     [Fact]
-    public void A_field_of_another_type_is_not_looked_at() =>
-        Accepted(OfType("performance", """{"duration":"long","success":1,"type":{}}"""));
+    public void A_field_of_another_event_type_is_not_validated() =>
+        AssertAccepted(OfType("performance", """{"duration":"long","success":1,"type":{}}"""));
 
     [Theory]
     [InlineData("-0", true)]
@@ -124,9 +125,9 @@ public sealed class EventRulesTests
     {
         var text = With("data.duration", number);
         if (valid)
-            Accepted(text);
+            AssertAccepted(text);
         else
-            Refused(FaultReason.InvalidValue, "data.duration", text);
+            AssertRejected(FaultReason.InvalidValue, "data.duration", text);
     }
 
     static string Event(string type, string field, string? json) => With(OfType(type), "data." + field, json);
@@ -134,7 +135,7 @@ public sealed class EventRulesTests
     static FaultReason Expected(string kind, bool required, string json)
     {
         var value = JsonNode.Parse(json)!.GetValueKind().ToString();
-        // An empty text is how many clients say "none".
+        // Many clients send an empty string instead of null.
         if (json == "\"\"")
             return kind == "text" || !required ? FaultReason.None
                 : kind is "number" or "positive" or "boolean" ? FaultReason.WrongType

@@ -4,7 +4,7 @@ using Pipeline.Contracts.Events;
 
 namespace Pipeline.Unit.Tests.Contracts.Events;
 
-/// <summary>Valid events to start from, changes to them, and their reading.</summary>
+/// <summary>Valid sample events, with helpers to modify and parse them.</summary>
 static class EventText
 {
     public const string Annotation = """
@@ -28,8 +28,8 @@ static class EventText
         $$"""{"event_type":"{{type}}","timestamp":"2024-01-01T00:00:00Z","user_id":"u","project_id":"p","data":{{data ?? DataOf[type]}}}""";
 
     /// <summary>
-    /// The annotation with one field replaced by this JSON text, or removed by null. A name like <c>data.duration</c>
-    /// reaches inside.
+    /// Returns the sample annotation with one field replaced by the given JSON, or removed if that is null. A name such
+    /// as <c>data.duration</c> refers to a nested field.
     /// </summary>
     public static string With(string field, string? json) => With(Annotation, field, json);
 
@@ -60,10 +60,10 @@ static class EventText
         return parsed;
     }
 
-    public static void Refused(FaultReason reason, string? field, string text) =>
+    public static void AssertRejected(FaultReason reason, string? field, string text) =>
         Assert.Equal(new EventFault(reason, field), Fault(text));
 
-    public static void Accepted(string text) => Assert.Equal(EventFault.None, Fault(text));
+    public static void AssertAccepted(string text) => Assert.Equal(EventFault.None, Fault(text));
 
     public static string Text(this Token token, byte[] value) => JsonStrings.GetString(token, value);
 }

@@ -4,7 +4,7 @@ using System.Text;
 namespace Pipeline.Unit.Tests.Contracts.Events;
 
 /// <summary>
-/// Random JSON values, and one value written in many ways: white space, key order, escapes, forms of numbers.
+/// Generates random JSON values, and writes a value with random white space, key order, escapes and number formats.
 /// </summary>
 sealed class JsonShapes(Random random)
 {
@@ -112,12 +112,12 @@ sealed class JsonShapes(Random random)
     void Quoted(StringBuilder text, string value)
     {
         text.Append('"');
-        var often = random.Next(3);
+        var escapeMode = random.Next(3);
         foreach (var unit in value)
         {
             if (unit is '"' or '\\')
                 text.Append('\\').Append(unit);
-            else if (often == 2 || (often == 1 && !char.IsSurrogate(unit) && random.Next(4) == 0))
+            else if (escapeMode == 2 || (escapeMode == 1 && !char.IsSurrogate(unit) && random.Next(4) == 0))
                 text.Append(random.Next(2) == 0 ? $"\\u{(int)unit:x4}" : $"\\u{(int)unit:X4}");
             else
                 text.Append(unit);

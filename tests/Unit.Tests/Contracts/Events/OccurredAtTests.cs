@@ -15,34 +15,34 @@ public sealed class OccurredAtTests
     [InlineData(5 * Second, null, 0)]
     [InlineData((5 * Second) + 1, null, (5 * Second) + 1)]
     [InlineData(3 * Hour, null, 3 * Hour)]
-    // A batch resent after two hours, an archive of last spring, a slow upload: nothing is known of the clock.
+    // A batch resent after two hours, an old archive or a slow upload reveals nothing about the client's clock.
     [InlineData(-6 * Second, null, 0)]
     [InlineData(-2 * Hour, null, 0)]
     [InlineData(-270 * Day, null, 0)]
-    // The attempt's own time decides alone.
+    // If the attempt has its own send time, only that time is used.
     [InlineData(3 * Hour, 0L, 0)]
     [InlineData(-2 * Hour, 5 * Second, 0)]
     [InlineData(-2 * Hour, (5 * Second) + 1, (5 * Second) + 1)]
     [InlineData(null, -5 * Minute, 0)]
     [InlineData(null, (-5 * Minute) - 1, (-5 * Minute) - 1)]
     [InlineData(3 * Hour, -2 * Hour, -2 * Hour)]
-    public void Knows_a_wrong_clock_from_a_delay(long? sentAt, long? attempt, long skew) =>
+    public void Clock_skew_is_distinguished_from_a_delay(long? sentAt, long? attempt, long skew) =>
         Assert.Equal(skew, OccurredAt.SkewUs(Received + sentAt, Received + attempt, Received));
 
     [Theory]
     [InlineData(-Hour, 0, -Hour, false)]
-    // A clock that is two hours ahead: ten minutes old when it was sent.
+    // The clock is two hours ahead, and the event was ten minutes old when it was sent.
     [InlineData((2 * Hour) - (10 * Minute), 2 * Hour, -10 * Minute, true)]
     [InlineData((-2 * Hour) - (10 * Minute), -2 * Hour, -10 * Minute, true)]
-    // Dated after it was sent, by the same clock.
+    // The event's timestamp is later than the send time, according to the same clock.
     [InlineData(3 * Hour, 2 * Hour, Hour, true)]
-    // A clock that is years ahead, and one that began in 1970.
+    // One clock is years ahead, and the other started in 1970.
     [InlineData(3000 * Day, 3000 * Day, 0, true)]
     [InlineData(-Received + Minute, -Received + Minute, 0, true)]
-    // The event's own time is possible and the corrected one is not: the time of sending is wrong.
+    // The event's timestamp is plausible and the corrected one isn't, so the send time must be wrong.
     [InlineData(-Hour, 100_000 * Day, -Hour, false)]
     [InlineData(-Hour, -Received, -Hour, false)]
-    public void Takes_the_clocks_skew_off_the_events_time(long timestamp, long skew, long occurredAt, bool corrected)
+    public void Clock_skew_is_subtracted_from_the_event_time(long timestamp, long skew, long occurredAt, bool corrected)
     {
         Assert.True(OccurredAt.TryCorrect(Received + timestamp, skew, Received, out var result, out var wasCorrected));
         Assert.Equal((occurredAt, corrected), (result - Received, wasCorrected));
@@ -54,13 +54,13 @@ public sealed class OccurredAtTests
     [InlineData(-20 * 365 * Day, true)]
     [InlineData((946_684_800 * Second) - Received, true)]
     [InlineData((946_684_800 * Second) - Received - 1, false)]
-    public void Takes_what_lies_between_2000_and_a_day_after_receipt(long timestamp, bool valid) =>
+    public void An_event_time_must_be_between_2000_and_one_day_after_receipt(long timestamp, bool valid) =>
         Assert.Equal(valid, OccurredAt.TryCorrect(Received + timestamp, 0, Received, out _, out _));
 
     [Theory]
     [InlineData("0001-01-01T00:00:00+23:59")]
     [InlineData("9999-12-31T23:59:60-23:59")]
-    public void The_ends_of_the_calendar_overflow_nothing(string time)
+    public void Extreme_dates_do_not_overflow(string time)
     {
         Assert.True(Rfc3339.TryParse(System.Text.Encoding.ASCII.GetBytes(time), out var us));
         Assert.False(OccurredAt.TryCorrect(us, 0, Received, out _, out _));

@@ -25,7 +25,7 @@ public sealed class Rfc3339Tests
     [InlineData("2016-12-31T23:59:60.5Z", 1_483_228_800_500_000)]
     [InlineData("0001-01-01T00:00:00Z", -62_135_596_800_000_000)]
     [InlineData("9999-12-31T23:59:59.999999Z", 253_402_300_799_999_999)]
-    public void Reads_a_time_as_microseconds(string text, long us) => Assert.Equal((true, us), Read(text));
+    public void A_valid_time_is_parsed_to_Unix_microseconds(string text, long us) => Assert.Equal((true, us), Read(text));
 
     [Theory]
     [InlineData("")]
@@ -62,10 +62,10 @@ public sealed class Rfc3339Tests
     [InlineData("20240101T000000Z")]
     [InlineData("2024-01-01T00:00:00Z\0")]
     [InlineData("２０２４-01-01T00:00:00Z")]
-    public void Refuses_what_is_no_rfc_3339_time(string text) => Assert.False(Read(text).Valid);
+    public void A_time_that_is_not_RFC_3339_is_rejected(string text) => Assert.False(Read(text).Valid);
 
     [Fact]
-    public void Agrees_with_the_platform_on_random_instants()
+    public void The_parser_agrees_with_DateTimeOffset_on_random_instants()
     {
         var random = Seeds.Next();
         for (var round = 0; round < 20_000; round++)

@@ -4,8 +4,8 @@ using Pipeline.Oracle;
 namespace Pipeline.Unit.Tests.Contracts.Events;
 
 /// <summary>
-/// What the oracle's traces and its hand-made day hold is accepted: a figure that differs is never one of an event that
-/// was refused.
+/// Every event in the oracle's traces and in the hand-made day is valid, so a rejected event is never the cause of a
+/// differing metric.
 /// </summary>
 public sealed class TraceTests
 {

@@ -12,28 +12,28 @@ public sealed class IdTextTests
     [InlineData("two  spaces", "two  spaces")]
     [InlineData("Case", "Case")]
     [InlineData(" \u00A0 ", "")]
-    // Marks in any order, on one character: Vietnamese.
+    // Vietnamese has several combining marks on one character, which may come in any order.
     [InlineData("e\u0323\u0302", "ệ")]
     [InlineData("e\u0302\u0323", "ệ")]
-    // A mark that nothing composes with stays.
+    // A combining mark without a composed form is kept.
     [InlineData("q\u0308", "q\u0308")]
     // Korean, as macOS writes it.
     [InlineData("\u1112\u1161\u11ab\u1100\u1173\u11af", "한글")]
-    // Excluded from composition: it comes apart.
+    // This character is excluded from composition, so it is decomposed.
     [InlineData("\u0958", "\u0915\u093C")]
-    // Beyond the basic plane, and a dead letter that only looks like another.
+    // Characters outside the Basic Multilingual Plane, and the angstrom sign, which only looks like the letter Å.
     [InlineData("\U0001D15E", "\U0001D157\U0001D165")]
     [InlineData("😀", "😀")]
     [InlineData("\u212B", "Å")]
-    public void Ids_that_look_the_same_are_spelled_the_same(string id, string normal)
+    public void Ids_that_look_the_same_normalize_to_the_same_string(string id, string normal)
     {
         Assert.Equal(normal, IdText.Normal(id));
         Assert.Equal(normal, IdText.Normal(normal));
     }
 
-    /// <summary>A cell of a table may hold 32,767 characters, and a file many such cells.</summary>
+    /// <summary>A spreadsheet cell can hold 32,767 characters, and a file can have many such cells.</summary>
     [Fact]
-    public void Any_number_of_marks_is_put_in_order()
+    public void A_very_long_run_of_combining_marks_is_sorted()
     {
         const int marks = 200_000;
         Assert.Equal(
@@ -46,5 +46,5 @@ public sealed class IdTextTests
     [InlineData("user-1")]
     [InlineData("Zoë Müller")]
     [InlineData("日本")]
-    public void An_id_that_is_spelled_so_already_is_not_copied(string id) => Assert.Same(id, IdText.Normal(id));
+    public void An_id_that_is_already_normalized_is_not_copied(string id) => Assert.Same(id, IdText.Normal(id));
 }

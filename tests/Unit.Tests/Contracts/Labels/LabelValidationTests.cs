@@ -31,7 +31,7 @@ public sealed class LabelValidationTests
     public void The_error_of_a_malformed_label_names_the_field(string field, string? json, string path)
     {
         var text = With(Event, $"data.{field}", json);
-        Refused(FaultReason.InvalidLabel, "data", text);
+        AssertRejected(FaultReason.InvalidLabel, "data", text);
         Assert.StartsWith($"data.{field}{path} ", FaultDetail.Of(Fault(text), text.Bytes()), StringComparison.Ordinal);
     }
 
@@ -64,7 +64,7 @@ public sealed class LabelValidationTests
 
     [Fact]
     public void A_label_can_be_withdrawn_by_its_submission_alone() =>
-        Accepted(OfType("label", """{"taskId":"*","role":"withdrawal","submissionId":"s","answers":[]}"""));
+        AssertAccepted(OfType("label", """{"taskId":"*","role":"withdrawal","submissionId":"s","answers":[]}"""));
 
     [Fact]
     public void The_bytes_that_event_ids_are_derived_from_do_not_change() =>

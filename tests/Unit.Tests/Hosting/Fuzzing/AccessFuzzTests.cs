@@ -5,21 +5,21 @@ using Pipeline.Hosting.Access;
 
 namespace Pipeline.Unit.Tests.Hosting.Fuzzing;
 
-/// <summary>What a caller says of itself before anybody knows who it is.</summary>
+/// <summary>Fuzzes the input that is parsed before a caller is authenticated.</summary>
 public sealed class AccessFuzzTests
 {
     [Fact]
-    public Task Only_the_whole_text_of_a_key_is_that_key()
+    public Task Only_the_exact_key_text_matches_a_key()
     {
-        var made = NewKeyText.Make();
+        var key = NewKeyText.Make();
         var keys = new KnownKeys(TimeProvider.System);
-        keys.Replace([new AccessKey(made.Id, made.Hash, "test", "reader", null, null, null, null)]);
+        keys.Replace([new AccessKey(key.Id, key.Hash, "test", "reader", null, null, null, null)]);
         return Fuzz.TextAsync(
-            [made.Text],
+            [key.Text],
             text =>
             {
                 var isKnown = keys.Find(text) is not null;
-                Assert.Equal(text == made.Text, isKnown);
+                Assert.Equal(text == key.Text, isKnown);
                 return isKnown;
             },
             inputs: 5000
@@ -27,7 +27,7 @@ public sealed class AccessFuzzTests
     }
 
     [Fact]
-    public Task A_role_gives_what_its_words_name_and_nothing_else() =>
+    public Task A_parsed_role_has_only_known_scopes_and_round_trips() =>
         Fuzz.TextAsync(
             ["producer", "events,figures", "analyst metrics"],
             text =>
@@ -43,7 +43,7 @@ public sealed class AccessFuzzTests
         );
 
     [Fact]
-    public Task The_trace_of_a_record_is_read_or_there_is_none() =>
+    public Task Any_traceparent_header_is_parsed_or_ignored() =>
         Fuzz.Utf8Async(
             ["00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01"],
             parent =>

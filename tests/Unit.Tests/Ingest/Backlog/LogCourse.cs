@@ -3,20 +3,20 @@ using Pipeline.Ingest.Backlog;
 namespace Pipeline.Unit.Tests.Ingest.Backlog;
 
 /// <summary>
-/// One partition of the embedded broker with several senders and a reader that pauses, in any order of events. It
-/// appends sets of records
-/// and drops the oldest ones when there is more than it keeps; a record is read from its set on.
+/// Simulates one partition of the embedded broker with several producers and a consumer that pauses, with their steps
+/// in random order. The partition appends record batches and drops the oldest ones when it exceeds its retention size.
+/// A record can be read as soon as its batch is appended.
 /// </summary>
-sealed class LogCourse(long keptBytes, int senders, Random random, bool withHugeOnes)
+sealed class LogCourse(long keptBytes, int senders, Random random, bool withHugeRecords)
 {
-    const int SetBytesMax = 256 * 1024,
-        SetHeadBytes = 61;
+    const int BatchBytesMax = 256 * 1024,
+        BatchHeaderBytes = 61;
 
     readonly Sender[] _senders =
     [
         .. Enumerable.Range(0, senders).Select(_ => new Sender(new PartitionCapacity(keptBytes, isHardLimit: true))),
     ];
-    readonly Queue<(long First, long Bytes)> _sets = new();
+    readonly Queue<(long First, long Bytes)> _batches = new();
     long _bytes,
         _start,
         _end,
@@ -24,7 +24,7 @@ sealed class LogCourse(long keptBytes, int senders, Random random, bool withHuge
     bool _isPaused,
         _isHuge;
 
-    public int Refused { get; private set; }
+    public int Rejected { get; private set; }
 
     public long Stored => _next;
 
@@ -43,8 +43,8 @@ sealed class LogCourse(long keptBytes, int senders, Random random, bool withHuge
                 Report(sender);
                 break;
             case < 96:
-                // PostgreSQL's place is the one of a moment ago.
-                sender.Room.Update(new OffsetRange(_start, _end), sender.KnownNext);
+                // The offset from PostgreSQL is slightly out of date.
+                sender.Capacity.Update(new OffsetRange(_start, _end), sender.KnownNext);
                 sender.KnownNext = _next;
                 break;
             case < 99:
@@ -52,7 +52,7 @@ sealed class LogCourse(long keptBytes, int senders, Random random, bool withHuge
                 break;
             default:
                 _isPaused = random.Next(4) != 0;
-                _isHuge = withHugeOnes && random.Next(3) == 0;
+                _isHuge = withHugeRecords && random.Next(3) == 0;
                 break;
         }
     }
@@ -62,9 +62,9 @@ sealed class LogCourse(long keptBytes, int senders, Random random, bool withHuge
         for (var i = random.Next(300); i > 0; i--)
         {
             var bytes = _isHuge ? random.Next(50_000, 900_000) : random.Next(200, 1_200);
-            var room = sender.Room.TryReserve(bytes);
-            Refused += room == ReservationResult.Full ? 1 : 0;
-            if (room != ReservationResult.Reserved)
+            var reservation = sender.Capacity.TryReserve(bytes);
+            Rejected += reservation == ReservationResult.Full ? 1 : 0;
+            if (reservation != ReservationResult.Reserved)
                 return;
             sender.Waiting.Enqueue(bytes);
         }
@@ -72,36 +72,36 @@ sealed class LogCourse(long keptBytes, int senders, Random random, bool withHuge
 
     void Append(Sender sender)
     {
-        var (first, size) = (_end, (long)SetHeadBytes);
-        while (sender.Waiting.TryPeek(out var bytes) && (size == SetHeadBytes || size + bytes <= SetBytesMax))
+        var (first, size) = (_end, (long)BatchHeaderBytes);
+        while (sender.Waiting.TryPeek(out var bytes) && (size == BatchHeaderBytes || size + bytes <= BatchBytesMax))
         {
-            // Some compress well, some not at all.
+            // Some records compress well, and others not at all.
             size += sender.Waiting.Dequeue() / random.Next(1, 3);
             sender.Appended.Enqueue((_end++, bytes));
         }
         if (_end == first)
             return;
-        _sets.Enqueue((first, size));
-        for (_bytes += size; _bytes > keptBytes && _sets.Count > 1; _bytes -= _sets.Dequeue().Bytes)
+        _batches.Enqueue((first, size));
+        for (_bytes += size; _bytes > keptBytes && _batches.Count > 1; _bytes -= _batches.Dequeue().Bytes)
         {
-            // The oldest goes.
+            // The loop header drops the oldest batch.
         }
-        _start = _sets.Peek().First;
-        Assert.True(_start <= _next, $"{_start - _next} records were dropped unread, {_sets.Count} sets are left");
+        _start = _batches.Peek().First;
+        Assert.True(_start <= _next, $"{_start - _next} records were dropped unread, {_batches.Count} batches are left");
     }
 
     static void Report(Sender sender)
     {
         while (sender.Appended.TryDequeue(out var record))
         {
-            sender.Room.Release(record.Bytes);
-            sender.Room.Append(record.Offset, record.Bytes);
+            sender.Capacity.Release(record.Bytes);
+            sender.Capacity.Append(record.Offset, record.Bytes);
         }
     }
 
-    sealed class Sender(PartitionCapacity room)
+    sealed class Sender(PartitionCapacity capacity)
     {
-        public PartitionCapacity Room => room;
+        public PartitionCapacity Capacity => capacity;
         public Queue<int> Waiting { get; } = new();
         public Queue<(long Offset, int Bytes)> Appended { get; } = new();
         public long KnownNext { get; set; }

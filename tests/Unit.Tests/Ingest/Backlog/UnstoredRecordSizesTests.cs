@@ -5,7 +5,7 @@ namespace Pipeline.Unit.Tests.Ingest.Backlog;
 public sealed class UnstoredRecordSizesTests
 {
     [Fact]
-    public void Few_records_count_exactly()
+    public void A_small_backlog_is_counted_exactly()
     {
         var records = new UnstoredRecordSizes();
         foreach (var (offset, bytes) in ((long, int)[])[(10, 1), (11, 20), (14, 300)])
@@ -19,14 +19,14 @@ public sealed class UnstoredRecordSizesTests
     }
 
     [Fact]
-    public void However_many_there_are_none_counts_too_little_and_the_stored_ones_soon_nothing()
+    public void A_large_backlog_is_never_underestimated_and_only_slightly_overestimated()
     {
         var random = Seeds.Next();
         var (records, all, next) = (new UnstoredRecordSizes(), new List<(long Offset, int Bytes)>(), 0L);
         for (var round = 0; round < 60; round++)
         {
             var from = all.Count;
-            // Others append in between.
+            // Other processes append records in between.
             for (var i = random.Next(1, 4_000); i > 0; i--)
                 all.Add(
                     (
@@ -34,7 +34,7 @@ public sealed class UnstoredRecordSizesTests
                         random.Next(100) == 0 ? 100_000 : random.Next(200, 900)
                     )
                 );
-            // The reports of two producers cross.
+            // The delivery reports of two producers may arrive out of order.
             var reports = all[from..].Chunk(2).SelectMany(pair => random.Next(50) == 0 ? pair.Reverse() : pair);
             foreach (var (offset, bytes) in reports.Where(r => r.Offset >= next))
                 records.Add(offset, bytes);
@@ -42,7 +42,7 @@ public sealed class UnstoredRecordSizesTests
             records.RemoveBefore(next);
             var unread = all.Where(r => r.Offset >= next).Sum(r => (long)r.Bytes);
             Assert.True(records.Bytes >= unread, $"round {round}: {records.Bytes} of {unread}");
-            // A stretch holds at most a 256th of all that are unread, and only one is passed in part.
+            // A range holds at most 1/256 of the unread records, and only one range can be partly stored.
             Assert.InRange(records.Records, 0, all.Count(r => r.Offset >= next) + (all.Count / 256) + 2);
         }
         records.RemoveBefore(all.Max(r => r.Offset) + 1);

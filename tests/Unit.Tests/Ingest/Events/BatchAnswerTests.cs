@@ -14,9 +14,9 @@ public sealed class BatchAnswerTests
     static readonly DateTimeOffset Now = DateTimeOffset.UnixEpoch.AddYears(54);
 
     [Fact]
-    public async Task All_accepted_is_a_success_without_results()
+    public async Task A_fully_accepted_batch_returns_success_without_results()
     {
-        var json = await AnswerAsync([Performance, Performance], Verdict.Accepted, Verdict.Accepted);
+        var json = await SerializeResponseAsync([Performance, Performance], Verdict.Accepted, Verdict.Accepted);
         Assert.Equal(
             """{"status":"success","message":"2 events accepted. Some have no event_id; they count once if the same body is sent again","batch_id":"b-1","timestamp":"2024-01-01T00:00:00Z","processed_count":2,"total_count":2,"results":[],"warnings":[]}""",
             json
@@ -24,11 +24,11 @@ public sealed class BatchAnswerTests
     }
 
     [Fact]
-    public async Task What_was_not_accepted_is_listed_with_its_index_id_and_reason()
+    public async Task Events_that_were_not_accepted_are_listed_with_their_index_id_and_reason()
     {
         string[] events = [Performance, Event("u", Id), Performance, Event("", Id), "{}"];
-        using var answer = JsonDocument.Parse(
-            await AnswerAsync(
+        using var response = JsonDocument.Parse(
+            await SerializeResponseAsync(
                 events,
                 Verdict.Accepted,
                 Verdict.Retry,
@@ -40,12 +40,12 @@ public sealed class BatchAnswerTests
         Assert.Equal(
             ("partial", 1, 5),
             (
-                answer.RootElement.GetProperty("status").GetString(),
-                answer.RootElement.GetProperty("processed_count").GetInt32(),
-                answer.RootElement.GetProperty("total_count").GetInt32()
+                response.RootElement.GetProperty("status").GetString(),
+                response.RootElement.GetProperty("processed_count").GetInt32(),
+                response.RootElement.GetProperty("total_count").GetInt32()
             )
         );
-        var results = answer
+        var results = response
             .RootElement.GetProperty("results")
             .EnumerateArray()
             .Select(r =>
@@ -66,13 +66,13 @@ public sealed class BatchAnswerTests
             ],
             results
         );
-        Assert.All(answer.RootElement.GetProperty("results").EnumerateArray(), r =>
+        Assert.All(response.RootElement.GetProperty("results").EnumerateArray(), r =>
             Assert.NotEmpty(r.GetProperty("detail").GetString()!)
         );
     }
 
     [Fact]
-    public async Task Times_are_judged_when_the_whole_envelope_is_known()
+    public async Task Timestamps_are_validated_after_the_whole_envelope_is_read()
     {
         const long received = 1_704_067_200_000_000;
         using var batch = await BatchAsync([
@@ -90,7 +90,7 @@ public sealed class BatchAnswerTests
         Assert.Equal(new EventFault(FaultReason.TimestampOutOfRange, "timestamp"), batch[4].Fault);
     }
 
-    static async Task<string> AnswerAsync(string[] events, params Verdict[] verdicts)
+    static async Task<string> SerializeResponseAsync(string[] events, params Verdict[] verdicts)
     {
         using var batch = await BatchAsync(events);
         for (var i = 0; i < verdicts.Length; i++)

@@ -28,10 +28,10 @@ public sealed class BatchReaderTests
     [InlineData("{\"batch_id\":\"a\\n\",\"events\":[{}]}", "400 invalid_batch_id")]
     [InlineData("{\"batch_id\":\"a\\ud800\",\"events\":[{}]}", "400 invalid_batch_id")]
     [InlineData("{\"batch_id\":\"a\\u0000\",\"events\":[{}]}", "400 invalid_batch_id")]
-    public async Task A_fault_of_the_envelope_refuses_the_body(string body, string described) =>
+    public async Task An_invalid_envelope_rejects_the_whole_body(string body, string described) =>
         Assert.Equal(described, await ReadAsync(body));
 
-    /// <summary>Description, then the notes.</summary>
+    /// <summary>Each row has the envelope, the expected description of the batch and the expected warnings.</summary>
     [Theory]
     [InlineData("\"batch_id\":\"b\",\"metadata\":{\"tool\":\"\",\"version\":\"2.1\"},\"sent_at\":null", "b||2.1|", "")]
     [InlineData(
@@ -53,7 +53,7 @@ public sealed class BatchReaderTests
     [InlineData("\"batch_id\":\"b\",\"sent_at\":1704067200500", "b|||1704067200500000", "")]
     [InlineData("\"batch_id\":\"b\",\"sent_at\":\"2024-01-01 00:00:00+0000\"", "b|||1704067200000000", "")]
     [InlineData("\"batch_id\":5", "5|||", "")]
-    public async Task What_only_describes_a_batch_refuses_nothing(string envelope, string described, string notes)
+    public async Task Invalid_batch_metadata_does_not_reject_the_batch(string envelope, string described, string notes)
     {
         using var body = new RequestBody(new InFlightBytes(1 << 20), 1 << 20);
         using var batch = new EventBatch(body);
@@ -71,7 +71,7 @@ public sealed class BatchReaderTests
     [InlineData("")]
     [InlineData("\"batch_id\":null,")]
     [InlineData("\"batch_id\":\"\",")]
-    public async Task Without_an_id_a_batch_is_known_by_its_bytes(string batchId)
+    public async Task A_batch_without_an_id_is_identified_by_the_hash_of_its_body(string batchId)
     {
         var described = await ReadAsync($"{{{batchId}\"events\":[{Performance}]}}");
         Assert.Matches("^sha256:[0-9a-f]{64}\\|", described);
@@ -80,7 +80,7 @@ public sealed class BatchReaderTests
     }
 
     [Fact]
-    public async Task NaN_costs_the_event_that_holds_it()
+    public async Task NaN_rejects_only_the_event_that_contains_it()
     {
         string[] events =
         [
@@ -95,7 +95,7 @@ public sealed class BatchReaderTests
             ["none:", "not_finite:", "none:", "not_finite:", "none:"],
             described.Split('|')[4..].Select(d => d.Split(' ')[0])
         );
-        // The bytes are as they were sent, for the answer that names them.
+        // The original bytes are kept, so that the response can refer to them.
         Assert.Equal(
             events,
             described.Split('|')[4..].Select(d => d[(d.IndexOf(' ', StringComparison.Ordinal) + 1)..])
@@ -108,7 +108,7 @@ public sealed class BatchReaderTests
     }
 
     [Fact]
-    public async Task A_body_as_Windows_or_gzip_saves_it_is_the_same()
+    public async Task A_byte_order_mark_UTF_16_and_gzip_are_detected_without_a_header()
     {
         var text = Batch(Event("é漢😀"), Performance);
         var plain = await ReadAsync(text);
@@ -140,16 +140,16 @@ public sealed class BatchReaderTests
     [InlineData("{\"batch_id\":\"b\",\"metadata\":{\"too\\ud800\":\"x\",\"\\ud800ersion\":\"x\"},\"events\":[EVENT]}")]
     [InlineData("{\"batch_id\":\"b\",\"other\":\"\\ud800\",\"events\":[EVENT]}")]
     [InlineData("{\"batch_id\":\"b\",\"other\":[[[1e400]]],\"events\":[EVENT]}")]
-    public async Task Oddities_around_the_events_cost_nothing_valid(string body) =>
+    public async Task Invalid_values_in_unknown_envelope_fields_are_ignored(string body) =>
         Assert.Equal(
             $"b||||none: {Performance}",
             await ReadAsync(body.Replace("EVENT", Performance, StringComparison.Ordinal))
         );
 
     [Fact]
-    public async Task The_envelope_may_come_in_any_order_and_in_escapes()
+    public async Task Envelope_fields_may_be_escaped_and_in_any_order()
     {
-        // The send time is cut to what the header carries, so that the processors decide by the same time.
+        // The send time is truncated to the header's precision, so that the processors use the same time.
         Assert.Equal(
             $"b|t|1.0|1704067200123000|none: {Performance}",
             await ReadAsync(
@@ -169,7 +169,7 @@ public sealed class BatchReaderTests
     }
 
     [Fact]
-    public async Task A_fault_of_an_event_costs_the_others_nothing()
+    public async Task An_invalid_event_does_not_affect_the_other_events()
     {
         string[] events =
         [
@@ -204,9 +204,9 @@ public sealed class BatchReaderTests
     }
 
     [Fact]
-    public async Task Bytes_that_are_not_utf8_are_the_fault_of_the_event_that_holds_them()
+    public async Task Invalid_UTF_8_rejects_only_the_event_that_contains_it()
     {
-        string[] places =
+        string[] invalidEvents =
         [
             Event("MARK"),
             Event("\\u0041MARK"),
@@ -216,7 +216,7 @@ public sealed class BatchReaderTests
             Performance.Replace("2024", "\\u0032MARK", StringComparison.Ordinal),
             "\"MARK\"",
         ];
-        foreach (var place in places)
+        foreach (var invalidEvent in invalidEvents)
         foreach (
             var bytes in (byte[][])
                 [
@@ -227,7 +227,7 @@ public sealed class BatchReaderTests
                 ]
         )
         {
-            var described = await ReadAsync(new MemoryStream(Marked(Batch(Performance, place, Performance), bytes)));
+            var described = await ReadAsync(new MemoryStream(Marked(Batch(Performance, invalidEvent, Performance), bytes)));
             Assert.StartsWith($"b-1||||none: {Performance}|invalid_utf8: ", described, StringComparison.Ordinal);
             Assert.EndsWith($"|none: {Performance}", described, StringComparison.Ordinal);
         }
@@ -240,7 +240,7 @@ public sealed class BatchReaderTests
     [InlineData("{\"\\u0041MARK\":1,\"batch_id\":\"b\",\"events\":[EVENT]}")]
     [InlineData("{\"batch_id\":\"b\",\"events\":[EVENT],\"x\":\"MARK\"}")]
     [InlineData("{\"batch_id\":\"b\",\"metadata\":{\"tool\":\"\\nMARK\"},\"events\":[EVENT]}")]
-    public async Task Bytes_that_are_not_utf8_around_the_events_refuse_the_body(string body) =>
+    public async Task Invalid_UTF_8_in_the_envelope_rejects_the_whole_body(string body) =>
         Assert.StartsWith(
             "400 ",
             await ReadAsync(
@@ -250,14 +250,14 @@ public sealed class BatchReaderTests
         );
 
     [Fact]
-    public async Task A_thousand_events_are_taken_and_one_more_is_refused()
+    public async Task A_batch_of_1000_events_is_accepted_and_one_of_1001_is_rejected()
     {
         Assert.Equal(1000, (await ReadAsync(Batch(Enumerable.Repeat(Performance, 1000)))).Split("|none").Length - 1);
         Assert.Equal("413 too_many_events", await ReadAsync(Batch(Enumerable.Repeat(Performance, 1001))));
     }
 
     [Fact]
-    public async Task A_body_cut_at_any_byte_of_its_first_kilobyte_gives_the_same()
+    public async Task A_body_split_into_two_reads_at_any_byte_gives_the_same_result()
     {
         var body =
             $$"""{"batch_id":"b\u00e9😀","events":[{{Event("é漢😀")}}, {"bad":1} ,{{string.Join(',', Enumerable.Range(0, 10).Select(i => Event($"u\\u00e9{i}")))}}],"sent_at":"2024-01-01T00:00:00Z","metadata":{"tool":"t"} } """.Bytes();
@@ -270,7 +270,7 @@ public sealed class BatchReaderTests
     }
 
     [Fact]
-    public async Task Any_change_of_bytes_gets_a_verdict_and_never_an_exception()
+    public async Task Changing_any_byte_never_causes_an_exception()
     {
         var random = Seeds.Next();
         var events = Event("\\u0041é😀\\ud83d\\ude00") + "," + Performance;

@@ -1,6 +1,6 @@
 namespace Pipeline.Unit.Tests.Ingest.Events;
 
-/// <summary>Gives its bytes in reads that end exactly at the cuts, as a network might.</summary>
+/// <summary>A stream whose reads end exactly at the given positions, as network reads might.</summary>
 sealed class CutStream(byte[] bytes, params int[] cuts) : Stream
 {
     int _at;

@@ -8,7 +8,7 @@ public sealed class NdjsonReaderTests
     static readonly Dictionary<string, string> WithId = new() { ["batch_id"] = "b" };
 
     [Fact]
-    public async Task Reads_one_event_a_line()
+    public async Task Each_non_empty_line_is_one_event()
     {
         foreach (
             var text in (string[])
@@ -29,7 +29,7 @@ public sealed class NdjsonReaderTests
         );
 
     [Fact]
-    public async Task A_fault_of_a_line_costs_the_others_nothing()
+    public async Task An_invalid_line_does_not_affect_the_other_lines()
     {
         var described = await ReadAsync(
             $"{Performance}\n{{broken\n{{}}\n5\n\ufeff{Performance}\n{Performance} {Performance}\n{Performance}",
@@ -51,7 +51,7 @@ public sealed class NdjsonReaderTests
     }
 
     [Fact]
-    public async Task The_query_says_what_an_envelope_would() =>
+    public async Task The_query_string_provides_the_envelope_fields() =>
         Assert.Equal(
             $"b;%|t|1.0|1704067200500000|none: {Performance}",
             await ReadAsync(
@@ -67,7 +67,7 @@ public sealed class NdjsonReaderTests
         );
 
     [Fact]
-    public async Task Without_an_id_a_batch_is_known_by_its_bytes()
+    public async Task A_batch_without_an_id_is_identified_by_the_hash_of_its_body()
     {
         var id = (await ReadAsync(Performance, [])).Split('|')[0];
         Assert.Matches("^sha256:[0-9a-f]{64}$", id);
@@ -77,7 +77,7 @@ public sealed class NdjsonReaderTests
 
     [Theory]
     [InlineData("batch_id", "a\n", "400 invalid_batch_id")]
-    public async Task A_fault_of_the_query_refuses_the_body(string name, string value, string described) =>
+    public async Task An_invalid_batch_id_in_the_query_rejects_the_whole_body(string name, string value, string described) =>
         Assert.Equal(described, await ReadAsync(Performance, new() { [name] = value }));
 
     [Theory]
@@ -85,18 +85,18 @@ public sealed class NdjsonReaderTests
     [InlineData("version", "")]
     [InlineData("sent_at", "now")]
     [InlineData("sent_at", "")]
-    public async Task What_only_describes_the_lines_refuses_nothing(string name, string value) =>
+    public async Task Invalid_batch_metadata_in_the_query_does_not_reject_the_batch(string name, string value) =>
         Assert.Equal($"b||||none: {Performance}", await ReadAsync(Performance, new(WithId) { [name] = value }));
 
     [Theory]
     [InlineData("", "400 empty_body")]
     [InlineData("\n", "422 empty_batch")]
     [InlineData(" \r\n\t\n", "422 empty_batch")]
-    public async Task Nothing_is_no_batch(string body, string described) =>
+    public async Task A_body_without_events_is_rejected(string body, string described) =>
         Assert.Equal(described, await ReadAsync(body, WithId));
 
     [Fact]
-    public async Task A_thousand_lines_are_taken_and_one_more_is_refused()
+    public async Task A_body_of_1000_lines_is_accepted_and_one_of_1001_is_rejected()
     {
         Assert.Equal(
             1000,
@@ -109,7 +109,7 @@ public sealed class NdjsonReaderTests
     }
 
     [Fact]
-    public async Task A_body_cut_at_any_byte_gives_the_same()
+    public async Task A_body_split_into_two_reads_at_any_byte_gives_the_same_result()
     {
         var body = $"{Event("é😀")}\n\r\n{{bad\n{Performance}\n".Bytes();
         var whole = await Bodies.ReadAsync(new MemoryStream(body), ndjson: WithId);

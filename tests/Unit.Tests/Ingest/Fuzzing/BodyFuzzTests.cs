@@ -5,7 +5,7 @@ using static Pipeline.Helpers.Samples.Bodies;
 
 namespace Pipeline.Unit.Tests.Ingest.Fuzzing;
 
-/// <summary>Whatever a request's body holds, it is read or refused, and none of its bytes stay counted.</summary>
+/// <summary>Any request body is either parsed or rejected, and its in-flight bytes are released.</summary>
 public sealed class BodyFuzzTests
 {
     static readonly string Events = string.Join(
@@ -21,37 +21,37 @@ public sealed class BodyFuzzTests
         $$"""{"sent_at":1704067200500,"events":[{{Performance}}, {{Performance.Replace("60", "NaN", StringComparison.Ordinal)}}]}""",
     ];
 
-    static async Task<bool> IsTakenAsync(byte[] body, string? encoding, Dictionary<string, string>? ndjson = null) =>
+    static async Task<bool> IsAcceptedAsync(byte[] body, string? encoding, Dictionary<string, string>? ndjson = null) =>
         (await ReadAsync(new MemoryStream(body), encoding, ndjson: ndjson)).Contains(
             "|none: ",
             StringComparison.Ordinal
         );
 
     [Fact]
-    public Task Batches_in_each_encoding_of_text() =>
+    public Task Any_batch_in_UTF_8_UTF_16_or_undeclared_gzip_is_parsed_or_rejected() =>
         Fuzz.StreamAsync(
             [
                 .. Batches.Select(b => b.Bytes()),
                 .. Batches.Select(Encoding.Unicode.GetBytes),
                 .. Batches.Select(b => Gzip(b.Bytes())),
             ],
-            body => IsTakenAsync(body, null),
+            body => IsAcceptedAsync(body, null),
             inputs: 500
         );
 
     [Fact]
-    public Task Lines() =>
+    public Task Any_NDJSON_body_is_parsed_or_rejected() =>
         Fuzz.StreamAsync(
             [$"{Performance}\r\n\n{Event("é")}\n".Bytes(), $"{Performance}\r{Performance}".Bytes()],
-            body => IsTakenAsync(body, null, new() { ["batch_id"] = "b", ["tool"] = "t" }),
+            body => IsAcceptedAsync(body, null, new() { ["batch_id"] = "b", ["tool"] = "t" }),
             inputs: 500
         );
 
     [Theory]
     [InlineData("gzip")]
     [InlineData("br")]
-    public Task Compressed_batches(string encoding) =>
+    public Task Any_compressed_batch_is_parsed_or_rejected(string encoding) =>
         Fuzz.StreamAsync(Batches.Select(b => encoding == "br" ? Brotli(b.Bytes()) : Gzip(b.Bytes())), body =>
-            IsTakenAsync(body, encoding)
+            IsAcceptedAsync(body, encoding)
         );
 }

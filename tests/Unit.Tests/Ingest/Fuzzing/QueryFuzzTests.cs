@@ -20,7 +20,9 @@ using Pipeline.Sinks.DeadLetters;
 
 namespace Pipeline.Unit.Tests.Ingest.Fuzzing;
 
-/// <summary>Whatever a caller asks, the answer is a question that PostgreSQL can be asked, or says what is wrong.</summary>
+/// <summary>
+/// Any query string becomes either a query that PostgreSQL can run or an error that explains the problem.
+/// </summary>
 public sealed class QueryFuzzTests
 {
     static readonly DateTime Now = new(2026, 12, 1, 9, 7, 0, DateTimeKind.Utc);
@@ -29,11 +31,11 @@ public sealed class QueryFuzzTests
         .AddSingleton(new Pseudonyms(new PrivacyOptions { PseudonymKey = new string('5', 64) }))
         .BuildServiceProvider();
 
-    static DefaultHttpContext Asked(string query) =>
+    static DefaultHttpContext CreateContext(string query) =>
         new() { Request = { Query = new QueryCollection(QueryHelpers.ParseQuery(query)) }, RequestServices = Services };
 
     [Fact]
-    public Task Statistics() =>
+    public Task Any_statistics_query_is_parsed_or_rejected() =>
         Fuzz.TextAsync(
             [
                 "from=2026-10-01&to=2026-11-01&tz=Europe/Berlin&bucket=day&user=ann&tool=t&annotation_type=box&gap_s=100",
@@ -43,7 +45,7 @@ public sealed class QueryFuzzTests
             ],
             text =>
             {
-                var http = Asked(text);
+                var http = CreateContext(text);
                 string? Given(string name) => http.Request.Query[name];
                 int? Number(string name) => Given(name) is { } number ? int.Parse(number) : null;
                 // As in the host, the query filter checks each value first.
@@ -77,13 +79,13 @@ public sealed class QueryFuzzTests
         );
 
     [Fact]
-    public Task Windows_of_series() =>
+    public Task Any_series_window_is_parsed_or_rejected() =>
         Fuzz.TextAsync(
             ["range=90d", "from=2026-10-01T00:00:00Z&to=2026-11-01T00:00:00+02:00", "from=1793491200000"],
             text =>
             {
-                var asked = Asked(text).Request.Query;
-                if (SeriesWindow.Read(asked["range"], asked["from"], asked["to"], Now, out var window) is { } problem)
+                var parameters = CreateContext(text).Request.Query;
+                if (SeriesWindow.Read(parameters["range"], parameters["from"], parameters["to"], Now, out var window) is { } problem)
                     return IsExplained(problem);
                 Assert.True(window.From < window.To);
                 Assert.InRange((window.To - window.From) / window.Step, 0, SeriesWindow.PointsMax + 1);
@@ -93,23 +95,23 @@ public sealed class QueryFuzzTests
         );
 
     [Fact]
-    public Task How_a_table_is_read() =>
+    public Task Any_table_mapping_is_parsed_or_rejected() =>
         Fuzz.TextAsync(
             [
                 "user_id=Annotator&default_project_id=p&duration_unit=min&date_order=dmy&decimal_sign=comma&time_zone=Europe/Berlin",
                 "count=3&default_count=1&dry_run=true",
             ],
-            text => TableMapping.Read(Asked(text).Request.Query, out _) is not { } problem || IsExplained(problem)
+            text => TableMapping.Read(CreateContext(text).Request.Query, out _) is not { } problem || IsExplained(problem)
         );
 
     [Fact]
-    public async Task Places_where_a_list_goes_on()
+    public async Task Any_page_cursor_round_trips_or_is_rejected()
     {
-        var place = new DeadLetterPosition("events-postgres", "AAAAAAAAAAAAAAAAAAAAAQ", 3, long.MaxValue);
+        var position = new DeadLetterPosition("events-postgres", "AAAAAAAAAAAAAAAAAAAAAQ", 3, long.MaxValue);
         await Fuzz.TextAsync(
             [
-                new Cursor<DeadLetterCursor>(new(Now, place)).ToString(),
-                new Cursor<DeadLetterCursor>(new(Now, place, Now.AddDays(1))).ToString(),
+                new Cursor<DeadLetterCursor>(new(Now, position)).ToString(),
+                new Cursor<DeadLetterCursor>(new(Now, position, Now.AddDays(1))).ToString(),
             ],
             text =>
             {
@@ -136,7 +138,7 @@ public sealed class QueryFuzzTests
     }
 
     [Fact]
-    public Task Patches_of_events() =>
+    public Task Any_event_patch_produces_valid_JSON_or_is_rejected() =>
         Fuzz.TextAsync(
             [
                 """[{"op":"add","path":"/project_id","value":"p"},{"op":"replace","path":"/data/fps","value":7.10}]""",
@@ -166,7 +168,7 @@ public sealed class QueryFuzzTests
             }
         );
 
-    /// <returns>False: it was refused.</returns>
+    /// <returns>Always false, which tells the fuzzer that the input was rejected.</returns>
     static bool IsExplained(Problem problem)
     {
         Assert.InRange(problem.Status, 400, 499);

@@ -5,11 +5,11 @@ namespace Pipeline.Unit.Tests.Ingest.Limits;
 public sealed class FairTokenBucketTests
 {
     [Fact]
-    public void One_greedy_user_stops_itself_and_none_of_its_colleagues()
+    public void A_greedy_user_is_throttled_without_affecting_other_users()
     {
         var random = Seeds.Next();
         var clock = new ManualClock(DateTimeOffset.UnixEpoch);
-        // 100 a second for ten users who need 2 each, and one who sends whatever it can.
+        // Ten users need 2 tokens per second each and one user takes all it can, out of 100 per second.
         var budget = new FairTokenBucket(100, 1000, clock);
         var (greedy, total) = (0, 0);
         for (var step = 0; step < 6000; step++)
@@ -25,20 +25,20 @@ public sealed class FairTokenBucketTests
                     total++;
                 }
         }
-        // 600 s: what came in, and at most two whole budgets besides.
+        // The total is the refill of 600 s, plus at most two full buckets.
         Assert.InRange(total, 60_000 * 0.9, 60_000 + 2000);
         Assert.InRange(greedy, 60_000 * 0.5, 60_000);
     }
 
     [Fact]
-    public void Users_who_come_and_go_get_no_more_than_two_budgets_at_once()
+    public void Many_short_lived_users_together_get_at_most_two_full_buckets()
     {
         var budget = new FairTokenBucket(1, 100, new ManualClock(DateTimeOffset.UnixEpoch));
         Assert.InRange(Enumerable.Range(0, 100_000).Count(i => budget.TryTake($"{i}", 1)), 100, 200);
     }
 
     [Fact]
-    public void What_is_larger_than_the_budget_goes_when_that_is_full()
+    public void A_request_larger_than_the_bucket_is_allowed_when_the_bucket_is_full()
     {
         var clock = new ManualClock(DateTimeOffset.UnixEpoch);
         var budget = new FairTokenBucket(10, 100, clock);

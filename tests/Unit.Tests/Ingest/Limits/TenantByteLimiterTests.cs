@@ -17,18 +17,19 @@ public sealed class TenantByteLimiterTests
         """{"event_type":"user_interaction","timestamp":"2024-01-01T00:00:00Z","user_id":"u","project_id":"p","data":{"action":"create"}}""";
 
     readonly ManualClock _clock = new(DateTimeOffset.UnixEpoch);
-    readonly InFlightBytes _all = new(Max);
-    readonly TenantByteLimiter _shares;
+    readonly InFlightBytes _total = new(Max);
+    readonly TenantByteLimiter _limiter;
 
     public TenantByteLimiterTests() =>
-        _shares = new(_all, Options.Create(new IngestOptions { BodyBytesMax = BodyMax }), _clock);
+        _limiter = new(_total, Options.Create(new IngestOptions { BodyBytesMax = BodyMax }), _clock);
 
     [Fact]
-    public void One_tenant_may_have_all_and_leaves_half_as_soon_as_another_sends()
+    public void One_tenant_may_use_the_whole_limit_but_only_half_once_another_tenant_sends()
     {
-        var (greedy, other) = (_shares.GetBudget("greedy"), _shares.GetBudget("other"));
+        var (greedy, other) = (_limiter.GetBudget("greedy"), _limiter.GetBudget("other"));
         Assert.True(greedy.TryReserve(Max));
-        // Nothing is left: the first batch of the other is refused, and from then on it counts.
+        // No capacity is left, so the other tenant's first batch is rejected. From then on, that tenant counts as
+        // active.
         Assert.False(other.TryReserve(1000));
         _clock.Advance(TimeSpan.FromSeconds(1));
         Assert.False(other.TryReserve(1000));
@@ -36,51 +37,51 @@ public sealed class TenantByteLimiterTests
         Assert.True(greedy.TryReserve(Max / 2));
         Assert.False(greedy.TryReserve(1));
         Assert.True(other.TryReserve(Max / 2));
-        Assert.Equal(Max, _all.Bytes);
+        Assert.Equal(Max, _total.Bytes);
         other.Release(Max / 2);
         _clock.Advance(TimeSpan.FromSeconds(10));
-        // The first question after the silence still counts as one of two; the next is alone.
+        // The other tenant has been idle for a while, so the greedy tenant may exceed half of the limit again.
         Assert.True(greedy.TryReserve(Max / 2));
         greedy.Release(Max);
-        Assert.Equal(0, _all.Bytes);
+        Assert.Equal(0, _total.Bytes);
     }
 
     [Fact]
-    public void While_batches_wait_for_long_less_is_taken_and_still_the_largest_body()
+    public void High_latency_lowers_the_limit_but_a_large_body_is_eventually_accepted()
     {
-        var tenant = _shares.GetBudget("one");
+        var tenant = _limiter.GetBudget("one");
         for (var second = 0; second < 10; second++)
         {
             _clock.Advance(TimeSpan.FromSeconds(1));
-            _shares.RecordLatency(TimeSpan.FromSeconds(3));
+            _limiter.RecordLatency(TimeSpan.FromSeconds(3));
         }
         Assert.False(tenant.TryReserve(Max / 4 + 1));
         Assert.True(tenant.TryReserve(Max / 4));
         tenant.Release(Max / 4);
-        // One that needs more than that, and comes again while nothing else does, finds room in the end.
+        // A body over the current limit is eventually accepted if it is retried while nothing else is in flight.
         for (var second = 0; second < 3; second++)
         {
             _clock.Advance(TimeSpan.FromSeconds(1));
             Assert.Equal(second == 2, tenant.TryReserve(Max / 3));
         }
         tenant.Release(Max / 3);
-        Assert.Equal(0, _all.Bytes);
+        Assert.Equal(0, _total.Bytes);
     }
 
     [Fact]
-    public void Among_many_tenants_each_still_sends_the_largest_body()
+    public void Each_of_many_tenants_can_still_send_a_body_of_the_maximum_size()
     {
-        var tenants = Enumerable.Range(0, 50).Select(i => _shares.GetBudget($"tenant {i}")).ToList();
+        var tenants = Enumerable.Range(0, 50).Select(i => _limiter.GetBudget($"tenant {i}")).ToList();
         foreach (var tenant in tenants)
         {
             Assert.True(tenant.TryReserve(1));
             tenant.Release(1);
         }
         _clock.Advance(TimeSpan.FromSeconds(1));
-        // While there is room for all, nobody's part matters.
+        // The per-tenant limit doesn't apply while less than half of the total limit is in use.
         Assert.True(tenants[0].TryReserve(3 * BodyMax));
         tenants[0].Release(3 * BodyMax);
-        Assert.True(_all.TryReserve(Max / 2));
+        Assert.True(_total.TryReserve(Max / 2));
         Assert.True(tenants[0].TryReserve(BodyMax + 1));
         Assert.False(tenants[0].TryReserve(1));
         Assert.True(tenants[1].TryReserve(BodyMax));
@@ -89,23 +90,23 @@ public sealed class TenantByteLimiterTests
     [Theory]
     [InlineData(Max / 2, 2, 0)]
     [InlineData(Max / 100 * 80, 1, 1)]
-    public void Near_the_limit_performance_samples_come_after_work(int inFlight, int pending, int later)
+    public void Performance_samples_are_shed_first_near_the_limit(int inFlight, int pending, int overloaded)
     {
-        Assert.True(_shares.GetBudget("default").TryReserve(inFlight));
+        Assert.True(_limiter.GetBudget("default").TryReserve(inFlight));
         using var body = new RequestBody(new InFlightBytes(1 << 20), 1 << 20);
         Assert.Null(body.Fill(Encoding.UTF8.GetBytes(Batch(Performance, Work))));
         using var batch = new EventBatch(body);
         Assert.Null(BatchReader.Read(batch));
         batch.ValidateTimestamps(DateTimeOffset.Parse("2024-01-02", null).ToUnixTimeMilliseconds() * 1000);
-        _shares.ShedPerformanceSamples(batch);
+        _limiter.ShedPerformanceSamples(batch);
         Assert.Equal(
-            (pending, later),
+            (pending, overloaded),
             (batch.CountWithVerdict(Verdict.Pending), batch.CountWithVerdict(Verdict.Overloaded))
         );
     }
 
     [Fact]
-    public async Task A_file_waits_until_its_key_may_send_more()
+    public async Task ThrottleAsync_waits_until_the_rate_limit_of_the_key_allows_more_events()
     {
         var limits = new KeyRateLimiter(new LimitOptions { EventsPerSecond = 100 }, _clock);
         var taken = limits.ThrottleAsync("key", 1000, 1, CancellationToken.None);
@@ -118,7 +119,7 @@ public sealed class TenantByteLimiterTests
             await Task.Yield();
         }
         await second;
-        // 1,000 more at 100 a second.
+        // Another 1,000 events at 100 per second take 10 s.
         Assert.InRange(waited, TimeSpan.FromSeconds(9), TimeSpan.FromSeconds(12));
         Assert.True(
             limits.ThrottleAsync("", int.MaxValue, int.MaxValue, CancellationToken.None).IsCompletedSuccessfully

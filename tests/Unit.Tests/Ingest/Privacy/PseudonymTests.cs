@@ -9,7 +9,7 @@ public sealed class PseudonymTests
 {
     static readonly Pseudonyms Ours = new(new PrivacyOptions { PseudonymKey = Hexadecimal });
 
-    /// <summary>Computed by openssl and base32.</summary>
+    /// <summary>The expected values were computed with openssl and base32.</summary>
     [Theory]
     [InlineData("default", "ada", "p_vusc3ws3737uh6pgebbjnvfxrv")]
     [InlineData("default", " ada ", "p_vusc3ws3737uh6pgebbjnvfxrv")]
@@ -17,11 +17,11 @@ public sealed class PseudonymTests
     [InlineData("default", "Zoe\u0301", "p_5jxmev5mj5mut4sv5zn3benwov")]
     [InlineData("default", "Zo\u00e9", "p_5jxmev5mj5mut4sv5zn3benwov")]
     [InlineData("default", "cvat:nobody", "cvat:nobody")]
-    public void Each_spelling_of_a_person_has_one_pseudonym_in_a_tenant(string tenant, string id, string pseudonym) =>
+    public void All_spellings_of_an_id_have_the_same_pseudonym_within_a_tenant(string tenant, string id, string pseudonym) =>
         Assert.Equal(pseudonym, Ours.Pseudonymize(tenant, id));
 
     [Fact]
-    public void An_id_that_looks_like_a_pseudonym_is_an_id()
+    public void An_id_that_looks_like_a_pseudonym_is_still_pseudonymized()
     {
         var twice = Ours.Pseudonymize("default", Ours.Pseudonymize("default", "ada"));
         Assert.NotEqual(Ours.Pseudonymize("default", "ada"), twice);
@@ -29,7 +29,7 @@ public sealed class PseudonymTests
     }
 
     [Fact]
-    public void Without_a_key_an_id_is_itself()
+    public void Ids_are_unchanged_without_a_key()
     {
         var none = new Pseudonyms(new PrivacyOptions());
         Assert.Equal(
@@ -39,18 +39,18 @@ public sealed class PseudonymTests
     }
 
     [Fact]
-    public void A_key_may_stand_in_a_file()
+    public void The_key_can_be_read_from_a_file()
     {
         var file = Path.GetTempFileName();
         try
         {
             File.WriteAllText(file, Base64[..20] + "\n" + Base64[20..] + "\n");
             var options = new PrivacyOptions { PseudonymKeyFile = file };
-            Assert.Empty(Wrong(options));
+            Assert.Empty(ValidationErrors(options));
             Assert.Equal(Ours.Pseudonymize("default", "ada"), new Pseudonyms(options).Pseudonymize("default", "ada"));
             Assert.Contains(
                 "set both directly and as a file",
-                Wrong(new() { PseudonymKeyFile = file, PseudonymKey = Base64 }),
+                ValidationErrors(new() { PseudonymKeyFile = file, PseudonymKey = Base64 }),
                 StringComparison.Ordinal
             );
         }
@@ -63,16 +63,16 @@ public sealed class PseudonymTests
     [Theory]
     [InlineData("00112233445566778899aabbccddeeff", "at least 32 bytes")]
     [InlineData("correct horse battery staple!", "base64 or hexadecimal")]
-    public void A_key_that_cannot_be_used_is_refused_and_not_shown(string key, string why)
+    public void An_invalid_key_is_rejected_without_showing_it(string key, string why)
     {
-        var wrong = Wrong(new() { PseudonymKey = key });
-        Assert.Contains(why, wrong, StringComparison.Ordinal);
-        Assert.DoesNotContain(key, wrong, StringComparison.Ordinal);
+        var errors = ValidationErrors(new() { PseudonymKey = key });
+        Assert.Contains(why, errors, StringComparison.Ordinal);
+        Assert.DoesNotContain(key, errors, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void A_file_that_is_not_there_is_refused() =>
-        Assert.Contains("cannot be read", Wrong(new() { PseudonymKeyFile = "/none/key" }), StringComparison.Ordinal);
+    public void A_missing_key_file_is_rejected() =>
+        Assert.Contains("cannot be read", ValidationErrors(new() { PseudonymKeyFile = "/none/key" }), StringComparison.Ordinal);
 
     [Theory]
     [InlineData(
@@ -88,14 +88,14 @@ public sealed class PseudonymTests
         """{"input":{"events":{"user_id":"p_vusc3ws3737uh6pgebbjnvfxrv"}}}"""
     )]
     [InlineData("""{"user_id": """, """{"user_id": """)]
-    public void A_request_names_the_pseudonym_of_whose_events_it_is_about(string request, string told) =>
+    public void The_user_id_in_an_analysis_request_is_replaced_with_its_pseudonym(string request, string expected) =>
         Assert.Equal(
-            told,
+            expected,
             Encoding.UTF8.GetString(Ours.ApplyToAnalysisJobs("default", Encoding.UTF8.GetBytes(request)).Span)
         );
 
     [Fact]
-    public void What_names_somebody_in_no_known_way_does_not_stay() =>
+    public void Ids_in_a_person_field_of_an_unknown_shape_are_removed() =>
         Assert.Equal(
             """{"data":{"assignee":{}},"user_id":"p_vusc3ws3737uh6pgebbjnvfxrv"}""",
             Encoding.UTF8.GetString(
@@ -105,6 +105,6 @@ public sealed class PseudonymTests
             )
         );
 
-    internal static string Wrong(PrivacyOptions options) =>
+    internal static string ValidationErrors(PrivacyOptions options) =>
         string.Join('\n', options.Validate(new ValidationContext(options)).Select(r => r.ErrorMessage));
 }

@@ -13,11 +13,11 @@ public sealed class RemovalTests
 
     static readonly string[] Removed = ["metadata.email", "note"],
         Names = ["data", "metadata", "email", "note", "user_id", "type", "text", "a.b", "é\"", ""],
-        LeftAlone = ["user_id", "data.type"],
+        ProtectedFields = ["user_id", "data.type"],
         Words = ["ada@mail.org", "bob@x.org,", "call 5551234", "12", "é", "\\", "\"", "[removed]", "\n"];
 
     [Fact]
-    public void What_is_left_is_the_event_without_what_is_to_be_removed()
+    public void Redaction_agrees_with_a_reference_implementation_on_random_events()
     {
         var random = Seeds.Next();
         var removals = new RedactionRules(new FieldRedactor(Removed), new PatternRedactor([Mail, Digits]));
@@ -36,9 +36,9 @@ public sealed class RemovalTests
                 )
             );
             var (fields, patterns) = (0L, 0L);
-            var wanted = Without(sent, "", ref fields, ref patterns);
+            var expected = Without(sent, "", ref fields, ref patterns);
             Assert.True(
-                JsonNode.DeepEquals(wanted, JsonNode.Parse(written)),
+                JsonNode.DeepEquals(expected, JsonNode.Parse(written)),
                 $"{sent.ToJsonString()}\n{Encoding.UTF8.GetString(written)}"
             );
             Assert.Equal((fields, patterns), (compact.Removed.Fields, compact.Removed.Patterns));
@@ -46,7 +46,7 @@ public sealed class RemovalTests
     }
 
     [Fact]
-    public void A_number_that_is_written_as_a_text_stays_one()
+    public void A_number_or_boolean_sent_as_a_string_is_not_redacted()
     {
         const string Event = """{"event_type":"annotation","data":{"duration":"5000","success":"true"}}""";
         var removals = new RedactionRules(new FieldRedactor([]), new PatternRedactor([Digits, "true"]));
@@ -76,7 +76,7 @@ public sealed class RemovalTests
     }
 
     [Fact]
-    public void Patterns_that_overlap_take_out_one_part_and_a_short_text_stays_short()
+    public void Overlapping_matches_become_one_placeholder_and_a_short_string_stays_within_128_characters()
     {
         var (texts, removed) = (new PatternRedactor(["bcd", "de", "x"]), 0L);
         Assert.Equal("a[removed]f", texts.Redact("abcdef", ref removed));
@@ -94,27 +94,29 @@ public sealed class RemovalTests
     [InlineData("data", "events require data")]
     [InlineData("metadata..email", "not a valid field name")]
     [InlineData("", "not a valid field name")]
-    public void A_field_that_events_need_is_refused(string field, string why) =>
-        Assert.Contains(why, PseudonymTests.Wrong(new() { RemoveFields = [field] }), StringComparison.Ordinal);
+    public void Removing_a_required_or_malformed_field_is_rejected(string field, string why) =>
+        Assert.Contains(why, PseudonymTests.ValidationErrors(new() { RemoveFields = [field] }), StringComparison.Ordinal);
 
     [Theory]
     [InlineData("(")]
     [InlineData(@"(a)\1")]
     [InlineData("(?=a)")]
-    public void A_pattern_that_cannot_be_used_is_named(string pattern) =>
+    public void An_unsupported_pattern_is_named_in_the_error(string pattern) =>
         Assert.Contains(
             $"\"{pattern}\" is not a supported regular expression",
-            PseudonymTests.Wrong(new() { RemovePatterns = ["a", pattern] }),
+            PseudonymTests.ValidationErrors(new() { RemovePatterns = ["a", pattern] }),
             StringComparison.Ordinal
         );
 
     [Fact]
-    public void What_may_go_is_not_refused() =>
+    public void Optional_fields_and_valid_patterns_pass_validation() =>
         Assert.Empty(
-            PseudonymTests.Wrong(new() { RemoveFields = ["metadata.email", "session_id"], RemovePatterns = [Mail] })
+            PseudonymTests.ValidationErrors(new() { RemoveFields = ["metadata.email", "session_id"], RemovePatterns = [Mail] })
         );
 
-    /// <summary>The same by another way: over nodes, one text after the other.</summary>
+    /// <summary>
+    /// An independent implementation of the redaction, which walks the JSON nodes and handles one string at a time.
+    /// </summary>
     static JsonNode? Without(JsonNode? node, string path, ref long fields, ref long patterns)
     {
         switch (node)
@@ -124,7 +126,7 @@ public sealed class RemovalTests
                 foreach (var (name, value) in all)
                 {
                     var inner = path.Length == 0 ? name : $"{path}.{name}";
-                    if (Is(inner, Removed))
+                    if (MatchesAny(inner, Removed))
                         fields++;
                     else
                         kept.Add(name, Without(value, inner, ref fields, ref patterns));
@@ -135,7 +137,7 @@ public sealed class RemovalTests
                 foreach (var item in list)
                     items.Add(Without(item, path, ref fields, ref patterns));
                 return items;
-            case JsonValue value when value.GetValueKind() == JsonValueKind.String && !Is(path, LeftAlone):
+            case JsonValue value when value.GetValueKind() == JsonValueKind.String && !MatchesAny(path, ProtectedFields):
                 var found = 0;
                 var text = Regex.Replace(value.GetValue<string>(), $"{Mail}|{Digits}", _ =>
                 {
@@ -149,15 +151,15 @@ public sealed class RemovalTests
         }
     }
 
-    static bool Is(string path, string[] fields) =>
+    static bool MatchesAny(string path, string[] fields) =>
         fields.Any(f => $".{path}".EndsWith($".{f}", StringComparison.Ordinal));
 
     static JsonObject Object(Random random, int depth)
     {
-        var made = new JsonObject();
+        var result = new JsonObject();
         foreach (var name in Names.Where(_ => random.Next(3) > 0))
-            made.Add(name, Value(random, depth - 1));
-        return made;
+            result.Add(name, Value(random, depth - 1));
+        return result;
     }
 
     static JsonNode? Value(Random random, int depth) =>

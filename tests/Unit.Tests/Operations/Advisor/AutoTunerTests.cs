@@ -42,7 +42,7 @@ public sealed class AutoTunerTests
     }
 
     [Fact]
-    public void It_is_off_by_default()
+    public void Auto_tuning_is_off_by_default()
     {
         _options.AutoTune = new AdvisorOptions().AutoTune;
 
@@ -51,7 +51,7 @@ public sealed class AutoTunerTests
     }
 
     [Fact]
-    public void It_changes_one_setting_at_a_time_and_stops_at_the_bounds()
+    public void The_tuner_changes_one_setting_at_a_time_and_stops_at_the_bounds()
     {
         (_options.AutoTuneBatchEventsMax, _options.AutoTuneConcurrencyMax) = (100, 8);
 
@@ -82,7 +82,7 @@ public sealed class AutoTunerTests
     }
 
     [Fact]
-    public void It_shortens_a_linger_that_partitions_spend_their_time_in()
+    public void The_tuner_shortens_the_linger_if_partitions_spend_most_of_their_time_lingering()
     {
         (_settings.BatchEventsMax, _settings.BatchLinger) = (5000, TimeSpan.FromSeconds(4));
 
@@ -94,7 +94,7 @@ public sealed class AutoTunerTests
     [Theory]
     [InlineData(0.6, 6)]
     [InlineData(0.85, 3)]
-    public void It_adds_workers_only_if_the_cores_have_time_to_spare(double cpuUse, int workers)
+    public void The_tuner_adds_workers_only_if_the_CPU_has_spare_capacity(double cpuUse, int workers)
     {
         _settings.BatchEventsMax = 5000;
 
@@ -104,7 +104,7 @@ public sealed class AutoTunerTests
     }
 
     [Fact]
-    public void It_does_nothing_without_a_backlog_or_while_batches_fail()
+    public void The_tuner_does_nothing_without_a_backlog_or_while_batches_fail()
     {
         Observe(1000, load => load with { Lag = 50 });
         Assert.Equal((10, 3), Settings);

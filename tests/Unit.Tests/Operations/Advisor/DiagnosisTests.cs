@@ -69,7 +69,7 @@ public sealed class DiagnosisTests
         Assert.True(Diagnose(With(Calm with { Records = 0 })) is { State: "ok", Headroom: null });
 
     [Fact]
-    public void A_process_that_missed_a_snapshot_says_nothing_about_now()
+    public void Outdated_snapshots_are_ignored()
     {
         Assert.Equal("unknown", Diagnose(With(Behind).MinutesAgo(2)).State);
         Assert.Equal("ok", Diagnose(With(Behind).MinutesAgo(1), Processor).State);
