@@ -5,8 +5,10 @@ namespace Pipeline.Features.Imports;
 /// <summary><c>POST /api/v1/sources/…</c>: webhooks and exports of annotation tools, and spreadsheets.</summary>
 static class ImportEndpoints
 {
-    /// <param name="audit">Records a request in the audit log. Other imports must work without PostgreSQL, so it runs
-    /// only for replacements.</param>
+    /// <param name="audit">
+    /// Records a request in the audit log. It runs only for replacements, because other imports must work while
+    /// PostgreSQL is unavailable.
+    /// </param>
     public static void MapImporters(this IEndpointRouteBuilder events, IEndpointFilter audit)
     {
         var access = events.ServiceProvider.GetRequiredService<CorrectionAccess>();

@@ -48,17 +48,18 @@ sealed record ImportReport(
     /// <summary>Null for a webhook, a stream or a producer's key, or if PostgreSQL is unavailable.</summary>
     public Features.Imports.Uploads.Rows.ImportChanges? Changes { get; init; }
 
-    /// <summary>Left out if labels are off for the source. The other numbers don't include labels.</summary>
+    /// <summary>Omitted if labels are off for the source. The other numbers don't include labels.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public LabelCounts? Labels { get; init; }
 
     /// <summary>
-    /// Parameters with which a warning says that the table would be read better. They weren't used for this report.
+    /// Parameters that would read the table better, as a warning in this report explains. They weren't used for this
+    /// report.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyDictionary<string, string>? SuggestedMapping { get; init; }
 
-    /// <summary>What the file gives with <see cref="SuggestedMapping"/>.</summary>
+    /// <summary>The totals that the file would have with <see cref="SuggestedMapping"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public SuggestedTotals? SuggestedTotals { get; init; }
 

@@ -28,7 +28,8 @@ sealed class ImportRequestHandler(
             return invalid;
         if (query.Validate(importer.Name, out var isDryRun) is { } invalidQuery)
             return Reject(invalidQuery);
-        // Label Studio disconnects after a second, possibly before its webhook has been read, and never retries.
+        // Label Studio disconnects after a second, possibly before its webhook has been read, and never retries. So a
+        // request that may be a webhook isn't canceled when the client disconnects.
         var cancellationToken = requested?.ReceivesWebhooks ?? true ? stopTokens.Abandoning : http.RequestAborted;
 
         var (file, unreadable) = await ReadBodyAsync(http.Request, query, cancellationToken);
@@ -57,13 +58,17 @@ sealed class ImportRequestHandler(
     )
     {
         var (report, problem) = await ImportAsync(call, cancellationToken);
-        // A page on another origin can't read stored work, and neither can anyone if the list of imports is off.
+        // Remove the stored work from the report if the request comes from a page on another origin, or if the imports
+        // API is turned off.
         if (report?.Changes is { } changes && access.Check(call.Http) is not null)
             report = report with { Changes = changes with { Replaces = [], Rows = [] } };
         return (report, problem);
     }
 
-    /// <summary>The response comes from the file alone. The real import then runs as for any other caller.</summary>
+    /// <summary>
+    /// Imports for a caller who may not see stored data. A first pass builds the response from the file alone. The real
+    /// import then runs as for any other caller.
+    /// </summary>
     async Task<(ImportReport?, Problem?)> ImportWithoutComparisonAsync(
         ImportCall call,
         CancellationToken cancellationToken
@@ -72,7 +77,7 @@ sealed class ImportRequestHandler(
         var (report, problem) = await ImportAsync(call with { IsFileOnly = true }, cancellationToken);
         if (call.Query.IsDryRun() || problem?.Status == 503)
             return (report, problem);
-        // The part of an invalid file that comes before the error is imported too.
+        // Run the real import even if the file is invalid, so that the part before the error is imported.
         var (stored, _) = await ImportAsync(call, cancellationToken);
         return report is null ? (null, problem) : FileOnlyRunner.AddOutcome(report, stored, options.RetryAfter);
     }
@@ -160,8 +165,8 @@ sealed class ImportRequestHandler(
     }
 
     /// <summary>
-    /// Tells a tool's export from its webhooks and streams, which must not wait for PostgreSQL or fill the list of
-    /// imports. CVAT exports only CSV.
+    /// Whether the request is a tool's export, as opposed to a webhook or a stream. Those must not wait for PostgreSQL
+    /// or fill the list of imports. CVAT exports only CSV, so its JSON is always a stream.
     /// </summary>
     static async Task<bool> IsExportAsync(
         IImporter importer,

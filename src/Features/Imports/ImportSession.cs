@@ -46,10 +46,16 @@ sealed class ImportSession(string tenant, string source, ChunkHandler deliver)
     /// <summary>Whether nothing is stored.</summary>
     public bool IsDryRun { get; init; }
 
-    /// <summary>The API key whose rate limit applies. Empty without keys, and null if already charged.</summary>
+    /// <summary>
+    /// The name of the API key whose rate limit applies. Empty if authentication is off, and null if the events were
+    /// already counted against the limit.
+    /// </summary>
     public string? ApiKeyName { get; init; } = "";
 
-    /// <summary>Cancels the import of a file, which can be sent again, but not that of a webhook.</summary>
+    /// <summary>
+    /// Canceled when the client disconnects. That stops the import of a file, which can be sent again, but not the
+    /// import of a webhook.
+    /// </summary>
     public CancellationToken ClientDisconnected { get; init; }
 
     /// <summary>The user id for work that no person did, or that the tool doesn't attribute to anyone.</summary>
@@ -61,13 +67,17 @@ sealed class ImportSession(string tenant, string source, ChunkHandler deliver)
     /// <summary>Null if nothing is remembered between imports, as in unit tests.</summary>
     public Features.Imports.Notes.IImportNotes? Notes { get; set; }
 
-    /// <summary>Null if the import isn't listed, such as a webhook or a connector's sync.</summary>
+    /// <summary>
+    /// The record in the list of imports. Null if the import isn't listed, such as a webhook or a connector's sync.
+    /// </summary>
     public Features.Imports.Uploads.Upload? Upload { get; init; }
 
     /// <summary>What earlier imports of tables have stored.</summary>
     public ITableHistory TableHistory { get; set; } = new NoTableHistory();
 
-    /// <summary>Null if a table without <c>time_zone</c> is in UTC.</summary>
+    /// <summary>
+    /// Chooses the time zone of a table that is sent without <c>time_zone</c>. If null, such a table is in UTC.
+    /// </summary>
     public DefaultZones? DefaultZones { get; init; }
 
     /// <summary>Rows of a table that were skipped because an earlier release read them differently.</summary>
@@ -107,7 +117,9 @@ sealed class ImportSession(string tenant, string source, ChunkHandler deliver)
     /// <summary>The name of the file, if the request has one.</summary>
     public string? FileName { get; init; }
 
-    /// <summary>A better reading of a table that could be imported as it is, or null.</summary>
+    /// <summary>
+    /// Parameters that would read the table better, although it could be imported as requested. Null if there are none.
+    /// </summary>
     public Features.Imports.Suggestions.MappingSuggestion? Suggestion { get; set; }
 
     public IEnumerable<NamedId> Names => _names.Select(n => new NamedId(n.Key.Kind, n.Key.Id, n.Value));
@@ -214,7 +226,9 @@ sealed class ImportSession(string tenant, string source, ChunkHandler deliver)
             _rejections.Add(new ImportRejection(location, reason, detail));
     }
 
-    /// <summary>Reports something that may make the imported numbers wrong. A repeated warning is listed once.</summary>
+    /// <summary>
+    /// Reports something that may make the imported numbers wrong. A repeated warning is listed once.
+    /// </summary>
     public void Warn(string reason, string detail)
     {
         var warning = new ImportWarning(reason, detail);

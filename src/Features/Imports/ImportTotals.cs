@@ -26,12 +26,14 @@ sealed record PersonTotal(
     WorkTotal? New
 );
 
-/// <summary>Adds up an import's events by person, so that users can compare the result with their file.</summary>
+/// <summary>Sums an import's events by person, so that users can compare the result with their file.</summary>
 sealed class ImportTotals(string systemUser)
 {
     public const int PeopleMax = 200;
 
-    /// <summary>The events of one object are close together in a file, so older running totals can be dropped.</summary>
+    /// <summary>
+    /// The events of one object are close together in a file, so older running totals can be dropped.
+    /// </summary>
     const int RunningTotalsMax = 100_000;
 
     /// <summary>The key for all further people. No user id is empty.</summary>
@@ -101,7 +103,10 @@ sealed class ImportTotals(string systemUser)
         );
     }
 
-    /// <summary>A table reports the time of a long object a second time as heartbeats, and only those count.</summary>
+    /// <summary>
+    /// The event's duration in milliseconds. It is 0 for an annotation that is longer than the heartbeat interval,
+    /// because the table importer reports the same time as heartbeat events too, and it must count only once.
+    /// </summary>
     public static double Duration(ImportedEvent e) =>
         double.TryParse(e.Data["duration"]?.ToJsonString(), CultureInfo.InvariantCulture, out var ms)
         && !(
@@ -117,7 +122,7 @@ sealed class ImportTotals(string systemUser)
             _runningTotals.Clear();
         var key = (e.ProjectId, e.Data["objectId"]?.ToString());
         var before = _runningTotals.GetValueOrDefault(key);
-        // The system user sets the total, even to a lower value.
+        // An event of the system user resets the running total, even to a lower value.
         _runningTotals[key] = e.UserId == systemUser ? total : Math.Max(before, total);
         return Math.Max(0, total - before);
     }

@@ -25,7 +25,9 @@ sealed record ImportedEvent(
         init;
     } = Data!;
 
-    /// <summary>The published event id and data. Labels keep them, so that each is computed once.</summary>
+    /// <summary>
+    /// The event's id and serialized data, as they are published. Labels set this so that both are computed only once.
+    /// </summary>
     public (Guid Id, byte[] Data)? Encoded { get; init; }
 
     /// <summary>A second key. If an event with that key is stored, this event is a duplicate.</summary>
@@ -34,13 +36,21 @@ sealed record ImportedEvent(
     /// <summary>Set if the same work may have been imported as a table. If it was, this event is a duplicate.</summary>
     public Features.Imports.Publishing.TableCopy? TableCopy { get; init; }
 
-    /// <summary>Whether the user id was read from PostgreSQL. A pseudonym then isn't hashed a second time.</summary>
+    /// <summary>
+    /// Whether the user id may already be a pseudonym, for example because it was read from PostgreSQL. A pseudonym
+    /// isn't hashed a second time.
+    /// </summary>
     public bool MayHavePseudonym { get; init; }
 
-    /// <summary>Marks a <c>complete</c> that won't count as a submission, so that the report leaves it out too.</summary>
+    /// <summary>
+    /// Marks a <c>complete</c> that won't count as a submission, so that the report leaves it out too.
+    /// </summary>
     public bool IsRedundant { get; init; }
 
-    /// <summary>The row that this event comes from. If null, an event with time or an object is its own row.</summary>
+    /// <summary>
+    /// The row that this event comes from. If null, an event that has a duration or creates an object is accounted for
+    /// as a row of its own.
+    /// </summary>
     public Features.Imports.Accounting.FileRow? Row { get; init; }
 
     public string? TaskId { get; init; }

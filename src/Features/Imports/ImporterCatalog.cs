@@ -2,7 +2,7 @@ namespace Pipeline.Features.Imports;
 
 static class ImporterCatalog
 {
-    /// <summary>It reads every file that no other importer recognizes.</summary>
+    /// <summary>The table importer, which reads every file that no other importer recognizes.</summary>
     public static readonly IImporter Table = new Features.Imports.Spreadsheets.TableImporter();
 
     /// <summary>The routes, the OpenAPI document and <c>pipeline import --from</c> are built from this list.</summary>

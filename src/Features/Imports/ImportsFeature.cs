@@ -67,7 +67,7 @@ static class ImportsFeature
     /// <summary>For a process that writes events to PostgreSQL.</summary>
     public static void AddImportWorkers(this IServiceCollection services)
     {
-        // An undo may scan all events, which can take long but blocks nothing.
+        // There is no command timeout, because an undo may scan all events. That can take long, but holds no locks.
         services.AddSessions(UndoWorker.Sessions, commandTimeout: 0);
         services.AddHostedService<MissedErasureWorker>().AddHostedService<UndoWorker>();
     }

@@ -22,7 +22,10 @@ sealed class Sync(ConnectorRow row, SyncStore store, PullDelivery delivery, Date
 
     public ImportSession Session => _session ??= delivery.CreateSession(row.Tenant, row.Name, startedAt, HasLabels);
 
-    /// <summary>Turning labels on restarts the sync, and turning them off applies from the next page.</summary>
+    /// <summary>
+    /// Whether labels are imported. Turning labels on restarts the sync, and turning them off applies from the next
+    /// page.
+    /// </summary>
     public bool HasLabels { get; set; }
 
     public IReadOnlyList<ToolProject> Projects { get; set; } = [];
@@ -34,7 +37,8 @@ sealed class Sync(ConnectorRow row, SyncStore store, PullDelivery delivery, Date
 
     public void SetAccount(ToolAccount account, DateTimeOffset now)
     {
-        // The history that was pulled so far lacks other people's work.
+        // The account can now see everyone's work. The history that was pulled so far has only the account's own work,
+        // so start again from the beginning.
         if (State.OwnWorkOnly && !account.OwnWorkOnly)
             _cursor = null;
         (State.CheckedAt, State.OwnWorkOnly) = (now, account.OwnWorkOnly);
@@ -51,11 +55,14 @@ sealed class Sync(ConnectorRow row, SyncStore store, PullDelivery delivery, Date
         return SaveAsync(progress is null ? State.Progress : SyncProgress.Pulling(progress), cancellationToken);
     }
 
-    /// <summary>A crash between the steps repeats the page, whose events are then recognized by their ids.</summary>
+    /// <summary>
+    /// Publishes the current page and then saves the cursor. After a crash between the two, the page is pulled again,
+    /// and its events are deduplicated by id.
+    /// </summary>
     public async Task SaveAsync(SyncProgress? progress, CancellationToken cancellationToken)
     {
         await FlushAsync(cancellationToken);
-        // 3. Save the cursor, if the lease is still ours.
+        // The save succeeds only if this process still holds the connector's lease.
         State.Progress = progress;
         await store.SaveAsync(row, _cursor, State, cancellationToken);
     }
@@ -72,10 +79,11 @@ sealed class Sync(ConnectorRow row, SyncStore store, PullDelivery delivery, Date
     {
         if (_session is not { } session)
             return;
-        // 1. Wait until Kafka has the events.
+        // Wait until Kafka has acknowledged the events.
         await session.FlushAsync(cancellationToken);
         await delivery.SaveRatedQuestionsAsync(session, cancellationToken);
-        // 2. Save the names. A user's name is only stored with their events, which may come pages later.
+        // A user's name is stored only if the user has events, which may arrive on a later page. So the names of users
+        // are kept in memory for the whole sync.
         foreach (var name in session.Names.Where(n => n.Kind == NamedKind.User))
             _userNames[name.Id] = name;
         await delivery.SaveNamesAsync(

@@ -1,13 +1,15 @@
 namespace Pipeline.Features.Imports.Accounting;
 
 /// <summary>
-/// What one row, annotation or event of a file states. Unknown values are null. An importer either passes it to <see
-/// cref="ImportAccount.LeaveOut"/> or sets it on the row's events, which must follow each other.
+/// The work that one row, annotation or event of a file reports. Unknown values are null. An importer either passes it
+/// to <see cref="ImportAccount.LeaveOut"/>, or sets it on each of the row's events and adds those events consecutively.
 /// </summary>
-/// <param name="where">As the user sees it in the file, such as <c>row 7</c>.</param>
+/// <param name="where">The location as the user sees it in the file, such as <c>row 7</c>.</param>
 sealed class FileRow(string where)
 {
-    /// <summary>About 30 years. An absurd value would take the precision out of all sums.</summary>
+    /// <summary>
+    /// Durations are capped at about 30 years, because one absurd value would make every floating-point sum imprecise.
+    /// </summary>
     const double MillisecondsMax = 1e12;
 
     public string Where => where;
@@ -26,16 +28,19 @@ sealed class FileRow(string where)
 
     public int? Objects { get; init; }
 
-    /// <summary>A hash of a row's id, times or cells, which tells it from others that state the same.</summary>
+    /// <summary>A hash of the row's id, times or cells. It distinguishes rows whose other values are equal.</summary>
     public UInt128? Digest { get; init; }
 
-    /// <summary>Why the row's events carry less than the row states, if they do.</summary>
+    /// <summary>The reason to report if the row's events add up to less work than the row has.</summary>
     public LeftOutReason Shortfall { get; init; } = LeftOutReason.Duplicate;
 
-    /// <summary>The reason for events that an earlier row of the file also has.</summary>
+    /// <summary>The reason to report for events that an earlier row of the file has already produced.</summary>
     public LeftOutReason Repetition { get; init; } = LeftOutReason.Duplicate;
 
-    /// <summary>Set if the row fails to state a part of its work, whose amount is therefore unknown.</summary>
+    /// <summary>
+    /// Set if the row leaves out a part of its work, for example because its end time is empty. The amount of that work
+    /// is unknown.
+    /// </summary>
     public LeftOutReason? Omission { get; init; }
 
     /// <summary>A row with the event's location, user, project and time.</summary>

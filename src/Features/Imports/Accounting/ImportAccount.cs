@@ -4,17 +4,22 @@ using Pipeline.Sinks.Postgres.Events;
 namespace Pipeline.Features.Imports.Accounting;
 
 /// <summary>
-/// Reconciles one import. The file's side is what its rows state, and the counted side is what the delivered events
-/// carry. Whatever a row states beyond that is left out, with a reason.
+/// Reconciles one import by comparing the work in the file's rows with the work in the delivered events. Any difference
+/// is reported as left out, with a reason.
 /// </summary>
 sealed class ImportAccount(string systemUser)
 {
-    /// <summary>A repeated event is found among this many. They take about 20 MB.</summary>
+    /// <summary>
+    /// The number of event keys that are remembered to detect repeats within the file. They take about 20 MB.
+    /// </summary>
     const int KeysMax = 1_000_000;
 
     const int PeopleMax = 100_000;
 
-    /// <summary>A tool's measurements often overlap a little. That is reported as part of <c>active_time</c>.</summary>
+    /// <summary>
+    /// The durations that a tool measures often overlap slightly. A shorter overlap than this is reported under
+    /// <c>active_time</c> instead of <c>overlap</c>.
+    /// </summary>
     const double OverlapMsMin = 60_000;
 
     readonly LeftOutList _leftOut = new();
@@ -26,7 +31,10 @@ sealed class ImportAccount(string systemUser)
     Tally _inFile,
         _counted;
 
-    /// <summary>The durations for which active time is paid instead.</summary>
+    /// <summary>
+    /// The sum of the durations that a tool measured. Such work is paid by active time, so <see cref="Reconcile"/>
+    /// reports the difference between the two.
+    /// </summary>
     double _measuredMs;
 
     static readonly ImportWarning LargeFile = new(
@@ -35,7 +43,7 @@ sealed class ImportAccount(string systemUser)
             + "weren't checked for overlaps. The timesheet may show fewer hours than this report."
     );
 
-    /// <summary>The installation's limit for outliers. The default applies while this is null.</summary>
+    /// <summary>The installation's limit above which a duration is an outlier. If null, the default applies.</summary>
     public TimeSpan? LongestDuration { get; set; }
 
     public IReadOnlyList<UncountedWork> Uncounted => _leftOut.Uncounted;
@@ -65,7 +73,7 @@ sealed class ImportAccount(string systemUser)
         }
         if (reason is not null)
         {
-            // A new row may overlap a stored one.
+            // Record the time of an already imported row too, because a new row may overlap it.
             if (statedMs is not null && reason == LeftOutReason.AlreadyImported)
                 _time.AddStated(e, statedMs.Value);
             _open?.Lose(reason, part);
@@ -84,7 +92,7 @@ sealed class ImportAccount(string systemUser)
         _counted += part;
     }
 
-    /// <summary>Call it after the last event.</summary>
+    /// <summary>Completes the accounting of the current row. Call it after the last event.</summary>
     public void CloseRow()
     {
         if (_open is null)
@@ -97,7 +105,9 @@ sealed class ImportAccount(string systemUser)
         _open = null;
     }
 
-    /// <summary>Lists the row's omission, if it has one. The totals don't change, because its amount is unknown.</summary>
+    /// <summary>
+    /// Lists the row's omission, if it has one. The totals don't change, because its amount is unknown.
+    /// </summary>
     public void AddOmission(FileRow row)
     {
         if (row.Omission is { } omission)
@@ -135,7 +145,8 @@ sealed class ImportAccount(string systemUser)
             _keys.Clear();
         var isRepeated = !_keys.Add((long)RowKeys.Digest(e.SourceKey));
         _skipped.Remove(e, out var skipped);
-        // A repetition may look imported, because the first copy can be stored by now.
+        // Check for a repeat before using the skip reason. The first occurrence may be stored by now, which would make
+        // the repeat look as if an earlier import had stored it.
         return e.UserId == systemUser ? LeftOutReason.Automatic
             : isRepeated ? e.Row?.Repetition ?? LeftOutReason.Duplicate
             : skipped;

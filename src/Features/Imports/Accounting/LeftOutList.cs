@@ -8,10 +8,10 @@ sealed class LeftOutList
     readonly OrderedDictionary<string, Entry> _entries = [];
     readonly List<UncountedWork> _uncounted = [];
 
-    /// <summary>The sums of the rows that didn't fit into the list.</summary>
+    /// <summary>The rows beyond <see cref="UncountedMax"/>, summed by reason.</summary>
     readonly OrderedDictionary<string, Entry> _unlisted = [];
 
-    /// <summary>Those that need attention come first.</summary>
+    /// <summary>One entry per reason. Entries that need attention come first.</summary>
     public IEnumerable<LeftOutWork> Entries => _entries.Values.Select(e => e.ToWork()).OrderBy(e => !e.NeedsAttention);
 
     public IReadOnlyList<UncountedWork> Uncounted =>
@@ -31,8 +31,10 @@ sealed class LeftOutList
             ),
         ];
 
-    /// <param name="part">It has one row if the row is left out as a whole.</param>
-    /// <param name="cause">The event whose person and time apply instead of the row's.</param>
+    /// <param name="part">
+    /// The work that is left out. Its row count is 1 if the whole row is left out, and otherwise 0.
+    /// </param>
+    /// <param name="cause">If set, this event's person and time are reported instead of the row's.</param>
     public void Add(FileRow row, LeftOutReason reason, Tally part, ImportedEvent? cause = null)
     {
         AddTo(_entries);

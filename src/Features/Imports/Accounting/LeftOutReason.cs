@@ -1,6 +1,6 @@
 namespace Pipeline.Features.Imports.Accounting;
 
-/// <summary>Why work doesn't count. A rejection is a reason too, with its error code.</summary>
+/// <summary>Why work doesn't count. For a rejected row, the code is the rejection's error code.</summary>
 sealed record LeftOutReason(string Code, string Detail, bool NeedsAttention = true)
 {
     public const string OutlierCode = "outlier";

@@ -1,6 +1,9 @@
 namespace Pipeline.Features.Imports.Accounting;
 
-/// <summary>Divides what a row states among the outcomes of its events, which may span several chunks.</summary>
+/// <summary>
+/// The row whose events are being delivered, possibly in several chunks. It splits the row's work into the part that
+/// counts and the parts that are left out, according to the outcome of each event.
+/// </summary>
 /// <param name="first">Why the row's first event doesn't count, or null if it does.</param>
 sealed class OpenRow(FileRow row, LeftOutReason? first)
 {
@@ -12,10 +15,13 @@ sealed class OpenRow(FileRow row, LeftOutReason? first)
     /// <summary>Whether any of its events counts.</summary>
     public bool IsCounted { get; private set; }
 
-    /// <summary>The event whose duration is over the limit. As a draft or an edit, it has its own time and person.</summary>
+    /// <summary>
+    /// The event whose duration is over the limit. If it is a draft or an edit, its time and person can differ from the
+    /// row's.
+    /// </summary>
     public ImportedEvent? Outlier { get; set; }
 
-    /// <returns>The part, but no more than the row has left.</returns>
+    /// <returns>The given part, limited to the row's work that isn't accounted for yet.</returns>
     public Tally Count(Tally part)
     {
         (IsCounted, _rest) = (true, _rest with { Rows = 0 });
@@ -28,7 +34,7 @@ sealed class OpenRow(FileRow row, LeftOutReason? first)
         _lost[reason.Code] = before with { Part = before.Part + Take(part) };
     }
 
-    /// <returns>What is left out, including what none of the events carried.</returns>
+    /// <returns>The parts that are left out, including any work of the row that none of its events had.</returns>
     public IEnumerable<(LeftOutReason Reason, Tally Part)> Close()
     {
         Lose(first ?? row.Shortfall, _rest);

@@ -4,14 +4,17 @@ using Pipeline.Features.Statistics.PayableHours;
 namespace Pipeline.Features.Imports.Accounting;
 
 /// <summary>
-/// Collects the periods of one file's events for <see cref="PersonTime"/>, as if no others were stored, and finds the
-/// rows that overlap.
+/// Estimates the payable time of one file with <see cref="PersonTime"/>, as if no other events were stored. It also
+/// finds the rows that overlap.
 /// </summary>
 sealed class PayableTimeEstimate
 {
     const long SlotTicks = ActiveTime.SlotSeconds * TimeSpan.TicksPerSecond;
 
-    /// <summary>Pauses are bridged as the events arrive, so that a run of any length takes one entry.</summary>
+    /// <summary>
+    /// Short pauses are merged into their periods as events arrive, so that continuous work of any length takes one
+    /// entry.
+    /// </summary>
     static readonly TimeSpan PauseMax = TimeSpan.FromMilliseconds(PersonTime.PauseMsMax);
 
     PersonPeriods _slots = new(PauseMax),
@@ -23,7 +26,7 @@ sealed class PayableTimeEstimate
     /// <summary>Whether the file was so large that its parts were measured separately.</summary>
     public bool IsSplit { get; private set; }
 
-    /// <summary>The active time outside the rows that state their time.</summary>
+    /// <summary>The active time, excluding the time of rows that specify their own hours.</summary>
     public double ActiveMs => _earlierMs + _slots.UserIds.Sum(ActiveMsOf);
 
     /// <param name="ms">The event's duration, or 0 for an outlier.</param>
@@ -45,11 +48,12 @@ sealed class PayableTimeEstimate
     {
         MakeRoom();
         var (begin, end) = PeriodOf(e, ms);
-        // Invented times overlap only each other, as those of two rows with the same id do.
+        // The times of rows with only a date are placeholders, so they are compared only with each other. They can
+        // overlap if, for example, two rows have the same id.
         var periods = e.Data.ContainsKey(DataField.TimeUnknown.Name()) ? _dateOnly : _stated;
         var overlap = periods.TicksWithin(e.UserId, begin, end);
         periods.Add(e.UserId, begin, end);
-        // An event that was moved before midnight loses no pay.
+        // Ignore the few microseconds of overlap that DayEnd causes by moving an event to just before midnight.
         return overlap < 2 * DayEnd.Margin.Ticks ? 0 : ToMs(overlap);
     }
 
@@ -78,7 +82,7 @@ sealed class PayableTimeEstimate
 
     void MakeRoom()
     {
-        // The durations only explain the result, so it stays exact without them.
+        // The durations are only used to report overlaps, so dropping them doesn't change the payable time.
         if (_durations.IsFull)
             _durations = new();
         if (_dateOnly.IsFull)

@@ -4,13 +4,13 @@ namespace Pipeline.Features.Imports.Accounting;
 /// <param name="gap">Periods that are at most this far apart are joined.</param>
 sealed class PersonPeriods(TimeSpan gap = default)
 {
-    /// <summary>About 11 MB.</summary>
+    /// <summary>This many periods take about 11 MB.</summary>
     public const int PeriodsMax = 200_000;
 
     readonly Dictionary<string, RangeSet> _people = [];
     int _count;
 
-    /// <summary>If so, the owner must start over with an empty instance.</summary>
+    /// <summary>Whether the limit is reached. The owner must then start over with an empty instance.</summary>
     public bool IsFull => _count >= PeriodsMax;
 
     public IEnumerable<string> UserIds => _people.Keys;

@@ -4,7 +4,9 @@ namespace Pipeline.Features.Imports.Accounting;
 /// <param name="gap">Ranges that are at most this far apart are joined, together with the gap.</param>
 sealed class RangeSet(long gap = 0)
 {
-    /// <summary>Ranges that touch compare as equal. The stored ones never touch, so their order is total.</summary>
+    /// <summary>
+    /// Ranges that touch or overlap compare as equal. The ranges in the set never touch, so they are totally ordered.
+    /// </summary>
     static readonly Comparer<(long Begin, long End)> Order = Comparer<(long Begin, long End)>.Create(
         (a, b) =>
             a.End < b.Begin ? -1

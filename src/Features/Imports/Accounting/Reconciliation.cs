@@ -1,7 +1,7 @@
 namespace Pipeline.Features.Imports.Accounting;
 
 /// <summary>Accounts for a whole file: <c>InFile</c> equals <c>Counted</c> plus the sum of <c>LeftOut</c>.</summary>
-/// <param name="InFile">What the rows state. A total row is a row without hours and objects.</param>
+/// <param name="InFile">The work in the file's rows. A total row counts as a row without hours and objects.</param>
 /// <param name="Counted">What this import adds to the timesheet.</param>
 /// <param name="People">The number of people whose work counts.</param>
 sealed record Reconciliation(WorkAmount InFile, WorkAmount Counted, int People, IReadOnlyList<LeftOutWork> LeftOut);
@@ -30,7 +30,7 @@ sealed record LeftOutWork(
 
 /// <summary>A row, or part of one, that won't count and needs attention. Unknown values are null.</summary>
 /// <param name="UserId">As in the file, so it is never a pseudonym.</param>
-/// <param name="Digest">Identifies a row without a person or without hours.</param>
+/// <param name="Digest">A hash that identifies the row if it has no person or no hours.</param>
 sealed record UncountedWork(
     string Where,
     string Reason,

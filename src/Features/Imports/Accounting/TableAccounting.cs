@@ -22,7 +22,7 @@ static class TableAccounting
             + "or add the hours as an entry."
     );
 
-    /// <param name="isKept">Whether the row stays as an earlier release stored it.</param>
+    /// <param name="isKept">Whether the row is skipped because an earlier release has stored it differently.</param>
     public static FileRow Describe(ReadRow row, TimeZoneInfo zone, bool isKept = false)
     {
         if (row.Work is { } work)

@@ -46,7 +46,8 @@ sealed record CvatEvent
     public string? Payload { get; init; }
 
     /// <summary>
-    /// CVAT's events have no id. These fields tell events apart, and CVAT's table stores them unchanged.
+    /// The event's identity. CVAT's events have no id, so the key combines fields that distinguish events and that
+    /// CVAT's table stores unchanged.
     /// </summary>
     public string Key =>
         string.Join('|', Scope, Timestamp.ToUnixTimeMilliseconds(), UserId, ProjectId, TaskId, JobId, ObjName, ObjId);
@@ -136,7 +137,10 @@ sealed record CvatEvent
             );
         });
 
-    /// <summary>A merge of consensus replicas completes their parent job in the background, in the manager's name.</summary>
+    /// <summary>
+    /// Whether the event comes from a merge of consensus replicas. CVAT then completes their parent job in the
+    /// background, and attributes that to the manager who started the merge.
+    /// </summary>
     public bool IsMerge() =>
         (Scope, ObjName, ObjVal) is ("update:job", "state", "completed") && Request() is { IsBackground: true };
 

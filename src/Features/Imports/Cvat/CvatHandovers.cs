@@ -2,7 +2,7 @@ using Pipeline.Features.Imports.Notes;
 
 namespace Pipeline.Features.Imports.Cvat;
 
-/// <summary>A job left its annotator, who didn't set it to completed.</summary>
+/// <summary>A job moved on to review or completion, although its annotator didn't set it to completed.</summary>
 /// <param name="Change">The change of stage or state that handed the job over.</param>
 /// <param name="LastSave">Null if no person had saved the job.</param>
 sealed record CvatHandover(ImportNote Change, ImportNote? LastSave);
@@ -10,7 +10,7 @@ sealed record CvatHandover(ImportNote Change, ImportNote? LastSave);
 /// <summary>Finds the submissions of one job that CVAT doesn't report as such.</summary>
 sealed class CvatHandovers
 {
-    /// <summary>The kinds of notes about a job. They are stored.</summary>
+    /// <summary>The kinds of notes about a job. These values are stored in PostgreSQL.</summary>
     public const string Created = "created",
         Saved = "saved",
         Validation = "validation",
@@ -20,7 +20,10 @@ sealed class CvatHandovers
         Rejected = "rejected",
         Returned = "returned";
 
-    /// <summary>One request can change both the stage and the state within a millisecond.</summary>
+    /// <summary>
+    /// The order of notes that have the same time. One request can change both the stage and the state within a
+    /// millisecond.
+    /// </summary>
     static readonly string[] OrderAtSameTime =
     [
         Created,
@@ -62,10 +65,16 @@ sealed class CvatHandovers
 
     public List<CvatHandover> Handovers { get; } = [];
 
-    /// <summary>When the job was completed by a reviewer, by a manager for the annotator, or a second time.</summary>
+    /// <summary>
+    /// The times of completions that aren't submissions: by a reviewer, by a manager on behalf of the annotator, or for
+    /// a second time.
+    /// </summary>
     public List<DateTimeOffset> CompletedWithoutSubmitting { get; } = [];
 
-    /// <summary>When a reviewer completed the job although no person had annotated it. That isn't an item.</summary>
+    /// <summary>
+    /// The times at which a reviewer completed the job although no person had annotated it. Such a job doesn't count as
+    /// a completed item.
+    /// </summary>
     public List<DateTimeOffset> CompletedWithoutWork { get; } = [];
 
     void StartRound(ImportNote note)
@@ -84,7 +93,8 @@ sealed class CvatHandovers
 
     void Apply(ImportNote change)
     {
-        // A reviewer's fixes don't take the rework away from the annotator.
+        // Ignore the reviewers' saves if anyone else has saved, so that the rework is credited to the annotator even if
+        // a reviewer also made fixes.
         var work = _saves.FindAll(s => !_reviewers.Contains(s.UserId)) is [_, ..] rework ? rework : _saves;
         var isOwnWork = work.Exists(s => s.UserId == change.UserId);
         switch (change.Kind)
@@ -101,7 +111,7 @@ sealed class CvatHandovers
             case Completed when _isReviewedWithoutWork:
                 CompletedWithoutWork.Add(change.At);
                 break;
-            // A reviewer who rejects a job and then completes it only ends the review.
+            // If the reviewer who rejected the job completes it, that ends the review and isn't a submission.
             case Completed when _return is null || _return.UserId != change.UserId:
                 Submit(change);
                 break;

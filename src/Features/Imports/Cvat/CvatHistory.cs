@@ -90,21 +90,24 @@ sealed class CvatHistory(ImportSession session)
 
     void Resolve(IGrouping<string, ImportNote> job, IEnumerable<ImportNote> stored)
     {
-        // The stored copy of a note comes first, because its user may have been erased.
+        // Prefer the stored copy of a note to the file's, because an erasure may have removed its user.
         var found = new CvatHandovers(stored.Concat(job).DistinctBy(n => (n.At, n.Kind)));
         _completedWithoutWork.UnionWith(found.CompletedWithoutWork.Select(at => (job.Key, at)));
         _completedWithoutSubmitting.UnionWith(found.CompletedWithoutSubmitting.Select(at => (job.Key, at)));
-        // Earlier handovers can't depend on this file, so an earlier import has sent them.
+        // Skip handovers before the file's first note. This file can't affect them, so an earlier import has already
+        // published them.
         var from = job.Min(n => n.At);
         foreach (var (change, save) in found.Handovers)
             if (change.At >= from && save is not { UserId: null })
-                // The report lists a user once, under the id in the file. The stored id may be a pseudonym.
+                // Prefer the file's copy of the save. The stored user id may be a pseudonym, and the report would then
+                // list the same user twice.
                 _handovers.Add(new(change, job.FirstOrDefault(n => n.At == save?.At && n.Kind == save.Kind) ?? save));
     }
 
     /// <summary>
-    /// The submission has the time of the last save. At the time of the handover, it would add active time for a user
-    /// who wasn't working. It is a <c>complete</c>, which has no effect on a job that is already submitted.
+    /// Creates the submission for a handover, with the time of the last save. The time of the handover would add active
+    /// time for a user who wasn't working then. The type is <c>complete</c>, which has no effect on a job that is
+    /// already submitted.
     /// </summary>
     ImportedEvent EventOf(CvatHandover handover)
     {

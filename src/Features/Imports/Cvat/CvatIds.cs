@@ -13,7 +13,7 @@ static class CvatIds
     public static string Job(long id) => $"{JobPrefix}{id}";
 
     /// <summary>A CVAT task without a project counts as its own project.</summary>
-    /// <returns>Null outside of both, where no annotation happens.</returns>
+    /// <returns>Null if there is neither a project nor a task. Such events aren't about annotation.</returns>
     public static string? Project(ImportSession session, long? projectId, long? taskId) =>
         projectId is { } project ? session.QualifyId($"{project}")
         : taskId is { } task ? session.QualifyId($"{TaskPrefix}{task}")

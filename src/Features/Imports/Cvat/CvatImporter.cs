@@ -46,7 +46,7 @@ sealed class CvatImporter : IImporter
     )
     {
         var history = new CvatHistory(session);
-        // The second pass reports whatever is invalid.
+        // This pass uses a throwaway session, because the second pass reports the invalid events.
         var unreported = new ImportSession(session.Tenant, session.Source, (_, _, _) => Task.CompletedTask);
         await CvatRecords.ReadAsync(
             file,
@@ -92,7 +92,8 @@ sealed class CvatImporter : IImporter
         FileRow? row = null;
         foreach (var imported in events)
         {
-            // Only a list of changed objects becomes several events, and those have no duration.
+            // The row takes its duration from the first event. That is enough, because only a list of changed objects
+            // produces several events, and those have no duration.
             row ??= FileRow.Of(
                 imported with
                 {

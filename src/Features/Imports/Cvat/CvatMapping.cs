@@ -99,7 +99,10 @@ sealed class CvatMapping
         return _history.IsAutomatic(_e) ? events.Select(e => e with { UserId = _session.SystemUser }) : events;
     }
 
-    /// <summary>A CVAT that was reinstalled or restored from a backup uses job ids again.</summary>
+    /// <summary>
+    /// Creates the task with <c>reset</c>, because CVAT reuses job ids after it is reinstalled or restored from a
+    /// backup.
+    /// </summary>
     ImportedEvent NewJob()
     {
         var create = TaskStatus("create");
@@ -111,9 +114,10 @@ sealed class CvatMapping
         CreateEvent(EventType.TaskStatus, new JsonObject { ["type"] = type, ["taskId"] = Job });
 
     /// <summary>
-    /// Each event reports one changed property. Annotators and reviewers both complete a job, each in their own stage,
-    /// and the event doesn't say which stage it was. So the change of stage is the review result, and only the first
-    /// <c>complete</c> counts. If the annotator leaves that out, <see cref="CvatHistory"/> adds it.
+    /// Maps the change of one property of a job. Annotators and reviewers both complete a job, each in their own stage,
+    /// and the event doesn't include the stage. So a change of stage is used as the review result, and only the first
+    /// <c>complete</c> counts as a submission. If the annotator never completes the job, <see cref="CvatHistory"/> adds
+    /// the submission.
     /// </summary>
     IEnumerable<ImportedEvent> JobChange()
     {
@@ -153,10 +157,11 @@ sealed class CvatMapping
     }
 
     /// <summary>
-    /// CVAT's own working time since the browser last sent events. It isn't added to the time that the other events
-    /// provide. But it covers input that CVAT doesn't otherwise report, such as editing a mask, so it proves that the
-    /// user was active. The event gets the latest time that is certain: all of the duration except one pause comes
-    /// after the timestamp.
+    /// Maps <c>send:working_time</c>, which is CVAT's own measure of the working time since the browser last sent
+    /// events. Its duration isn't counted, because the other events already provide the time. But it covers input that
+    /// CVAT doesn't otherwise report, such as editing a mask, so it proves that the user was active. The event gets the
+    /// latest time at which that is certain: the timestamp plus the duration, minus one pause that may have come before
+    /// the timestamp.
     /// </summary>
     ImportedEvent Presence() =>
         CreateEvent(EventType.UserInteraction, new JsonObject { ["action"] = _e.Scope }) with

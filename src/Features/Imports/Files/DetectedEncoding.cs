@@ -21,8 +21,8 @@ readonly record struct DetectedEncoding(Encoding? Encoding, int BomLength)
     public ImportWarning? Warning { get; private init; }
 
     /// <summary>
-    /// Decodes a string from the file as releases up to 0.2 did, which knew only Unicode and Windows-1252. Null if they
-    /// used the same encoding.
+    /// Garbles a string from the file in the same way as releases up to 0.2, which supported only Unicode and
+    /// Windows-1252. It is used to find rows that they stored. Null if they would have used the same encoding.
     /// </summary>
     public Func<string, string>? Garble { get; private init; }
 
@@ -36,7 +36,9 @@ readonly record struct DetectedEncoding(Encoding? Encoding, int BomLength)
     /// Detects UTF-16, UTF-8 or a legacy encoding. The majority decides: a UTF-8 file may contain a few truncated
     /// characters, and Windows-1252 text such as <c>ß…</c> can be valid UTF-8 by chance.
     /// </summary>
-    /// <param name="requested">The user's choice. A file that a byte order mark shows to be Unicode ignores it.</param>
+    /// <param name="requested">
+    /// The user's choice. It is ignored if a byte order mark shows that the file is Unicode.
+    /// </param>
     /// <exception cref="DecoderFallbackException">The file isn't valid in the requested encoding.</exception>
     public static async Task<DetectedEncoding> DetectAsync(
         Stream file,

@@ -5,7 +5,10 @@ static class EncodingNames
 {
     public const string Examples = "utf-8, gb18030, big5, shift_jis, euc-kr, windows-1251 or windows-1252";
 
-    /// <summary>As in browsers, a name stands for the larger encoding that Windows writes under that name.</summary>
+    /// <summary>
+    /// Finds an encoding by name. As in browsers, a name selects the superset that Windows writes under that name. For
+    /// example, <c>latin1</c> selects Windows-1252.
+    /// </summary>
     /// <returns>Null if the name is unknown. The encoding throws for invalid bytes.</returns>
     public static Encoding? Find(string name)
     {

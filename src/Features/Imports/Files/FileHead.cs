@@ -9,7 +9,7 @@ readonly record struct FieldSample(JsonTokenType Type, string? Text = null);
 
 /// <summary>
 /// The beginning of a file, from which an importer recognizes it: the fields of the first JSON objects, or the first
-/// rows of delimited text. A file that is damaged further on still has a head.
+/// rows of delimited text. It can be read even if the file is damaged further on.
 /// </summary>
 sealed class FileHead
 {

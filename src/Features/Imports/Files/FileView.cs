@@ -5,7 +5,7 @@ namespace Pipeline.Features.Imports.Files;
 /// Disposing it leaves the file open.
 /// </summary>
 /// <param name="file">Must be seekable and complete, and be read only through views.</param>
-/// <param name="readBytesMax">The most that one read returns.</param>
+/// <param name="readBytesMax">The maximum number of bytes that one read returns.</param>
 sealed class FileView(Stream file, int readBytesMax) : ForwardingStream(Null)
 {
     public override bool CanSeek => true;

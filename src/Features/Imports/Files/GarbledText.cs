@@ -5,7 +5,7 @@ namespace Pipeline.Features.Imports.Files;
 /// <summary>Recognizes words that were decoded with the wrong encoding, such as <c>ÕÅÈý</c> for <c>张三</c>.</summary>
 static partial class GarbledText
 {
-    /// <summary>The measure of something that is unusual in real text, but does occur.</summary>
+    /// <summary>The score for text that is unusual, but does occur in real files.</summary>
     const double Unusual = 0.3;
 
     /// <returns>From 0 for an ordinary word to 1 for nonsense.</returns>
@@ -14,7 +14,9 @@ static partial class GarbledText
     public static double InLatin(string word, Encoding _) =>
         Misspelled().IsMatch(word) || TooManyAccents().IsMatch(word) ? 1 : 0;
 
-    /// <summary>Also accepts units and footnotes such as <c>£ph</c> and <c>ft³</c>, which resemble garbled Polish.</summary>
+    /// <summary>
+    /// Also accepts units and footnotes such as <c>£ph</c> and <c>ft³</c>, which resemble garbled Polish.
+    /// </summary>
     public static bool MayBeWestern(string word, Encoding encoding) =>
         InLatin(word, encoding) == 0 || WordWithSymbol().IsMatch(word);
 
@@ -24,7 +26,10 @@ static partial class GarbledText
         : char.IsLower(word[0]) ? Unusual / 2
         : 0;
 
-    /// <summary>The East Asian standards put signs first, then common characters, and then rare ones.</summary>
+    /// <summary>
+    /// Creates the measure for an East Asian double-byte encoding. These encodings have a range of punctuation and
+    /// symbols, then one of common characters, and then one of rare characters. Rare characters suggest garbled text.
+    /// </summary>
     public static Measure InDoubleBytes((int First, int Last) signs, (int First, int Last) common, int rareUntil) =>
         (word, encoding) =>
         {

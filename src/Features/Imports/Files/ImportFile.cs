@@ -41,7 +41,9 @@ sealed class ImportFile : IAsyncDisposable
     /// <summary>Buffers the whole stream, so that nothing is imported from an incomplete upload.</summary>
     /// <param name="bytesMax">The size limit after decompression.</param>
     /// <param name="encoding">Null to detect it.</param>
-    /// <param name="bufferBytes">The most that is kept in memory, and that one read returns.</param>
+    /// <param name="bufferBytes">
+    /// The maximum number of bytes that are kept in memory, and that one read returns.
+    /// </param>
     public static async Task<(ImportFile? File, Problem? Problem)> ReadAsync(
         Stream source,
         long bytesMax,
@@ -86,7 +88,8 @@ sealed class ImportFile : IAsyncDisposable
         }
         catch (IOException e) when (e.GetType() == typeof(IOException))
         {
-            // The buffer's limit or a disk error. A client that disconnects causes a subclass of IOException.
+            // Either the buffer's size limit was reached or the disk failed. A client that disconnects causes a
+            // subclass of IOException, which isn't caught here.
             return buffer.Length >= bytesMax - bufferBytes
                 ? (null, TooLarge(bytesMax))
                 : (null, new Problem(503, "no_space", $"Ingest can't write the file to its temp folder: {e.Message}"));

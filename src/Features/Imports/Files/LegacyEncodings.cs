@@ -3,30 +3,36 @@ using UtfUnknown;
 namespace Pipeline.Features.Imports.Files;
 
 /// <summary>
-/// Guesses the encoding of a file that isn't Unicode. The UTF.Unknown library compares it with the statistics of prose,
-/// but a table may have only a few names. So its result is weighed against how garbled each reading looks.
+/// Guesses the encoding of a file that isn't Unicode. The UTF.Unknown library relies on the statistics of prose, but a
+/// table may contain only a few names. So the file is also decoded with each candidate encoding, and the library's
+/// result is weighed against how garbled each version looks.
 /// </summary>
 static class LegacyEncodings
 {
     const int SampleBytesMax = 16 * 1024,
         WordBytesMax = 4 * 1024;
 
-    /// <summary>Windows-1252 stays unless more than this share of the words looks garbled in it.</summary>
+    /// <summary>Windows-1252 is chosen unless more than this share of the words looks garbled in it.</summary>
     const double WesternGarbledMax = 0.25;
 
-    /// <summary>The library's full confidence outweighs this share of garbled words.</summary>
+    /// <summary>
+    /// The bonus for the encoding that the library detects with full confidence. It offsets this share of garbled
+    /// words.
+    /// </summary>
     const double LibraryWeight = 0.25;
 
-    /// <summary>A guess is certain if every other reading scores this much worse.</summary>
+    /// <summary>A guess is certain if every other encoding scores at least this much worse.</summary>
     const double CertainLead = 0.2;
 
     /// <summary>
-    /// Korean syllables use 25 of the 40 rows of common Chinese characters. Chinese text of this many bytes rarely
-    /// stays within them.
+    /// Korean gets a bonus if at least this many bytes are all valid Korean. Korean syllables share their codes with 25
+    /// of the 40 rows of common Chinese characters, and Chinese text of this length rarely stays within those rows.
     /// </summary>
     const int KoreanBytesMin = 14;
 
-    /// <summary>A single name can look right in several encodings.</summary>
+    /// <summary>
+    /// With fewer non-ASCII bytes, a guess is uncertain, because a single name can look right in several encodings.
+    /// </summary>
     const int CertainBytesMin = 8;
 
     const int Korean = 949;
@@ -49,7 +55,7 @@ static class LegacyEncodings
         new(1253, 0.15, GarbledText.InOtherAlphabet, 28597),
         new(20866, 0.15, GarbledText.InOtherAlphabet),
         new(866, 0.15, GarbledText.InOtherAlphabet),
-        // Scripts without capitals look right for almost any bytes.
+        // These get a high handicap, because almost any bytes look right in a script without capital letters.
         new(1255, 0.22, GarbledText.InOtherAlphabet, 28598),
         new(1256, 0.22, GarbledText.InOtherAlphabet),
         new(874, 0.22, GarbledText.InOtherAlphabet),
@@ -121,7 +127,7 @@ static class LegacyEncodings
 
     static int NonAsciiBytes(List<byte[]> words) => words.Sum(word => word.Count(b => b > 127));
 
-    /// <summary>The first distinct words that aren't ASCII. A name that is repeated is no further evidence.</summary>
+    /// <summary>Collects the first distinct words that aren't ASCII. Repeats of a name add no evidence.</summary>
     static async Task<List<byte[]>> SampleAsync(Stream file, CancellationToken cancellationToken)
     {
         var (buffer, word) = (new byte[64 * 1024], new byte[WordBytesMax]);

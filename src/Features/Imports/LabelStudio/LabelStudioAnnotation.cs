@@ -3,10 +3,10 @@ using Pipeline.Features.Imports.Publishing;
 namespace Pipeline.Features.Imports.LabelStudio;
 
 /// <summary>
-/// Derives the events of an annotation from its current state alone: its creation and its last change. Webhooks and
-/// exports contain the same state, so they produce the same events in any order and despite gaps. An update webhook
-/// also repeats the creation. That is usually a duplicate; if not, it assigns the earlier lead time to the day of the
-/// creation instead of today.
+/// Derives the events of an annotation from its current state alone: one set for its creation and one for its last
+/// change. Webhooks and exports contain the same state, so they produce the same events, even if webhooks are missed or
+/// arrive out of order. An update webhook also produces the creation events again. They are usually duplicates. If the
+/// creation was missed, they assign the earlier lead time to the day of the creation instead of today.
 /// </summary>
 sealed record LabelStudioAnnotation(LabelStudioEventFactory Factory, string Id, DateTimeOffset Created)
 {
@@ -31,24 +31,30 @@ sealed record LabelStudioAnnotation(LabelStudioEventFactory Factory, string Id, 
     /// <summary>Whether the edit is a reviewer's fix, which isn't a submission.</summary>
     public bool IsFixedByReviewer { get; init; }
 
-    /// <summary><c>manual</c>, <c>model</c> or <c>imported</c>. Null if the format doesn't tell.</summary>
+    /// <summary><c>manual</c>, <c>model</c> or <c>imported</c>. Null if the format doesn't include it.</summary>
     public string? Source { get; init; }
 
-    /// <summary>Null if the format doesn't tell.</summary>
+    /// <summary>The type and number of the regions. Null if the format doesn't include them.</summary>
     public (string Kind, int Count)? Regions { get; init; }
 
-    /// <summary>It includes the time, because both the task's id and the annotation's id can be reused.</summary>
+    /// <summary>
+    /// The id includes the creation time, because Label Studio can reuse the ids of both tasks and annotations.
+    /// </summary>
     public string SubmissionId => $"{Id}@{LabelStudioEventFactory.Format(Created)}";
 
     /// <summary>The longest time that all edits together can have taken.</summary>
     double EditMsMax => Edit is var (at, _) ? (at - Created).TotalMilliseconds : 0;
 
-    /// <summary>Once it is edited, an annotation that was created in bulk looks like an accepted prediction.</summary>
+    /// <summary>
+    /// Whether the annotation is or may be automatic. After an edit, an annotation that was created from a prediction
+    /// in bulk can't be distinguished from a prediction that a person accepted.
+    /// </summary>
     bool MayBeAutomatic => IsAutomatic || (Source == "model" && DraftCreated is null && TotalMs <= EditMsMax);
 
     /// <summary>
-    /// The lead time normally ends with the submission. If the draft is older than that, the work was done earlier.
-    /// The draft may have been saved at any moment of the work, so assuming the middle gives the smallest error.
+    /// When the work ended, which is normally the time of the submission. If the draft is older than the lead time, the
+    /// work was done earlier. The draft may have been saved at any moment of that work, so it is assumed to be in the
+    /// middle, which gives the smallest error.
     /// </summary>
     DateTimeOffset WorkEnd =>
         DraftCreated is { } draft
@@ -70,16 +76,18 @@ sealed record LabelStudioAnnotation(LabelStudioEventFactory Factory, string Id, 
         var creation = IsSkipped ? "start" : "create";
         if (IsAutomatic)
         {
-            // The system user's total counts for nobody. Later edits count from there.
+            // The system user's total isn't credited to any person. It is the baseline from which later edits count.
             yield return Work(creation, Created, Factory.SystemUser, Math.Max(0, (TotalMs ?? 0) - EditMsMax));
-            // This has the submission's key, because after an edit it may look as if a person had submitted it.
+            // Use the key of a submission. After an edit, the annotation may look as if a person had submitted it, and
+            // that submission is then dropped as a duplicate.
             yield return Factory.Status(
                 Key("submission", Created),
                 Created,
                 Factory.SystemUser,
                 IsSkipped ? "create" : "prefill"
             );
-            // Earlier releases stored the creation without its total, so an edit would count that time too.
+            // Earlier releases stored the creation event without its total. Send the total under another key too, or
+            // the next edit would be credited with that time.
             if (Edit is null && TotalMs > 0)
                 yield return Work("start", Created, Factory.SystemUser, TotalMs) with
                 {

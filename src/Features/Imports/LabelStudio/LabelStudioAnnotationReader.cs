@@ -5,10 +5,13 @@ namespace Pipeline.Features.Imports.LabelStudio;
 /// <summary>Reads an annotation of a webhook, the API or a JSON export, and decides whose work it is.</summary>
 static class LabelStudioAnnotationReader
 {
-    /// <summary>Nobody opens and submits a task this soon after it was created.</summary>
+    /// <summary>A person can't open and submit a task this soon after it was created.</summary>
     static readonly TimeSpan SameMoment = TimeSpan.FromSeconds(5);
 
-    /// <summary>A large import creates all of its tasks before their annotations.</summary>
+    /// <summary>
+    /// How long after its task an imported annotation may be created. A large import creates all of its tasks before
+    /// their annotations.
+    /// </summary>
     static readonly TimeSpan LongImport = TimeSpan.FromMinutes(2);
 
     /// <param name="task">The annotation's task, if the input contains it.</param>
@@ -90,30 +93,33 @@ static class LabelStudioAnnotationReader
     }
 
     /// <summary>
-    /// A review and a ground truth mark also change <c>updated_at</c>. Only the Enterprise edition records the last
-    /// action, which tells them from an edit.
+    /// Whether a change of <c>updated_at</c> may be an edit. A review or a ground truth mark changes it too. Only the
+    /// Enterprise edition records the last action, which distinguishes those from an edit.
     /// </summary>
     static bool MayBeEdit(string? lastAction, bool isAutomatic) =>
         lastAction switch
         {
             "accepted" or "rejected" or "deleted_review" => false,
             "imported" or "prediction" or "propagated_annotation" => false,
-            // This was the creation, unless no person created the annotation.
+            // The last action created the annotation, so it isn't an edit. If the annotation was automatic, it is a
+            // person's first edit.
             "submitted" or "skipped" => isAutomatic,
             _ => true,
         };
 
     /// <summary>
-    /// An annotation from a file without ids has no <c>import_id</c>, but the editor and the API set <c>updated_by</c>.
-    /// Work that is older than this field has a lead time and came later.
+    /// Whether an annotation without <c>updated_by</c> was imported. If the imported file had no ids, there is no
+    /// <c>import_id</c> to show that. The editor and the API set <c>updated_by</c>, but versions before that field
+    /// didn't. A person's work from those versions has a lead time, and was created well after its task.
     /// </summary>
     /// <param name="delay">How long after its task it was created. Null if unknown.</param>
     static bool IsUneditedImport(LabelStudioObject annotation, TimeSpan? delay) =>
         !annotation.Has("lead_time") || annotation.Has("draft_created_at") || delay is null || delay < LongImport;
 
     /// <summary>
-    /// After an edit, only the delay tells. An import marks annotations as ground truth by default. But so can a
-    /// reviewer, and then the lead time may be longer than the edits can have taken.
+    /// Whether an edited annotation was imported. The only evidence is how soon after its task it was created. An
+    /// import marks annotations as ground truth by default, so a longer delay is allowed for those. That doesn't apply
+    /// if the lead time is longer than the edits can have taken: then a person annotated, and a reviewer set the mark.
     /// </summary>
     static bool IsEditedImport(LabelStudioObject annotation, TimeSpan? delay, double? totalMs, TimeSpan age) =>
         delay?.Duration()
@@ -135,7 +141,7 @@ static class LabelStudioAnnotationReader
             return [];
         var verdict = Status("review", isAccepted ? "mark_valid" : "mark_invalid");
         var isFixed = review.Has("fixed_annotation_history") || review.Items("fixed_annotation_history_result").Any();
-        // The fix has its own key, so that it also reaches a verdict that is already stored.
+        // The fix is an event with its own key, so that it is stored even if the verdict was imported earlier.
         return isAccepted && isFixed ? [Status("review-fix", "review_fix"), verdict] : [verdict];
 
         ImportedEvent Status(string kind, string type)

@@ -3,13 +3,16 @@ using Pipeline.Features.Imports.Notes;
 namespace Pipeline.Features.Imports.LabelStudio;
 
 /// <summary>
-/// If tasks are deleted, imported under the same ids and deleted again, the two deletion webhooks can be identical.
-/// Only the import between them distinguishes that from a recording of webhooks that is sent twice. So a deletion's key
-/// includes the import that was received last.
+/// Gives each deletion of a task a distinct key. If tasks are deleted, imported under the same ids and deleted again,
+/// the two deletion webhooks can be identical. That looks the same as recorded webhooks that are sent twice, except for
+/// the import between them. So a deletion's key includes the time of the task import that was received last.
 /// </summary>
 static class LabelStudioDeletions
 {
-    /// <summary>Notes the imported tasks among the events of one webhook, and completes the keys of deletions.</summary>
+    /// <summary>
+    /// Records the task imports among the events of one webhook, and appends the last import to the key of each
+    /// deletion.
+    /// </summary>
     public static async Task<IEnumerable<ImportedEvent>> TrackAsync(
         List<ImportedEvent> events,
         ImportSession session,
@@ -44,6 +47,9 @@ static class LabelStudioDeletions
 
     static bool IsDeletion(ImportedEvent e) => e.Type == EventType.TaskStatus && (string?)e.Data["type"] == "delete";
 
-    /// <summary>A thousand ids share a subject, so a large import adds few notes and a deletion reads few.</summary>
+    /// <summary>
+    /// The subject omits the last three digits of the task id. A thousand tasks then share a subject, so a large import
+    /// writes few notes and a deletion reads few.
+    /// </summary>
     static string SubjectOf(ImportedEvent e) => $"tasks:{e.ProjectId}:{e.TaskId![..^Math.Min(3, e.TaskId!.Length)]}";
 }

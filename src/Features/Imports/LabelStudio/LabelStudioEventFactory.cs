@@ -18,7 +18,7 @@ sealed class LabelStudioEventFactory(ImportSession session, string project, stri
     public static string Format(DateTimeOffset at) =>
         TimeForms.Write((at - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond);
 
-    /// <summary>What an annotation states, even if it is invalid.</summary>
+    /// <summary>Describes an annotation for the reconciliation, even if it is invalid.</summary>
     public FileRow Row(string location, string? user, DateTimeOffset created, double? totalMs, bool isSkipped) =>
         new(location)
         {

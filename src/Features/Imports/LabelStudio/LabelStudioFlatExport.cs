@@ -8,7 +8,7 @@ namespace Pipeline.Features.Imports.LabelStudio;
 /// Reads one JSON-MIN, CSV or TSV export. Each row is an annotation with the same id and times as in the JSON export,
 /// so it produces the same event ids.
 /// </summary>
-/// <param name="project">These formats don't include it. Only a dry run can do without it.</param>
+/// <param name="project">The project's id, which these formats don't include. It may be null only in a dry run.</param>
 sealed class LabelStudioFlatExport(string? project, ImportSession session)
 {
     public const string MissingProjectWarning = "missing_project";
@@ -37,8 +37,8 @@ sealed class LabelStudioFlatExport(string? project, ImportSession session)
         _hasMicroseconds;
 
     /// <summary>
-    /// A placeholder isn't safe: the events would keep that project for good, and the next edit in the real project
-    /// would count the annotation's whole time again.
+    /// The error for an import without a project. A placeholder project isn't safe: the events would keep it
+    /// permanently, and the next edit in the real project would count the annotation's whole time again.
     /// </summary>
     public static Problem MissingProject(string format) =>
         new(
@@ -126,7 +126,7 @@ sealed class LabelStudioFlatExport(string? project, ImportSession session)
             return [];
         _hasAnnotations = true;
         _hasMicroseconds |= created.Microsecond != 0;
-        // The editor always reports a lead time.
+        // The editor always reports a lead time, so an annotation without one wasn't made by a person.
         var isAutomatic = row.IsBlank("lead_time");
         var isEdited = !isAutomatic && updated - created >= LabelStudioAnnotation.SameSaveWindow;
         return new LabelStudioAnnotation(factory, id, created)
@@ -140,7 +140,7 @@ sealed class LabelStudioFlatExport(string? project, ImportSession session)
             .Select(e => e with { Row = stated });
     }
 
-    /// <summary>Reports what the file can't tell. Call it after the last row.</summary>
+    /// <summary>Warns about the information that this file lacks. Call it after the last row.</summary>
     public void Finish()
     {
         if (project is null)

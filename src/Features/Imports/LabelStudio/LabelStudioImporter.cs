@@ -173,7 +173,7 @@ sealed class LabelStudioImporter(string? defaultProject = null) : IConfigurableI
         LabelStudioLabels.WarnIfOff(session, item);
         if ((item.Has("data") || item.Has("is_labeled")) && (item.Has("annotations") || item.Has("completions")))
             return LabelStudioTask.Read(item, project, location, session);
-        // A target storage holds one file per annotation.
+        // Label Studio writes one file per annotation to a target storage, such as an S3 bucket.
         return item.Has("result") && item.Has("task")
             ? LabelStudioAnnotationReader.Read(item, item.Items("task").FirstOrDefault(), project, location, session)
             : null;

@@ -143,7 +143,10 @@ sealed class LabelStudioObject(JsonElement json)
         return null;
     }
 
-    /// <summary>Reads seconds. A negative value means that the clock was set back, and is ignored.</summary>
+    /// <summary>
+    /// Reads a field in seconds and converts it to milliseconds. A negative value means that the clock was set back,
+    /// and is ignored.
+    /// </summary>
     public double? Milliseconds(string name)
     {
         if (Field(name) is not { } value)
@@ -203,7 +206,7 @@ sealed class LabelStudioObject(JsonElement json)
         }
     }
 
-    /// <summary>The same object, with errors of its own.</summary>
+    /// <summary>Wraps the same JSON again, so that errors in the copy don't affect this instance.</summary>
     public LabelStudioObject Copy() => new(json);
 
     public JsonElement? Field(string name) =>

@@ -6,8 +6,8 @@ namespace Pipeline.Features.Imports.LabelStudio;
 static class LabelStudioTask
 {
     /// <summary>
-    /// The <c>include</c> parameter of <c>/api/tasks</c>. It also applies to nested objects, so it lists the fields that
-    /// are read of tasks, annotations and reviews.
+    /// The <c>include</c> parameter of <c>/api/tasks</c>. It also applies to nested objects, so it lists every field
+    /// that is read from tasks, annotations and reviews.
     /// </summary>
     public const string ListedFields =
         "id,project,created_at,updated_at,is_labeled,total_annotations,cancelled_annotations,annotations,"
@@ -61,17 +61,21 @@ static class LabelStudioTask
             return annotations.Count == 0 ? [.. events, factory.Prefill(JustAfter(created))] : events;
         if (work.Count > 0)
         {
-            // An import doesn't change the task's updated_at.
+            // The reopen event must follow the work. The task's updated_at may be earlier, because importing
+            // annotations doesn't change it.
             var afterWork = JustAfter(work.Max(e => e.At));
             events.Add(factory.Reopen(updated > afterWork ? updated : afterWork));
         }
-        // Deleting an annotation leaves no trace but the task's updated_at.
+        // The task's annotation may have been deleted, which shows only as a change of the task's updated_at.
         else if (updated - created >= LabelStudioAnnotation.SameSaveWindow)
             events.Add(factory.Reopen(updated));
         return events;
     }
 
-    /// <summary>Maps a task of a <c>TASKS_CREATED</c> webhook, which only counts the imported annotations.</summary>
+    /// <summary>
+    /// Maps a task of a <c>TASKS_CREATED</c> webhook, which has the number of imported annotations but not their
+    /// content.
+    /// </summary>
     public static IEnumerable<ImportedEvent> ReadNew(
         LabelStudioObject task,
         string? project,

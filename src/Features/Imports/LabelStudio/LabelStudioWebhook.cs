@@ -10,7 +10,10 @@ namespace Pipeline.Features.Imports.LabelStudio;
 /// </summary>
 static class LabelStudioWebhook
 {
-    /// <summary>The webhooks of other tools also have an action, such as GitHub's <c>opened</c>.</summary>
+    /// <summary>
+    /// Whether the text has the form of a Label Studio action, such as <c>TASKS_CREATED</c>. The webhooks of other
+    /// tools also have an action, such as GitHub's <c>opened</c>.
+    /// </summary>
     public static bool IsAction(string text) => text.Length > 0 && text.All(c => c is '_' or (>= 'A' and <= 'Z'));
 
     public static IEnumerable<ImportedEvent> Read(
@@ -42,7 +45,7 @@ static class LabelStudioWebhook
                 return webhook.Items("annotations").SelectMany(a => DeletedAnnotation(a, project, action, session));
             case "PROJECT_CREATED" or "PROJECT_UPDATED":
                 return [];
-            // PROJECT_DELETED is among these, because it doesn't name the project's tasks.
+            // PROJECT_DELETED is ignored too, because it doesn't list the project's tasks.
             default:
                 session.Ignore(action);
                 return [];

@@ -14,7 +14,9 @@ sealed record ImportedLabel(
     string Location
 )
 {
-    /// <summary>When the user gave these answers, which decides whether an erasure covers them. Null if unknown.</summary>
+    /// <summary>
+    /// When the user gave these answers, which decides whether an erasure covers them. Null if unknown.
+    /// </summary>
     public DateTimeOffset? AnsweredAt { get; init; } = At;
 }
 
@@ -26,8 +28,8 @@ sealed record ImportedLabel(
 sealed record LabelCounts(int Accepted, int? AlreadyKnown, int Rejected, int Erased)
 {
     /// <summary>
-    /// The filled cells in a table's columns of labels and gold, which the other numbers add up to. Null unless labels
-    /// were read from a table.
+    /// The number of filled cells in a table's label and gold columns. It equals the sum of the other numbers. Null
+    /// unless labels were read from a table.
     /// </summary>
     public int? InFile { get; init; }
 

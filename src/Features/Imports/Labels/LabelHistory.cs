@@ -40,7 +40,9 @@ sealed class LabelHistory(NpgsqlDataSource database, Pseudonyms pseudonyms, Stor
         WHERE tenant = $1 AND project_id = ANY ($2) AND starts_with(submission_id, $3)
         """;
 
-    /// <summary>Lets the labels of earlier files reach PostgreSQL, so that this file can correct them.</summary>
+    /// <summary>
+    /// Waits until the labels of earlier files are stored in PostgreSQL, so that this file can correct them.
+    /// </summary>
     public async Task WaitForEarlierFilesAsync(ImportSession session, CancellationToken cancellationToken)
     {
         if (
@@ -71,7 +73,8 @@ sealed class LabelHistory(NpgsqlDataSource database, Pseudonyms pseudonyms, Stor
         }
         catch (Exception e) when (e is TimeoutException || StoreFilter.IsUnavailable(e))
         {
-            // A webhook reports new work, which no erasure covers, and is never sent again.
+            // Continue without the erasures. A webhook is never sent again, and it reports new work, which no past
+            // erasure covers.
             return Array.Empty<PastErasure>().ToLookup(_ => "");
         }
     }

@@ -5,7 +5,7 @@ using Pipeline.Features.Imports.Publishing;
 
 namespace Pipeline.Features.Imports.Labels;
 
-/// <summary>Validates, delivers and counts the labels of one import, apart from its work.</summary>
+/// <summary>Validates, delivers and counts the labels of one import, separately from its work.</summary>
 /// <param name="history">Null if nothing is remembered between imports, as in unit tests.</param>
 sealed class LabelImport(ImportSession session, ChunkHandler deliver, LabelHistory? history)
 {
@@ -49,7 +49,10 @@ sealed class LabelImport(ImportSession session, ChunkHandler deliver, LabelHisto
     /// <inheritdoc cref="LabelCounts.InFile"/>
     public int? InFile { get; set; }
 
-    /// <summary>Whether the request has <c>labels_only=true</c>, which lets labels replace work.</summary>
+    /// <summary>
+    /// Whether the request has <c>labels_only=true</c>, which allows a file with only labels to replace an import that
+    /// has work.
+    /// </summary>
     public bool IsRequestedWithoutWork { get; set; }
 
     /// <summary>Whether it is time to call <see cref="DeliverAsync"/>.</summary>
@@ -79,7 +82,10 @@ sealed class LabelImport(ImportSession session, ChunkHandler deliver, LabelHisto
     /// <summary>Withdraws the stored labels that the task no longer has.</summary>
     public void Add(TaskSnapshot task) => _snapshots[(task.ProjectId, task.TaskId)] = task;
 
-    /// <summary>Records that the file has a stored label too, so that an undo of another file keeps it.</summary>
+    /// <summary>
+    /// Records that this file also contains a label that is already stored, so that undoing another file keeps the
+    /// label.
+    /// </summary>
     public void AddStored(Guid eventId, string userId, DateTimeOffset at) => _stored.Add((eventId, userId, at));
 
     public void Reject(string location, string detail)
@@ -144,7 +150,10 @@ sealed class LabelImport(ImportSession session, ChunkHandler deliver, LabelHisto
             throw new DeliveryFailedException("Labels can't be imported while PostgreSQL is unavailable.");
     }
 
-    /// <summary>A file's work doesn't need PostgreSQL, so a failure is only reported at the end.</summary>
+    /// <summary>
+    /// Runs the action unless PostgreSQL has already failed. A file's work can be imported without PostgreSQL, so the
+    /// failure is reported only by <see cref="CompleteAsync"/>.
+    /// </summary>
     async Task TryAsync(Func<Task> action)
     {
         try
@@ -179,7 +188,8 @@ sealed class LabelImport(ImportSession session, ChunkHandler deliver, LabelHisto
         if (session.Upload is { } upload)
             await upload.AddLabelsAsync(_stored, cancellationToken);
         _alreadyKnown += _stored.Count;
-        // The ledger can't keep out an erased person's labels, because they may never have been imported.
+        // Look up past erasures. The ledger blocks only the ids that it has seen, and an erased person's labels may
+        // never have been imported before.
         var erasures = history is null
             ? null
             : await history.FindErasuresAsync(
@@ -207,7 +217,10 @@ sealed class LabelImport(ImportSession session, ChunkHandler deliver, LabelHisto
             await DeliverChunkAsync(chunk, cancellationToken);
     }
 
-    /// <summary>A session of its own keeps the chunk out of the totals and the reconciliation of the work.</summary>
+    /// <summary>
+    /// Delivers the chunk in a separate session, which keeps labels out of the totals and the reconciliation of the
+    /// work.
+    /// </summary>
     async Task DeliverChunkAsync(List<ImportedEvent> chunk, CancellationToken cancellationToken)
     {
         var own = new ImportSession(session.Tenant, session.Source, deliver)

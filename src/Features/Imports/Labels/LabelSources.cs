@@ -4,7 +4,10 @@ using Pipeline.Sinks.Postgres.Schema;
 
 namespace Pipeline.Features.Imports.Labels;
 
-/// <summary>Table <c>control.label_sources</c>, and a copy of it for the time when PostgreSQL is unavailable.</summary>
+/// <summary>
+/// Stores which sources have labels turned on, in <c>control.label_sources</c>. An in-memory copy is used while
+/// PostgreSQL is unavailable.
+/// </summary>
 sealed class LabelSources(NpgsqlDataSource database, SchemaReady schema, TimeProvider clock, ILogger<LabelSources> log)
     : PeriodicWorker(clock, log)
 {
@@ -69,7 +72,7 @@ sealed class LabelSources(NpgsqlDataSource database, SchemaReady schema, TimePro
         var rows = await database
             .Command("SELECT tenant, source FROM control.label_sources")
             .ToListAsync<(string, string)>(cancellationToken);
-        // A change during the query may be newer than its result.
+        // Keep the copy if it changed during the query, because that change may be newer than the query's result.
         Interlocked.CompareExchange(ref _copy, [.. rows], before);
         _isUnavailable = false;
     }

@@ -5,13 +5,16 @@ sealed class RatedQuestionStore(NpgsqlDataSource database, TimeProvider clock)
 {
     static readonly TimeSpan FileTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>The order avoids deadlocks.</summary>
+    /// <summary>Rows are inserted in sorted order to avoid deadlocks.</summary>
     const string InsertSql = """
         INSERT INTO control.rated_questions SELECT $1, * FROM unnest($2::text[], $3::text[]) ORDER BY 2, 3
         ON CONFLICT DO NOTHING
         """;
 
-    /// <summary>A failure doesn't fail the import, because a lead can also choose the scale.</summary>
+    /// <summary>
+    /// Saves the session's rated questions. A failure doesn't fail the import, because a lead can also choose a
+    /// question's scale by hand.
+    /// </summary>
     public async Task SaveAsync(ImportSession session, CancellationToken cancellationToken)
     {
         var questions = session.RatedQuestions.All.Where(q => IdRules.IsValid(q.ProjectId)).ToList();

@@ -3,8 +3,9 @@ using System.Text.RegularExpressions;
 namespace Pipeline.Features.Imports.Labels;
 
 /// <summary>
-/// Collects the questions of one import that are ratings. A label can't show that: its answer is a choice such as 4,
-/// and a table's column <c>rating</c> answers the question <c>label</c>.
+/// Collects the questions of one import that are answered with ratings. The labels themselves don't show that: a rating
+/// is stored as an ordinary choice such as 4, and a table's column <c>rating</c> is stored under the generic question
+/// <c>label</c>.
 /// </summary>
 sealed partial class RatedQuestions
 {
@@ -25,7 +26,9 @@ sealed partial class RatedQuestions
             _questions.Add((projectId, question));
     }
 
-    /// <summary>A word starts after anything but a letter, or with a capital, as in qualityScore.</summary>
+    /// <summary>
+    /// A word starts after a character that isn't a letter, or at a capital letter, as in qualityScore.
+    /// </summary>
     [GeneratedRegex(
         @"((?<!\p{L})|(?<=\p{Ll})(?=\p{Lu}))(?i:ratings?|scores?|stars?|likert)(?!\p{Ll})|评分|打分|分数|得分|星级"
     )]

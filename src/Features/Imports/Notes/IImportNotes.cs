@@ -27,6 +27,9 @@ sealed record ImportNote(string Subject, DateTimeOffset At, string Kind)
     /// <summary>Null if the user is irrelevant or was erased.</summary>
     public string? UserId { get; init; }
 
-    /// <summary>The source key of the user's event. If that event was erased, the user isn't stored.</summary>
+    /// <summary>
+    /// The source key of the event that the note describes. If that event was erased, the note is stored without its
+    /// user.
+    /// </summary>
     public string? SourceKey { get; init; }
 }

@@ -9,7 +9,10 @@ sealed record ImportNoteStore(NpgsqlDataSource Database, Pseudonyms Pseudonyms, 
 
     static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>The ledger has an empty digest for an erased event. The order avoids deadlocks.</summary>
+    /// <summary>
+    /// The user is omitted if the note's event was erased, which the ledger marks with an empty digest. Rows are
+    /// inserted in sorted order to avoid deadlocks.
+    /// </summary>
     const string Insert = """
         INSERT INTO control.import_notes (tenant, source, received_at, subject, occurred_at, kind, project_id, user_id)
         SELECT @tenant, @source, @receivedAt, subject, occurred_at, kind, project_id, CASE WHEN NOT EXISTS (

@@ -19,7 +19,8 @@ sealed class PendingBatchWorker(
 ) : PeriodicWorker(clock, log)
 {
     /// <summary>
-    /// One failure may be a full partition. Several mean that Kafka is unavailable, which ends the run.
+    /// A run stops after this many failures. One failure may be a full partition, but several mean that Kafka is
+    /// unavailable.
     /// </summary>
     const int FailuresMax = 3;
 

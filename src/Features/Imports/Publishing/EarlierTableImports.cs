@@ -3,12 +3,15 @@ using Pipeline.Hosting.Privacy;
 
 namespace Pipeline.Features.Imports.Publishing;
 
-/// <summary>How a piece of work is stored if a flat export that contains it was imported as a table.</summary>
+/// <summary>Describes the row that holds the same work if a flat export of it was imported as a table.</summary>
 /// <param name="Id">The row's id.</param>
 /// <param name="UserId">The tool's id of the user, without the source's prefix.</param>
 sealed record TableCopy(string Id, string UserId, DateTimeOffset Created, DateTimeOffset Updated, double DurationMs)
 {
-    /// <summary>Any table can have a row with this id, so the row's time must fit too. It may be rounded.</summary>
+    /// <summary>
+    /// Whether a stored event's time fits this work. The id alone isn't enough, because any table can have a row with
+    /// that id. The time may be rounded.
+    /// </summary>
     public bool Includes(DateTimeOffset time) =>
         Math.Max((Created - time).TotalMilliseconds, (time - Updated).TotalMilliseconds) < DurationMs + 1000;
 }
@@ -28,7 +31,10 @@ sealed class EarlierTableImports(NpgsqlDataSource database, Pseudonyms pseudonym
         WHERE l.tenant = $1 AND l.event_id = ANY ($2)
         """;
 
-    /// <summary>A row became an object, working time or a submission, depending on the parameters.</summary>
+    /// <summary>
+    /// The suffixes of the key of a row's first event. Depending on the import's parameters, a row was stored as an
+    /// object, as working time or as a submission.
+    /// </summary>
     static readonly string[] KeySuffixes = ["", "\ntime 1", "\nsubmit"];
 
     /// <param name="source">The source name that the table had.</param>

@@ -16,7 +16,7 @@ sealed class ImportDelivery(
 )
 {
     /// <summary>
-    /// A tool waits about one second for the response to a webhook. These two timeouts fit into that.
+    /// A tool waits about one second for the response to a webhook. The sum of these two timeouts is below that.
     /// </summary>
     static readonly TimeSpan WebhookKafkaTimeout = TimeSpan.FromSeconds(0.5),
         WebhookPostgresTimeout = TimeSpan.FromSeconds(0.4);
@@ -57,8 +57,8 @@ sealed class ImportDelivery(
     async Task DeliverWebhookAsync(ImportSession session, IReadOnlyList<ImportedEvent> chunk)
     {
         session.AlreadyKnown = null;
-        // More chunks follow a full one and would be lost if it failed. A webhook that large exceeds the tool's
-        // one-second timeout anyway.
+        // Use the longer timeout for a full chunk, because more chunks follow it and would be lost if it failed. A
+        // webhook that large exceeds the tool's one-second timeout anyway.
         var postgresTimeout = chunk.Count < ImportSession.ChunkEventsMax ? WebhookPostgresTimeout : PostgresTimeout;
         var batch = CreateBatch(session, chunk);
         // 1. Report invalid events now, because there is no way to report them after the response.
@@ -192,7 +192,7 @@ sealed class ImportDelivery(
         var stored = await earlierTables.FindAsync(session.Tenant, source, copies, cancellationToken);
         if (events.RemoveAll(e => e.TableCopy is { } copy && stored.ContainsKey(copy)) == 0)
             return;
-        // An undo of the table must keep the work that this file has too.
+        // Record the table's events as part of this upload too, so that undoing the table import keeps them.
         if (session.Upload is { } upload)
             await upload.AddIdsAsync(
                 [.. stored.Values.SelectMany(ids => ids)],

@@ -3,7 +3,7 @@ using Pipeline.Sinks.Redaction;
 
 namespace Pipeline.Features.Imports.Publishing;
 
-/// <summary>An erasure that was requested. Files and tools may still have the work that it covers.</summary>
+/// <summary>An erasure that was requested earlier. Files and tools may still contain the work that it covers.</summary>
 sealed record PastErasure(
     byte[] Key,
     byte[] UserHash,

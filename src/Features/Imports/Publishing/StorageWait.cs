@@ -15,11 +15,14 @@ sealed class StorageWait(IEventsTopic topic, NpgsqlDataSource database, TimeProv
     static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(0.5);
 
     /// <summary>
-    /// Covers <c>TaskFollowerWorker.PauseMax</c>, and the work before and after that pause on a busy machine.
+    /// How long the processors may make no progress. It covers <c>TaskFollowerWorker.PauseMax</c>, and the work before
+    /// and after that pause on a busy machine.
     /// </summary>
     static readonly TimeSpan StallTimeout = TimeSpan.FromSeconds(90);
 
-    /// <param name="report">Receives the number of finished events and their total, when those change.</param>
+    /// <param name="report">
+    /// Called with the number of processed events and the total, whenever there is progress.
+    /// </param>
     /// <returns>False if the processors have stopped making progress.</returns>
     public async Task<bool> WaitAsync(Func<long, long, Task> report, CancellationToken cancellationToken)
     {
@@ -66,7 +69,9 @@ sealed class StorageWait(IEventsTopic topic, NpgsqlDataSource database, TimeProv
         CancellationToken cancellationToken
     )
     {
-        // No view shows how far the states are derived.
+        // The table followed_logs records the offset up to which task states have been computed. The schema "pipeline"
+        // has no view of it, so the query must name the live revision's schema. It counts the events that aren't
+        // stored, those that the task follower hasn't read, and those that aren't in the task states yet.
         var live = await database
             .Command("SELECT quote_ident(revision) FROM control.live")
             .SingleAsync<string>(cancellationToken);

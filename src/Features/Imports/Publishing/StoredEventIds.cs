@@ -3,7 +3,10 @@ namespace Pipeline.Features.Imports.Publishing;
 /// <summary>Looks up events in the ledger, so that a repeated import publishes only what is new.</summary>
 sealed class StoredEventIds(NpgsqlDataSource database)
 {
-    /// <summary>For thousands of ids, the planner would scan a ledger of up to a million rows.</summary>
+    /// <summary>
+    /// Forces an index scan. For thousands of ids, the planner would otherwise scan the whole ledger if it has up to a
+    /// million rows.
+    /// </summary>
     const string UseIndexSql = "SELECT set_config('enable_seqscan', 'off', true)";
 
     const string SelectSql = "SELECT event_id FROM pipeline.event_ledger WHERE event_id = ANY ($1) AND tenant = $2";

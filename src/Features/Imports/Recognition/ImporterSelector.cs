@@ -35,7 +35,8 @@ sealed record RecognizedFile(IImporter Importer, string Format)
 
 /// <summary>
 /// Chooses between the table importer and the importer that recognized a file. Many exports can also be read as a
-/// table, which gives their events other ids. So a file that was imported as a table must remain one.
+/// table, which gives their events different ids. So a file that was imported as a table before must be read as a table
+/// again, or its work would count twice.
 /// </summary>
 sealed class ImporterSelector(IEnumerable<KeyValuePair<string, StringValues>> parameters, DryRun dryRun)
 {
@@ -54,7 +55,7 @@ sealed class ImporterSelector(IEnumerable<KeyValuePair<string, StringValues>> pa
         if (file is null)
             return table;
         var tool = Configure(file.Importer, parameters);
-        // Table parameters, such as user_id=COLUMN, ask for a table.
+        // The tool's importer rejects table parameters such as user_id=COLUMN, so they select the table importer.
         if (tool.Problem is not null)
             return table.Problem is null ? table : tool;
         if (table.Problem is not null)
@@ -62,7 +63,7 @@ sealed class ImporterSelector(IEnumerable<KeyValuePair<string, StringValues>> pa
         var asTable = await dryRun(table.Importer);
         if (asTable is not null && prefersTable)
             return table;
-        // CVAT's events can be read as a table only with the unit of their durations.
+        // CVAT's events can be read as a table only if the unit of their durations is specified.
         if (asTable is null && file.Importer is Features.Imports.Cvat.CvatImporter)
         {
             table = Configure(ImporterCatalog.Table, [.. parameters, new("duration_unit", "ms")]);

@@ -8,10 +8,12 @@ namespace Pipeline.Features.Imports.Spreadsheets;
 /// </summary>
 static class ColumnNames
 {
-    /// <summary>The other columns determine its meaning: next to an id, it is the user's name.</summary>
+    /// <summary>
+    /// A column whose meaning depends on the other columns. Next to a user id, it is the user's display name.
+    /// </summary>
     public const string Name = "name";
 
-    /// <summary>The cells determine its meaning: a duration or a time of day.</summary>
+    /// <summary>A column whose meaning depends on its cells. It is either a duration or a time of day.</summary>
     public const string Time = "time";
 
     public static readonly string[] FirstNames = Synonyms("first name, firstname, forename, given name, vorname"),

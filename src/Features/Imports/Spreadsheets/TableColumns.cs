@@ -27,7 +27,8 @@ sealed class TableColumns
             if (mapping.ColumnOf(field) is { Length: > 0 } name)
                 Assign(field, IndexesOf(name), name);
         var earlier = _isCurrent ? new TableColumns(names, mapping.For(TableReading.Second)) : null;
-        // If release 0.2.0 accepted the table, its new rows must go to the same people and projects as before.
+        // Don't translate a Chinese name into a person or project column if release 0.2.0 accepted the table. New rows
+        // must go to the same people and projects as the rows that it stored.
         bool WouldMoveWork(string name) =>
             earlier is { Problem: null }
             && mapping.DayCells is null
@@ -86,8 +87,8 @@ sealed class TableColumns
     public int? StatusIndex { get; }
 
     /// <summary>
-    /// Whether the id column only helps to find changed rows, and isn't part of their keys. Release 0.2.0 didn't use
-    /// such a column, so its numbers may move, or start again in each file.
+    /// Whether the id column holds row numbers, which help to find changed rows but aren't part of their keys. Release
+    /// 0.2.0 ignored such a column, so users' numbers may shift between versions of a file, or restart in each file.
     /// </summary>
     public bool HasRowNumbers { get; }
 
@@ -169,7 +170,9 @@ sealed class TableColumns
 
     int[] Indexes(Func<int, bool> matches) => [.. Enumerable.Range(0, _names.Count).Where(matches)];
 
-    /// <summary>Without a column for the full name, the first-name column takes its place.</summary>
+    /// <summary>
+    /// If there is no column for the full name, treats the first-name and last-name columns as one name column.
+    /// </summary>
     void JoinNames()
     {
         int[] Free(string[] names) => Indexes(i => !_indexes.ContainsValue(i) && names.Contains(_normalized[i]));

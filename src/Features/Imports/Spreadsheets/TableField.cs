@@ -1,7 +1,8 @@
 namespace Pipeline.Features.Imports.Spreadsheets;
 
 /// <summary>
-/// The fields that a column can provide, in the order in which they are detected. Each column is detected once.
+/// The fields that a column can provide, in the order in which they are detected. Detection assigns each column to at
+/// most one field.
 /// </summary>
 enum TableField
 {

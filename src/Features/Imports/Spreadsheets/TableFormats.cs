@@ -6,7 +6,9 @@ namespace Pipeline.Features.Imports.Spreadsheets;
 /// The formats of a table's cells. A single cell can be ambiguous, so they are inferred from all rows.
 /// </summary>
 /// <param name="Order">The order in dates such as <c>1/12/2026</c>.</param>
-/// <param name="FieldsWithTimeOfDay">In all other fields, midnight means a date without a time.</param>
+/// <param name="FieldsWithTimeOfDay">
+/// The fields that have times of day. In all others, midnight means a date without a time.
+/// </param>
 /// <param name="Unit">The unit of durations that don't have their own.</param>
 /// <param name="FloatIdFields">Fields whose ids were all written as floats: <c>12.0</c> means 12.</param>
 sealed record TableFormats(
@@ -22,8 +24,9 @@ sealed record TableFormats(
     public const double BreakHoursMax = 5;
 
     /// <summary>
-    /// Whether more than about one in ten timestamps is midnight. People rarely finish work at that moment, but
-    /// programs append it to every date as soon as one row has a time of day.
+    /// Whether a timestamp at midnight means a date without a time. It does if more than about one in ten timestamps is
+    /// midnight. People rarely finish work at that moment, but programs append it to every date as soon as one row has
+    /// a time of day.
     /// </summary>
     public bool MidnightsAreDates { get; init; }
 
@@ -34,7 +37,9 @@ sealed record TableFormats(
 
     public bool IsLegacy => Reading == TableReading.First;
 
-    /// <summary>Whether times of day are written like <c>9.00</c>, so that <c>0.30</c> isn't a part of a day.</summary>
+    /// <summary>
+    /// Whether times of day are written like <c>9.00</c>. Then <c>0.30</c> means 0:30, and not 0.3 days.
+    /// </summary>
     public bool HasDottedTimes { get; init; }
 
     public DurationUnit BreakUnit { get; init; } = DurationUnit.Minutes;

@@ -39,7 +39,7 @@ sealed class TableImporter(TableMapping mapping) : IConfigurableImporter
         var zones = session.DefaultZones;
         var zoned = zones is null ? mapping : await zones.ApplyAsync(mapping, session.Tenant, cancellationToken);
         var (plan, problem) = await PlanAsync(file, zoned, cancellationToken);
-        // Nothing is stored before the content of the columns has been compared with their names.
+        // Before anything is stored, check that the content of the columns fits the fields that their names suggest.
         var suggester = await MappingSuggester.CreateAsync(file, zoned, plan, session, cancellationToken);
         problem = suggester?.Objection ?? await ImportAsync(file, zoned, plan, problem, session, cancellationToken);
         return suggester is null ? problem : await suggester.CompleteAsync(problem, cancellationToken);

@@ -31,10 +31,14 @@ sealed record TablePlan(
     /// <summary>Null unless the table has one column per day.</summary>
     public DayColumns? Days { get; init; }
 
-    /// <summary>Why no row can be imported, or null. Rows that earlier releases stored are still recognized.</summary>
+    /// <summary>
+    /// An error that rejects every row, or null. Rows that earlier releases stored are still recognized.
+    /// </summary>
     public RowError? RowError { get; init; }
 
-    /// <summary>The rows that are stored in another zone than the table's, by their position from 0.</summary>
+    /// <summary>
+    /// The time zone of each row that is stored in a different zone than the table's, by the row's zero-based position.
+    /// </summary>
     public Dictionary<int, TimeZoneInfo> RowZones { get; init; } = [];
 
     public IAsyncEnumerable<TableRow> ReadAsync(ImportFile file, CancellationToken cancellationToken) =>
@@ -105,7 +109,8 @@ static class TablePlanner
             );
             var preset = mapping.IsLegacy ? null : TablePreset.Find(rows.Columns);
             mapping = (preset?.Apply(mapping, rows.Columns) ?? mapping).WithZoneOf(rows.Columns);
-            // Programs write every value, so an empty cell doesn't repeat the one above.
+            // Known exports and JSON are written by programs, which write every value. So an empty cell doesn't repeat
+            // the one above.
             if (mapping.FillDown is null && (preset is not null || rows.Header is null))
                 mapping = mapping.With(("fill_down", ""));
             var days = mapping.IsCurrent ? DayColumns.Find(rows, mapping) : null;
@@ -223,8 +228,10 @@ static class TablePlanner
         return (plan with { Warnings = [.. Warnings(plan, scan), .. layout.Notes.Warnings] }, null);
     }
 
-    /// <summary>Corrects the choice of a column whose values don't fit its name. Each call settles one field.</summary>
-    /// <returns>Null if the choice stands.</returns>
+    /// <summary>
+    /// Corrects the choice of a column whose values don't fit its name. Each call corrects one field.
+    /// </summary>
+    /// <returns>Null if nothing needs to be corrected.</returns>
     static TableMapping? Revise(
         TableMapping mapping,
         TableColumns columns,
@@ -234,7 +241,7 @@ static class TablePlanner
     )
     {
         var parameter = problem?.Parameter == "duration_unit" ? TableField.Duration.Parameter() : problem?.Parameter;
-        // Without its only date, the table would be rejected with a less helpful error.
+        // Don't drop the table's only date column, or the table would be rejected with a less helpful error.
         bool IsOptional(TableField field) =>
             columns.IsGuessed(field) && (field != TableField.Timestamp || columns.Has(TableField.Start));
         if (TableFields.All.Any(f => IsOptional(f) && f.Parameter() == parameter))

@@ -1,8 +1,9 @@
 namespace Pipeline.Features.Imports.Spreadsheets;
 
 /// <summary>
-/// The rules by which a release reads tables. A row's key depends on how it is read, so the earlier readings are kept
-/// to find the rows that were stored under them. They must never change: add new rules only to the current one.
+/// A "reading" is the set of rules by which one release interprets tables. A row's key depends on how the row is read,
+/// so the earlier readings are kept to find the rows that were stored under them. They must never change: add new rules
+/// only to the current one.
 /// </summary>
 enum TableReading
 {

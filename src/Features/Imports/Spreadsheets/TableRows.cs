@@ -94,7 +94,7 @@ sealed record TableRows(IReadOnlyList<string> Columns, int? Header)
             }
             : await OpenAsync(file, 0, _ => 0, keepsLists: true, cancellationToken);
 
-    /// <summary>The names of columns that have none.</summary>
+    /// <summary>Names the columns of a table without a header by their numbers, from 1.</summary>
     static string[] NumbersOf(int count) => [.. Enumerable.Range(1, count).Select(number => $"{number}")];
 
     TableRow Clean(CsvRow row, ImportFile file) => Clean(row.Number, $"row {row.Number}", row.Cells, file);

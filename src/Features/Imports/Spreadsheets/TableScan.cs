@@ -142,7 +142,7 @@ sealed class TableScan(TableColumns columns, TableMapping mapping, DecimalSign d
     {
         if (ParsedDuration.Parse(text) is not { } duration || duration.Since > mapping.Reading)
             return false;
-        // "Lunch" at 12:30 is more likely when the break began than 12.5 minutes.
+        // In a column such as "Lunch", 12:30 is more likely the start of the break than a length of 12.5 minutes.
         if (
             duration.MayBeTimeOfDay
             && columns.IsGuessed(TableField.Break)

@@ -4,7 +4,7 @@ using Pipeline.Features.Imports.Suggestions.Profiles;
 
 namespace Pipeline.Features.Imports.Suggestions;
 
-/// <summary>The parameters of a suggestion while they are chosen. Those of the request are never changed.</summary>
+/// <summary>Collects the parameters of a suggestion. The request's own parameters are never changed.</summary>
 sealed record MappingDraft(TableProfile Table, TableMapping Requested, string? FileName, DateOnly Today)
 {
     public TableMapping Mapping { get; private set; } = Requested;
@@ -57,7 +57,9 @@ sealed record MappingDraft(TableProfile Table, TableMapping Requested, string? F
     public void Choose(string parameter, IEnumerable<ColumnProfile> columns) =>
         Set(parameter, string.Join(',', columns.Select(column => Table.IdOf(column, isInList: true))));
 
-    /// <summary>The file's name keeps the sheets of different people apart.</summary>
+    /// <summary>
+    /// Assigns all rows to a person named after the file, so that the sheets of different people stay separate.
+    /// </summary>
     public void DefaultPerson() =>
         SetDefault(TableField.UserId, FileStem ?? "Unknown", name =>
             $"The table has no column of people, so all rows go to {name}. Set default_user_id to the right person."

@@ -20,11 +20,13 @@ sealed class MappingSuggester(ImportFile file, MappingDraft draft, ImportSession
             + "can also have one row per person and one column per day. A table of labels needs one row per answer, or "
             + "one column per person. You can download a template from the console.";
 
-    /// <summary>Why no reading is plausible, if that is known.</summary>
+    /// <summary>Why the table's layout can't be read, if that is known.</summary>
     string? _layout;
     bool _isPlausible;
 
-    /// <summary>The importer has its own warning for this.</summary>
+    /// <summary>
+    /// Whether a column of hours is unused. The importer reports that itself, so no warning is added here.
+    /// </summary>
     bool _hasUnusedHours;
     LabelGuess? _labels;
 
@@ -33,7 +35,7 @@ sealed class MappingSuggester(ImportFile file, MappingDraft draft, ImportSession
 
     /// <param name="plan">Null if the request can't read the table as work.</param>
     /// <returns>
-    /// Null if there is nothing to judge, or if the file is the export of a tool with its own importer.
+    /// Null if there is nothing to check, or if the file is the export of a tool with its own importer.
     /// </returns>
     public static async Task<MappingSuggester?> CreateAsync(
         ImportFile file,
@@ -86,7 +88,7 @@ sealed class MappingSuggester(ImportFile file, MappingDraft draft, ImportSession
         if (problem.Code is not ("missing_column" or "ambiguous_table" or "unreadable_column"))
             return problem;
         var suggestion = await TryAsync(cancellationToken);
-        // A table of labels isn't helped by the error for work.
+        // If the table has only labels, replace the error about missing work columns with one about labels.
         if (suggestion is not null && draft.HasOnlyLabels && draft.Objection is null && _labels!.Missing is { } missing)
             problem = TableProblems.MissingColumn(
                 missing,
@@ -99,7 +101,8 @@ sealed class MappingSuggester(ImportFile file, MappingDraft draft, ImportSession
             return problem with
             {
                 Detail = $"{problem.Detail} Check suggested_mapping, which has {suggestion.Summary}.",
-                // The names may have found another header than the content.
+                // Detection by content may have chosen a different header row than detection by name. In that case,
+                // describe the suggested one.
                 Extensions =
                 [
                     .. draft.Mapping.HeaderRow is null ? problem.Extensions : Describe(),
@@ -145,7 +148,7 @@ sealed class MappingSuggester(ImportFile file, MappingDraft draft, ImportSession
         {
             const string Detail = "The first row holds values, and no column names.";
             draft.Set("header_row", "0", $"{Detail} Set header_row to change this.");
-            // With column numbers as parameters, the first row would be lost.
+            // The parameters name columns by number, so the first row would be taken as the header and its data lost.
             if (draft.Requested.ChosenColumns.Intersect(rows.Columns).Any())
                 draft.Objection = TableProblems.Ambiguous("header_row", $"{Detail} Add the parameter header_row=0.");
         }
@@ -157,7 +160,8 @@ sealed class MappingSuggester(ImportFile file, MappingDraft draft, ImportSession
     void Guess()
     {
         var (work, labels) = (new WorkGuess(draft), new LabelGuess(draft));
-        // A rating can pass for hours, and the time of a label for the time of an annotation.
+        // Check for labels first, because ratings can look like hours, and the time of a label like the time of an
+        // annotation.
         var areLabelsClear = labels.IsNamed
             ? labels.HasOverlap || (session.Labels is not null && !work.HasAmounts)
             : labels.HasRecurringTasks && work.Count is null && work.Times.Clocks.Count > 0;
@@ -191,7 +195,7 @@ sealed class MappingSuggester(ImportFile file, MappingDraft draft, ImportSession
         var work = new WorkGuess(draft);
         var hasEnd = fields.Has(TableField.TimeOfDay) || fields.DateIsEndDate;
         var hasHours = fields.Has(TableField.Duration) || (fields.Has(TableField.Start) && hasEnd);
-        // A table that counts its objects, or names their types or states, is right without its hours.
+        // A table with counts, annotation types or statuses is valid without its hours, so it isn't rejected.
         var hasOtherWork =
             fields.Has(TableField.Count)
             || fields.Has(TableField.Status)
@@ -220,7 +224,9 @@ sealed class MappingSuggester(ImportFile file, MappingDraft draft, ImportSession
         AddLabels(work);
     }
 
-    /// <summary>Short rows of work can have labels too.</summary>
+    /// <summary>
+    /// Adds the parameters for labels in a table of work, unless its rows are too long to be single annotations.
+    /// </summary>
     void AddLabels(WorkGuess work)
     {
         if (

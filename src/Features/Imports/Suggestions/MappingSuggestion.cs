@@ -1,6 +1,6 @@
 namespace Pipeline.Features.Imports.Suggestions;
 
-/// <summary>One complete way to read a table. Nothing is stored from it until a request has its parameters.</summary>
+/// <summary>One complete way to read a table. It has no effect until a request is sent with its parameters.</summary>
 /// <param name="Parameters">All parameters of the table, including those of the request.</param>
 /// <param name="Doubts">What was guessed, and the warnings that an import with these parameters gets.</param>
 sealed record MappingSuggestion(
@@ -23,7 +23,9 @@ sealed record MappingSuggestion(
 /// <param name="Parameter">The parameter that was guessed. Null for a warning that the import would get.</param>
 sealed record MappingDoubt(string Reason, string Detail, string? Parameter = null);
 
-/// <summary>What a file gives with the suggested parameters, if none of it is imported yet.</summary>
+/// <summary>
+/// The totals that the file would have with the suggested parameters, if none of it were imported yet.
+/// </summary>
 /// <param name="Rows">The rows of work that count.</param>
 /// <param name="People">The people who have work or labels.</param>
 /// <param name="Labels">The labels, including gold.</param>

@@ -11,7 +11,7 @@ namespace Pipeline.Features.Imports.Suggestions;
 /// </summary>
 sealed class MappingTrial(ImportFile file, MappingDraft draft, ImportSession requested)
 {
-    /// <summary>Each attempt reads the whole file, and settles one parameter.</summary>
+    /// <summary>Each attempt reads the whole file, and resolves one parameter.</summary>
     const int AttemptsMax = 8;
 
     const int PeopleMax = 100_000;
@@ -40,7 +40,7 @@ sealed class MappingTrial(ImportFile file, MappingDraft draft, ImportSession req
                 await session.FlushAsync(cancellationToken);
                 return Summarize(session);
             }
-            Settle(problem);
+            ResolveParameter(problem);
             Failure = problem.Detail;
             if (draft.Mapping.Given.SequenceEqual(before.Given))
                 break;
@@ -88,8 +88,8 @@ sealed class MappingTrial(ImportFile file, MappingDraft draft, ImportSession req
             );
     }
 
-    /// <summary>Sets the parameter that the importer asks for, if the content suggests a value.</summary>
-    void Settle(Problem problem)
+    /// <summary>Sets the parameter that the importer's error refers to, if the content suggests a value.</summary>
+    void ResolveParameter(Problem problem)
     {
         var (table, columns) = (draft.Table, new TableColumns(draft.Table.Rows.Columns, draft.Mapping));
         ColumnProfile? Column(TableField field) => table.At(columns.IndexOf(field));
@@ -126,7 +126,8 @@ sealed class MappingTrial(ImportFile file, MappingDraft draft, ImportSession req
                     "The columns of days could hold hours, minutes or objects. Set day_cells to change how they are read."
                 );
                 break;
-            // The essential columns are chosen by now. Any other that doesn't fit, or isn't clear, is left out.
+            // The essential columns have been chosen already, so any other column that is unreadable or ambiguous is
+            // left out.
             case { } name
                 when problem.Code is "unreadable_column" or "ambiguous_table"
                     && !draft.Mapping.Given.ContainsKey(name)

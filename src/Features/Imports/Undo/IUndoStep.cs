@@ -6,8 +6,8 @@ namespace Pipeline.Features.Imports.Undo;
 /// <summary>Removes what another feature stored from imported events, in the transaction that removes them.</summary>
 interface IUndoStep : IDataStep
 {
-    /// <param name="session">Has locked the offsets of these revisions.</param>
-    /// <param name="revisions">The live one first.</param>
+    /// <param name="session">A session that has locked the offsets of these revisions.</param>
+    /// <param name="revisions">All revisions, with the live one first.</param>
     /// <returns>The ids of the events whose data was removed.</returns>
     Task<HashSet<Guid>> RunAsync(
         NpgsqlConnection session,

@@ -5,7 +5,7 @@ namespace Pipeline.Features.Imports.Undo;
 /// <param name="OccurredFrom">Set if it takes back the unlisted events of a time range.</param>
 sealed record PendingUndo(Guid UndoId, string Tenant, string Source, Guid? ImportId, DateTime? OccurredFrom)
 {
-    /// <summary>Whether it undoes a correction, whose row must come back.</summary>
+    /// <summary>Whether it undoes a correction, so that the corrected row must be restored.</summary>
     public bool RestoresRow { get; init; }
 }
 

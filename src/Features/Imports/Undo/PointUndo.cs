@@ -6,7 +6,7 @@ using Pipeline.Sinks.Influx;
 namespace Pipeline.Features.Imports.Undo;
 
 /// <summary>
-/// Makes InfluxDB follow the undos that PostgreSQL has finished. InfluxDB deletes only by tag and time, so the points
+/// Applies to InfluxDB the undos that are finished in PostgreSQL. InfluxDB deletes only by tag and time, so all points
 /// of the source on the affected days are deleted, and those of the remaining rows are written again.
 /// </summary>
 sealed partial class PointUndo(
@@ -16,7 +16,10 @@ sealed partial class PointUndo(
     ILogger<PointUndo> log
 ) : IPointCorrection
 {
-    /// <summary>Requests in flight must land first: a consumer's write, or the deletion of a failed attempt.</summary>
+    /// <summary>
+    /// Selects the next undo that is due. It waits until InfluxDB requests that may still be in flight have completed:
+    /// a consumer's write, or the deletion of a failed attempt.
+    /// </summary>
     const string Due = """
         SELECT undo_id FROM control.undos
         WHERE days <> '{}' AND coalesce(points_tried_at, finished_at) < clock_timestamp() - $1
@@ -50,7 +53,10 @@ sealed partial class PointUndo(
         }
     }
 
-    /// <summary>If the token may not delete, the operator has a day to change that.</summary>
+    /// <summary>
+    /// Whether to attempt the deletion. If the token lacks permission to delete, the attempt is repeated for a day, so
+    /// that an operator can grant it.
+    /// </summary>
     async Task<bool> CanDeleteAsync(Row undo, CancellationToken cancellationToken) =>
         await influx.CanDeletePointsAsync(cancellationToken)
         && await influx.HasBucketAsync(undo.Tenant, cancellationToken)
@@ -61,16 +67,18 @@ sealed partial class PointUndo(
         var (connection, tenant, source) = (session.Connection, undo.Tenant, undo.Source);
         var rows = new TimedRows(connection, await RevisionSql.LiveAsync(connection, cancellationToken));
         await rewriter.WaitForPostgresAsync(rows, cancellationToken);
-        // After an error, the lock ends with the session.
+        // If a step fails, closing the session releases this lock.
         await session.LockErasuresAsync(cancellationToken);
-        // 1. Delete each run of consecutive days. A day whose points can't all be written again stays as it is.
+        // 1. Delete each run of consecutive days. Skip days for which retention has dropped rows, because their points
+        // couldn't all be written again.
         var expired = await ExpiredDays.FindAsync(connection, tenant, source, undo.Days, cancellationToken);
         var days = undo.Days.Except(expired.Select(e => e.Day));
         foreach (var run in days.Index().GroupBy(d => d.Item.AddDays(-d.Index), d => d.Item))
             await influx.DeleteToolAsync(tenant, source, run.First(), run.Last().AddDays(1), cancellationToken);
-        // 2. If events-influx was ahead of events-postgres, step 1 deleted points whose rows are still to come.
+        // 2. Wait for PostgreSQL again. If events-influx was ahead of events-postgres, step 1 deleted points whose rows
+        // aren't stored yet.
         await rewriter.WaitForPostgresAsync(rows, cancellationToken);
-        // 3. Write what is stored. After a crash up to here, all steps are repeated.
+        // 3. Write the points of the stored rows. After a crash up to here, all steps are repeated.
         await points.WriteAsync(rows.ReadToolAsync(tenant, source, undo.Days, cancellationToken), cancellationToken);
         await session.UnlockErasuresAsync(cancellationToken);
     }

@@ -7,7 +7,9 @@ using Pipeline.Sinks.Undo;
 
 namespace Pipeline.Features.Imports.Undo;
 
-/// <summary>Polls for pending undos and runs them. An advisory lock admits one process.</summary>
+/// <summary>
+/// Polls for pending undos and runs them. An advisory lock ensures that only one process does so at a time.
+/// </summary>
 sealed class UndoWorker(
     NpgsqlDataSource database,
     [FromKeyedServices(UndoWorker.Sessions)] WorkSessions sessions,

@@ -12,7 +12,10 @@ sealed class ClosedMonthCheck(NpgsqlDataSource database)
         ORDER BY month
         """;
 
-    /// <summary>Months start at a multiple of 15 minutes in every zone.</summary>
+    /// <summary>
+    /// Event times are rounded down to 15 minutes. That never changes the month, because months start at a multiple of
+    /// 15 minutes in every time zone.
+    /// </summary>
     const long BucketTicks = 15 * TimeSpan.TicksPerMinute;
 
     readonly HashSet<DateTime> _buckets = [];

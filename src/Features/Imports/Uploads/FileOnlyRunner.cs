@@ -24,7 +24,7 @@ sealed class FileOnlyRunner(
             + "imports, use a key with the scope team."
     );
 
-    /// <summary>The usual message counts the new events.</summary>
+    /// <summary>Replaces the usual message, which would reveal the number of new events.</summary>
     const string StoppedDetail =
         "The import stopped before the end of the file. "
         + "Send the same data again later. Events that are already imported won't be counted twice.";
@@ -76,7 +76,8 @@ sealed class FileOnlyRunner(
         {
             var batch = ImportDelivery.CreateBatch(target, events);
             var isWebhook = target.IsWebhook && !request.IsListed;
-            // Charging only the new events would show their number in the header RateLimit-Remaining.
+            // Charge all events against the rate limit. Charging only the new ones would reveal their number in the
+            // header RateLimit-Remaining.
             if (mode == UploadMode.Import && !isWebhook)
                 await publisher.WaitForRateLimitAsync(request.Sender, events.Length, batch.Json.Length, token);
             // A webhook is never sent again, so it must not fail here.
@@ -86,7 +87,9 @@ sealed class FileOnlyRunner(
         }
     }
 
-    /// <summary>Adds all that the caller may know of the real import: its id, and whether a server failed.</summary>
+    /// <summary>
+    /// Adds the only facts about the real import that the caller may see: its id, and whether a server failed.
+    /// </summary>
     /// <param name="stored">Null if the real import failed.</param>
     public static (ImportReport?, Problem?) AddOutcome(ImportReport report, ImportReport? stored, TimeSpan retryAfter)
     {
@@ -96,7 +99,8 @@ sealed class FileOnlyRunner(
         return (
             report with
             {
-                // Whether a stream is listed can depend on earlier imports. Only files get that warning.
+                // Return the id only for a file, which is what the warning indicates. Whether a stream is listed can
+                // depend on earlier imports, so its id would reveal stored data.
                 ImportId = report.Warnings.Contains(NotCompared) ? stored.ImportId : null,
                 Warnings = [.. report.Warnings, .. outages],
             },

@@ -3,10 +3,13 @@ using Pipeline.Sinks.Undo;
 
 namespace Pipeline.Features.Imports.Uploads;
 
-/// <summary>What an undo would take back, so that a preview can show the result of a replacement.</summary>
+/// <summary>
+/// The ids that undoing some uploads would free for reuse. A preview treats them as not stored, so that it can show the
+/// result of a replacement.
+/// </summary>
 sealed class FreedIds
 {
-    /// <summary>About 100 MB.</summary>
+    /// <summary>This many ids take about 100 MB.</summary>
     const int IdsMax = 1_000_000;
 
     static readonly string Select = $"""
@@ -34,7 +37,7 @@ sealed class FreedIds
     /// <summary>The ids of events and of reservations.</summary>
     public HashSet<Guid> All { get; init; } = [];
 
-    /// <summary>Those that belong to stored events.</summary>
+    /// <summary>The ids in <see cref="All"/> that belong to stored events.</summary>
     public List<Guid> Events { get; } = [];
 
     public bool IsPartial => All.Count >= IdsMax;

@@ -9,9 +9,9 @@ using Pipeline.Sinks.Redaction;
 namespace Pipeline.Features.Imports.Uploads;
 
 /// <summary>
-/// Removes what the erasures of release 0.3.0 left in imports of labels and in rejected rows. A finished erasure keeps
-/// only a hash of the id, so the worker hashes the values that may be ids. It runs daily, because a processor of that
-/// release may still be running, or a backup may bring the rows back.
+/// Removes user ids that the erasures of release 0.3.0 missed, in imports of labels and in rejected rows. A finished
+/// erasure keeps only a hash of the id, so the worker hashes each value that may be an id and compares. It runs daily,
+/// because a processor of that release may still be running, or a restored backup may contain the rows.
 /// </summary>
 sealed class MissedErasureWorker(
     [FromKeyedServices(ErasureServices.Sessions)] NpgsqlDataSource sessions,

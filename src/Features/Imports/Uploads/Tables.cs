@@ -16,7 +16,8 @@ static partial class FeatureTables
                 "user_ids = array_remove(user_ids, $2), file = NULL, reason = NULL"
             ) with
             {
-                // A file that also has work outside the range keeps its name. One with only labels has no times.
+                // A file that also has work outside the erased range keeps its name. A file with only labels has no
+                // first_at and last_at.
                 Range = """
                     received_at <= $3 AND CASE WHEN reason IS NULL THEN first_at >= $4 AND last_at < $5
                         ELSE last_at >= $4 AND first_at < $5 END
@@ -49,7 +50,7 @@ static partial class FeatureTables
         {
             Users = ["user_id"],
             PersonalData = ["detail", "project_id"],
-            // The row stays, because it may be someone else's unpaid work.
+            // If a row only mentions the erased user, it isn't deleted, because it may be someone else's unpaid work.
             Mentions = [MentionColumn.InText("detail"), MentionColumn.AsProject("project_id")],
             Erasure = ErasureRule.Delete with { Range = "received_at <= $3 AND until_at >= $4 AND from_at < $5" },
             Retention = new(

@@ -11,7 +11,10 @@ namespace Pipeline.Features.Imports.Uploads;
 /// <summary>An upload in progress, or its preview, which writes nothing.</summary>
 sealed class Upload(UploadRequest request, NpgsqlDataSource database, Pseudonyms pseudonyms)
 {
-    /// <summary>The name of a file with more people isn't about one of them.</summary>
+    /// <summary>
+    /// The maximum number of user ids to record. An erasure uses them to remove file names, and a file with more people
+    /// than this isn't named after one of them.
+    /// </summary>
     const int UserIdsMax = 1000;
 
     const string Insert = """
@@ -34,7 +37,10 @@ sealed class Upload(UploadRequest request, NpgsqlDataSource database, Pseudonyms
         WHERE import_id = $1
         """;
 
-    /// <summary>An unfinished upload has been sent again if this one has all its people, days and events.</summary>
+    /// <summary>
+    /// Marks unfinished uploads as replaced by this one if it has all their people, days and events, which means that
+    /// they were sent again.
+    /// </summary>
     const string CompleteEarlier = """
         UPDATE control.imports SET replaced_by = $1 WHERE import_id IN (
             SELECT i.import_id FROM control.imports i JOIN control.imports own USING (tenant, source)
@@ -65,26 +71,30 @@ sealed class Upload(UploadRequest request, NpgsqlDataSource database, Pseudonyms
 
     public RowLog Rows => field ??= new(this, database, pseudonyms);
 
-    /// <summary>The freed events that the file doesn't have, so far.</summary>
+    /// <summary>
+    /// The events that the replacement would remove, minus those that have been found in the file so far.
+    /// </summary>
     public HashSet<Guid> LostEvents { get; } = [.. request.Freed.Events];
 
-    /// <summary>Whether the event or reservation would be gone by the time of the import.</summary>
+    /// <summary>Whether the replacement would take back this event or reservation before it imports the file.</summary>
     public bool IsFreed(Guid id) => !request.KeepsSharedEvents && request.Freed.All.Contains(id);
 
     public void RemoveFreed(HashSet<Guid> stored) => stored.RemoveWhere(IsFreed);
 
-    /// <summary>A manual entry may name its person by a pseudonym that was copied from a list.</summary>
+    /// <summary>
+    /// The user id as it is stored. A manual entry's user id may already be a pseudonym that was copied from a list.
+    /// </summary>
     public string StoredId(string userId) =>
         request.Reason is null
             ? pseudonyms.Pseudonymize(request.Tenant, IdText.Normal(userId))
             : pseudonyms.ForLookup(request.Tenant, userId);
 
-    /// <summary>Lists the upload. Call it before any other effect.</summary>
+    /// <summary>Adds the upload to the list of imports. Call it before any other side effect.</summary>
     /// <returns>The time of receipt for all its records.</returns>
     public async Task<DateTimeOffset> StartAsync(DateTimeOffset now, CancellationToken cancellationToken)
     {
         var id = Guid.NewGuid();
-        // A file is often named after a person.
+        // With pseudonyms, the file's name isn't stored, because a file is often named after a person.
         var file = pseudonyms.IsEnabled ? null : request.File;
         var at = await UndoneEvents.NextReceivedAtAsync(database, now, cancellationToken);
         while (
@@ -111,7 +121,10 @@ sealed class Upload(UploadRequest request, NpgsqlDataSource database, Pseudonyms
         return at;
     }
 
-    /// <summary>Lists a checked upload without its events, so that timesheets show that its work is still missing.</summary>
+    /// <summary>
+    /// Adds a checked upload to the list of imports before its events are published, so that timesheets show that its
+    /// work is still missing.
+    /// </summary>
     public async Task AnnounceAsync(DateTimeOffset now, CancellationToken cancellationToken)
     {
         await StartAsync(now, cancellationToken);
@@ -134,7 +147,10 @@ sealed class Upload(UploadRequest request, NpgsqlDataSource database, Pseudonyms
         await AddIdsAsync(ids, events.Select(e => e.At), cancellationToken);
     }
 
-    /// <summary>Labels don't extend <see cref="Span"/>, which marks timesheets as incomplete during the upload.</summary>
+    /// <summary>
+    /// Records that the upload contains these labels. They don't extend <see cref="Span"/>, because timesheets in that
+    /// range are marked as incomplete during the upload.
+    /// </summary>
     public async Task AddLabelsAsync(
         List<(Guid Id, string UserId, DateTimeOffset At)> labels,
         CancellationToken cancellationToken
@@ -146,7 +162,9 @@ sealed class Upload(UploadRequest request, NpgsqlDataSource database, Pseudonyms
         await AddIdsAsync(ids, labels.Select(label => label.At), cancellationToken);
     }
 
-    /// <summary>Removes the file's name, because it may be that of an erased person whose labels are left out.</summary>
+    /// <summary>
+    /// Removes the file's name, because it may be that of an erased person whose labels are left out.
+    /// </summary>
     public Task RemoveNameAsync(CancellationToken cancellationToken) =>
         Id is null
             ? Task.CompletedTask
@@ -163,7 +181,9 @@ sealed class Upload(UploadRequest request, NpgsqlDataSource database, Pseudonyms
             throw new DeliveryFailedException("Some of its work was undone while it was running.");
     }
 
-    /// <summary>Records whose work the upload has, and from when. An erased person doesn't come back.</summary>
+    /// <summary>
+    /// Records the people and the time range of the upload's work. The id of an erased person isn't stored again.
+    /// </summary>
     public async Task AddPeopleAsync(List<(string UserId, DateTimeOffset At)> work, CancellationToken cancellationToken)
     {
         _people.UnionWith(work.Select(w => w.UserId).Where(id => !SourceIds.IsNobody(id)));
@@ -192,7 +212,10 @@ sealed class Upload(UploadRequest request, NpgsqlDataSource database, Pseudonyms
         CancellationToken cancellationToken
     ) => PastErasure.FindAsync(database, pseudonyms, request.Tenant, userIds, cancellationToken);
 
-    /// <summary>Even the erasure of a whole user finds only rows with a time that an event can have.</summary>
+    /// <summary>
+    /// Clamps a time to the range that events can have. An erasure, even one of a whole user, finds only rows within
+    /// that range.
+    /// </summary>
     public static DateTime Clamp(DateTimeOffset time) =>
         new(Math.Clamp(time.UtcTicks, TimeLimits.Beginning.Ticks, TimeLimits.End.AddDays(-1).Ticks), DateTimeKind.Utc);
 
@@ -211,7 +234,7 @@ sealed class Upload(UploadRequest request, NpgsqlDataSource database, Pseudonyms
         {
             Labels = report.Labels?.Counted is > 0 and var labels ? labels : null,
         };
-        // The name of a sheet may be that of a person.
+        // Remove the sheet's name from the format, because it may be a person's name.
         var format = report.Format?.Split(", sheet ", 2) is [var kind, _] ? $"{kind})" : report.Format;
         await database
             .Command(

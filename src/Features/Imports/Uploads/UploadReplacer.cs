@@ -19,7 +19,7 @@ sealed class UploadReplacer(
 
     /// <param name="ids">One or more uploads of the tenant.</param>
     /// <param name="restoresRows">
-    /// Whether corrected rows come back. They don't if something replaces the uploads.
+    /// Whether undoing a correction restores the row that it corrected. False if the uploads are being replaced.
     /// </param>
     /// <returns>The status of the first undo that isn't done, or else of the last.</returns>
     public async Task<UndoStatus> UndoAsync(
@@ -43,12 +43,15 @@ sealed class UploadReplacer(
         return status;
     }
 
-    /// <returns>The request with what its uploads would free, or null if the tenant lacks one of them.</returns>
+    /// <returns>
+    /// The request with the ids that undoing its uploads would free, or null if the tenant doesn't have one of those
+    /// uploads.
+    /// </returns>
     public async Task<UploadRequest?> PrepareAsync(UploadRequest request, CancellationToken cancellationToken)
     {
         if (request.Replaces is [])
             return request;
-        // Oldest first, because retention is most likely to reject that one.
+        // Sort the oldest first, because its undo is the most likely to be rejected due to retention.
         Guid[] ids =
         [
             .. (await uploads.FindAsync(request.Tenant, request.Replaces, cancellationToken)).Select(u => u.Id),
@@ -62,7 +65,9 @@ sealed class UploadReplacer(
             };
     }
 
-    /// <summary>After a failure at any step, the same request works again.</summary>
+    /// <summary>
+    /// Replaces earlier work with an upload. After a failure at any step, the same request can be retried.
+    /// </summary>
     /// <param name="undo">Takes back the earlier work. Null if there is none.</param>
     public async Task<UploadResult> ReplaceAsync(
         UploadRequest request,
@@ -71,7 +76,7 @@ sealed class UploadReplacer(
         CancellationToken cancellationToken
     )
     {
-        // 1. Nothing is taken back for an upload that would fail.
+        // 1. Check the upload first, so that nothing is taken back if it would fail.
         var check = await runner.RunAsync(request, UploadMode.Check, read, cancellationToken);
         if (check.Report is not { } preview)
             return check;
@@ -113,7 +118,8 @@ sealed class UploadReplacer(
                 return Fail(NotUndone(before, "The new work isn't imported."));
             }
         }
-        // 3. Import. It needs a time of receipt after the undo, so it takes the place of the announced upload.
+        // 3. Import. The import needs a time of receipt after the undo, so it is a new upload, and the announced one is
+        // removed.
         var result = await runner.RunAsync(request with { Freed = new() }, UploadMode.Import, read, cancellationToken);
         if (announced is not null)
             await announced.StopAsync(staysListed: result.Problem is not null);
@@ -121,10 +127,11 @@ sealed class UploadReplacer(
             return undoesFirst
                 ? Fail(problem with { Detail = $"The earlier work has been taken back. {problem.Detail}" })
                 : result;
-        // 4. Take back what only a tool's earlier exports have.
+        // 4. For a tool's export, undo the earlier uploads now. That removes only the events that the new file doesn't
+        // have.
         if (request.KeepsSharedEvents && await undo!() is { IsDone: false } after)
             return Fail(NotUndone(after, "The new file is imported."));
-        // Only the check could still see what has changed.
+        // Report the changes that step 1 found, because the earlier rows were still stored then.
         return result with { Report = result.Report! with { Changes = preview.Changes } };
 
         UploadResult Fail(Problem failure) => new(check.Session, null, failure);

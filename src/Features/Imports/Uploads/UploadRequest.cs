@@ -11,7 +11,10 @@ sealed record UploadRequest(string Tenant, string Source)
 
     public string? File { get; init; }
 
-    /// <summary>Whether the sender gets the report of <see cref="FileOnlyRunner"/> instead.</summary>
+    /// <summary>
+    /// Whether the sender may not see stored data, and gets the report of <see cref="FileOnlyRunner"/> instead of this
+    /// import's.
+    /// </summary>
     public bool IsReportWithheld { get; init; }
 
     public bool CanHaveLabels { get; init; }
@@ -23,21 +26,22 @@ sealed record UploadRequest(string Tenant, string Source)
     public string? Reason { get; init; }
 
     /// <summary>
-    /// Whether the replaced uploads are undone after the import, not before. A tool's events must stay stored, or a
-    /// later event with a running total would take over their time.
+    /// Whether the replaced uploads are undone after the import instead of before it. A tool's events must stay stored
+    /// throughout. If one were removed, its time would be credited to the next event with a running total for the same
+    /// object.
     /// </summary>
     public bool KeepsSharedEvents { get; init; }
 
-    /// <summary>The uploads whose place it takes.</summary>
+    /// <summary>The uploads that this one replaces.</summary>
     public Guid[] Replaces { get; init; } = [];
 
-    /// <summary>The row or the uncounted work whose place a manual entry takes.</summary>
+    /// <summary>For a manual entry, the row that it corrects or the uncounted work that it resolves.</summary>
     public Guid? Corrects { get; init; }
 
-    /// <summary>What the first of several successive corrections took the place of.</summary>
+    /// <summary>In a chain of corrections, the row or uncounted work that the first one replaced.</summary>
     public Guid? Original { get; init; }
 
-    /// <summary>What a preview treats as taken back.</summary>
+    /// <summary>The ids that a preview treats as already taken back.</summary>
     public FreedIds Freed { get; init; } = new();
 
     public CancellationToken ClientDisconnected { get; init; }

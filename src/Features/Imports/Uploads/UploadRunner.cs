@@ -12,7 +12,9 @@ enum UploadMode
     Import,
     Preview,
 
-    /// <summary>Stores nothing, but fails wherever the import would. A preview lets some parameters be missing.</summary>
+    /// <summary>
+    /// Stores nothing, but fails wherever the import would. A preview lets some parameters be missing.
+    /// </summary>
     Check,
 }
 
@@ -23,7 +25,7 @@ delegate Task<Problem?> SessionReader(ImportSession session);
 /// <summary>Has either a report or a problem.</summary>
 sealed record UploadResult(ImportSession Session, ImportReport? Report, Problem? Problem);
 
-/// <summary>Runs an import between the steps that list it and compare it with earlier uploads.</summary>
+/// <summary>Runs an import: adds it to the list of imports, reads it, and compares it with earlier uploads.</summary>
 sealed class UploadRunner(
     NpgsqlDataSource database,
     Pseudonyms pseudonyms,

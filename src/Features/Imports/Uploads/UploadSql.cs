@@ -10,8 +10,8 @@ static class UploadSql
         $"NOT EXISTS (SELECT FROM control.undos u WHERE u.import_id = {importId} AND u.state <> 'rejected')";
 
     /// <summary>
-    /// A row of <c>upload_rows</c> hasn't been taken back, with its upload or otherwise. Its first event stands for all,
-    /// and may have two ids.
+    /// A condition: the row of <c>upload_rows</c> hasn't been taken back, either with its upload or on its own. Only
+    /// its first event is checked, which may have two ids.
     /// </summary>
     public static string Counts(string row) =>
         $"""
@@ -20,7 +20,7 @@ static class UploadSql
                 AND NOT {UndoneEvents.Covers($"{row}.tenant", $"{row}.event_ids[2]", $"{row}.received_at")})
             """;
 
-    /// <summary>A manual entry of the tenant <c>$1</c> has taken the place of the row.</summary>
+    /// <summary>A condition: a manual entry of the tenant <c>$1</c> has corrected the row.</summary>
     /// <param name="ignored">An array of the entries that don't count.</param>
     public static string IsCorrected(string rowId, string ignored = "'{}'") =>
         $"""

@@ -11,7 +11,10 @@ sealed class UploadStore(NpgsqlDataSource database)
         "No import has this id. pipeline imports list shows the ids."
     );
 
-    /// <summary>An upload that has been idle for five minutes has crashed.</summary>
+    /// <summary>
+    /// Selects the tenant's uploads. One that has been idle for five minutes is assumed to have crashed, and is shown
+    /// as unfinished.
+    /// </summary>
     const string Select = """
         SELECT i.import_id AS id, file, i.source, format, received_at AS imported_at, sender, reason,
             CASE WHEN u.state = 'done' THEN 'undone' WHEN u.state = 'pending' THEN 'undoing'

@@ -53,8 +53,9 @@ sealed class SheetImport(Workbook workbook, TableMapping mapping, ImportSession 
     }
 
     /// <summary>
-    /// The visible sheets, starting with the one that release 0.2.0 chose. An overview by day in front of it can be read
-    /// too, but would count the same work again. Any sheet with work comes before one that has only labels.
+    /// Returns the visible sheets, starting with the one that release 0.2.0 would have chosen. The current rules can
+    /// also read a summary sheet with one column per day that comes before it, but importing that would count the same
+    /// work again. Any sheet with work comes before one that has only labels.
     /// </summary>
     async Task<IEnumerable<SheetSurvey>> CandidatesAsync(CancellationToken cancellationToken)
     {

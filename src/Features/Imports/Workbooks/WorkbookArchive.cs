@@ -70,7 +70,9 @@ sealed class WorkbookArchive : IDisposable
 
     public void Dispose() => _zip.Dispose();
 
-    /// <summary>Bounds a single node too, which the XML parser holds in memory.</summary>
+    /// <summary>
+    /// Limits the bytes read for one row or text. That also limits a single XML node, which the parser holds in memory.
+    /// </summary>
     sealed class ItemStream(Stream inner, CancellationToken cancellationToken) : ForwardingStream(inner)
     {
         public long Bytes { get; set; }

@@ -1,8 +1,8 @@
 namespace Pipeline.Features.Imports.Workbooks;
 
 /// <summary>
-/// Writes typed cells as text that has only one reading, whatever the locale. It parses to the same values as the
-/// sheet saved as CSV, so rows get the same ids.
+/// Writes typed cells as text that is unambiguous in every locale. It parses to the same values as the sheet saved as
+/// CSV, so rows get the same ids.
 /// </summary>
 /// <param name="date1904">The workbook's attribute of that name.</param>
 sealed class WorkbookCells(string? date1904)
@@ -10,7 +10,10 @@ sealed class WorkbookCells(string? date1904)
     /// <summary>A time or duration is stored as a date shortly after the epoch.</summary>
     static readonly TimeSpan DurationMax = TimeSpan.FromDays(59);
 
-    /// <summary>The library recognizes only "1", but LibreOffice writes "true".</summary>
+    /// <summary>
+    /// Corrects the dates of a workbook that counts from 1904. The library recognizes only the attribute value "1", but
+    /// LibreOffice writes "true".
+    /// </summary>
     readonly TimeSpan _correction = TimeSpan.FromDays(date1904 == "true" ? 1462 : 0);
 
     /// <summary>What the library returns for the value 0.</summary>
@@ -44,7 +47,7 @@ sealed class WorkbookCells(string? date1904)
             );
         // Ten decimals drop the noise of formulas, as in 7.499999999999993.
         var text = ((decimal)number).ToString("0.##########", CultureInfo.InvariantCulture);
-        // 1.125 could also be read as 1125, but 1.1250 can't.
+        // Append a zero to three decimals, because 1.125 could also be read as 1125, but 1.1250 can't.
         return text is [.., '.', _, _, _] ? text + "0" : text;
     }
 

@@ -1,6 +1,8 @@
 namespace Pipeline.Features.Imports.Workbooks;
 
-/// <summary>A small workbook can expand to gigabytes. These limits bound the time and memory that one may take.</summary>
+/// <summary>
+/// A small workbook can expand to gigabytes. These limits bound the time and memory that one may take.
+/// </summary>
 static class WorkbookLimits
 {
     public const int MiB = 1024 * 1024;
@@ -15,7 +17,7 @@ static class WorkbookLimits
     /// <summary>For the styles and the list of sheets, which also stay in memory.</summary>
     public const int MetadataBytes = 16 * MiB;
 
-    /// <summary>The ZIP directory, which is enough for about 10,000 files.</summary>
+    /// <summary>The size of the ZIP directory. It is enough for about 10,000 files.</summary>
     public const int DirectoryBytes = MiB;
 
     /// <summary>One row or one shared string.</summary>
@@ -31,7 +33,7 @@ static class WorkbookLimits
 
     public const int ErrorCells = 500_000;
 
-    /// <summary>The library's time grows with the square of these two.</summary>
+    /// <summary>The library's running time is quadratic in each of these two.</summary>
     public const int NumberFormats = 5000,
         TextRuns = 1000;
 

@@ -22,7 +22,7 @@ static class LabelStudioAnswers
         "ranges",
     ];
 
-    /// <returns>Sorted, so that equal answers are written alike.</returns>
+    /// <returns>The answers in sorted order, so that equal answers serialize to the same JSON.</returns>
     /// <exception cref="FormatException">The result is malformed.</exception>
     public static LabelAnswer[] Read(LabelStudioObject annotation)
     {
@@ -122,7 +122,10 @@ static class LabelStudioAnswers
         };
     }
 
-    /// <summary>In HTML, <c>start</c> is an XPath. Audio has a length or a channel.</summary>
+    /// <summary>
+    /// Whether the region is a span of plain text. In HTML, <c>start</c> is an XPath instead of a number, and an audio
+    /// region has a length or a channel.
+    /// </summary>
     static bool IsTextSpan(LabelStudioObject result, LabelStudioObject value) =>
         FindNumber(value, "start") is not null
         && !value.Has("startOffset")

@@ -4,8 +4,9 @@ using Pipeline.Features.Imports.LabelStudio;
 namespace Pipeline.Features.Imports.Labels.LabelStudio;
 
 /// <summary>
-/// Adds the labels of one task. Their keys depend only on the current state, so all routes give the same ids. They
-/// include the task, because removing duplicated tasks moves annotations without changing them.
+/// Adds the labels of one task. Their keys depend only on the current state, so webhooks, exports and connectors
+/// produce the same ids. The keys include the task, because when Label Studio removes duplicate tasks, it moves their
+/// annotations to another task without changing them.
 /// </summary>
 sealed class LabelStudioLabels(ImportSession session, string projectId, string taskId, LabelStudioObject? task)
 {
@@ -14,7 +15,10 @@ sealed class LabelStudioLabels(ImportSession session, string projectId, string t
     /// <summary>What a connector requests in addition to <see cref="LabelStudioTask.ListedFields"/>.</summary>
     public const string ListedFields = "data,predictions";
 
-    /// <param name="task">If the input has it. It is copied, so that an invalid field can't reject its work.</param>
+    /// <param name="task">
+    /// The task, if the input has it. It is copied, so that an invalid field that only labels need doesn't cause the
+    /// task's work to be rejected.
+    /// </param>
     /// <returns>Null if labels are off.</returns>
     public static LabelStudioLabels? Of(
         ImportSession session,
@@ -55,7 +59,10 @@ sealed class LabelStudioLabels(ImportSession session, string projectId, string t
         }
     }
 
-    /// <summary>The submission's id is the annotation's, because a deletion webhook has nothing else.</summary>
+    /// <summary>
+    /// Withdraws the label of an annotation. The annotation's id is the submission id, because a deletion webhook has
+    /// no other identifier.
+    /// </summary>
     public static void Withdraw(ImportSession session, string projectId, string taskId, string id, DateTimeOffset at) =>
         session.Labels?.Add(
             new ImportedLabel(
@@ -68,7 +75,10 @@ sealed class LabelStudioLabels(ImportSession session, string projectId, string t
             )
         );
 
-    /// <summary>Only the last version is known, so the author of an edited annotation gets no label from it.</summary>
+    /// <summary>
+    /// Adds the label of an annotation. Only its last version is known, so after an edit the label belongs to the
+    /// editor, and not to the original author.
+    /// </summary>
     public void AddAnnotation(LabelStudioObject json, LabelStudioAnnotation annotation, string location)
     {
         var at = Latest(annotation.Created, json.Time("updated_at"));
@@ -95,12 +105,13 @@ sealed class LabelStudioLabels(ImportSession session, string projectId, string t
         foreach (var annotation in annotations.Where(a => a.Flag("was_cancelled") != true))
             if (annotation.Id("id") is { } id)
                 present[id] = annotation.Time("created_at");
-        // An export can be filtered, for example to ground truth.
+        // A missing annotation counts as deleted only if the task's own count agrees, because an export can be
+        // filtered, for example to ground truth.
         var completeAt = task.Id("total_annotations") == $"{present.Count}" ? task.Time("updated_at") : null;
         session.Labels!.Add(new TaskSnapshot(projectId, taskId, created, completeAt ?? created, present));
     }
 
-    /// <summary>Most exports list a task's predictions only by their ids.</summary>
+    /// <summary>Adds the predictions that have a result. Most exports list only their ids.</summary>
     void AddPredictions(IEnumerable<LabelStudioObject> predictions, string location)
     {
         foreach (var prediction in predictions.Where(p => p.Has("result")))
@@ -138,7 +149,8 @@ sealed class LabelStudioLabels(ImportSession session, string projectId, string t
             };
             foreach (var question in LabelStudioAnswers.RatedQuestions(json))
                 session.RatedQuestions.Declare(projectId, question);
-            // Marking one annotation removes the mark of the others, and leaves their times as they are.
+            // Gold has its own key, because the mark can change while the time doesn't: marking one annotation as
+            // ground truth unmarks the others without updating their times.
             var key =
                 Key(projectId, taskId, id, at) + (role is LabelRole.Gold or LabelRole.ImportedGold ? ":gold" : "");
             session.Labels!.Add(

@@ -4,7 +4,10 @@ using Pipeline.Features.Imports.LabelStudio;
 
 namespace Pipeline.Features.Imports.Labels.LabelStudio;
 
-/// <summary>Hashes a task's data, however its JSON is written. Hashes are stored, so this can never change.</summary>
+/// <summary>
+/// Hashes a task's data, regardless of how its JSON is formatted or ordered. Hashes are stored, so this can never
+/// change.
+/// </summary>
 static partial class TaskHash
 {
     /// <returns>Null if the task has no data.</returns>
@@ -13,7 +16,8 @@ static partial class TaskHash
         if (task?.Field("data") is not { ValueKind: JsonValueKind.Object } data || data.GetPropertyCount() == 0)
             return null;
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        // The only field of an uploaded file is stored as $undefined$, and not every route renames it.
+        // Ignore the name of a single field. Label Studio stores the only field of an uploaded file as $undefined$, and
+        // not all of its APIs and exports rename it.
         Append(hash, data.GetPropertyCount() == 1 ? data.EnumerateObject().First().Value : data);
         return Convert.ToHexStringLower(hash.GetHashAndReset(), 0, 16);
     }
@@ -42,7 +46,10 @@ static partial class TaskHash
             Write(UploadedFile().Replace(LabelStudioObject.TextOf(json), "upload/$1"));
     }
 
-    /// <summary>The path has the project and a random prefix: <c>/data/upload/2/ec1f822e-street.png</c>.</summary>
+    /// <summary>
+    /// Matches the path of an uploaded file, such as <c>/data/upload/2/ec1f822e-street.png</c>. The project and the
+    /// random prefix are left out of the hash.
+    /// </summary>
     [GeneratedRegex(@"^(?:\S{0,500}[/=])?upload/[0-9]+/[0-9a-f]{8}-([^/?]+)(?:\?\S*)?$")]
     private static partial Regex UploadedFile();
 }

@@ -1,7 +1,13 @@
 namespace Pipeline.Features.Imports.Labels.LabelStudio;
 
-/// <summary>A task in an export or a pull. These show a deleted annotation only by its absence.</summary>
-/// <param name="CompleteAt">The time up to which no annotation is missing. Later ones may be newer than the file.</param>
+/// <summary>
+/// The state of a task in an export or a connector's pull. Neither reports deletions, so a deleted annotation is
+/// detected by its absence.
+/// </summary>
+/// <param name="CompleteAt">
+/// The time up to which the list of annotations is complete. An annotation that was stored later may just be newer than
+/// the file.
+/// </param>
 /// <param name="Annotations">When each annotation was created, by its id.</param>
 sealed record TaskSnapshot(
     string ProjectId,
@@ -14,7 +20,7 @@ sealed record TaskSnapshot(
     /// <returns>A time by which the submission was deleted, or null if it may still exist.</returns>
     public DateTimeOffset? DeletedAt(StoredSubmission stored)
     {
-        // A label from before its annotation or task was created belongs to an earlier one with the same id.
+        // If a label is older than its annotation or task, it belongs to a deleted one whose id was reused.
         var goneBefore =
             Annotations.TryGetValue(stored.SubmissionId, out var created) ? created
             : stored.SubmissionId.StartsWith(LabelStudioLabels.PredictionPrefix, StringComparison.Ordinal) ? CreatedAt

@@ -10,14 +10,20 @@ static class FreeText
 {
     const int SampleCells = 1000;
 
-    /// <summary>Hashes a task's content. Ids are stored, so this can never change.</summary>
+    /// <summary>
+    /// Returns the cell if it looks like an id, or a hash if it looks like the task's content. Ids are stored, so this
+    /// can never change.
+    /// </summary>
     public static string ToTaskId(string cell) =>
         (!IsAsciiWord(cell) && (IsSentence(cell) || (cell.Any(char.IsWhiteSpace) && !cell.Any(char.IsDigit))))
         || (cell.Length > 0 && !IdRules.IsValid(cell))
             ? $"text-{(ulong)RowKeys.Digest(TaskText.ToId(cell)):x16}"
             : cell;
 
-    /// <summary>Rejects a column that was chosen by its name and has mostly distinct sentences.</summary>
+    /// <summary>
+    /// Rejects a column that was detected by its name, and not chosen by a parameter, if it mostly holds distinct
+    /// sentences.
+    /// </summary>
     public static async Task<Problem?> CheckAsync(LabelTable table, CancellationToken cancellationToken)
     {
         string[] fields =
@@ -28,7 +34,7 @@ static class FreeText
         {
             if (table.Columns.IndexOf(field) is not { } index)
                 continue;
-            // People who agree on a task repeat its text, so it counts once.
+            // Count a text once per task, because people who agree on the task give the same answer.
             var sample = await table
                 .Rows.ReadAsync(table.File, cancellationToken)
                 .Select(row => (Task: row.At(table.Columns.IndexOf(LabelColumns.Task)), Cell: row.At(index)))
@@ -50,7 +56,9 @@ static class FreeText
 
     static bool IsAsciiWord(string cell) => !cell.AsSpan().ContainsAnyExceptInRange('!', '~');
 
-    /// <summary>Three words, or ten letters of a script such as Chinese, which has no spaces.</summary>
+    /// <summary>
+    /// Whether the cell has at least three words, or at least ten letters of a script without spaces, such as Chinese.
+    /// </summary>
     static bool IsSentence(string cell) =>
         cell.Split((char[]?)null, 3, StringSplitOptions.RemoveEmptyEntries).Length == 3
         || cell.Count(c => char.GetUnicodeCategory(c) == UnicodeCategory.OtherLetter) >= 10;

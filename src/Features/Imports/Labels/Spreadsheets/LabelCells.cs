@@ -7,7 +7,9 @@ namespace Pipeline.Features.Imports.Labels.Spreadsheets;
 /// <summary>Reads the cells of a label table, however a spreadsheet program or pandas has saved them.</summary>
 static partial class LabelCells
 {
-    /// <param name="separator">What stands between several classes, besides a line break. It may be empty.</param>
+    /// <param name="separator">
+    /// The separator between several classes in one cell, in addition to a line break. It may be empty.
+    /// </param>
     /// <exception cref="FormatException">The cell is malformed.</exception>
     public static LabelAnswer ToAnswer(string cell, string question, AnswerKind kind, string separator)
     {

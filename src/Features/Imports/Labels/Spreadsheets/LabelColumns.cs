@@ -4,7 +4,10 @@ using Pipeline.Features.Imports.Spreadsheets.Cells;
 
 namespace Pipeline.Features.Imports.Labels.Spreadsheets;
 
-/// <summary>A column of answers. A person or question that it stands for takes the place of the row's.</summary>
+/// <summary>
+/// A column of answers. In a table with one column per person or per question, <c>Person</c> or <c>Question</c> is set
+/// and overrides the row's value.
+/// </summary>
 sealed record AnswerColumn(int Index, bool HasRatings, string? Person = null, string? Question = null);
 
 /// <summary>Finds the columns of a label table: first from the parameters, then by their names.</summary>
@@ -55,7 +58,10 @@ sealed class LabelColumns
     readonly IReadOnlyList<string> _names;
     readonly Dictionary<string, int[]> _indexes = [];
 
-    /// <param name="work">Set if the table also has work. A column such as a count of boxes then keeps its meaning.</param>
+    /// <param name="work">
+    /// Set if the table also has work. Columns that the work uses, such as a count of boxes, then aren't detected as
+    /// labels.
+    /// </param>
     public LabelColumns(IReadOnlyList<string> names, TableMapping mapping, TablePlan? work)
     {
         (_names, Fields) = (names, new(names, mapping));
@@ -108,7 +114,8 @@ sealed class LabelColumns
             Answer == Spans ? AnswerKind.Spans
             : Answer == Boxes ? AnswerKind.Boxes
             : AnswerKind.Choices;
-        // Columns such as "topic" and "mood" are different questions, but "label" and "answer" aren't.
+        // A specific column name such as "topic" or "mood" becomes the question. Generic names such as "label" and
+        // "answer" all map to the same question.
         var own = IndexOf(Answer) is { } column ? ColumnNames.Normalize(names[column]) : "";
         DefaultQuestion = mapping.DefaultQuestion
             ?? (
@@ -134,7 +141,7 @@ sealed class LabelColumns
     /// <summary>The first unknown or ambiguous column.</summary>
     public Problem? Problem { get; private set; }
 
-    /// <summary>The field without which this isn't a table of labels or of gold, or null.</summary>
+    /// <summary>The required field that is missing for a table of labels or of gold, or null.</summary>
     public string? Missing { get; }
 
     /// <summary>The field that holds the person's answer.</summary>
@@ -187,7 +194,10 @@ sealed class LabelColumns
             _ => field == Answer ? LabelCells.Describe(Kind) : "text",
         };
 
-    /// <summary>In a timesheet, a category is a kind of work, and a response may be the work itself.</summary>
+    /// <summary>
+    /// Whether the name is unambiguous in a table that also has work. In a timesheet, "category" is a kind of work, and
+    /// "response" may be the work itself.
+    /// </summary>
     static bool IsClearInWork(string field, string name) =>
         field == Label
             ? name is "label" or "labels" or "class" or "标签"
@@ -206,7 +216,10 @@ sealed class LabelColumns
             _ => false,
         };
 
-    /// <param name="personInName">Where a column's name has the person, if it also has the question.</param>
+    /// <param name="personInName">
+    /// Whether the person comes first or last in a column name that also has the question. Null if the name is only the
+    /// person.
+    /// </param>
     AnswerColumn ToAnswerColumn(int index, string? personInName)
     {
         var column = new AnswerColumn(index, RatedQuestions.IsRatingName(_names[index]));
@@ -224,7 +237,8 @@ sealed class LabelColumns
     }
 
     /// <summary>
-    /// The id of the person or question that a column stands for. Its number replaces an unclear name.
+    /// The id of the person or question that a column stands for. It is the column's name, or its number if the name is
+    /// empty or not unique.
     /// </summary>
     string IdOf(int index, Func<string, string> clean) =>
         clean(_names[index]) is { Length: > 0 } name && _names.Count(other => clean(other) == name) == 1

@@ -18,7 +18,9 @@ sealed record RowLabel(
     string Location
 )
 {
-    /// <summary>The row's time if it is read in UTC. Set only if the team's zone applies instead.</summary>
+    /// <summary>
+    /// The row's time as it would be read in UTC. Set only if the row was read in the team's time zone.
+    /// </summary>
     public DateTimeOffset? AtInUtc { get; init; }
 }
 
@@ -46,7 +48,9 @@ sealed class LabelRowReader(LabelColumns columns, TableMapping mapping, RowTimes
     /// <param name="workRow">
     /// The row's work, whose ids and time its labels share. Null if the table has no work.
     /// </param>
-    /// <param name="reports">Whether to report what is left out. Each row is read twice.</param>
+    /// <param name="reports">
+    /// Whether to report what is left out. Each row is read twice, and only one pass reports.
+    /// </param>
     public List<RowLabel> Read(TableRow row, int position, ReadRow? workRow, bool reports)
     {
         var (work, zone) = (workRow?.Work, workRow?.Zone ?? mapping.Zone);
@@ -172,7 +176,10 @@ sealed class LabelRowReader(LabelColumns columns, TableMapping mapping, RowTimes
             session.Ignore("rows without a label");
     }
 
-    /// <summary>Remembers the names that aren't totals, because the check is slow and people repeat.</summary>
+    /// <summary>
+    /// Whether the row is a total. Names that aren't totals are cached, because the check is slow and the same people
+    /// occur in many rows.
+    /// </summary>
     bool IsTotal(TableRow row)
     {
         var name = columns.Fields.Cell(TableField.UserId, row.Cells);

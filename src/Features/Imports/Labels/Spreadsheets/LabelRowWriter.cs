@@ -12,7 +12,7 @@ namespace Pipeline.Features.Imports.Labels.Spreadsheets;
 /// </summary>
 sealed class LabelRowWriter(ImportSession session, LabelImport labels, AnswerKind kind, string separator)
 {
-    /// <summary>A label and its gold for each row of the largest spreadsheet.</summary>
+    /// <summary>Enough for one label and one gold answer in each row of the largest possible spreadsheet.</summary>
     const int LabelsMax = 2 * 1_048_576;
 
     const int CachedAnswersMax = 1000;
@@ -58,7 +58,7 @@ sealed class LabelRowWriter(ImportSession session, LabelImport labels, AnswerKin
     /// <summary>The second pass over the same rows.</summary>
     public async Task WriteAsync(IAsyncEnumerable<RowLabel> rows, CancellationToken cancellationToken)
     {
-        // In the order of the file, so that no row is hashed again.
+        // Sort the submissions into file order, so that this pass doesn't have to hash each row again.
         var (positions, submissions) = (_last.Values.Select(last => last.Position).ToArray(), _last.Keys.ToArray());
         Array.Sort(positions, submissions);
         var next = 0;
@@ -89,7 +89,7 @@ sealed class LabelRowWriter(ImportSession session, LabelImport labels, AnswerKin
         labels.LeaveOut(row.Location, isSame ? Repeated : Replaced);
         if (row.UserId != session.SystemUser)
             session.Ignore("labels that a later row replaces");
-        // With times, a later answer is a correction.
+        // Warn only if the rows have no times. With times, a later answer is just a correction.
         if (!isSame && row.At is null)
             session.Warn(
                 "replaced_labels",
@@ -134,7 +134,8 @@ sealed class LabelRowWriter(ImportSession session, LabelImport labels, AnswerKin
         CheckSpelling(row, label.Answers[0]);
         var latest = _stored.GetValueOrDefault(submission);
         var storedAt = new DateTimeOffset(latest.At, TimeSpan.Zero);
-        // A label that was imported in UTC keeps its time, or a correction could be older than the stored version.
+        // If the row was imported in UTC before the team's zone applied, keep the stored time. Otherwise a correction
+        // could be older than the stored version, and wouldn't count.
         var ownTime = AsStored(row.AtInUtc) == storedAt ? storedAt : AsStored(row.At);
         if (latest.Content == content && (ownTime ?? storedAt) == storedAt)
         {
@@ -148,7 +149,8 @@ sealed class LabelRowWriter(ImportSession session, LabelImport labels, AnswerKin
                     + "replace the imports that have them."
             );
         var at = ownTime ?? (storedAt > session.ReceivedAt ? storedAt : session.ReceivedAt);
-        // The key names the version that this one replaces, so a return to an earlier answer gets a new id.
+        // The key includes the id of the version that this one replaces. So if an answer changes from A to B and back
+        // to A, the second A gets a new id and isn't dropped as a duplicate.
         var key =
             $"{label.SubmissionId}:{content:x16}:{ownTime?.UtcTicks}:{(at < storedAt ? Guid.Empty : latest.EventId)}";
         labels.Add(new ImportedLabel(key, at, row.UserId, row.ProjectId, label, row.Location) { AnsweredAt = ownTime });
@@ -167,7 +169,7 @@ sealed class LabelRowWriter(ImportSession session, LabelImport labels, AnswerKin
         return (answers, content);
     }
 
-    /// <summary>PostgreSQL keeps microseconds.</summary>
+    /// <summary>Truncates the time to microseconds, as PostgreSQL does.</summary>
     static DateTimeOffset? AsStored(DateTimeOffset? at) =>
         at?.AddTicks(-(at.Value.Ticks % TimeSpan.TicksPerMicrosecond));
 
@@ -175,7 +177,7 @@ sealed class LabelRowWriter(ImportSession session, LabelImport labels, AnswerKin
     {
         _spellings.Add(TableField.UserId, row.UserId);
         _spellings.Add(TableField.ProjectId, row.ProjectId);
-        // The check ignores punctuation, but the classes 1 and -1 don't look alike.
+        // Check only classes with letters. The check ignores punctuation, so it would report 1 and -1 as similar.
         foreach (
             var choice in answer.Choices.Where(c => c.Length <= LabelLimits.ClassCharactersMax && c.Any(char.IsLetter))
         )

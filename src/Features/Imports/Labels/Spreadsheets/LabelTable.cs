@@ -77,7 +77,8 @@ sealed record LabelTable(ImportFile File, TableMapping Mapping, TablePlan? Work,
             yield break;
         }
         var reader = new TableReader(Work, [], File, new WorkTimeline(Mapping.Zone, now));
-        // In JSON, the labels have further columns, because work has no lists.
+        // Each row is read both ways. In JSON, arrays are columns for labels but are skipped for work, so the two sets
+        // of cells differ.
         await foreach (
             var (row, cells) in Rows.ReadAsync(File, cancellationToken).Zip(Work.ReadAsync(File, cancellationToken))
         )
@@ -85,14 +86,17 @@ sealed record LabelTable(ImportFile File, TableMapping Mapping, TablePlan? Work,
                 yield return (row, work);
     }
 
-    /// <summary>Files that were joined repeat their header.</summary>
+    /// <summary>Skips repeats of the header, which occur if several files were concatenated.</summary>
     IAsyncEnumerable<TableRow> DataRowsAsync(CancellationToken cancellationToken)
     {
         string[] header = [.. Rows.Columns.Select(CellText.Clean)];
         return Rows.ReadAsync(File, cancellationToken).Where(row => !row.Cells.SequenceEqual(header));
     }
 
-    /// <summary>A column named gold marks rows if it holds only yes and no, and these aren't the table's classes.</summary>
+    /// <summary>
+    /// Whether a column named gold flags the rows that are gold, instead of holding the correct answer. It does if it
+    /// has only yes and no values that don't occur as answers.
+    /// </summary>
     async Task<bool> IsGoldAFlagAsync(CancellationToken cancellationToken)
     {
         if (
@@ -117,7 +121,7 @@ sealed record LabelTable(ImportFile File, TableMapping Mapping, TablePlan? Work,
             if (LabelCells.ToFlag(gold) is null || marks.Overlaps(classes))
                 return false;
         }
-        // With one class so far, such as 0, the gold may be the other one.
+        // If the only answer is a value such as 0, a gold value such as 1 may be the other class and not a flag.
         return marks.Count > 0 && (hasOtherClasses || classes.Count > 1);
     }
 

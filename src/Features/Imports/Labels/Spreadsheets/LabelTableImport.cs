@@ -5,8 +5,8 @@ using Pipeline.Features.Imports.Spreadsheets.Cells;
 namespace Pipeline.Features.Imports.Labels.Spreadsheets;
 
 /// <summary>
-/// Decides whether a table has labels, and reports how they are read. A table that can be read as work remains work,
-/// so that turning labels on changes nobody's hours or pay.
+/// Decides whether a table has labels, and reports how they are read. A table that can be read as work is still
+/// imported as work, so that turning labels on doesn't change anyone's hours or pay.
 /// </summary>
 sealed class LabelTableImport(ImportFile file, TableMapping mapping, ImportSession session)
 {
@@ -35,7 +35,8 @@ sealed class LabelTableImport(ImportFile file, TableMapping mapping, ImportSessi
             if (table.Columns.Missing is not null && !IsRequested && !table.Columns.Has(table.Columns.Answer))
                 return;
             if ((Check(table) ?? await table.ImportAsync(session, cancellationToken)) is { } problem)
-                // A new task column would change the keys of the work, which could then count twice.
+                // Choosing a task column changes the keys of the work rows, so work that is already imported would
+                // count twice.
                 Warn(
                     problem.Parameter == LabelColumns.Task
                         ? $"{problem.Detail} If the work is already imported, also add labels_only=true."
@@ -60,7 +61,8 @@ sealed class LabelTableImport(ImportFile file, TableMapping mapping, ImportSessi
         var mayHaveOnlyLabels = (notWork?.Code, notWork?.Parameter) switch
         {
             (null, _) or ("missing_column", "timestamp") => true,
-            // Work has no raters, and reads a column named labels or boxes as a count.
+            // These errors can come from a label table: the rules for work don't know names such as "rater", and they
+            // read a column named labels or boxes as a count.
             ("missing_column", "user_id") or ("unreadable_column", "count") => session.Labels is not null,
             _ => false,
         };

@@ -3,13 +3,16 @@ using System.Text.RegularExpressions;
 namespace Pipeline.Features.Imports.Spreadsheets.Cells;
 
 /// <summary>
-/// Forms such as <c>9.00</c>, <c>9h30</c> and <c>9 am</c>, which are times only in a column of times.
+/// Parses times, including forms such as <c>9.00</c>, <c>9h30</c> and <c>9 am</c>, which are accepted only in a column
+/// of times of day.
 /// </summary>
 static partial class ClockText
 {
     const int CharactersMax = 100;
 
-    /// <param name="hasDottedTimes">Whether <c>0.30</c> is half past midnight instead of a part of a day.</param>
+    /// <param name="hasDottedTimes">
+    /// Whether <c>0.30</c> means 0:30, instead of 0.3 days as in a spreadsheet's serial time.
+    /// </param>
     /// <returns>Null if the text isn't a valid time for the field.</returns>
     public static ParsedTime? Parse(TableField field, string text, TableReading reading, bool hasDottedTimes)
     {
@@ -48,7 +51,10 @@ static partial class ClockText
     [GeneratedRegex("^(?!24:00(:00)?$)(2[4-9]|3[0-9]|4[0-8])(?=:)")]
     private static partial Regex PastMidnight();
 
-    /// <summary>Programs write the day after a spreadsheet's day zero as 1 January 1900.</summary>
+    /// <summary>
+    /// Matches the markers for the next day. They include 1 January 1900, which is how spreadsheet programs display the
+    /// date of a time between 24:00 and 48:00.
+    /// </summary>
     [GeneratedRegex(
         @"^(1900[-/]0?1[-/]0?1|0?1[/.]0?1[/.]1900)[ T]|\(?(次日|翌日|隔天|第二天|next day)\)?|\(?\+1( ?d| day)?\)?$",
         RegexOptions.IgnoreCase

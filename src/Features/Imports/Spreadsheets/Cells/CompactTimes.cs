@@ -1,7 +1,8 @@
 namespace Pipeline.Features.Imports.Spreadsheets.Cells;
 
 /// <summary>
-/// Dates and times that are only digits. They could be any number, so only parameters make them times.
+/// Dates and times that are only digits, such as <c>261116</c> and <c>1730</c>. They could be any number, so they are
+/// read as dates and times only if the request's parameters say so.
 /// </summary>
 static class CompactTimes
 {

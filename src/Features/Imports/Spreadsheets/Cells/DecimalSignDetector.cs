@@ -16,9 +16,9 @@ sealed class DecimalSignDetector(DecimalSign defaultSign)
     }
 
     /// <summary>
-    /// A count is a whole number, so <c>1.234</c> shows that the decimal sign is a comma. <c>1,000</c> is a thousand,
-    /// because nobody writes 1 that way. <c>1.000</c> is ambiguous: programs write 1 that way, and in some countries it
-    /// is a thousand.
+    /// Uses the fact that a count is a whole number. <c>1.234</c> must be 1234, so the decimal sign is a comma.
+    /// <c>1,000</c> is a thousand, because 1 is never written that way. <c>1.000</c> is ambiguous: programs write 1
+    /// that way, and in some countries it is a thousand.
     /// </summary>
     public void AddCount(string location, string text, ParsedNumber number)
     {

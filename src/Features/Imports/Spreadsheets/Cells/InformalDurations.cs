@@ -29,14 +29,15 @@ static partial class InformalDurations
     }
 
     /// <summary>
-    /// An end before the start may be in the afternoon or on the next day, so it needs a 24-hour clock.
+    /// Converts a range of times to minutes. An end before the start could be in the afternoon or on the next day, so
+    /// it is accepted only if the start shows a 24-hour clock, as in <c>22:00-6:00</c>.
     /// </summary>
     static string Between(string startText, string endText)
     {
         ParsedTime? Parse(string text) => ClockText.Parse(TableField.Start, text, TableReading.Current, true);
         if ((Parse(startText), Parse(endText)) is not ({ HasDate: false } start, { HasDate: false } end))
             return "";
-        // 2h-3h is an estimate.
+        // A text such as 2h-3h is an estimated duration, and not a range of times.
         if (start.TimeOfDay?.Hours < 6 && !startText.AsSpan().ContainsAny(':', 'm'))
             return "";
         var minutes = (end.TimeOfDay - start.TimeOfDay)?.TotalMinutes;

@@ -50,7 +50,7 @@ sealed partial record ParsedDuration
     /// <summary>Whether it could also be a time of day, such as <c>09:12:40</c>.</summary>
     public bool MayBeTimeOfDay { get; private set; }
 
-    /// <summary>The first reading that accepts this form.</summary>
+    /// <summary>The earliest <see cref="TableReading"/> that accepts this form.</summary>
     public TableReading Since { get; private set; }
 
     /// <summary>Whether it is a number and nothing else.</summary>
@@ -75,7 +75,9 @@ sealed partial record ParsedDuration
         return milliseconds <= LongestMilliseconds ? milliseconds : null;
     }
 
-    /// <summary>Each reading of a row parses the same cell, one after another.</summary>
+    /// <summary>
+    /// Caches the last result, because the same cell is parsed once for each <see cref="TableReading"/>.
+    /// </summary>
     [ThreadStatic]
     static (string? Text, ParsedDuration? Duration) _last;
 

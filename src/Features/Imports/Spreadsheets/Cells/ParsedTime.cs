@@ -20,7 +20,8 @@ enum DateOrder
 sealed partial record ParsedTime
 {
     /// <summary>
-    /// Earlier two-digit years are implausible for annotation work. So in <c>26-12-01</c>, the year comes first.
+    /// The earliest two-digit year that is plausible for annotation work. For example, <c>26-12-01</c> can't be in
+    /// 2001, so its year comes first.
     /// </summary>
     const int ShortYearMin = 15;
 
@@ -38,7 +39,7 @@ sealed partial record ParsedTime
     /// <summary>The orders in which the date is valid. Any if the order is evident or there is no date.</summary>
     public DateOrder Orders { get; private set; } = DateOrder.Any;
 
-    /// <summary>Every country that writes dates with dots puts the day first.</summary>
+    /// <summary>Whether the date is written with dots. Every country that does so puts the day first.</summary>
     public bool HasDots { get; private set; }
 
     public bool HasDate => _date is not null || _parts.First is not null;
@@ -57,7 +58,7 @@ sealed partial record ParsedTime
 
     public ParsedTime AsMorning() => this with { MayBeAfternoon = false };
 
-    /// <summary>Whether the legacy reading rejects this form.</summary>
+    /// <summary>Whether <see cref="TableReading.First"/> rejects this form.</summary>
     public bool IsNewForm { get; private set; }
 
     /// <summary>Null if there is no date, or if it isn't valid in this order.</summary>
@@ -70,7 +71,9 @@ sealed partial record ParsedTime
             : DateOf(_parts.Third, _parts.Second, _parts.First)
         );
 
-    /// <summary>Each reading of a row parses the same cell, one after another.</summary>
+    /// <summary>
+    /// Caches the last result, because the same cell is parsed once for each <see cref="TableReading"/>.
+    /// </summary>
     [ThreadStatic]
     static (string? Text, ParsedTime? Time) _last;
 
@@ -119,7 +122,8 @@ sealed partial record ParsedTime
     /// </returns>
     string? ReadDate(string text)
     {
-        // Some weekdays start like a month: mardi, martes, maandag.
+        // Skip a leading weekday, unless the word is the month of a date. Some weekdays start like a month: mardi,
+        // martes, maandag.
         if (Weekday().Match(text) is { Success: true } weekday && !Named().IsMatch(text))
             text = text[weekday.Length..];
         var match = YearFirst().Match(text) is { Success: true } iso ? iso : Named().Match(text);

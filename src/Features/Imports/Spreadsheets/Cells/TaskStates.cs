@@ -41,9 +41,10 @@ static class TaskStates
         };
 
     /// <summary>
-    /// A row keeps its date when its status changes, so all its states have the same time. This rank, the usual order
-    /// of the workflow, decides which one is the latest. At the same time, a verdict follows a submission, and
-    /// <c>reopen</c> and <c>delete</c> follow a verdict.
+    /// Ranks a status by the usual order of the workflow. A row keeps its date when its status changes, so all its
+    /// status events would have the same time. The rank is added to that time as microseconds, which decides which
+    /// status is the latest. If two ranks are equal, a verdict is applied after a submission, and <c>reopen</c> and
+    /// <c>delete</c> after a verdict.
     /// </summary>
     public static int RankOf(string type) =>
         EventWords.Task.Find(type) switch

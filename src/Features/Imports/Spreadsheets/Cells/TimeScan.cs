@@ -46,8 +46,9 @@ sealed class TimeScan(TableColumns columns, TableMapping mapping)
     }
 
     /// <summary>
-    /// A column of nothing but midnights usually holds dates or placeholders. It holds times if the other end of the
-    /// same period has times, as in a shift from 16:00 to 00:00.
+    /// The fields whose columns have times of day. A column in which every time is midnight usually holds dates or
+    /// placeholders. It counts as times only if the column for the other end of the same period has times, as in a
+    /// shift from 16:00 to 00:00.
     /// </summary>
     public HashSet<TableField> FieldsWithTimeOfDay()
     {

@@ -4,7 +4,8 @@ namespace Pipeline.Features.Imports.Spreadsheets.Cells;
 static class ZoneAbbreviations
 {
     /// <summary>
-    /// The usual offset in hours, or null if none prevails, and the other offsets that share the name.
+    /// For each name, the usual offset in hours and the other offsets that have the same name. The usual offset is null
+    /// if no meaning is clearly the most common.
     /// </summary>
     static readonly Dictionary<string, (double? Usual, double[] Others)> Offsets = new (
         string Names,

@@ -4,8 +4,9 @@ using Pipeline.Features.Imports.Spreadsheets.Cells;
 namespace Pipeline.Features.Imports.Spreadsheets.Columns;
 
 /// <summary>
-/// Patterns for the fields that <see cref="ColumnNames"/> leaves without a column. They take normalized names. A
-/// pattern lists every word that it allows, because <c>Video seconds</c> and <c>Planned hours</c> aren't working time.
+/// Patterns for the fields for which <see cref="ColumnNames"/> finds no column. They match normalized names. A pattern
+/// lists every word that it allows, because names such as <c>Video seconds</c> and <c>Planned hours</c> aren't working
+/// time.
 /// </summary>
 static partial class ColumnGuesses
 {
@@ -42,7 +43,8 @@ static partial class ColumnGuesses
         if (ClockFormat().Match(name) is { Success: true } format)
             return format.Groups["hours"].Success ? DurationUnit.Hours : DurationUnit.Minutes;
         var words = name.Split(' ');
-        // In "worker s time", the letter is what is left of an apostrophe.
+        // A single letter is a unit only at the end. "Worker's time" is normalized to "worker s time", where s doesn't
+        // mean seconds.
         return
             words
                 .Where((word, i) => word.Length > 1 || i == words.Length - 1)
@@ -55,7 +57,8 @@ static partial class ColumnGuesses
     }
 
     /// <summary>
-    /// Whether the name is a known one with a note on its format, such as <c>Start (hh:mm)</c>. It isn't normalized.
+    /// Whether the name is a known one followed by a note on its format, such as <c>Start (hh:mm)</c>. Pass the name as
+    /// it is written, and not normalized.
     /// </summary>
     public static bool FitsWithoutFormat(TableField field, string name) =>
         (field.IsTime() || field is TableField.Duration or TableField.Break)

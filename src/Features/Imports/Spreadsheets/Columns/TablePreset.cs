@@ -93,7 +93,7 @@ sealed record TablePreset(
     public static TablePreset? Find(IReadOnlyList<string> header) =>
         All.FirstOrDefault(preset => preset.Header.All(names => FindColumn(names, header) is not null));
 
-    /// <summary>Adds the preset's parameters, except where the user's own say something about the same thing.</summary>
+    /// <summary>Adds the preset's parameters, except for fields that the request already configures.</summary>
     public TableMapping Apply(TableMapping mapping, IReadOnlyList<string> header)
     {
         bool IsOpen(TableField field) =>

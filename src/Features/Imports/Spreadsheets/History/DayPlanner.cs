@@ -3,12 +3,15 @@ using Pipeline.Features.Imports.Spreadsheets.Rows;
 namespace Pipeline.Features.Imports.Spreadsheets.History;
 
 /// <summary>
-/// Moves new rows that have only a date next to the time that earlier imports took up on that day. Overlapping time
-/// would count only once.
+/// Assigns times to new rows that have only a date. They must avoid the time that earlier imports have reserved on that
+/// day, because overlapping time would count only once.
 /// </summary>
 sealed class DayPlanner(TimeZoneInfo zone, ImportSession session)
 {
-    /// <summary>What this import has placed. A dry run doesn't find that in the history.</summary>
+    /// <summary>
+    /// The time that this import has reserved so far. A dry run stores no reservations, so it can't read them back from
+    /// the history.
+    /// </summary>
     readonly Dictionary<UserDay, List<(DateTimeOffset Begin, DateTimeOffset End)>> _taken = [];
 
     /// <summary>Where each day's latest row ended, so that rows without a duration keep their order.</summary>
@@ -93,7 +96,9 @@ sealed class DayPlanner(TimeZoneInfo zone, ImportSession session)
         return row with { Time = (begin, begin + duration), Place = place };
     }
 
-    /// <summary>Work must stay on its own day, and today's work should end before now.</summary>
+    /// <summary>
+    /// Finds free time for a row. The work must stay on its own day, and today's work should end before now.
+    /// </summary>
     RowPlace FindPlace(ReadRow row, UserDay day, StoredDay stored)
     {
         DateTimeOffset Midnight(DateOnly date) => new WallTime(date, null, null).In(zone);
@@ -112,7 +117,8 @@ sealed class DayPlanner(TimeZoneInfo zone, ImportSession session)
                 if (end - begin >= duration)
                     return new([(end - duration, end)]);
         }
-        // The row is cut between its events. The last gap has no end, so everything fits.
+        // No gap is long enough, so split the row across several gaps, cutting only between its events. The last gap
+        // has no end, so everything fits.
         var step = Math.Min((double)duration.Ticks / Math.Max(1, row.Work!.Objects), RowEvents.HeartbeatInterval.Ticks);
         List<(DateTimeOffset, DateTimeOffset)> parts = [];
         foreach (var (begin, end) in stored.Gaps(dayStart, DateTimeOffset.MaxValue))

@@ -8,8 +8,9 @@ using Pipeline.Features.People.Calendar;
 namespace Pipeline.Features.Imports.Spreadsheets.History;
 
 /// <summary>
-/// Chooses the zones of a table that is sent without <c>time_zone</c>. New rows get the team's zone. Stored rows keep
-/// theirs, or they would look changed, and a task's new status could get an earlier time than its stored one.
+/// Chooses the time zones for a table that is sent without <c>time_zone</c>. New rows get the team's zone. Stored rows
+/// keep the zone in which they were imported. Otherwise they would look changed, and a task's new status could get an
+/// earlier time than its stored one.
 /// </summary>
 sealed class DefaultZones(NpgsqlDataSource database, TeamZones teams)
 {
@@ -36,7 +37,7 @@ sealed class DefaultZones(NpgsqlDataSource database, TeamZones teams)
         }
         catch (Exception e) when (StoreFilter.IsUnavailable(e))
         {
-            // The plan fails only if the table has a time without an offset.
+            // Continue with an unreadable zone. The import then fails only if the table has a time without an offset.
         }
         return mapping.With(TimeZoneInfo.Utc, ZoneSource.Unreadable);
     }
@@ -76,7 +77,10 @@ sealed class DefaultZones(NpgsqlDataSource database, TeamZones teams)
         return plan with { RowZones = zones };
     }
 
-    /// <returns>Each row's stored zone, or null for a new row. Unlisted rows are taken to be in UTC.</returns>
+    /// <returns>
+    /// The zone in which each row is stored, or null for a new row. A stored row that belongs to no listed upload is
+    /// assumed to be in UTC.
+    /// </returns>
     async Task<string?[]> FindAsync(ReadRow[] rows, ImportSession session, CancellationToken cancellationToken)
     {
         var states = await RowStates.FindAsync(rows, session, cancellationToken);

@@ -4,8 +4,8 @@ using Pipeline.Features.Imports.Spreadsheets.Rows;
 namespace Pipeline.Features.Imports.Spreadsheets.History;
 
 /// <summary>
-/// Finds rows that were imported before their file's encoding was supported. Their names were garbled, so they have
-/// other keys.
+/// Finds rows that were imported before their file's encoding was supported. Their names were garbled, so they are
+/// stored under different keys.
 /// </summary>
 /// <param name="columns">The columns under each reading.</param>
 sealed class GarbledRows(TableMapping mapping, IReadOnlyList<TableColumns> columns, ImportSession session)
@@ -43,7 +43,8 @@ sealed class GarbledRows(TableMapping mapping, IReadOnlyList<TableColumns> colum
                 .DistinctBy(c => c.Index)
         )
         {
-            // A row with an id may have the same key either way, which doesn't show how it was read.
+            // A row with an id may have the same key whether or not its names were garbled. The stored key then doesn't
+            // show how the row was read.
             if (hasOwnKey)
                 rows[index] = rows[index] with { Legacy = garbled };
             session.Warn(
@@ -56,7 +57,8 @@ sealed class GarbledRows(TableMapping mapping, IReadOnlyList<TableColumns> colum
     }
 
     /// <param name="garbledCell">
-    /// A cell that was garbled before it was cleaned, and so kept a dash or a full-width space. It may be empty.
+    /// Returns a field's cell as the earlier release read it: garbled first, and then cleaned. Cleaning then didn't
+    /// remove a dash or a full-width space, because it was garbled too. The result may be empty.
     /// </param>
     ReadRow Garble(ReadRow row, Func<string, string> garble, Func<TableField, string> garbledCell)
     {

@@ -21,8 +21,9 @@ interface ITableHistory
     );
 
     /// <summary>
-    /// Reads what the days hold and records the rows that <paramref name="decide"/> returns, while no other import of
-    /// the tenant can do so. It calls <paramref name="decide"/> exactly once. A dry run records nothing.
+    /// Reads the time that is reserved on these days, and records the rows that <paramref name="decide"/> returns. A
+    /// lock keeps the tenant's other imports from doing the same meanwhile. It calls <paramref name="decide"/> exactly
+    /// once. A dry run records nothing.
     /// </summary>
     Task RecordAsync(
         ImportSession session,

@@ -72,13 +72,14 @@ sealed class ResaveCheck(TimeZoneInfo zone, ImportSession session)
             addition = null;
         HashSet<int> overlapping = [];
         foreach (var events in ranges)
-            // Stored events that the file's known rows don't explain.
+            // The range has more stored events than the file's already imported rows account for.
             if (sums.TryGetValue(events.Key, out var stored) && stored.Events > events.Count(e => !IsNew(e)))
             {
                 var row = _rows[events.First(IsNew).Row];
                 if (IsCopy([.. events], stored))
                     copy ??= row;
-                // Consecutive shifts share one bucket at most.
+                // A row with clock times must overlap stored work in two buckets, because consecutive shifts can share
+                // one.
                 else if (row.Work!.HasOnlyDate || !overlapping.Add(events.First(IsNew).Row))
                     addition ??= row;
             }
@@ -115,11 +116,11 @@ sealed class ResaveCheck(TimeZoneInfo zone, ImportSession session)
         var rows = events.DistinctBy(e => e.Row).Count();
         if (work.HasOnlyDate)
             return events.Count == stored.Events && Math.Abs(surplus) <= rows * Minute.TotalMilliseconds / 2;
-        // A duration that is computed from two times loses their seconds.
+        // If seconds were dropped, a duration that is computed from a start and an end can be off by a minute.
         var slack = rows * (work.Milliseconds is null ? Minute : Second).TotalMilliseconds;
         var written = (work.End.TimeOfDay ?? work.Start!.Value.TimeOfDay)!.Value;
         var hasLostSeconds = written.Ticks % Minute.Ticks == 0 || stored.First.UtcTicks % Minute.Ticks == 0;
-        // The file may also have grown since.
+        // More events than are stored are allowed, because rows may have been added since the earlier import.
         return (first.At - stored.First).Duration() < (hasLostSeconds ? Minute : Second)
             && surplus >= -slack
             && (events.Count > stored.Events || (events.Count == stored.Events && surplus <= slack));

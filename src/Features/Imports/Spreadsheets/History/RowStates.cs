@@ -6,17 +6,19 @@ enum RowState
 {
     New,
 
-    /// <summary>Stored as it is read today. It may still have new events, such as more objects.</summary>
+    /// <summary>Stored under the current reading. It may still have new events, such as more objects.</summary>
     Stored,
 
-    /// <summary>Stored under an earlier reading, which differs from today's.</summary>
+    /// <summary>Stored under an earlier <see cref="TableReading"/>, which differs from the current one.</summary>
     StoredByLegacy,
 }
 
-/// <summary>Looks up rows under today's keys and under those of earlier readings.</summary>
+/// <summary>Looks up rows under their current keys and under the keys of earlier readings.</summary>
 static class RowStates
 {
-    /// <summary>Also points each row's <see cref="ReadRow.Legacy"/> at the earlier reading that is stored, if any.</summary>
+    /// <summary>
+    /// Also points each row's <see cref="ReadRow.Legacy"/> at the earlier reading that is stored, if any.
+    /// </summary>
     public static async Task<RowState[]> FindAsync(
         IList<ReadRow> rows,
         ImportSession session,
@@ -53,14 +55,16 @@ static class RowStates
     }
 
     /// <summary>
-    /// A row with an id has the same key under several readings, so its events don't show which one was used. Such a
-    /// row is recorded when it is imported under today's reading.
+    /// Whether the row has the same key under an earlier reading, as a row with an id does. Its stored events then
+    /// don't show which reading was used. So such a row is recorded in <c>imported_rows</c> when it is imported under
+    /// the current reading.
     /// </summary>
     public static bool SharesKeyWithLegacy(ReadRow row) => row.Earlier.Any(old => old.Key == row.Key);
 
     /// <summary>
-    /// The id under which a row is recorded. The second reading recorded rows too, so a row that it read differently
-    /// under the same key needs another id.
+    /// The id under which a row is recorded in <c>imported_rows</c>. Release 0.2.0 (<see cref="TableReading.Second"/>)
+    /// recorded rows too. If it read this row differently under the same key, the id gets a suffix, so that the two
+    /// records can be distinguished.
     /// </summary>
     public static Guid IdOf(ReadRow row, ImportSession session) =>
         EventIdentity.OfSource(

@@ -2,7 +2,9 @@ using Period = (System.DateTimeOffset Begin, System.DateTimeOffset End);
 
 namespace Pipeline.Features.Imports.Spreadsheets.History;
 
-/// <summary>The time that a row takes up. It has several parts only if no gap of its day was long enough.</summary>
+/// <summary>
+/// The time that is reserved for a row. It has several parts only if its day had no gap that was long enough.
+/// </summary>
 sealed record RowPlace(IReadOnlyList<Period> Parts)
 {
     /// <summary>The event at the end of a part may be a few microseconds late.</summary>
@@ -18,7 +20,10 @@ sealed record RowPlace(IReadOnlyList<Period> Parts)
     public static RowPlace Of(DateTime begin, DateTime[] pauses, DateTime end) =>
         new([.. pauses.Prepend(begin).Append(end).Chunk(2).Select(part => new Period(part[0], part[1]))]);
 
-    /// <summary>Moves a time of the unbroken row past the pauses before it.</summary>
+    /// <summary>
+    /// Maps a time within the row, computed as if the row were one continuous period, to its actual time by adding the
+    /// pauses before it.
+    /// </summary>
     public DateTimeOffset Move(DateTimeOffset time)
     {
         for (var i = 1; i < Parts.Count && time > Parts[i - 1].End + Rounding; i++)
@@ -27,13 +32,16 @@ sealed record RowPlace(IReadOnlyList<Period> Parts)
     }
 }
 
-/// <summary>The time that a person's rows without a time of day already take up on one day.</summary>
+/// <summary>The time on one day that is already reserved for a person's rows without a time of day.</summary>
 sealed class StoredDay
 {
     /// <summary>The place of each recorded row.</summary>
     public Dictionary<Guid, RowPlace> Rows { get; } = [];
 
-    /// <summary>In order, with a gap between any two. An undo leaves such gaps.</summary>
+    /// <summary>
+    /// The reserved periods, in order. Adjacent periods are merged. There can be gaps between them, for example after
+    /// an undo.
+    /// </summary>
     public List<Period> Taken { get; private set; } = [];
 
     public TimeSpan Length => TimeSpan.FromTicks(Taken.Sum(period => (period.End - period.Begin).Ticks));

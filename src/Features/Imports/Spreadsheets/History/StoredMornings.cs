@@ -3,8 +3,9 @@ using Pipeline.Features.Imports.Spreadsheets.Rows;
 namespace Pipeline.Features.Imports.Spreadsheets.History;
 
 /// <summary>
-/// Finds rows without a time of day that have no reservation, such as those of earlier releases. They were placed one
-/// after another from the morning on, so they are the unbroken run of active slots that contains the morning.
+/// Finds the time taken by stored rows that have only a date but no reservation, such as those of earlier releases.
+/// Those rows were placed one after another from the morning on. So their time is the unbroken run of active 10-second
+/// slots that contains the start of the morning.
 /// </summary>
 static class StoredMornings
 {
@@ -59,7 +60,8 @@ static class StoredMornings
                     first--;
                 while (slots.Contains(last + 1))
                     last++;
-                // Work that ends at 11:00:00 occupies the slot that starts then.
+                // Don't include the length of the last slot, because work that ends at 11:00:00 also marks the slot
+                // that starts then.
                 stored[day.Key].Take(TimeOf(first), TimeOf(last));
             }
         }

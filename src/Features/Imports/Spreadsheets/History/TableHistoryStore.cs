@@ -13,7 +13,7 @@ sealed class TableHistoryStore(NpgsqlDataSource database, Pseudonyms pseudonyms)
 /// <summary>The history for one import.</summary>
 sealed class PostgresTableHistory(NpgsqlDataSource database, Pseudonyms pseudonyms, bool isDryRun) : ITableHistory
 {
-    /// <summary>The longest number with leading zeros that is looked for.</summary>
+    /// <summary>A numeric user id is looked up with leading zeros up to this length.</summary>
     const int DigitsMax = 12;
 
     /// <summary>Blocks other reservations of time in the tenant until the transaction ends.</summary>
@@ -168,7 +168,7 @@ sealed class PostgresTableHistory(NpgsqlDataSource database, Pseudonyms pseudony
             decide([]);
     }
 
-    /// <summary>Leaves out the people who were erased while the import was running.</summary>
+    /// <summary>Inserts the rows, except those of people who were erased while the import was running.</summary>
     async Task InsertAsync(
         NpgsqlConnection connection,
         ImportSession session,
@@ -209,7 +209,10 @@ sealed class PostgresTableHistory(NpgsqlDataSource database, Pseudonyms pseudony
             .RunAsync(cancellationToken);
     }
 
-    /// <summary>An event's tool is its source name. Other source names can't be told apart from real tools.</summary>
+    /// <summary>
+    /// The tools whose events come from tables. An imported event's tool is its source name. Tables with other source
+    /// names are missed, because their names can't be distinguished from those of real tools.
+    /// </summary>
     static string[] ToolsOf(ImportSession session) => [ImporterCatalog.Table.Name, session.Source];
 
     static IEnumerable<string> WithAnyLeadingZeros(string id) =>
@@ -218,7 +221,7 @@ sealed class PostgresTableHistory(NpgsqlDataSource database, Pseudonyms pseudony
             : [id];
 
     /// <summary>After one failure, the rest of the import doesn't wait for PostgreSQL.</summary>
-    /// <param name="items">The number of items to look up. No query is needed for none.</param>
+    /// <param name="items">The number of items to look up. If it is 0, the query is skipped.</param>
     async Task<T> TryAsync<T>(ImportSession session, int items, Func<Task<T>> query)
         where T : new()
     {

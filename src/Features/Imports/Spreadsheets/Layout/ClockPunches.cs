@@ -16,11 +16,12 @@ static partial class ClockPunches
         TableField[] ofWork = [TableField.Duration, TableField.Start, TableField.Count, TableField.TaskId];
         if (!mapping.IsCurrent || ofWork.Any(columns.Has) || mapping.DefaultOf(TableField.Count) is not (null or "0"))
             return null;
-        // In a list of labeled objects, "in" and "out" describe the objects.
+        // If the table has a column such as label or class, values such as "in" and "out" describe the objects.
         if (columns.NormalizedName(TableField.AnnotationType) is not ("" or "type" or "category"))
             return null;
         var date = table.At(columns.IndexOf(TableField.Timestamp));
-        // A time clock knows no projects and objects, and it numbers the types of punches.
+        // Don't judge by the pattern of times if the table has projects, object ids or named types. A time clock has
+        // none of these, and uses numbers for its types of punches.
         var listsObjects =
             columns.Has(TableField.ProjectId)
             || ColumnGuesses.MentionsObject(columns.NormalizedName(TableField.Id))
@@ -50,7 +51,8 @@ static partial class ClockPunches
         ) ?? (date is not null && clock is not null && SpanDays(table.Keys(person), date, clock) ? clock : null);
 
     /// <summary>
-    /// Whether most days of a person have a few rows that span hours. Annotations follow each other closely.
+    /// Whether most of a person's days have a few rows that are hours apart, as punches do. Annotations follow each
+    /// other closely.
     /// </summary>
     static bool SpanDays(string[] people, ColumnProfile date, ColumnProfile clock)
     {
@@ -64,7 +66,8 @@ static partial class ClockPunches
                 Hours: row.Item
             )
         ).ToList();
-        // The first rows of an unsorted table have only a few of each day's annotations.
+        // Require rows that are sorted by day. Otherwise the sample has only a few of each day's annotations, which
+        // would look like punches.
         var isSorted = rows.Zip(rows.Skip(1)).Count(pair => pair.First.Day == pair.Second.Day) * 5 >= rows.Count * 2;
         var days = rows.GroupBy(row => (row.Person, row.Day), row => row.Hours).ToList();
         var shifts = days.Count(day => day.Count() <= 8 && day.Max() - day.Min() >= 3);

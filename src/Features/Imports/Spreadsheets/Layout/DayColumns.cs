@@ -44,7 +44,8 @@ sealed partial class DayColumns
         _period = Array.FindIndex(_labels, name =>
             days[0].IsWeekday ? Week().IsMatch(ColumnNames.Normalize(name)) : ChineseNames.Normalize(name) == "month"
         );
-        // A title doesn't say whether a period from the 26th to the 25th starts or ends in its month.
+        // If the days span two months, such as the 26th to the 25th, the month in a title could be either one. So it
+        // isn't used.
         var spansMonths = days.Any(d => d.Number < days[0].Number);
         _month = mapping.Month ?? (spansMonths ? null : DayHeader.MonthOf(_titles));
     }
@@ -132,7 +133,7 @@ sealed partial class DayColumns
             ("duration", cells == "count" ? "" : value),
             ("count", cells == "count" ? value : ""),
             ("duration_unit", _mapping.Unit?.Name ?? (cells == "minutes" ? "min" : "h")),
-            // These would describe the whole row, and not one of its days.
+            // Don't use these columns, because they describe the whole row and not one of its days.
             ("id", ""),
             ("time_of_day", ""),
             ("break", "")
@@ -212,11 +213,13 @@ sealed partial class DayColumns
             .Max(duration =>
                 duration?.Milliseconds(DurationUnit.Hours, _mapping.Sign) / DurationUnit.Hours.Milliseconds
             );
-        // Ones and halves mark attendance.
+        // Values of at most 1, such as 1 and 0.5, usually record attendance and not hours.
         return most is > 1 and <= 24 || titles.Any(title => Hours().IsMatch(title));
     }
 
-    /// <summary>A row without any values is returned once, without a date.</summary>
+    /// <summary>
+    /// Turns each filled day cell into a row. A row without any values is returned once, without a date.
+    /// </summary>
     public async IAsyncEnumerable<TableRow> ExpandAsync(IAsyncEnumerable<TableRow> rows)
     {
         var days = _days;
@@ -255,7 +258,7 @@ sealed partial class DayColumns
         }
     }
 
-    /// <summary>Weekdays below the dates may be single letters.</summary>
+    /// <summary>Whether the row has the weekdays below a header of dates. They may be single letters.</summary>
     bool IsWeekdayRow(TableRow row) =>
         _days.All(day =>
             row.At(day.Index) is "M" or "T" or "W" or "F" or "S"

@@ -11,7 +11,9 @@ sealed partial record DayHeader(int Index, string Text)
     const string Weekdays =
         @"\b(mon?|tue?s?|wed?|wednes|thu?|thurs?|fri?|sat?|satur|sun?)(day)?\b\.?|(星期|周)?[一二三四五六]|(星期|周|^)[日天]";
 
-    /// <summary>The year of a date that is further from the table's month would be a guess.</summary>
+    /// <summary>
+    /// A date without a year must be within this many days of the table's month. Otherwise its year would be a guess.
+    /// </summary>
     const int DistanceDaysMax = 150;
 
     /// <summary>The text without its weekday.</summary>
@@ -26,7 +28,9 @@ sealed partial record DayHeader(int Index, string Text)
     /// <summary>Whether it has a day and a month, but no year.</summary>
     public bool LacksYear => !IsFullDate && Number is null && !IsWeekday;
 
-    /// <summary>Whether it has no year, and a month that can't be taken for the day.</summary>
+    /// <summary>
+    /// Whether it has no year and its month is a word, as in <c>16 Nov</c>, so that day and month can't be confused.
+    /// </summary>
     public bool NamesMonth => LacksYear && _day.Any(char.IsLetter);
 
     /// <returns>Null if the text doesn't name a day.</returns>
@@ -42,7 +46,7 @@ sealed partial record DayHeader(int Index, string Text)
             return header with { Number = int.Parse(number.Groups["n"].Value, CultureInfo.InvariantCulture) };
         if (ParseDate(day) is not null)
             return header with { IsFullDate = true };
-        // 2024 is a leap year.
+        // Test with a leap year, so that 29 February is valid.
         return header.IsWeekday || header.InYear(2024) is not null ? header : null;
     }
 
@@ -68,7 +72,9 @@ sealed partial record DayHeader(int Index, string Text)
             ? time
             : null;
 
-    /// <param name="start">The first day of the week for a weekday, and otherwise of the first column's month.</param>
+    /// <param name="start">
+    /// For a weekday, the first day of the week. Otherwise, the first day of the first column's month.
+    /// </param>
     /// <param name="first">The first column. A lower day number belongs to the next month.</param>
     /// <param name="order">The order in a date such as <c>3/4</c>. By default, the nearer date is taken.</param>
     /// <returns>The text for a date cell. It is rejected later if the month has no such day.</returns>

@@ -2,12 +2,11 @@ using Pipeline.Features.Imports.Spreadsheets.Cells;
 
 namespace Pipeline.Features.Imports.Spreadsheets.Layout;
 
-/// <summary>Repeats a person, date or project that is written only in the first of its rows.</summary>
+/// <summary>Fills in a person, date or project that is written only in the first of several rows.</summary>
 /// <remarks>
-/// Rows without a person and a date that follow a total or an empty row are never filled. A date doesn't continue past
-/// an empty row below its work.
-/// Undated rows that occur only at the end of a table may be a footer, so they need a start time or the parameter
-/// <c>fill_down</c>.
+/// A row without a person and a date is never filled if it follows a total or an empty row. A date isn't carried past
+/// an empty row that follows that day's work. If undated rows occur only at the end of a table, they may be a footer,
+/// so they are filled only if they have a start time or the request has the parameter <c>fill_down</c>.
 /// </remarks>
 sealed class FillDown(TableColumns columns, TableMapping mapping, RowNotes notes)
 {
@@ -41,16 +40,21 @@ sealed class FillDown(TableColumns columns, TableMapping mapping, RowNotes notes
         /// <summary>Values that equal the one above them.</summary>
         public int Repeats { get; set; }
 
-        /// <summary>Empty cells. They count twice in a row that has details, but no person and no date.</summary>
+        /// <summary>
+        /// The number of empty cells. One counts twice if its row has details, but no person and no date.
+        /// </summary>
         public int Gaps { get; set; }
 
-        /// <summary>False while all gaps are at the end of the table, where they may be a footer or a summary.</summary>
+        /// <summary>
+        /// False while all gaps are at the end of the table, where they may be a footer or a summary.
+        /// </summary>
         public bool HasGapInWork { get; set; }
     }
 
     /// <summary>
-    /// The fields whose empty cells are too regular to be mistakes. An empty project alone may mean "no project", and an
-    /// empty end date that the work isn't finished.
+    /// Returns the fields whose empty cells are too regular to be mistakes. The project is never filled alone, because
+    /// an empty cell may mean "no project". An end date is never filled, because an empty cell may mean that the work
+    /// isn't finished.
     /// </summary>
     public IReadOnlyList<TableField> Detect()
     {
@@ -76,7 +80,7 @@ sealed class FillDown(TableColumns columns, TableMapping mapping, RowNotes notes
     /// <summary>Call it in order for each row except totals.</summary>
     public TableRow Fill(TableRow row, RowShape shape)
     {
-        // What follows a total or an empty row without naming a person or a date is a footer, such as the hourly rate.
+        // A row without a person and a date that follows a total or an empty row is a footer, such as the hourly rate.
         if (shape.LacksPersonAndDate && row.Number > _previousRow + 1)
             return row;
         _previousRow = row.Number;
@@ -107,7 +111,9 @@ sealed class FillDown(TableColumns columns, TableMapping mapping, RowNotes notes
         return row;
     }
 
-    /// <summary>A time of day belongs to one row only.</summary>
+    /// <summary>
+    /// Whether the value above can be copied. A date with a time of day can't, because it belongs to one row only.
+    /// </summary>
     static bool CanFill(Column column, RowShape shape) =>
         column.Above.Length > 0
         && !(column.Field.IsTime() && (shape.HasDate || ParsedTime.Parse(column.Above)?.TimeOfDay > TimeSpan.Zero));

@@ -36,7 +36,8 @@ sealed partial class RowLayout
     {
         if (row.Error is not null)
             return (row, null);
-        // Earlier readings only have to find the rows that they stored, so the exact reason doesn't matter.
+        // An earlier reading is only used to find the rows that it stored, so the exact reason for ignoring a row
+        // doesn't matter.
         if (!_mapping.IsCurrent)
             return (
                 row,
@@ -127,7 +128,10 @@ sealed partial class RowLayout
                 .Select(c => NearNames.Shown(c.Item)),
         ];
 
-    /// <summary>A status that isn't a task's can still say that the row isn't work.</summary>
+    /// <summary>
+    /// Checks whether the status marks the row as time off or abandoned. This also applies to a status column that
+    /// isn't used as a task status.
+    /// </summary>
     string? CheckStatus(TableRow row)
     {
         if (_columns.StatusIndex is not { } index || row.At(index) is not { Length: > 0 } text)

@@ -4,14 +4,16 @@ using Pipeline.Features.Imports.Spreadsheets.Rows;
 namespace Pipeline.Features.Imports.Spreadsheets.Layout;
 
 /// <summary>
-/// Adds up rows in the ways that a total row might: by person, project and date, and since the last total.
+/// Sums rows in each of the ways that a total row might: by person, project and date, and since the last total.
 /// </summary>
 sealed class RunningSums(TableColumns columns, TableMapping mapping)
 {
-    /// <summary>Sheets with total rows are far smaller. Later rows aren't compared.</summary>
+    /// <summary>Rows beyond this limit aren't compared. Sheets with total rows are far smaller.</summary>
     const int RowsMax = 20_000;
 
-    /// <summary>Each row may be displayed with two decimals, while its total adds the exact values.</summary>
+    /// <summary>
+    /// The tolerance per row. A row may be rounded to two decimals, while the total is the sum of the exact values.
+    /// </summary>
     double RoundingHours => 0.005 * _unit.Milliseconds / DurationUnit.Hours.Milliseconds;
 
     readonly DurationUnit _unit = mapping.Unit ?? columns.Unit ?? DurationUnit.Hours;

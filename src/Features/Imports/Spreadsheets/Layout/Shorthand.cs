@@ -2,7 +2,10 @@ using Pipeline.Features.Imports.Spreadsheets.Cells;
 
 namespace Pipeline.Features.Imports.Spreadsheets.Layout;
 
-/// <summary>Spells out ditto marks, strokes that mean "none", and short forms of dates, times and durations.</summary>
+/// <summary>
+/// Rewrites shorthand in a form that the parsers read: ditto marks, symbols such as <c>/</c> that mean "none", and
+/// short forms of dates, times and durations.
+/// </summary>
 sealed class Shorthand(TableColumns columns, TableMapping mapping)
 {
     readonly int?[] _chosenClocks =
@@ -43,7 +46,7 @@ sealed class Shorthand(TableColumns columns, TableMapping mapping)
             : mapping.Order == DateOrder.None ? null
             : CompactTimes.ToDate(text),
             _ when Array.Exists(_chosenClocks, clock => clock == index) => CompactTimes.ToClock(text),
-            _ when IsLength(TableField.Duration, index) || IsLength(TableField.Break, index) =>
+            _ when AcceptsInformalDurations(TableField.Duration, index) || AcceptsInformalDurations(TableField.Break, index) =>
                 InformalDurations.ToStandard(text),
             _ => null,
         };
@@ -56,9 +59,12 @@ sealed class Shorthand(TableColumns columns, TableMapping mapping)
         : null;
 
     /// <summary>
-    /// Release 0.3.0 left out a guessed column that had only such forms, and row keys depend on that.
+    /// Whether informal durations such as <c>2 Std.</c> are converted in this column. They aren't if the column was
+    /// only guessed. Release 0.3.0 couldn't read them, so it ignored a guessed column that had nothing else. The
+    /// duration is part of a row's key, so reading that column now would give stored rows new keys, and they would
+    /// count twice.
     /// </summary>
-    bool IsLength(TableField field, int index) => index == columns.IndexOf(field) && !columns.IsGuessed(field);
+    bool AcceptsInformalDurations(TableField field, int index) => index == columns.IndexOf(field) && !columns.IsGuessed(field);
 
     static bool IsAmount(TableField field) =>
         field.IsClock() || field is TableField.Duration or TableField.Count or TableField.Break;

@@ -8,13 +8,15 @@ enum TotalLabel
 {
     None,
 
-    /// <summary>It starts or ends with such a word: <c>Total for ada</c>, but also <c>total rework</c>.</summary>
+    /// <summary>
+    /// The cell starts or ends with a word for a total: <c>Total for ada</c>, but also <c>total rework</c>.
+    /// </summary>
     Partial,
 
     /// <summary>One word that could also name a project or a class, such as <c>Total</c>.</summary>
     Word,
 
-    /// <summary>It can't mean anything else: <c>Total hours</c>, <c>合计</c>.</summary>
+    /// <summary>A phrase that can only label a total, such as <c>Total hours</c> or <c>合计</c>.</summary>
     Phrase,
 }
 
@@ -49,10 +51,12 @@ static partial class TotalLabels
     /// <summary>Words that are also names or ratings, so that they mark a total only in a row without a date.</summary>
     public static bool IsSummary(string cell) => Summary().IsMatch(cell);
 
-    /// <summary>An average or a number of people, which can't be a person's name.</summary>
+    /// <summary>Whether the cell labels an average or a head count. Such a label can't be a person's name.</summary>
     public static bool IsStatistic(string cell) => Statistic().IsMatch(cell);
 
-    /// <summary>Such as <c>All projects</c> or <c>Week 47</c>, which marks a total only if the numbers add up.</summary>
+    /// <summary>
+    /// Such as <c>All projects</c> or <c>Week 47</c>, which marks a total only if the numbers add up.
+    /// </summary>
     public static bool IsGroup(string cell) => Group().IsMatch(ChineseText.Simplify(cell));
 
     [GeneratedRegex(

@@ -41,7 +41,8 @@ sealed class TotalRows(TableColumns columns, TableMapping mapping, RowNotes note
             );
         if (!isCertain && (mapping.KeepsTotals || !IsLikely(row, shape, label)))
         {
-            // The second of two equal days in a project named Total isn't the sum of the first.
+            // Keep rows with a total's label out of the sums. Otherwise, in a project that is named Total, the second
+            // of two equal days would look like the sum of the first.
             if ((label < TotalLabel.Word && !NamesGroup(row, shape)) || mapping.KeepsTotals)
                 _sums.Add(row);
             _previousHasDetails = shape.HasDetails;

@@ -1,6 +1,6 @@
 namespace Pipeline.Features.Imports.Spreadsheets.Rows;
 
-/// <summary>Warns about shifts that count as annotations.</summary>
+/// <summary>Warns if each row counts as one annotation, although most rows are as long as shifts.</summary>
 sealed class LongRowCheck(TablePlan plan)
 {
     /// <summary>Few annotations take this long.</summary>

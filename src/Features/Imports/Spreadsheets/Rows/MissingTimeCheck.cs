@@ -12,7 +12,7 @@ sealed class MissingTimeCheck(TablePlan plan)
         row.Work switch
         {
             null or { Milliseconds: not null } or { Start: not null, End.TimeOfDay: not null } => false,
-            // Without a count, it may be a day off.
+            // A row with only a date and no count may be a day off, so it isn't reported.
             { HasOnlyDate: true } work => (_hasDurations || _hasSpans)
                 && work.Objects > 0
                 && plan.Fields.Cell(TableField.Count, row.Source.Cells).Length > 0,

@@ -11,13 +11,15 @@ sealed class PayableShares
     {
         _endUs = Us(row.Time.End);
         var beginUs = row.Time.End - row.Time.Begin > WorkTimeline.DurationMax ? _endUs : Us(row.Time.Begin);
-        // Hours that were rounded up reach back into the previous row, where they would be paid only once.
+        // If the hours were rounded up, the row begins before its written start and overlaps the previous row.
+        // Overlapping time is paid only once, so that part is reported separately as extra time.
         _nextUs = Math.Clamp(Us(row.WrittenStart ?? row.Time.Begin), beginUs, _endUs);
         _extraUs = _nextUs - beginUs;
     }
 
     /// <returns>
-    /// The time since the previous interval. The first interval also gets the time before the written start.
+    /// The time since the end of the previous interval. For the first interval, <c>ExtraMs</c> is the time before the
+    /// written start.
     /// </returns>
     public (double Ms, double ExtraMs) TakeUntil(DateTimeOffset time)
     {

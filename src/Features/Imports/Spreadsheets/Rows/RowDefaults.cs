@@ -15,9 +15,9 @@ sealed record RowDefaults(int Objects, string? Status)
     public int ObjectsOf(bool hasTime) => NeedsTime && !hasTime ? 0 : Objects;
 
     /// <summary>
-    /// Most tables list one of four things: daily counts, single objects, tasks or hours. The columns show which. A
-    /// list of objects differs from a list of hours only by the time of day, and hours often belong to an unfinished
-    /// task.
+    /// Infers the defaults from the columns. Most tables list one of four things: daily counts, single objects, tasks
+    /// or hours. A list of objects differs from a list of hours only by having times of day. A row with a task and
+    /// hours doesn't submit the task, because hours are often logged on unfinished tasks.
     /// </summary>
     public static RowDefaults Infer(TableColumns columns, TableMapping mapping, TableFormats formats)
     {

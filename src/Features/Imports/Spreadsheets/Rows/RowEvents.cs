@@ -5,12 +5,12 @@ namespace Pipeline.Features.Imports.Spreadsheets.Rows;
 /// <summary>Turns a row into events, so that the metrics show the row's object count, time and task status.</summary>
 static class RowEvents
 {
-    /// <summary>One object every three seconds for a working day.</summary>
+    /// <summary>The maximum number of objects in a row. It allows one every three seconds for a working day.</summary>
     public const int ObjectsMax = 10_000;
 
     /// <summary>
-    /// The duration of an event that exceeds <c>--longest-duration</c> isn't counted. So long work is reported as
-    /// heartbeats that are well below that limit.
+    /// The duration of one heartbeat event. An event's duration isn't counted if it exceeds <c>--longest-duration</c>,
+    /// so long work is reported as a series of heartbeats that are each well below that limit.
     /// </summary>
     public static readonly TimeSpan HeartbeatInterval = TimeSpan.FromMinutes(15);
 
@@ -19,7 +19,7 @@ static class RowEvents
     {
         var work = row.Work!;
         var shares = StatesTime(row) ? new PayableShares(row) : null;
-        // Heartbeats and objects cover the same time, so only one of the two carries it.
+        // Heartbeats and objects cover the same time, so only one of the two kinds gets the payable time.
         var paidType = HasHeartbeats(work, row.Time.End - row.Time.Begin)
             ? EventType.UserInteraction
             : EventType.Annotation;
@@ -38,7 +38,10 @@ static class RowEvents
         }
     }
 
-    /// <summary>A row with only a start or an end is a log entry, which is paid by active time like any event.</summary>
+    /// <summary>
+    /// Whether the row is paid for the time that it specifies. A row with only a start or only an end isn't: it is a
+    /// log entry, which is paid by active time like any other event.
+    /// </summary>
     public static bool StatesTime(ReadRow row) =>
         row.IsStated
         && (
@@ -98,7 +101,10 @@ static class RowEvents
         }
     }
 
-    /// <summary>The keys of which at least one is stored if the row was imported, even with another count.</summary>
+    /// <summary>
+    /// The event keys to look up. If the row was imported, at least one of them is stored, even if the row had a
+    /// different count then.
+    /// </summary>
     public static IEnumerable<string> ProbeKeys(WorkEntry work, string key)
     {
         if (work.Id is not null || work.Objects > 0)

@@ -164,7 +164,10 @@ sealed class RowReader(TablePlan plan)
             : null;
     }
 
-    /// <summary>A duration usually excludes the break already, so only a parameter deducts the break from it.</summary>
+    /// <summary>
+    /// Whether to deduct the break. It is always deducted from the time between start and end. A duration usually
+    /// excludes the break already, so it is reduced only if a parameter names the break column.
+    /// </summary>
     bool IsDeducted(WorkEntry work, TimeSpan pause)
     {
         var span = SpanOf(work);

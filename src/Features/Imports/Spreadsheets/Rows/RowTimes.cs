@@ -61,7 +61,10 @@ sealed class RowTimes(TableColumns columns, TableFormats formats)
         return (new WallTime(start.Date ?? date, began, start.Offset), ended);
     }
 
-    /// <summary>From 18:00 to 7:00 isn't one hour, because the start shows that the row uses a 24-hour clock.</summary>
+    /// <summary>
+    /// Whether the row is a night shift on a 24-hour clock. For example, 18:00 to 7:00 ends the next morning, and not
+    /// at 7 PM.
+    /// </summary>
     bool IsNightShift(string start, TimeSpan began, TimeSpan? ended) =>
         formats.Reading == TableReading.Current
         && began.Hours > 12

@@ -53,7 +53,10 @@ sealed class RowWriter(TablePlan plan, IReadOnlyList<TablePlan> legacy, ImportSe
         _characters = 0;
     }
 
-    /// <summary>The row is skipped, but its task may still get a new status, such as a verdict.</summary>
+    /// <summary>
+    /// Handles a row that is stored under an earlier reading. Its work is skipped, but its task may still get a new
+    /// status, such as a verdict.
+    /// </summary>
     List<ImportedEvent> KeepLegacy(ReadRow row)
     {
         session.LegacyRows++;

@@ -3,7 +3,9 @@ using Pipeline.Features.Imports.Spreadsheets.Layout;
 
 namespace Pipeline.Features.Imports.Spreadsheets.Rows;
 
-/// <summary>A row under one reading. It has work, an error, or a reason to be ignored.</summary>
+/// <summary>
+/// A row as it is read under one <see cref="TableReading"/>. It has work, an error, or a reason to be ignored.
+/// </summary>
 sealed record ReadRow(TableRow Source)
 {
     public TableReading Reading { get; init; } = TableReading.Current;
@@ -21,10 +23,16 @@ sealed record ReadRow(TableRow Source)
 
     public (DateTimeOffset Begin, DateTimeOffset End) Time { get; init; }
 
-    /// <summary>The start in the row's cells. <see cref="Time"/> goes by the end and the duration instead.</summary>
+    /// <summary>
+    /// The start as it is written in the row's cells. It can differ from the start of <see cref="Time"/>, which is the
+    /// end minus the duration.
+    /// </summary>
     public DateTimeOffset? WrittenStart { get; init; }
 
-    /// <summary>False for a row that an earlier release stored, which is still paid by active time.</summary>
+    /// <summary>
+    /// Whether the row is paid for the time that it specifies. False for a row that an earlier release stored, which is
+    /// still paid by active time.
+    /// </summary>
     public bool IsStated { get; init; } = true;
 
     /// <summary>Whether the row should state its working time, but doesn't. It then pays nothing.</summary>
@@ -39,12 +47,14 @@ sealed record ReadRow(TableRow Source)
     /// <summary>The value of the id column, which may be a row number. Null if it is missing or empty.</summary>
     public string? WrittenId { get; init; }
 
-    /// <summary>The time that is reserved for a row with only a date. Unlike <see cref="Time"/>, it may have pauses.</summary>
+    /// <summary>
+    /// The time that is reserved for a row with only a date. Unlike <see cref="Time"/>, it may have pauses.
+    /// </summary>
     public Features.Imports.Spreadsheets.History.RowPlace? Place { get; init; }
 
     /// <summary>
-    /// The same row under the latest earlier reading that gives other work, or null. It links to the reading before it
-    /// in the same way.
+    /// The same row under the latest earlier reading that gives different work, or null. That row's own <c>Legacy</c>
+    /// links to the next older reading.
     /// </summary>
     public ReadRow? Legacy { get; init; }
 
@@ -63,7 +73,9 @@ sealed record ReadRow(TableRow Source)
                 }
             );
 
-    /// <summary>Event ids of which at least one is stored if the row was imported under this reading.</summary>
+    /// <summary>
+    /// The event ids to look up. If the row was imported under this reading, at least one of them is stored.
+    /// </summary>
     public Guid[] ProbeIds(string source) =>
         Work is null
             ? []

@@ -38,8 +38,9 @@ readonly record struct WallTime(DateOnly Date, TimeSpan? TimeOfDay, TimeSpan? Of
 sealed record WorkEntry(string UserId, string ProjectId, WallTime End, double? Milliseconds, int Objects)
 {
     /// <summary>
-    /// Here <c>1.000</c> is 1 whatever the decimal sign. If a later version of the table reveals that it means 1000,
-    /// the missing objects are added and none is counted twice.
+    /// The count that goes into the row's key. Here <c>1.000</c> is always 1, regardless of the decimal sign. If a
+    /// later version of the table reveals that it means 1000, the key stays the same, so the missing objects are added
+    /// and none is counted twice.
     /// </summary>
     public int ObjectsInKey { get; init; } = Objects;
 
@@ -57,7 +58,7 @@ sealed record WorkEntry(string UserId, string ProjectId, WallTime End, double? M
 
     public string? Reviewer { get; init; }
 
-    /// <summary>Tells apart the work of several people on one task.</summary>
+    /// <summary>Distinguishes the submissions of several people for the same task.</summary>
     public string? SubmissionId { get; init; }
 
     /// <summary>The time to deduct from the duration, or from the time between start and end.</summary>

@@ -14,11 +14,15 @@ sealed class WorkTimeline(
 )
 {
     /// <summary>
-    /// One person doesn't work longer at a time. Either a tool was left open, or the row covers a whole week.
+    /// The longest that one person can plausibly work at a time. A longer duration means that a tool was left open, or
+    /// that the row covers a whole week.
     /// </summary>
     public static readonly TimeSpan DurationMax = TimeSpan.FromHours(16);
 
-    /// <summary>Early enough for a long day, and late enough to be the same date in other time zones.</summary>
+    /// <summary>
+    /// When work without a time of day starts. It is early enough for a long day, and late enough to be the same date
+    /// in other time zones.
+    /// </summary>
     public static readonly TimeSpan DayStart = TimeSpan.FromHours(8);
 
     /// <summary>Ingest rejects events that are further in the future.</summary>

@@ -3,7 +3,10 @@ using Pipeline.Features.Imports.Suggestions.Profiles;
 
 namespace Pipeline.Features.Imports.Suggestions.Labels;
 
-/// <summary>Finds the answers: classes that depend on neither the task nor the person alone.</summary>
+/// <summary>
+/// Finds the columns that hold answers. They have a set of classes, and their values aren't determined by the task
+/// alone or by the person alone.
+/// </summary>
 sealed class AnswerFinder(TableProfile table, LabelColumns named, LabelKeys keys)
 {
     const NameHint NeverAnswers =
@@ -22,12 +25,14 @@ sealed class AnswerFinder(TableProfile table, LabelColumns named, LabelKeys keys
     public List<ColumnProfile> Find()
     {
         var columns = FindCandidates();
-        // Next to Prodigy's answer, which is accept or reject, a column named label is only the suggestion.
+        // In a Prodigy export, the column "answer" has the person's verdict, such as accept or reject. The column
+        // "label" is only the suggestion that they judged.
         if (columns.Find(c => c.Name == "answer" && AnswerValues.AreVerdicts(c)) is { } verdicts)
             return [verdicts];
         var varying = columns.FindAll(Varies);
         var hinted = varying.FindAll(c => c.Has(NameHint.Label));
-        // A label that is the same for each task is gold if people's answers have its classes, but differ.
+        // Use the column that was detected by name, unless it is gold. It is gold if it has one value per task, while
+        // another column has the same classes and differs between people.
         bool Contradicts(ColumnProfile c) =>
             c.Consistency(_subjects) < 1 && _named.Share(c.Values.ToHashSet().Contains) > 0.8;
         if (_named is not null && (varying.Contains(_named) || !hinted.Exists(Contradicts)))
@@ -38,7 +43,8 @@ sealed class AnswerFinder(TableProfile table, LabelColumns named, LabelKeys keys
             : columns.FindLast(c => c.Has(NameHint.Label)) is { } unanimous ? [unanimous]
             : varying.Count > 0 || columns.Count != 1 ? varying
             : columns;
-        // Among several questions, everyone may agree on some, and others may have names such as Effort.
+        // If there are several questions, also include columns with the same classes. Everyone may agree on some
+        // questions, and others may have misleading names such as Effort.
         var disputed = FindDisputed(answers);
         return answers.Count + disputed.Count < 2 || (answers.Count < 2 && hinted.Count > 0)
             ? answers
@@ -49,7 +55,7 @@ sealed class AnswerFinder(TableProfile table, LabelColumns named, LabelKeys keys
     public List<ColumnProfile> FindUnused(List<ColumnProfile> answers) =>
         [
             .. FindCandidates()
-                .Union(table.Columns.Where(IsMarked))
+                .Union(table.Columns.Where(HasAnswerPrefix))
                 .Union(FindDisputed(answers))
                 .Except(answers)
                 .Where(c => Varies(c) || HasClassesOf(answers, c) || (c.Has(NameHint.Label) && c.Distinct > 1)),
@@ -76,7 +82,9 @@ sealed class AnswerFinder(TableProfile table, LabelColumns named, LabelKeys keys
         && answers.TrueForAll(c => c.Consistency(_subjects) == 1)
         && FindUnused(answers).Exists(c => c.Consistency(_subjects) < 1);
 
-    /// <summary>Gold has the classes of the answers, and one for each task.</summary>
+    /// <summary>
+    /// Finds the gold column. It has the same classes as the answers, and a single value for each task.
+    /// </summary>
     public ColumnProfile? FindGold(List<ColumnProfile> answers)
     {
         var classes = answers.SelectMany(c => c.Values).ToHashSet();
@@ -87,15 +95,15 @@ sealed class AnswerFinder(TableProfile table, LabelColumns named, LabelKeys keys
             .FirstOrDefault(c => c.Share(classes.Contains) > 0.8 && c.Consistency(_subjects) is 1 or double.NaN);
     }
 
-    /// <summary>MTurk gives the names of its answers a prefix.</summary>
-    static bool IsMarked(ColumnProfile column) => column.Name.Split('.') is ["Answer", _, ..];
+    /// <summary>Whether the name starts with <c>Answer.</c>, which is how MTurk marks its answer columns.</summary>
+    static bool HasAnswerPrefix(ColumnProfile column) => column.Name.Split('.') is ["Answer", _, ..];
 
     List<ColumnProfile> FindCandidates()
     {
-        var hasMarks = table.Columns.Any(IsMarked);
+        var hasAnswerPrefixes = table.Columns.Any(HasAnswerPrefix);
         // CrowdFlower and Prodigy start the names of their own columns with an underscore.
         bool Fits(ColumnProfile c) =>
-            (hasMarks ? IsMarked(c) : c.Name is not ("" or ['_', ..]))
+            (hasAnswerPrefixes ? HasAnswerPrefix(c) : c.Name is not ("" or ['_', ..]))
             && named.FieldAt(c.Index) is null or LabelColumns.Task or LabelColumns.Time or LabelColumns.User
             && !c.Has(NeverAnswers)
             && (c.Has(NameHint.Label) || !c.Has(SeldomAnswers))
@@ -103,7 +111,10 @@ sealed class AnswerFinder(TableProfile table, LabelColumns named, LabelKeys keys
         return [.. table.Columns.Except(keys.All).Where(c => c == _named || Fits(c))];
     }
 
-    /// <summary>Ratings on a fine scale, lists and joined classes have more values than plain classes.</summary>
+    /// <summary>
+    /// Whether the column can hold answers although it has many distinct values, as ratings on a fine scale, lists and
+    /// joined classes do.
+    /// </summary>
     bool HasManyAnswers(ColumnProfile column) =>
         column.Content switch
         {
@@ -113,7 +124,8 @@ sealed class AnswerFinder(TableProfile table, LabelColumns named, LabelKeys keys
         };
 
     /// <summary>
-    /// What is the same for a task describes the task, and what is the same for a person describes them.
+    /// Whether the column varies as answers do. A column with one value per task describes the task, and one with one
+    /// value per person describes the person.
     /// </summary>
     bool Varies(ColumnProfile column) =>
         column.Distinct > 1

@@ -4,12 +4,15 @@ using Pipeline.Features.Imports.Suggestions.Profiles;
 
 namespace Pipeline.Features.Imports.Suggestions.Labels;
 
-/// <summary>Finds values in the columns of answers that probably aren't one class each.</summary>
+/// <summary>
+/// Finds values in the answer columns that probably aren't a single class: placeholders for a missing answer, and
+/// several classes in one cell.
+/// </summary>
 static class AnswerValues
 {
     static readonly string[] Separators = ["#", "|", ";", ","];
 
-    /// <summary>Prodigy's answers to a suggested label.</summary>
+    /// <summary>Whether all values are Prodigy's verdicts on a suggested label.</summary>
     public static bool AreVerdicts(ColumnProfile column) =>
         column.Share(text => text is "accept" or "reject" or "ignore") == 1;
 
@@ -61,7 +64,10 @@ static class AnswerValues
         }
     }
 
-    /// <summary>Whether most parts of the cells with the separator also occur in other cells.</summary>
+    /// <summary>
+    /// Whether the separator joins classes. It does if most parts of the cells that contain it also occur in other
+    /// cells.
+    /// </summary>
     static bool Joins(List<string> values, string separator)
     {
         var cells = values.ConvertAll(text => LabelCells.Split(text, separator).Distinct().ToList());

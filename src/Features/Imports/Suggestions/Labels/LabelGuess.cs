@@ -43,7 +43,7 @@ sealed class LabelGuess
             _areAnswersGiven ? given
             : _hasColumnPerPerson ? people
             : _finder.Find();
-        // Without a person, the file can only be one person's answers.
+        // Without a person column, the table is plausible only as one person's answers, with one row per task.
         var hasPeople =
             _keys.Person is not null
             || keys.IsPersonGiven
@@ -54,7 +54,9 @@ sealed class LabelGuess
     /// <summary>Whether the table has answers, and a way to tell tasks and people apart.</summary>
     public bool IsPlausible { get; }
 
-    /// <summary>What a table with answers lacks to be read as labels, or null.</summary>
+    /// <summary>
+    /// Describes the missing column if the table has answers but can't be read as labels. Otherwise null.
+    /// </summary>
     public string? Lack =>
         IsPlausible || _answers.Count == 0 ? null
         : _keys.Task is { Repeats: true } ? "The table seems to have labels, but no column says who gave them."
@@ -72,7 +74,7 @@ sealed class LabelGuess
     /// <summary>Whether a task has rows of several people.</summary>
     public bool HasRecurringTasks => _keys.Task is { } task && _keys.Person?.Consistency(task.Cells) < 1;
 
-    /// <summary>The first field that the request and the names leave open, or null.</summary>
+    /// <summary>The first required field that neither the request nor the column names provide, or null.</summary>
     public string? Missing => _hasColumnPerPerson && !_areAnswersGiven ? LabelColumns.UserColumns : _named.Missing;
 
     bool HasTask => _keys.Task is not null || _named.Has(LabelColumns.TaskColumns);
@@ -106,7 +108,8 @@ sealed class LabelGuess
             _draft.DefaultPerson();
         if (Named(LabelColumns.Project) is null)
             _draft.DefaultProject(isOwn: _hasColumnPerPerson || _keys.Person is not null);
-        // A column named time can also hold a number of seconds, and one named end an offset in a text.
+        // Drop a time column that has no dates. A column named "time" can hold a number of seconds, and one named "end"
+        // an offset in a text.
         if (Named(LabelColumns.Time) is { Content: not (Content.Dates or Content.DatesAndTimes) })
             _draft.Set(LabelColumns.Time, "");
         _draft.Set("labels_only", "true");
@@ -171,7 +174,9 @@ sealed class LabelGuess
             );
     }
 
-    /// <summary>Chooses the question and the gold, and warns of what the names alone would get wrong.</summary>
+    /// <summary>
+    /// Chooses the question and gold columns, and warns where detection by column name would misread the table.
+    /// </summary>
     void ChooseRest()
     {
         var gold = _named.Has(LabelColumns.Gold) ? null : _finder.FindGold(_answers);
@@ -205,7 +210,10 @@ sealed class LabelGuess
         AnswerValues.Check(_draft, _answers);
     }
 
-    /// <summary>In some studies, each person gets a task under only one aspect or condition.</summary>
+    /// <summary>
+    /// Adds a doubt about a column that may name the question. The keys don't reveal it if each person gets a task
+    /// under only one aspect or condition, as in some studies.
+    /// </summary>
     void DoubtConditions()
     {
         var condition = _table
@@ -222,7 +230,7 @@ sealed class LabelGuess
             );
     }
 
-    /// <returns>Null unless the names alone would import something other than the answers.</returns>
+    /// <returns>Null unless detection by column name would import something other than the answers.</returns>
     string? DescribeOtherAnswers() =>
         _areAnswersGiven || _named.Missing is not null || _answers.Contains(Named(_named.Answer)!) ? null
         : _hasColumnPerPerson ? "The table has one column per person."
@@ -231,7 +239,8 @@ sealed class LabelGuess
 
     void Choose(string parameter, ColumnProfile? column, NameHint hints)
     {
-        // Once a parameter has taken a column, the names can give its field another one.
+        // Detect the columns again, because each added parameter takes a column, and detection by name may then choose
+        // a different one for this field.
         var current = new LabelColumns(_table.Rows.Columns, _draft.Mapping, null);
         if (column?.Index != current.IndexOf(parameter) || current.Problem?.Parameter == parameter)
             _draft.Choose(parameter, column, column == Named(parameter) ? null : hints);

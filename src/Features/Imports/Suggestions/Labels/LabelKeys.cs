@@ -3,7 +3,9 @@ using Pipeline.Features.Imports.Suggestions.Profiles;
 
 namespace Pipeline.Features.Imports.Suggestions.Labels;
 
-/// <summary>The columns that say whose answer a row is, and to what. Null where the table has none.</summary>
+/// <summary>
+/// The columns that identify a row's person, task and question. Each is null if the table has no such column.
+/// </summary>
 /// <param name="TaskPart">A second column that identifies the task together with the first.</param>
 sealed record LabelKeys(
     ColumnProfile? Person,
@@ -14,17 +16,19 @@ sealed record LabelKeys(
 {
     public ColumnProfile[] All => [.. new[] { Person, Task, Question, TaskPart }.OfType<ColumnProfile>()];
 
-    /// <summary>For each row, what its answer is about.</summary>
+    /// <summary>For each row, a key of the task and question that it answers.</summary>
     public string[] Subjects(TableProfile table) => table.Keys(Task, TaskPart, Question);
 }
 
 /// <summary>Finds the keys by how values repeat: people and tasks recur, but each pair of them occurs once.</summary>
 sealed class LabelKeyFinder(MappingDraft draft, LabelColumns named)
 {
-    /// <summary>Keys tell at least this share of the rows apart. The other rows are repeated answers.</summary>
+    /// <summary>
+    /// The key columns must distinguish at least this share of the rows. The other rows are repeated answers.
+    /// </summary>
     public const double Unique = 0.8;
 
-    /// <summary>Columns are tried in pairs, so only the best candidates are.</summary>
+    /// <summary>Only this many of the best candidates are tried, because columns are compared in pairs.</summary>
     const int CandidatesMax = 30;
 
     const NameHint Keys = NameHint.Person | NameHint.Task | NameHint.Id | NameHint.Question,
@@ -79,7 +83,7 @@ sealed class LabelKeyFinder(MappingDraft draft, LabelColumns named)
                 { } first
             )
                 return new(null, first, part);
-        // pandas and R put row numbers first, under no name.
+        // Prefer a named column, because pandas and R write row numbers into an unnamed first column.
         var best = others
             .Where(IsRowId)
             .MaxBy(c =>
@@ -93,10 +97,12 @@ sealed class LabelKeyFinder(MappingDraft draft, LabelColumns named)
     }
 
     /// <summary>
-    /// Whether the rows have keys of their own, so that columns of similar answers are questions or gold.
+    /// Whether the table has one row per answer. Columns with similar values are then questions or gold, and not one
+    /// column per person.
     /// </summary>
     /// <param name="areNumbered">
-    /// Whether the columns' names suggest people, so that only a person rules that out.
+    /// Whether the columns have numbered names, such as label1 and label2. That suggests one column per person, so only
+    /// a person column overrides it.
     /// </param>
     public bool HasRowPerAnswer(List<ColumnProfile> similar, bool areNumbered)
     {
@@ -114,7 +120,8 @@ sealed class LabelKeyFinder(MappingDraft draft, LabelColumns named)
     ColumnProfile? Named(string field) => _table.At(named.IndexOf(field));
 
     /// <summary>
-    /// A column that is only called "name" may name the task. Ids may be empty for people without an account.
+    /// Finds the person column. The one that was detected by name can be wrong: a column that is only called "name" may
+    /// name the task, and an id column may be empty for people without an account.
     /// </summary>
     ColumnProfile? FindPerson()
     {
@@ -134,7 +141,7 @@ sealed class LabelKeyFinder(MappingDraft draft, LabelColumns named)
         return fillsGaps ? best : person;
     }
 
-    /// <summary>Finds the person and the task if no name points to the person.</summary>
+    /// <summary>Finds the person and task columns by their content, if no column name indicates the person.</summary>
     LabelKeys? FindPair(List<ColumnProfile> columns)
     {
         var recurring = columns.FindAll(c =>
@@ -152,7 +159,8 @@ sealed class LabelKeyFinder(MappingDraft draft, LabelColumns named)
                 is not { } label
         )
             return null;
-        // People agree on a task more than one person's answers agree with each other. There are also more tasks.
+        // Decide which of the two is the task. Answers to the same task agree more often than answers of the same
+        // person, and there are usually more tasks than people.
         var task = pair.MaxBy(c =>
             (
                 c == Named(LabelColumns.Task),
@@ -173,7 +181,9 @@ sealed class LabelKeyFinder(MappingDraft draft, LabelColumns named)
             || (Path.GetExtension(text) is [_, >= 'a' and <= 'z', _, ..] and { Length: <= 5 } && !text.Contains('@'))
         ) > 0.9;
 
-    /// <summary>The best task column is shared by several people, each of whom has each task once.</summary>
+    /// <summary>
+    /// Finds the task column. Ideally, each of its values occurs for several people, and once for each of them.
+    /// </summary>
     ColumnProfile? FindTask(LabelKeys keys)
     {
         bool IsShared(ColumnProfile c) => c.Distinct > 1 && keys.Person?.Consistency(c.Cells) < 1;
@@ -188,14 +198,17 @@ sealed class LabelKeyFinder(MappingDraft draft, LabelColumns named)
             .ThenByDescending(c => (IsNamed(c), c.Has(NameHint.Id), c.Has(NameHint.Task)))
             .ThenBy(c => c.Content == Content.Sentences)
             .FirstOrDefault();
-        // A comment or a title that several people have once each is the thing that they judged.
+        // A text column such as a comment or a title is the task if each value occurs once for each of several people.
         best ??= _candidates.Except(keys.All).FirstOrDefault(c => c.Has(NameHint.Detail) && Recurs(c) && IsKey(c));
         // A column named id may only number the rows, and one named task may hold the kind of task.
         var isBetter = best is not null && IsNamed(best) && IsShared(best) && IsKey(best);
         return Named(LabelColumns.Task) is { } task && (IsShared(task) || !isBetter) ? task : best;
     }
 
-    /// <summary>If people have several rows for a task, adds the column that tells those apart.</summary>
+    /// <summary>
+    /// If a person has several rows for a task, adds the column that distinguishes them, as the question or as a second
+    /// part of the task.
+    /// </summary>
     LabelKeys Complete(LabelKeys keys)
     {
         var uniqueness = _table.Uniqueness(keys.All);

@@ -5,7 +5,9 @@ using Pipeline.Features.Imports.Suggestions.Profiles;
 
 namespace Pipeline.Features.Imports.Suggestions.Labels;
 
-/// <summary>Finds the columns of a table that has one for each annotator: they use the same classes.</summary>
+/// <summary>
+/// Finds the answer columns of a table that has one column per annotator. Such columns use the same classes.
+/// </summary>
 static class PeopleColumns
 {
     const NameHint Others = NameHint.Id | NameHint.Gold | NameHint.Derived | NameHint.Unrelated | NameHint.Duration;
@@ -16,7 +18,8 @@ static class PeopleColumns
         IReadOnlyList<ColumnProfile> columns
     )
     {
-        // Names such as r1 or rater show which end has the person, and leave out columns such as tone_final.
+        // First try clear names of people, such as r1 or rater. They show whether the person comes first or last in a
+        // column name, and they exclude columns such as tone_final.
         static bool IsClear(string person) => person.Any(char.IsDigit) || NameHints.Of(person).HasFlag(NameHint.Person);
         foreach (var isPerson in (Func<string, bool>[])[IsClear, _ => true])
         foreach (var position in (string[])[PersonAndQuestion.First, PersonAndQuestion.Last])
@@ -39,7 +42,7 @@ static class PeopleColumns
                 parts is var (person, question) && isPerson(person) && !NameHints.Of(question).HasFlag(NameHint.Person)
             group (Column: column, parts!.Value.Person) by parts.Value.Question into answers
             where
-                answers.Count() > 1 && answers.Skip(1).All(other => AgreeAtTimes(answers.First().Column, other.Column))
+                answers.Count() > 1 && answers.Skip(1).All(other => SometimesAgree(answers.First().Column, other.Column))
             select answers.ToList()
         ).ToList();
         var all = questions.SelectMany(answers => answers).ToList();
@@ -83,7 +86,10 @@ static class PeopleColumns
     public static bool AreNumbered(List<ColumnProfile> group) =>
         group.Select(StemOf).Distinct().ToList() is [{ Length: > 1 }];
 
-    /// <summary>A column with times, or one that is named after a month or a total, has hours.</summary>
+    /// <summary>
+    /// Whether the column may hold one person's answers. It doesn't if it has times, or is named after a month or a
+    /// total, because it then holds hours.
+    /// </summary>
     static bool MayBePerson(ColumnProfile column) =>
         column.Content is Content.Words or Content.Numbers
         && !column.Has(Others)
@@ -92,7 +98,7 @@ static class PeopleColumns
         && DayHeader.MonthOf([column.Name]) is null
         && TotalLabels.Of(column.Name) == TotalLabel.None;
 
-    static bool AgreeAtTimes(ColumnProfile a, ColumnProfile b) =>
+    static bool SometimesAgree(ColumnProfile a, ColumnProfile b) =>
         a.HasClasses
         && b.HasClasses
         && a.Cells.Zip(b.Cells).Any(row => ColumnProfile.IsValue(row.First) && row.First == row.Second);
@@ -106,10 +112,11 @@ static class PeopleColumns
             .ToList();
         var same = both.Count(row => row.First == row.Second);
         var isNumbered = StemOf(a) is { Length: > 0 } stem && stem == StemOf(b) && a.Content == b.Content;
-        // Ratings on a fine scale are seldom equal. Ids in worker1 and worker2 never are.
+        // Numbered columns must agree in some row, which rules out ids in columns such as worker1 and worker2. Numbers
+        // are exempt, because ratings on a fine scale are seldom equal.
         if (isNumbered && a.Has(NameHint.Person | NameHint.Label))
             return same > 0 || both.Count < 10 || a.Content == Content.Numbers;
-        // A copy of an id or a text isn't a second opinion.
+        // Two identical columns of unique values are copies of an id or a text, and not two people's answers.
         if (same == both.Count && both.Count > 2 && a.Distinct == a.Values.Count)
             return false;
         return (same > 0 && same >= both.Count * 0.3 && a.Distinct > 1 && b.Distinct > 1)
@@ -123,7 +130,8 @@ static class PeopleColumns
     }
 
     /// <summary>
-    /// The name without what tells <c>rater1</c> from <c>rater2</c>, or <c>Coder A</c> from <c>Coder B</c>.
+    /// The name without digits and single letters, so that <c>rater1</c> and <c>rater2</c> have the same stem, as do
+    /// <c>Coder A</c> and <c>Coder B</c>.
     /// </summary>
     static string StemOf(ColumnProfile column) =>
         string.Join(

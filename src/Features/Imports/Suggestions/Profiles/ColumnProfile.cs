@@ -29,7 +29,9 @@ enum Content
 /// <param name="cells">One for each row, so that the columns of a table can be compared row by row.</param>
 sealed partial class ColumnProfile(int index, string name, IReadOnlyList<string> cells)
 {
-    /// <summary>This many cells are parsed. Comparing cells is cheaper, so all of them are compared.</summary>
+    /// <summary>
+    /// Only this many cells are parsed. Comparing cells as text is cheaper, so that uses all of them.
+    /// </summary>
     public const int ParsedMax = 200;
 
     Content? _content;
@@ -115,8 +117,9 @@ sealed partial class ColumnProfile(int index, string name, IReadOnlyList<string>
     }
 
     /// <summary>
-    /// Ids and amounts can pass for serial dates, Unix times and dotted times, so those need a name. A column such as
-    /// Finished with 0 and 1 has no hours.
+    /// Classifies a numeric cell. Ids and amounts can look like serial dates, Unix times and dotted times, so a number
+    /// is a time only if the column's name suggests it. Hours below 4 are excluded, so that a yes/no column such as
+    /// Finished, with 0 and 1, isn't read as times.
     /// </summary>
     static Content ContentOfNumber(string text, NameHint hints, bool isClock)
     {
@@ -154,7 +157,8 @@ sealed partial class ColumnProfile(int index, string name, IReadOnlyList<string>
         ParsedDuration.Parse(InformalDurations.ToStandard(text) ?? text);
 
     /// <summary>
-    /// Twelve Chinese or Japanese characters, or four words that aren't a name such as Jan van der Berg.
+    /// Whether the text has at least twelve Chinese or Japanese characters, or at least four words that aren't a name
+    /// such as Jan van der Berg.
     /// </summary>
     static bool IsSentence(string text)
     {

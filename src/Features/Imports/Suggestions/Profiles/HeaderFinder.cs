@@ -27,7 +27,8 @@ static class HeaderFinder
                 );
         if (rows.Count == 0)
             return 0;
-        // A title has fewer cells than the table. The header can still follow it after a block such as "Name, Month".
+        // Skip titles, which have fewer cells than the table. The first wide row isn't always the header, because a
+        // block such as "Name, Month" may come before it.
         var width = rows.Select(Filled).Order().ElementAt(rows.Count / 2);
         var wide = rows.Take(TableRows.HeadRows)
             .Where(row => Filled(row) >= Math.Max(2, width * 0.6))

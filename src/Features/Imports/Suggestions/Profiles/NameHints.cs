@@ -12,7 +12,7 @@ enum NameHint
     None = 0,
     Person = 1 << 0,
 
-    /// <summary>The name of anything, which is often a person.</summary>
+    /// <summary>A word for "name". It can be the name of anything, but is often a person's.</summary>
     Name = 1 << 1,
     Project = 1 << 2,
     Task = 1 << 3,

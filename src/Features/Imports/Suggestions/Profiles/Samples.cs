@@ -24,7 +24,7 @@ static class Samples
     public static string[] Keys(this TableProfile table, params IEnumerable<ColumnProfile?> columns) =>
         [.. Enumerable.Range(0, table.RowCount).Select(row => string.Join('\0', columns.Select(c => c?.Cells[row])))];
 
-    /// <summary>1 if the columns together tell all rows apart.</summary>
+    /// <summary>The number of distinct keys per row. It is 1 if the columns together distinguish all rows.</summary>
     public static double Uniqueness(this TableProfile table, params IEnumerable<ColumnProfile?> columns) =>
         table.Keys(columns).Distinct().Count() / (double)table.RowCount;
 

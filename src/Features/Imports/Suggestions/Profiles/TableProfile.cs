@@ -6,7 +6,7 @@ namespace Pipeline.Features.Imports.Suggestions.Profiles;
 /// <summary>The first rows of a table, column by column. The header is found by its content too.</summary>
 sealed record TableProfile(TableRows Rows, IReadOnlyList<ColumnProfile> Columns)
 {
-    /// <summary>Columns are compared in pairs.</summary>
+    /// <summary>Wider tables aren't profiled, because columns are compared in pairs.</summary>
     const int ColumnsMax = 200;
 
     const int RowsMax = 5000,
@@ -67,7 +67,7 @@ sealed record TableProfile(TableRows Rows, IReadOnlyList<ColumnProfile> Columns)
         {
             rows = await TableRows.OpenAsync(file, number, _ => 0, keepsLists: true, cancellationToken);
             var header = sample.Find(row => row.Number == number).Cells ?? [];
-            // Files that were joined repeat their header.
+            // Also remove repeats of the header, which occur if several files were concatenated.
             sample.RemoveAll(row => row.Number <= number || row.Cells.SequenceEqual(header));
         }
         return new(rows, rows.Columns, sample);

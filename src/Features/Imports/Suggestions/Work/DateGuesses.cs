@@ -5,10 +5,10 @@ using Pipeline.Features.Imports.Suggestions.Profiles;
 
 namespace Pipeline.Features.Imports.Suggestions.Work;
 
-/// <summary>Guesses what a table's dates leave open: the order of day and month, and the year.</summary>
+/// <summary>Guesses what a table's dates don't specify: the order of day and month, and the year.</summary>
 static partial class DateGuesses
 {
-    /// <summary>Any day and month exist in it.</summary>
+    /// <summary>The year in which dates without a year are parsed, so that 29 February is valid.</summary>
     const int LeapYear = 2024;
 
     public static readonly DateOrder[] Orders = [DateOrder.DayFirst, DateOrder.MonthFirst, DateOrder.YearFirst];
@@ -49,7 +49,10 @@ static partial class DateGuesses
         );
     }
 
-    /// <summary>Takes the year from a title or the file's name, or else the latest one that is in the past.</summary>
+    /// <summary>
+    /// Sets the parameter <c>month</c>. The year comes from a title or the file's name. Otherwise it is the latest year
+    /// that puts all dates in the past.
+    /// </summary>
     /// <param name="column">Null if the table has one column per day.</param>
     public static void SetMonth(MappingDraft draft, ColumnProfile? column)
     {
@@ -82,7 +85,10 @@ static partial class DateGuesses
             select (text, time),
         ];
 
-    /// <summary>Without a year, each date is in the one that is closest to the date before it.</summary>
+    /// <summary>
+    /// Converts the dates to day numbers. A date without a year gets the year that puts it closest to the previous
+    /// date.
+    /// </summary>
     static List<int> DaysOf(List<(string Text, ParsedTime Parsed)> times, DateOrder order, ColumnProfile column)
     {
         List<int> days = [];

@@ -17,7 +17,7 @@ static class PersonColumn
         | NameHint.Unrelated
         | NameHint.Label;
 
-    /// <param name="named">The column that the name rules take, or null.</param>
+    /// <param name="named">The column that was detected by its name, or null.</param>
     /// <param name="free">The columns that no other field has.</param>
     /// <param name="isRowPerPerson">Whether a person has only one row, because the columns are days.</param>
     /// <returns>The candidates, starting with the best.</returns>
@@ -62,10 +62,14 @@ static class PersonColumn
             > 0.5
         && column.Share(text => text.ToLowerInvariant() is "yes" or "no" or "true" or "false") < 1;
 
-    /// <summary>For a column whose name says nothing. People come first in most tables.</summary>
+    /// <summary>
+    /// Whether the values look like people, in a column whose name gives no hint. The first columns get more leeway,
+    /// because most tables start with the person.
+    /// </summary>
     static bool HasNames(ColumnProfile column, ColumnProfile? date, bool isRowPerPerson)
     {
-        // Codes such as B1 are people only if there is no header that would say so.
+        // Codes such as B1 count as people only if the column has no name. A named column of people would have a hint
+        // in its name.
         bool IsShortName(string text) =>
             text.Split(' ').Length <= 2 && !(text.Any(char.IsDigit) && column.Name.Any(char.IsLetter));
         var recurs = isRowPerPerson || column.Cells.Count < 4 || column.Distinct * 1.5 <= column.Values.Count;
@@ -82,7 +86,9 @@ static class PersonColumn
         return recurs && looksRight && column.Values.Count * 2 > column.Cells.Count && !HasWeekdays(column, date);
     }
 
-    /// <summary>Weekdays in any language follow from the date.</summary>
+    /// <summary>
+    /// Whether the column holds weekdays. In any language, they can be recognized because the date determines them.
+    /// </summary>
     static bool HasWeekdays(ColumnProfile column, ColumnProfile? date) =>
         column.Share(text => DayHeader.Parse(text, 0) is not null) >= 0.5
         || (

@@ -6,7 +6,8 @@ using Pipeline.Features.Imports.Suggestions.Profiles;
 namespace Pipeline.Features.Imports.Suggestions.Work;
 
 /// <summary>
-/// Finds the columns of a table of work by their content. A column that its name assigns stays if it fits.
+/// Finds the columns of a table of work by their content. A column that was detected by its name is kept if its content
+/// fits.
 /// </summary>
 sealed class WorkGuess
 {
@@ -34,7 +35,7 @@ sealed class WorkGuess
             : null;
     }
 
-    /// <summary>The columns that the request and the names assign.</summary>
+    /// <summary>The columns that the request specifies or that were detected by name.</summary>
     public TableColumns Fields { get; }
 
     public bool HasDayColumns { get; }
@@ -69,8 +70,8 @@ sealed class WorkGuess
         HasDayColumns || (Hours?.Hours ?? Times.Span).Where(hours => hours > 0).Median() >= EntryHoursMin;
 
     /// <summary>
-    /// A column that leaves no doubt that the table is a timesheet, or null. Lists of annotations have other durations
-    /// and times, such as a reaction time without a unit, or the time of a review.
+    /// A column that proves that the table is a timesheet, or null. Not every duration or time does: a list of
+    /// annotations can have a reaction time without a unit, or the time of a review.
     /// </summary>
     public ColumnProfile? ProofOfHours
     {
@@ -87,7 +88,8 @@ sealed class WorkGuess
             var hasOnlyDates = Times.Clocks.Count == 0;
             if (Hours is { IsClear: true, IsUnitGuessed: false } && (hasOnlyDates || column.Has(NameHint.Duration)))
                 return column;
-            // Without a unit, the rows must be days of work: they have no task, and a person has about one a day.
+            // Numbers without a unit prove it only if the rows are working days: they have no task, and each person has
+            // about one row per day.
             var isDaily =
                 hasOnlyDates
                 || (column.Has(NameHint.Duration) && FindDays().Distinct().Count() > _table.RowCount * 0.8);
@@ -98,7 +100,8 @@ sealed class WorkGuess
     }
 
     /// <summary>
-    /// Whether each row can be one annotation, which leaves no column of times or possible hours unused.
+    /// Whether each row may be one annotation. That is ruled out if it would leave a column of times or possible hours
+    /// unused.
     /// </summary>
     public bool MayListAnnotations
     {
@@ -116,7 +119,7 @@ sealed class WorkGuess
         }
     }
 
-    /// <summary>Whether the names take a column of descriptions for the person.</summary>
+    /// <summary>Whether the person column that was detected by name actually holds descriptions.</summary>
     public bool MistakesPerson => Named(TableField.UserId) is { Values.Count: > 0 } named && !People.Contains(named);
 
     public ColumnProfile? Named(TableField field) => _table.At(Fields.IndexOf(field));
@@ -147,7 +150,10 @@ sealed class WorkGuess
             : null;
     }
 
-    /// <summary>Two columns that each have a part of the duration, if only one of them would count.</summary>
+    /// <summary>
+    /// Finds a duration that is split into a column of hours and a column of minutes, of which only one would count.
+    /// Empty if there is none.
+    /// </summary>
     ColumnProfile[] FindHoursAndMinutes()
     {
         static bool HasWhole(ColumnProfile? column, DurationUnit unit, int max) =>
@@ -167,7 +173,7 @@ sealed class WorkGuess
             : [];
     }
 
-    /// <summary>The columns that no other field has. Empty if the request has settled this field.</summary>
+    /// <summary>The columns that no other field uses. Empty if the request specifies this field.</summary>
     IEnumerable<ColumnProfile> Free(TableField field) =>
         _draft.IsGiven(field.Parameter()) || _draft.IsGiven($"default_{field.Parameter()}")
             ? []
@@ -175,7 +181,9 @@ sealed class WorkGuess
                 c.Values.Count > 0 && Fields.FieldsAt(c.Index).All(f => f is TableField.UserName or TableField.Id)
             );
 
-    /// <summary>The person and day of each row. The first ten characters of a timestamp are about its date.</summary>
+    /// <summary>
+    /// A key of the person and day for each row. The first ten characters of a timestamp approximate its date.
+    /// </summary>
     string[] FindDays()
     {
         var dates = (Times.Date ?? Times.Start)?.Cells.Select(text => text[..Math.Min(10, text.Length)]).ToList();
@@ -189,7 +197,8 @@ sealed class WorkGuess
             && (named.Values.Count == 0 || named.Share(text => text.Any(char.IsDigit)) > 0.5)
         )
             return named;
-        // Next to hours, only a plain name such as Anzahl makes a count. Other names count other things.
+        // If the table has hours, only a one-word name such as Anzahl indicates the number of objects. Columns with
+        // other names count other things.
         var hasNoHours = _candidates.Count == 0 && Times.Clocks.Count == 0;
         var counts =
             from column in Free(TableField.Count).Except(_candidates.Select(hours => hours.Column))

@@ -25,10 +25,12 @@ sealed record WorkHours(ColumnProfile Column, DurationUnit Unit, double?[] Hours
         DurationUnit.OfMilliseconds,
     ];
 
-    /// <summary>Whether more than the size of its numbers says that it holds durations.</summary>
+    /// <summary>
+    /// Whether there is evidence that it holds durations, such as its name or format, besides the size of its numbers.
+    /// </summary>
     public bool IsClear { get; private init; }
 
-    /// <summary>Whether only the size of the numbers points to the unit.</summary>
+    /// <summary>Whether the unit was guessed from the size of the numbers alone.</summary>
     public bool IsUnitGuessed { get; private init; }
 
     /// <summary>The candidates, starting with the best.</summary>
@@ -46,7 +48,8 @@ sealed record WorkHours(ColumnProfile Column, DurationUnit Unit, double?[] Hours
             let hours = Of(column, draft.Requested.Unit, span, days)
             let isNamed = column == chosen || column.Has(NameHint.Duration | NameHint.Time)
             where hours.Hours.Any(value => value > 0) && !IsRunningNumber(hours.Hours, isNamed)
-            // A row's own times win over a column that contradicts them, such as a break or the total of the day.
+            // If the rows have a start and an end, skip columns that contradict them, such as a break or the day's
+            // total.
             where
                 !times.HasSpan
                 || (isNamed ? Fits(hours.Hours, span, column == chosen ? 0.05 : 0.5) : Matches(hours.Hours, span))
@@ -86,7 +89,8 @@ sealed record WorkHours(ColumnProfile Column, DurationUnit Unit, double?[] Hours
         var readings = Units.Select(In).ToList();
         if (readings.Find(reading => Matches(reading.Hours, span)) is { } matching)
             return matching;
-        // Values such as 2.5 are hours, even if the days are long because the table doesn't name its people.
+        // Values such as 2.5 are hours even if a day's sum is too long, because a table without a person column may
+        // combine several people's work.
         var hours = readings[0];
         var hasParts = hours.Hours.Quantile(0.9) <= 12 && hours.Hours.Any(value => value % 1 > 0);
         var guessed =
@@ -104,7 +108,8 @@ sealed record WorkHours(ColumnProfile Column, DurationUnit Unit, double?[] Hours
             .Select(day => day.Sum());
 
     /// <summary>
-    /// Whether numbers without a telling name could be hours or round minutes, and aren't ids, weeks or amounts.
+    /// Whether numbers in a column without a helpful name could be hours or multiples of five minutes, and aren't ids,
+    /// week numbers or amounts.
     /// </summary>
     static bool MayBeHours(WorkHours hours) =>
         (
@@ -128,7 +133,8 @@ sealed record WorkHours(ColumnProfile Column, DurationUnit Unit, double?[] Hours
         ) >= 0.8;
 
     /// <summary>
-    /// Whether most durations fill at least this share of the time from start to end, and hardly more.
+    /// Whether most durations are at least this share of the time from start to end, and exceed it by at most half an
+    /// hour.
     /// </summary>
     static bool Fits(double?[] hours, double?[] span, double share) =>
         Samples.Share(hours, span, (length, whole) => length <= whole + 0.5 && length >= whole * share)

@@ -10,10 +10,13 @@ sealed class WorkParameters(MappingDraft draft, WorkGuess guess)
 {
     readonly TableProfile _table = draft.Table;
 
-    /// <summary>The column of each field, and the hints that make it more than a guess. Null means no column.</summary>
+    /// <summary>
+    /// The column for each field, or null for none, and the name hints that confirm the choice. A column without those
+    /// hints gets a doubt.
+    /// </summary>
     readonly Dictionary<TableField, (ColumnProfile? Column, NameHint Hints)> _fields = [];
 
-    /// <summary>The columns with the parameters so far.</summary>
+    /// <summary>The columns that the importer would use with the parameters chosen so far.</summary>
     TableColumns Current => new(_table.Rows.Columns, draft.Mapping);
 
     public void Add()
@@ -25,7 +28,8 @@ sealed class WorkParameters(MappingDraft draft, WorkGuess guess)
             FindTimes();
             FindAmounts();
         }
-        // If the names already give this reading, parameters could only change the keys of rows that are stored.
+        // Add column parameters only if detection by name gives a different result. Unneeded parameters could change
+        // the keys of rows that are already stored.
         if (
             _fields.Any(f => f.Value.Column != guess.Named(f.Key) || f.Value.Column?.HasCompactTimes == true)
             || guess.Fields.Problem?.Code == "ambiguous_table"
@@ -40,8 +44,8 @@ sealed class WorkParameters(MappingDraft draft, WorkGuess guess)
     {
         var (date, start, end) = (guess.Times.Date, guess.Times.Start, guess.Times.End);
         var (timestamp, timeOfDay) = (guess.Named(TableField.Timestamp), guess.Named(TableField.TimeOfDay));
-        // A single time is when work of a known length started, unless its name says otherwise. A timestamp next to a
-        // date is when a form was sent.
+        // If a row has one time and a duration, the time is the start, unless its name says otherwise. A full timestamp
+        // next to a date column is ignored, because it is usually when a form was submitted.
         if (
             !guess.Times.HasSpan
             && guess.Times.Clocks.FirstOrDefault(c => c == date || !c.HasDates || c.Has(NameHint.Start | NameHint.End))
@@ -58,7 +62,8 @@ sealed class WorkParameters(MappingDraft draft, WorkGuess guess)
             else if (clock != date)
                 end = clock;
         }
-        // The names also know a date for each end of the work, and an end that has its date in the same cell.
+        // Keep the columns that were detected by name if they agree with the guess. That detection also supports
+        // separate start and end dates, and an end with its date in the same cell.
         var keepsNames =
             start is not null
             && (start, end) == (guess.Named(TableField.Start), timeOfDay ?? timestamp)
@@ -85,7 +90,7 @@ sealed class WorkParameters(MappingDraft draft, WorkGuess guess)
             .Columns.Except(times.Clocks)
             .Where(c => c.Has(NameHint.Break) && !c.Has(NameHint.Count))
             .FirstOrDefault(c => c.Share(text => ColumnProfile.ToDuration(text) is not null) > 0.5);
-        // A column with nothing but "none" is a break too.
+        // Keep a break column that was detected by name, even if it has only values such as "none".
         length ??= guess.Named(TableField.Break) is { Content: Content.Empty or Content.Words } named ? named : null;
         _fields[TableField.BreakStart] = (times.BreakStart, NameHint.Break);
         _fields[TableField.BreakEnd] = (times.BreakEnd, NameHint.Break);
@@ -106,7 +111,8 @@ sealed class WorkParameters(MappingDraft draft, WorkGuess guess)
     void AddPersonAndProject()
     {
         var (person, project) = (guess.Person, guess.Project);
-        // An id and a name that always go together are the same person.
+        // Another column is ambiguous only if it groups the rows differently. An id and a name that always go together
+        // identify the same person.
         bool Differs(ColumnProfile other) =>
             other.Has(NameHint.Person | NameHint.Name)
             && _table.Uniqueness(person, other) > Math.Min(_table.Uniqueness(person), _table.Uniqueness(other));
@@ -124,7 +130,8 @@ sealed class WorkParameters(MappingDraft draft, WorkGuess guess)
                     "user_id"
                 )
             );
-        // A project that is written once, like its person or date, is filled in from above.
+        // No default is needed if the project is filled in as often as the person or the date, because empty cells then
+        // take the value above them.
         var rows = Math.Min(
             person?.Values.Count ?? int.MaxValue,
             (guess.Times.Date ?? guess.Times.Start)?.Values.Count ?? 0
@@ -151,7 +158,10 @@ sealed class WorkParameters(MappingDraft draft, WorkGuess guess)
         DateGuesses.SetMonth(draft, date);
     }
 
-    /// <summary>By default, a row with a type or a time of day is one annotation.</summary>
+    /// <summary>
+    /// Sets <c>default_count=0</c> for a timesheet. Otherwise, each row with a type or a time of day would count as one
+    /// annotation.
+    /// </summary>
     void PreventObjects()
     {
         var columns = Current;

@@ -7,7 +7,9 @@ namespace Pipeline.Features.Imports.Suggestions.Work;
 /// <summary>The columns that say when the work of a row was done.</summary>
 sealed record WorkTimes
 {
-    /// <summary>Comparing clocks takes cubic time, and no readable table has more.</summary>
+    /// <summary>
+    /// The maximum number of time columns. Comparing them takes cubic time, and no readable table has more.
+    /// </summary>
     const int ClocksMax = 12;
 
     const double ShiftHoursMax = 16,
@@ -34,7 +36,9 @@ sealed record WorkTimes
     /// <summary>The hours from start to end in each of the first rows. Empty without both.</summary>
     public double?[] Span => HasSpan ? Between(Start!, End!) : [];
 
-    /// <param name="named">The columns that the request or their names assign. They win if their content fits.</param>
+    /// <param name="named">
+    /// The columns that the request specifies or that were detected by name. They are preferred if their content fits.
+    /// </param>
     public static WorkTimes Find(TableProfile table, TableColumns named)
     {
         ColumnProfile? Named(TableField field) => table.At(named.IndexOf(field));
@@ -42,7 +46,7 @@ sealed record WorkTimes
             .Columns.Where(c => !c.Has(NameHint.Unrelated | NameHint.Derived) || named.FieldsAt(c.Index).Any())
             .ToList();
         var clocks = columns.Where(c => c.Content is Content.Clocks or Content.DatesAndTimes).Take(ClocksMax).ToList();
-        clocks = clocks.FindAll(c => c.Content == Content.DatesAndTimes || !IsLength(c, clocks));
+        clocks = clocks.FindAll(c => c.Content == Content.DatesAndTimes || !HoldsDurations(c, clocks));
         var (start, end) = (Named(TableField.Start), Named(TableField.TimeOfDay) ?? Named(TableField.Timestamp));
         var (breakStart, breakEnd) = (Named(TableField.BreakStart), Named(TableField.BreakEnd));
         var times =
@@ -75,7 +79,7 @@ sealed record WorkTimes
 
     static WorkTimes FromContent(List<ColumnProfile> clocks)
     {
-        // A morning and an afternoon are one shift with a break, in whatever order the columns are.
+        // Four times are a morning and an afternoon, in any column order. They are read as one shift with a break.
         if (
             clocks.Count == 4
             && clocks.OrderBy(c => HoursOfDay(c).Median()).ToList() is [var a, var b, var c, var d]
@@ -102,7 +106,7 @@ sealed record WorkTimes
     }
 
     /// <summary>Whether values such as <c>7:30</c> are durations, and not times of day.</summary>
-    static bool IsLength(ColumnProfile column, List<ColumnProfile> clocks)
+    static bool HoldsDurations(ColumnProfile column, List<ColumnProfile> clocks)
     {
         if (
             column.Has(NameHint.Start | NameHint.End)
@@ -110,7 +114,8 @@ sealed record WorkTimes
         )
             return false;
         var hours = HoursOfDay(column);
-        // 时间, hora and heure are times of day too, so two of them can be a start and an end.
+        // Names such as 时间, hora and heure can mean a duration or a time of day, so two such columns can be a start and
+        // an end.
         var isNamed = column.Has(NameHint.Duration) && !(column.Has(NameHint.Time) && hours.Quantile(0.9) > 12);
         return isNamed
             || hours.Median() < 5
@@ -131,7 +136,10 @@ sealed record WorkTimes
         && hours.Median() > 0
         && Samples.Share(hours, hours, (span, _) => span is >= 0 and <= ShiftHoursMax) >= Most;
 
-    /// <summary>An end before the start is in the afternoon or on the next day, as in the import.</summary>
+    /// <summary>
+    /// The hours from start to end in each row. An end before the start is in the afternoon or on the next day, as in
+    /// the import.
+    /// </summary>
     static double?[] Between(ColumnProfile start, ColumnProfile end) =>
         [
             .. Times(start)

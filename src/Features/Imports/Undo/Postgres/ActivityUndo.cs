@@ -7,12 +7,15 @@ using Pipeline.Sinks.Redaction;
 namespace Pipeline.Features.Imports.Undo.Postgres;
 
 /// <summary>
-/// Rebuilds the rows of table <c>activity</c> in which changed events count. Slots and histograms can't be subtracted,
-/// so the rows are deleted and the remaining events are added again.
+/// Rebuilds the rows of the table <c>activity</c> that include removed or changed events. Slots and histograms can't be
+/// subtracted, so the rows are deleted and the remaining events are added again.
 /// </summary>
 sealed class ActivityUndo(NpgsqlConnection session, Recount recount, StoredCountingRules rules)
 {
-    /// <summary>One index lookup per cell, even if the table's statistics don't know the tenant yet.</summary>
+    /// <summary>
+    /// Selects the rows to rebuild. The subquery forces one index lookup per cell, even if the table's statistics don't
+    /// include the tenant yet.
+    /// </summary>
     const string Touched = """
         WHERE a.ctid = ANY (ARRAY(SELECT found.ctid
             FROM unnest($2::text[], $3::text[], $4::timestamptz[], $5::text[]) AS k (user_id, project_id, bucket, tool),
@@ -45,7 +48,8 @@ sealed class ActivityUndo(NpgsqlConnection session, Recount recount, StoredCount
         await AppendAsync(logId, credits, cancellationToken);
 
         List<StoredEvent> counted = [.. scan.Removed, .. scan.Kept.Where(e => _cells.Contains(Cell.Of(e.Row)))];
-        // Events without activity must not make up for dropped rows in the comparison below.
+        // Labels and custom events aren't in the table activity. Counting them would hide rows that retention has
+        // dropped from the check below.
         counted.RemoveAll(e => !e.Row.Type.IsAggregated());
         foreach (var stored in counted)
             rebuilt.SubtractWithoutObjectId(stored.Row);
@@ -87,7 +91,7 @@ sealed class ActivityUndo(NpgsqlConnection session, Recount recount, StoredCount
         await batch.ExecuteNonQueryAsync(cancellationToken);
     }
 
-    /// <summary>The rows that are rebuilt together.</summary>
+    /// <summary>Identifies a group of <c>activity</c> rows that are rebuilt together.</summary>
     readonly record struct Cell(string UserId, string ProjectId, long BucketUs, string Tool)
     {
         public static Cell Of(ActivityBuckets.Key key) => new(key.UserId, key.ProjectId, key.BucketUs, key.Tool);

@@ -19,7 +19,10 @@ sealed class AnnotationTaskUndo(NpgsqlConnection session, StoredCountingRules ru
             IN (SELECT * FROM unnest($1::text[], $2::text[], $3::text[], $4::text[], $5::timestamptz[]))
         """;
 
-    /// <summary>Events without a task also contribute to the time of tasks.</summary>
+    /// <summary>
+    /// Marks the affected days so that their task times are recomputed. Events without a task also contribute to those
+    /// times.
+    /// </summary>
     const string MarkDays = """
         INSERT INTO changed_task_days (tenant, user_id, project_id, day)
         SELECT DISTINCT tenant, user_id, project_id, day FROM unnest($2::text[], $3::text[], $4::timestamptz[])
@@ -29,7 +32,10 @@ sealed class AnnotationTaskUndo(NpgsqlConnection session, StoredCountingRules ru
 
     readonly HashSet<(AnnotationTaskKey Task, string UserId, long BucketUs)> _marks = [];
 
-    /// <summary>Schedules the marks of these events to be rebuilt. A mark doesn't record which event set it.</summary>
+    /// <summary>
+    /// Schedules the rows of <c>task_marks</c> for these events to be rebuilt. They can't be edited, because a mark
+    /// doesn't record which event set it.
+    /// </summary>
     public void Touch(IEnumerable<StoredEvent> events) => _marks.UnionWith(Followed(events).SelectMany(MarksOf));
 
     public async Task RunAsync(string tenant, UndoScan scan, CancellationToken cancellationToken)

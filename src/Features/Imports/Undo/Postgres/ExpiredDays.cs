@@ -5,13 +5,13 @@ namespace Pipeline.Features.Imports.Undo.Postgres;
 /// <summary>Finds the days on which retention has dropped events of a source.</summary>
 static class ExpiredDays
 {
-    /// <summary>Later days have all their rows.</summary>
+    /// <summary>Selects the days that are old enough to be affected by retention.</summary>
     const string OldDays = $"""
         SELECT day FROM unnest($1::timestamptz[]) AS day, control.retention JOIN control.live USING (revision)
         WHERE day < rows_from + {EventSql.MaxSkew}
         """;
 
-    /// <summary>The aggregates count more events than there are rows.</summary>
+    /// <summary>Selects the days on which <c>activity</c> counts more events than <c>events</c> still has.</summary>
     const string Select = $"""
         SELECT user_id, project_id, day FROM (
             SELECT user_id, project_id, date_trunc('day', bucket, 'UTC') AS day, events FROM pipeline.activity

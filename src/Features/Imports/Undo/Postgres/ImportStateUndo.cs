@@ -8,7 +8,10 @@ namespace Pipeline.Features.Imports.Undo.Postgres;
 /// </summary>
 static class ImportStateUndo
 {
-    /// <summary>An upload lists the ids of its rows along with those of its events.</summary>
+    /// <summary>
+    /// Deletes reservations by id. An upload records the ids of its rows along with those of its events, so the slice
+    /// has both.
+    /// </summary>
     const string DeleteRowsById = """
         DELETE FROM control.imported_rows WHERE ctid = ANY (ARRAY(
             SELECT r.ctid FROM unnest($2::uuid[], $3::timestamptz[]) AS s (id, received_from), LATERAL (
@@ -16,14 +19,20 @@ static class ImportStateUndo
             WHERE r.tenant = $1 AND r.received_at >= s.received_from))
         """;
 
-    /// <summary>The id of an unlisted row is unknown, but the row ends with its last event.</summary>
+    /// <summary>
+    /// Deletes the reservations of rows that belong to no listed upload. Their ids are unknown, so they are matched by
+    /// their end, which is the time of their last event.
+    /// </summary>
     const string DeleteRowsByEnd = """
         DELETE FROM control.imported_rows WHERE tenant = $1 AND user_id = ANY ($2)
             AND ((user_id, ends_at, date_trunc('milliseconds', received_at))
                 IN (SELECT * FROM unnest($2::text[], $3::timestamptz[], $4::timestamptz[]))) IS TRUE
         """;
 
-    /// <summary>Notes without a user stay, because they keep an erased user from coming back.</summary>
+    /// <summary>
+    /// Deletes the notes of the removed events. Notes without a user stay, because they keep a repeated import from
+    /// storing an erased user again.
+    /// </summary>
     const string DeleteNotes = """
         DELETE FROM control.import_notes WHERE tenant = $1 AND source = $2 AND user_id IS NOT NULL
             AND ((occurred_at, date_trunc('milliseconds', received_at))

@@ -19,14 +19,20 @@ sealed class SliceUndo(
     Action<UndoPoint>? failpoint
 )
 {
-    /// <summary>Changes with each erasure, promotion and replay. NULL while an erasure is in progress.</summary>
+    /// <summary>
+    /// Reads a fingerprint that changes with each erasure, promotion and replay. It returns no value while an erasure
+    /// is in progress.
+    /// </summary>
     const string ReadState = $"""
         SELECT concat_ws(' ', version, revision,
             (SELECT array_agg(oid ORDER BY oid) FROM pg_namespace WHERE nspname ~ '^rev_\d+$'))
         FROM control.tombstone_state, control.live WHERE NOT {ErasureRequests.AnyPendingInPostgres}
         """;
 
-    /// <summary>The clock of the host that received a copy may be ahead of the database's.</summary>
+    /// <summary>
+    /// Adds tombstones that cover every copy received so far. The database's current time alone isn't enough, because
+    /// the clock of the host that received a copy may be ahead of it.
+    /// </summary>
     const string AddTombstones = """
         WITH u AS (UPDATE control.undos SET events_removed = events_removed + $6, received_until = greatest(
             clock_timestamp(), $5, (SELECT max(received_at) FROM control.imports WHERE tenant = $2),
@@ -43,7 +49,8 @@ sealed class SliceUndo(
     /// <returns>False if something changed between the scan and the lock. Nothing was done.</returns>
     public async Task<bool> TryRunAsync(UndoPlan plan, CancellationToken cancellationToken)
     {
-        // 1. Erasures go first, because the ids of erased events must stay in the ledger.
+        // 1. Stop if an erasure is pending. It must run first, because the ids of erased events must stay in the
+        // ledger.
         if (await ReadStateAsync(cancellationToken) is not { } state)
             return false;
         // 2. Scan each revision without a lock. A crash from here to the commit changes nothing.
@@ -57,7 +64,8 @@ sealed class SliceUndo(
             await RevisionSql.UseAsync(session, revision, cancellationToken);
             await scan.ReadAsync(cancellationToken);
         }
-        // A backlog or a replay can store much during the scans. Read most of it before the writers have to wait.
+        // A backlog or a replay can store many events during the scans. Read most of them now, so that writers wait for
+        // the lock only briefly.
         foreach (var (revision, scan) in scans)
         {
             await RevisionSql.UseAsync(session, revision, cancellationToken);
@@ -83,20 +91,21 @@ sealed class SliceUndo(
         if (await ReadStateAsync(cancellationToken) != state)
             return false;
         // 4. Delete the events, free their ids, and recount.
-        var anyRegrown = false;
+        var anyDurationChanged = false;
         foreach (var (revision, scan) in scans)
         {
             await RevisionSql.UseAsync(session, revision, cancellationToken);
             if (scan.Removed.Count > 0)
-                anyRegrown |= await RemoveAsync(scan, live, cancellationToken);
-            // A replay's next batch may already have read the old durations from the live revision.
-            if (anyRegrown && revision != live)
+                anyDurationChanged |= await RemoveAsync(scan, live, cancellationToken);
+            // A replay's next batch may already have read the old durations from the live revision. Raising the epochs
+            // fences that batch.
+            if (anyDurationChanged && revision != live)
                 await session.Command(ReplayStore.RaiseEpochs(revision)).RunAsync(cancellationToken);
         }
         HashSet<Guid> otherIds = [];
         foreach (var step in catalog.Steps<IUndoStep>())
             otherIds.UnionWith(await step.RunAsync(session, scans.Select(s => s.Revision), slice, cancellationToken));
-        // 5. Add the tombstones. The new version makes the next batch of each partition look them up.
+        // 5. Add the tombstones. Incrementing the tombstone version makes each partition's next batch check them.
         await RecordAsync(scans[0].Scan.Removed.ConvertAll(e => e.Row), otherIds, cancellationToken);
         failpoint?.Invoke(UndoPoint.BeforeUndoCommit);
         await transaction.CommitAsync(cancellationToken);

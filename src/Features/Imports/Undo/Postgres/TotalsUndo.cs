@@ -10,7 +10,10 @@ namespace Pipeline.Features.Imports.Undo.Postgres;
 /// </summary>
 static class TotalsUndo
 {
-    /// <summary>A replay may have copied the live revision's old total, so the new one is its upper limit.</summary>
+    /// <summary>
+    /// Stores the new totals. A replay may have copied the live revision's old total, so other revisions are capped at
+    /// the live revision's new total.
+    /// </summary>
     const string UpdateTotals = """
         UPDATE running_totals t SET total_us = least(n.total_us,
             (SELECT total_us FROM {0}.running_totals WHERE key = n.key AND current_schema() <> '{0}'))
@@ -34,7 +37,8 @@ static class TotalsUndo
     {
         var removed = scan.Removed.Where(e => e.Row.TotalUs is not null).ToHashSet();
         Guid[] keys = [.. removed.Select(KeyOf).Distinct()];
-        // The totals of a source share one Kafka key, so this is the order in which they were stored.
+        // All events with running totals from one source have the same Kafka key, so this is the order in which they
+        // were stored.
         var histories = removed
             .Concat(scan.Kept.Where(e => e.Row.TotalUs is not null))
             .OrderBy(e => (e.Row.LoggedAtUs, e.LogId, e.Row.Offset))
@@ -77,8 +81,9 @@ static class TotalsUndo
     }
 
     /// <summary>
-    /// Follows one object's total with and without the removed events. Where it was higher than the rows explain, an
-    /// erased or expired event had raised it, and that time stays used up.
+    /// Goes through one object's events, and tracks its total both with and without the removed ones. If the total was
+    /// higher than the stored events account for, an erased or expired event raised it. That time isn't credited to a
+    /// remaining event.
     /// </summary>
     /// <returns>The new total.</returns>
     static long Recompute(

@@ -3,16 +3,22 @@ using Pipeline.Sinks.Undo;
 
 namespace Pipeline.Features.Imports.Undo.Postgres;
 
-/// <summary>Some of the ids that an undo takes back, with the time from which their copies are covered.</summary>
+/// <summary>
+/// A batch of the event ids that an undo takes back. For each id, <c>ReceivedFrom</c> is the earliest time of receipt
+/// that its tombstone covers.
+/// </summary>
 sealed record UndoSlice(string Tenant, Guid[] Ids, DateTime[] ReceivedFrom);
 
 /// <summary>
-/// Decides which events an undo takes back, and keeps their ids in a temporary table. A new plan after a crash leaves
-/// out the events that are gone.
+/// Decides which events an undo takes back, and keeps their ids in a temporary table. After a crash, a new plan is
+/// made, which leaves out the events that were already removed.
 /// </summary>
 sealed class UndoPlan(NpgsqlConnection session, PendingUndo undo)
 {
-    /// <summary><c>undone_copies</c> is NULL if the event goes, whichever delivery stored it.</summary>
+    /// <summary>
+    /// <c>undone_copies</c> has the times of receipt of the undone uploads that contain the event. It is NULL if the
+    /// event is removed regardless of which delivery stored it.
+    /// </summary>
     const string CreateTables = """
         DROP TABLE IF EXISTS pg_temp.undo_candidates, pg_temp.undo_plan;
         CREATE TEMPORARY TABLE undo_candidates (event_id uuid PRIMARY KEY, undone_copies timestamptz[],
@@ -28,7 +34,10 @@ sealed class UndoPlan(NpgsqlConnection session, PendingUndo undo)
         WHERE u.undo_id = $1 AND NOT {UndoneEvents.Covers("i.tenant", "c.id", "i.received_at")}
         """;
 
-    /// <summary>An event that an earlier undo kept for this upload goes with it, so undone uploads count too.</summary>
+    /// <summary>
+    /// Finds the uploads that contain each candidate. Uploads that are already undone are included: if A stored an
+    /// event and undoing A kept it for B, then undoing B must remove A's copy.
+    /// </summary>
     static readonly string CompareUploads = $"""
         UPDATE undo_candidates c SET (undone_copies, is_shared) = (uploads.times, uploads.any_remains) FROM (
             SELECT k.event_id, array_agg(i.received_at ORDER BY i.received_at) FILTER (WHERE u.undo_id IS NOT NULL)
@@ -55,8 +64,10 @@ sealed class UndoPlan(NpgsqlConnection session, PendingUndo undo)
         """;
 
     /// <summary>
-    /// A row has no header, and so the broker's time of receipt, if its topic's headers aren't trusted. The order keeps
-    /// the events of a person and day in one slice. A label needs no row in <c>events</c>, and affects no day.
+    /// Decides whether each candidate is removed, kept or expired. If a topic's headers aren't trusted, a stored event
+    /// has no header and has the broker's time of receipt, so any time from the first undone upload on matches. The
+    /// sort order keeps the events of one person and day in the same slice. A label needs no row in <c>events</c>, and
+    /// affects no day.
     /// </summary>
     const string Decide = $"""
         INSERT INTO undo_plan
@@ -82,7 +93,10 @@ sealed class UndoPlan(NpgsqlConnection session, PendingUndo undo)
                 FROM (SELECT * FROM labels WHERE event_id = l.event_id OFFSET 0) AS b WHERE tenant = $1 LIMIT 1) e ON true
         """;
 
-    /// <summary>Also the days of a time range whose rows are all gone, which the plan can't list.</summary>
+    /// <summary>
+    /// Selects the people, projects and days that the undo changes. For a time range, it includes days whose events
+    /// have all expired, which therefore aren't in the plan.
+    /// </summary>
     const string AffectedDays = """
         SELECT user_id, project_id, day FROM undo_plan WHERE outcome = 'removed' AND day IS NOT NULL
         UNION SELECT a.user_id, a.project_id, date_trunc('day', a.bucket, 'UTC') FROM control.undos u
@@ -93,7 +107,10 @@ sealed class UndoPlan(NpgsqlConnection session, PendingUndo undo)
         WHERE u.undo_id = $1 AND u.occurred_from IS NOT NULL
         """;
 
-    /// <summary>InfluxDB may have points of events that PostgreSQL hasn't stored yet. Uploads know their days.</summary>
+    /// <summary>
+    /// Records the number of kept events, and the days whose InfluxDB points must be rewritten. Those include the days
+    /// that the uploads recorded, because InfluxDB may have points for events that PostgreSQL hasn't stored yet.
+    /// </summary>
     const string Record = """
         UPDATE control.undos u SET events_kept = (SELECT count(*) FROM undo_plan WHERE outcome = 'kept'),
             days = ARRAY(SELECT unnest(u.days)

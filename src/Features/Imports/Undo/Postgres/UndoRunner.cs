@@ -10,19 +10,27 @@ namespace Pipeline.Features.Imports.Undo.Postgres;
 /// <param name="failpoint">For tests; null in production.</param>
 sealed class UndoRunner(NpgsqlConnection session, DataCatalog catalog, Action<UndoPoint>? failpoint = null)
 {
-    /// <summary>A custom plan looks up the elements of an array parameter in a hash table.</summary>
+    /// <summary>
+    /// Session settings. Custom plans are forced because they look up the elements of an array parameter in a hash
+    /// table.
+    /// </summary>
     const string SetUp = """
         SET idle_in_transaction_session_timeout = '60s'; SET client_min_messages = warning; SET jit = off;
         SET plan_cache_mode = force_custom_plan; SET random_page_cost = 1.1; SET work_mem = '32MB'
         """;
 
-    /// <summary>The lock waits for a week that retention is dropping. It drops none while an undo is pending.</summary>
+    /// <summary>
+    /// Selects the pending undos. The row lock waits until retention has finished dropping a week, if it is doing so.
+    /// Retention starts no further drop while an undo is pending.
+    /// </summary>
     const string SelectPending = $"""
         SELECT undo_id, tenant, source, import_id, occurred_from, restores_row FROM control.undos, control.tombstone_state s
         WHERE state = 'pending' AND NOT {ErasureRequests.AnyPendingInPostgres} ORDER BY requested_at FOR SHARE OF s
         """;
 
-    /// <summary>Notes without an event of their own go if nothing of the upload remains.</summary>
+    /// <summary>
+    /// Deletes the upload's remaining notes, which have no event of their own, if none of its events were kept.
+    /// </summary>
     const string DeleteNotes = """
         DELETE FROM control.import_notes n USING control.undos u JOIN control.imports i USING (import_id)
         WHERE u.undo_id = $1 AND u.events_kept = 0 AND n.user_id IS NOT NULL
@@ -38,7 +46,7 @@ sealed class UndoRunner(NpgsqlConnection session, DataCatalog catalog, Action<Un
     /// <summary>The number of events per transaction. It is limited because writers wait for the transaction.</summary>
     public int SliceEvents { get; init; } = 50_000;
 
-    /// <summary>Tries each pending undo once. One that meets a concurrent change stays pending.</summary>
+    /// <summary>Tries each pending undo once. An undo that conflicts with a concurrent change stays pending.</summary>
     /// <exception cref="AggregateException">Some undos failed. That didn't keep the others from running.</exception>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -73,7 +81,8 @@ sealed class UndoRunner(NpgsqlConnection session, DataCatalog catalog, Action<Un
             if (!await new SliceUndo(session, catalog, undo, slice, failpoint).TryRunAsync(plan, cancellationToken))
                 return;
         await session.Command(DeleteNotes, undo.UndoId).RunAsync(cancellationToken);
-        // The row comes back in the transaction that ends the undo, so a crash neither loses nor repeats that step.
+        // A corrected row is restored in the transaction that finishes the undo, so a crash neither skips nor repeats
+        // that step.
         await using var transaction = await session.BeginTransactionAsync(cancellationToken);
         if (undo.RestoresRow)
         {

@@ -25,7 +25,10 @@ sealed class UndoScan(NpgsqlConnection session, UndoSlice slice)
         WHERE e.received_at >= s.received_from
         """;
 
-    /// <summary>Only a packed row has its task as a column, and no row has its object.</summary>
+    /// <summary>
+    /// Selects the events that may have the same object or task as a removed event. The caller must filter them,
+    /// because only a packed row has its task as a column, and no row has its object as one.
+    /// </summary>
     static readonly string SelectRelated = $"""
         {Select} (SELECT log_id, "offset", logged_at FROM events WHERE tenant = $1 AND event_id <> ALL ($2)
             AND (event_type = 1 AND project_id = ANY ($3) AND {EventPacker.MayContainObjectSql("$6")}
@@ -34,7 +37,10 @@ sealed class UndoScan(NpgsqlConnection session, UndoSlice slice)
             WHERE (log_id, "offset", logged_at) = (k.log_id, k."offset", k.logged_at) OFFSET 0) e
         """;
 
-    /// <summary>Rows of table activity are per tool, and marks per task.</summary>
+    /// <summary>
+    /// Selects the events of the same people, projects and days that have the same tool or task. Rows of
+    /// <c>activity</c> are per tool, and rows of <c>task_marks</c> are per task.
+    /// </summary>
     const string SelectNearby = $"""
         {Select} unpacked_events e WHERE e.logged_at >= @firstDay - {EventSql.MaxSkew}
             AND (coalesce(e.tool, '') = ANY (@tools) OR e.task_id = ANY (@taskIds)
@@ -51,7 +57,10 @@ sealed class UndoScan(NpgsqlConnection session, UndoSlice slice)
         WHERE e.tenant = $1 AND (e.project_id = ANY ($4) OR e.event_id = ANY ($5))
         """;
 
-    /// <summary>An event's slots can be in a row of up to two buckets before its start.</summary>
+    /// <summary>
+    /// How far from its time an event can affect <c>activity</c>. Its slots can be in a row up to two buckets before
+    /// its start.
+    /// </summary>
     const long ReachUs = CountingRules.MaxLookbackUs + (2 * ActivityBuckets.BucketUs);
 
     readonly HashSet<(bool IsTask, SubjectKey Key)> _subjects = [];
@@ -60,7 +69,9 @@ sealed class UndoScan(NpgsqlConnection session, UndoSlice slice)
 
     public List<StoredEvent> Removed { get; private set; } = [];
 
-    /// <summary>At least those remaining events that share an object, task or aggregate with a changed one.</summary>
+    /// <summary>
+    /// The remaining events that share an object, task or aggregate with a changed one. It may include others too.
+    /// </summary>
     public IEnumerable<StoredEvent> Kept => _kept.Values;
 
     /// <summary>The UTC days on which the changed events may count.</summary>
@@ -101,7 +112,8 @@ sealed class UndoScan(NpgsqlConnection session, UndoSlice slice)
                     .Where(IsRelated)
             );
 
-        // The duration of a remaining event changes if its running total now grows from a lower one.
+        // Remaining events with a running total may change too, because their duration is the increase over the
+        // previous total.
         List<StoredEvent> changed = [.. Removed, .. Kept.Where(e => e.Row.TotalUs is not null)];
         Days = [.. changed.SelectMany(e => DaysAround(e.Row)).Distinct()];
         var nearby = new
@@ -158,7 +170,10 @@ sealed class UndoScan(NpgsqlConnection session, UndoSlice slice)
 
     bool IsRelated(StoredEvent stored) => SubjectOf(stored) is { } subject && _subjects.Contains(subject);
 
-    /// <summary>A system user's event sets an object's running total without changing the object.</summary>
+    /// <summary>
+    /// The object or task that the event affects. An event with a running total always affects its object's total, even
+    /// if it comes from the system user and doesn't change the object.
+    /// </summary>
     static (bool IsTask, SubjectKey Key)? SubjectOf(StoredEvent stored) =>
         stored.Row.TotalUs is null ? stored.Subject : (false, RunningTotals.GetKey(stored.Row));
 

@@ -1,14 +1,22 @@
 namespace Pipeline.Features.Imports.Uploads.Api;
 
-/// <summary>Applies the access rules of <c>imports</c> to the parts of <c>sources</c> that read or undo stored work.</summary>
+/// <summary>
+/// Applies the access rules of <c>imports</c> to the parts of <c>sources</c> that read or undo stored work.
+/// </summary>
 sealed class CorrectionAccess(IngestOptions options, AuthOptions auth)
 {
     readonly OriginPolicy _origins = new(options.AllowedOrigins);
 
-    /// <summary>Without keys, anyone who can send events could otherwise take them back.</summary>
+    /// <summary>
+    /// Whether imports can be listed and corrected. Without API keys, the operations API must be turned on, because
+    /// anyone who can send events could then undo them.
+    /// </summary>
     public bool IsServed => auth.IsOn || options.Operations == true;
 
-    /// <summary>Other keys may be public. A comparison would reveal hours, labels and gold answers to them.</summary>
+    /// <summary>
+    /// Whether the caller may see stored work. Keys with other scopes may be public, and a comparison would reveal
+    /// hours, labels and gold answers to their holders.
+    /// </summary>
     public static bool SeesStoredData(Caller caller) => (caller.Scopes & (Scope.Team | Scope.Operations)) != Scope.None;
 
     /// <returns>Null if the caller may list and correct imports.</returns>

@@ -44,15 +44,17 @@ sealed record ListedImport(
     /// <summary>All zero until the upload has finished.</summary>
     public UploadTotals Totals => JsonSerializer.Deserialize<UploadTotals>(StoredTotals ?? "{}", ApiJson.Options)!;
 
-    /// <summary>The open uncounted work. Lists leave it out.</summary>
+    /// <summary>The uncounted work that is still open. It is omitted when imports are listed.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<UncountedItem>? Uncounted { get; init; }
 }
 
-/// <summary>The work that counts in an upload, including what earlier uploads also have. It is stored as JSON.</summary>
+/// <summary>
+/// The work that counts in an upload, including what earlier uploads also have. It is stored as JSON.
+/// </summary>
 sealed record UploadTotals(int Rows, int People, double Hours, long Objects, int Events)
 {
-    /// <summary>Left out if the upload has no labels.</summary>
+    /// <summary>Omitted if the upload has no labels.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public int? Labels { get; init; }
 }

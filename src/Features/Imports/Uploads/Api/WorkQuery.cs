@@ -15,7 +15,10 @@ sealed record WorkFilter(
 
 sealed class WorkQuery
 {
-    /// <summary>An array of the ids that are merged with one of the ids $4 in the tenant $1.</summary>
+    /// <summary>
+    /// An SQL array of all user ids that belong to the same person as one of the ids in <c>$4</c>, in the tenant
+    /// <c>$1</c>.
+    /// </summary>
     internal const string MergedIdsSql = """
         ARRAY(SELECT other.user_id FROM control.people own JOIN control.people other USING (tenant, person_id)
             WHERE own.tenant = $1 AND own.user_id = ANY ($4))

@@ -7,17 +7,24 @@ namespace Pipeline.Features.Imports.Uploads.Earlier;
 /// <summary>Sums up the imported work that no listed upload stored, such as that of earlier releases.</summary>
 sealed class EarlierWork(NpgsqlDataSource database)
 {
-    /// <summary>The duration of the imported event <c>e</c>. Unlike a cast to JSON, a pattern can't fail.</summary>
+    /// <summary>
+    /// An SQL expression for the duration of the imported event <c>e</c>. It uses a regular expression, because a cast
+    /// to JSON could fail.
+    /// </summary>
     public const string DurationMs = """
         coalesce(substring(encode(e.value, 'escape') FROM '"duration":([0-9]{1,15}(?:[.][0-9]{1,6})?)')::float8, 0)
         """;
 
     const int ListedMax = 10_000;
 
-    /// <summary>
-    /// Events have no index by user or time. Activity shows which partitions to read, and no event is logged more than
-    /// a day before its time. A table repeats the time of a long object as heartbeats.
-    /// </summary>
+    /// <summary>Sums the unlisted events by source, person and day.</summary>
+    /// <remarks>
+    /// The table <c>events</c> has no index by user or time, so the scan is narrowed in two ways: <c>activity</c> shows
+    /// which Kafka partitions have the events, and an event never reaches Kafka more than about a day before its own
+    /// time. The duration of an annotation that is longer than the heartbeat interval is skipped, because the table
+    /// importer also reports that time as heartbeat events. For example, a row with one object and one hour is stored
+    /// as a one-hour annotation and four 15-minute heartbeats.
+    /// </remarks>
     static readonly string Select = $"""
         WITH logs AS (
             SELECT DISTINCT a.log_id FROM pipeline.members m CROSS JOIN LATERAL (

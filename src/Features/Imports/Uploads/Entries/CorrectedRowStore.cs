@@ -10,7 +10,9 @@ sealed class CorrectedRowStore(NpgsqlDataSource database, TimeProvider clock)
         $"SELECT * FROM control.upload_rows r WHERE tenant = $1 AND row_id = $2 AND {UploadSql.Counts("r")}";
 
     /// <summary>
-    /// A version lists one or two ids for each event, and then its reservation. Its events are stored in order.
+    /// An SQL condition: all events of every version of the row are in the ledger. A version's <c>event_ids</c> has one
+    /// id per event, or two if the events have alternate keys, followed by the id of its reservation. Events are stored
+    /// in order, so with two ids per event, half of the ids must be stored, including one of the last pair.
     /// </summary>
     static readonly string AreStored = $"""
         NOT EXISTS (SELECT FROM ({Versions}) v, cardinality(v.event_ids) AS ids, LATERAL (
@@ -20,7 +22,10 @@ sealed class CorrectedRowStore(NpgsqlDataSource database, TimeProvider clock)
             WHERE (s.stored = ids - 1 OR 2 * s.stored = ids - 1 AND s.last >= ids - 2) IS NOT TRUE)
         """;
 
-    /// <summary>If an interrupted correction is repeated, the row no longer counts, and the first copy stays.</summary>
+    /// <summary>
+    /// Copies the row's events. If an interrupted correction is repeated, the row has been taken back already, so
+    /// nothing is selected and the first copy stays.
+    /// </summary>
     static readonly string Save = $"""
         WITH versions AS ({Versions}),
         ids AS (SELECT DISTINCT unnest(event_ids) AS id FROM versions),
@@ -48,20 +53,21 @@ sealed class CorrectedRowStore(NpgsqlDataSource database, TimeProvider clock)
         """;
 
     /// <summary>
-    /// Call it before the row is taken back. If some events aren't stored in time, the copy has none.
+    /// Saves a copy of the row's events. Call it before the row is taken back. If some of them aren't stored within the
+    /// timeout, the copy has no events, and the row can't be restored.
     /// </summary>
     public async Task SaveAsync(string tenant, Guid rowId, CancellationToken cancellationToken)
     {
         await WaitUntilStoredAsync(tenant, rowId, cancellationToken);
         await using var batch = database.CreateBatch();
-        // An erasure that starts now must find the copy.
+        // Lock out new erasures until the copy is committed, so that they find and delete it.
         batch.BatchCommands.Add(new(RowRestore.LockErasures));
         batch.BatchCommands.Add(SqlCommands.BatchCommand(Save, tenant, rowId));
         await batch.ExecuteNonQueryAsync(cancellationToken);
     }
 
     /// <summary>
-    /// Waits for a limited time until the row that an undone correction has restored is in the reports.
+    /// After a correction is undone, waits for a limited time until the restored row's events are stored.
     /// </summary>
     public async Task WaitForRestoredAsync(string tenant, Guid correctionId, CancellationToken cancellationToken)
     {

@@ -30,7 +30,8 @@ static class EntryEndpoints
             var (entry, malformed) = await JsonBody.ReadPartialAsync<NewEntry>(http, Fields);
             if ((malformed ?? entry!.Validate()) is { } invalid)
                 return invalid;
-            // A closed browser tab must not leave a row taken back without its correction.
+            // Don't cancel if the client disconnects, or the row could be taken back without its correction being
+            // imported.
             var (importId, problem) = await writer.AddAsync(http.Caller(), entry!, stopTokens.Abandoning);
             AuditBody.RecordJson(
                 http,

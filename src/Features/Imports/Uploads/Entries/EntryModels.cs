@@ -26,7 +26,7 @@ sealed record ImportEntry(
 );
 
 /// <summary>Hours that are entered by hand.</summary>
-/// <param name="Hours">0 together with <paramref name="Replaces"/> removes that row.</param>
+/// <param name="Hours">The hours worked. With <paramref name="Replaces"/>, 0 removes that row.</param>
 /// <param name="Objects">Default: those of the replaced row, or 0.</param>
 /// <param name="TimeZone">The zone of the date. Default: that of the replaced row, or else the team's.</param>
 /// <param name="Replaces">The id of the entry that this one corrects.</param>

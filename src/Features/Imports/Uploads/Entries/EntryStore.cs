@@ -2,7 +2,7 @@ using Pipeline.Features.Imports.Uploads.Api;
 
 namespace Pipeline.Features.Imports.Uploads.Entries;
 
-/// <param name="EventIds">Those of all its versions.</param>
+/// <param name="EventIds">The event ids of all versions of the row.</param>
 /// <param name="Start">Null if the row has only a date.</param>
 sealed record CorrectedRow(
     Guid[] Uploads,
@@ -21,7 +21,10 @@ sealed class EntryStore(NpgsqlDataSource database)
 {
     const int ListedMax = 1000;
 
-    /// <summary>If an earlier release stored another version of a row, not all of its events are known.</summary>
+    /// <summary>
+    /// An SQL condition: the row has events, and all of them are known. They aren't all known if an earlier release
+    /// stored a different version of the row.
+    /// </summary>
     const string IsCorrectable = "cardinality(r.event_ids) > 1 AND NOT (r.is_unlisted AND r.is_changed)";
 
     static readonly string SelectEntries = $"""
@@ -39,7 +42,10 @@ sealed class EntryStore(NpgsqlDataSource database)
         ORDER BY day, user_id, begins_at LIMIT {ListedMax + 1}
         """;
 
-    /// <summary>It also finds a row that is taken back already, so that an interrupted correction can be repeated.</summary>
+    /// <summary>
+    /// Selects one row. It also finds a row that was already taken back, so that an interrupted correction can be
+    /// repeated.
+    /// </summary>
     static readonly string SelectRow = $"""
         WITH versions AS (
             SELECT * FROM control.upload_rows r
@@ -63,7 +69,10 @@ sealed class EntryStore(NpgsqlDataSource database)
     public Task<CorrectedRow?> FindAsync(string tenant, Guid id, CancellationToken cancellationToken) =>
         database.Command(SelectRow, tenant, id).FirstOrDefaultAsync<CorrectedRow>(cancellationToken);
 
-    /// <summary>The number of entries that have taken the place of this row or uncounted work, even if undone since.</summary>
+    /// <summary>
+    /// The number of entries that have replaced this row or resolved this uncounted work, including those that were
+    /// undone since.
+    /// </summary>
     public Task<long> CountCorrectionsAsync(string tenant, Guid id, CancellationToken cancellationToken) =>
         database
             .Command("SELECT count(finished_at) FROM control.imports WHERE tenant = $1 AND corrects = $2", tenant, id)

@@ -23,7 +23,7 @@ sealed class EntryWriter(
     IngestOptions options
 )
 {
-    /// <summary>Takes the place of a row number.</summary>
+    /// <summary>The location of a manual entry, where a table's row has one such as <c>row 7</c>.</summary>
     public const string Location = "entry";
 
     const string Source = "manual";
@@ -77,7 +77,7 @@ sealed class EntryWriter(
         )
         {
             Id = key,
-            // Clock times stay, so that other work at the same time is still paid once.
+            // Keep the corrected row's start time, so that time that overlaps other work is still paid only once.
             Start =
                 old is { Start: { } start } && old.Day == entry.Date
                     ? new WallTime(DateOnly.FromDateTime(start), start.TimeOfDay, TimeSpan.Zero)
@@ -109,7 +109,7 @@ sealed class EntryWriter(
         if (old is { Source: not Source })
             await uncounted.AddCorrectedAsync(tenant, entry.Replaces!.Value, old.Uploads, importId, cancellationToken);
         await uncounted.ResolveAsync(tenant, entry.Resolves, request.Replaces, importId, cancellationToken);
-        // The earlier entry's events are gone already. This shows it as undone.
+        // The earlier entry's events have been removed already. This undo only marks it as undone in the list.
         if (request.Replaces is not [])
             await replacer.UndoAsync(tenant, request.Replaces, cancellationToken);
         return (importId, null);

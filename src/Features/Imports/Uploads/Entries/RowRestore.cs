@@ -11,13 +11,16 @@ namespace Pipeline.Features.Imports.Uploads.Entries;
 /// correction's time of receipt, which no tombstone covers. See "Restoring a corrected row" in
 /// src/Features/Imports/README.md.
 /// </summary>
-/// <param name="session">In the transaction that ends the undo.</param>
+/// <param name="session">A session that is in the transaction that finishes the undo.</param>
 sealed class RowRestore(NpgsqlConnection session, string tenant, Guid correctionId)
 {
     /// <summary>Blocks new erasures until the transaction ends.</summary>
     public const string LockErasures = "SELECT FROM control.tombstone_state FOR SHARE";
 
-    /// <summary>A manual entry that was corrected is listed as undone, but remains as an upload of its row.</summary>
+    /// <summary>
+    /// The versions of the row whose uploads aren't undone. That includes a manual entry that this correction replaced,
+    /// although it is listed as undone.
+    /// </summary>
     static readonly string RemainingVersions = $"""
         control.upload_rows r JOIN control.imports i USING (import_id)
         WHERE r.row_id = c.row_id AND r.import_id = ANY (c.uploads)
@@ -25,7 +28,8 @@ sealed class RowRestore(NpgsqlConnection session, string tenant, Guid correction
         """;
 
     /// <summary>
-    /// Each event of the row must still have an upload, and nothing else may have taken the row's place.
+    /// Selects the saved row if it can be restored. Each of its events must still belong to an upload, and no other
+    /// import or correction may have replaced the row.
     /// </summary>
     static readonly string Select = $"""
         SELECT c.row_id, c.user_id, c.event_ids, c.events, c.is_reservation IS TRUE AS is_reservation,
@@ -49,7 +53,10 @@ sealed class RowRestore(NpgsqlConnection session, string tenant, Guid correction
         WHERE tenant = $1 AND user_id = $2 AND day = $3 AND is_reservation
         """;
 
-    /// <summary>A correction that was interrupted before its first event was received before the tombstones.</summary>
+    /// <summary>
+    /// Gives the correction a new time of receipt if it was interrupted before its first event. Its time is then older
+    /// than the tombstones, which would drop the restored events.
+    /// </summary>
     const string UpdateReceipt = $"""
         UPDATE control.imports i
         SET received_at = date_trunc('milliseconds', greatest(now(), ({UndoneEvents.ReadLatest}))) + interval '1 ms'
@@ -62,8 +69,9 @@ sealed class RowRestore(NpgsqlConnection session, string tenant, Guid correction
         """;
 
     /// <summary>
-    /// The correction lists the ids because it delivers these copies. They then go with the row's last upload, like any
-    /// event that an undo has kept.
+    /// Restores the row and queues its events. Their ids are recorded for the correction, because the new copies have
+    /// its time of receipt. They are then removed when the row's last upload is undone, like any event that an undo has
+    /// kept.
     /// </summary>
     const string Restore = $"""
         WITH saved AS (DELETE FROM control.corrected_rows WHERE tenant = @tenant AND row_id = @rowId RETURNING *),
@@ -95,7 +103,7 @@ sealed class RowRestore(NpgsqlConnection session, string tenant, Guid correction
         FROM control.imports WHERE import_id = @correctionId
         """;
 
-    /// <summary>If the row can't come back, it stays listed as uncounted work.</summary>
+    /// <summary>Restores the row. If that isn't possible, the row stays listed as uncounted work.</summary>
     /// <returns>False if an erasure must finish first. Nothing was done.</returns>
     public async Task<bool> TryRunAsync(CancellationToken cancellationToken)
     {
@@ -107,14 +115,14 @@ sealed class RowRestore(NpgsqlConnection session, string tenant, Guid correction
             await session.Command($"SELECT {ErasureRequests.AnyPendingInPostgres}").SingleAsync<bool>(cancellationToken)
         )
             return false;
-        // 2. Check that the row can come back, and where.
+        // 2. Check that the row can be restored, and at what time of its day.
         var row = await session.Command(Select, tenant, correctionId).FirstOrDefaultAsync<SavedRow>(cancellationToken);
         if (row is null || await FindShiftAsync(row, cancellationToken) is not { } shift)
             return true;
         await session.Command(UpdateReceipt, correctionId).RunAsync(cancellationToken);
         if (await session.Command(IsReceiptCovered, correctionId, row.EventIds).SingleAsync<bool>(cancellationToken))
             return true;
-        // 3. Give it back to its uploads, and queue its events. Ingest publishes them until Kafka acknowledges them.
+        // 3. Restore the row's records, and queue its events. Ingest retries them until Kafka acknowledges them.
         var events = Array.ConvertAll(row.Events, json => Move(json, shift));
         var values = new
         {
@@ -132,7 +140,8 @@ sealed class RowRestore(NpgsqlConnection session, string tenant, Guid correction
     }
 
     /// <summary>
-    /// Other work may have taken the time of a row with only a date. Overlapping time would count once.
+    /// Finds free time for a row that has only a date. Other work may have reserved its time since, and overlapping
+    /// time would count only once.
     /// </summary>
     /// <returns>How far the row must move. Null if its day has no room.</returns>
     async Task<TimeSpan?> FindShiftAsync(SavedRow row, CancellationToken cancellationToken)

@@ -3,9 +3,16 @@ using Pipeline.Features.Imports.Uploads.Api;
 namespace Pipeline.Features.Imports.Uploads.Rows;
 
 /// <summary>How a file differs from earlier uploads. Only tables have changed and missing rows.</summary>
-/// <param name="MissingRows">The rows that the file lacks, and that would go with the replaced uploads.</param>
-/// <param name="MissingEvents">With <c>replace</c>: the stored events that go and that the file lacks.</param>
-/// <param name="Replaces">The uploads in <c>replace</c>, or else those that should be replaced.</param>
+/// <param name="MissingRows">
+/// The number of rows that a replacement would remove, because the replaced uploads have them and this file doesn't.
+/// </param>
+/// <param name="MissingEvents">
+/// The number of stored events that the replacement removes and that this file doesn't add again. Null without
+/// <c>replace</c>.
+/// </param>
+/// <param name="Replaces">
+/// The uploads in the parameter <c>replace</c>. Without it, the uploads that this file should probably replace.
+/// </param>
 /// <param name="Rows">The first changed, missing and new rows. Empty if the file only adds rows.</param>
 sealed record ImportChanges(
     int NewRows,
@@ -21,8 +28,9 @@ sealed record ImportChanges(
 /// <param name="Where">The row in this file, or in the earlier one if it is missing.</param>
 /// <param name="HoursBefore">Null for a new row, and for one that no listed upload stored.</param>
 /// <param name="HoursIfKept">
-/// What counts of both versions together if the file is imported without <c>replace</c>. Null if the file may add an
-/// unknown part to the earlier version, or if that version isn't listed.
+/// The hours that would count, for the earlier and the new version together, if the file is imported without
+/// <c>replace</c>. Null if that is unknown: the file may add an unknown amount to the earlier version, or that version
+/// belongs to no listed upload.
 /// </param>
 sealed record RowChange(
     string Change,
@@ -38,7 +46,9 @@ sealed record RowChange(
     int? ObjectsIfKept
 )
 {
-    /// <param name="isAdded">Whether the row has a new key, so that it counts next to its earlier version.</param>
+    /// <param name="isAdded">
+    /// Whether the row has a new key, so that it counts in addition to its earlier version.
+    /// </param>
     internal static RowChange Of(string change, UploadRow? now, UploadRow? before, bool isAdded)
     {
         var row = (now ?? before)!;

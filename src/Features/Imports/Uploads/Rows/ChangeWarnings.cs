@@ -2,7 +2,7 @@ using Pipeline.Features.Imports.Spreadsheets.History;
 
 namespace Pipeline.Features.Imports.Uploads.Rows;
 
-/// <summary>Says what happens to changed and missing rows.</summary>
+/// <summary>Creates the warnings that explain what happens to changed and missing rows.</summary>
 sealed class ChangeWarnings(UploadRequest request)
 {
     public const string AddsCode = "adds_to_earlier_rows",
@@ -19,18 +19,23 @@ sealed class ChangeWarnings(UploadRequest request)
     bool _hasOverlap,
         _hasSameStart;
 
-    /// <summary>What <see cref="ResaveCheck"/> has found in the stored sums, which also cover unlisted work.</summary>
+    /// <summary>
+    /// The warning of <see cref="ResaveCheck"/>, if any. That check uses the stored sums, so it also covers work that
+    /// belongs to no listed upload.
+    /// </summary>
     public ImportWarning? Resemblance { get; set; }
 
     /// <summary>Whether the file repeats an upload for another person, project or month.</summary>
     public bool HasMovedRows { get; set; }
 
-    /// <param name="isAdded">Whether the row has a new key, so that it counts next to its earlier version.</param>
+    /// <param name="isAdded">
+    /// Whether the row has a new key, so that it counts in addition to its earlier version.
+    /// </param>
     public void Add(UploadRow row, UploadRow? before, bool isAdded, bool isUnlisted)
     {
         if (isAdded && before is not null)
         {
-            // Saving a file again moves a start by less than a minute.
+            // A spreadsheet program may drop seconds when it saves a file, which moves a start by less than a minute.
             var isMoved = (row.BeginsAt - before.BeginsAt).Duration() >= TimeSpan.FromMinutes(1);
             var overlaps = row.HoursWith(before) < Math.Round(row.Hours + before.Hours, 6);
             _hasOverlap |= overlaps;
@@ -43,7 +48,10 @@ sealed class ChangeWarnings(UploadRequest request)
     /// <summary>Why the replacement wouldn't take effect, or null.</summary>
     public ImportWarning? HeldElsewhere { get; private set; }
 
-    /// <summary>Checks that a changed or missing row of a replaced upload would go with it.</summary>
+    /// <summary>
+    /// Checks that the replacement would remove a changed or missing row. It wouldn't if the row also belongs to
+    /// another upload, or was stored before imports were listed.
+    /// </summary>
     public void CheckHolders(UploadRow row)
     {
         if (
@@ -68,9 +76,10 @@ sealed class ChangeWarnings(UploadRequest request)
     {
         if (HeldElsewhere is not null)
             session.Warn(HeldElsewhere.Reason, HeldElsewhere.Detail);
-        // The stored sums still include what a replacement would take back.
+        // Ignore that check in a replacement, because the stored sums still include the work that will be taken back.
         var resemblance = request.Freed.All.Count == 0 ? Resemblance : null;
-        // Rows that only overlap have some 15-minute buckets in common, which is all that the stored sums show.
+        // The stored sums are per 15-minute bucket, so rows that merely overlap can look like a resaved copy. Don't
+        // report a copy if the row comparison shows that they only overlap.
         var isSavedAgain = resemblance?.Reason == SavedAgainCode && (_hasSameStart || !_hasOverlap);
         if (resemblance is not null && (isSavedAgain || !_changes.Keys.Any(kind => kind.IsAdded)))
             session.Warn(resemblance.Reason, resemblance.Detail);

@@ -6,7 +6,8 @@ namespace Pipeline.Features.Imports.Uploads.Rows;
 
 /// <summary>
 /// Keeps a changed row from counting twice in a table <see cref="TableColumns.HasRowNumbers">with row numbers</see>.
-/// Numbers may move, so a row has changed only if the file no longer has the stored row with its number.
+/// Numbers can shift, for example if a row is inserted. So a new row counts as a change only if the stored row with the
+/// same number is no longer anywhere in the file.
 /// </summary>
 sealed class NumberedRows(Upload upload, NpgsqlDataSource database)
 {
@@ -25,7 +26,10 @@ sealed class NumberedRows(Upload upload, NpgsqlDataSource database)
             _inFile.Add(UploadRow.IdOf(row, session));
     }
 
-    /// <returns>The rows to leave out. A replacement has none, because it may free rows that counted before.</returns>
+    /// <returns>
+    /// The changed rows, which must be left out. A replacement leaves out none, because it may take back their earlier
+    /// versions.
+    /// </returns>
     public async Task<List<(int Index, UploadRow Row, UploadRow[] Earlier)>> FindChangedAsync(
         ImportSession session,
         IEnumerable<ReadRow> rows,

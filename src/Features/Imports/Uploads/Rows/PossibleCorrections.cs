@@ -4,8 +4,8 @@ using Pipeline.Features.Imports.Spreadsheets.Rows;
 namespace Pipeline.Features.Imports.Uploads.Rows;
 
 /// <summary>
-/// Lists the rows that change earlier ones as uncounted work, for a sender who may not see the usual warnings. A lead
-/// then finds them before paying. They are listed without hours, because some of their hours already count.
+/// Lists rows that may correct earlier ones as uncounted work, if the sender isn't allowed to see the usual warnings. A
+/// lead then finds them before paying. They are listed without hours, because some of their hours already count.
 /// </summary>
 sealed class PossibleCorrections(NpgsqlDataSource database)
 {
@@ -26,7 +26,10 @@ sealed class PossibleCorrections(NpgsqlDataSource database)
     readonly List<(Guid RowId, Guid[] Uploads)> _pairs = [];
     Guid[]? _unfinished;
 
-    /// <summary>An import that stopped has listed nothing, so its retry must compare the same rows again.</summary>
+    /// <summary>
+    /// Whether all earlier versions come from unfinished imports. Those listed no corrections, so a retry must compare
+    /// the rows again as if they were new.
+    /// </summary>
     public async Task<bool> IsRetriedAsync(string tenant, UploadRow[] earlier, CancellationToken cancellationToken)
     {
         const string Select = "SELECT import_id FROM control.imports WHERE tenant = $1 AND finished_at IS NULL";
@@ -36,7 +39,10 @@ sealed class PossibleCorrections(NpgsqlDataSource database)
         return earlier.SelectMany(version => version.Uploads).All(_unfinished.Contains);
     }
 
-    /// <summary>Lists a row that has changed under the same id, unless the import adds exactly what it has gained.</summary>
+    /// <summary>
+    /// Lists a row that has changed under the same id, unless the row has only grown and the import adds exactly the
+    /// difference.
+    /// </summary>
     /// <param name="placed">The same row with its final times.</param>
     public async Task AddAsync(
         ImportSession session,
@@ -59,7 +65,8 @@ sealed class PossibleCorrections(NpgsqlDataSource database)
         else if (_rows.Count < RowComparison.RowsMax)
             _rows[row.RowId] = described;
 
-        // Overlapping time is paid once, unless only one of the rows has clock times.
+        // The added time must not overlap another row, or it would be paid only once. A row with clock times never
+        // overlaps one without.
         async Task<bool> HasOnlyGrownAsync()
         {
             if (earlier is [] || !earlier.All(version => Continues(row, placed, version)))
@@ -72,7 +79,9 @@ sealed class PossibleCorrections(NpgsqlDataSource database)
         }
     }
 
-    /// <summary>Records that a row counts next to an earlier one of the same person and day, which the file lacks.</summary>
+    /// <summary>
+    /// Records that a row counts in addition to an earlier row of the same person and day that the file no longer has.
+    /// </summary>
     public void AddPair(UploadRow row, UploadRow earlier)
     {
         if (earlier is not { Hours: 0, Objects: 0 })
@@ -87,7 +96,10 @@ sealed class PossibleCorrections(NpgsqlDataSource database)
                 session.Account.AddOmission(row);
     }
 
-    /// <summary>Whether the events of the earlier version, which stay as they are, are also the row's first events.</summary>
+    /// <summary>
+    /// Whether the row only extends its earlier version. Stored events never change, so they must equal the first
+    /// events of the new version.
+    /// </summary>
     static bool Continues(UploadRow row, ReadRow placed, UploadRow earlier)
     {
         var hasSamePace = Math.Abs((earlier.Hours * row.Objects) - (row.Hours * earlier.Objects)) < 0.01;

@@ -10,10 +10,13 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
     /// <summary>In a larger file, only rows with the same id are compared.</summary>
     public const int RowsMax = 200_000;
 
-    /// <summary>For each kind of change.</summary>
+    /// <summary>The maximum number of rows that the report lists for each kind of change.</summary>
     const int ShownMax = 1000;
 
-    /// <summary>Uploads with the same time or totals, and entries for rows that the file no longer has.</summary>
+    /// <summary>
+    /// Selects the uploads that cover the same time or have the same totals, and the manual entries for rows that the
+    /// file no longer has.
+    /// </summary>
     static readonly string SelectNeighbors = $"""
         SELECT import_id,
             coalesce(file = @file AND first_at <= @last AND last_at >= @first, false) AS has_same_name, r.*,
@@ -29,7 +32,9 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
             AND import_id IS DISTINCT FROM @importId AND {UploadSql.Remains("i.import_id")}
         """;
 
-    /// <summary>The rows of some uploads that the file lacks, each with all uploads that have it.</summary>
+    /// <summary>
+    /// Selects the rows that the given uploads have and the file lacks, each with all uploads that contain it.
+    /// </summary>
     static readonly string SelectLacking = $"""
         SELECT r.* FROM (
             SELECT row_id FROM control.upload_rows WHERE import_id = ANY ($2) EXCEPT SELECT unnest($3::uuid[])
@@ -52,7 +57,10 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
     readonly Dictionary<Guid, int> _matched = [];
     readonly Dictionary<(string UserId, DateOnly Day), List<UploadRow>> _added = [];
 
-    /// <summary>Rows that had no hours before, by their earlier ids. An entry may have supplied those since.</summary>
+    /// <summary>
+    /// The rows that have hours now but had none before, by their earlier ids. A manual entry may have supplied the
+    /// same hours in the meantime.
+    /// </summary>
     readonly Dictionary<Guid, UploadRow> _filledIn = [];
     readonly List<RowChange> _changes = [];
     (DateTime First, DateTime Last) _span = (DateTime.MaxValue, DateTime.MinValue);
@@ -63,18 +71,18 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
 
     public ChangeWarnings Warnings { get; } = new(upload.Request);
 
-    /// <summary>Null if the sender gets the warnings.</summary>
+    /// <summary>Lists possible corrections for a lead. Null if the sender may see the warnings.</summary>
     public PossibleCorrections? Corrections { get; } = upload.Request.IsReportWithheld ? new(database) : null;
 
     Guid[] Replaces => upload.Request.Replaces;
 
     bool IsPartial => _rowIds.Count > RowsMax;
 
-    /// <summary>Notes a row of the file that is left out in favor of a manual entry.</summary>
+    /// <summary>Records a row of the file that is left out because a manual entry has corrected it.</summary>
     public void AddCorrected(Guid rowId) => _rowIds.Add(rowId);
 
     /// <param name="earlier">The row's versions in other uploads, oldest first.</param>
-    /// <returns>False if the file has had this row before.</returns>
+    /// <returns>False if the row already occurred in this file.</returns>
     public bool Add(UploadRow row, UploadRow[] earlier)
     {
         if (IsPartial ? _rowIds.Contains(row.RowId) : !_rowIds.Add(row.RowId))
@@ -86,7 +94,8 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
         _days = (Math.Min(_days.First, row.Day.DayNumber), Math.Max(_days.Last, row.Day.DayNumber));
         _people.Add(row.UserId);
         Guid[] uploads = [.. earlier.SelectMany(version => version.Uploads)];
-        // Ids may start again in each week's or month's file, which doesn't make it a version of the last one.
+        // Count a match only if the dates are close. Ids may restart in each week's or month's file, which doesn't make
+        // it a version of the previous file.
         foreach (var version in earlier.Where(v => Math.Abs(v.Day.DayNumber - row.Day.DayNumber) < 7))
             CountMatch(version.Uploads);
         if (row.IsChanged)
@@ -145,7 +154,8 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
         {
             _new = account.Counted.Rows;
             _unchanged = account.LeftOut.Where(w => w.Reason == LeftOutReason.AlreadyImported.Code).Sum(w => w.Rows);
-            // The exports of different projects may have the same name, but share no events.
+            // The same file name isn't enough. The exports of different projects may have the same name, but they share
+            // no events.
             _outdated.UnionWith(neighbors.Keys.Where(id => neighbors[id].HasSameName && session.AlreadyKnown > 0));
             if (_unchanged > 0 && Replaces.Length + _outdated.Count > 0)
                 session.Warn(
@@ -178,7 +188,10 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
         );
     }
 
-    /// <summary>A row goes only with all uploads that have it, so a proposal grows until it includes them.</summary>
+    /// <summary>
+    /// Finds the uploads to replace and counts their missing rows. A row is removed only if all uploads that contain it
+    /// are undone, so a proposed set of uploads is extended until it includes them all.
+    /// </summary>
     async Task<(Guid[] Replaced, int Missing)> FindMissingAsync(CancellationToken cancellationToken)
     {
         for (var shown = _changes.Count; ; _changes.RemoveRange(shown, _changes.Count - shown))
@@ -225,7 +238,9 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
         return (await select.ToListAsync<NeighborUpload>(cancellationToken)).ToDictionary(n => n.ImportId);
     }
 
-    /// <summary>Pairs new rows with the earlier rows that they may correct, and finds earlier versions of the file.</summary>
+    /// <summary>
+    /// Pairs new rows with the earlier rows that they may correct, and finds earlier versions of the file.
+    /// </summary>
     /// <returns>The largest number of rows that one of these versions has and the file lacks.</returns>
     async Task<int> MatchAsync(
         ImportSession session,
@@ -276,7 +291,7 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
             _outdated.UnionWith(_withChangedIds);
         Guid[] originals = [.. neighbors.Keys.Where(id => Replaces is [] && neighbors[id].IsMoved).Except(_outdated)];
         Warnings.HasMovedRows = originals.Length > 0;
-        // One of several candidates may be a colleague's sheet.
+        // Propose a replacement only if there is one candidate. Of several, one may be a colleague's sheet.
         if (originals is [var original] && _outdated.Count == 0)
             _outdated.Add(original);
         return versions.Max(n => (int?)n.Lacking) ?? 0;
@@ -293,7 +308,7 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
         return true;
     }
 
-    /// <summary>Finds the row that now has the hours that an entry supplied.</summary>
+    /// <summary>Finds the file's row that now has the hours that a manual entry supplied.</summary>
     UploadRow? TakeFilledIn(UploadRow entry, Guid suppliedRow)
     {
         if (_filledIn.Remove(suppliedRow, out var row))

@@ -12,7 +12,8 @@ sealed class RowLog(Upload upload, NpgsqlDataSource database, Pseudonyms pseudon
         $"SELECT id FROM unnest($2::uuid[]) AS id WHERE {UploadSql.IsCorrected("id", "$3")}";
 
     /// <summary>
-    /// If the correction is undone after the row's earlier uploads, the row is uncounted work of this one.
+    /// Records that this upload also contains the corrected rows. If a row's earlier uploads and then its correction
+    /// are undone, the row becomes uncounted work of this upload.
     /// </summary>
     const string AddToCorrected = $"""
         UPDATE control.uncounted_work SET found_in = found_in || $3
@@ -40,11 +41,13 @@ sealed class RowLog(Upload upload, NpgsqlDataSource database, Pseudonyms pseudon
 
     public NumberedRows Numbered { get; } = new(upload, database);
 
-    /// <summary>A stored row may keep another zone than the table's.</summary>
+    /// <summary>
+    /// The time zone of the row at this location. A stored row may keep a different zone than the table's.
+    /// </summary>
     public TimeZoneInfo ZoneAt(string location) => _otherZones.GetValueOrDefault(location) ?? Zone ?? TimeZoneInfo.Utc;
 
     /// <param name="rows">They are changed in place.</param>
-    /// <param name="place">Gives the rows their final times, and reserves them.</param>
+    /// <param name="place">Assigns the rows their final times, and reserves that time.</param>
     public async Task AddAsync(
         ImportSession session,
         TimeZoneInfo zone,
@@ -59,7 +62,8 @@ sealed class RowLog(Upload upload, NpgsqlDataSource database, Pseudonyms pseudon
             _otherZones[row.Source.Location] = row.Zone;
         ReadRow Counted(int i) => states[i] == RowState.StoredByLegacy ? rows[i].Legacy! : rows[i];
 
-        // 1. Record the ids that no delivered event has, so that an undo finds the reservations.
+        // 1. Record the ids that delivery won't record, so that an undo finds them: those of the reservations, and
+        // those of the events of rows that are skipped because an earlier release stored them.
         await LeaveOutCorrectedAsync(session, rows, states, cancellationToken);
         foreach (var (i, row, earlier) in await Numbered.FindChangedAsync(session, rows, states, cancellationToken))
         {
@@ -112,10 +116,11 @@ sealed class RowLog(Upload upload, NpgsqlDataSource database, Pseudonyms pseudon
             var isFirst = upload.Comparison.Add(row, isRetried ? [] : earlier);
             if (isFirst && !row.IsLeftOut && corrections is not null)
                 await corrections.AddAsync(session, row, Counted(i), earlier, cancellationToken);
-            // Its stored events are paid by active time, so further events must be too.
+            // The stored events of an unlisted row are paid by active time, so its new events must be too.
             if (row.IsUnlisted)
                 rows[i] = rows[i] with { IsStated = false };
-            // Neither an old file nor a running import brings an erased row back.
+            // Don't record an erased row again, whether the erasure came before this file was sent again or during the
+            // import.
             if (
                 isFirst
                 && Counted(i) is { Work: { } work } placed
@@ -125,7 +130,8 @@ sealed class RowLog(Upload upload, NpgsqlDataSource database, Pseudonyms pseudon
                 records.Add((row, placed));
         }
 
-        // 3. Record the rows before their events are published, so that a stored row without a record is unlisted.
+        // 3. Record the rows before their events are published. A stored row without a record then can't be from a
+        // listed upload.
         if (upload.Id is not null && records.Count > 0)
             await WriteAsync(session, records, cancellationToken);
     }
@@ -134,7 +140,10 @@ sealed class RowLog(Upload upload, NpgsqlDataSource database, Pseudonyms pseudon
     public static IEnumerable<ImportedEvent> WorkEvents(ReadRow row, ImportSession session) =>
         row.Events(session).Where(e => e.Type != EventType.TaskStatus);
 
-    /// <summary>A correction concerns hours and objects, so the row's task still gets its status.</summary>
+    /// <summary>
+    /// Leaves out the rows that a manual entry has corrected. A correction covers only hours and objects, so the row's
+    /// task status is still imported.
+    /// </summary>
     async Task LeaveOutCorrectedAsync(
         ImportSession session,
         ReadRow[] rows,

@@ -5,8 +5,9 @@ using Pipeline.Hosting.Privacy;
 namespace Pipeline.Features.Imports.Uploads.Rows;
 
 /// <summary>
-/// Compares rows that have an id with the events that an earlier release stored for them. The last object and the last
-/// heartbeat show a row's count, length and time, so only they and their successors are read.
+/// Compares rows that have an id with the events that an earlier release stored for them. To check a row's count,
+/// length and time, it is enough to read its first and last object and heartbeat, and to check that no further one is
+/// stored.
 /// </summary>
 sealed class UnlistedRows(NpgsqlDataSource database, Pseudonyms pseudonyms, ImportSession session)
 {
@@ -18,7 +19,9 @@ sealed class UnlistedRows(NpgsqlDataSource database, Pseudonyms pseudonyms, Impo
 
     sealed record StoredEvent(Guid EventId, string UserId, DateTime OccurredAt, double Milliseconds);
 
-    /// <returns>The keys of the rows that differ. A row whose events were erased or have expired isn't among them.</returns>
+    /// <returns>
+    /// The keys of the rows that differ. A row whose events were erased or have expired isn't among them.
+    /// </returns>
     public async Task<HashSet<string>> FindChangedAsync(IEnumerable<ReadRow> rows, CancellationToken cancellationToken)
     {
         var probes = rows.Where(row => row.Work!.Id is not null)

@@ -21,7 +21,10 @@ sealed record UploadRow(
         "r.row_id, r.digest, r.id_digest, r.begins_at, r.ends_at, r.day, r.objects, r.user_id, r.project_id, "
         + "r.has_times, r.is_changed, r.is_unlisted, r.time_zone";
 
-    /// <summary>The upload found another version stored, so the stored events may differ from this one.</summary>
+    /// <summary>
+    /// Whether a different version was already stored at the time of the upload. The stored events may then differ from
+    /// this version.
+    /// </summary>
     public bool IsChanged { get; init; }
 
     /// <summary>The events were stored before uploads were listed.</summary>
@@ -36,10 +39,12 @@ sealed record UploadRow(
     /// <summary>The zone in which its times were read.</summary>
     public string TimeZone { get; init; } = "UTC";
 
-    /// <summary>False if the row has no id, or only a number that may move. It isn't stored.</summary>
+    /// <summary>False if the row has no id, or only a row number that may shift. This property isn't stored.</summary>
     public bool HasFixedId { get; init; }
 
-    /// <summary>Whether the import skips the row, for example because its day is full. It isn't stored.</summary>
+    /// <summary>
+    /// Whether the import skips the row, for example because its day is full. This property isn't stored.
+    /// </summary>
     public bool IsLeftOut { get; init; }
 
     public double Hours => Math.Round((EndsAt - BeginsAt).TotalHours, 6);
@@ -52,10 +57,15 @@ sealed record UploadRow(
         return Math.Round(Hours + other.Hours - shared.TotalHours, 6);
     }
 
-    /// <summary>Unlike the id of its reservation, it is the same for all versions of a row with an id.</summary>
+    /// <summary>
+    /// The row's id in <c>upload_rows</c>. Unlike the id of its reservation, it is the same for all versions of a row
+    /// that has an id in the table.
+    /// </summary>
     public static Guid IdOf(ReadRow row, ImportSession session) => EventIdentity.OfSource(session.Source, row.Key);
 
-    /// <summary>A task's status isn't part of the digest, because a new status is progress and not a correction.</summary>
+    /// <summary>
+    /// A task's status isn't part of the digest, because a new status is progress and not a correction.
+    /// </summary>
     public static UploadRow Of(ReadRow row, ImportSession session)
     {
         var (work, (begin, end)) = (row.Work!, row.Time);
@@ -90,7 +100,10 @@ sealed record UploadRow(
         };
     }
 
-    /// <summary>Whether the stored events differ from this version. A larger version has added to them.</summary>
+    /// <summary>
+    /// Whether the stored events differ from this version. They do if no upload stored this version as it is, or if a
+    /// version with more hours or objects has added events.
+    /// </summary>
     public bool Changes(UploadRow[] earlier) =>
         earlier.Length > 0
         && (
@@ -98,14 +111,18 @@ sealed record UploadRow(
             || earlier.Any(v => v.Digest != Digest && (v.Hours > Hours || v.Objects > Objects))
         );
 
-    /// <summary>Whether this new row may correct an earlier one of the same person and day that the file lacks.</summary>
+    /// <summary>
+    /// Whether this new row may correct an earlier row of the same person and day that the file no longer has.
+    /// </summary>
     public bool MayCorrect(UploadRow earlier) =>
         IdDigest is not null && earlier.IdDigest is not null && (HasFixedId || IdDigest == earlier.IdDigest)
             ? IdDigest == earlier.IdDigest
             : ProjectId == earlier.ProjectId && MayOverlap(earlier);
 
     /// <summary>False if the clock times of the two rows show that they are separate work.</summary>
-    /// <remarks>A correction may have been read in another zone than its original, so the written times count too.</remarks>
+    /// <remarks>
+    /// A correction may have been read in another zone than its original, so the written times count too.
+    /// </remarks>
     public bool MayOverlap(UploadRow earlier) =>
         !HasTimes
         || !earlier.HasTimes

@@ -7,20 +7,29 @@ namespace Pipeline.Features.Imports.Uploads.Uncounted;
 /// </summary>
 static class MissingTimeSql
 {
-    /// <summary>An item has the location from the latest upload that reported it.</summary>
+    /// <summary>
+    /// An SQL condition: <c>o</c> is the row of the item <c>w</c>. The item's location is the one in the latest upload
+    /// that reported it.
+    /// </summary>
     public const string IsRowOfItem = """
         w.reason = 'missing_time' AND (o.tenant, o.user_id, o.day, o.import_id, o.location)
             = (w.tenant, w.user_id, w.day, w.found_in[1], w.location)
         """;
 
-    /// <summary>A FROM and a WHERE clause. A night shift may have moved to the day before, when it got its start.</summary>
+    /// <summary>
+    /// A FROM and a WHERE clause that find the row's versions with hours. A version may be on the previous day, if the
+    /// start that was filled in made it a night shift.
+    /// </summary>
     public static readonly string FromVersionsWithHours = $"""
         FROM control.upload_rows o JOIN control.upload_rows r USING (tenant, user_id, row_id)
         WHERE {IsRowOfItem} AND o.day - r.day IN (0, r.has_times::int)
             AND r.ends_at > r.begins_at AND {UploadSql.Counts("r")}
         """;
 
-    /// <summary>All of the version's hours are in new events. Objects that are stored without time don't get any.</summary>
+    /// <summary>
+    /// An SQL condition: importing the version pays all its hours. Stored objects never gain time, so either the
+    /// earlier row had no objects, or the hours are in new heartbeat events.
+    /// </summary>
     public static readonly string AddsAllHours = $"""
         (r.ends_at - r.begins_at <= interval '{WorkTimeline.DurationMax}'
             AND (o.objects = 0 OR r.ends_at - r.begins_at > r.objects * interval '{RowEvents.HeartbeatInterval}'))

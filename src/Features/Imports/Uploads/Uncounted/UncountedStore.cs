@@ -12,7 +12,9 @@ sealed class UncountedStore(NpgsqlDataSource database)
         "No uncounted work has this id. GET imports/uncounted lists the ids."
     );
 
-    /// <summary>The id of the item for a corrected row of <c>upload_rows</c>.</summary>
+    /// <summary>
+    /// An SQL expression for the id of the item that represents a corrected row of <c>upload_rows</c>.
+    /// </summary>
     public const string IdOfRow = "left(encode(sha256(convert_to(tenant || row_id, 'UTF8')), 'hex'), 32)::uuid";
 
     const int ListedMax = 1000;
@@ -33,7 +35,10 @@ sealed class UncountedStore(NpgsqlDataSource database)
         WHERE w.uncounted_id = n.uncounted_id AND (w.import_id, w.closed_at) IS DISTINCT FROM (n.import_id, n.closed_at)
         """;
 
-    /// <summary>An outlier is paid if its 15-minute bucket has counted time, and no outlier any more.</summary>
+    /// <summary>
+    /// Selects the item's reason if some of its hours count by now. An outlier counts if its 15-minute bucket has
+    /// counted time and no longer has an outlier.
+    /// </summary>
     static readonly string SelectPaid = $"""
         SELECT reason FROM control.uncounted_work w WHERE tenant = $1 AND uncounted_id = $2 AND (
             EXISTS (SELECT {MissingTimeSql.FromVersionsWithHours}
@@ -105,7 +110,10 @@ sealed class UncountedStore(NpgsqlDataSource database)
             )
             .RunAsync(cancellationToken);
 
-    /// <summary>Lets an entry resolve an item, and whatever the entries that it corrects have resolved.</summary>
+    /// <summary>
+    /// Marks the item as resolved by a manual entry. The entry also takes over the items that were resolved by the
+    /// entries that it corrects.
+    /// </summary>
     public Task ResolveAsync(
         string tenant,
         Guid? id,
@@ -126,7 +134,7 @@ sealed class UncountedStore(NpgsqlDataSource database)
             )
             .RunAsync(cancellationToken);
 
-    /// <returns>The row that the item stands for, if it is one whose correction was undone.</returns>
+    /// <returns>The id of the row, if the item represents a row whose correction was undone. Otherwise null.</returns>
     public Task<Guid?> FindCorrectedRowAsync(string tenant, Guid? id, CancellationToken cancellationToken) =>
         database
             .Command(
@@ -140,8 +148,8 @@ sealed class UncountedStore(NpgsqlDataSource database)
             .FirstOrDefaultAsync<Guid?>(cancellationToken);
 
     /// <summary>
-    /// Keeps a corrected row as a resolved item, which opens if the correction is undone and the row can't come back.
-    /// The correction also resolves the item of a row without hours.
+    /// Records a corrected row as a resolved item. The item reopens if the correction is undone and the row can't be
+    /// restored. If the row had no hours, the correction also resolves its <c>missing_time</c> item.
     /// </summary>
     public Task AddCorrectedAsync(
         string tenant,
@@ -174,7 +182,10 @@ sealed class UncountedStore(NpgsqlDataSource database)
             )
             .RunAsync(cancellationToken);
 
-    /// <summary>Moves work to an upload that still has it, and reopens work whose resolution was undone.</summary>
+    /// <summary>
+    /// Updates the items after an undo. Each moves to a remaining upload that contains it, and reopens if the import
+    /// that resolved it was undone.
+    /// </summary>
     public Task FollowUndosAsync(string tenant, CancellationToken cancellationToken) =>
         database.Command(FollowUndos, tenant).RunAsync(cancellationToken);
 }

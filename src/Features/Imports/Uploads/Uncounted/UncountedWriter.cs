@@ -7,7 +7,10 @@ namespace Pipeline.Features.Imports.Uploads.Uncounted;
 /// <summary>Stores the uncounted work of an upload, and closes what the upload has fixed.</summary>
 sealed class UncountedWriter(NpgsqlDataSource database, PrivacyOptions privacy)
 {
-    /// <summary>Dismissed work stays closed unless all its uploads were undone. The order avoids deadlocks.</summary>
+    /// <summary>
+    /// Inserts or updates the items. A dismissed item stays closed unless all its uploads were undone. Rows are
+    /// inserted in sorted order to avoid deadlocks.
+    /// </summary>
     static readonly string Insert = $"""
         INSERT INTO control.uncounted_work AS w (tenant, import_id, received_at, found_in, uncounted_id, from_at,
             until_at, day, hours, objects, user_id, project_id, location, reason, detail)
@@ -20,9 +23,10 @@ sealed class UncountedWriter(NpgsqlDataSource database, PrivacyOptions privacy)
         """;
 
     /// <summary>
-    /// A row fixes an item if it is newer and agrees with all that is known about it. Without a person or a day, it must
-    /// also be at the same place in a later version of the file. Only such a version may change the hours. One row
-    /// fixes one item. No row fixes a possible correction, because the earlier version still counts.
+    /// Closes the items that the upload's rows fix. A row fixes an item if it is newer and matches the item's person,
+    /// day and project, as far as those are known. If the person or the day is unknown, the row must also have the same
+    /// row number in a later version of the same file. Only a later version may have different hours. One row fixes one
+    /// item. No row fixes a possible correction, because the earlier version still counts.
     /// </summary>
     static readonly string CloseFixed = $"""
         UPDATE control.uncounted_work SET closed_at = coalesce(closed_at, now()), resolved_in = resolved_in || $2
@@ -41,21 +45,26 @@ sealed class UncountedWriter(NpgsqlDataSource database, PrivacyOptions privacy)
         ) matched WHERE number <= fixes)
         """;
 
-    /// <summary>The upload has most rows of the item's upload.</summary>
+    /// <summary>
+    /// An SQL condition: the upload is a later version of the item's upload, because it contains most of its rows.
+    /// </summary>
     const string IsLaterVersion = """
         w.import_id IN (SELECT o.import_id FROM control.upload_rows n JOIN control.upload_rows o USING (row_id, tenant)
             WHERE n.import_id = $2 GROUP BY 1
             HAVING count(*) * 2 > (SELECT count(*) FROM control.upload_rows WHERE import_id = o.import_id))
         """;
 
-    /// <summary>A row whose correction was undone counts again.</summary>
+    /// <summary>Closes the item of a row whose correction was undone, if the upload imports that row again.</summary>
     const string CloseRestored = $"""
         UPDATE control.uncounted_work SET closed_at = coalesce(closed_at, now()), resolved_in = resolved_in || $1
         WHERE uncounted_id IN (SELECT {UncountedStore.IdOfRow} FROM control.upload_rows WHERE import_id = $1
             AND row_id IN (SELECT original FROM control.imports))
         """;
 
-    /// <summary>A row with an id has got its hours. If it overlaps another row, some of them may still be unpaid.</summary>
+    /// <summary>
+    /// Closes the <c>missing_time</c> item of a row with an id that now has hours. It stays open if the row overlaps
+    /// another one, because some of the hours may then be unpaid.
+    /// </summary>
     static readonly string CloseFilledIn = $"""
         UPDATE control.uncounted_work w SET closed_at = coalesce(closed_at, now()), resolved_in = resolved_in || $2
         WHERE w.tenant = $1 AND (w.closed_at IS NULL OR cardinality(w.resolved_in) > 0) AND $2 <> ALL (w.found_in)
@@ -67,7 +76,10 @@ sealed class UncountedWriter(NpgsqlDataSource database, PrivacyOptions privacy)
                         AND {UploadSql.Counts("x")}))
         """;
 
-    /// <summary>The conditions for <see cref="CloseFixed"/>. Joined with OR, they would compare all pairs.</summary>
+    /// <summary>
+    /// The alternative join conditions for <see cref="CloseFixed"/>. Each runs as a separate query, because with OR,
+    /// PostgreSQL would compare every item with every row.
+    /// </summary>
     static readonly string[] Matches =
     [
         $"""
@@ -81,7 +93,10 @@ sealed class UncountedWriter(NpgsqlDataSource database, PrivacyOptions privacy)
             """,
     ];
 
-    /// <summary>Stored events aren't checked again, so an upload that repeats an outlier doesn't report it.</summary>
+    /// <summary>
+    /// Links the upload to existing items for work that it repeats. Stored events aren't checked again, so an upload
+    /// that repeats an outlier doesn't report it itself.
+    /// </summary>
     static readonly string AddRepeated = $"""
         UPDATE control.uncounted_work w SET found_in = found_in || $2 FROM control.imports own, control.imports i
         WHERE own.import_id = $2 AND i.import_id = w.import_id AND i.source = own.source AND w.tenant = $1
@@ -91,7 +106,9 @@ sealed class UncountedWriter(NpgsqlDataSource database, PrivacyOptions privacy)
 
     static readonly string[] ReasonsOfStoredWork = [LeftOutReason.OutlierCode, LeftOutReason.Overlap.Code];
 
-    /// <summary>A detail may quote any cell, so it would get around the privacy rules.</summary>
+    /// <summary>
+    /// Whether details are stored. A detail may quote any cell, so it could bypass the privacy rules.
+    /// </summary>
     bool KeepsDetails => !privacy.HasPseudonyms && privacy is { RemoveFields: [], RemovePatterns: [] };
 
     public async Task SaveAsync(ImportSession session, CancellationToken cancellationToken)
@@ -125,7 +142,7 @@ sealed class UncountedWriter(NpgsqlDataSource database, PrivacyOptions privacy)
     )
     {
         var upload = session.Upload!;
-        // An impossible date doesn't say which timesheet lacks the work.
+        // Treat an impossible date as unknown, because it doesn't show which timesheet lacks the work.
         items =
         [
             .. items.Select(w =>
@@ -137,7 +154,7 @@ sealed class UncountedWriter(NpgsqlDataSource database, PrivacyOptions privacy)
                 Upload.Clamp(items.Min(w => w.At) ?? session.ReceivedAt),
                 Upload.Clamp(items.Max(w => w.At) ?? session.ReceivedAt)
             );
-        // A file that grows keeps its first day.
+        // Identify the file by its first day, which stays the same when rows are appended.
         var fileKey = upload.Span is null ? upload.Request.File : $"{first:yyyy-MM-dd}";
         List<(string UserId, DateTimeOffset At)> people =
         [
@@ -162,7 +179,7 @@ sealed class UncountedWriter(NpgsqlDataSource database, PrivacyOptions privacy)
                 ProjectId = w.ProjectId is null ? null : IdText.Normal(w.ProjectId),
                 Location = DisplayName.Clean(w.Where),
                 w.Reason,
-                // An erasure couldn't find the detail of a row without a person.
+                // Store no detail for a row without a person, because an erasure couldn't find it.
                 Detail = isNamed && KeepsDetails ? w.Detail.Replace('\0', ' ') : null,
             };
         await database
