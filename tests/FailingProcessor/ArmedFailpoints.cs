@@ -6,8 +6,9 @@ using Pipeline.Processors.Consuming;
 namespace Pipeline.FailingProcessor;
 
 /// <summary>
-/// Ends or stops this process at a named point of a batch, of a hand-over or of an erasure:
-/// <c>PIPELINE_ARMED=point:signal:passes</c>, such as <c>BeforeCommit:KILL:3</c> for the third time.
+/// Kills or suspends this process at a named failpoint in a batch, a hand-over to RabbitMQ or an erasure. The format is
+/// <c>PIPELINE_ARMED=point:signal:count</c>. For example, <c>BeforeCommit:KILL:3</c> kills the process the third time
+/// that it reaches that point.
 /// </summary>
 sealed partial class ArmedFailpoints : Failpoints
 {
@@ -16,17 +17,17 @@ sealed partial class ArmedFailpoints : Failpoints
 
     static readonly string[]? Armed = Environment.GetEnvironmentVariable("PIPELINE_ARMED")?.Split(':');
 
-    static int _left = Armed is [_, _, var passes]
-        ? int.Parse(passes, System.Globalization.CultureInfo.InvariantCulture)
+    static int _left = Armed is [_, _, var count]
+        ? int.Parse(count, System.Globalization.CultureInfo.InvariantCulture)
         : 0;
 
     public override Action<T>? Of<T>()
     {
         if (Armed is not [var name, var signal, _] || !Enum.TryParse<T>(name, out var point))
             return null;
-        return passed =>
+        return reached =>
         {
-            if (EqualityComparer<T>.Default.Equals(passed, point) && Interlocked.Decrement(ref _left) == 0)
+            if (EqualityComparer<T>.Default.Equals(reached, point) && Interlocked.Decrement(ref _left) == 0)
                 Marshal.ThrowExceptionForHR(Raise(signal == "STOP" ? SigStop : SigKill));
         };
     }
@@ -39,8 +40,8 @@ sealed partial class ArmedFailpoints : Failpoints
 }
 
 /// <summary>
-/// Makes reading a record fail whose bytes hold a marker: <c>PIPELINE_ARMED_RECORD=action:marker</c> with action THROW,
-/// HANG, KILL or MEMORY.
+/// Makes parsing fail for any record that contains a marker. The format is <c>PIPELINE_ARMED_RECORD=action:marker</c>,
+/// where the action is THROW, HANG, KILL or MEMORY.
 /// </summary>
 static class ArmedRecords
 {

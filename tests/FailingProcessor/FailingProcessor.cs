@@ -9,11 +9,12 @@ using Pipeline.Sinks.Offsets;
 namespace Pipeline.FailingProcessor;
 
 /// <summary>
-/// Processes its topics' records as they tell it, and hands those that fail to the retry queues. Offsets live in Kafka.
+/// Makes each record succeed or fail as the record specifies, and hands failed records over to the retry queues.
+/// Offsets are stored in Kafka.
 /// </summary>
 sealed class FailingProcessor(
     KafkaOptions kafka,
-    ITopicMetadata logs,
+    ITopicMetadata metadata,
     NpgsqlDataSource database,
     RabbitMqTopology topology,
     FailingWork work
@@ -33,37 +34,37 @@ sealed class FailingProcessor(
     }
 
     public IPartitionProcessor Open(TopicPartition partition, IRecordSource source) =>
-        new FailingPartition(logs, partition, source, work);
+        new FailingPartition(metadata, partition, source, work);
 }
 
-sealed class FailingPartition(ITopicMetadata logs, TopicPartition partition, IRecordSource source, FailingWork work)
+sealed class FailingPartition(ITopicMetadata metadata, TopicPartition partition, IRecordSource source, FailingWork work)
     : IPartitionProcessor
 {
-    ConsumerPartition? _log;
+    ConsumerPartition? _consumerPartition;
 
     public PartitionCounts Counts { get; private set; } = PartitionCounts.None;
 
     public async Task<long> AcquireAsync(CancellationToken cancellationToken)
     {
-        _log = new ConsumerPartition(
+        _consumerPartition = new ConsumerPartition(
             FailingProcessor.Consumer,
             partition.Topic,
-            await logs.ReadIdAsync(partition.Topic),
+            await metadata.ReadIdAsync(partition.Topic),
             partition.Partition.Value
         );
         return await source.ReadCommittedOffsetAsync(partition, cancellationToken)
-            ?? (await logs.ReadExtentAsync(partition)).Start;
+            ?? (await metadata.ReadExtentAsync(partition)).Start;
     }
 
     public async Task<long> ProcessAsync(RecordBatch batch, CancellationToken cancellationToken)
     {
-        // 1. Outcomes are recorded. A crash after it executes the records again.
-        var failed = await work.FirstAttemptsAsync(_log!, batch.Records, cancellationToken);
-        // 2. RabbitMQ confirmed what failed. A crash after it hands it over again.
+        // 1. Record the outcomes. After a crash here, the records are executed again.
+        var failed = await work.FirstAttemptsAsync(_consumerPartition!, batch.Records, cancellationToken);
+        // 2. Wait for RabbitMQ to confirm the failed records. After a crash here, they are handed over again.
         await work.Retries.RetryOrDeadLetterAsync(failed, cancellationToken);
         var retried = failed.Count(f => f.Cause.Kind == FailureCause.Transient);
         Counts += new PartitionCounts(DeadLetters: failed.Count - retried, HandedOver: retried);
-        // 3. Only now the offset moves.
+        // 3. Only now advance the offset.
         return batch.Next;
     }
 }

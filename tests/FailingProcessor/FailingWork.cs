@@ -13,23 +13,19 @@ using Pipeline.Sinks.Offsets;
 namespace Pipeline.FailingProcessor;
 
 /// <summary>
-/// What a record asks for: <c>{"fail": "transient|invalid|throw|hang|kill", "times": n}</c>; without <c>fail</c> it
+/// How a record should fail: <c>{"fail": "transient|invalid|throw|hang|kill", "times": n}</c>. Without <c>fail</c>, it
 /// succeeds.
 /// </summary>
-/// <param name="Times">
-/// Attempts that fail, counted from the first; all of them where it is absent. The first attempt of kill and hang fails
-/// in passing, so that RabbitMQ holds the record.
-/// </param>
+/// <param name="Times">The number of initial attempts that fail. If it is absent, all attempts fail. For kill and hang,
+/// the first attempt is a transient failure, so that the record is in RabbitMQ.</param>
 sealed record Wish(string? Fail, int? Times);
 
-/// <summary>
-/// Does what records wish, and keeps a log of attempts and a count of successes in tables of its own.
-/// </summary>
+/// <summary>Executes records as they specify, and records attempts and successes in its own tables.</summary>
 sealed partial class FailingWork(
     NpgsqlDataSource database,
     RetryQueues retries,
     [FromKeyedServices(Dependencies.Postgres)] Breaker postgres,
-    ParseGuard reading,
+    ParseGuard parseGuard,
     TimeProvider clock
 )
 {
@@ -45,54 +41,54 @@ sealed partial class FailingWork(
     public RetryQueues Retries => retries;
 
     /// <summary>Executes records for the first time.</summary>
-    /// <returns>Those that failed.</returns>
+    /// <returns>The records that failed.</returns>
     public async Task<IReadOnlyCollection<FailedRecord>> FirstAttemptsAsync(
-        ConsumerPartition log,
+        ConsumerPartition partition,
         IReadOnlyList<ConsumeResult<byte[], byte[]>> records,
-        CancellationToken stop
+        CancellationToken cancellationToken
     )
     {
         if (records.Count == 0)
             return [];
-        await NoteAsync(
+        await RecordAsync(
             "INSERT INTO failing.attempts (topic_id, partition, \"offset\", attempt) SELECT $1, $2, unnest($3), 1",
-            log,
+            partition,
             [.. records.Select(r => r.Offset.Value)],
-            stop
+            cancellationToken
         );
         var failed = new List<FailedRecord>();
         var succeeded = new List<long>();
         foreach (var record in records)
         {
-            if (await CauseAsync(log, record.Message.Value, 1, stop) is { } cause)
-                failed.Add(FailedRecord.FromKafka(record, log, Topics.DefaultTenant, cause, clock.GetUtcNow()));
+            if (await CauseAsync(partition, record.Message.Value, 1, cancellationToken) is { } cause)
+                failed.Add(FailedRecord.FromKafka(record, partition, Topics.DefaultTenant, cause, clock.GetUtcNow()));
             else
                 succeeded.Add(record.Offset.Value);
         }
-        await SucceededAsync(log, [.. succeeded], stop);
+        await RecordSuccessesAsync(partition, [.. succeeded], cancellationToken);
         return failed;
     }
 
     /// <summary>Executes a record that failed before.</summary>
-    public async Task RetryAsync(FailedRecord record, CancellationToken stop)
+    public async Task RetryAsync(FailedRecord record, CancellationToken cancellationToken)
     {
-        await NoteAsync(
+        await RecordAsync(
             $"INSERT INTO failing.attempts (topic_id, partition, \"offset\", attempt) SELECT $1, $2, unnest($3), {record.Attempt + 1}",
             record.Source,
             [record.Offset],
-            stop
+            cancellationToken
         );
-        if (await CauseAsync(record.Source, record.Value, record.Attempt + 1, stop) is { } cause)
+        if (await CauseAsync(record.Source, record.Value, record.Attempt + 1, cancellationToken) is { } cause)
             throw new RecordFailedException(cause);
-        await SucceededAsync(record.Source, [record.Offset], stop);
+        await RecordSuccessesAsync(record.Source, [record.Offset], cancellationToken);
     }
 
-    /// <returns>Null where the record succeeds.</returns>
-    async Task<FailureCause?> CauseAsync(ConsumerPartition log, byte[]? value, int attempt, CancellationToken stop)
+    /// <returns>Null if the record succeeds.</returns>
+    async Task<FailureCause?> CauseAsync(ConsumerPartition partition, byte[]? value, int attempt, CancellationToken cancellationToken)
     {
         try
         {
-            return await reading.RunAsync(log.ToString(), () => Cause(value, attempt), stop);
+            return await parseGuard.RunAsync(partition.ToString(), () => Cause(value, attempt), cancellationToken);
         }
         catch (InvalidOperationException e)
         {
@@ -108,16 +104,16 @@ sealed partial class FailingWork(
 
     static FailureCause? Cause(byte[]? value, int attempt)
     {
-        Wish? wish;
+        Wish? instruction;
         try
         {
-            wish = JsonSerializer.Deserialize<Wish>(value, Json);
+            instruction = JsonSerializer.Deserialize<Wish>(value, Json);
         }
         catch (JsonException e)
         {
             return new FailureCause("receiving", FailureCause.Invalid, FaultReason.MalformedJson, e.Message);
         }
-        if (wish?.Fail is null || attempt > (wish.Times ?? int.MaxValue))
+        if (instruction?.Fail is null || attempt > (instruction.Times ?? int.MaxValue))
             return null;
         var transient = new FailureCause(
             "processing",
@@ -126,9 +122,9 @@ sealed partial class FailingWork(
             $"attempt {attempt} fails as told",
             "failing:transient"
         );
-        switch (wish.Fail)
+        switch (instruction.Fail)
         {
-            case "transient" or "kill" or "hang" when attempt == 1 || wish.Fail == "transient":
+            case "transient" or "kill" or "hang" when attempt == 1 || instruction.Fail == "transient":
                 return transient;
             case "throw":
                 throw new InvalidOperationException($"attempt {attempt} throws as told");
@@ -148,30 +144,30 @@ sealed partial class FailingWork(
         }
     }
 
-    Task SucceededAsync(ConsumerPartition log, long[] offsets, CancellationToken stop) =>
-        NoteAsync(
+    Task RecordSuccessesAsync(ConsumerPartition partition, long[] offsets, CancellationToken cancellationToken) =>
+        RecordAsync(
             """
             INSERT INTO failing.successes AS s (topic_id, partition, "offset") SELECT $1, $2, unnest($3)
             ON CONFLICT (topic_id, partition, "offset") DO UPDATE SET executions = s.executions + 1
             """,
-            log,
+            partition,
             offsets,
-            stop
+            cancellationToken
         );
 
-    Task NoteAsync(string sql, ConsumerPartition log, long[] offsets, CancellationToken stop) =>
+    Task RecordAsync(string sql, ConsumerPartition partition, long[] offsets, CancellationToken cancellationToken) =>
         offsets.Length == 0
             ? Task.CompletedTask
             : postgres.RunAsync(
                 async inner =>
                 {
                     await using var command = database.CreateCommand(sql);
-                    command.Parameters.Add(new NpgsqlParameter { Value = log.TopicId });
-                    command.Parameters.Add(new NpgsqlParameter { Value = log.Partition });
+                    command.Parameters.Add(new NpgsqlParameter { Value = partition.TopicId });
+                    command.Parameters.Add(new NpgsqlParameter { Value = partition.Partition });
                     command.Parameters.Add(new NpgsqlParameter { Value = offsets });
                     await command.ExecuteNonQueryAsync(inner);
                 },
-                stop
+                cancellationToken
             );
 
     [LibraryImport("libc", EntryPoint = "kill")]

@@ -7,8 +7,8 @@ using Pipeline.Processors;
 if (args is ["--python", var folder, var algorithms, var use])
     return await PythonHost.RunAsync(folder, algorithms, use);
 
-// The processors' host, with failpoints that tests arm, and on demand one consumer more, whose records say how they
-// fail.
+// The processors' host, with failpoints that tests can arm. Optionally, it has an additional consumer whose records
+// specify how they fail.
 ArmedRecords.Arm();
 var host = ProcessorsHost.Program("failing-processor");
 return await (

@@ -4,8 +4,8 @@ using Pipeline.Analysis.Python;
 namespace Pipeline.FailingProcessor;
 
 /// <summary>
-/// A host of nothing but Python, with a call in each worker, to be killed: <c>--python FOLDER ALGORITHMS
-/// on|embedded</c>.
+/// A host that runs only the Python engine, with a call in each worker, for a test to kill. The arguments are
+/// <c>--python FOLDER ALGORITHMS on|embedded</c>.
 /// </summary>
 static class PythonHost
 {

@@ -4,7 +4,7 @@ using Pipeline.Support.Oracle;
 
 namespace Pipeline.Faults;
 
-/// <summary>A check that cannot fail proves nothing: each is shown what it is there for.</summary>
+/// <summary>Tests the fault suite's own checks, by giving each one the violation that it must detect.</summary>
 [Slow]
 public sealed class ChecksTests
 {
@@ -14,7 +14,7 @@ public sealed class ChecksTests
     readonly List<(Guid?, string)> _deadLetters = [];
 
     [Fact]
-    public void What_was_answered_ok_and_is_stored_once_or_dead_is_in_order()
+    public void Accepted_events_that_are_stored_once_or_dead_lettered_pass_the_checks()
     {
         Store(Send(Told.Ok));
         Store(Send(Told.Unknown));
@@ -25,14 +25,14 @@ public sealed class ChecksTests
     }
 
     [Fact]
-    public void A_lost_event_is_found()
+    public void A_lost_event_is_detected()
     {
         var lost = Send(Told.Unknown, Told.Ok);
         Assert.Contains(lost.Mark.ToString(), Assert.Single(Findings()), StringComparison.Ordinal);
     }
 
     [Fact]
-    public void An_event_stored_twice_is_found_under_one_id_and_under_two()
+    public void An_event_stored_twice_is_detected_with_the_same_or_different_ids()
     {
         var twice = Send(Told.Ok);
         var id = Store(twice);
@@ -43,14 +43,14 @@ public sealed class ChecksTests
     }
 
     [Fact]
-    public void A_refused_event_that_appears_is_found()
+    public void A_rejected_event_that_is_stored_is_detected()
     {
         Store(Send(Told.Refused));
-        Assert.Contains(Findings(), f => f.Contains("refused", StringComparison.Ordinal));
+        Assert.Contains(Findings(), f => f.Contains("rejected", StringComparison.Ordinal));
     }
 
     [Fact]
-    public void An_event_that_nobody_sent_and_one_in_two_places_are_found()
+    public void An_unsent_event_and_an_event_both_stored_and_dead_lettered_are_detected()
     {
         Store(_traffic.Next(named: true, 0));
         var both = Send(Told.Ok);
@@ -60,17 +60,17 @@ public sealed class ChecksTests
     }
 
     [Fact]
-    public void Every_fault_is_told_in_the_documentation()
+    public void Every_fault_has_a_unique_name_and_a_row_in_the_README()
     {
-        var told = File.ReadAllText(Path.Combine(Repository.Root, "tests/Faults/README.md"));
+        var readme = File.ReadAllText(Path.Combine(Repository.Root, "tests/Faults/README.md"));
         Assert.DoesNotContain(Catalogue.Faults.All.Select(f => f.Name), name =>
-            !told.Contains($"| {name} |", StringComparison.Ordinal)
+            !readme.Contains($"| {name} |", StringComparison.Ordinal)
         );
         Assert.Distinct(Catalogue.Faults.All.Select(f => f.Name));
     }
 
     [Fact]
-    public async Task A_write_under_an_old_epoch_and_a_jump_are_found()
+    public async Task A_write_by_a_non_owner_and_a_decreasing_epoch_or_offset_are_detected()
     {
         await using var lane = new Lane();
         await using var database = await lane.NewDatabaseAsync("fence_log");
@@ -81,7 +81,7 @@ public sealed class ChecksTests
         await RunAsync(database, "UPDATE rev_1.offsets SET epoch = 2, backend_pid = pg_backend_pid()");
         await RunAsync(database, "UPDATE rev_1.offsets SET next_offset = 5, backend_pid = pg_backend_pid()");
         Assert.Empty(await FenceLog.BreachesAsync(database));
-        // By a session that does not own the row.
+        // A write by a session that doesn't own the row.
         await RunAsync(database, "UPDATE rev_1.offsets SET next_offset = 9, backend_pid = 1");
         Assert.Single(await FenceLog.BreachesAsync(database));
         await RunAsync(database, "UPDATE rev_1.offsets SET epoch = 1");
@@ -91,11 +91,11 @@ public sealed class ChecksTests
 
     static Task RunAsync(TestDatabase database, string sql) => database.RowsAsync(sql, _ => 0);
 
-    SentEvent Send(params Told[] told)
+    SentEvent Send(params Told[] outcomes)
     {
         var e = _traffic.Next(named: true, 0);
-        foreach (var one in told)
-            _ledger.Write(e.Mark, one);
+        foreach (var outcome in outcomes)
+            _ledger.Write(e.Mark, outcome);
         return e;
     }
 

@@ -3,7 +3,7 @@ using Pipeline.Faults.Requests;
 
 namespace Pipeline.Faults;
 
-/// <summary>What a fault cannot do without; where it is missing, the fault is skipped and says so.</summary>
+/// <summary>A fault's prerequisites. If one is missing, the fault is skipped with a reason.</summary>
 [Flags]
 enum Need
 {
@@ -17,13 +17,12 @@ enum Need
 }
 
 /// <summary>
-/// One thing that goes wrong: how it is brought about, how it is taken away, and where it must be visible. Everything
-/// else (load, ledger, invariants) is the same for all of them.
+/// One failure scenario: how it is injected, how it is healed, and where it must be visible. The load, the ledger and
+/// the invariants are the same for all faults.
 /// </summary>
-/// <param name="name">A sentence without an end, as it stands in tests/Faults/README.md.</param>
-/// <param name="usualSeconds">
-/// How long a whole run of it usually takes: what the five-minute selection is made by.
-/// </param>
+/// <param name="name">The name as it appears in tests/Faults/README.md.</param>
+/// <param name="usualSeconds">The usual duration of a whole run, which is used to select a sample of the
+/// faults.</param>
 abstract class Fault(string name, int usualSeconds)
 {
     public string Name => name;
@@ -34,35 +33,35 @@ abstract class Fault(string name, int usualSeconds)
 
     public virtual LoadShape FaultLoad => new();
 
-    /// <summary>Requests of analyses beside the events; null for none. They need RabbitMQ.</summary>
+    /// <summary>The analysis jobs to send in addition to the events, or null for none. They need RabbitMQ.</summary>
     public virtual RequestShape? Requests => null;
 
-    /// <summary>Settings of the hosts beyond the usual ones.</summary>
+    /// <summary>Additional settings for the hosts.</summary>
     public virtual (string Name, string Value)[] IngestSettings => [];
 
     public virtual (string Name, string Value)[] ProcessorsSettings => [];
 
-    /// <summary>Which program stands for the processors.</summary>
+    /// <summary>The program that runs as the processors.</summary>
     public virtual string ProcessorsHost => "Processors";
 
-    /// <summary>How long it lasts at least. It also lasts until every sign was seen.</summary>
+    /// <summary>The minimum duration of the fault. It also lasts until every signal has been seen.</summary>
     public virtual TimeSpan Hold => TimeSpan.FromSeconds(2);
 
     /// <summary>Each must become visible. The time that takes is reported, but not asserted.</summary>
     public virtual IReadOnlyList<Sign> Signs => [];
 
-    /// <summary>Before the hosts are started.</summary>
+    /// <summary>Runs before the hosts are started.</summary>
     public virtual Task PrepareAsync(FaultRun run) => Task.CompletedTask;
 
-    /// <summary>Waits for what hosts that run may still lack when the load begins.</summary>
+    /// <summary>Runs after the hosts are started, to wait for anything else that the load needs.</summary>
     public virtual Task ReadyAsync(FaultRun run) => Task.CompletedTask;
 
-    /// <summary>Where the database lies, if it matters.</summary>
+    /// <summary>Returns the tablespace for the database, or null for the default.</summary>
     public virtual Task<string?> TablespaceAsync(Lane lane) => Task.FromResult<string?>(null);
 
     /// <summary>
-    /// Whether it calls <see cref="FaultRun.Struck"/> at the moment it has struck; else it counts as having struck when
-    /// it is injected.
+    /// Whether the fault calls <see cref="FaultRun.Struck"/> itself when it takes effect. Otherwise, it counts as
+    /// active from the start of its injection.
     /// </summary>
     public virtual bool SaysWhenItStruck => false;
 
@@ -72,13 +71,18 @@ abstract class Fault(string name, int usualSeconds)
     public virtual Task WaitForEffectsAsync(FaultRun run) => Task.CompletedTask;
 
     /// <summary>
-    /// Takes it away. Recovery is counted from its end, unless it says earlier by <see cref="FaultRun.Healed"/>.
+    /// Removes the fault. The recovery time is measured from when this returns, unless it calls <see
+    /// cref="FaultRun.Healed"/> earlier.
     /// </summary>
     public virtual Task HealAsync(FaultRun run) => Task.CompletedTask;
 
-    /// <summary>What this fault promises besides the invariants; each breach is added to the findings.</summary>
+    /// <summary>
+    /// Checks this fault's guarantees beyond the common invariants, and adds each violation to the findings.
+    /// </summary>
     public virtual Task CheckAsync(FaultRun run, Findings findings) => Task.CompletedTask;
 
-    /// <summary>After the run, whatever became of it: what is left besides topic, database, bucket and hosts.</summary>
+    /// <summary>
+    /// Runs last, even after a failure. Removes anything other than the topic, database, bucket and hosts.
+    /// </summary>
     public virtual Task CleanAsync(Lane lane) => Task.CompletedTask;
 }

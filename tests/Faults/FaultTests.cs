@@ -7,7 +7,7 @@ using Pipeline.Support;
 
 namespace Pipeline.Faults;
 
-/// <summary>Two lanes of the same test, side by side. Their cases exist only at run time.</summary>
+/// <summary>Two lanes run the same test in parallel. Their cases are selected at run time.</summary>
 [Slow]
 public sealed class FirstLaneTests(Lane lane) : FaultTests(lane), IClassFixture<Lane>
 {
@@ -15,7 +15,7 @@ public sealed class FirstLaneTests(Lane lane) : FaultTests(lane), IClassFixture<
 
     [Theory]
     [MemberData(nameof(Cases), DisableDiscoveryEnumeration = true)]
-    public Task Holds(string fault, int seed) => HoldsAsync(fault, seed);
+    public Task Invariants_hold_under_the_fault(string fault, int seed) => RunFaultAsync(fault, seed);
 }
 
 [Slow]
@@ -25,7 +25,7 @@ public sealed class SecondLaneTests(Lane lane) : FaultTests(lane), IClassFixture
 
     [Theory]
     [MemberData(nameof(Cases), DisableDiscoveryEnumeration = true)]
-    public Task Holds(string fault, int seed) => HoldsAsync(fault, seed);
+    public Task Invariants_hold_under_the_fault(string fault, int seed) => RunFaultAsync(fault, seed);
 }
 
 public abstract class FaultTests(Lane lane)
@@ -37,7 +37,7 @@ public abstract class FaultTests(Lane lane)
             .Select(c => new TheoryDataRow<string, int>(c.Fault.Name, c.Seed))
             .DefaultIfEmpty(new("(this lane has no fault)", 0) { Explicit = true });
 
-    protected async Task HoldsAsync(string name, int seed)
+    protected async Task RunFaultAsync(string name, int seed)
     {
         var fault = Catalogue.Faults.Named(name);
         SkipIfMissing(fault.Needs);

@@ -8,8 +8,8 @@ using Pipeline.Support;
 namespace Pipeline.Faults;
 
 /// <summary>
-/// One set of servers that the suite owns, each started when a fault first needs it and reused by the next. Two lanes
-/// run side by side.
+/// A set of servers that the suite owns. Each starts when a fault first needs it, and later faults reuse it. Two lanes
+/// run in parallel.
 /// </summary>
 public sealed class Lane : IAsyncDisposable
 {
@@ -20,20 +20,20 @@ public sealed class Lane : IAsyncDisposable
         : Directory.CreateTempSubdirectory("pipeline-faults-").FullName;
     readonly Lazy<Task<OwnPostgres>> _postgres;
     readonly Lazy<Task<HarmedProxy>> _proxy;
-    readonly Lazy<Task<(OwnKafka Broker, Wire Wire)>> _kafka;
-    readonly Lazy<Task<(OwnInflux Server, Wire Wire)>> _influx;
-    readonly Lazy<Task<Wire>> _postgresWire;
-    readonly Lazy<Task<(OwnRabbit Server, Wire Wire)>> _rabbit;
+    readonly Lazy<Task<(OwnKafka Broker, ProxyLink Link)>> _kafka;
+    readonly Lazy<Task<(OwnInflux Server, ProxyLink Link)>> _influx;
+    readonly Lazy<Task<ProxyLink>> _postgresLink;
+    readonly Lazy<Task<(OwnRabbit Server, ProxyLink Link)>> _rabbit;
     readonly ConcurrentStack<IAsyncDisposable> _started = new();
     OwnKafka? _cluster;
 
     public Lane()
     {
-        // The folder is ours alone, but as root PostgreSQL's user has to pass through it.
+        // The folder is private, but when the tests run as root, PostgreSQL's user must be able to traverse it.
         File.SetUnixFileMode(_folder, (UnixFileMode)Convert.ToInt32(IsRoot ? "711" : "700", 8));
         _postgres = new(StartPostgresAsync);
         _proxy = new(() => TrackAsync(HarmedProxy.StartAsync()));
-        _postgresWire = new(async () =>
+        _postgresLink = new(async () =>
             await (await _proxy.Value).OpenAsync("postgres", (await _postgres.Value).Address)
         );
         _kafka = new(StartKafkaAsync);
@@ -49,8 +49,8 @@ public sealed class Lane : IAsyncDisposable
         });
     }
 
-    /// <summary>RabbitMQ and the hosts' way to it.</summary>
-    internal Task<(OwnRabbit Server, Wire Wire)> Rabbit => _rabbit.Value;
+    /// <summary>RabbitMQ, and the hosts' link to it.</summary>
+    internal Task<(OwnRabbit Server, ProxyLink Link)> Rabbit => _rabbit.Value;
 
     public static bool IsRoot => Environment.UserName == "root";
 
@@ -58,13 +58,13 @@ public sealed class Lane : IAsyncDisposable
 
     internal Task<OwnPostgres> Postgres => _postgres.Value;
 
-    /// <summary>The hosts' way to PostgreSQL; the tests go past it.</summary>
-    internal Task<Wire> PostgresWire => _postgresWire.Value;
+    /// <summary>The hosts' link to PostgreSQL. The tests connect directly.</summary>
+    internal Task<ProxyLink> PostgresLink => _postgresLink.Value;
 
-    /// <summary>One broker; the hosts reach it by the wire.</summary>
-    internal Task<(OwnKafka Broker, Wire Wire)> Kafka => _kafka.Value;
+    /// <summary>A single broker, and the hosts' link to it.</summary>
+    internal Task<(OwnKafka Broker, ProxyLink Link)> Kafka => _kafka.Value;
 
-    /// <summary>Three brokers, without a wire.</summary>
+    /// <summary>Three brokers, without a proxy.</summary>
     internal async Task<OwnKafka> ClusterAsync() => _cluster ??= await OwnKafka.StartClusterAsync();
 
     /// <summary>Removes the three brokers, which use CPU time even when idle.</summary>
@@ -75,7 +75,7 @@ public sealed class Lane : IAsyncDisposable
         _cluster = null;
     }
 
-    internal Task<(OwnInflux Server, Wire Wire)> Influx => _influx.Value;
+    internal Task<(OwnInflux Server, ProxyLink Link)> Influx => _influx.Value;
 
     internal Task<HarmedProxy> Proxy => _proxy.Value;
 
@@ -109,7 +109,7 @@ public sealed class Lane : IAsyncDisposable
         return postgres;
     }
 
-    async Task<(OwnKafka, Wire)> StartKafkaAsync()
+    async Task<(OwnKafka, ProxyLink)> StartKafkaAsync()
     {
         var port = Ports.Free();
         var broker = await TrackAsync(OwnKafka.StartBehindProxyAsync(port));
@@ -125,34 +125,34 @@ public sealed class Lane : IAsyncDisposable
     }
 
     /// <summary>
-    /// After a run that broke off: whatever it did to the servers is undone, so that the next fault meets them well.
+    /// Undoes whatever an aborted run did to the servers, so that the next fault starts with healthy ones.
     /// </summary>
     internal async Task MendAsync()
     {
         if (_postgres.IsValueCreated)
             await (await Postgres).StartAgainAsync();
         if (_kafka.IsValueCreated)
-            await MendAsync((await Kafka).Wire, (await Kafka).Broker.StartAllAsync);
+            await MendAsync((await Kafka).Link, (await Kafka).Broker.StartAllAsync);
         if (_cluster is not null)
             await _cluster.StartAllAsync();
         if (_influx.IsValueCreated)
-            await MendAsync((await Influx).Wire, (await Influx).Server.StartAgainAsync);
+            await MendAsync((await Influx).Link, (await Influx).Server.StartAgainAsync);
         if (_rabbit.IsValueCreated)
         {
-            var (server, wire) = await Rabbit;
+            var (server, link) = await Rabbit;
             // A restart also clears alarms.
             await server.KillAsync();
-            await MendAsync(wire, server.StartAgainAsync);
+            await MendAsync(link, server.StartAgainAsync);
         }
-        if (_postgresWire.IsValueCreated)
-            await MendAsync(await PostgresWire, () => Task.CompletedTask);
+        if (_postgresLink.IsValueCreated)
+            await MendAsync(await PostgresLink, () => Task.CompletedTask);
     }
 
-    static async Task MendAsync(Wire wire, Func<Task> server)
+    static async Task MendAsync(ProxyLink link, Func<Task> server)
     {
         await server();
-        await wire.ClearAsync();
-        await wire.MendAsync();
+        await link.ClearAsync();
+        await link.MendAsync();
     }
 
     public async ValueTask DisposeAsync()

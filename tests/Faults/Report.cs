@@ -3,7 +3,8 @@ using Pipeline.Faults.Harness;
 namespace Pipeline.Faults;
 
 /// <summary>
-/// The table of a run: printed at its end, and kept as a file where <c>PIPELINE_FAULTS_RESULTS</c> names a folder.
+/// The results table of a test run. It is printed at the end, and saved if <c>PIPELINE_FAULTS_RESULTS</c> is set to a
+/// folder.
 /// </summary>
 public sealed class Report : IAsyncDisposable
 {

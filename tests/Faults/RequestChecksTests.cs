@@ -3,7 +3,7 @@ using Pipeline.Faults.Requests;
 
 namespace Pipeline.Faults;
 
-/// <summary>Each check of requests is shown what it is there for.</summary>
+/// <summary>Tests the checks for analysis jobs, by giving each one the violation that it must detect.</summary>
 [Slow]
 public sealed class RequestChecksTests
 {
@@ -16,94 +16,94 @@ public sealed class RequestChecksTests
     readonly List<TaskRow> _rows = [];
     readonly List<RequestDeadLetter> _deadLetters = [];
     readonly List<TopicAnswer> _results = [];
-    readonly HashSet<string> _logged = [];
+    readonly HashSet<string> _inTopic = [];
 
     [Fact]
-    public void What_ended_as_it_must_is_in_order()
+    public void Jobs_with_their_expected_outcomes_pass_the_checks()
     {
-        Complete(Ask(_valid, Told.Ok));
-        Complete(Ask(_valid, Told.Unknown));
-        Ask(_valid, Told.Unknown, isLogged: false);
-        Ask(_unreadable, Told.Refused, isLogged: false);
-        Abandon(Ask(_invalid, Told.Ok));
-        var first = Ask(_valid, Told.Ok);
+        Complete(Submit(_valid, Told.Ok));
+        Complete(Submit(_valid, Told.Unknown));
+        Submit(_valid, Told.Unknown, isInTopic: false);
+        Submit(_unreadable, Told.Refused, isInTopic: false);
+        Abandon(Submit(_invalid, Told.Ok));
+        var first = Submit(_valid, Told.Ok);
         Complete(first);
-        Bury(
-            Note(_valid.Conflicting(first, byHttp: false), Told.Ok, isLogged: true),
+        AddDeadLetter(
+            Register(_valid.Conflicting(first, byHttp: false), Told.Ok, isInTopic: true),
             "conflicting_duplicate",
             "conflicting_duplicate"
         );
-        Note(_valid.Conflicting(first, byHttp: true), Told.Refused, isLogged: false);
-        var cancelled = Ask(_valid, Told.Ok);
+        Register(_valid.Conflicting(first, byHttp: true), Told.Refused, isInTopic: false);
+        var cancelled = Submit(_valid, Told.Ok);
         _ledger.Cancel(cancelled, CancelWord.Cancelled);
         _rows.Add(Row(cancelled, [1, 2, 9]));
-        // A row whose record never came to the topic, and whose client was told nothing: left to the day after which it
-        // is given up.
-        _rows.Add(Row(Ask(_valid, Told.Unknown, isLogged: false), [1]));
+        // This row's record never reached the topic, and its client got no response. It stays submitted until it is
+        // abandoned a day later.
+        _rows.Add(Row(Submit(_valid, Told.Unknown, isInTopic: false), [1]));
         Assert.Empty(Findings());
     }
 
     [Fact]
-    public void A_lost_request_is_found_whether_it_never_came_or_never_ended()
+    public void An_accepted_job_without_a_row_a_final_state_or_a_record_is_detected()
     {
-        var lost = Ask(_valid, Told.Ok);
-        Assert.Contains(lost.Id, Found("have no task"), StringComparison.Ordinal);
+        var lost = Submit(_valid, Told.Ok);
+        Assert.Contains(lost.Id, AssertFinding("have no row"), StringComparison.Ordinal);
         _rows.Add(Row(lost, [1, 2, 4]));
-        Assert.Contains(lost.Id, Found("were accepted and have not ended"), StringComparison.Ordinal);
-        Ask(_valid, Told.Ok, isLogged: false);
-        Found("are not in the topic");
+        Assert.Contains(lost.Id, AssertFinding("were accepted but have not finished"), StringComparison.Ordinal);
+        Submit(_valid, Told.Ok, isInTopic: false);
+        AssertFinding("are not in the topic");
     }
 
     [Fact]
-    public void A_task_of_an_unknown_request_that_stays_in_between_is_found()
+    public void An_unfinished_job_with_an_unknown_submission_outcome_is_detected()
     {
-        _rows.Add(Row(Ask(_valid, Told.Unknown), [1, 2]));
-        Assert.Contains("have a task that has not ended", Assert.Single(Findings()), StringComparison.Ordinal);
-        _rows[0] = Row(Ask(_valid, Told.Unknown, isLogged: false), [1]);
+        _rows.Add(Row(Submit(_valid, Told.Unknown), [1, 2]));
+        Assert.Contains("have a row that is not in a final state", Assert.Single(Findings()), StringComparison.Ordinal);
+        _rows[0] = Row(Submit(_valid, Told.Unknown, isInTopic: false), [1]);
         Assert.Empty(Findings());
         Assert.Contains(
-            "have a task that has not ended",
+            "have a row that is not in a final state",
             Assert.Single(Findings(unreadEnds: true)),
             StringComparison.Ordinal
         );
     }
 
     [Fact]
-    public void A_wrong_answer_and_one_of_the_wrong_kind_are_found()
+    public void A_wrong_result_and_a_completed_invalid_job_are_detected()
     {
-        var wrong = Ask(_valid, Told.Ok);
+        var wrong = Submit(_valid, Told.Ok);
         Complete(wrong, wrong.Expected.Value + 1);
-        Found("have a wrong answer");
-        Found("were answered wrongly in the topic");
+        AssertFinding("have a wrong result");
+        AssertFinding("have a bad value in the results topic");
         _rows.Clear();
         _results.Clear();
-        Complete(Ask(_invalid, Told.Ok));
-        Found("have a wrong answer");
+        Complete(Submit(_invalid, Told.Ok));
+        AssertFinding("have a wrong result");
     }
 
     [Fact]
-    public void A_request_given_up_although_it_was_accepted_is_found()
+    public void An_accepted_job_that_is_abandoned_as_not_read_is_detected()
     {
-        _rows.Add(Row(Ask(_valid, Told.Ok), [1, 8], code: "not_read"));
-        Found("have a wrong answer");
+        _rows.Add(Row(Submit(_valid, Told.Ok), [1, 8], code: "not_read"));
+        AssertFinding("have a wrong result");
     }
 
     [Fact]
-    public void A_second_different_answer_is_found_and_a_repeated_one_is_not()
+    public void A_contradicting_result_is_detected_and_a_repeated_result_is_allowed()
     {
-        var asked = Ask(_valid, Told.Ok);
-        Complete(asked);
+        var job = Submit(_valid, Told.Ok);
+        Complete(job);
         _results.Add(_results[0]);
         Assert.Empty(Findings());
-        _results.Add(new TopicAnswer(asked.Id, "abandoned timeout", null));
-        Assert.Contains(asked.Id, Assert.Single(Findings()), StringComparison.Ordinal);
+        _results.Add(new TopicAnswer(job.Id, "abandoned timeout", null));
+        Assert.Contains(job.Id, Assert.Single(Findings()), StringComparison.Ordinal);
     }
 
     [Fact]
-    public void An_abandoned_request_without_its_letter_is_found()
+    public void An_abandoned_job_without_a_matching_dead_letter_is_detected()
     {
-        var asked = Ask(_invalid, Told.Ok);
-        Abandon(asked);
+        var job = Submit(_invalid, Told.Ok);
+        Abandon(job);
         var deadLetter = Assert.Single(_deadLetters);
         foreach (
             var other in (RequestDeadLetter?[])
@@ -130,41 +130,41 @@ public sealed class RequestChecksTests
         {
             _deadLetters.Clear();
             _deadLetters.AddRange(other is null ? [] : [other]);
-            Found("have no dead letter with their bytes and their cause");
+            AssertFinding("have no dead letter with their bytes and their cause");
         }
     }
 
     [Fact]
-    public void A_completed_request_that_is_a_dead_letter_as_well_and_a_conflict_without_one_are_found()
+    public void A_completed_job_with_a_dead_letter_and_a_conflict_without_one_are_detected()
     {
-        var first = Ask(_valid, Told.Ok);
+        var first = Submit(_valid, Told.Ok);
         Complete(first);
-        Bury(first, "retries_exhausted", "engine:timeout");
-        Found("were completed and are dead letters as well");
+        AddDeadLetter(first, "retries_exhausted", "engine:timeout");
+        AssertFinding("were completed and are dead letters as well");
         _deadLetters.Clear();
-        var second = Note(_valid.Conflicting(first, byHttp: false), Told.Ok, isLogged: true);
-        Found("no dead letter that says so");
+        var second = Register(_valid.Conflicting(first, byHttp: false), Told.Ok, isInTopic: true);
+        AssertFinding("no dead letter for the conflict");
         _rows[0] = Row(second, [1, 2, 4, 7], second.Expected.Value);
-        Found("have the task that belongs to an earlier one");
+        AssertFinding("took over the row of an earlier job");
     }
 
     [Fact]
-    public void What_was_refused_and_is_there_and_what_should_not_have_been_are_found()
+    public void An_unreadable_job_that_gets_through_and_a_rejected_valid_job_are_detected()
     {
-        Ask(_unreadable, Told.Refused, isLogged: true);
-        Found("were to be refused and are there all the same");
-        _logged.Clear();
-        Ask(_unreadable, Told.Ok, isLogged: false);
-        Found("were to be refused and are there all the same");
-        Ask(_valid, Told.Refused, isLogged: false);
-        Found("were refused although nothing is wrong with them");
+        Submit(_unreadable, Told.Refused, isInTopic: true);
+        AssertFinding("should have been rejected but were accepted or stored");
+        _inTopic.Clear();
+        Submit(_unreadable, Told.Ok, isInTopic: false);
+        AssertFinding("should have been rejected but were accepted or stored");
+        Submit(_valid, Told.Refused, isInTopic: false);
+        AssertFinding("were rejected although they are valid");
     }
 
     [Fact]
-    public void A_task_that_nobody_asked_for_is_found()
+    public void A_job_that_was_never_sent_is_detected()
     {
         _rows.Add(Row(_valid.Next(byHttp: false), [1, 2, 4, 7]));
-        Found("belong to requests that nobody sent");
+        AssertFinding("belong to jobs that were never sent");
     }
 
     [Theory]
@@ -173,73 +173,73 @@ public sealed class RequestChecksTests
     [InlineData(new short[] { 1, 2, 4, 7, 2, 4, 7 }, "went on after its end")]
     [InlineData(new short[] { 1, 2, 5, 7 }, "went from 2 to 5")]
     [InlineData(new short[] { 1, 3, 4, 7 }, "went from 1 to 3")]
-    public void Transitions_that_must_not_be_are_found(short[] states, string breach)
+    public void Invalid_state_transitions_are_detected(short[] states, string violation)
     {
-        var asked = Ask(_valid, Told.Ok);
-        Complete(asked);
+        var job = Submit(_valid, Told.Ok);
+        Complete(job);
         _rows[0] = _rows[0] with { States = states, Entered = [.. states.Select(_ => At)] };
-        Found(breach);
-        _rows[0] = Row(asked, [1, 2, 4, 5, 6, 3, 4, 3, 4, 2, 4, 7], asked.Expected.Value);
+        AssertFinding(violation);
+        _rows[0] = Row(job, [1, 2, 4, 5, 6, 3, 4, 3, 4, 2, 4, 7], job.Expected.Value);
         Assert.Empty(Findings());
         _rows[0] = _rows[0] with { Entered = [.. _rows[0].Entered.Select((at, i) => at.AddSeconds(-2 * i))] };
-        Found("has times that do not grow");
+        AssertFinding("has times that do not grow");
     }
 
     [Fact]
-    public void A_cancelled_request_that_ended_otherwise_is_found()
+    public void A_final_state_that_contradicts_the_cancel_response_is_detected()
     {
-        var asked = Ask(_valid, Told.Ok);
-        Complete(asked);
-        _ledger.Cancel(asked, CancelWord.Cancelled);
-        Found("were told to be cancelled and are not");
-        var ended = Ask(_valid, Told.Ok);
+        var job = Submit(_valid, Told.Ok);
+        Complete(job);
+        _ledger.Cancel(job, CancelWord.Cancelled);
+        AssertFinding("were reported as cancelled but are not");
+        var ended = Submit(_valid, Told.Ok);
         _ledger.Cancel(ended, CancelWord.TooLate);
         _rows.Add(Row(ended, [1, 2, 9]));
-        Found("were told to have ended and are cancelled");
-        // By nobody.
-        _rows.Add(Row(Ask(_valid, Told.Ok), [1, 9]));
-        Found("have a wrong answer");
+        AssertFinding("were reported as finished but are cancelled");
+        // No client cancelled this job.
+        _rows.Add(Row(Submit(_valid, Told.Ok), [1, 9]));
+        AssertFinding("have a wrong result");
     }
 
-    AskedRequest Ask(RequestTraffic traffic, Told told, bool isLogged = true) =>
-        Note(traffic.Next(byHttp: !isLogged || traffic == _unreadable), told, isLogged);
+    AskedRequest Submit(RequestTraffic traffic, Told outcome, bool isInTopic = true) =>
+        Register(traffic.Next(byHttp: !isInTopic || traffic == _unreadable), outcome, isInTopic);
 
-    AskedRequest Note(AskedRequest asked, Told told, bool isLogged)
+    AskedRequest Register(AskedRequest job, Told outcome, bool isInTopic)
     {
-        _ledger.Note(asked);
-        _ledger.Told.Write(asked.Mark, told);
-        if (isLogged)
-            _logged.Add(asked.Digest);
-        return asked;
+        _ledger.Note(job);
+        _ledger.Told.Write(job.Mark, outcome);
+        if (isInTopic)
+            _inTopic.Add(job.Digest);
+        return job;
     }
 
-    void Complete(AskedRequest asked, double? value = null)
+    void Complete(AskedRequest job, double? value = null)
     {
-        value ??= asked.Expected.Value;
-        _rows.Add(Row(asked, [1, 2, 4, 7], value));
-        _results.Add(new TopicAnswer(asked.Id, $"completed {value}", value));
+        value ??= job.Expected.Value;
+        _rows.Add(Row(job, [1, 2, 4, 7], value));
+        _results.Add(new TopicAnswer(job.Id, $"completed {value}", value));
     }
 
-    void Abandon(AskedRequest asked)
+    void Abandon(AskedRequest job)
     {
-        _rows.Add(Row(asked, [1, 2, 4, 8], code: asked.Expected.Code));
-        _results.Add(new TopicAnswer(asked.Id, $"abandoned {asked.Expected.Code}", null));
-        Bury(asked, "analysis_refused", $"engine:{asked.Expected.Code}");
+        _rows.Add(Row(job, [1, 2, 4, 8], code: job.Expected.Code));
+        _results.Add(new TopicAnswer(job.Id, $"abandoned {job.Expected.Code}", null));
+        AddDeadLetter(job, "analysis_refused", $"engine:{job.Expected.Code}");
     }
 
-    void Bury(AskedRequest asked, string reason, string fingerprint) =>
-        _deadLetters.Add(new RequestDeadLetter(asked.Id, asked.Digest, reason, fingerprint, "because"));
+    void AddDeadLetter(AskedRequest job, string reason, string fingerprint) =>
+        _deadLetters.Add(new RequestDeadLetter(job.Id, job.Digest, reason, fingerprint, "because"));
 
-    static TaskRow Row(AskedRequest asked, short[] states, double? value = null, string? code = null) =>
-        new(asked.Id, asked.Digest, states[^1], states, [.. states.Select((_, i) => At.AddSeconds(i))], value, code);
+    static TaskRow Row(AskedRequest job, short[] states, double? value = null, string? code = null) =>
+        new(job.Id, job.Digest, states[^1], states, [.. states.Select((_, i) => At.AddSeconds(i))], value, code);
 
-    /// <returns>The one finding, among any others, that says so.</returns>
-    string Found(string what) => Assert.Single(Findings(), f => f.Contains(what, StringComparison.Ordinal));
+    /// <returns>The only finding that contains the text. There may be other findings.</returns>
+    string AssertFinding(string what) => Assert.Single(Findings(), f => f.Contains(what, StringComparison.Ordinal));
 
     IReadOnlyList<string> Findings(bool unreadEnds = false)
     {
         var findings = new Findings();
-        new AnswerChecks(_ledger, new Answers(_rows, _deadLetters, _results, _logged), findings).Run(unreadEnds);
+        new AnswerChecks(_ledger, new Answers(_rows, _deadLetters, _results, _inTopic), findings).Run(unreadEnds);
         return findings.List;
     }
 }

@@ -4,12 +4,12 @@ using Pipeline.Hosting;
 
 namespace Pipeline.Helpers;
 
-/// <summary>Breakers and failpoints as tests need them.</summary>
+/// <summary>Creates circuit breakers for tests.</summary>
 public static class TestBreaker
 {
     static readonly Counter<long> Openings = new Meter("Pipeline.Support").CreateCounter<long>("openings");
 
-    /// <param name="counts">Null: every failure speaks of the dependency.</param>
+    /// <param name="counts">If null, every failure counts against the dependency.</param>
     public static Breaker New(
         string dependency,
         BreakerOptions? options = null,
@@ -25,9 +25,9 @@ public static class TestBreaker
         );
 }
 
-/// <summary>Tells a test of the points of one kind.</summary>
-public sealed class PassedPoints<TPoint>(Action<TPoint>? told) : Failpoints
+/// <summary>Calls a test's callback at each failpoint of one type.</summary>
+public sealed class PassedPoints<TPoint>(Action<TPoint>? onReached) : Failpoints
     where TPoint : struct, Enum
 {
-    public override Action<T>? Of<T>() => told as Action<T>;
+    public override Action<T>? Of<T>() => onReached as Action<T>;
 }

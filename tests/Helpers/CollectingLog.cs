@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Pipeline.Helpers;
 
-/// <summary>Keeps what the product says, for the test to look at.</summary>
+/// <summary>Collects log messages for a test to inspect.</summary>
 public sealed class CollectingLog<T> : ILogger<T>
 {
     readonly ConcurrentQueue<string> _lines = new();

@@ -3,7 +3,9 @@ using System.Text;
 
 namespace Pipeline.Helpers;
 
-/// <summary>A small, strict reading of Prometheus' text format: fails on anything that a scraper would.</summary>
+/// <summary>
+/// A small, strict parser for the Prometheus text format. It fails on anything that a scraper would reject.
+/// </summary>
 public sealed class Exposition
 {
     public sealed record Sample(string Name, IReadOnlyDictionary<string, string> Labels, double Value);
@@ -15,7 +17,7 @@ public sealed class Exposition
     public static Exposition Read(string text)
     {
         var exposition = new Exposition();
-        Assert.True(text.Length == 0 || text.EndsWith('\n'), "the last line has no end");
+        Assert.True(text.Length == 0 || text.EndsWith('\n'), "the last line doesn't end with a line feed");
         foreach (var line in text.Split('\n', StringSplitOptions.RemoveEmptyEntries))
             exposition.ReadLine(line);
         Assert.Equal(exposition.Samples.Count, exposition.Samples.Select(Series).Distinct().Count());

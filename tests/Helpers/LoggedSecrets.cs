@@ -3,27 +3,29 @@ using System.Text.RegularExpressions;
 namespace Pipeline.Helpers;
 
 /// <summary>
-/// What no host may print: the secrets that it was given, and whatever looks like one. Every <see cref="HostProcess"/> is
-/// looked through when it has ended, so that no log of a run is left out.
+/// Finds what a host must never print: the secrets in its settings, and anything that looks like a secret. The output
+/// of every <see cref="HostProcess"/> is scanned after it exits, so all logs of a test run are covered.
 /// </summary>
 public static partial class LoggedSecrets
 {
-    /// <summary>Shorter ones, such as "u", are also words of a log.</summary>
+    /// <summary>Shorter secrets, such as "u", also occur in ordinary log text.</summary>
     const int LengthMin = 8;
 
     /// <summary>The secrets among a process's settings.</summary>
     public static string[] Of(IEnumerable<KeyValuePair<string, string>> settings) =>
         [.. settings.SelectMany(Of).Where(s => s.Length >= LengthMin).Distinct()];
 
-    /// <returns>Lines that tell one.</returns>
+    /// <returns>The lines that contain a secret.</returns>
     public static IEnumerable<string> In(string output, string[] secrets) =>
         output
             .Split('\n')
             .Where(line =>
-                Array.Exists(secrets, s => line.Contains(s, StringComparison.Ordinal)) || Alike().IsMatch(line)
+                Array.Exists(secrets, s => line.Contains(s, StringComparison.Ordinal)) || LooksLikeSecret().IsMatch(line)
             );
 
-    /// <summary>As it is written, and as it is meant.</summary>
+    /// <summary>
+    /// Returns the secrets in one setting. A password in a URI is returned both escaped and unescaped.
+    /// </summary>
     static IEnumerable<string> Of(KeyValuePair<string, string> setting)
     {
         if (setting.Key.EndsWith("_FILE", StringComparison.Ordinal) && File.Exists(setting.Value))
@@ -47,8 +49,8 @@ public static partial class LoggedSecrets
     private static partial Regex KeywordPassword();
 
     /// <summary>
-    /// A key with its secret part, a header of authorisation with its value, a password in an address other than the one
-    /// that messages show as an example.
+    /// Matches an API key with its secret part, an Authorization header with its value, or a password in a URI other
+    /// than the example that error messages show.
     /// </summary>
     [GeneratedRegex(
         "plk_[0-9a-f]{12}_[0-9A-Za-z_-]{43}"
@@ -56,5 +58,5 @@ public static partial class LoggedSecrets
             + """|://(?!user:password@)[^/\s:@"',]*:[^/\s@"',]+@""",
         RegexOptions.IgnoreCase
     )]
-    private static partial Regex Alike();
+    private static partial Regex LooksLikeSecret();
 }

@@ -3,7 +3,8 @@ using Microsoft.Extensions.Time.Testing;
 namespace Pipeline.Helpers;
 
 /// <summary>
-/// A clock that stands still until a test moves it, and says how many timers wait: then a test may move it.
+/// A clock that only advances when a test advances it. It counts the pending timers, so that a test can wait for them
+/// before it advances the clock.
 /// </summary>
 public sealed class ManualClock(DateTimeOffset start) : FakeTimeProvider(start)
 {
@@ -11,7 +12,7 @@ public sealed class ManualClock(DateTimeOffset start) : FakeTimeProvider(start)
 
     public int Waiting => Volatile.Read(ref _waiting);
 
-    /// <summary>From its start: a double holds these to the tick.</summary>
+    /// <summary>Counts from the clock's start, so that a double holds the timestamp exactly.</summary>
     public override long GetTimestamp() => (GetUtcNow() - Start).Ticks;
 
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
@@ -21,7 +22,7 @@ public sealed class ManualClock(DateTimeOffset start) : FakeTimeProvider(start)
             base.CreateTimer(
                 s =>
                 {
-                    timer.Waits(period > TimeSpan.Zero);
+                    timer.SetPending(period > TimeSpan.Zero);
                     callback(s);
                 },
                 state,
@@ -36,25 +37,25 @@ public sealed class ManualClock(DateTimeOffset start) : FakeTimeProvider(start)
     sealed class CountedTimer(ManualClock clock) : ITimer
     {
         ITimer? _timer;
-        int _waits;
+        int _isPending;
 
         public void Begin(ITimer timer) => _timer = timer;
 
-        public void Waits(bool waits)
+        public void SetPending(bool isPending)
         {
-            if (Interlocked.Exchange(ref _waits, waits ? 1 : 0) is var before && before != (waits ? 1 : 0))
-                Interlocked.Add(ref clock._waiting, waits ? 1 : -1);
+            if (Interlocked.Exchange(ref _isPending, isPending ? 1 : 0) is var before && before != (isPending ? 1 : 0))
+                Interlocked.Add(ref clock._waiting, isPending ? 1 : -1);
         }
 
         public bool Change(TimeSpan dueTime, TimeSpan period)
         {
-            Waits(dueTime >= TimeSpan.Zero);
+            SetPending(dueTime >= TimeSpan.Zero);
             return _timer!.Change(dueTime, period);
         }
 
         public void Dispose()
         {
-            Waits(false);
+            SetPending(false);
             _timer!.Dispose();
         }
 

@@ -4,13 +4,13 @@ namespace Pipeline.Helpers;
 public static class Repository
 {
     /// <summary>
-    /// The working tree that is tested: <c>PIPELINE_REPO</c>, else the folder above this test that holds the solution.
+    /// The working tree under test: <c>PIPELINE_REPO</c>, or else the nearest parent folder that contains the solution.
     /// </summary>
     public static string Root { get; } = Optional("PIPELINE_REPO") ?? FindRepository();
 
     public static string? Toolbox => Optional("PIPELINE_TOOLBOX");
 
-    /// <summary>The whole trace, compressed; where it is absent the excerpt among the fixtures stands in.</summary>
+    /// <summary>The path of the full, compressed trace. If it is null, tests use the excerpt in the fixtures.</summary>
     public static string? WholeTrace => Optional("PIPELINE_TRACE") is { } path && File.Exists(path) ? path : null;
 
     public static string Fixture(string name) => Path.Combine(Root, "tests", "Fixtures", name);
@@ -22,7 +22,7 @@ public static class Repository
         for (var folder = new DirectoryInfo(AppContext.BaseDirectory); folder is not null; folder = folder.Parent)
             if (File.Exists(Path.Combine(folder.FullName, "Pipeline.sln")))
                 return folder.FullName;
-        throw new InvalidOperationException("Pipeline.sln is in no folder above the tests; set PIPELINE_REPO.");
+        throw new InvalidOperationException("Pipeline.sln was not found in any parent folder of the tests. Set PIPELINE_REPO.");
     }
 
     static string? Optional(string name) =>

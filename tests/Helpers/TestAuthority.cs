@@ -8,15 +8,15 @@ namespace Pipeline.Helpers;
 /// <summary>A certificate and its key, in PEM.</summary>
 public sealed record TestCertificate(string Certificate, string Key);
 
-/// <summary>An authority of one test, which signs certificates for servers of this machine.</summary>
+/// <summary>One test's certificate authority, which signs certificates for local servers.</summary>
 public sealed class TestAuthority : IDisposable
 {
-    readonly X509Certificate2 _own = Make();
+    readonly X509Certificate2 _certificate = CreateCertificate();
 
-    /// <summary>What whoever trusts it is given.</summary>
-    public string Pem => _own.ExportCertificatePem();
+    /// <summary>The CA certificate for clients to trust.</summary>
+    public string Pem => _certificate.ExportCertificatePem();
 
-    /// <param name="names">Names and addresses. Default: <c>localhost</c> and 127.0.0.1.</param>
+    /// <param name="names">Host names and IP addresses. The default is <c>localhost</c> and 127.0.0.1.</param>
     public TestCertificate Sign(params string[] names)
     {
         if (names.Length == 0)
@@ -30,7 +30,7 @@ public sealed class TestAuthority : IDisposable
             else
                 alternatives.AddDnsName(name);
         request.CertificateExtensions.Add(alternatives.Build());
-        using var signed = request.Create(_own, _own.NotBefore, _own.NotAfter, Guid.NewGuid().ToByteArray());
+        using var signed = request.Create(_certificate, _certificate.NotBefore, _certificate.NotAfter, Guid.NewGuid().ToByteArray());
         return new TestCertificate(signed.ExportCertificatePem(), key.ExportPkcs8PrivateKeyPem());
     }
 
@@ -44,7 +44,7 @@ public sealed class TestAuthority : IDisposable
                     CertificateChainPolicy = new X509ChainPolicy
                     {
                         TrustMode = X509ChainTrustMode.CustomRootTrust,
-                        CustomTrustStore = { _own },
+                        CustomTrustStore = { _certificate },
                         RevocationMode = X509RevocationMode.NoCheck,
                     },
                 },
@@ -54,7 +54,7 @@ public sealed class TestAuthority : IDisposable
             Timeout = TimeSpan.FromSeconds(60),
         };
 
-    static X509Certificate2 Make()
+    static X509Certificate2 CreateCertificate()
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest($"CN=authority {Guid.NewGuid():N}", key, HashAlgorithmName.SHA256);
@@ -62,5 +62,5 @@ public sealed class TestAuthority : IDisposable
         return request.CreateSelfSigned(DateTimeOffset.UnixEpoch.AddYears(50), DateTimeOffset.UnixEpoch.AddYears(79));
     }
 
-    public void Dispose() => _own.Dispose();
+    public void Dispose() => _certificate.Dispose();
 }

@@ -4,56 +4,57 @@ using System.Text.Json;
 namespace Pipeline.Helpers;
 
 /// <summary>
-/// Waiting for something to become so: polls, and fails with what it saw last. <c>TrueAsync</c> is told how long it
-/// usually takes at most, and gives a busy machine many times that. <c>DoneAsync</c> is for work without such a time.
+/// Polls until a condition is true. On a timeout, the error includes the last result. <c>TrueAsync</c> takes the
+/// longest time that the wait usually needs, and allows a busy machine several times that. <c>DoneAsync</c> is for work
+/// whose duration is unknown.
 /// </summary>
 public static class Until
 {
-    const int Slower = 4;
+    const int SlowdownFactor = 4;
 
-    static readonly TimeSpan AtLeast = TimeSpan.FromMinutes(1);
+    static readonly TimeSpan TimeoutMin = TimeSpan.FromMinutes(1);
 
     /// <summary>Polls less often as a wait gets longer, because each poll takes CPU time from the work it waits for.</summary>
     public static TimeSpan PollInterval(long waitingSince) =>
         TimeSpan.FromMilliseconds(Math.Clamp(Stopwatch.GetElapsedTime(waitingSince).TotalMilliseconds / 10, 50, 250));
 
-    static readonly JsonSerializerOptions Whole = new() { IncludeFields = true };
+    static readonly JsonSerializerOptions WithFields = new() { IncludeFields = true };
 
-    /// <summary>Goes on while anything moves, and gives up when nothing has for a while.</summary>
-    /// <param name="look">Its result moves when it is another than before.</param>
-    /// <param name="moves">What shows besides that the work goes on: another text after each step.</param>
+    /// <summary>Waits as long as there is progress, and fails after a period without any.</summary>
+    /// <param name="poll">A result that differs from the previous one counts as progress.</param>
+    /// <param name="progress">An additional progress marker: a text that changes with each step of the work.</param>
     public static Task<T> DoneAsync<T>(
         string what,
-        Func<Task<T>> look,
-        Func<T, bool> isSo,
-        Func<Task<string>>? moves = null
-    ) => DoneAsync(what, Patience.OfWork, look, isSo, moves);
+        Func<Task<T>> poll,
+        Func<T, bool> condition,
+        Func<Task<string>>? progress = null
+    ) => DoneAsync(what, Patience.OfWork, poll, condition, progress);
 
     /// <inheritdoc cref="DoneAsync{T}(string, Func{Task{T}}, Func{T, bool}, Func{Task{string}})"/>
     public static async Task<T> DoneAsync<T>(
         string what,
-        Patience patience,
-        Func<Task<T>> look,
-        Func<T, bool> isSo,
-        Func<Task<string>>? moves = null
+        Patience limits,
+        Func<Task<T>> poll,
+        Func<T, bool> condition,
+        Func<Task<string>>? progress = null
     )
     {
-        var (started, movedAt, before) = (Stopwatch.GetTimestamp(), Stopwatch.GetTimestamp(), "");
+        var (started, progressAt, before) = (Stopwatch.GetTimestamp(), Stopwatch.GetTimestamp(), "");
         while (true)
         {
-            var seen = await look();
-            if (isSo(seen))
-                return seen;
-            var now = JsonSerializer.Serialize(seen, Whole) + (moves is null ? "" : await moves());
+            var result = await poll();
+            if (condition(result))
+                return result;
+            var now = JsonSerializer.Serialize(result, WithFields) + (progress is null ? "" : await progress());
             if (now != before)
-                (before, movedAt) = (now, Stopwatch.GetTimestamp());
-            else if (Stopwatch.GetElapsedTime(movedAt) > patience.Still)
+                (before, progressAt) = (now, Stopwatch.GetTimestamp());
+            else if (Stopwatch.GetElapsedTime(progressAt) > limits.Still)
                 throw new TimeoutException(
-                    $"nothing has moved for {patience.Still.TotalSeconds} s: {what}; seen last: {now}"
+                    $"nothing has moved for {limits.Still.TotalSeconds} s: {what}; seen last: {now}"
                 );
-            if (Stopwatch.GetElapsedTime(started) > patience.InAll)
+            if (Stopwatch.GetElapsedTime(started) > limits.InAll)
                 throw new TimeoutException(
-                    $"still not after {patience.InAll.TotalSeconds} s, though something moves: {what}; seen last: {now}"
+                    $"still not after {limits.InAll.TotalSeconds} s, though something moves: {what}; seen last: {now}"
                 );
             await Task.Delay(PollInterval(started));
         }
@@ -63,42 +64,45 @@ public static class Until
     /// Not a deadline: the wait fails after four times as long, and after one minute at the earliest. A test that passes
     /// proves nothing about speed.
     /// </param>
-    public static async Task<T> TrueAsync<T>(string what, TimeSpan usualTime, Func<Task<T>> look, Func<T, bool> isSo)
+    public static async Task<T> TrueAsync<T>(string what, TimeSpan usualTime, Func<Task<T>> poll, Func<T, bool> condition)
     {
-        var (started, most) = (Stopwatch.GetTimestamp(), usualTime * Slower > AtLeast ? usualTime * Slower : AtLeast);
+        var (started, timeout) = (Stopwatch.GetTimestamp(), usualTime * SlowdownFactor > TimeoutMin ? usualTime * SlowdownFactor : TimeoutMin);
         while (true)
         {
-            var seen = await look();
-            if (isSo(seen))
-                return seen;
-            if (Stopwatch.GetElapsedTime(started) > most)
-                throw new TimeoutException($"not within {most.TotalSeconds} s: {what}; seen last: {seen}");
+            var result = await poll();
+            if (condition(result))
+                return result;
+            if (Stopwatch.GetElapsedTime(started) > timeout)
+                throw new TimeoutException($"Timed out after {timeout.TotalSeconds} s waiting until {what}. Last result: {result}");
             await Task.Delay(PollInterval(started));
         }
     }
 
-    public static Task TrueAsync(string what, TimeSpan usualTime, Func<Task<bool>> isSo) =>
-        TrueAsync(what, usualTime, isSo, so => so);
+    public static Task TrueAsync(string what, TimeSpan usualTime, Func<Task<bool>> condition) =>
+        TrueAsync(what, usualTime, condition, isTrue => isTrue);
 
-    /// <summary>What shows that a server which starts is at work; its log comes with its first line.</summary>
+    /// <summary>
+    /// A progress marker for a server that is starting. Its log file doesn't exist until the first line is written.
+    /// </summary>
     public static string Grown(string log) => $"{(File.Exists(log) ? new FileInfo(log).Length : 0)} bytes of log";
 
-    public static Task TrueAsync(string what, TimeSpan usualTime, Func<bool> isSo) =>
-        TrueAsync(what, usualTime, () => Task.FromResult(isSo()), so => so);
+    public static Task TrueAsync(string what, TimeSpan usualTime, Func<bool> condition) =>
+        TrueAsync(what, usualTime, () => Task.FromResult(condition()), isTrue => isTrue);
 }
 
-/// <param name="Still">How long nothing may move.</param>
-/// <param name="InAll">How long it may take, however much moves.</param>
+/// <param name="Still">The longest time without progress.</param>
+/// <param name="InAll">The longest total time, even with progress.</param>
 public readonly record struct Patience(TimeSpan Still, TimeSpan InAll)
 {
     /// <summary>
-    /// Longer than a process takes to start, and its group to give it partitions, where twenty others want the same
-    /// core.
+    /// Longer than a process needs to start and to be assigned partitions while it shares a core with twenty others.
     /// </summary>
     public static readonly Patience OfWork = new(TimeSpan.FromMinutes(2), TimeSpan.FromMinutes(15));
 }
 
-/// <summary>Every random choice comes from here. <c>PIPELINE_TEST_SEED</c> repeats an earlier run.</summary>
+/// <summary>
+/// The source of all randomness in tests, and their output. Set <c>PIPELINE_TEST_SEED</c> to repeat a run.
+/// </summary>
 public static class Seeds
 {
     public static Random Next()

@@ -4,59 +4,57 @@ using Npgsql;
 namespace Pipeline.Support;
 
 /// <summary>
-/// Looks at <c>pipeline.conservation</c> all the time, each look one statement and so one snapshot. The difference has
-/// to be 0 in every one.
+/// Polls <c>pipeline.conservation</c> continuously. Each poll is one statement, and therefore one snapshot. The
+/// difference must be 0 in every snapshot.
 /// </summary>
 public sealed class ConservationWatch : IAsyncDisposable
 {
-    readonly CancellationTokenSource _end = new();
+    readonly CancellationTokenSource _stopping = new();
     readonly List<string> _differences = [];
     readonly TestDatabase _database;
     readonly Task _watching;
-    int _looks,
-        _looksOnTheWay;
+    int _polls,
+        _pollsWithProgress;
 
     public ConservationWatch(TestDatabase database) =>
         (_database, _watching) = (database, Task.Run(() => WatchAsync(database)));
 
-    /// <summary>
-    /// Ends the watch and fails if any look found a difference, or if there were no looks while offsets moved.
-    /// </summary>
+    /// <summary>Stops polling. Fails if any poll found a difference, or if no poll saw the offsets advance.</summary>
     public async Task AssertAlwaysZeroAsync()
     {
         await DisposeAsync();
         await _watching;
         // The last offsets may have moved after the last poll.
-        await LookAsync(_database);
+        await PollAsync(_database);
         Seeds.Say(
-            $"conservation: {_looks} looks, {_looksOnTheWay} of them at a new state, {_differences.Count} with a difference"
+            $"conservation: {_polls} polls, {_pollsWithProgress} of them at a new state, {_differences.Count} with a difference"
         );
         Assert.Empty(_differences);
-        Assert.True(_looksOnTheWay > 0, "the watch saw no offset move");
+        Assert.True(_pollsWithProgress > 0, "no poll saw the offsets advance");
     }
 
     async Task WatchAsync(TestDatabase database)
     {
         var (last, movedAt) = (-1L, Stopwatch.GetTimestamp());
-        while (!_end.IsCancellationRequested)
+        while (!_stopping.IsCancellationRequested)
         {
             try
             {
-                if (await LookAsync(database) is { } passed && passed != last)
+                if (await PollAsync(database) is { } passed && passed != last)
                 {
                     (last, movedAt) = (passed, Stopwatch.GetTimestamp());
-                    _looksOnTheWay++;
+                    _pollsWithProgress++;
                 }
-                await Task.Delay(Until.PollInterval(movedAt), _end.Token);
+                await Task.Delay(Until.PollInterval(movedAt), _stopping.Token);
             }
-            catch (OperationCanceledException) when (_end.IsCancellationRequested)
+            catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
             {
                 return;
             }
         }
     }
 
-    async Task<long?> LookAsync(TestDatabase database)
+    async Task<long?> PollAsync(TestDatabase database)
     {
         try
         {
@@ -70,10 +68,10 @@ public sealed class ConservationWatch : IAsyncDisposable
                         Difference: r.GetInt64(3)
                     )
             );
-            _looks++;
+            _polls++;
             foreach (var row in rows.Where(r => r.Difference != 0 || r.Passed != r.Outcomes))
                 _differences.Add(
-                    $"look {_looks}: partition {row.Partition} passed {row.Passed}, outcomes {row.Outcomes}"
+                    $"poll {_polls}: partition {row.Partition} passed {row.Passed}, outcomes {row.Outcomes}"
                 );
             return rows.Sum(r => r.Passed);
         }
@@ -85,14 +83,14 @@ public sealed class ConservationWatch : IAsyncDisposable
         }
         catch (NpgsqlException)
         {
-            // The server is down; what it shows when it is back counts.
+            // The server is down. Polls after its restart will show any difference.
             return null;
         }
     }
 
     public async ValueTask DisposeAsync()
     {
-        await _end.CancelAsync();
+        await _stopping.CancelAsync();
         await Task.WhenAny(_watching);
     }
 }

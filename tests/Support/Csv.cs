@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Pipeline.Support;
 
-/// <summary>RFC 4180: quoted fields may hold commas, doubled quotes and line feeds.</summary>
+/// <summary>Parses CSV as in RFC 4180. Quoted fields can contain commas, doubled quotes and line feeds.</summary>
 public static class Csv
 {
     public static List<List<string>> Read(string text)

@@ -6,8 +6,8 @@ using Pipeline.Hosting.Kafka;
 namespace Pipeline.Support;
 
 /// <summary>
-/// Lets a client of Kafka meet a fatal error, by librdkafka's own entry for tests. Its reports, its queue and its error
-/// callback are then as after one from a broker.
+/// Raises a fatal error in a Kafka client through librdkafka's test hook. The client's delivery reports, queue and
+/// error callback then behave as if a broker had caused the error.
 /// </summary>
 public static class FatalError
 {

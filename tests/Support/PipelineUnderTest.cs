@@ -4,9 +4,9 @@ using Pipeline.Sinks.Postgres;
 namespace Pipeline.Support;
 
 /// <summary>
-/// A pipeline of one test: a fresh topic, database and, where asked for, bucket, and the hosts it starts. At the end
-/// everything is killed and dropped; the hosts' last lines go to the test's output, which is printed when the test
-/// failed.
+/// One test's pipeline: a new topic, a database, optionally an InfluxDB bucket, and the hosts that the test starts.
+/// Disposing it stops the hosts and deletes the rest. The hosts' last log lines go to the test output, which is printed
+/// if the test fails.
 /// </summary>
 public sealed class PipelineUnderTest : IAsyncDisposable
 {
@@ -24,7 +24,7 @@ public sealed class PipelineUnderTest : IAsyncDisposable
 
     public TestTopic Topic { get; }
 
-    /// <summary>Topics of analyses: there where <see cref="WithAnalysisAsync(int)"/> was called.</summary>
+    /// <summary>The topics of analysis jobs. They are set by <see cref="WithAnalysisAsync(int)"/>.</summary>
     public TestTopic Requests { get; private set; } = null!;
 
     /// <inheritdoc cref="Requests"/>
@@ -38,10 +38,10 @@ public sealed class PipelineUnderTest : IAsyncDisposable
     public InfluxStore? Influx { get; }
     public ConservationWatch Watch { get; }
 
-    /// <param name="influx">A store of a server that the test owns; it goes with its server.</param>
-    /// <param name="isEmpty">Whether the hosts have to make the schema; else it is there.</param>
-    /// <param name="newTopic">Makes a topic of this name elsewhere than on the run's broker.</param>
-    /// <param name="postgres">The URI of another server than the run's. The database starts empty there.</param>
+    /// <param name="influx">A bucket on a server that the test owns. It is deleted with that server.</param>
+    /// <param name="isEmpty">Whether the database starts empty, so that the hosts must create the schema.</param>
+    /// <param name="newTopic">Creates a topic with the given name on a broker other than the shared one.</param>
+    /// <param name="postgres">The URI of a server other than the shared one. The database starts empty there.</param>
     public static async Task<PipelineUnderTest> CreateAsync(
         int partitions = 12,
         bool withInflux = false,
@@ -90,7 +90,9 @@ public sealed class PipelineUnderTest : IAsyncDisposable
         return host;
     }
 
-    /// <summary>Starts an Ingest that listens, but may have no broker to be ready for.</summary>
+    /// <summary>
+    /// Starts Ingest and waits until it listens. It may not be ready, for example if there is no broker.
+    /// </summary>
     public async Task<HostProcess> LaunchIngestAsync(params (string Name, string Value)[] settings)
     {
         var host = Launch("Ingest", [.. IngestSettings(), .. settings]);
@@ -98,7 +100,7 @@ public sealed class PipelineUnderTest : IAsyncDisposable
         return host;
     }
 
-    /// <summary>Starts a processor; which partitions it gets, and when, is the group's business.</summary>
+    /// <summary>Starts a processor. It doesn't wait for the consumer group to assign partitions.</summary>
     public async Task<HostProcess> StartProcessorsAsync(params (string Name, string Value)[] settings)
     {
         var host = LaunchProcessors(settings);
@@ -106,9 +108,7 @@ public sealed class PipelineUnderTest : IAsyncDisposable
         return host;
     }
 
-    /// <summary>
-    /// The processor of tests/FailingProcessor on this pipeline's topic, the latest one that was started.
-    /// </summary>
+    /// <summary>The most recently started tests/FailingProcessor host on this pipeline's topic.</summary>
     public HostProcess Failing { get; private set; } = null!;
 
     public HostProcess LaunchFailing(RabbitQueues queues, params (string Name, string Value)[] settings) =>
@@ -123,7 +123,7 @@ public sealed class PipelineUnderTest : IAsyncDisposable
             ]
         );
 
-    /// <summary>How many of its records succeeded or are dead letters.</summary>
+    /// <summary>Counts the failing processor's records that have succeeded or become dead letters.</summary>
     public async Task<long> FailingEndedAsync() =>
         await Database.ValueAsync<bool>("SELECT to_regclass('failing.successes') IS NOT NULL")
             ? await Database.ValueAsync<long>(
@@ -132,14 +132,14 @@ public sealed class PipelineUnderTest : IAsyncDisposable
             : 0;
 
     /// <summary>
-    /// Waits until so many have ended, as long as records are executed or processes started anew: retries and processes
-    /// that die of a record end none for a while.
+    /// Waits until the number of finished records meets the condition. Retries and crashes finish no records for a
+    /// while, so each execution and each process start also counts as progress.
     /// </summary>
-    /// <param name="look">How many have ended, where there is something to do at each look.</param>
-    public Task FailingDoneAsync(string what, Func<long, bool> isSo, Func<Task<long>>? look = null) =>
-        Until.DoneAsync(what, look ?? FailingEndedAsync, isSo, FailingMovesAsync);
+    /// <param name="poll">Replaces the default count, for tests that must act on each poll.</param>
+    public Task FailingDoneAsync(string what, Func<long, bool> condition, Func<Task<long>>? poll = null) =>
+        Until.DoneAsync(what, poll ?? FailingEndedAsync, condition, FailingMovesAsync);
 
-    /// <summary>What shows that its work goes on: another text after each execution and each start.</summary>
+    /// <summary>A progress marker that changes with each execution and each start of the failing processor.</summary>
     public async Task<string> FailingMovesAsync() =>
         await Database.ValueAsync<bool>("SELECT to_regclass('failing.attempts') IS NOT NULL")
             ? $"; {await Database.ValueAsync<long>("SELECT count(*) FROM failing.attempts")} executions by {_hosts.Count} processes"
@@ -148,7 +148,7 @@ public sealed class PipelineUnderTest : IAsyncDisposable
     public HostProcess LaunchProcessors(params (string Name, string Value)[] settings) =>
         Launch("Processors", [.. ProcessorsSettings(), .. settings]);
 
-    /// <summary>Both hosts in one process, with the command <c>all</c>.</summary>
+    /// <summary>Starts both hosts in one process, with the command <c>all</c>.</summary>
     public HostProcess LaunchAll(params (string Name, string Value)[] settings) =>
         new(
             "Cli",
@@ -157,7 +157,7 @@ public sealed class PipelineUnderTest : IAsyncDisposable
             "--processors-urls=http://127.0.0.1:0"
         );
 
-    /// <summary>Runs a host's command to its end.</summary>
+    /// <summary>Runs a host's command to completion.</summary>
     public async Task<(int ExitCode, string Output)> CommandAsync(
         string host,
         string[] arguments,
@@ -176,7 +176,7 @@ public sealed class PipelineUnderTest : IAsyncDisposable
     public static HttpClient Http { get; } = new() { Timeout = TimeSpan.FromSeconds(60) };
 
     /// <summary>
-    /// Waits until every partition is stored up to the log's end, as it is when this is called or later.
+    /// Waits until every partition is stored at least up to the end offset that it has at the time of the call.
     /// </summary>
     /// <param name="usualTime">See <see cref="Until"/>. Without it, the wait lasts as long as there is progress.</param>
     public async Task StoredToTheEndAsync(TimeSpan? usualTime = null)
@@ -205,19 +205,21 @@ public sealed class PipelineUnderTest : IAsyncDisposable
         }
     }
 
-    /// <summary>How often logs had a new owner: processes that die of a record move nothing else.</summary>
+    /// <summary>
+    /// A progress marker that counts partition acquisitions. Nothing else changes while a record keeps crashing
+    /// processes.
+    /// </summary>
     public async Task<string> OwnersAsync() =>
         await Database.HasSchemaAsync()
             ? $"; {await Database.ValueAsync<long>("SELECT coalesce(sum(epoch), 0)::bigint FROM pipeline.offsets")} acquisitions"
             : "";
 
     /// <summary>
-    /// Every day that is over, which yesterday is some hours after midnight, is added up, and nothing was written into
-    /// one since.
+    /// Waits until every closed day is rolled up and none has changed since. A day closes a few hours after midnight.
     /// </summary>
     public Task DaysAddedUpAsync() =>
         Until.DoneAsync(
-            "every day is added up",
+            "every day is rolled up",
             () =>
                 Database.ValueAsync<bool>(
                     """
@@ -225,19 +227,19 @@ public sealed class PipelineUnderTest : IAsyncDisposable
                         AND (SELECT sum(events) FROM pipeline.activity_days) = (SELECT sum(events) FROM pipeline.activity WHERE bucket < (SELECT added_up_before FROM pipeline.days_state))
                     """
                 ),
-            so => so,
+            done => done,
             () =>
                 Database.ValueAsync<string>(
                     "SELECT concat_ws(' ', (SELECT added_up_before FROM pipeline.days_state), (SELECT count(*) FROM pipeline.changed_days))"
                 )
         );
 
-    /// <summary>States and times of tasks are those of all that is stored.</summary>
+    /// <summary>Waits until the states and times of annotation tasks reflect all stored events.</summary>
     public async Task TasksFollowedAsync()
     {
         var live = await Database.ValueAsync<string>("SELECT revision FROM control.live");
         await Until.DoneAsync(
-            "tasks are followed",
+            "annotation tasks are up to date",
             () =>
                 Database.ValueAsync<long>(
                     $"""
@@ -251,11 +253,11 @@ public sealed class PipelineUnderTest : IAsyncDisposable
                     $"SELECT concat_ws(' ', (SELECT sum(next_offset) FROM {live}.followed_logs), (SELECT count(*) FROM {live}.changed_task_days))"
                 )
         );
-        // Ingest remembers for a second that there were no tasks.
+        // Ingest caches for one second that there are no annotation tasks.
         await Task.Delay(TimeSpan.FromSeconds(1.1));
     }
 
-    /// <summary>How many offsets are stored so far.</summary>
+    /// <summary>Counts the offsets that are stored so far.</summary>
     public async Task<long> PassedAsync() =>
         await Database.HasSchemaAsync()
             ? await Database.ValueAsync<long>(
@@ -277,7 +279,7 @@ public sealed class PipelineUnderTest : IAsyncDisposable
 
     (string, string)[] IngestSettings() =>
         [
-            .. Common(),
+            .. CommonSettings(),
             ("Pipeline__Kafka__EventsTopic", Topic.Name),
             ("Pipeline__Kafka__RequestsTopic", RequestsName),
             .. InfluxSettings(),
@@ -285,7 +287,7 @@ public sealed class PipelineUnderTest : IAsyncDisposable
 
     (string, string)[] ProcessorsSettings() =>
         [
-            .. Common(),
+            .. CommonSettings(),
             ("Pipeline__Kafka__EventTopics__0__Name", Topic.Name),
             ("Pipeline__Kafka__RequestTopics__0__Name", RequestsName),
             ("Pipeline__Kafka__ResultsTopic", ResultsName),
@@ -304,21 +306,22 @@ public sealed class PipelineUnderTest : IAsyncDisposable
     (string, string)[] InfluxSettings() => [.. Influx?.Settings.Select(s => (s.Key, s.Value)) ?? []];
 
     /// <summary>
-    /// What the product waits for PostgreSQL, for tests in which it hangs; others wait as long as a busy machine takes.
+    /// The product's default PostgreSQL connect timeout, for tests in which the server hangs. Other tests use a longer
+    /// one, to allow for a busy machine.
     /// </summary>
     public static readonly (string Name, string Value) UsualConnectTimeout = (
         "Pipeline__Postgres__ConnectTimeout",
         $"{new PostgresOptions().ConnectTimeout}"
     );
 
-    (string, string)[] Common() =>
+    (string, string)[] CommonSettings() =>
         [
             ("Pipeline__Kafka__BootstrapServers", Topic.Servers),
             ("Pipeline__Postgres__ConnectionString", Database.Uri),
             ("Pipeline__Postgres__ConnectTimeout", "00:00:30"),
         ];
 
-    /// <summary>The last word about a setting counts.</summary>
+    /// <summary>If a setting is given twice, the last value is used.</summary>
     static Dictionary<string, string> Merge((string Name, string Value)[] settings)
     {
         var merged = new Dictionary<string, string>();

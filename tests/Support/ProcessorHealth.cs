@@ -7,11 +7,11 @@ public sealed record PartitionHealth(int Partition, string State, long NextOffse
 
 public static class ProcessorHealth
 {
-    /// <summary>The answer's text, whatever its status.</summary>
+    /// <summary>Returns the response body, regardless of the status code.</summary>
     public static async Task<string> GetStringAnyAsync(this HttpClient http, Uri address)
     {
-        using var answer = await http.GetAsync(address);
-        return await answer.Content.ReadAsStringAsync();
+        using var response = await http.GetAsync(address);
+        return await response.Content.ReadAsStringAsync();
     }
 
     public static async Task<IReadOnlyList<PartitionHealth>> PartitionsAsync(
@@ -19,8 +19,8 @@ public static class ProcessorHealth
         string consumer = "events-postgres"
     )
     {
-        using var answer = await PipelineUnderTest.Http.GetAsync(new Uri(processor.Url, "health"));
-        using var json = JsonDocument.Parse(await answer.Content.ReadAsStringAsync());
+        using var response = await PipelineUnderTest.Http.GetAsync(new Uri(processor.Url, "health"));
+        using var json = JsonDocument.Parse(await response.Content.ReadAsStringAsync());
         return !json.RootElement.GetProperty("roads").TryGetProperty(consumer, out var partitions)
             ? []
             :
@@ -36,7 +36,7 @@ public static class ProcessorHealth
             ];
     }
 
-    /// <summary>What a processor says of its place in the consumer group.</summary>
+    /// <summary>Returns the processor's consumer group state, as reported by <c>/health</c>.</summary>
     public static async Task<(string JoinState, long Rebalances, int Assigned)> GroupAsync(
         this HostProcess processor,
         string consumer = "events-postgres"
@@ -54,10 +54,10 @@ public static class ProcessorHealth
             );
     }
 
-    /// <summary>Waits until exactly these partitions have stopped and each says this.</summary>
+    /// <summary>Waits until exactly these partitions have stopped, each with this error.</summary>
     public static Task StoppedAsync(this HostProcess processor, IReadOnlyCollection<int> partitions, string error) =>
         Until.TrueAsync(
-            $"partitions {string.Join(',', partitions)} stop and say \"{error}\"",
+            $"partitions {string.Join(',', partitions)} stop with the error \"{error}\"",
             TimeSpan.FromSeconds(60),
             async () =>
             {

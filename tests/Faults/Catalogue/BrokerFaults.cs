@@ -5,7 +5,7 @@ using Pipeline.Support;
 
 namespace Pipeline.Faults.Catalogue;
 
-/// <summary>The one broker dies by SIGKILL and comes back on its files.</summary>
+/// <summary>The only broker is killed with SIGKILL, and restarts with its data.</summary>
 sealed class BrokerKilled() : Fault("broker killed and restarted", 25)
 {
     public override TimeSpan Hold => TimeSpan.FromSeconds(4);
@@ -23,25 +23,28 @@ sealed class BrokerKilled() : Fault("broker killed and restarted", 25)
     {
         await run.Kafka.Broker.StartAgainAsync(1);
         run.Healed();
-        // Now every log is acquired once more, by clients that knew the broker before.
+        // This forces every partition to be reacquired, by Kafka clients that were connected before the restart.
         await run.Database.CutSessionsAsync();
     }
 }
 
 /// <summary>
-/// One of three brokers goes, the one that leads a partition: the others elect new leaders, and two replicas are enough
-/// to accept.
+/// One of three brokers stops while it leads a partition. The others elect new leaders, and two replicas are enough to
+/// accept events.
 /// </summary>
-/// <param name="inOrder">Stopped by SIGTERM, so that it hands its partitions over; else killed.</param>
-sealed class LeaderLost(string name, bool inOrder) : Fault(name, 40)
+/// <param name="isGraceful">Whether the broker gets SIGTERM and hands over its partitions, instead of being
+/// killed.</param>
+sealed class LeaderLost(string name, bool isGraceful) : Fault(name, 40)
 {
-    /// <summary>Away while the processors make the topic, back before the leader goes.</summary>
-    const int Absent = 3;
+    /// <summary>
+    /// The broker that is down while the processors create the topic. It restarts before the leader stops.
+    /// </summary>
+    const int LateBroker = 3;
 
-    readonly Findings _meanwhile = new();
+    readonly Findings _findingsDuringFault = new();
     int _lost;
 
-    /// <summary>Whether the topic is made by processors that see two of the three brokers.</summary>
+    /// <summary>Whether the processors create the topic while only two of the three brokers are up.</summary>
     public bool MadeByTwo { get; init; }
 
     public override bool SaysWhenItStruck => true;
@@ -53,7 +56,7 @@ sealed class LeaderLost(string name, bool inOrder) : Fault(name, 40)
     public override TimeSpan Hold => TimeSpan.FromSeconds(6);
 
     public override IReadOnlyList<Sign> Signs =>
-        inOrder
+        isGraceful
             ?
             [
                 Sign.Grows(Sign.Ingest, "pipeline_ingest_under_replicated_partitions"),
@@ -67,7 +70,7 @@ sealed class LeaderLost(string name, bool inOrder) : Fault(name, 40)
     {
         if (!MadeByTwo)
             return;
-        await run.Cluster!.KillAsync(Absent);
+        await run.Cluster!.KillAsync(LateBroker);
         await Until.TrueAsync("the cluster shows two brokers", TimeSpan.FromSeconds(30), () =>
             run.Cluster.CountBrokers() == 2
         );
@@ -77,19 +80,19 @@ sealed class LeaderLost(string name, bool inOrder) : Fault(name, 40)
     {
         if (MadeByTwo)
         {
-            await run.Cluster!.StartAgainAsync(Absent);
+            await run.Cluster!.StartAgainAsync(LateBroker);
             await Until.TrueAsync("every replica is in sync", TimeSpan.FromSeconds(60), () =>
                 run.Cluster!.PartitionsOf(run.Topic.Name).All(p => p.InSyncReplicas.Length == p.Replicas.Length)
             );
         }
         _lost = await run.Cluster!.LeaderAsync(run.Topic.Name, run.Random.Next(FaultRun.Partitions));
         run.Struck();
-        await (inOrder ? run.Cluster!.StopAsync(_lost) : run.Cluster!.KillAsync(_lost));
+        await (isGraceful ? run.Cluster!.StopAsync(_lost) : run.Cluster!.KillAsync(_lost));
     }
 
     public override async Task HealAsync(FaultRun run)
     {
-        await _meanwhile.ExpectAsync("processors are answered by the brokers that are left", async () =>
+        await _findingsDuringFault.ExpectAsync("the processors reach the remaining brokers", async () =>
             (await HostView.LookAsync(run.Processors)).Field("dependencies.kafka.healthy") == "true"
         );
         await run.Cluster!.StartAgainAsync(_lost);
@@ -97,31 +100,31 @@ sealed class LeaderLost(string name, bool inOrder) : Fault(name, 40)
 
     public override async Task CheckAsync(FaultRun run, Findings findings)
     {
-        findings.AddRange(_meanwhile.List);
+        findings.AddRange(_findingsDuringFault.List);
         using var admin = new AdminClientBuilder(new AdminClientConfig { BootstrapServers = run.Brokers })
             .SetLogHandler((_, _) => { })
             .Build();
         findings.Expect(
             run.Cluster!.PartitionsOf(run.Topic.Name).All(p => p.Replicas.Length == 3),
-            "the topic was not made with three replicas"
+            "the topic was not created with three replicas"
         );
         var settings = await admin.DescribeConfigsAsync([
             new ConfigResource { Type = ResourceType.Topic, Name = run.Topic.Name },
         ]);
         findings.Expect(
             settings[0].Entries["min.insync.replicas"].Value == "2",
-            "the topic was not made with min.insync.replicas = 2"
+            "the topic was not created with min.insync.replicas = 2"
         );
     }
 }
 
 /// <summary>
-/// Each partition has one replica, and the broker that holds some of them is killed: those partitions wait, and the
-/// others go on, also in hosts that start meanwhile.
+/// Each partition has one replica, and the broker that holds some of them is killed. Those partitions wait and the
+/// others continue, even in hosts that start during the outage.
 /// </summary>
 sealed class OnlyReplicaLost() : Fault("the only replica of some partitions lost, three brokers", 65)
 {
-    readonly Findings _meanwhile = new();
+    readonly Findings _findingsDuringFault = new();
     int _lost;
 
     public override Need Needs => Need.Cluster;
@@ -157,10 +160,10 @@ sealed class OnlyReplicaLost() : Fault("the only replica of some partitions lost
         processors.Signal(HostProcess.SigTerm);
         ingest.Signal(HostProcess.SigTerm);
         run.Struck();
-        await _meanwhile.ExpectAsync("new processors go on with every partition that has its replica", async () =>
+        await _findingsDuringFault.ExpectAsync("new processors run every partition that has its replica", async () =>
             left.IsSubsetOf((await HostView.LookAsync(run.Processors)).PartitionsIn("running", Sign.EventsPostgres))
         );
-        await _meanwhile.ExpectAsync("a new Ingest is ready", async () =>
+        await _findingsDuringFault.ExpectAsync("a new Ingest is ready", async () =>
             (await HostView.LookAsync(run.Ingest)).Field("dependencies.kafka.healthy") == "true"
         );
     }
@@ -169,13 +172,14 @@ sealed class OnlyReplicaLost() : Fault("the only replica of some partitions lost
 
     public override Task CheckAsync(FaultRun run, Findings findings)
     {
-        findings.AddRange(_meanwhile.List);
+        findings.AddRange(_findingsDuringFault.List);
         return Task.CompletedTask;
     }
 }
 
 /// <summary>
-/// All three brokers are gone for a minute: Ingest says so, the producers keep what they can, the processors wait.
+/// All three brokers are down for a minute. Ingest reports the outage, the producers buffer what they can, and the
+/// processors wait.
 /// </summary>
 sealed class AllBrokersDown() : Fault("all brokers down for 60 s", 120)
 {
@@ -198,7 +202,7 @@ sealed class AllBrokersDown() : Fault("all brokers down for 60 s", 120)
 }
 
 /// <summary>
-/// Every answer of the broker takes a second while a new processor acquires its partitions and seeks.
+/// Every broker response is delayed by a second while a new processor acquires its partitions and seeks.
 /// </summary>
 sealed class SlowBroker() : Fault("broker slow while partitions are acquired", 30)
 {
@@ -223,27 +227,27 @@ sealed class SlowBroker() : Fault("broker slow while partitions are acquired", 3
 
     public override async Task InjectAsync(FaultRun run)
     {
-        await run.Kafka.Wire.DelayAsync(LatencyMs);
+        await run.Kafka.Link.DelayAsync(LatencyMs);
         var first = run.Processors;
         await run.StartProcessorsAsync();
         first.Signal(HostProcess.SigTerm);
     }
 
-    public override Task HealAsync(FaultRun run) => run.Kafka.Wire.ClearAsync();
+    public override Task HealAsync(FaultRun run) => run.Kafka.Link.ClearAsync();
 
     public override async Task CheckAsync(FaultRun run, Findings findings)
     {
         var outcomes = await run.Database.OutcomesAsync();
         findings.Expect(
-            outcomes.Absent == 0,
-            $"{outcomes.Absent} offsets count as absent, though every offset holds a record"
+            outcomes.LateBroker == 0,
+            $"{outcomes.LateBroker} offsets count as absent, though every offset holds a record"
         );
     }
 }
 
 /// <summary>
-/// The topic refuses every batch as too large, which the producer is told to treat as fatal, because it leaves a gap:
-/// Ingest replaces it, as often as it takes.
+/// The topic rejects every batch as too large. The producer is configured to treat that as fatal, because it leaves a
+/// gap. Ingest replaces the producer as often as necessary.
 /// </summary>
 sealed class FatalProducer() : Fault("Ingest's producer meets a fatal error", 25)
 {

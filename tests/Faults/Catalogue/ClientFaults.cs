@@ -4,7 +4,9 @@ using Pipeline.Faults.Servers;
 
 namespace Pipeline.Faults.Catalogue;
 
-/// <summary>Every record of the topic comes a second time, bytes and headers alike, while the load goes on.</summary>
+/// <summary>
+/// Every record of the topic is published again, with the same bytes and headers, while the load continues.
+/// </summary>
 sealed class WholeTopicTwice() : Fault("duplicate delivery of the whole topic", 22)
 {
     public override IReadOnlyList<Sign> Signs =>
@@ -60,12 +62,12 @@ sealed class WholeTopicTwice() : Fault("duplicate delivery of the whole topic", 
 }
 
 /// <summary>
-/// Answers of Ingest are lost on their way, so that clients send again what was accepted; half of the batches come
-/// twice at once anyway.
+/// Ingest's responses are lost, so clients resend batches that were accepted. In addition, half of the batches are sent
+/// twice concurrently.
 /// </summary>
 sealed class ClientRetries() : Fault("client retries after lost answers", 25)
 {
-    Wire? _wire;
+    ProxyLink? _link;
 
     public override LoadShape FaultLoad =>
         new()
@@ -85,10 +87,10 @@ sealed class ClientRetries() : Fault("client retries after lost answers", 25)
 
     public override async Task InjectAsync(FaultRun run)
     {
-        _wire = await (await run.Lane.Proxy).OpenAsync($"ingest-{run.Topic.Name}", $"127.0.0.1:{run.Ingest.Url.Port}");
-        await _wire.SwallowAsync(300);
-        run.IngestAddress = () => new Uri($"http://127.0.0.1:{_wire.Port}");
+        _link = await (await run.Lane.Proxy).OpenAsync($"ingest-{run.Topic.Name}", $"127.0.0.1:{run.Ingest.Url.Port}");
+        await _link.SwallowAsync(300);
+        run.IngestAddress = () => new Uri($"http://127.0.0.1:{_link.Port}");
     }
 
-    public override Task HealAsync(FaultRun run) => _wire!.ClearAsync();
+    public override Task HealAsync(FaultRun run) => _link!.ClearAsync();
 }

@@ -4,8 +4,8 @@ using Pipeline.Support;
 namespace Pipeline.Faults.Catalogue;
 
 /// <summary>
-/// Every fault there is, in the order in which tests/Faults/README.md tells them. Made anew for each look, because a
-/// fault keeps what it did.
+/// All faults. tests/Faults/README.md describes each one. The list is recreated on each access, because faults have
+/// state.
 /// </summary>
 static class Faults
 {
@@ -23,9 +23,9 @@ static class Faults
             new SlowerThanThePollInterval(),
             new BrokerKilled(),
             new BrokerKilledWhilePaused(),
-            new LeaderLost("leader killed, three brokers", inOrder: false),
-            new LeaderLost("leader stopped in order, three brokers", inOrder: true),
-            new LeaderLost("leader killed of a topic that was made with one of three brokers down", inOrder: false)
+            new LeaderLost("leader killed, three brokers", isGraceful: false),
+            new LeaderLost("leader stopped in order, three brokers", isGraceful: true),
+            new LeaderLost("leader killed of a topic that was made with one of three brokers down", isGraceful: false)
             {
                 MadeByTwo = true,
             },

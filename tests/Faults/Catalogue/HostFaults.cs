@@ -25,7 +25,7 @@ sealed class FakeTime(string file)
             ("DONT_FAKE_MONOTONIC", "1"),
         ];
 
-    /// <summary>By a rename, so that nobody reads half of it.</summary>
+    /// <summary>Replaces the file by renaming, so that the process never reads a partial value.</summary>
     public void Shift(string by)
     {
         File.WriteAllText($"{file}.new", $"{by}\n");
@@ -84,7 +84,7 @@ sealed class ClockJumps(string name, string host, string by) : Fault(name, 25)
 }
 
 /// <summary>
-/// SIGTERM while events come in: the host ends in order and within its budget, and the next one goes on.
+/// A host gets SIGTERM under load. It must shut down gracefully within its budget, and its replacement continues.
 /// </summary>
 sealed class Terminated(string name, string host) : Fault(name, 15)
 {
@@ -99,12 +99,12 @@ sealed class Terminated(string name, string host) : Fault(name, 15)
 
     public override Task CheckAsync(FaultRun run, Findings findings)
     {
-        findings.Expect(_exitCode == 0, $"the host ended with {_exitCode}");
+        findings.Expect(_exitCode == 0, $"the host exited with code {_exitCode}");
         return Task.CompletedTask;
     }
 }
 
-/// <summary>SIGTERM while a server does not answer: the host still ends within its budget.</summary>
+/// <summary>A host gets SIGTERM while a server is unresponsive. It must still exit within its budget.</summary>
 sealed class TerminatedInOutage(string name, string host, string dependency) : Fault(name, 35)
 {
     int _exitCode = -1;
@@ -113,26 +113,27 @@ sealed class TerminatedInOutage(string name, string host, string dependency) : F
 
     public override TimeSpan Hold => TimeSpan.FromSeconds(1);
 
-    public override Task InjectAsync(FaultRun run) => WireOf(run).SwallowAsync(0, upstream: true);
+    public override Task InjectAsync(FaultRun run) => LinkOf(run).SwallowAsync(0, upstream: true);
 
     public override async Task HealAsync(FaultRun run)
     {
         _exitCode = await run.StopAsync(host);
-        await WireOf(run).ClearAsync();
+        await LinkOf(run).ClearAsync();
         await (host == Sign.Ingest ? run.StartIngestAsync() : run.StartProcessorsAsync());
     }
 
     public override Task CheckAsync(FaultRun run, Findings findings)
     {
-        findings.Expect(_exitCode == 0, $"the host ended with {_exitCode}");
+        findings.Expect(_exitCode == 0, $"the host exited with code {_exitCode}");
         return Task.CompletedTask;
     }
 
-    Wire WireOf(FaultRun run) => dependency == "kafka" ? run.Kafka.Wire : run.PostgresWire;
+    ProxyLink LinkOf(FaultRun run) => dependency == "kafka" ? run.Kafka.Link : run.PostgresLink;
 }
 
 /// <summary>
-/// Many clients send large bodies slowly to an Ingest of little memory: the bound answers 503 and the process lives.
+/// Many clients slowly send large bodies to an Ingest with little memory. The limit on in-flight bytes causes 503
+/// responses, and the process survives.
 /// </summary>
 sealed class MemoryPressure() : Fault("Ingest under memory pressure", 22)
 {
@@ -140,7 +141,7 @@ sealed class MemoryPressure() : Fault("Ingest under memory pressure", 22)
         BodyBytes = 400 * 1024;
 
     readonly CancellationTokenSource _stop = new();
-    Task _pressing = Task.CompletedTask;
+    Task _sending = Task.CompletedTask;
 
     public override (string, string)[] IngestSettings =>
         [
@@ -162,23 +163,23 @@ sealed class MemoryPressure() : Fault("Ingest under memory pressure", 22)
     public override Task InjectAsync(FaultRun run)
     {
         var address = new Uri(run.Ingest.Url, "api/v1/events/batch");
-        _pressing = Task.WhenAll(Enumerable.Range(0, Clients).Select(_ => Task.Run(() => PressAsync(address))));
+        _sending = Task.WhenAll(Enumerable.Range(0, Clients).Select(_ => Task.Run(() => SendSlowBodiesAsync(address))));
         return Task.CompletedTask;
     }
 
     public override async Task HealAsync(FaultRun run)
     {
         await _stop.CancelAsync();
-        await _pressing;
+        await _sending;
     }
 
     public override Task CheckAsync(FaultRun run, Findings findings)
     {
-        findings.Expect(!run.Ingest.HasExited, "Ingest ended");
+        findings.Expect(!run.Ingest.HasExited, "Ingest exited");
         return Task.CompletedTask;
     }
 
-    async Task PressAsync(Uri address)
+    async Task SendSlowBodiesAsync(Uri address)
     {
         using var http = new HttpClient(new ConnectErrors(new SocketsHttpHandler()));
         while (!_stop.IsCancellationRequested)
@@ -186,24 +187,24 @@ sealed class MemoryPressure() : Fault("Ingest under memory pressure", 22)
             try
             {
                 using var body = new SlowBody(BodyBytes, _stop.Token);
-                using var answer = await http.PostAsync(address, body, _stop.Token);
+                using var response = await http.PostAsync(address, body, _stop.Token);
             }
             catch (Exception e) when (e is HttpRequestException or OperationCanceledException or IOException)
             {
-                // Refused in the middle of the body, or the pressure is over.
+                // The request was rejected in the middle of the body, or the fault is over.
             }
         }
     }
 
-    /// <summary>A body that is announced whole and sent in pieces.</summary>
+    /// <summary>A body that declares its full length and is sent in pieces.</summary>
     sealed class SlowBody : HttpContent
     {
         readonly byte[] _bytes;
         readonly CancellationToken _stop;
 
-        public SlowBody(int length, CancellationToken stop)
+        public SlowBody(int length, CancellationToken cancellationToken)
         {
-            (_bytes, _stop) = (Encoding.ASCII.GetBytes(new string(' ', length)), stop);
+            (_bytes, _stop) = (Encoding.ASCII.GetBytes(new string(' ', length)), cancellationToken);
             Headers.ContentType = new MediaTypeHeaderValue("application/json");
         }
 

@@ -5,26 +5,27 @@ using Pipeline.Support.Oracle;
 namespace Pipeline.Faults.Catalogue;
 
 /// <summary>
-/// InfluxDB is derived: whatever happens to it, PostgreSQL goes on without delay, and in the end it holds every point.
+/// InfluxDB holds derived data. Whatever happens to it, PostgreSQL continues without delay, and InfluxDB eventually has
+/// every point.
 /// </summary>
 abstract class InfluxFault(string name, int usualSeconds) : Fault(name, usualSeconds)
 {
-    static readonly TimeSpan PointsWithin = TimeSpan.FromSeconds(60);
+    static readonly TimeSpan UsualTime = TimeSpan.FromSeconds(60);
 
     public override Need Needs => Need.Influx;
 
     public override LoadShape FaultLoad => new() { BatchesPerSecond = 6, DirectPerSecond = 150 };
 
-    /// <summary>How many points this fault keeps out for good, each with a dead letter.</summary>
-    protected virtual int RefusedPoints => 0;
+    /// <summary>The number of points that this fault permanently rejects. Each has a dead letter.</summary>
+    protected virtual int RejectedPoints => 0;
 
-    /// <summary>Whether the log lost records before InfluxDB had them.</summary>
+    /// <summary>Whether Kafka deleted records before they were written to InfluxDB.</summary>
     protected virtual bool LosesPoints => false;
 
     public override Task WaitForEffectsAsync(FaultRun run) => FenceLog.WaitForNewEventsAsync(run);
 
     /// <summary>Waits until InfluxDB has exactly as many points as the stored events should have.</summary>
-    public static async Task WaitForPointsAsync(FaultRun run, int refused = 0)
+    public static async Task WaitForPointsAsync(FaultRun run, int rejected = 0)
     {
         var rows = await run.Database.RowsAsync("SELECT event_id, value FROM rev_1.unpacked_events", r =>
             RawEvent.Read(r.GetFieldValue<byte[]>(1)) with
@@ -32,8 +33,8 @@ abstract class InfluxFault(string name, int usualSeconds) : Fault(name, usualSec
                 Id = r.GetGuid(0).ToString(),
             }
         );
-        var expected = Points.Of(rows) - refused;
-        await Until.TrueAsync($"InfluxDB holds {expected} points", PointsWithin, run.Influx!.PointsAsync, points =>
+        var expected = Points.Of(rows) - rejected;
+        await Until.TrueAsync($"InfluxDB holds {expected} points", UsualTime, run.Influx!.PointsAsync, points =>
             points == expected
         );
     }
@@ -42,13 +43,13 @@ abstract class InfluxFault(string name, int usualSeconds) : Fault(name, usualSec
     {
         await FenceLog.CheckNotHeldUpAsync(run, findings, run.HealingAtUtc);
         if (!LosesPoints)
-            await WaitForPointsAsync(run, RefusedPoints);
+            await WaitForPointsAsync(run, RejectedPoints);
         var deadLetters = await run.Database.ValueAsync<long>(
             "SELECT count(*) FROM control.dead_letters WHERE consumer = 'events-influx' AND reason = 'influx_refused'"
         );
         findings.Expect(
-            deadLetters == RefusedPoints,
-            $"{deadLetters} dead letters of events-influx, not {RefusedPoints}"
+            deadLetters == RejectedPoints,
+            $"{deadLetters} dead letters of events-influx, not {RejectedPoints}"
         );
     }
 }
@@ -65,7 +66,7 @@ sealed class InfluxDown() : InfluxFault("InfluxDB killed and restarted", 25)
     public override Task HealAsync(FaultRun run) => run.InfluxServer!.StartAgainAsync();
 }
 
-/// <summary>Every answer takes longer than a write may.</summary>
+/// <summary>Every response takes longer than the write timeout.</summary>
 sealed class InfluxSlow() : InfluxFault("InfluxDB slow", 28)
 {
     public override (string, string)[] ProcessorsSettings => [("Pipeline__Influx__Timeout", "00:00:02")];
@@ -73,8 +74,8 @@ sealed class InfluxSlow() : InfluxFault("InfluxDB slow", 28)
     public override TimeSpan Hold => TimeSpan.FromSeconds(8);
 
     /// <summary>
-    /// A first failure is waited out in a tenth of a second, and the next takes seconds to come: the count stays, the
-    /// state does not.
+    /// The backoff after the first failure is only 100 ms, and the next failure takes seconds. So these signals use the
+    /// failure count, which persists, and not the partition's state.
     /// </summary>
     public override IReadOnlyList<Sign> Signs =>
         [
@@ -83,20 +84,20 @@ sealed class InfluxSlow() : InfluxFault("InfluxDB slow", 28)
             Sign.Failures(Sign.EventsInflux),
         ];
 
-    public override Task InjectAsync(FaultRun run) => run.InfluxWire!.DelayAsync(10_000);
+    public override Task InjectAsync(FaultRun run) => run.InfluxLink!.DelayAsync(10_000);
 
-    public override Task HealAsync(FaultRun run) => run.InfluxWire!.ClearAsync();
+    public override Task HealAsync(FaultRun run) => run.InfluxLink!.ClearAsync();
 }
 
 /// <summary>
-/// Somebody else's point gave a field of the contract another type: InfluxDB refuses the events that name it, and them
-/// alone.
+/// Another writer's point gave a contract field a different type. InfluxDB rejects only the events that have that
+/// field.
 /// </summary>
 sealed class InfluxTypeConflict() : InfluxFault("InfluxDB type conflict", 22)
 {
     const int Conflicts = 5;
 
-    protected override int RefusedPoints => Conflicts;
+    protected override int RejectedPoints => Conflicts;
 
     public override IReadOnlyList<Sign> Signs =>
         [Sign.Grows(Sign.Processors, "pipeline_write_refused_points_total"), Sign.DeadLetters(Sign.EventsInflux)];
@@ -118,7 +119,7 @@ sealed class InfluxTypeConflict() : InfluxFault("InfluxDB type conflict", 22)
     public override bool SaysWhenItStruck => true;
 }
 
-/// <summary>Something on the way answers 413 to larger writes: batches are halved until they fit.</summary>
+/// <summary>A proxy returns 413 for large writes, so batches are halved until they fit.</summary>
 sealed class InfluxTooLarge() : InfluxFault("InfluxDB answers 413", 22)
 {
     const int BytesMax = 1500;
@@ -137,7 +138,7 @@ sealed class InfluxTooLarge() : InfluxFault("InfluxDB answers 413", 22)
 
     public override Task PrepareAsync(FaultRun run)
     {
-        _limit = new SizeLimit(new Uri($"http://127.0.0.1:{run.InfluxWire!.Port}"), BytesMax);
+        _limit = new SizeLimit(new Uri($"http://127.0.0.1:{run.InfluxLink!.Port}"), BytesMax);
         return Task.CompletedTask;
     }
 
@@ -167,7 +168,8 @@ sealed class InfluxTooLarge() : InfluxFault("InfluxDB answers 413", 22)
 }
 
 /// <summary>
-/// While InfluxDB is down the log loses what it has not got yet. That is named and counted, and PostgreSQL has it all.
+/// While InfluxDB is down, Kafka deletes records that weren't written to it yet. The loss is logged and counted, and
+/// PostgreSQL has all events.
 /// </summary>
 sealed class InfluxPlaceLost() : InfluxFault("the log loses what InfluxDB has not got", 28)
 {
@@ -195,7 +197,7 @@ sealed class InfluxPlaceLost() : InfluxFault("the log loses what InfluxDB has no
     {
         findings.Expect(
             run.Processors.Find("The consumer continues from the earliest offset") is not null,
-            "the log does not name the place that was lost"
+            "the processors didn't log the lost offsets"
         );
         await base.CheckAsync(run, findings);
     }

@@ -4,7 +4,7 @@ using Pipeline.Support;
 
 namespace Pipeline.Faults.Catalogue;
 
-/// <summary>PostgreSQL ends in one of three ways and is started again.</summary>
+/// <summary>PostgreSQL is stopped with one of three signals, and restarted.</summary>
 sealed class PostgresStops(string name, int signal) : Fault(name, 18)
 {
     public override TimeSpan Hold => TimeSpan.FromSeconds(5);
@@ -20,7 +20,7 @@ sealed class PostgresStops(string name, int signal) : Fault(name, 18)
 }
 
 /// <summary>
-/// A fault that makes every call to PostgreSQL fail must open its circuit breaker, if not within the first seconds.
+/// A fault that makes every call to PostgreSQL fail must open its circuit breaker, although that can take a while.
 /// </summary>
 static class OpenedBreaker
 {
@@ -37,8 +37,8 @@ static class OpenedBreaker
 }
 
 /// <summary>
-/// The connection breaks while COMMIT is under way: half of the times the server commits and the answer is lost, half
-/// of the times the request is.
+/// The connection breaks during COMMIT. In half of the rounds, the server commits and the response is lost. In the
+/// other half, the request is lost.
 /// </summary>
 sealed class CutInsideCommit() : Fault("connection cut inside COMMIT", 25)
 {
@@ -49,7 +49,7 @@ sealed class CutInsideCommit() : Fault("connection cut inside COMMIT", 25)
     const string Committing =
         "SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND state = 'active' AND query ILIKE 'COMMIT%'";
 
-    int _decided;
+    int _unacknowledgedCommits;
 
     public override IReadOnlyList<Sign> Signs =>
         [Sign.Grows(Sign.Processors, "pipeline_process_failures_total", "kind=\"fenced\""), Sign.Failures()];
@@ -58,24 +58,24 @@ sealed class CutInsideCommit() : Fault("connection cut inside COMMIT", 25)
     {
         await FenceLog.SlowCommitsAsync(run.Database, CommitSeconds);
         // On a busy machine, a cut can come too late for its COMMIT.
-        bool Missed() => _decided == 0 || run.Processors.Find(CommitLost) is null;
+        bool Missed() => _unacknowledgedCommits == 0 || run.Processors.Find(CommitLost) is null;
         for (var round = 0; round < Rounds || (round < RoundsMax && Missed()); round++)
         {
             if (round % 2 == 1)
-                await run.PostgresWire.SwallowAsync(300, upstream: true);
+                await run.PostgresLink.SwallowAsync(300, upstream: true);
             else
                 await Until.TrueAsync(
-                    "a COMMIT is under way",
+                    "a COMMIT is in progress",
                     TimeSpan.FromSeconds(15),
                     () => run.Database.ValueAsync<long>(Committing),
                     n => n > 0
                 );
             var seq = await run.Database.ValueAsync<long>("SELECT coalesce(max(seq), 0) FROM faults.commits");
             await Task.Delay(round % 2 == 1 ? 350 : 0);
-            await run.PostgresWire.CutAsync();
+            await run.PostgresLink.CutAsync();
             await Task.Delay(600);
-            // What was committed behind the client's back.
-            _decided +=
+            // Count the rounds in which the server committed without the client knowing.
+            _unacknowledgedCommits +=
                 round % 2 == 0
                 && await run.Database.ValueAsync<long>(
                     "SELECT count(*) FROM faults.commits WHERE seq > $1 AND next > old_next",
@@ -83,8 +83,8 @@ sealed class CutInsideCommit() : Fault("connection cut inside COMMIT", 25)
                 ) > 0
                     ? 1
                     : 0;
-            await run.PostgresWire.ClearAsync();
-            await run.PostgresWire.MendAsync();
+            await run.PostgresLink.ClearAsync();
+            await run.PostgresLink.MendAsync();
             await Task.Delay(run.Random.Next(500, 1200));
         }
     }
@@ -93,13 +93,13 @@ sealed class CutInsideCommit() : Fault("connection cut inside COMMIT", 25)
 
     public override Task CheckAsync(FaultRun run, Findings findings)
     {
-        findings.Expect(_decided > 0, "no cut came while the server committed");
-        findings.Expect(run.Processors.Find(CommitLost) is not null, "no COMMIT was left open");
+        findings.Expect(_unacknowledgedCommits > 0, "no connection was cut while the server was committing");
+        findings.Expect(run.Processors.Find(CommitLost) is not null, "the processors logged no COMMIT with an unknown outcome");
         return Task.CompletedTask;
     }
 }
 
-/// <summary>The tables lie on a small file system, and it is full.</summary>
+/// <summary>The tables are on a small file system that fills up.</summary>
 sealed class DiskFull() : Fault("disk full", 25)
 {
     const int Megabytes = 160;
@@ -140,7 +140,7 @@ sealed class DiskFull() : Fault("disk full", 25)
         }
         catch (IOException)
         {
-            // Full.
+            // The file system is full.
         }
     }
 
@@ -159,7 +159,7 @@ sealed class DiskFull() : Fault("disk full", 25)
     }
 }
 
-/// <summary>Somebody holds a lock for 30 s that every batch needs.</summary>
+/// <summary>For 30 s, another session holds a lock that every batch needs.</summary>
 sealed class LongLock() : Fault("lock held for 30 s", 50)
 {
     NpgsqlConnection? _holder;
@@ -184,12 +184,12 @@ sealed class LongLock() : Fault("lock held for 30 s", 50)
     public override async Task HealAsync(FaultRun run) => await _holder!.DisposeAsync();
 }
 
-/// <summary>Others have taken every connection, and ours were cut.</summary>
+/// <summary>Other clients use all connection slots, and the pipeline's sessions are terminated.</summary>
 sealed class TooManyConnections() : Fault("too many connections", 25)
 {
     const int RoundsMax = 200,
-        LooksClear = 4;
-    static readonly TimeSpan BetweenLooks = TimeSpan.FromMilliseconds(250);
+        ClearPollsMin = 4;
+    static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
 
     readonly List<NpgsqlConnection> _taken = [];
 
@@ -201,21 +201,21 @@ sealed class TooManyConnections() : Fault("too many connections", 25)
 
     public override async Task InjectAsync(FaultRun run)
     {
-        // Each cut frees a place; whoever comes first has it, so that it takes some rounds until none of the pipeline's
-        // is left. One look is not enough: a session that is still being opened holds a place and is not listed yet.
+        // Each terminated session frees a slot, and the pipeline may take it again, so this needs several rounds. One
+        // poll is not enough, because a session that is still being opened holds a slot but isn't listed yet.
         var clear = 0;
         for (var round = 0; round < RoundsMax; round++)
         {
             while (await TryTakeAsync(run)) { }
             // The test's own pool may have no idle connection, and it can't open one now.
             clear = await run.Database.CutSessionsAsync(_taken[0]) > 0 ? 0 : clear + 1;
-            if (clear == LooksClear)
+            if (clear == ClearPollsMin)
             {
                 run.Struck();
                 return;
             }
             if (clear > 0)
-                await Task.Delay(BetweenLooks);
+                await Task.Delay(PollInterval);
         }
         throw new TimeoutException("the pipeline kept its connections");
     }
@@ -246,7 +246,8 @@ sealed class TooManyConnections() : Fault("too many connections", 25)
 }
 
 /// <summary>
-/// A batch and somebody else each hold what the other needs; PostgreSQL ends the one that waited first, the batch.
+/// A batch and another session each hold a lock that the other needs. PostgreSQL aborts the one that waited first,
+/// which is the batch.
 /// </summary>
 sealed class Deadlock() : Fault("deadlock", 22)
 {
@@ -268,10 +269,10 @@ sealed class Deadlock() : Fault("deadlock", 22)
         {
             await using var other = run.Postgres.NewConnection(run.DatabaseName);
             await other.OpenAsync();
-            // The batch holds its offsets row and comes to its outcomes; we hold the outcomes and ask for the row.
+            // The batch locks its offsets row and then the outcomes. The test locks them in the opposite order.
             await RunAsync(other, "BEGIN; SELECT 1 FROM rev_1.outcomes WHERE partition = 0 FOR UPDATE");
             await Until.TrueAsync(
-                "a batch waits for us",
+                "a batch waits for the test's lock",
                 TimeSpan.FromSeconds(15),
                 () => run.Database.ValueAsync<long>(Blocked),
                 n => n > 0
@@ -283,7 +284,7 @@ sealed class Deadlock() : Fault("deadlock", 22)
             }
             catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.DeadlockDetected)
             {
-                // It was us this time.
+                // PostgreSQL aborted the test's transaction this time.
             }
         }
         _deadlocks = await run.Database.ValueAsync<long>(
@@ -307,7 +308,7 @@ sealed class Deadlock() : Fault("deadlock", 22)
     }
 }
 
-/// <summary>Every transaction fails with a serialization failure: the store is up, and nothing works.</summary>
+/// <summary>Every transaction fails with a serialization failure, so the server is up but no write succeeds.</summary>
 sealed class EveryCommitFails() : Fault("100 % transient failure of the store", 22)
 {
     public override TimeSpan Hold => TimeSpan.FromSeconds(6);

@@ -4,7 +4,7 @@ using Pipeline.Support;
 namespace Pipeline.Faults.Catalogue;
 
 /// <summary>
-/// A processor is killed at an armed point of a batch, in the middle of the load; a supervisor starts it again.
+/// A processor is killed under load at a failpoint in a batch, and then restarted as a supervisor would.
 /// </summary>
 sealed class KilledAtPoint(string name, string point) : Fault(name, 16)
 {
@@ -17,37 +17,37 @@ sealed class KilledAtPoint(string name, string point) : Fault(name, 16)
         var first = run.Processors;
         var armed = run.LaunchProcessors(("PIPELINE_ARMED", $"{point}:KILL:{run.Random.Next(2, 6)}"));
         await armed.ListeningAsync();
-        // It gets partitions of its own when the first one leaves.
+        // The armed processor gets the partitions when the first one leaves the group.
         await first.StopAsync(FaultRun.Deadline);
         if (await armed.ExitAsync(FaultRun.Deadline) != 128 + HostProcess.SigKill)
-            throw new InvalidOperationException($"the armed processor ended in another way:\n{armed.Tail(20)}");
+            throw new InvalidOperationException($"the armed processor exited without SIGKILL:\n{armed.Tail(20)}");
         run.Struck();
     }
 
     public override Task HealAsync(FaultRun run) => run.StartProcessorsAsync();
 }
 
-/// <summary>Two processors; again and again one of them is killed at a moment of chance and started anew.</summary>
+/// <summary>Two processors run. One of them is repeatedly killed at a random moment and restarted.</summary>
 sealed class KilledAtRandom() : Fault("processors killed at random", 0)
 {
-    static TimeSpan Lasts => TimeSpan.FromSeconds(Selection.IsAll ? 300 : 40);
+    static TimeSpan Duration => TimeSpan.FromSeconds(Selection.IsAll ? 300 : 40);
 
-    public override int UsualSeconds => (int)Lasts.TotalSeconds + 20;
+    public override int UsualSeconds => (int)Duration.TotalSeconds + 20;
 
     public override LoadShape FaultLoad => new() { BatchesPerSecond = 6, DirectPerSecond = 150 };
 
     public override IReadOnlyList<Sign> Signs => [Sign.Silent(Sign.Processors)];
 
-    public override async Task InjectAsync(FaultRun run) => Seeds.Say($"{await KillAsync(run, Lasts)} kills");
+    public override async Task InjectAsync(FaultRun run) => Seeds.Say($"{await KillAsync(run, Duration)} kills");
 
-    /// <returns>How many kills there were.</returns>
-    public static async Task<int> KillAsync(FaultRun run, TimeSpan lasts)
+    /// <returns>The number of kills.</returns>
+    public static async Task<int> KillAsync(FaultRun run, TimeSpan duration)
     {
         List<HostProcess> running = [run.Processors];
         running.Add(await run.StartProcessorsAsync());
         var kills = 0;
-        using var over = new CancellationTokenSource(lasts);
-        while (!over.IsCancellationRequested)
+        using var elapsed = new CancellationTokenSource(duration);
+        while (!elapsed.IsCancellationRequested)
         {
             var killed = running[run.Random.Next(running.Count)];
             await killed.KillAsync();
@@ -55,16 +55,16 @@ sealed class KilledAtRandom() : Fault("processors killed at random", 0)
             kills++;
             await Task.Delay(300);
             running.Add(await run.StartProcessorsAsync());
-            await Task.WhenAny(Task.Delay(run.Random.Next(1500, 8000), over.Token));
+            await Task.WhenAny(Task.Delay(run.Random.Next(1500, 8000), elapsed.Token));
         }
         return kills;
     }
 }
 
 /// <summary>
-/// A processor stands still past its session timeout, wakes up, and finds that another one has taken over.
+/// A processor is suspended for longer than its session timeout. When it resumes, another processor has taken over.
 /// </summary>
-/// <param name="point">The armed point at which it stops itself; null: a moment of chance.</param>
+/// <param name="point">The failpoint at which it suspends itself, or null for a random moment.</param>
 sealed class Zombie(string name, string? point) : Fault(name, 24)
 {
     HostProcess? _zombie;
@@ -89,7 +89,7 @@ sealed class Zombie(string name, string? point) : Fault(name, 24)
             _zombie = run.LaunchProcessors(("PIPELINE_ARMED", $"{point}:STOP:{run.Random.Next(2, 6)}"));
             await _zombie.ListeningAsync();
             await first.StopAsync(FaultRun.Deadline);
-            await Until.TrueAsync("the armed processor stands still", TimeSpan.FromSeconds(30), () =>
+            await Until.TrueAsync("the armed processor is suspended", TimeSpan.FromSeconds(30), () =>
                 _zombie.IsStopped
             );
         }
@@ -106,12 +106,12 @@ sealed class Zombie(string name, string? point) : Fault(name, 24)
 
     public override Task CheckAsync(FaultRun run, Findings findings)
     {
-        findings.Expect(!_zombie!.HasExited, "the zombie ended; losing a log is never fatal");
+        findings.Expect(!_zombie!.HasExited, "the zombie exited, but losing a partition must never be fatal");
         return Task.CompletedTask;
     }
 }
 
-/// <summary>Beside two that stay, processors join, leave in order and die, again and again.</summary>
+/// <summary>Two processors keep running while others repeatedly join, leave gracefully or are killed.</summary>
 sealed class RebalanceStorm() : Fault("rebalance storm", 35)
 {
     const int Changes = 14,
@@ -141,7 +141,7 @@ sealed class RebalanceStorm() : Fault("rebalance storm", 35)
 }
 
 /// <summary>
-/// Every commit takes longer than the group lets a member be without polling. The product's poll thread never waits for
+/// Every commit takes longer than the consumer group's maximum poll interval. The product's poll thread never waits for
 /// a store.
 /// </summary>
 sealed class SlowerThanThePollInterval() : Fault("commits slower than max.poll.interval", 40)
@@ -172,11 +172,11 @@ sealed class SlowerThanThePollInterval() : Fault("commits slower than max.poll.i
     {
         findings.Expect(
             await EpochsAsync(run) == _acquisitions,
-            "partitions were acquired again: the stalled store cost the membership"
+            "partitions were reacquired, so the slow commits made the consumer leave its group"
         );
         findings.Expect(
             run.Processors.Find("MaxPollExceeded") is null,
-            "the client says that the poll interval was exceeded"
+            "the client reported that the poll interval was exceeded"
         );
     }
 

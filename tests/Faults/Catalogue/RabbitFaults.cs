@@ -6,10 +6,10 @@ using RabbitMQ.Client.Exceptions;
 namespace Pipeline.Faults.Catalogue;
 
 /// <summary>
-/// RabbitMQ carries the dead letters of events-postgres, which stand in PostgreSQL already, and the retries of a test
-/// processor whose records say how they fail. Whatever happens to it: events-postgres is not held up, each record of
-/// the test processor ends as a success or a dead letter, and in the end every queue is empty and every dead letter
-/// published.
+/// RabbitMQ carries the dead letters of events-postgres, which are already in PostgreSQL, and the retries of a test
+/// processor whose records specify how they fail. Whatever happens to RabbitMQ, events-postgres isn't blocked, and each
+/// record of the test processor succeeds or becomes a dead letter. Eventually, every queue is empty and every dead
+/// letter is published.
 /// </summary>
 abstract class RabbitFault(string name, int usualSeconds) : Fault(name, usualSeconds)
 {
@@ -19,7 +19,7 @@ abstract class RabbitFault(string name, int usualSeconds) : Fault(name, usualSec
 
     public override string ProcessorsHost => "FailingProcessor";
 
-    /// <summary>A tenth of the records fails once or twice for a moment; some fail for good.</summary>
+    /// <summary>A tenth of the records fail. Most of them fail once or twice, and some fail permanently.</summary>
     public override LoadShape FaultLoad =>
         new()
         {
@@ -39,18 +39,18 @@ abstract class RabbitFault(string name, int usualSeconds) : Fault(name, usualSec
         ];
 
     /// <summary>
-    /// RabbitMQ's trouble is no reason for events-postgres to wait; a fault of the process itself is.
+    /// Whether events-postgres may be delayed. That is true if the process itself fails, but not if RabbitMQ does.
     /// </summary>
-    protected virtual bool HoldsUpEvents => false;
+    protected virtual bool BlocksEvents => false;
 
     protected static Sign Rabbit(string state) => Sign.Health(Sign.Processors, "dependencies.rabbitmq.healthy", state);
 
     public override Task WaitForEffectsAsync(FaultRun run) =>
-        HoldsUpEvents ? Task.CompletedTask : FenceLog.WaitForNewEventsAsync(run);
+        BlocksEvents ? Task.CompletedTask : FenceLog.WaitForNewEventsAsync(run);
 
     public override async Task CheckAsync(FaultRun run, Findings findings)
     {
-        if (!HoldsUpEvents)
+        if (!BlocksEvents)
             await FenceLog.CheckNotHeldUpAsync(run, findings, run.HealingAtUtc);
         await WaitUntilSettledAsync(run);
         var unpublished = await run.Database.ValueAsync<long>(
@@ -66,7 +66,7 @@ abstract class RabbitFault(string name, int usualSeconds) : Fault(name, usualSec
                 $"each record of partition {partition} has succeeded or become a dead letter of the test processor",
                 SettledWithin,
                 async () =>
-                    // The test processor makes its table when it starts.
+                    // The test processor creates its table when it starts.
                     !await run.Database.ValueAsync<bool>("SELECT to_regclass('failing.successes') IS NOT NULL")
                         ? end
                         : await run.Database.ValueAsync<long>(
@@ -99,7 +99,7 @@ sealed class RabbitStops(string name, int signal) : RabbitFault(name, 40)
     public override Task HealAsync(FaultRun run) => run.Rabbit!.StartAgainAsync();
 }
 
-/// <summary>RabbitMQ is short of memory and blocks whoever publishes.</summary>
+/// <summary>RabbitMQ is low on memory and blocks all publishers.</summary>
 sealed class RabbitMemoryAlarm() : RabbitFault("RabbitMQ memory alarm", 35)
 {
     public override TimeSpan Hold => TimeSpan.FromSeconds(5);
@@ -152,7 +152,7 @@ sealed class RabbitQueueDeleted() : RabbitFault("RabbitMQ queues deleted", 45)
     }
 }
 
-/// <summary>An exchange leads to no queue any more: what is published there comes back.</summary>
+/// <summary>An exchange is no longer bound to a queue, so messages that are published to it are returned.</summary>
 sealed class RabbitTargetMissing() : RabbitFault("RabbitMQ target queue missing", 30)
 {
     public override TimeSpan Hold => TimeSpan.FromSeconds(4);
@@ -178,11 +178,11 @@ sealed class RabbitTargetMissing() : RabbitFault("RabbitMQ target queue missing"
 }
 
 /// <summary>
-/// The process is killed between a publish and its confirm, or between the confirm and what follows it.
+/// The process is killed between a publish and its confirm, or between the confirm and the next step.
 /// </summary>
 sealed class KilledAtHandOver(string name, string point) : RabbitFault(name, 35)
 {
-    protected override bool HoldsUpEvents => true;
+    protected override bool BlocksEvents => true;
 
     public override bool SaysWhenItStruck => true;
 
@@ -195,7 +195,7 @@ sealed class KilledAtHandOver(string name, string point) : RabbitFault(name, 35)
         await armed.ListeningAsync();
         await first.StopAsync(FaultRun.Deadline);
         if (await armed.ExitAsync(FaultRun.Deadline) != 128 + HostProcess.SigKill)
-            throw new InvalidOperationException($"the armed processor ended in another way:\n{armed.Tail(20)}");
+            throw new InvalidOperationException($"the armed processor exited without SIGKILL:\n{armed.Tail(20)}");
         run.Struck();
     }
 
@@ -203,8 +203,8 @@ sealed class KilledAtHandOver(string name, string point) : RabbitFault(name, 35)
 }
 
 /// <summary>
-/// A processor fails every record, attempt after attempt: each climbs the retry queues and ends as a dead letter;
-/// events-postgres does not notice.
+/// A processor fails every attempt of every record. Each record passes through the retry queues and becomes a dead
+/// letter. events-postgres is unaffected.
 /// </summary>
 sealed class EveryRecordFails() : RabbitFault("100 % transient failure of a processor", 40)
 {
@@ -229,14 +229,14 @@ sealed class EveryRecordFails() : RabbitFault("100 % transient failure of a proc
     public override Task InjectAsync(FaultRun run) => Task.CompletedTask;
 }
 
-/// <summary>The queues of one run, by their names.</summary>
-/// <param name="consumer">Whose retries they carry.</param>
+/// <summary>Inspects and breaks the RabbitMQ queues of one run.</summary>
+/// <param name="consumer">The consumer whose retries the queues carry.</param>
 sealed class HarmedQueues(FaultRun run, string consumer = "failing")
 {
     public string Work => $"{run.RabbitPrefix}pipeline.work";
     public string WorkQueue => $"{Work}.{consumer}";
 
-    /// <summary>Of long requests; only analyses have them.</summary>
+    /// <summary>The queues of long jobs. Only the analysis consumer has them.</summary>
     public IReadOnlyList<string> Jobs =>
         consumer == "analysis"
             ? [.. new[] { "high", "normal", "low" }.Select(p => $"{run.RabbitPrefix}pipeline.jobs.{p}")]
@@ -246,25 +246,25 @@ sealed class HarmedQueues(FaultRun run, string consumer = "failing")
     public string SecondRetry => $"{run.RabbitPrefix}pipeline.retry.1000";
     public string DeadLetters => $"{run.RabbitPrefix}dead-letters";
 
-    /// <summary>Waits until every queue exists and is empty, and stays so for two looks.</summary>
-    public async Task SettledAsync(TimeSpan within)
+    /// <summary>Waits until every queue exists and has been empty on more than 20 consecutive polls.</summary>
+    public async Task SettledAsync(TimeSpan usualTime)
     {
         await using var connection = await run.Rabbit!.ConnectAsync();
-        var quiet = 0;
+        var emptyPolls = 0;
         await Until.TrueAsync(
             "every queue is empty and every dead letter is published",
-            within,
+            usualTime,
             async () =>
             {
-                var waiting = await WaitingAsync(connection);
-                quiet = waiting == "" ? quiet + 1 : 0;
+                var waiting = await DescribePendingAsync(connection);
+                emptyPolls = waiting == "" ? emptyPolls + 1 : 0;
                 return waiting;
             },
-            _ => quiet > 20
+            _ => emptyPolls > 20
         );
     }
 
-    async Task<string> WaitingAsync(IConnection connection)
+    async Task<string> DescribePendingAsync(IConnection connection)
     {
         try
         {

@@ -3,7 +3,7 @@ using Pipeline.Support;
 
 namespace Pipeline.Faults.Catalogue;
 
-/// <summary>One record that makes the reading of it fail. It alone becomes a dead letter.</summary>
+/// <summary>One record makes parsing fail. Only that record becomes a dead letter.</summary>
 abstract class Poison(string name, int usualSeconds, string action, string reason) : Fault(name, usualSeconds)
 {
     protected const string Marker = "poison-user";
@@ -53,15 +53,16 @@ sealed class RecordThrows() : Poison("a record that throws", 15, "THROW", "proce
 }
 
 /// <summary>
-/// Every process that reads it ends; a supervisor starts the next. After six deaths it is a dead letter, unread.
+/// Every process that parses the record crashes and is restarted. After six crashes, the record becomes a dead letter
+/// without being parsed.
 /// </summary>
 sealed class RecordEndsTheProcess(string name, int usualSeconds, string action, (string, string)? setting = null)
     : Poison(name, usualSeconds, action, "killed_processor")
 {
-    const int DeathsMin = 6,
-        DeathsMax = 8;
+    const int CrashesMin = 6,
+        CrashesMax = 8;
 
-    int _deaths;
+    int _crashes;
 
     public override LoadShape FaultLoad => new() { BatchesPerSecond = 3, DirectPerSecond = 60 };
 
@@ -81,7 +82,7 @@ sealed class RecordEndsTheProcess(string name, int usualSeconds, string action, 
             {
                 if (run.Processors.HasExited)
                 {
-                    if (_deaths++ == 0)
+                    if (_crashes++ == 0)
                         run.Struck();
                     // The record can crash this process before it listens.
                     run.LaunchProcessors();
@@ -89,31 +90,31 @@ sealed class RecordEndsTheProcess(string name, int usualSeconds, string action, 
                 return await ReasonsAsync(run);
             },
             reasons => reasons.Contains("killed_processor"),
-            () => Task.FromResult($"; at least {Math.Min(_deaths, DeathsMax)} processes died")
+            () => Task.FromResult($"; at least {Math.Min(_crashes, CrashesMax)} processes crashed")
         );
         await run.Processors.ListeningAsync();
     }
 
     public override async Task CheckAsync(FaultRun run, Findings findings)
     {
-        Seeds.Say($"{_deaths} processes died");
+        Seeds.Say($"{_crashes} processes crashed");
         findings.Expect(
-            _deaths is >= DeathsMin and <= DeathsMax,
-            $"{_deaths} processes died, not {DeathsMin} to {DeathsMax}"
+            _crashes is >= CrashesMin and <= CrashesMax,
+            $"{_crashes} processes crashed, not {CrashesMin} to {CrashesMax}"
         );
         findings.Expect(
             await run.Database.ValueAsync<long>(
                 "SELECT count(*) FROM rev_1.offsets WHERE tries > 0 OR trying IS NOT NULL"
             ) == 0,
-            "a log is still held to be dangerous"
+            "a partition is still suspected of having a poison record"
         );
         await base.CheckAsync(run, findings);
     }
 }
 
 /// <summary>
-/// A tenant with a topic of its own floods it with events that can never be valid: all are dead letters of its own, and
-/// nobody else waits.
+/// A tenant floods its own topic with invalid events. They all become dead letters of that tenant, and other tenants
+/// aren't delayed.
 /// </summary>
 sealed class Flood() : Fault("flood of invalid events from one tenant", 25)
 {
@@ -166,7 +167,7 @@ sealed class Flood() : Fault("flood of invalid events from one tenant", 25)
             "SELECT count(*) FROM rev_1.dead_letters WHERE tenant = $1 AND reason = 'missing_field'",
             Tenant
         );
-        findings.Expect(dead == _sent, $"{dead} dead letters of the flood of {_sent}");
+        findings.Expect(dead == _sent, $"{dead} dead letters for {_sent} invalid events");
         await FenceLog.CheckNotHeldUpAsync(run, findings, _endedAt);
     }
 

@@ -5,13 +5,13 @@ using Pipeline.Support;
 namespace Pipeline.Faults.Catalogue;
 
 /// <summary>
-/// Requests of analyses beside the events, by Ingest and by the topic, of all kinds: short, long, invalid, cancelled,
-/// sent twice, two of one id. Whatever fails, each that was accepted ends once (<see cref="AnswerChecks"/>), and the
-/// queues of RabbitMQ are empty in the end.
+/// Adds analysis jobs to the event load, through Ingest and through the topic. They are short, long, invalid,
+/// cancelled, resent or conflicting. Whatever fails, each accepted job reaches exactly one final state (<see
+/// cref="AnswerChecks"/>), and RabbitMQ's queues are eventually empty.
 /// </summary>
 abstract class RequestFault(string name, int usualSeconds) : Fault($"requests: {name}", usualSeconds)
 {
-    /// <summary>What a median of a hundred values is estimated to take is more, and a sum is less.</summary>
+    /// <summary>A threshold between the estimated run times of a sum and of a median of 100 values.</summary>
     protected const string MediansAreLong = "00:00:00.0000102";
 
     protected const string Consumer = "analysis";
@@ -48,24 +48,24 @@ sealed class BrokerKilledUnderRequests() : RequestFault("broker killed and resta
 }
 
 /// <summary>
-/// The broker takes records and its answers are lost, for longer than Ingest waits for them: clients are told that
-/// nobody knows, rows are taken back, and the records are in the topic all the same. Each is executed once, whether it
-/// was asked for again or not.
+/// The broker appends records, but its acknowledgements are lost for longer than Ingest waits. Clients are told that
+/// the outcome is unknown, and the jobs' rows are removed, although the records are in the topic. Each job runs once,
+/// whether or not its client resends it.
 /// </summary>
 sealed class BrokerSaysNothingUnderRequests() : RequestFault("broker takes records and says nothing", 60)
 {
     /// <summary>
-    /// Longer than Ingest waits. Few records get through each time: the client sends no more than it may have
-    /// unanswered.
+    /// Longer than Ingest's delivery timeout. Few records get through each time, because the Kafka client limits its
+    /// in-flight requests.
     /// </summary>
-    static readonly TimeSpan Silence = TimeSpan.FromSeconds(5);
+    static readonly TimeSpan Outage = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// Events may take all the client's unanswered requests, so that no job gets through. The silence is therefore
+    /// Events can use all of the client's in-flight requests, so that no job gets through. The outage is therefore
     /// repeated until one has.
     /// </summary>
-    const int SilencesMin = 2,
-        SilencesMax = 12;
+    const int OutagesMin = 2,
+        OutagesMax = 12;
 
     long _executed;
 
@@ -82,37 +82,37 @@ sealed class BrokerSaysNothingUnderRequests() : RequestFault("broker takes recor
 
     public override async Task InjectAsync(FaultRun run)
     {
-        for (var i = 0; i < SilencesMin || (i < SilencesMax && await CountExecutedAsync(run) == 0); i++)
+        for (var i = 0; i < OutagesMin || (i < OutagesMax && await CountExecutedAsync(run) == 0); i++)
         {
-            await run.Kafka.Wire.SwallowAsync(0);
-            await Task.Delay(Silence);
+            await run.Kafka.Link.SwallowAsync(0);
+            await Task.Delay(Outage);
             await HealAsync(run);
             foreach (var host in (HostProcess[])[run.Ingest, run.Processors])
-                await Until.TrueAsync("the host has found its broker again", TimeSpan.FromSeconds(30), async () =>
+                await Until.TrueAsync("the host has reconnected to the broker", TimeSpan.FromSeconds(30), async () =>
                     (await HostView.LookAsync(host)).Field("dependencies.kafka.healthy") == "true"
                 );
         }
-        await run.Kafka.Wire.SwallowAsync(0);
+        await run.Kafka.Link.SwallowAsync(0);
         run.Struck();
     }
 
     public override async Task HealAsync(FaultRun run)
     {
-        // What waits on an old connection would wait for the client's own deadline, a minute.
-        await run.Kafka.Wire.CutAsync();
-        await run.Kafka.Wire.ClearAsync();
-        await run.Kafka.Wire.MendAsync();
+        // Otherwise, requests on an old connection would wait for the client's own timeout of one minute.
+        await run.Kafka.Link.CutAsync();
+        await run.Kafka.Link.ClearAsync();
+        await run.Kafka.Link.MendAsync();
     }
 
     public override async Task CheckAsync(FaultRun run, Findings findings)
     {
         var executed = await Until.TrueAsync(
-            "something is executed of which its client was told that nobody knows",
+            "a job with an unknown submission outcome has completed",
             TimeSpan.FromSeconds(60),
             () => CountExecutedAsync(run),
             n => n > 0
         );
-        Seeds.Say($"{executed} requests with an unknown outcome were executed by then");
+        Seeds.Say($"{executed} jobs with an unknown submission outcome had completed by then");
     }
 
     /// <summary>
@@ -148,8 +148,9 @@ sealed class PostgresStopsUnderRequests(string name, int signal) : RequestFault(
 }
 
 /// <summary>
-/// The connection breaks while a task's row is being committed: a request's by Ingest, its admission by who read it,
-/// its answer. By turns after the server has the statement, which it commits behind the client's back, and before.
+/// The connection breaks while a job's row is being committed: at its submission by Ingest, at its admission by the
+/// consumer, and with its result. The cut alternates between after the server has received the statement, which then
+/// commits without the client knowing, and before.
 /// </summary>
 sealed class CutInsideTaskCommit() : RequestFault("connection cut inside the commit of a task", 38)
 {
@@ -157,8 +158,9 @@ sealed class CutInsideTaskCommit() : RequestFault("connection cut inside the com
     const int AttemptsMax = 10;
 
     /// <summary>
-    /// Deferred, so that it runs at COMMIT: it holds a transaction up once, and notes which statements came through.
-    /// It skips Ingest's update of the position, whose row lock would delay the admission until it looks too old.
+    /// The trigger is deferred, so it runs at COMMIT. It delays each transaction once, and records which ones
+    /// committed. It skips Ingest's update of the position, whose row lock would delay the admission until it looks too
+    /// old.
     /// </summary>
     const string Install = """
         ALTER TABLE faults.settings ADD COLUMN task_delay_s real NOT NULL DEFAULT 0;
@@ -180,11 +182,11 @@ sealed class CutInsideTaskCommit() : RequestFault("connection cut inside the com
     const string Committing =
         "SELECT coalesce(max(pid), 0) FROM pg_stat_activity WHERE datname = current_database() AND state = 'active' AND wait_event = 'PgSleep' AND query_start > clock_timestamp() - interval '200 milliseconds' AND query LIKE $1";
 
-    /// <summary>A piece of each statement, and what it does.</summary>
-    static readonly (string Piece, string What)[] Statements =
+    /// <summary>A LIKE pattern for each statement, and the step that it performs.</summary>
+    static readonly (string Pattern, string Step)[] Statements =
     [
         ("%priority, runs, logged_at%", "admission"),
-        ("%result = g.result%", "answer"),
+        ("%result = g.result%", "result"),
         ("%VALUES ($1, $2, $3, $4, $5, 1,%", "submission"),
     ];
 
@@ -198,17 +200,17 @@ sealed class CutInsideTaskCommit() : RequestFault("connection cut inside the com
     public override async Task InjectAsync(FaultRun run)
     {
         await DelayAsync(run, CommitSeconds);
-        foreach (var (piece, what) in Statements)
+        foreach (var (pattern, step) in Statements)
         {
             // On a busy machine, a cut can come too late for its commit.
-            for (var attempt = 0; attempt < AttemptsMax && !_committed.Contains(what); attempt++)
-                await CutDuringCommitAsync(run, piece, what);
-            // Nothing of what is sent now reaches the server.
-            await run.PostgresWire.SwallowAsync(300, upstream: true);
+            for (var attempt = 0; attempt < AttemptsMax && !_committed.Contains(step); attempt++)
+                await CutDuringCommitAsync(run, pattern, step);
+            // From here on, nothing that is sent reaches the server.
+            await run.PostgresLink.SwallowAsync(300, upstream: true);
             await Task.Delay(350);
-            await run.PostgresWire.CutAsync();
-            await run.PostgresWire.ClearAsync();
-            await run.PostgresWire.MendAsync();
+            await run.PostgresLink.CutAsync();
+            await run.PostgresLink.ClearAsync();
+            await run.PostgresLink.MendAsync();
             await Task.Delay(run.Random.Next(1000, 2000));
         }
     }
@@ -219,22 +221,22 @@ sealed class CutInsideTaskCommit() : RequestFault("connection cut inside the com
     {
         findings.Expect(
             _committed.Count == Statements.Length,
-            $"not every statement was committed behind its client's back: only {string.Join(", ", _committed)}"
+            $"only these statements were committed after their connection was cut: {string.Join(", ", _committed)}"
         );
         return Task.CompletedTask;
     }
 
-    async Task CutDuringCommitAsync(FaultRun run, string piece, string what)
+    async Task CutDuringCommitAsync(FaultRun run, string pattern, string step)
     {
-        // The statement has reached the server, which does not look whether anybody waits for its answer.
+        // The statement has reached the server, which commits it even if the client has disconnected.
         var pid = await Until.TrueAsync(
-            $"an {what} is being committed",
+            $"a job's {step} is being committed",
             TimeSpan.FromSeconds(20),
-            () => run.Database.ValueAsync<int>(Committing, piece),
+            () => run.Database.ValueAsync<int>(Committing, pattern),
             p => p > 0
         );
         var before = DateTime.UtcNow;
-        await run.PostgresWire.CutAsync();
+        await run.PostgresLink.CutAsync();
         await Task.Delay(600);
         if (
             await run.Database.ValueAsync<long>(
@@ -243,8 +245,8 @@ sealed class CutInsideTaskCommit() : RequestFault("connection cut inside the com
                 before
             ) > 0
         )
-            _committed.Add(what);
-        await run.PostgresWire.MendAsync();
+            _committed.Add(step);
+        await run.PostgresLink.MendAsync();
         await Task.Delay(run.Random.Next(1000, 2000));
     }
 
@@ -253,14 +255,16 @@ sealed class CutInsideTaskCommit() : RequestFault("connection cut inside the com
 }
 
 /// <summary>
-/// Every request is long, one runs at a time, and hundreds wait in RabbitMQ's queues when it is killed.
+/// Every job is long, only one runs at a time, and hundreds are waiting in RabbitMQ's queues when it is killed.
 /// </summary>
 sealed class RabbitKilledUnderRequests() : RequestFault("RabbitMQ killed while long ones wait", 65)
 {
     const int Burst = 1000,
         WaitingMin = 250;
 
-    /// <summary>Far less than one place executes on a busy machine, so that the queue is the burst's.</summary>
+    /// <summary>
+    /// Far fewer jobs than one slot executes on a busy machine, so that only the burst fills the queue.
+    /// </summary>
     public override RequestShape Requests => new() { HttpPerSecond = 5, DirectPerSecond = 8 };
 
     public override bool SaysWhenItStruck => true;
@@ -282,7 +286,7 @@ sealed class RabbitKilledUnderRequests() : RequestFault("RabbitMQ killed while l
         var queues = new HarmedQueues(run, Consumer);
         run.FaultLoad.Requests!.Direct.SendMany(Burst);
         await Until.TrueAsync(
-            "long requests wait in RabbitMQ",
+            "long jobs wait in RabbitMQ",
             TimeSpan.FromSeconds(20),
             async () => (await Task.WhenAll(queues.Jobs.Select(queues.CountAsync))).Sum(n => n),
             n => n >= WaitingMin

@@ -4,25 +4,24 @@ using Pipeline.Faults.Requests;
 namespace Pipeline.Faults.Catalogue;
 
 /// <summary>
-/// Two processors; again and again one of them is killed at a moment of chance, with requests short and long under way,
-/// and started anew.
+/// Two processors run short and long jobs. One of them is repeatedly killed at a random moment and restarted.
 /// </summary>
 sealed class KilledAtRandomUnderRequests() : RequestFault("processors killed at random", 0)
 {
-    static TimeSpan Lasts => TimeSpan.FromSeconds(Selection.IsAll ? 120 : 30);
+    static TimeSpan Duration => TimeSpan.FromSeconds(Selection.IsAll ? 120 : 30);
 
-    public override int UsualSeconds => (int)Lasts.TotalSeconds + 40;
+    public override int UsualSeconds => (int)Duration.TotalSeconds + 40;
 
     public override IReadOnlyList<Sign> Signs => [Sign.Silent(Sign.Processors)];
 
     public override async Task InjectAsync(FaultRun run) =>
-        Seeds.Say($"{await KilledAtRandom.KillAsync(run, Lasts)} kills");
+        Seeds.Say($"{await KilledAtRandom.KillAsync(run, Duration)} kills");
 }
 
 /// <summary>
-/// Ingest is killed while the broker's acknowledgements are awaited: rows are there, of which the records never came to
-/// the topic (what is sent to the broker is lost), and then others, of which they did (its answers are lost). Clients
-/// that ask again have their request executed once; what nobody asks for again is given up as <c>not_read</c>.
+/// Ingest is killed while it waits for the broker's acknowledgements. This leaves rows whose records never reached the
+/// topic (the produce requests were lost), and rows whose records did (the responses were lost). A job that is resent
+/// runs once. A job that has no record and isn't resent is abandoned as <c>not_read</c>.
 /// </summary>
 sealed class IngestKilledUnderRequests() : RequestFault("Ingest killed between a request's row and its record", 75)
 {
@@ -49,10 +48,10 @@ sealed class IngestKilledUnderRequests() : RequestFault("Ingest killed between a
     {
         foreach (var recordIsLost in (bool[])[true, false, true])
         {
-            await run.Kafka.Wire.SwallowAsync(0, upstream: recordIsLost);
+            await run.Kafka.Link.SwallowAsync(0, upstream: recordIsLost);
             _rows += (int)
                 await Until.TrueAsync(
-                    "requests wait for the broker",
+                    "submissions wait for the broker",
                     TimeSpan.FromSeconds(20),
                     () => run.Database.ValueAsync<long>("SELECT count(*) FROM control.tasks WHERE state = 1"),
                     n => n >= RowsMin
@@ -60,7 +59,7 @@ sealed class IngestKilledUnderRequests() : RequestFault("Ingest killed between a
             await run.Ingest.KillAsync();
             if (run.StruckAt == 0)
                 run.Struck();
-            await run.Kafka.Wire.ClearAsync();
+            await run.Kafka.Link.ClearAsync();
             await Task.Delay(400);
             await run.StartIngestAsync();
             await Task.Delay(run.Random.Next(1500, 3000));
@@ -71,7 +70,7 @@ sealed class IngestKilledUnderRequests() : RequestFault("Ingest killed between a
     {
         Seeds.Say($"{_rows} rows waited for their records when Ingest was killed");
         await Until.TrueAsync(
-            "rows without a record are given up",
+            "jobs without a record are abandoned",
             TimeSpan.FromSeconds(60),
             () => run.Database.ValueAsync<long>("SELECT count(*) FROM control.tasks WHERE error_code = 'not_read'"),
             n => n > 0
@@ -80,8 +79,8 @@ sealed class IngestKilledUnderRequests() : RequestFault("Ingest killed between a
 }
 
 /// <summary>
-/// Workers of Python are killed while they execute, about one a second: each costs its own request an attempt, and no
-/// request its answer.
+/// Python workers are killed during execution, about once a second. Each kill costs the running job one attempt, but
+/// every job still gets its result.
 /// </summary>
 sealed class PythonKilledUnderRequests() : RequestFault("Python workers killed", 40)
 {
@@ -104,9 +103,7 @@ sealed class PythonKilledUnderRequests() : RequestFault("Python workers killed",
     public override IReadOnlyList<Sign> Signs =>
         [Sign.Grows(Sign.Processors, "pipeline_analysis_executions_total", "outcome=\"worker_crashed\"")];
 
-    /// <summary>
-    /// One that is hit five times in a row would be a matter of chance; eight times is none any more.
-    /// </summary>
+    /// <summary>A job could be hit five times in a row by chance, but eight times is very unlikely.</summary>
     public override (string, string)[] ProcessorsSettings =>
         [
             .. base.ProcessorsSettings,
@@ -132,9 +129,11 @@ sealed class PythonKilledUnderRequests() : RequestFault("Python workers killed",
         );
     }
 
-    /// <summary>Python imports its libraries first; until then attempts fail, of which each request has so many.</summary>
+    /// <summary>
+    /// Python first imports its libraries. Until then, attempts fail, and each job has a limited number of them.
+    /// </summary>
     public override Task ReadyAsync(FaultRun run) =>
-        Until.TrueAsync("workers of Python are there", TimeSpan.FromSeconds(30), () =>
+        Until.TrueAsync("Python workers are running", TimeSpan.FromSeconds(30), () =>
             PythonWorkers.Of(run.Processors.Id).Count > 0
         );
 

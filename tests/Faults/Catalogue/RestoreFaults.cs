@@ -3,7 +3,7 @@ using Pipeline.Support;
 
 namespace Pipeline.Faults.Catalogue;
 
-/// <summary>A server goes back to an earlier copy of its files while the hosts keep running.</summary>
+/// <summary>A server is restored from an earlier copy of its files while the hosts keep running.</summary>
 abstract class RestoreFault(string name, int usualSeconds) : Fault(name, usualSeconds)
 {
     public override Need Needs => Need.Influx;

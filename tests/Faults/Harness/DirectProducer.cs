@@ -5,7 +5,8 @@ using Pipeline.Support;
 namespace Pipeline.Faults.Harness;
 
 /// <summary>
-/// A back end that publishes to the topic itself, at a steady rate: a few records twice, a few invalid.
+/// A back end that publishes directly to the topic at a steady rate. A few records are duplicates, and a few are
+/// invalid.
 /// </summary>
 sealed class DirectProducer : IDisposable
 {
@@ -29,12 +30,12 @@ sealed class DirectProducer : IDisposable
             .Build();
     }
 
-    public async Task RunAsync(CancellationToken stop)
+    public async Task RunAsync(CancellationToken cancellationToken)
     {
         using var timer = new PeriodicTimer(Slice);
         try
         {
-            while (await timer.WaitForNextTickAsync(stop))
+            while (await timer.WaitForNextTickAsync(cancellationToken))
                 for (var left = _shape.DirectPerSecond * Slice.TotalSeconds; left > 0; left--)
                 {
                     var e = _traffic.Next(named: true, _shape.InvalidShare);
@@ -45,7 +46,7 @@ sealed class DirectProducer : IDisposable
         }
         catch (OperationCanceledException)
         {
-            // The load is over.
+            // The load was stopped.
         }
     }
 

@@ -3,15 +3,19 @@ using Pipeline.Faults.Requests;
 
 namespace Pipeline.Faults.Harness;
 
-/// <summary>FaultLoad, inject, hold, heal, wait for quiescence, check.</summary>
+/// <summary>
+/// Runs one fault: starts the load, injects, holds and heals the fault, waits until idle, and checks the result.
+/// </summary>
 sealed class FaultCourse(Lane lane, Fault fault, int seed)
 {
     static readonly TimeSpan AfterHealing = TimeSpan.FromSeconds(1.5),
         GiveUpAfter = TimeSpan.FromSeconds(90);
 
-    /// <summary>Stored before anything goes wrong, so that the fault meets a pipeline at work.</summary>
-    const int PassedFirst = 400,
-        EndedFirst = 60;
+    /// <summary>
+    /// The offsets stored and jobs finished before the injection, so that the fault hits a working pipeline.
+    /// </summary>
+    const int WarmUpOffsets = 400,
+        WarmUpJobs = 60;
 
     readonly Findings _findings = new();
 
@@ -19,7 +23,7 @@ sealed class FaultCourse(Lane lane, Fault fault, int seed)
     {
         try
         {
-            return await FollowAsync();
+            return await RunStepsAsync();
         }
         finally
         {
@@ -27,83 +31,83 @@ sealed class FaultCourse(Lane lane, Fault fault, int seed)
         }
     }
 
-    async Task<CourseReport> FollowAsync()
+    async Task<CourseReport> RunStepsAsync()
     {
         var started = Stopwatch.GetTimestamp();
-        var random = new Random(HashCode(seed, fault.Name));
+        var random = new Random(StableHash(seed, fault.Name));
         await using var run = await FaultRun.CreateAsync(lane, fault, random);
         await using var resources = new Resources(() => run.Hosts);
         try
         {
-            return await FollowAsync(run, resources, started);
+            return await RunStepsAsync(run, resources, started);
         }
         catch (Exception)
         {
             foreach (var host in (string[])[Sign.Processors, Sign.Ingest])
                 Seeds.Say(
-                    $"/health of {host} then: {(await HostView.LookAsync(run.HostOf(host))).Health?.GetRawText() ?? "no answer"}"
+                    $"/health of {host} at the time of the failure: {(await HostView.LookAsync(run.HostOf(host))).Health?.GetRawText() ?? "no response"}"
                 );
             await lane.MendAsync();
             throw;
         }
     }
 
-    async Task<CourseReport> FollowAsync(FaultRun run, Resources resources, long started)
+    async Task<CourseReport> RunStepsAsync(FaultRun run, Resources resources, long started)
     {
-        // 1. A pipeline at work.
+        // 1. Start the pipeline and the load.
         await fault.PrepareAsync(run);
         await run.StartHostsAsync();
         await fault.ReadyAsync(run);
         run.FaultLoad.Begin();
-        await run.PassedAtLeastAsync(PassedFirst);
+        await run.PassedAtLeastAsync(WarmUpOffsets);
         if (run.FaultLoad.Requests is { } requests)
-            await requests.EndedAtLeastAsync(EndedFirst, GiveUpAfter);
+            await requests.EndedAtLeastAsync(WarmUpJobs, GiveUpAfter);
         await run.ConsumersRunningAsync();
         run.AtWork();
         await Task.Delay(run.Random.Next(200, 1000));
-        // 2. The fault, until it was seen everywhere and long enough.
-        using var signs = new SignWatch(run, fault.Signs);
-        await StrikeAsync(run, signs);
-        // 3. Healing: from here on the time of recovery counts.
+        // 2. Inject the fault, and hold it for its minimum duration and until all signals are seen.
+        using var signals = new SignWatch(run, fault.Signs);
+        await InjectAndHoldAsync(run, signals);
+        // 3. Heal the fault, and measure the recovery time.
         run.Healing();
         await fault.HealAsync(run);
         if (run.HealedAt == 0)
             run.Healed();
         var recovery = await RecoverAsync(run, run.HealedAt);
-        // 4. Nothing moves any more.
+        // 4. The pipeline is idle. Check the result.
         await fault.CheckAsync(run, _findings);
         var stored = await CheckAsync(run, resources);
-        var answers = run.FaultLoad.Requests is null ? null : await CheckRequestsAsync(run, run.FaultLoad.Requests);
-        foreach (var (sign, after) in signs.Seen)
-            _findings.Expect(after is not null, $"never visible: {sign.Host} {sign.Text}");
+        var jobs = run.FaultLoad.Requests is null ? null : await CheckRequestsAsync(run, run.FaultLoad.Requests);
+        foreach (var (signal, after) in signals.Seen)
+            _findings.Expect(after is not null, $"never visible: {signal.Host} {signal.Text}");
         return new CourseReport(
             fault.Name,
             seed,
             run.Ledger.Read(),
             stored,
             recovery,
-            [.. signs.Seen],
+            [.. signals.Seen],
             resources.ToString(),
             Stopwatch.GetElapsedTime(started),
             _findings.List
         )
         {
-            Requests = answers,
+            Requests = jobs,
         };
     }
 
-    /// <summary>Not that of the runtime, which differs from process to process.</summary>
-    static int HashCode(int seed, string name) => name.Aggregate(seed, (hash, c) => unchecked((hash * 31) + c));
+    /// <summary>A stable hash. The runtime's string hash differs between processes.</summary>
+    static int StableHash(int seed, string name) => name.Aggregate(seed, (hash, c) => unchecked((hash * 31) + c));
 
-    async Task StrikeAsync(FaultRun run, SignWatch signs)
+    async Task InjectAndHoldAsync(FaultRun run, SignWatch signals)
     {
-        await signs.BeginAsync();
+        await signals.BeginAsync();
         var injecting = fault.InjectAsync(run);
-        // One that is brought about step by step says itself when it has struck.
+        // A fault that is injected in several steps reports itself when it takes effect.
         if (!fault.SaysWhenItStruck)
             run.Struck();
         await injecting;
-        await Task.WhenAll(signs.EndedAsync(), Task.Delay(fault.Hold));
+        await Task.WhenAll(signals.EndedAsync(), Task.Delay(fault.Hold));
         await fault.WaitForEffectsAsync(run);
     }
 
@@ -130,7 +134,9 @@ sealed class FaultCourse(Lane lane, Fault fault, int seed)
         return Stopwatch.GetElapsedTime(healed);
     }
 
-    /// <summary>Requests that do not end are a finding, and the checks say which they are.</summary>
+    /// <summary>
+    /// Jobs that don't finish are a finding and not an exception, so that the checks can identify them.
+    /// </summary>
     async Task EndedAsync(RequestLoad? load, string[]? ids)
     {
         try
@@ -146,9 +152,9 @@ sealed class FaultCourse(Lane lane, Fault fault, int seed)
     async Task<Stored> CheckAsync(FaultRun run, Resources resources)
     {
         var stored = await Stored.ReadAsync(run.Database);
-        var word = run.Ledger.Read();
-        stored.CheckSets(word, _findings);
-        if (stored.Missing(word) is { Count: > 0 } missing)
+        var sent = run.Ledger.Read();
+        stored.CheckSets(sent, _findings);
+        if (stored.Missing(sent) is { Count: > 0 } missing)
             _findings.Add(await LostEvents.TraceAsync(run, missing));
         await stored.CheckActivityAsync(run.Database, _findings);
         _findings.AddRange(await FenceLog.BreachesAsync(run.Database));
@@ -164,7 +170,7 @@ sealed class FaultCourse(Lane lane, Fault fault, int seed)
         return stored;
     }
 
-    /// <returns>In words, what clients were told and what came of it.</returns>
+    /// <returns>A summary of the clients' responses and the jobs' outcomes.</returns>
     async Task<string> CheckRequestsAsync(FaultRun run, RequestLoad load)
     {
         try
@@ -175,13 +181,13 @@ sealed class FaultCourse(Lane lane, Fault fault, int seed)
         {
             _findings.Add(e.Message);
         }
-        var (answers, word) = (await Answers.ReadAsync(run), load.Ledger.Told.Read());
-        new AnswerChecks(load.Ledger, answers, _findings).Run(load.Shape.UnreadEnds);
-        return $"{word.Ok.Count} ok, {word.Refused.Count} refused, {word.Unknown.Count} unknown: {answers}";
+        var (jobs, sent) = (await Answers.ReadAsync(run), load.Ledger.Told.Read());
+        new AnswerChecks(load.Ledger, jobs, _findings).Run(load.Shape.UnreadEnds);
+        return $"{sent.Ok.Count} ok, {sent.Refused.Count} rejected, {sent.Unknown.Count} unknown: {jobs}";
     }
 }
 
-/// <summary>One line of the table that a run leaves.</summary>
+/// <summary>One row of the test run's report.</summary>
 sealed record CourseReport(
     string Fault,
     int Seed,
@@ -195,9 +201,9 @@ sealed record CourseReport(
 )
 {
     public const string Head =
-        "| fault | seed | ok | refused | unknown | stored | dead letters | duplicates | requests | recovery s | visible by (s) | took s | verdict |\n| --- | --: | --: | --: | --: | --: | --: | --: | --- | --: | --- | --: | --- |";
+        "| fault | seed | ok | rejected | unknown | stored | dead letters | duplicates | requests | recovery s | visible by (s) | took s | verdict |\n| --- | --: | --: | --: | --: | --: | --: | --: | --- | --: | --- | --: | --- |";
 
-    /// <summary>What became of requests; null where there were none.</summary>
+    /// <summary>The summary of the analysis jobs, or null if there were none.</summary>
     public string? Requests { get; init; }
 
     public override string ToString() =>

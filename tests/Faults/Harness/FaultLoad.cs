@@ -2,7 +2,9 @@ using Pipeline.Faults.Requests;
 
 namespace Pipeline.Faults.Harness;
 
-/// <summary>Clients of both kinds, from a moment to another.</summary>
+/// <summary>
+/// The load of a run: HTTP clients and direct Kafka producers, which are started and stopped together.
+/// </summary>
 sealed class FaultLoad(FaultRun run) : IAsyncDisposable
 {
     readonly CancellationTokenSource _stop = new();
@@ -19,7 +21,7 @@ sealed class FaultLoad(FaultRun run) : IAsyncDisposable
     public DirectProducer Direct { get; } =
         new(run.Brokers, run.Topic.Name, run.Ledger, run.Fault.FaultLoad, new Random(run.Random.Next()));
 
-    /// <summary>Null where the fault has none.</summary>
+    /// <summary>Null if the fault sends no analysis jobs.</summary>
     public RequestLoad? Requests { get; } = run.Fault.Requests is { } shape ? new RequestLoad(run, shape) : null;
 
     public void Begin() =>
@@ -29,15 +31,15 @@ sealed class FaultLoad(FaultRun run) : IAsyncDisposable
             Requests?.RunAsync(_stop.Token) ?? Task.CompletedTask
         );
 
-    /// <summary>Sends nothing new; what waits to be sent again has this long.</summary>
-    public async Task EndAsync(TimeSpan within)
+    /// <summary>Stops sending new data, and gives pending retries this long to finish.</summary>
+    public async Task EndAsync(TimeSpan timeout)
     {
         await _stop.CancelAsync();
         await _running;
         await Task.WhenAll(
-            _http.SettleAsync(within),
+            _http.SettleAsync(timeout),
             Direct.SettleAsync(),
-            Requests?.SettleAsync(within) ?? Task.CompletedTask
+            Requests?.SettleAsync(timeout) ?? Task.CompletedTask
         );
     }
 

@@ -9,7 +9,8 @@ using Pipeline.Support;
 namespace Pipeline.Faults.Harness;
 
 /// <summary>
-/// The pipeline that one fault strikes: its own topic, database, bucket, group and hosts, on the lane's servers.
+/// The pipeline that one fault is injected into. It has its own topic, database, bucket, consumer group and hosts, on
+/// the lane's servers.
 /// </summary>
 sealed class FaultRun : IAsyncDisposable
 {
@@ -19,7 +20,7 @@ sealed class FaultRun : IAsyncDisposable
     public static readonly TimeSpan Deadline = TimeSpan.FromMinutes(2);
 
     const int LinesShown = 60;
-    static readonly TimeSpan Within = TimeSpan.FromSeconds(60);
+    static readonly TimeSpan DefaultUsualTime = TimeSpan.FromSeconds(60);
 
     readonly Dictionary<string, HostProcess> _current = [];
     readonly List<HostProcess> _hosts = [];
@@ -33,7 +34,7 @@ sealed class FaultRun : IAsyncDisposable
     public Random Random { get; }
     public TestTopic Topic { get; private set; } = null!;
 
-    /// <summary>Topics of analyses, where the fault has requests.</summary>
+    /// <summary>The topics of analysis jobs, if the fault sends any.</summary>
     public TestTopic? Requests { get; private set; }
 
     /// <inheritdoc cref="Requests"/>
@@ -45,29 +46,29 @@ sealed class FaultRun : IAsyncDisposable
     public Ledger Ledger { get; } = new();
     public FaultLoad FaultLoad { get; private set; } = null!;
     public OwnRabbit? Rabbit { get; private set; }
-    public Wire? RabbitWire { get; private set; }
+    public ProxyLink? RabbitLink { get; private set; }
 
-    /// <summary>Stands before the name of every queue of this run.</summary>
+    /// <summary>The prefix of every queue name in this run.</summary>
     public string RabbitPrefix => $"{_id}.";
 
     public string DatabaseName => _id;
     public string Brokers { get; private set; } = "";
 
-    /// <summary>What faults of the one broker strike: the broker itself and the hosts' way to it.</summary>
-    public (OwnKafka Broker, Wire Wire) Kafka { get; private set; }
+    /// <summary>The targets of single-broker faults: the broker, and the hosts' link to it.</summary>
+    public (OwnKafka Broker, ProxyLink Link) Kafka { get; private set; }
 
     public OwnKafka? Cluster { get; private set; }
-    public Wire PostgresWire { get; private set; } = null!;
+    public ProxyLink PostgresLink { get; private set; } = null!;
     public OwnPostgres Postgres { get; private set; } = null!;
     public OwnInflux? InfluxServer { get; private set; }
-    public Wire? InfluxWire { get; private set; }
+    public ProxyLink? InfluxLink { get; private set; }
 
-    /// <summary>When the fault struck; 0 before.</summary>
+    /// <summary>When the fault took effect, or 0 if it hasn't yet.</summary>
     public long StruckAt { get; private set; }
 
     public DateTime StruckAtUtc { get; private set; }
 
-    /// <summary>From when on the pipeline was at work without a fault.</summary>
+    /// <summary>When the pipeline began to work normally, before the fault.</summary>
     public DateTime AtWorkUtc { get; private set; }
 
     public void AtWork() => AtWorkUtc = DateTime.UtcNow;
@@ -75,18 +76,18 @@ sealed class FaultRun : IAsyncDisposable
     public void Struck() => (StruckAt, StruckAtUtc) = (Stopwatch.GetTimestamp(), DateTime.UtcNow);
 
     /// <summary>
-    /// Until when the fault lasted for sure: healing begins, which may itself cost the machine a lot.
+    /// When healing began. The fault was certainly active until then, and healing itself can load the machine heavily.
     /// </summary>
     public DateTime HealingAtUtc { get; private set; }
 
     public void Healing() => HealingAtUtc = DateTime.UtcNow;
 
-    /// <summary>When the fault was taken away; 0 before.</summary>
+    /// <summary>When the fault was healed, or 0 if it hasn't been yet.</summary>
     public long HealedAt { get; private set; }
 
     public void Healed() => HealedAt = Stopwatch.GetTimestamp();
 
-    /// <summary>Where HTTP clients reach Ingest; a fault may stand in between.</summary>
+    /// <summary>The address at which HTTP clients reach Ingest. A fault can replace it with a proxy's.</summary>
     public Func<Uri?> IngestAddress { get; set; }
 
     public IReadOnlyList<HostProcess> Hosts
@@ -107,12 +108,12 @@ sealed class FaultRun : IAsyncDisposable
     public static async Task<FaultRun> CreateAsync(Lane lane, Fault fault, Random random)
     {
         var run = new FaultRun(lane, fault, random);
-        await Task.WhenAll(run.MakeTopicAsync(), run.MakeDatabaseAsync(), run.FindStoresAsync());
+        await Task.WhenAll(run.CreateTopicsAsync(), run.CreateDatabaseAsync(), run.StartOptionalServersAsync());
         run.FaultLoad = new FaultLoad(run);
         return run;
     }
 
-    async Task MakeTopicAsync()
+    async Task CreateTopicsAsync()
     {
         if (Fault.Needs.HasFlag(Need.Cluster))
         {
@@ -131,33 +132,33 @@ sealed class FaultRun : IAsyncDisposable
         Results = await TestTopic.CreateAsync(_id + ".results", Partitions, Brokers);
     }
 
-    async Task MakeDatabaseAsync()
+    async Task CreateDatabaseAsync()
     {
-        (Postgres, PostgresWire) = (await Lane.Postgres, await Lane.PostgresWire);
+        (Postgres, PostgresLink) = (await Lane.Postgres, await Lane.PostgresLink);
         Database = await Lane.NewDatabaseAsync(_id, await Fault.TablespaceAsync(Lane));
         Watch = new ConservationWatch(Database);
     }
 
-    async Task FindStoresAsync()
+    async Task StartOptionalServersAsync()
     {
         if (Fault.Needs.HasFlag(Need.Rabbit))
-            (Rabbit, RabbitWire) = await Lane.Rabbit;
+            (Rabbit, RabbitLink) = await Lane.Rabbit;
         if (Fault.Needs.HasFlag(Need.Influx))
         {
-            (InfluxServer, InfluxWire) = await Lane.Influx;
+            (InfluxServer, InfluxLink) = await Lane.Influx;
             Influx = await InfluxServer.NewStoreAsync();
         }
     }
 
-    /// <summary>The processes that the load meets; a fault may start more, or start them later.</summary>
+    /// <summary>Starts the initial hosts. A fault can start more later.</summary>
     public async Task StartHostsAsync()
     {
-        // A topic on three brokers is the processors' to make. These brokers make one for whoever asks and does not say
-        // otherwise: an Ingest that is there before must not get it.
+        // On three brokers, the processors must create the topic. These brokers auto-create a topic unless the client
+        // opts out, so Ingest starts first, to show that it doesn't cause that.
         if (Cluster is not null)
         {
             await StartIngestAsync();
-            await Until.TrueAsync("ingest has asked for the topic", Within, async () =>
+            await Until.TrueAsync("ingest has requested the topic's metadata", DefaultUsualTime, async () =>
                 (await HostView.LookAsync(Ingest)).Field("dependencies.kafka.healthy") == "false"
             );
             await StartProcessorsAsync();
@@ -167,7 +168,7 @@ sealed class FaultRun : IAsyncDisposable
         {
             await Task.WhenAll(StartIngestAsync(), StartProcessorsAsync());
         }
-        await Until.TrueAsync("ingest is ready", Within, async () =>
+        await Until.TrueAsync("ingest is ready", DefaultUsualTime, async () =>
             (await HostView.LookAsync(Ingest)).Field("status") is "\"healthy\"" or "\"degraded\""
         );
     }
@@ -182,7 +183,7 @@ sealed class FaultRun : IAsyncDisposable
 
     /// <summary>Waits for all partitions and consumers, which can start far apart on a busy machine.</summary>
     public Task ConsumersRunningAsync() =>
-        Until.TrueAsync("the consumers are processing all partitions", Within, async () =>
+        Until.TrueAsync("the consumers are processing all partitions", DefaultUsualTime, async () =>
         {
             var view = await HostView.LookAsync(Processors);
             bool IsRunning(string consumer) => view.PartitionsIn("running", consumer).Count() >= Partitions;
@@ -213,7 +214,7 @@ sealed class FaultRun : IAsyncDisposable
             [.. ProcessorsSettings(), .. Fault.ProcessorsSettings, .. settings]
         );
 
-    /// <summary>Starts a processor that may die before it listens; it becomes the current one.</summary>
+    /// <summary>Starts a processor that may crash before it listens. It becomes the current one.</summary>
     public HostProcess LaunchProcessors(params (string, string)[] settings) =>
         Launch(
             Sign.Processors,
@@ -221,7 +222,7 @@ sealed class FaultRun : IAsyncDisposable
             [.. ProcessorsSettings(), .. Fault.ProcessorsSettings, .. settings]
         );
 
-    /// <summary>Starts one beside the current one.</summary>
+    /// <summary>Starts an additional processor, without changing the current one.</summary>
     public HostProcess LaunchMoreProcessors()
     {
         var current = Processors;
@@ -251,7 +252,7 @@ sealed class FaultRun : IAsyncDisposable
 
     (string, string)[] IngestSettings() =>
         [
-            .. Common(),
+            .. CommonSettings(),
             ("Pipeline__Kafka__EventsTopic", Topic.Name),
             .. Requests is null
                 ? []
@@ -260,7 +261,7 @@ sealed class FaultRun : IAsyncDisposable
 
     (string, string)[] ProcessorsSettings() =>
         [
-            .. Common(),
+            .. CommonSettings(),
             ("Pipeline__Kafka__EventTopics__0__Name", Topic.Name),
             ("Pipeline__Kafka__GroupPrefix", _id + "."),
             ("Pipeline__Kafka__SessionTimeout", "00:00:06"),
@@ -270,7 +271,7 @@ sealed class FaultRun : IAsyncDisposable
                 ? []
                 : (ReadOnlySpan<(string, string)>)
                     [
-                        ("Pipeline__RabbitMq__Uri", OwnRabbit.UriAt(RabbitWire!.Port)),
+                        ("Pipeline__RabbitMq__Uri", OwnRabbit.UriAt(RabbitLink!.Port)),
                         ("Pipeline__RabbitMq__Prefix", RabbitPrefix),
                     ],
             .. Requests is null
@@ -286,7 +287,7 @@ sealed class FaultRun : IAsyncDisposable
                 ? []
                 : Influx
                     .Settings.Select(s => (s.Key, s.Value))
-                    .Append(("Pipeline__Influx__Url", $"http://127.0.0.1:{InfluxWire!.Port}")),
+                    .Append(("Pipeline__Influx__Url", $"http://127.0.0.1:{InfluxLink!.Port}")),
         ];
 
     string Roles() =>
@@ -303,13 +304,13 @@ sealed class FaultRun : IAsyncDisposable
             ).OfType<string>()
         );
 
-    (string, string)[] Common() =>
+    (string, string)[] CommonSettings() =>
         [
-            ("Pipeline__Kafka__BootstrapServers", Kafka.Wire is null ? Brokers : $"127.0.0.1:{Kafka.Wire.Port}"),
-            ("Pipeline__Postgres__ConnectionString", OwnPostgres.UriAt(PostgresWire.Port, _id)),
+            ("Pipeline__Kafka__BootstrapServers", Kafka.Link is null ? Brokers : $"127.0.0.1:{Kafka.Link.Port}"),
+            ("Pipeline__Postgres__ConnectionString", OwnPostgres.UriAt(PostgresLink.Port, _id)),
         ];
 
-    /// <summary>How many offsets are stored; -1 while the store does not say.</summary>
+    /// <summary>Counts the stored offsets. Returns -1 if the query fails.</summary>
     public async Task<long> PassedAsync()
     {
         try
@@ -326,13 +327,13 @@ sealed class FaultRun : IAsyncDisposable
 
     public Task<Dictionary<int, long>> EndsAsync() => EndsAsync(Topic);
 
-    /// <summary>A log's ends; asked again while a broker is not quite back.</summary>
+    /// <summary>Returns the topic's end offsets, and retries while a broker is still recovering.</summary>
     public async Task<Dictionary<int, long>> EndsAsync(TestTopic topic)
     {
         var ends = new Dictionary<int, long>();
         await Until.TrueAsync(
-            "the broker tells the log's ends",
-            Within,
+            "the broker returns the end offsets",
+            DefaultUsualTime,
             async () =>
             {
                 try
@@ -374,14 +375,14 @@ sealed class FaultRun : IAsyncDisposable
             .ToDictionary(r => r.Partition.Value, r => r.Offset.Value);
     }
 
-    public Task PassedAtLeastAsync(long offsets, TimeSpan? within = null) =>
-        Until.TrueAsync($"{offsets} offsets are stored", within ?? Within, PassedAsync, passed => passed >= offsets);
+    public Task PassedAtLeastAsync(long offsets, TimeSpan? usualTime = null) =>
+        Until.TrueAsync($"{offsets} offsets are stored", usualTime ?? DefaultUsualTime, PassedAsync, passed => passed >= offsets);
 
-    /// <summary>Waits until every partition is stored up to these ends.</summary>
-    public Task StoredUpToAsync(Dictionary<int, long> ends, TimeSpan within, string? topic = null) =>
+    /// <summary>Waits until every partition is stored up to these end offsets.</summary>
+    public Task StoredUpToAsync(Dictionary<int, long> ends, TimeSpan usualTime, string? topic = null) =>
         Until.TrueAsync(
             "every partition is stored up to its end",
-            within,
+            usualTime,
             async () =>
             {
                 try

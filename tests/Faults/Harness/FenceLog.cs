@@ -3,14 +3,14 @@ using Pipeline.Support;
 namespace Pipeline.Faults.Harness;
 
 /// <summary>
-/// A record of every committed change of an offsets row, written by a trigger of the test's own within the same
-/// transaction: what the fence promises can be checked afterwards, and how long each offset waited.
+/// An audit log of every committed change to an offsets row, written by a test trigger in the same transaction. It
+/// shows afterward whether fencing worked, and how long each offset waited.
 /// </summary>
 static class FenceLog
 {
     /// <summary>
-    /// Deferred, so that it runs at COMMIT: its time is that of the commit. Its settings let a fault hold up every
-    /// commit, or fail it.
+    /// The trigger is deferred, so it runs at COMMIT and records the commit time. Its settings let a fault delay or
+    /// fail every commit.
     /// </summary>
     public const string Install = """
         CREATE SCHEMA faults;
@@ -38,7 +38,7 @@ static class FenceLog
         CREATE CONSTRAINT TRIGGER faults_note AFTER INSERT OR UPDATE ON rev_1.offsets DEFERRABLE INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION faults.note();
         """;
 
-    const string Breaches = """
+    const string ViolationsSql = """
         WITH changes AS (SELECT *, lag(epoch) OVER w AS before_epoch, lag(next) OVER w AS before_next FROM faults.commits WINDOW w AS (PARTITION BY log_id ORDER BY seq))
         SELECT format('log %s, change %s: epoch %s after %s, offset %s to %s after %s, written by session %s while %s owned it', log_id, seq, epoch, before_epoch, old_next, next, before_next, writer_pid, owner_pid)
         FROM changes WHERE epoch < before_epoch OR old_epoch <> before_epoch OR old_next <> before_next OR next < old_next
@@ -46,7 +46,7 @@ static class FenceLog
         """;
 
     /// <summary>
-    /// From the broker's time of a stored event to the commit that stored it, ms: the percentile asked for.
+    /// The given percentile of the time from an event's broker timestamp to the commit that stored it, in milliseconds.
     /// </summary>
     const string Delays = """
         SELECT coalesce(percentile_disc($1) WITHIN GROUP (ORDER BY extract(epoch FROM c.at - e.logged_at) * 1000), 0)::float8
@@ -60,18 +60,18 @@ static class FenceLog
         """;
 
     /// <summary>
-    /// Changes that the fence must not have let through: an epoch that fell, an offset that jumped, a writer that was
-    /// not the owner.
+    /// Returns changes that fencing should have prevented: a decreasing epoch, an offset that jumped, or a write by a
+    /// session other than the owner.
     /// </summary>
     public static Task<List<string>> BreachesAsync(TestDatabase database) =>
-        database.RowsAsync(Breaches, r => r.GetString(0));
+        database.RowsAsync(ViolationsSql, r => r.GetString(0));
 
     static async Task<TimeSpan> DelayAsync(FaultRun run, DateTime from, DateTime to) =>
         TimeSpan.FromMilliseconds(await run.Database.ValueAsync<double>(Delays, 0.99, from, to));
 
     /// <summary>
-    /// Events that the fault did not concern were not held up: of those that the log took after it struck, some were
-    /// stored before <paramref name="until"/>. How long they waited is said, and depends on the machine.
+    /// Checks that unaffected events weren't blocked: of those appended after the fault began, some were stored before
+    /// <paramref name="until"/>. Their delay depends on the machine, so it is only logged.
     /// </summary>
     public static async Task CheckNotHeldUpAsync(FaultRun run, Findings findings, DateTime until)
     {
@@ -82,7 +82,7 @@ static class FenceLog
         );
         findings.Expect(
             await StoredNewEventsAsync(run, until),
-            "no event that came while the fault lasted was stored before its end"
+            "no event that arrived during the fault was stored before the fault ended"
         );
     }
 

@@ -1,6 +1,6 @@
 namespace Pipeline.Faults.Harness;
 
-/// <summary>Everything that was not as promised. All of it is collected, so that one run says all.</summary>
+/// <summary>Collects violated expectations, so that one run reports all of them.</summary>
 sealed class Findings
 {
     readonly List<string> _list = [];
@@ -11,18 +11,18 @@ sealed class Findings
 
     public void AddRange(IEnumerable<string> findings) => _list.AddRange(findings);
 
-    public void Expect(bool isSo, string otherwise)
+    public void Expect(bool condition, string message)
     {
-        if (!isSo)
-            _list.Add(otherwise);
+        if (!condition)
+            _list.Add(message);
     }
 
-    /// <summary>What is to become so soon; the run goes on either way.</summary>
-    public async Task ExpectAsync(string what, Func<Task<bool>> isSo)
+    /// <summary>Waits for the condition. A timeout becomes a finding, and the run continues.</summary>
+    public async Task ExpectAsync(string what, Func<Task<bool>> condition)
     {
         try
         {
-            await Until.TrueAsync(what, TimeSpan.FromSeconds(30), isSo);
+            await Until.TrueAsync(what, TimeSpan.FromSeconds(30), condition);
         }
         catch (TimeoutException e)
         {
@@ -30,7 +30,7 @@ sealed class Findings
         }
     }
 
-    /// <summary>Reports a set that should be empty by its size and some of its members.</summary>
+    /// <summary>Expects an empty set. Otherwise, it reports the set's size and a few of its members.</summary>
     public void Empty(IReadOnlyCollection<Guid> set, string what, string noun = "events")
     {
         if (set.Count > 0)

@@ -6,7 +6,7 @@ using Pipeline.Support;
 namespace Pipeline.Faults.Harness;
 
 /// <summary>
-/// What an operator sees of a host at one moment: <c>/health</c> and <c>/metrics</c>, or that it does not answer.
+/// What an operator sees of a host at one moment: <c>/health</c> and <c>/metrics</c>, or no response.
 /// </summary>
 sealed record HostView(bool Answers, JsonElement? Health, string Metrics)
 {
@@ -25,7 +25,7 @@ sealed record HostView(bool Answers, JsonElement? Health, string Metrics)
         using var deadline = new CancellationTokenSource(timeout ?? TimeSpan.FromSeconds(10));
         try
         {
-            // An unhealthy host answers 503 with the same body.
+            // An unhealthy host returns 503 with the same body.
             using var health = await Http.GetAsync(new Uri(url, "health"), deadline.Token);
             using var json = JsonDocument.Parse(await health.Content.ReadAsStringAsync());
             return new HostView(
@@ -41,7 +41,7 @@ sealed record HostView(bool Answers, JsonElement? Health, string Metrics)
     }
 
     /// <summary>
-    /// Sum over the series of this name that have this label, written <c>kind="postgres"</c>; no such series is 0.
+    /// Sums the series that have this name and label, such as <c>kind="postgres"</c>. Returns 0 if there are none.
     /// </summary>
     public double Metric(string name, string label = "") =>
         Series(name, label).Sum(l => double.Parse(l.AsSpan(l.LastIndexOf(' ') + 1), CultureInfo.InvariantCulture));
@@ -80,17 +80,17 @@ sealed record HostView(bool Answers, JsonElement? Health, string Metrics)
             .Where(p => p.GetProperty("state").GetString() == state)
             .Select(p => p.GetProperty("partition").GetInt32());
 
-    /// <summary>A number that each of a consumer's partitions has, over all of them.</summary>
+    /// <summary>Sums a field over all of a consumer's partitions.</summary>
     public long Sum(string consumer, string field) => Consumer(consumer).Sum(p => p.GetProperty(field).GetInt64());
 
-    /// <summary>One of a partition's counts, over all of a consumer's partitions.</summary>
+    /// <summary>Sums one of the <c>counts</c> over all of a consumer's partitions.</summary>
     public long Count(string consumer, string name) =>
         Consumer(consumer).Sum(p => p.GetProperty("counts").GetProperty(name).GetInt64());
 
     public long Failures(string consumer) =>
         Consumer(consumer).Sum(p => p.GetProperty("failures").GetProperty("count").GetInt64());
 
-    /// <summary>How often receivers and the outbox were begun anew.</summary>
+    /// <summary>The number of restarts of the RabbitMQ receivers and the outbox.</summary>
     public long WorkRestarts =>
         Health is { } health
         && health.TryGetProperty("failures", out var work)

@@ -7,33 +7,33 @@ using Pipeline.Contracts;
 namespace Pipeline.Faults.Harness;
 
 /// <summary>
-/// Clients that post batches at a steady rate, whatever becomes of the earlier ones. Most send a batch again until it
-/// is accepted, as the SDK does; the others leave it at the first answer, so that something stays unknown.
+/// Clients that post batches at a steady rate, without waiting for earlier ones. Most resend a batch until it is
+/// accepted, as the SDK does. The others don't retry, so that some outcomes stay unknown.
 /// </summary>
 sealed class HttpClients(Func<Uri?> ingest, Ledger ledger, LoadShape shape, Random random) : IDisposable
 {
-    const int UnderWayMax = 200;
-    static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(15),
+    const int InFlightMax = 200;
+    static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(15),
         ResendPause = TimeSpan.FromMilliseconds(400);
 
-    readonly HttpClient _http = new(new ConnectErrors(new SocketsHttpHandler())) { Timeout = AnswerWithin };
+    readonly HttpClient _http = new(new ConnectErrors(new SocketsHttpHandler())) { Timeout = ResponseTimeout };
     readonly Traffic _traffic = new(random, shape);
     readonly string _run = $"{random.Next():x8}";
-    readonly List<Task> _underWay = [];
+    readonly List<Task> _inFlight = [];
     readonly CancellationTokenSource _giveUp = new();
     int _batches;
 
-    /// <summary>Runs until stopped; then batches under way may still come through.</summary>
-    public async Task RunAsync(CancellationToken stop)
+    /// <summary>Runs until it is cancelled. Batches in flight can still complete afterward.</summary>
+    public async Task RunAsync(CancellationToken cancellationToken)
     {
         using var timer = new PeriodicTimer(TimeSpan.FromSeconds(1.0 / shape.BatchesPerSecond));
         try
         {
-            while (await timer.WaitForNextTickAsync(stop))
+            while (await timer.WaitForNextTickAsync(cancellationToken))
             {
-                _underWay.RemoveAll(t => t.IsCompletedSuccessfully);
-                if (_underWay.Count < UnderWayMax)
-                    _underWay.Add(
+                _inFlight.RemoveAll(t => t.IsCompletedSuccessfully);
+                if (_inFlight.Count < InFlightMax)
+                    _inFlight.Add(
                         SendAsync(
                             NextBatch(),
                             random.NextDouble() < shape.ResendShare,
@@ -44,15 +44,17 @@ sealed class HttpClients(Func<Uri?> ingest, Ledger ledger, LoadShape shape, Rand
         }
         catch (OperationCanceledException)
         {
-            // The load is over.
+            // The load was stopped.
         }
     }
 
-    /// <summary>Waits for every answer, or gives up what is not accepted by then: it stays unknown.</summary>
-    public async Task SettleAsync(TimeSpan within)
+    /// <summary>
+    /// Waits for the batches in flight. Retries stop after the timeout, and those outcomes stay unknown.
+    /// </summary>
+    public async Task SettleAsync(TimeSpan timeout)
     {
-        _giveUp.CancelAfter(within);
-        await Task.WhenAll(_underWay);
+        _giveUp.CancelAfter(timeout);
+        await Task.WhenAll(_inFlight);
     }
 
     /// <summary>Posts one extra batch, and returns whether every event has its final result.</summary>
@@ -82,7 +84,7 @@ sealed class HttpClients(Func<Uri?> ingest, Ledger ledger, LoadShape shape, Rand
             $$"""{"batch_id":"{{id}}","events":[{{string.Join(',', events.Select(e => Encoding.UTF8.GetString(e.Bytes)))}}]}"""
         );
 
-    /// <returns>Whether every event has its final answer.</returns>
+    /// <returns>Whether every event has its final result.</returns>
     async Task<bool> PostAsync(byte[] body, SentEvent[] events)
     {
         try
@@ -91,11 +93,11 @@ sealed class HttpClients(Func<Uri?> ingest, Ledger ledger, LoadShape shape, Rand
             {
                 Headers = { ContentType = new MediaTypeHeaderValue("application/json") },
             };
-            using var answer = await _http.PostAsync(
+            using var response = await _http.PostAsync(
                 new Uri(ingest() ?? throw new HttpRequestException("no host"), "api/v1/events/batch"),
                 content
             );
-            return Read(answer.StatusCode, await answer.Content.ReadAsStringAsync(), events);
+            return Read(response.StatusCode, await response.Content.ReadAsStringAsync(), events);
         }
         catch (Exception e)
             when (e is HttpRequestException or OperationCanceledException or IOException or JsonException)
@@ -107,15 +109,15 @@ sealed class HttpClients(Func<Uri?> ingest, Ledger ledger, LoadShape shape, Rand
 
     bool Read(HttpStatusCode status, string text, SentEvent[] events)
     {
-        var told = Enumerable.Repeat(status == HttpStatusCode.OK ? Told.Ok : Told.Unknown, events.Length).ToArray();
+        var outcomes = Enumerable.Repeat(status == HttpStatusCode.OK ? Told.Ok : Told.Unknown, events.Length).ToArray();
         using var json = JsonDocument.Parse(text);
         if (json.RootElement.TryGetProperty("results", out var results) && results.ValueKind == JsonValueKind.Array)
             foreach (var result in results.EnumerateArray())
-                told[result.GetProperty("index").GetInt32()] =
+                outcomes[result.GetProperty("index").GetInt32()] =
                     result.GetProperty("verdict").GetString() == "rejected" ? Told.Refused : Told.Unknown;
         for (var i = 0; i < events.Length; i++)
-            ledger.Write(events[i].Mark, told[i]);
-        return !told.Contains(Told.Unknown);
+            ledger.Write(events[i].Mark, outcomes[i]);
+        return !outcomes.Contains(Told.Unknown);
     }
 
     public void Dispose()

@@ -2,55 +2,53 @@ using System.Collections.Concurrent;
 
 namespace Pipeline.Faults.Harness;
 
-/// <summary>What a client was told about one event by one attempt to send it.</summary>
+/// <summary>The outcome of one attempt to send an event, as the client saw it.</summary>
 enum Told
 {
-    /// <summary>Accepted: from here on it must not be lost.</summary>
+    /// <summary>The event was accepted, so it must not be lost.</summary>
     Ok,
 
-    /// <summary>Never valid, and not taken: it must not appear.</summary>
+    /// <summary>The event was rejected as invalid, so it must not be stored.</summary>
     Refused,
 
-    /// <summary>No answer, a 503, a delivery report that failed: it may be in the log or not.</summary>
+    /// <summary>No response, a 503 or a failed delivery report. The event may or may not be in the topic.</summary>
     Unknown,
 }
 
-/// <summary>
-/// Everything that clients were told, in the order in which they were told it. Nothing is ever taken back.
-/// </summary>
+/// <summary>An append-only record of the outcome of every attempt to send an event.</summary>
 sealed class Ledger
 {
     readonly ConcurrentQueue<(Guid Event, Told Told)> _entries = new();
 
-    public void Write(Guid e, Told told) => _entries.Enqueue((e, told));
+    public void Write(Guid e, Told outcome) => _entries.Enqueue((e, outcome));
 
-    public void Write(IEnumerable<Guid> events, Told told)
+    public void Write(IEnumerable<Guid> events, Told outcome)
     {
         foreach (var e in events)
-            Write(e, told);
+            Write(e, outcome);
     }
 
     public int Count => _entries.Count;
 
     /// <summary>
-    /// Each event by the strongest word about it: one ok is enough, and a refusal counts only where no attempt may have
-    /// come through.
+    /// Groups the events by their overall outcome. One accepted attempt is enough, and an event counts as rejected only
+    /// if no attempt can have succeeded.
     /// </summary>
     public Word Read()
     {
-        var told = _entries.ToLookup(e => e.Event, e => e.Told);
+        var attempts = _entries.ToLookup(e => e.Event, e => e.Told);
         HashSet<Guid> ok = [],
-            refused = [],
+            rejected = [],
             unknown = [];
-        foreach (var e in told)
+        foreach (var e in attempts)
             (
                 e.Contains(Told.Ok) ? ok
                 : e.Contains(Told.Unknown) ? unknown
-                : refused
+                : rejected
             ).Add(e.Key);
-        return new Word(ok, refused, unknown);
+        return new Word(ok, rejected, unknown);
     }
 }
 
-/// <summary>Three sets that share no event.</summary>
+/// <summary>The sent events, in three disjoint sets.</summary>
 sealed record Word(HashSet<Guid> Ok, HashSet<Guid> Refused, HashSet<Guid> Unknown);

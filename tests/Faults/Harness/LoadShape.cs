@@ -1,26 +1,27 @@
 namespace Pipeline.Faults.Harness;
 
-/// <summary>How much is sent while a fault holds.</summary>
+/// <summary>The rate and mix of the events that are sent during a fault.</summary>
 sealed record LoadShape
 {
     public double BatchesPerSecond { get; init; } = 10;
     public int BatchEvents { get; init; } = 25;
     public int DirectPerSecond { get; init; } = 300;
 
-    /// <summary>Share of events without a field that is required.</summary>
+    /// <summary>The share of events that lack a required field.</summary>
     public double InvalidShare { get; init; } = 0.01;
 
-    /// <summary>Share of batches that are sent again until they are accepted.</summary>
+    /// <summary>The share of batches that are resent until they are accepted.</summary>
     public double ResendShare { get; init; } = 0.7;
 
     /// <summary>
-    /// Share of batches, and of records published directly, that are sent twice at once whatever the answer.
+    /// The share of batches and directly published records that are sent twice concurrently, regardless of the
+    /// response.
     /// </summary>
     public double TwiceShare { get; init; } = 0.03;
 
-    /// <summary>Share of events that tell the test processor to fail; events-postgres does not look at that.</summary>
+    /// <summary>The share of events that tell the test processor to fail. events-postgres ignores that field.</summary>
     public double FailShare { get; init; }
 
-    /// <summary>Whether it fails at every attempt, or once or twice.</summary>
+    /// <summary>Whether those events fail on every attempt, instead of mostly once or twice.</summary>
     public bool FailsForGood { get; init; }
 }

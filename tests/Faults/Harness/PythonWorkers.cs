@@ -3,7 +3,7 @@ using Pipeline.Support;
 
 namespace Pipeline.Faults.Harness;
 
-/// <summary>The Python below a host, as the kernel sees it: a zygote, and the workers that it forked.</summary>
+/// <summary>Finds a host's Python processes in /proc: a zygote, and the workers that it forked.</summary>
 static class PythonWorkers
 {
     static readonly Lazy<bool> Installed = new(() => ((string[])["python3", "/usr/bin/python3"]).Any(HasPackages));
@@ -11,14 +11,17 @@ static class PythonWorkers
     /// <summary>Whether the product would find an interpreter.</summary>
     public static bool IsInstalled => Installed.Value;
 
-    /// <summary>Each worker leads a session of its own; the zygote, which may have none for a moment, does not.</summary>
+    /// <summary>
+    /// Returns the workers' process ids. Each worker is a session leader, and the zygote is not. The zygote may briefly
+    /// have no workers.
+    /// </summary>
     public static IReadOnlyList<int> Of(int host)
     {
         var processes = Processes();
-        return [.. processes.Keys.Where(p => processes[p].Session == p && IsBelow(p, host, processes))];
+        return [.. processes.Keys.Where(p => processes[p].Session == p && IsDescendant(p, host, processes))];
     }
 
-    /// <returns>How many there were.</returns>
+    /// <returns>The number of workers that were killed.</returns>
     public static int Kill(int host)
     {
         var workers = Of(host);
@@ -27,7 +30,7 @@ static class PythonWorkers
         return workers.Count;
     }
 
-    static bool IsBelow(int process, int host, Dictionary<int, (int Parent, int Session)> processes)
+    static bool IsDescendant(int process, int host, Dictionary<int, (int Parent, int Session)> processes)
     {
         while (processes.TryGetValue(process, out var found) && process != host)
             process = found.Parent;
@@ -41,13 +44,14 @@ static class PythonWorkers
             if (int.TryParse(Path.GetFileName(folder), out var id))
                 try
                 {
-                    // The name in brackets may hold blanks; behind it stand the state, the parent, the group, the session.
+                    // The name in parentheses can contain spaces. It is followed by the state, parent, group and
+                    // session.
                     var fields = File.ReadAllText($"{folder}/stat").Split(") ")[^1].Split(' ');
                     processes[id] = (Number(fields[1]), Number(fields[3]));
                 }
                 catch (IOException)
                 {
-                    // It ended just now.
+                    // The process has just exited.
                 }
         return processes;
     }

@@ -3,19 +3,19 @@ using Pipeline.Support;
 
 namespace Pipeline.Faults.Harness;
 
-/// <summary>The most memory, descriptors and threads that any of the watched processes had, read from /proc.</summary>
+/// <summary>Tracks the peak memory, file descriptors and threads of the hosts, by sampling /proc.</summary>
 sealed class Resources : IAsyncDisposable
 {
     /// <summary>
-    /// Usual are 150 MB, 300 descriptors and 35 threads; an outage adds the connections of 200 clients that send events
-    /// and of 200 that ask, and for a moment those that they gave up.
+    /// Typical values are 150 MB, 300 descriptors and 35 threads. An outage adds the connections of 200 clients that
+    /// send events and 200 that submit jobs, and briefly those that the clients have abandoned.
     /// </summary>
     const int MemoryMbMax = 500,
         DescriptorsMax = 1000,
         ThreadsMax = 100;
     static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(400);
 
-    readonly CancellationTokenSource _end = new();
+    readonly CancellationTokenSource _stopping = new();
     readonly Task _watching;
     int _memoryMb,
         _descriptors,
@@ -33,11 +33,11 @@ sealed class Resources : IAsyncDisposable
 
     async Task WatchAsync(Func<IReadOnlyList<HostProcess>> hosts)
     {
-        while (!_end.IsCancellationRequested)
+        while (!_stopping.IsCancellationRequested)
         {
             foreach (var host in hosts())
                 Sample(host.Id);
-            await Task.WhenAny(Task.Delay(Pause, _end.Token));
+            await Task.WhenAny(Task.Delay(Pause, _stopping.Token));
         }
     }
 
@@ -54,7 +54,7 @@ sealed class Resources : IAsyncDisposable
         }
         catch (IOException)
         {
-            // It ended just now.
+            // The process has just exited.
         }
     }
 
@@ -63,7 +63,7 @@ sealed class Resources : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await _end.CancelAsync();
+        await _stopping.CancelAsync();
         await _watching;
     }
 }

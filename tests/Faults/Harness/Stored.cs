@@ -4,7 +4,7 @@ using Pipeline.Support.Oracle;
 
 namespace Pipeline.Faults.Harness;
 
-/// <summary>What PostgreSQL holds in the end, and whether it is what the clients were told.</summary>
+/// <summary>The final contents of PostgreSQL, and their comparison with the responses that the clients got.</summary>
 sealed record Stored(
     IReadOnlyList<(Guid Id, RawEvent Event)> Rows,
     IReadOnlyList<(Guid? Mark, string Reason)> DeadLetters,
@@ -16,7 +16,7 @@ sealed record Stored(
 
     public static async Task<Stored> ReadAsync(TestDatabase database)
     {
-        // Times and tools are those of the rows: a clock that is wrong moves both alike.
+        // Times and tools come from the rows, because a skewed clock shifts the rows and the aggregates alike.
         var rows = await database.RowsAsync("SELECT event_id, value, occurred_at, tool FROM rev_1.unpacked_events", r =>
             (
                 r.GetGuid(0),
@@ -33,38 +33,38 @@ sealed record Stored(
         return new Stored(rows, deadLetters, await database.OutcomesAsync());
     }
 
-    /// <summary>Set algebra over the ledger.</summary>
-    public void CheckSets(Word word, Findings findings)
+    /// <summary>Compares the stored events and dead letters with the ledger's sets.</summary>
+    public void CheckSets(Word sent, Findings findings)
     {
         var marks = Rows.Select(r => Traffic.MarkOf(r.Event.Bytes)).OfType<Guid>().ToList();
         var stored = marks.ToHashSet();
         var dead = DeadLetters.Select(l => l.Mark).OfType<Guid>().ToHashSet();
-        findings.Empty(Missing(word), "were answered ok and are neither stored nor dead letters");
+        findings.Empty(Missing(sent), "were accepted but are neither stored nor dead letters");
         findings.Empty(
-            [.. word.Refused.Where(e => stored.Contains(e) || dead.Contains(e))],
-            "were refused and are there all the same"
+            [.. sent.Refused.Where(e => stored.Contains(e) || dead.Contains(e))],
+            "were rejected but are stored or dead letters"
         );
         findings.Empty(
-            [.. stored.Union(dead).Except(word.Ok).Except(word.Unknown)],
-            "are there although nobody sent them"
+            [.. stored.Union(dead).Except(sent.Ok).Except(sent.Unknown)],
+            "exist but were never sent"
         );
         findings.Empty([.. stored.Intersect(dead)], "are both stored and dead letters");
         findings.Expect(stored.Count == marks.Count, $"{marks.Count - stored.Count} events are stored more than once");
         findings.Expect(Rows.DistinctBy(r => r.Id).Count() == Rows.Count, "an event_id is stored twice");
     }
 
-    public HashSet<Guid> Missing(Word word) =>
+    public HashSet<Guid> Missing(Word sent) =>
         [
-            .. word
+            .. sent
                 .Ok.Except(Rows.Select(r => Traffic.MarkOf(r.Event.Bytes)).OfType<Guid>())
                 .Except(DeadLetters.Select(l => l.Mark).OfType<Guid>()),
         ];
 
-    /// <summary>The tables of figures against a plain recomputation from the rows.</summary>
+    /// <summary>Compares the activity table with a simple recomputation from the event rows.</summary>
     public async Task CheckActivityAsync(TestDatabase database, Findings findings)
     {
         var expected = Activity.Of(Rows.Select(r => r.Event));
-        var there = (
+        var actual = (
             await database.RowsAsync(
                 $"SELECT user_id, project_id, bucket, event_type, tool, annotation_type, {Sums} FROM rev_1.activity GROUP BY 1, 2, 3, 4, 5, 6",
                 r =>
@@ -82,8 +82,8 @@ sealed record Stored(
             )
         ).ToDictionary(r => r.Key, r => r.Sums);
         var different = expected
-            .Keys.Union(there.Keys)
-            .Where(k => !Equals(expected.GetValueOrDefault(k), there.GetValueOrDefault(k)))
+            .Keys.Union(actual.Keys)
+            .Where(k => !Equals(expected.GetValueOrDefault(k), actual.GetValueOrDefault(k)))
             .ToList();
         findings.Expect(
             different.Count == 0,

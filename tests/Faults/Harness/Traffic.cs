@@ -2,12 +2,10 @@ using System.Text;
 
 namespace Pipeline.Faults.Harness;
 
-/// <summary>
-/// One event as a client holds it: its bytes, and the mark within them by which the test knows it again.
-/// </summary>
+/// <summary>An event as a client sends it. Its bytes contain a unique mark, by which the test identifies it.</summary>
 sealed record SentEvent(Guid Mark, byte[] Bytes, string User, bool Valid);
 
-/// <summary>Makes events of several kinds, a few of them invalid. Not for several threads at once.</summary>
+/// <summary>Generates events of several types, a few of them invalid. It isn't thread-safe.</summary>
 sealed class Traffic(Random random, LoadShape? shape = null)
 {
     public const string Machine = "machine";
@@ -16,7 +14,7 @@ sealed class Traffic(Random random, LoadShape? shape = null)
     public static readonly DateTime FirstTime = new(2024, 5, 1, 8, 0, 0, DateTimeKind.Utc);
     static readonly string[] Actions = ["create", "update", "delete", "save"];
 
-    /// <param name="named">With its mark as its id; else the pipeline derives one.</param>
+    /// <param name="named">Whether the mark is also the event id. Otherwise, the pipeline derives an id.</param>
     public SentEvent Next(bool named, double invalidShare, string? user = null)
     {
         var mark = NewMark();
@@ -27,16 +25,16 @@ sealed class Traffic(Random random, LoadShape? shape = null)
         var time = FirstTime.AddSeconds(random.Next(4 * 3600)).AddMilliseconds(random.Next(1000));
         var (type, fields) = Contents();
         var json =
-            $$$"""{{{{id}}}"event_type":"{{{type}}}","timestamp":"{{{time:yyyy-MM-ddTHH:mm:ss.fffZ}}}","user_id":"{{{user}}}",{{{project}}}{{{Wish()}}}"data":{{{{fields}}},"mark":"{{{mark}}}"}}""";
+            $$$"""{{{{id}}}"event_type":"{{{type}}}","timestamp":"{{{time:yyyy-MM-ddTHH:mm:ss.fffZ}}}","user_id":"{{{user}}}",{{{project}}}{{{FailureFields()}}}"data":{{{{fields}}},"mark":"{{{mark}}}"}}""";
         return new SentEvent(mark, Encoding.UTF8.GetBytes(json), user, valid);
     }
 
-    string Wish() =>
+    string FailureFields() =>
         shape is null || random.NextDouble() >= shape.FailShare ? ""
         : shape.FailsForGood || random.Next(10) == 0 ? "\"fail\":\"transient\","
         : $"\"fail\":\"transient\",\"times\":{random.Next(1, 3)},";
 
-    /// <summary>A computation of a back end, whose fields are free.</summary>
+    /// <summary>Generates a <c>backend_computation</c> event, which can have any fields.</summary>
     public SentEvent Computation(string fields)
     {
         var mark = NewMark();
@@ -70,7 +68,7 @@ sealed class Traffic(Random random, LoadShape? shape = null)
         return new Guid(bytes, bigEndian: true);
     }
 
-    /// <summary>The mark in an event's bytes, or null where there is none.</summary>
+    /// <summary>Returns the mark in an event's bytes, or null if there is none.</summary>
     public static Guid? MarkOf(ReadOnlySpan<byte> bytes)
     {
         var at = bytes.LastIndexOf("\"mark\":\""u8);

@@ -3,77 +3,76 @@ using Pipeline.Faults.Harness;
 namespace Pipeline.Faults.Requests;
 
 /// <summary>
-/// Every accepted request ends in exactly one final state, with the right answer or with a dead letter that has its
-/// cause and its bytes; what was refused leaves nothing; the results' topic may repeat an answer and never gives two
-/// different ones. Set algebra over what clients were told and what is there.
+/// Compares the clients' responses with what is stored. Every accepted job must reach exactly one final state, with the
+/// correct result or with a dead letter that has its cause and its bytes. A rejected job must leave nothing. The
+/// results topic may repeat a result, but must never contradict it.
 /// </summary>
-sealed class AnswerChecks(RequestLedger ledger, Answers answers, Findings findings)
+sealed class AnswerChecks(RequestLedger ledger, Answers stored, Findings findings)
 {
     const string NotRead = "not_read";
 
-    readonly Word _word = ledger.Told.Read();
+    readonly Word _outcomes = ledger.Told.Read();
     readonly ILookup<Guid, CancelWord> _cancels = ledger.Cancels;
-    readonly Dictionary<string, AskedRequest> _asked = ledger.Asked.ToDictionary(a => a.Digest);
-    readonly Dictionary<string, TaskRow> _rows = answers.Rows.ToDictionary(r => r.Digest);
-    readonly ILookup<string, RequestDeadLetter> _deadLetters = answers.DeadLetters.ToLookup(l => l.Digest ?? "");
+    readonly Dictionary<string, AskedRequest> _sent = ledger.Asked.ToDictionary(a => a.Digest);
+    readonly Dictionary<string, TaskRow> _rows = stored.Rows.ToDictionary(r => r.Digest);
+    readonly ILookup<string, RequestDeadLetter> _deadLetters = stored.DeadLetters.ToLookup(l => l.Digest ?? "");
 
-    /// <param name="unreadEnds">
-    /// Whether rows whose record nobody read are given up within the test's time; else they may stay submitted.
-    /// </param>
+    /// <param name="unreadEnds">Whether jobs whose record was never consumed are abandoned during the test. Otherwise,
+    /// they may stay submitted.</param>
     public void Run(bool unreadEnds)
     {
-        CheckEnds(unreadEnds);
-        CheckRefused();
-        CheckAnswers();
+        CheckFinalStates(unreadEnds);
+        CheckRejected();
+        CheckResults();
         CheckDeadLetters();
         CheckTopic();
         CheckCancels();
     }
 
-    TaskRow? RowOf(AskedRequest asked) => _rows.GetValueOrDefault(asked.Digest);
+    TaskRow? RowOf(AskedRequest job) => _rows.GetValueOrDefault(job.Digest);
 
-    bool IsAccepted(AskedRequest asked) => _word.Ok.Contains(asked.Mark);
+    bool IsAccepted(AskedRequest job) => _outcomes.Ok.Contains(job.Mark);
 
     IEnumerable<AskedRequest> Accepted => ledger.Asked.Where(IsAccepted);
 
     void Empty(IEnumerable<AskedRequest> set, string what) =>
-        findings.Empty([.. set.Select(a => a.Mark)], what, "requests");
+        findings.Empty([.. set.Select(a => a.Mark)], what, "jobs");
 
-    void CheckEnds(bool unreadEnds)
+    void CheckFinalStates(bool unreadEnds)
     {
-        Empty(Accepted.Where(a => !answers.Logged.Contains(a.Digest)), "were accepted and are not in the topic");
+        Empty(Accepted.Where(a => !stored.Logged.Contains(a.Digest)), "were accepted and are not in the topic");
         Empty(
             Accepted.Where(a => a.Expected.Ending != Ending.Conflict && RowOf(a) is null),
-            "were accepted and have no task"
+            "were accepted and have no row"
         );
         Empty(
             Accepted.Where(a => RowOf(a) is { } row && !TaskChain.IsFinal(row.State)),
-            "were accepted and have not ended"
+            "were accepted but have not finished"
         );
-        // Nobody was told anything of the rest; but what is in the log is read, and what is not is given up in the end.
+        // The other jobs have an unknown outcome. Those in the topic must run, and the rest are eventually abandoned.
         Empty(
             ledger.Asked.Where(a =>
                 !IsAccepted(a)
                 && RowOf(a) is { } row
                 && !TaskChain.IsFinal(row.State)
-                && (unreadEnds || row.State != TaskChain.Submitted || answers.Logged.Contains(a.Digest))
+                && (unreadEnds || row.State != TaskChain.Submitted || stored.Logged.Contains(a.Digest))
             ),
-            "have a task that has not ended"
+            "have a row that is not in a final state"
         );
         foreach (
-            var breach in answers
+            var violation in stored
                 .Rows.Select(r => (r.Id, Breach: TaskChain.Breach(r), r.States))
                 .Where(b => b.Breach is not null)
                 .Take(3)
         )
-            findings.Add($"task {breach.Id} {breach.Breach}: {string.Join(", ", breach.States)}");
+            findings.Add($"job {violation.Id} {violation.Breach}: {string.Join(", ", violation.States)}");
     }
 
-    void CheckRefused()
+    void CheckRejected()
     {
         Empty(
-            ledger.Asked.Where(a => _word.Refused.Contains(a.Mark) && a.Expected.Ending != Ending.Refused),
-            "were refused although nothing is wrong with them"
+            ledger.Asked.Where(a => _outcomes.Refused.Contains(a.Mark) && a.Expected.Ending != Ending.Refused),
+            "were rejected although they are valid"
         );
         Empty(
             ledger.Asked.Where(a =>
@@ -82,37 +81,39 @@ sealed class AnswerChecks(RequestLedger ledger, Answers answers, Findings findin
                     IsAccepted(a)
                     || RowOf(a) is not null
                     || _deadLetters.Contains(a.Digest)
-                    || answers.Logged.Contains(a.Digest)
+                    || stored.Logged.Contains(a.Digest)
                 )
             ),
-            "were to be refused and are there all the same"
+            "should have been rejected but were accepted or stored"
         );
         findings.Expect(
-            answers.Rows.All(r => _asked.ContainsKey(r.Digest)),
-            $"{answers.Rows.Count(r => !_asked.ContainsKey(r.Digest))} tasks belong to requests that nobody sent"
+            stored.Rows.All(r => _sent.ContainsKey(r.Digest)),
+            $"{stored.Rows.Count(r => !_sent.ContainsKey(r.Digest))} rows belong to jobs that were never sent"
         );
     }
 
-    /// <summary>A task that nobody read may be given up only where nobody was told that it was accepted.</summary>
-    bool IsUnread(AskedRequest asked, TaskRow row) =>
-        row.State == TaskChain.Abandoned && row.Code == NotRead && !IsAccepted(asked);
+    /// <summary>
+    /// A job whose record was never consumed may be abandoned only if it wasn't reported as accepted.
+    /// </summary>
+    bool IsUnread(AskedRequest job, TaskRow row) =>
+        row.State == TaskChain.Abandoned && row.Code == NotRead && !IsAccepted(job);
 
-    void CheckAnswers()
+    void CheckResults()
     {
         Empty(
             ledger.Asked.Where(a =>
-                RowOf(a) is { } row && TaskChain.IsFinal(row.State) && !IsUnread(a, row) && !IsRight(a, row)
+                RowOf(a) is { } row && TaskChain.IsFinal(row.State) && !IsUnread(a, row) && !IsCorrect(a, row)
             ),
-            "have a wrong answer"
+            "have a wrong result"
         );
     }
 
-    bool IsRight(AskedRequest asked, TaskRow row) =>
+    bool IsCorrect(AskedRequest job, TaskRow row) =>
         row.State switch
         {
-            TaskChain.Completed => asked.Expected.Ending == Ending.Completed && row.Value == asked.Expected.Value,
-            TaskChain.Abandoned => asked.Expected.Ending == Ending.Abandoned && row.Code == asked.Expected.Code,
-            _ => _cancels[asked.Mark].Any(),
+            TaskChain.Completed => job.Expected.Ending == Ending.Completed && row.Value == job.Expected.Value,
+            TaskChain.Abandoned => job.Expected.Ending == Ending.Abandoned && row.Code == job.Expected.Code,
+            _ => _cancels[job.Mark].Any(),
         };
 
     void CheckDeadLetters()
@@ -121,19 +122,19 @@ sealed class AnswerChecks(RequestLedger ledger, Answers answers, Findings findin
             ledger.Asked.Where(a =>
                 RowOf(a) is { State: TaskChain.Abandoned, Code: not NotRead } row
                 && !_deadLetters[a.Digest]
-                    .Any(l => l.Fingerprint.EndsWith($":{row.Code}", StringComparison.Ordinal) && IsWhole(l, a))
+                    .Any(l => l.Fingerprint.EndsWith($":{row.Code}", StringComparison.Ordinal) && IsComplete(l, a))
             ),
             "were abandoned and have no dead letter with their bytes and their cause"
         );
         Empty(
             Accepted.Where(a =>
                 a.Expected.Ending == Ending.Conflict
-                && !_deadLetters[a.Digest].Any(l => l.Reason == "conflicting_duplicate" && IsWhole(l, a))
+                && !_deadLetters[a.Digest].Any(l => l.Reason == "conflicting_duplicate" && IsComplete(l, a))
             ),
-            "were in conflict with another one and have no dead letter that says so"
+            "conflict with another job but have no dead letter for the conflict"
         );
-        // A record that was read while its task was given up is one, whatever became of the request when it was sent
-        // again.
+        // A record that is consumed while its job is abandoned as not_read becomes a dead letter, even if the job is
+        // later resent and completes.
         Empty(
             ledger.Asked.Where(a =>
                 _deadLetters[a.Digest].Any(l => l.Fingerprint != $"analysis:{NotRead}")
@@ -143,43 +144,43 @@ sealed class AnswerChecks(RequestLedger ledger, Answers answers, Findings findin
         );
         Empty(
             ledger.Asked.Where(a => a.Expected.Ending == Ending.Conflict && RowOf(a) is not null),
-            "have the task that belongs to an earlier one"
+            "took over the row of an earlier job"
         );
         findings.Expect(
-            answers.DeadLetters.All(l => l.Digest is not null && _asked.ContainsKey(l.Digest)),
-            "there are dead letters of requests that nobody sent"
+            stored.DeadLetters.All(l => l.Digest is not null && _sent.ContainsKey(l.Digest)),
+            "there are dead letters of jobs that were never sent"
         );
     }
 
-    static bool IsWhole(RequestDeadLetter deadLetter, AskedRequest asked) =>
-        deadLetter.Id == asked.Id && deadLetter.Message.Length > 0;
+    static bool IsComplete(RequestDeadLetter deadLetter, AskedRequest job) =>
+        deadLetter.Id == job.Id && deadLetter.Message.Length > 0;
 
     void CheckTopic()
     {
-        var told = answers
+        var resultsById = stored
             .Results.GroupBy(r => r.Id)
             .ToDictionary(r => r.Key, r => r.Select(a => a.Answer).Distinct().ToList());
-        var different = told.Where(t => t.Value.Count > 1).ToList();
+        var different = resultsById.Where(t => t.Value.Count > 1).ToList();
         findings.Expect(
             different.Count == 0,
-            $"{different.Count} requests have several different answers in the topic, such as {different.FirstOrDefault().Key}: {string.Join(" and ", different.FirstOrDefault().Value ?? [])}"
+            $"{different.Count} jobs have contradicting results in the topic, such as {different.FirstOrDefault().Key}: {string.Join(" and ", different.FirstOrDefault().Value ?? [])}"
         );
-        // The row is that answer, and none that nobody gave.
+        // A row's result must also be in the results topic.
         Empty(
             ledger.Asked.Where(a =>
                 RowOf(a) is { State: TaskChain.Completed or TaskChain.Abandoned } row
                 && !IsUnread(a, row)
-                && !told.ContainsKey(a.Id)
+                && !resultsById.ContainsKey(a.Id)
             ),
-            "have an answer that is not in the topic"
+            "have a result that is not in the topic"
         );
-        var values = answers.Results.Where(r => r.Value is not null).ToLookup(r => r.Id, r => r.Value);
+        var values = stored.Results.Where(r => r.Value is not null).ToLookup(r => r.Id, r => r.Value);
         Empty(
             ledger.Asked.Where(a =>
                 RowOf(a) is not null
                 && values[a.Id].Any(v => a.Expected.Ending != Ending.Completed || v != a.Expected.Value)
             ),
-            "were answered wrongly in the topic"
+            "have a bad value in the results topic"
         );
     }
 
@@ -193,13 +194,13 @@ sealed class AnswerChecks(RequestLedger ledger, Answers answers, Findings findin
             ledger.Asked.Where(a =>
                 _cancels[a.Mark].Contains(CancelWord.Cancelled) && RowOf(a) is not { State: TaskChain.Cancelled }
             ),
-            "were told to be cancelled and are not"
+            "were reported as cancelled but are not"
         );
         Empty(
             ledger.Asked.Where(a =>
                 _cancels[a.Mark].Contains(CancelWord.TooLate) && RowOf(a) is { State: TaskChain.Cancelled }
             ),
-            "were told to have ended and are cancelled"
+            "were reported as finished but are cancelled"
         );
     }
 }

@@ -5,9 +5,9 @@ using Pipeline.Faults.Harness;
 
 namespace Pipeline.Faults.Requests;
 
-/// <summary>A row of <c>control.tasks</c>: the answer of an id.</summary>
-/// <param name="Digest">Whose request it is.</param>
-/// <param name="States">Every state it came into, in their order.</param>
+/// <summary>A job's row in <c>control.tasks</c>.</summary>
+/// <param name="Digest">The digest of the request that the row belongs to.</param>
+/// <param name="States">Every state that the job entered, in order.</param>
 sealed record TaskRow(
     string Id,
     string Digest,
@@ -30,12 +30,13 @@ sealed record TaskRow(
         );
 }
 
-/// <summary>A dead letter of a request.</summary>
-/// <param name="Digest">Of its bytes; null where it has none.</param>
+/// <summary>A dead letter of an analysis job.</summary>
+/// <param name="Digest">The digest of its value, or null if it has none.</param>
 sealed record RequestDeadLetter(string? Id, string? Digest, string Reason, string Fingerprint, string Message);
 
-/// <summary>One record of the results' topic.</summary>
-/// <param name="Answer">What it says, without how it was made: the same answer twice is the same text.</param>
+/// <summary>One record of the results topic.</summary>
+/// <param name="Answer">The status, error code and result, without metadata, so that equal results have equal
+/// text.</param>
 sealed record TopicAnswer(string Id, string Answer, double? Value)
 {
     public static TopicAnswer Read(byte[] json)
@@ -61,9 +62,9 @@ sealed record TopicAnswer(string Id, string Answer, double? Value)
 }
 
 /// <summary>
-/// What became of requests, read once nothing moves any more. What it must be is <see cref="AnswerChecks"/>' business.
+/// The final state of all jobs, read when the pipeline is idle. <see cref="AnswerChecks"/> verifies it.
 /// </summary>
-/// <param name="Logged">Digests of everything that is in the requests' topic.</param>
+/// <param name="Logged">The digests of all records in the requests topic.</param>
 sealed record Answers(
     IReadOnlyList<TaskRow> Rows,
     IReadOnlyList<RequestDeadLetter> DeadLetters,
@@ -80,13 +81,13 @@ sealed record Answers(
     public static async Task<Answers> ReadAsync(FaultRun run)
     {
         var (requests, results) = (await run.EndsAsync(run.Requests!), await run.EndsAsync(run.Results!));
-        var logged = await Task.Run(() =>
+        var inTopic = await Task.Run(() =>
             TopicRecords
                 .Read(run.Brokers, run.Requests!.Name, requests)
                 .Select(r => AskedRequest.DigestOf(r.Message.Value))
                 .ToHashSet()
         );
-        var answers = await Task.Run(() =>
+        var resultRecords = await Task.Run(() =>
             TopicRecords
                 .Read(run.Brokers, run.Results!.Name, results)
                 .ConvertAll(r => TopicAnswer.Read(r.Message.Value))
@@ -99,9 +100,9 @@ sealed record Answers(
             r.GetString(3),
             r.IsDBNull(4) ? "" : r.GetString(4)
         ));
-        return new Answers(rows, deadLetters, answers, logged);
+        return new Answers(rows, deadLetters, resultRecords, inTopic);
     }
 
     public override string ToString() =>
-        $"{Rows.Count(r => r.State == TaskChain.Completed)} completed, {Rows.Count(r => r.State == TaskChain.Abandoned)} abandoned, {Rows.Count(r => r.State == TaskChain.Cancelled)} cancelled, {Results.Count} answers";
+        $"{Rows.Count(r => r.State == TaskChain.Completed)} completed, {Rows.Count(r => r.State == TaskChain.Abandoned)} abandoned, {Rows.Count(r => r.State == TaskChain.Cancelled)} cancelled, {Results.Count} results";
 }

@@ -2,28 +2,28 @@ using System.Security.Cryptography;
 
 namespace Pipeline.Faults.Requests;
 
-/// <summary>How a request must end, whatever fails on the way, unless its client cancels it.</summary>
+/// <summary>How a job must end under any fault, unless its client cancels it.</summary>
 enum Ending
 {
     Completed,
 
-    /// <summary>It can never work: abandoned, and a dead letter.</summary>
+    /// <summary>The job can never succeed. It is abandoned and becomes a dead letter.</summary>
     Abandoned,
 
-    /// <summary>A record of the topic that shares its id with an earlier one: a dead letter alone.</summary>
+    /// <summary>The record has the same id as an earlier one. It only becomes a dead letter.</summary>
     Conflict,
 
-    /// <summary>Ingest answers 4xx, and nothing comes of it.</summary>
+    /// <summary>Ingest returns 4xx, and nothing is stored.</summary>
     Refused,
 }
 
-/// <param name="Value">The result's value, reckoned by the test itself.</param>
-/// <param name="Code">Of the fault for which it is abandoned.</param>
+/// <param name="Value">The result's value, as computed by the test.</param>
+/// <param name="Code">The error code with which the job is abandoned.</param>
 sealed record Expected(Ending Ending, double Value = 0, string Code = "");
 
 /// <summary>
-/// One request as a client holds it: its bytes, by whose digest it is known again everywhere. Two requests of one id
-/// are two.
+/// A job as a client sends it. The test identifies it by the digest of its bytes, so two different requests with the
+/// same id are distinct.
 /// </summary>
 sealed record AskedRequest(Guid Mark, string Id, byte[] Bytes, Expected Expected)
 {

@@ -8,8 +8,8 @@ using Pipeline.Support;
 namespace Pipeline.Faults.Requests;
 
 /// <summary>
-/// A back end that publishes requests to the topic itself, some of them twice, some under the id of one that the broker
-/// has already.
+/// A back end that publishes jobs directly to the topic. Some are sent twice, and some reuse the id of a job that the
+/// broker has acknowledged.
 /// </summary>
 sealed class DirectRequests : IDisposable
 {
@@ -40,23 +40,23 @@ sealed class DirectRequests : IDisposable
             .Build();
     }
 
-    public async Task RunAsync(CancellationToken stop)
+    public async Task RunAsync(CancellationToken cancellationToken)
     {
         using var timer = new PeriodicTimer(Slice);
         var due = 0.0;
         try
         {
-            while (await timer.WaitForNextTickAsync(stop))
+            while (await timer.WaitForNextTickAsync(cancellationToken))
                 for (due += _shape.DirectPerSecond * Slice.TotalSeconds; due >= 1; due--)
                     SendOne();
         }
         catch (OperationCanceledException)
         {
-            // The load is over.
+            // The load was stopped.
         }
     }
 
-    /// <summary>At once, beside the steady rate.</summary>
+    /// <summary>Sends a burst of jobs in addition to the steady rate.</summary>
     public void SendMany(int count)
     {
         for (var i = 0; i < count; i++)
@@ -68,35 +68,35 @@ sealed class DirectRequests : IDisposable
     {
         lock (_traffic)
         {
-            var asked = _ledger.Note(_traffic.Next(byHttp: false));
-            Send(asked);
+            var job = _ledger.Note(_traffic.Next(byHttp: false));
+            Send(job);
             if (_random.NextDouble() < _shape.TwiceShare)
-                Send(asked);
-            // Behind the first one in its partition, because the broker has that and the key is the same.
+                Send(job);
+            // This record follows the first in its partition, because the first was acknowledged and has the same key.
             if (_accepted.TryDequeue(out var first) && _random.NextDouble() < _shape.ConflictShare)
                 Send(_ledger.Note(_traffic.Conflicting(first, byHttp: false)));
         }
     }
 
-    void Send(AskedRequest asked)
+    void Send(AskedRequest job)
     {
         try
         {
             _producer.Produce(
                 _topic,
-                new Message<byte[], byte[]> { Key = Encoding.UTF8.GetBytes(asked.Id), Value = asked.Bytes },
+                new Message<byte[], byte[]> { Key = Encoding.UTF8.GetBytes(job.Id), Value = job.Bytes },
                 report =>
                 {
                     var isDelivered = !Acknowledgement.ErrorOf(report).IsError;
-                    _ledger.Told.Write(asked.Mark, isDelivered ? Told.Ok : Told.Unknown);
-                    if (isDelivered && asked.Expected.Ending != Ending.Conflict)
-                        _accepted.Enqueue(asked);
+                    _ledger.Told.Write(job.Mark, isDelivered ? Told.Ok : Told.Unknown);
+                    if (isDelivered && job.Expected.Ending != Ending.Conflict)
+                        _accepted.Enqueue(job);
                 }
             );
         }
         catch (ProduceException<byte[], byte[]>)
         {
-            _ledger.Told.Write(asked.Mark, Told.Unknown);
+            _ledger.Told.Write(job.Mark, Told.Unknown);
         }
     }
 

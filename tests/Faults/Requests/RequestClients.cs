@@ -6,108 +6,108 @@ using Pipeline.Faults.Harness;
 namespace Pipeline.Faults.Requests;
 
 /// <summary>
-/// Clients of Ingest's <c>compute</c>, at a steady rate. Most send a request again until it has its final answer; of
-/// those that were accepted, some are cancelled, and some ids are used a second time.
+/// Clients that submit jobs to Ingest's <c>compute</c> endpoint at a steady rate. Most resend a job until they get a
+/// definite response. Some accepted jobs are cancelled, and some ids are reused.
 /// </summary>
 sealed class RequestClients(Func<Uri?> ingest, RequestLedger ledger, RequestShape shape, Random random) : IDisposable
 {
-    const int UnderWayMax = 200;
-    static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(15),
+    const int InFlightMax = 200;
+    static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(15),
         ResendPause = TimeSpan.FromMilliseconds(400);
 
-    readonly HttpClient _http = new(new ConnectErrors(new SocketsHttpHandler())) { Timeout = AnswerWithin };
+    readonly HttpClient _http = new(new ConnectErrors(new SocketsHttpHandler())) { Timeout = ResponseTimeout };
     readonly RequestTraffic _traffic = new(random, shape);
-    readonly List<Task> _underWay = [];
+    readonly List<Task> _inFlight = [];
     readonly CancellationTokenSource _giveUp = new();
 
-    public async Task RunAsync(CancellationToken stop)
+    public async Task RunAsync(CancellationToken cancellationToken)
     {
         using var timer = new PeriodicTimer(TimeSpan.FromSeconds(1.0 / shape.HttpPerSecond));
         try
         {
-            while (await timer.WaitForNextTickAsync(stop))
+            while (await timer.WaitForNextTickAsync(cancellationToken))
             {
-                _underWay.RemoveAll(t => t.IsCompletedSuccessfully);
-                if (_underWay.Count < UnderWayMax)
-                    _underWay.Add(SendAsync(NextPlan()));
+                _inFlight.RemoveAll(t => t.IsCompletedSuccessfully);
+                if (_inFlight.Count < InFlightMax)
+                    _inFlight.Add(SendAsync(NextPlan()));
             }
         }
         catch (OperationCanceledException)
         {
-            // The load is over.
+            // The load was stopped.
         }
     }
 
-    /// <summary>Waits for every answer, or gives up what has none by then: it stays unknown.</summary>
-    public async Task SettleAsync(TimeSpan within)
+    /// <summary>
+    /// Waits for the requests in flight. Retries stop after the timeout, and those outcomes stay unknown.
+    /// </summary>
+    public async Task SettleAsync(TimeSpan timeout)
     {
-        _giveUp.CancelAfter(within);
-        await Task.WhenAll(_underWay);
+        _giveUp.CancelAfter(timeout);
+        await Task.WhenAll(_inFlight);
     }
 
-    /// <summary>
-    /// Everything that is chance about one request: chosen here, on one thread, so that a seed repeats it.
-    /// </summary>
-    /// <param name="Then">A request of the same id, sent once this one is accepted.</param>
-    sealed record Plan(AskedRequest Asked, bool Twice, bool Resends, bool Cancels, AskedRequest? Then);
+    /// <summary>All random choices for one job. They are made on one thread, so that a seed reproduces them.</summary>
+    /// <param name="FollowUp">A job with the same id, which is sent after this one is accepted.</param>
+    sealed record Plan(AskedRequest Job, bool Twice, bool Resends, bool Cancels, AskedRequest? FollowUp);
 
     Plan NextPlan()
     {
-        var asked = ledger.Note(_traffic.Next(byHttp: true));
-        var then =
-            asked.Expected.Ending != Ending.Refused && random.NextDouble() < shape.ConflictShare
-                ? ledger.Note(_traffic.Conflicting(asked, byHttp: true))
+        var job = ledger.Note(_traffic.Next(byHttp: true));
+        var conflicting =
+            job.Expected.Ending != Ending.Refused && random.NextDouble() < shape.ConflictShare
+                ? ledger.Note(_traffic.Conflicting(job, byHttp: true))
                 : null;
         return new Plan(
-            asked,
+            job,
             random.NextDouble() < shape.TwiceShare,
             random.NextDouble() < shape.ResendShare,
             random.NextDouble() < shape.CancelShare,
-            then
+            conflicting
         );
     }
 
     async Task SendAsync(Plan plan)
     {
-        var told = plan.Twice
-            ? Better(await Task.WhenAll(PostAsync(plan.Asked), PostAsync(plan.Asked)))
-            : await PostAsync(plan.Asked);
-        while (told == Told.Unknown && plan.Resends && !_giveUp.IsCancellationRequested)
+        var outcome = plan.Twice
+            ? Combine(await Task.WhenAll(PostAsync(plan.Job), PostAsync(plan.Job)))
+            : await PostAsync(plan.Job);
+        while (outcome == Told.Unknown && plan.Resends && !_giveUp.IsCancellationRequested)
         {
             await Task.Delay(ResendPause);
-            told = await PostAsync(plan.Asked);
+            outcome = await PostAsync(plan.Job);
         }
-        if (told != Told.Ok)
+        if (outcome != Told.Ok)
             return;
         if (plan.Cancels)
-            ledger.Cancel(plan.Asked, await CancelAsync(plan.Asked));
-        if (plan.Then is { } other)
+            ledger.Cancel(plan.Job, await CancelAsync(plan.Job));
+        if (plan.FollowUp is { } other)
             await PostAsync(other);
     }
 
-    static Told Better(Told[] told) =>
-        told.Contains(Told.Ok) ? Told.Ok
-        : told.Contains(Told.Unknown) ? Told.Unknown
+    static Told Combine(Told[] outcome) =>
+        outcome.Contains(Told.Ok) ? Told.Ok
+        : outcome.Contains(Told.Unknown) ? Told.Unknown
         : Told.Refused;
 
-    async Task<Told> PostAsync(AskedRequest asked)
+    async Task<Told> PostAsync(AskedRequest job)
     {
-        using var content = new ByteArrayContent(asked.Bytes)
+        using var content = new ByteArrayContent(job.Bytes)
         {
             Headers = { ContentType = new MediaTypeHeaderValue("application/json") },
         };
-        var told = await AskAsync(HttpMethod.Post, "api/v1/compute", content) switch
+        var outcome = await RequestAsync(HttpMethod.Post, "api/v1/compute", content) switch
         {
             HttpStatusCode.Accepted => Told.Ok,
             HttpStatusCode.BadRequest or HttpStatusCode.Conflict => Told.Refused,
             _ => Told.Unknown,
         };
-        ledger.Told.Write(asked.Mark, told);
-        return told;
+        ledger.Told.Write(job.Mark, outcome);
+        return outcome;
     }
 
-    async Task<CancelWord> CancelAsync(AskedRequest asked) =>
-        await AskAsync(HttpMethod.Delete, $"api/v1/task/{asked.Id}") switch
+    async Task<CancelWord> CancelAsync(AskedRequest job) =>
+        await RequestAsync(HttpMethod.Delete, $"api/v1/task/{job.Id}") switch
         {
             HttpStatusCode.OK => CancelWord.Cancelled,
             HttpStatusCode.Conflict => CancelWord.TooLate,
@@ -115,8 +115,8 @@ sealed class RequestClients(Func<Uri?> ingest, RequestLedger ledger, RequestShap
             _ => CancelWord.Unknown,
         };
 
-    /// <returns>Null where no answer came.</returns>
-    async Task<HttpStatusCode?> AskAsync(HttpMethod method, string path, HttpContent? content = null)
+    /// <returns>Null if there was no response.</returns>
+    async Task<HttpStatusCode?> RequestAsync(HttpMethod method, string path, HttpContent? content = null)
     {
         try
         {
@@ -127,8 +127,8 @@ sealed class RequestClients(Func<Uri?> ingest, RequestLedger ledger, RequestShap
             {
                 Content = content,
             };
-            using var answer = await _http.SendAsync(request);
-            return answer.StatusCode;
+            using var response = await _http.SendAsync(request);
+            return response.StatusCode;
         }
         catch (Exception e) when (e is HttpRequestException or OperationCanceledException or IOException)
         {

@@ -3,39 +3,39 @@ using Pipeline.Faults.Harness;
 
 namespace Pipeline.Faults.Requests;
 
-/// <summary>What a client was told about cancelling one request.</summary>
+/// <summary>The response to a request to cancel a job.</summary>
 enum CancelWord
 {
-    /// <summary>200: from here on it is cancelled and nothing else.</summary>
+    /// <summary>200: the job must stay cancelled.</summary>
     Cancelled,
 
-    /// <summary>409: it had ended before.</summary>
+    /// <summary>409: the job had already finished.</summary>
     TooLate,
 
-    /// <summary>404, after it was accepted.</summary>
+    /// <summary>404, although the job was accepted.</summary>
     Missing,
 
-    /// <summary>No answer, or a 503.</summary>
+    /// <summary>No response, or a 503.</summary>
     Unknown,
 }
 
-/// <summary>Every request that was sent, and everything that clients were told about it.</summary>
+/// <summary>Every job that was sent, and every response that its client got.</summary>
 sealed class RequestLedger
 {
-    readonly ConcurrentDictionary<Guid, AskedRequest> _asked = new();
-    readonly ConcurrentQueue<(Guid Mark, CancelWord Word)> _cancels = new();
+    readonly ConcurrentDictionary<Guid, AskedRequest> _sent = new();
+    readonly ConcurrentQueue<(Guid Mark, CancelWord Outcome)> _cancels = new();
 
     public Ledger Told { get; } = new();
 
-    public IReadOnlyCollection<AskedRequest> Asked => [.. _asked.Values];
+    public IReadOnlyCollection<AskedRequest> Asked => [.. _sent.Values];
 
-    public ILookup<Guid, CancelWord> Cancels => _cancels.ToLookup(c => c.Mark, c => c.Word);
+    public ILookup<Guid, CancelWord> Cancels => _cancels.ToLookup(c => c.Mark, c => c.Outcome);
 
-    /// <summary>Before it is sent for the first time.</summary>
-    public AskedRequest Note(AskedRequest asked) => _asked[asked.Mark] = asked;
+    /// <summary>Registers a job before it is first sent.</summary>
+    public AskedRequest Note(AskedRequest job) => _sent[job.Mark] = job;
 
-    public void Cancel(AskedRequest asked, CancelWord word) => _cancels.Enqueue((asked.Mark, word));
+    public void Cancel(AskedRequest job, CancelWord outcome) => _cancels.Enqueue((job.Mark, outcome));
 
-    /// <summary>Ids that must end: each was accepted at least once.</summary>
-    public string[] AcceptedIds => [.. Told.Read().Ok.Select(m => _asked[m].Id).Distinct()];
+    /// <summary>The ids of the jobs that must finish, because they were accepted at least once.</summary>
+    public string[] AcceptedIds => [.. Told.Read().Ok.Select(m => _sent[m].Id).Distinct()];
 }

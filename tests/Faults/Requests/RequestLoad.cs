@@ -4,10 +4,12 @@ using Pipeline.Faults.Harness;
 
 namespace Pipeline.Faults.Requests;
 
-/// <summary>Requests of both kinds of clients, beside the events, from a moment to another.</summary>
+/// <summary>
+/// The analysis jobs of a run, which HTTP clients and a direct Kafka producer send alongside the events.
+/// </summary>
 sealed class RequestLoad(FaultRun run, RequestShape shape) : IDisposable
 {
-    const string NotEnded = """
+    const string UnfinishedSql = """
         SELECT count(*) FROM unnest($1::text[]) AS g(id) WHERE NOT EXISTS (SELECT FROM control.tasks t WHERE t.tenant = 'default' AND t.request_id = g.id AND t.state >= 7)
         """;
 
@@ -21,11 +23,11 @@ sealed class RequestLoad(FaultRun run, RequestShape shape) : IDisposable
 
     public DirectRequests Direct => _direct ?? throw new InvalidOperationException("the load has not begun");
 
-    public Task RunAsync(CancellationToken stop)
+    public Task RunAsync(CancellationToken cancellationToken)
     {
         _http = new RequestClients(() => run.IngestAddress(), _ledger, shape, new Random(run.Random.Next()));
         _direct = new DirectRequests(run.Brokers, run.Requests!.Name, _ledger, shape, new Random(run.Random.Next()));
-        return Task.WhenAll(_http.RunAsync(stop), _direct.RunAsync(stop));
+        return Task.WhenAll(_http.RunAsync(cancellationToken), _direct.RunAsync(cancellationToken));
     }
 
     public async Task SettleAsync(TimeSpan within)
@@ -34,16 +36,16 @@ sealed class RequestLoad(FaultRun run, RequestShape shape) : IDisposable
             await Task.WhenAll(_http.SettleAsync(within), Direct.SettleAsync());
     }
 
-    /// <summary>Waits until each of these has one of the final states.</summary>
+    /// <summary>Waits until each of these jobs is in a final state.</summary>
     public Task EndedAsync(string[] ids, TimeSpan within) =>
         Until.TrueAsync(
-            $"{ids.Length} accepted requests have ended",
+            $"{ids.Length} accepted jobs have finished",
             within,
             async () =>
             {
                 try
                 {
-                    return $"{await run.Database.ValueAsync<long>(NotEnded, (object)ids)} have not";
+                    return $"{await run.Database.ValueAsync<long>(UnfinishedSql, (object)ids)} have not";
                 }
                 catch (NpgsqlException e) when (e.IsTransient)
                 {
@@ -54,7 +56,7 @@ sealed class RequestLoad(FaultRun run, RequestShape shape) : IDisposable
         );
 
     /// <summary>
-    /// Waits until what is in the topic has ended as well, whatever its client was told, and no queue holds anything.
+    /// Waits until every job in the topic has finished, regardless of its client's response, and all queues are empty.
     /// </summary>
     public async Task SettledAsync(TimeSpan within)
     {
@@ -71,7 +73,7 @@ sealed class RequestLoad(FaultRun run, RequestShape shape) : IDisposable
         );
         if (shape.UnreadEnds)
             await Until.TrueAsync(
-                "what nobody read is given up",
+                "jobs without a record are abandoned",
                 within,
                 () => run.Database.ValueAsync<long>("SELECT count(*) FROM control.tasks WHERE state < 7"),
                 n => n == 0
@@ -81,7 +83,7 @@ sealed class RequestLoad(FaultRun run, RequestShape shape) : IDisposable
 
     public Task EndedAtLeastAsync(int count, TimeSpan within) =>
         Until.TrueAsync(
-            $"{count} requests have ended",
+            $"{count} jobs have finished",
             within,
             () => run.Database.ValueAsync<long>("SELECT count(*) FROM control.tasks WHERE state >= 7"),
             n => n >= count

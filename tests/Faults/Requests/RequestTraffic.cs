@@ -2,24 +2,22 @@ using System.Text;
 
 namespace Pipeline.Faults.Requests;
 
-/// <summary>Makes requests of several kinds with what must come of each. Not for several threads at once.</summary>
+/// <summary>Generates jobs of several kinds, each with its expected outcome. It isn't thread-safe.</summary>
 sealed class RequestTraffic(Random random, RequestShape shape)
 {
     const int MedianValues = 101;
 
-    /// <summary>An algorithm in a file of the test's own.</summary>
+    /// <summary>A Python algorithm that the test writes to a file.</summary>
     public const string Slow = "slow_sum";
 
     static readonly string[] Priorities = ["high", "normal", "low"];
 
-    /// <param name="byHttp">
-    /// Ingest refuses what is no request; the topic takes it, and it ends as a dead letter.
-    /// </param>
+    /// <param name="byHttp">Ingest rejects a malformed request. In the topic, it becomes a dead letter.</param>
     public AskedRequest Next(bool byHttp)
     {
         var (mark, roll) = (NewMark(), random.NextDouble());
         if (roll < shape.UnreadableShare)
-            return Ask(
+            return Create(
                 mark,
                 $"{mark}",
                 "\"algorithm\":\"sum\",\"timeout_seconds\":-1",
@@ -27,34 +25,34 @@ sealed class RequestTraffic(Random random, RequestShape shape)
             );
         if (roll < shape.UnreadableShare + shape.InvalidShare)
             return random.Next(2) == 0
-                ? Ask(
+                ? Create(
                     mark,
                     $"{mark}",
                     "\"algorithm\":\"nothing\"",
                     new Expected(Ending.Abandoned, Code: "unknown_algorithm")
                 )
-                : Ask(
+                : Create(
                     mark,
                     $"{mark}",
                     "\"algorithm\":\"mean\",\"input\":{\"values\":[]}",
                     new Expected(Ending.Abandoned, Code: "too_few_values")
                 );
-        return Valid(mark, $"{mark}", completed: null);
+        return Valid(mark, $"{mark}", expectedInstead: null);
     }
 
-    /// <summary>Another request under an id that belongs to one already.</summary>
+    /// <summary>Generates a different job with the id of an existing one.</summary>
     public AskedRequest Conflicting(AskedRequest first, bool byHttp) =>
         Valid(NewMark(), first.Id, new Expected(byHttp ? Ending.Refused : Ending.Conflict));
 
-    /// <param name="completed">What it comes to instead of its own value.</param>
-    AskedRequest Valid(Guid mark, string id, Expected? completed)
+    /// <param name="expectedInstead">The expected outcome, if the job must not complete with its own value.</param>
+    AskedRequest Valid(Guid mark, string id, Expected? expectedInstead)
     {
         var (algorithm, values, value) =
             random.NextDouble() < shape.PythonShare ? Sum(Slow)
             : random.NextDouble() < shape.MedianShare ? Median()
             : random.Next(2) == 0 ? Sum("sum")
             : Mean();
-        return Ask(
+        return Create(
             mark,
             id,
             $$"""
@@ -63,7 +61,7 @@ sealed class RequestTraffic(Random random, RequestShape shape)
                 values
             )}}]}
             """,
-            completed ?? new Expected(Ending.Completed, value)
+            expectedInstead ?? new Expected(Ending.Completed, value)
         );
     }
 
@@ -73,7 +71,7 @@ sealed class RequestTraffic(Random random, RequestShape shape)
         return (algorithm, values, values.Sum());
     }
 
-    /// <summary>Of four whole numbers: exact in binary64.</summary>
+    /// <summary>The mean of four integers is exact as a double.</summary>
     (string, IEnumerable<int>, double) Mean()
     {
         var values = Values(4);
@@ -88,7 +86,7 @@ sealed class RequestTraffic(Random random, RequestShape shape)
 
     int[] Values(int count) => [.. Enumerable.Range(0, count).Select(_ => random.Next(-1_000_000, 1_000_000))];
 
-    static AskedRequest Ask(Guid mark, string id, string fields, Expected expected) =>
+    static AskedRequest Create(Guid mark, string id, string fields, Expected expected) =>
         new(mark, id, Encoding.UTF8.GetBytes($$"""{"request_id":"{{id}}",{{fields}}}"""), expected);
 
     Guid NewMark()

@@ -1,8 +1,8 @@
 namespace Pipeline.Faults.Requests;
 
 /// <summary>
-/// Which states may follow each other in a task's row, by docs/analyze/jobs.md and src/Analysis/README.md, written down
-/// a second time.
+/// The allowed state transitions of a job, according to docs/analyze/jobs.md and src/Analysis/README.md. This copy is
+/// independent of the product's.
 /// </summary>
 static class TaskChain
 {
@@ -17,8 +17,8 @@ static class TaskChain
         Cancelled = 9;
 
     /// <summary>
-    /// A request that is read again is queued again, one whose message is delivered again is scheduled again, and an
-    /// end may come from anywhere.
+    /// A job whose record is consumed again is queued again, and one whose message is redelivered is scheduled again. A
+    /// final state can follow any other state.
     /// </summary>
     static readonly Dictionary<short, short[]> Next = new()
     {
@@ -32,13 +32,13 @@ static class TaskChain
 
     public static bool IsFinal(short state) => state >= Completed;
 
-    /// <returns>Null, or what is wrong with it.</returns>
+    /// <returns>A description of the violation, or null if there is none.</returns>
     public static string? Breach(TaskRow row)
     {
         if (row.States is not [Submitted, ..])
             return "does not begin with submitted";
         if (row.States[^1] != row.State)
-            return "is in another state than it came into last";
+            return "is not in the state that it entered last";
         if (
             row.States.Length != row.Entered.Length
             || row.Entered.Zip(row.Entered.Skip(1)).Any(t => t.Second < t.First)

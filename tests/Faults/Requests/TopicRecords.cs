@@ -2,10 +2,10 @@ using Confluent.Kafka;
 
 namespace Pipeline.Faults.Requests;
 
-/// <summary>Everything that a topic holds, once nobody writes to it any more.</summary>
+/// <summary>Reads all records of a topic that is no longer written to.</summary>
 static class TopicRecords
 {
-    static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    static readonly TimeSpan ConsumeTimeout = TimeSpan.FromMinutes(2);
 
     public static List<ConsumeResult<byte[], byte[]>> Read(string servers, string topic, Dictionary<int, long> ends)
     {
@@ -18,17 +18,17 @@ static class TopicRecords
                 EnablePartitionEof = true,
             }
         ).SetLogHandler((_, _) => { }).SetErrorHandler((_, _) => { }).Build();
-        var open = ends.Where(e => e.Value > 0).Select(e => e.Key).ToHashSet();
-        consumer.Assign(open.Select(p => new TopicPartitionOffset(topic, p, Offset.Beginning)));
+        var unfinished = ends.Where(e => e.Value > 0).Select(e => e.Key).ToHashSet();
+        consumer.Assign(unfinished.Select(p => new TopicPartitionOffset(topic, p, Offset.Beginning)));
         var records = new List<ConsumeResult<byte[], byte[]>>();
-        while (open.Count > 0)
+        while (unfinished.Count > 0)
         {
-            var record = consumer.Consume(Patience)
+            var record = consumer.Consume(ConsumeTimeout)
                 ?? throw new TimeoutException($"{topic} could not be read to its end");
             if (!record.IsPartitionEOF)
                 records.Add(record);
             else if (record.Offset >= ends[record.Partition])
-                open.Remove(record.Partition);
+                unfinished.Remove(record.Partition);
         }
         consumer.Close();
         return records;

@@ -4,9 +4,7 @@ using Pipeline.Support;
 
 namespace Pipeline.Faults.Servers;
 
-/// <summary>
-/// Toxiproxy: stands on the wire between the hosts and one server each, and cuts, delays or swallows on command.
-/// </summary>
+/// <summary>Runs Toxiproxy between the hosts and the servers, to cut, delay or drop their traffic on command.</summary>
 sealed class HarmedProxy : IAsyncDisposable
 {
     const string Program = "toxiproxy-server";
@@ -36,12 +34,12 @@ sealed class HarmedProxy : IAsyncDisposable
         return new HarmedProxy(server);
     }
 
-    /// <summary>Opens a way to a server.</summary>
-    /// <returns>The port that clients connect to.</returns>
-    public async Task<Wire> OpenAsync(string name, string upstream, int? listen = null)
+    /// <summary>Creates a proxy for a server.</summary>
+    /// <returns>The link, with the port that clients connect to.</returns>
+    public async Task<ProxyLink> OpenAsync(string name, string upstream, int? listen = null)
     {
         var port = listen ?? Ports.Free();
-        using var answer = await _http.PostAsJsonAsync(
+        using var response = await _http.PostAsJsonAsync(
             "/proxies",
             new
             {
@@ -51,8 +49,8 @@ sealed class HarmedProxy : IAsyncDisposable
                 enabled = true,
             }
         );
-        answer.EnsureSuccessStatusCode();
-        return new Wire(_http, name, port);
+        response.EnsureSuccessStatusCode();
+        return new ProxyLink(_http, name, port);
     }
 
     public async ValueTask DisposeAsync()
@@ -62,30 +60,32 @@ sealed class HarmedProxy : IAsyncDisposable
     }
 }
 
-/// <summary>The way to one server.</summary>
-sealed class Wire(HttpClient http, string name, int port)
+/// <summary>The proxied network link to one server.</summary>
+sealed class ProxyLink(HttpClient http, string name, int port)
 {
     int _toxics;
 
     public int Port => port;
 
-    /// <summary>Ends every connection and accepts no new one.</summary>
+    /// <summary>Closes all connections, and accepts no new ones.</summary>
     public Task CutAsync() => EnableAsync(false);
 
     public Task MendAsync() => EnableAsync(true);
 
-    /// <summary>Adds this many ms to every answer (or, upstream, to every request).</summary>
+    /// <summary>
+    /// Delays every response by this many milliseconds. With <paramref name="upstream"/>, it delays requests instead.
+    /// </summary>
     public Task DelayAsync(int latencyMs, bool upstream = false) =>
         AddAsync("latency", upstream, new { latency = latencyMs, jitter = latencyMs / 5 });
 
-    /// <summary>Lets no more bytes through, and ends each connection after this time; 0: never.</summary>
+    /// <summary>Drops all data, and closes each connection after this time. With 0, connections stay open.</summary>
     public Task SwallowAsync(int thenCloseMs, bool upstream = false) =>
         AddAsync("timeout", upstream, new { timeout = thenCloseMs });
 
     public Task ThrottleAsync(int kilobytesPerSecond, bool upstream = false) =>
         AddAsync("bandwidth", upstream, new { rate = kilobytesPerSecond });
 
-    /// <summary>Takes every toxic away.</summary>
+    /// <summary>Removes all toxics.</summary>
     public async Task ClearAsync()
     {
         using var toxics = JsonDocument.Parse(await http.GetStringAsync($"/proxies/{name}/toxics"));
@@ -97,7 +97,7 @@ sealed class Wire(HttpClient http, string name, int port)
 
     async Task AddAsync(string type, bool upstream, object attributes)
     {
-        using var answer = await http.PostAsJsonAsync(
+        using var response = await http.PostAsJsonAsync(
             $"/proxies/{name}/toxics",
             new
             {
@@ -108,12 +108,12 @@ sealed class Wire(HttpClient http, string name, int port)
                 attributes,
             }
         );
-        answer.EnsureSuccessStatusCode();
+        response.EnsureSuccessStatusCode();
     }
 
     async Task EnableAsync(bool enabled)
     {
-        using var answer = await http.PostAsJsonAsync($"/proxies/{name}", new { enabled });
-        answer.EnsureSuccessStatusCode();
+        using var response = await http.PostAsJsonAsync($"/proxies/{name}", new { enabled });
+        response.EnsureSuccessStatusCode();
     }
 }

@@ -3,7 +3,7 @@ using System.Net;
 namespace Pipeline.Faults.Servers;
 
 /// <summary>
-/// Stands before InfluxDB and answers 413 to every write above a size, as a load balancer with a limit of its own does.
+/// A proxy in front of InfluxDB that returns 413 for writes above a size, like a load balancer with a body limit.
 /// </summary>
 sealed class SizeLimit : IAsyncDisposable
 {
@@ -11,7 +11,7 @@ sealed class SizeLimit : IAsyncDisposable
     readonly HttpClient _http;
     readonly int _bytesMax;
     readonly Task _serving;
-    int _refused;
+    int _rejected;
 
     public SizeLimit(Uri upstream, int bytesMax)
     {
@@ -24,10 +24,10 @@ sealed class SizeLimit : IAsyncDisposable
 
     public Uri Url { get; }
 
-    /// <summary>Whether the limit is in force.</summary>
+    /// <summary>Whether the limit is enforced.</summary>
     public bool IsOn { get; set; }
 
-    public int Refused => _refused;
+    public int Refused => _rejected;
 
     async Task ServeAsync()
     {
@@ -36,7 +36,7 @@ sealed class SizeLimit : IAsyncDisposable
             try
             {
                 var context = await _listener.GetContextAsync();
-                _ = AnswerAsync(context);
+                _ = HandleAsync(context);
             }
             catch (Exception e) when (e is HttpListenerException or ObjectDisposedException)
             {
@@ -45,7 +45,7 @@ sealed class SizeLimit : IAsyncDisposable
         }
     }
 
-    async Task AnswerAsync(HttpListenerContext context)
+    async Task HandleAsync(HttpListenerContext context)
     {
         try
         {
@@ -55,7 +55,7 @@ sealed class SizeLimit : IAsyncDisposable
             if (!IsOn || body.Length <= _bytesMax)
                 status = await ForwardAsync(context.Request, body.ToArray());
             else
-                Interlocked.Increment(ref _refused);
+                Interlocked.Increment(ref _rejected);
             context.Response.StatusCode = status;
             context.Response.Close();
         }
@@ -74,8 +74,8 @@ sealed class SizeLimit : IAsyncDisposable
         };
         if (request.Headers["Authorization"] is { } authorization)
             forwarded.Headers.TryAddWithoutValidation("Authorization", authorization);
-        using var answer = await _http.SendAsync(forwarded);
-        return (int)answer.StatusCode;
+        using var response = await _http.SendAsync(forwarded);
+        return (int)response.StatusCode;
     }
 
     public async ValueTask DisposeAsync()

@@ -5,10 +5,10 @@ using Pipeline.Analysis.Python;
 
 namespace Pipeline.Helpers.Algorithms;
 
-/// <summary>Engines without a host: of tests and benchmarks.</summary>
+/// <summary>Creates analysis engines without a host, for tests and benchmarks.</summary>
 static class Engines
 {
-    /// <param name="cache">Null for one of its own.</param>
+    /// <param name="cache">If null, the engine gets a new cache.</param>
     public static AnalysisEngine New(
         AnalysisSettings settings,
         PythonEngine python,

@@ -13,7 +13,8 @@ using Pipeline.Analysis.Grpc;
 namespace Pipeline.Helpers.Algorithms;
 
 /// <summary>
-/// The gRPC services over an engine, on three addresses: HTTP/2 by TCP and by a Unix socket, HTTP/1.1 by TCP.
+/// Serves an engine's gRPC services on three endpoints: HTTP/2 over TCP, HTTP/2 over a Unix socket, and HTTP/1.1 over
+/// TCP.
 /// </summary>
 sealed class GrpcServer : IAsyncDisposable
 {
@@ -34,7 +35,7 @@ sealed class GrpcServer : IAsyncDisposable
         });
         builder.Services.AddSingleton(engine).AddSingleton(settings).AddSingleton<BinaryBodyBudget>();
         builder.Services.AddAnalytics();
-        // A call that holds up the stop is not ended by it, so that a test finds it.
+        // With this long timeout, a call that blocks the shutdown isn't aborted, so a test can detect it.
         builder.Services.Configure<HostOptions>(o => o.ShutdownTimeout = TimeSpan.FromMinutes(5));
         builder
             .Services.AddHealthChecks()
@@ -45,7 +46,7 @@ sealed class GrpcServer : IAsyncDisposable
 
     public bool IsReady { get; set; } = true;
 
-    /// <summary>Of all messages that are being worked on.</summary>
+    /// <summary>The total size of the messages that are being processed.</summary>
     public long BytesInFlight => _app.Services.GetRequiredService<BinaryBodyBudget>().Bytes;
 
     public string Socket => Path.Combine(_folder, "grpc");
@@ -69,13 +70,13 @@ sealed class GrpcServer : IAsyncDisposable
         return server;
     }
 
-    /// <summary>As long as its calls last.</summary>
+    /// <summary>Stops the server after its running calls have completed.</summary>
     public Task StopAsync() => _app.StopAsync();
 
-    async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken stop)
+    async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellationToken)
     {
         var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-        await socket.ConnectAsync(new UnixDomainSocketEndPoint(Socket), stop);
+        await socket.ConnectAsync(new UnixDomainSocketEndPoint(Socket), cancellationToken);
         return new NetworkStream(socket, ownsSocket: true);
     }
 
@@ -83,8 +84,8 @@ sealed class GrpcServer : IAsyncDisposable
     {
         Client.Dispose();
         SocketClient.Dispose();
-        using var soon = new CancellationTokenSource(TimeSpan.FromSeconds(1));
-        await _app.StopAsync(soon.Token);
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(1));
+        await _app.StopAsync(timeout.Token);
         await _app.DisposeAsync();
         Directory.Delete(_folder, recursive: true);
     }

@@ -5,7 +5,7 @@ using Pipeline.Contracts.Analysis;
 namespace Pipeline.Helpers.Algorithms;
 
 /// <summary>
-/// An engine of few algorithms: it answers with a mean, when it is let, and with the fault that is asked for.
+/// A fake engine with a few algorithms. It returns a mean, waits for the test, or fails with the requested fault.
 /// </summary>
 sealed class MeanEngine : IAnalysisEngine
 {
@@ -25,7 +25,7 @@ sealed class MeanEngine : IAnalysisEngine
 
     public int MostAtOnce { get; private set; }
 
-    /// <summary>Lets those end that ask for <c>wait</c>.</summary>
+    /// <summary>Completing this releases the requests for the algorithm <c>wait</c>.</summary>
     public TaskCompletionSource Gate { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public TaskCompletionSource Waiting { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -53,7 +53,7 @@ sealed class MeanEngine : IAnalysisEngine
             throw new InvalidOperationException("the password is secret");
         if (request.Algorithm == "stubborn")
         {
-            // Knows no token.
+            // This algorithm ignores the cancellation token.
             await Gate.Task;
             return AnalysisOutcome.Failed(AnalysisFaultCode.AlgorithmFailed, "It is late.");
         }

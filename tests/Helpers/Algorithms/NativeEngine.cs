@@ -7,10 +7,10 @@ using Pipeline.Contracts.Analysis;
 
 namespace Pipeline.Helpers.Algorithms;
 
-/// <summary>An engine with its native algorithms alone, and requests as clients write them.</summary>
+/// <summary>Creates engines that have only the native algorithms, and requests for them.</summary>
 static class NativeEngine
 {
-    /// <summary>Without Python.</summary>
+    /// <summary>Creates an engine without Python.</summary>
     public static AnalysisEngine New(AnalysisSettings settings, out ResultCache cache, TimeProvider? clock = null)
     {
         cache = new ResultCache(settings, clock ?? TimeProvider.System);
@@ -22,7 +22,7 @@ static class NativeEngine
         return Engines.New(settings, python, cache, clock);
     }
 
-    /// <summary>A request as a client writes it.</summary>
+    /// <summary>Parses a request from the JSON that a client would send.</summary>
     public static AnalysisRequest Request(string json)
     {
         Assert.Null(AnalysisRequestReader.Read(Encoding.UTF8.GetBytes(json), out var request));

@@ -1,8 +1,8 @@
 namespace Pipeline.Helpers.Algorithms;
 
 /// <summary>
-/// Series as they should not be, but are: any size, scale, offset and order, with and without what is no number. One
-/// seed, one series.
+/// Generates numerically difficult series of any size, scale, offset and order, some with NaN or infinities. The same
+/// seed gives the same series.
 /// </summary>
 static class Series
 {
@@ -36,7 +36,7 @@ static class Series
             x[i] = (draw() + offset) * scale;
         Arrange(x, random);
         if (random.Next(10) == 0)
-            Sprinkle(x, random);
+            InsertSpecialValues(x, random);
         return x;
     }
 
@@ -51,14 +51,14 @@ static class Series
             x.Sort((a, b) => Math.Abs(b).CompareTo(Math.Abs(a)));
         else if (order == 3)
             Array.Fill(x, x[0]);
-        // Up and down, so that naive sums of neighbours cancel.
+        // Alternating signs make neighbors cancel out in a naive sum.
         for (var i = 1; order == 4 && i < x.Length; i += 2)
             x[i] = -x[i - 1];
     }
 
-    static void Sprinkle(double[] x, Random random)
+    static void InsertSpecialValues(double[] x, Random random)
     {
-        double[] strange = random.Next(4) switch
+        double[] special = random.Next(4) switch
         {
             0 => [double.NaN],
             1 => [double.PositiveInfinity],
@@ -66,7 +66,7 @@ static class Series
             _ => [0.0, -0.0, double.Epsilon],
         };
         for (var count = 1 + random.Next(1 + (x.Length / 10)); count > 0; count--)
-            x[random.Next(x.Length)] = strange[random.Next(strange.Length)];
+            x[random.Next(x.Length)] = special[random.Next(special.Length)];
     }
 
     static double Normal(Random random) =>

@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 
 namespace Pipeline.Helpers.Connectors;
 
-/// <param name="Annotations">How many it has.</param>
+/// <param name="Annotations">The number of annotations.</param>
 sealed record ServedTask(
     long Id,
     long Project,

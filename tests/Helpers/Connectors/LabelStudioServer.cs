@@ -196,7 +196,7 @@ sealed class LabelStudioServer : IAsyncDisposable
 
     static (int Skip, int Size) Paging(HttpRequest request, int sizeMax)
     {
-        var size = Math.Min(sizeMax, int.TryParse(request.Query["page_size"], out var asked) ? asked : 100);
+        var size = Math.Min(sizeMax, int.TryParse(request.Query["page_size"], out var requested) ? requested : 100);
         return (int.TryParse(request.Query["page"], out var page) ? (page - 1) * size : 0, size);
     }
 

@@ -5,17 +5,19 @@ using System.Text;
 namespace Pipeline.Helpers.Fuzzing;
 
 /// <summary>
-/// Gives a parser or a writer what nobody meant to send: good inputs that were changed at random. It has to answer, soon
-/// and within a bound of memory; what else must hold is for the test to assert. A run tries as many inputs as the test
-/// says; <c>PIPELINE_FUZZ_SECONDS</c> tries each parser for so long instead.
+/// Feeds a parser or writer with random mutations of valid inputs. Each call must return within a time limit and a
+/// memory limit, and the test asserts everything else. The test sets the number of inputs. With
+/// <c>PIPELINE_FUZZ_SECONDS</c>, each parser is fuzzed for that long instead.
 /// </summary>
 public static class Fuzz
 {
-    /// <summary>Inputs have 64 KiB at most: what takes more of them than this has no bound.</summary>
+    /// <summary>Inputs are at most 64 KiB, so code that allocates more than this is considered unbounded.</summary>
     const long AllocatedBytesMax = 256L * 1024 * 1024;
 
-    /// <summary>Many times what the slowest input takes on a busy machine: it never ends, or nobody would wait for it.</summary>
-    static readonly TimeSpan LongestInput = TimeSpan.FromMinutes(1);
+    /// <summary>
+    /// Many times what the slowest input takes on a busy machine. A call that takes longer counts as a hang.
+    /// </summary>
+    static readonly TimeSpan InputTimeout = TimeSpan.FromMinutes(1);
 
     static readonly TimeSpan? Duration = int.TryParse(
         Environment.GetEnvironmentVariable("PIPELINE_FUZZ_SECONDS"),
@@ -26,86 +28,89 @@ public static class Fuzz
         ? TimeSpan.FromSeconds(seconds)
         : null;
 
-    /// <param name="takes">Gets texts of any characters that UTF-8 has.</param>
+    /// <param name="accepts">Receives strings with any characters that UTF-8 can encode.</param>
     /// <inheritdoc cref="StreamAsync"/>
-    public static Task TextAsync(IEnumerable<string> good, Func<string, bool> takes, int inputs = 1000) =>
-        BytesAsync(good.Select(Encoding.UTF8.GetBytes), bytes => takes(Encoding.UTF8.GetString(bytes)), inputs);
+    public static Task TextAsync(IEnumerable<string> valid, Func<string, bool> accepts, int inputs = 1000) =>
+        BytesAsync(valid.Select(Encoding.UTF8.GetBytes), bytes => accepts(Encoding.UTF8.GetString(bytes)), inputs);
 
-    /// <param name="good">Texts, of which <paramref name="takes"/> gets the bytes; those need not be UTF-8 any more.</param>
+    /// <param name="valid">Valid texts. <paramref name="accepts"/> receives their mutated bytes, which may be invalid
+    /// UTF-8.</param>
     /// <inheritdoc cref="StreamAsync"/>
-    public static Task Utf8Async(IEnumerable<string> good, Func<byte[], bool> takes, int inputs = 1000) =>
-        BytesAsync(good.Select(Encoding.UTF8.GetBytes), takes, inputs);
+    public static Task Utf8Async(IEnumerable<string> valid, Func<byte[], bool> accepts, int inputs = 1000) =>
+        BytesAsync(valid.Select(Encoding.UTF8.GetBytes), accepts, inputs);
 
     /// <inheritdoc cref="StreamAsync"/>
-    public static Task BytesAsync(IEnumerable<byte[]> good, Func<byte[], bool> takes, int inputs = 1000) =>
-        StreamAsync(good, bytes => Task.FromResult(takes(bytes)), inputs);
+    public static Task BytesAsync(IEnumerable<byte[]> valid, Func<byte[], bool> accepts, int inputs = 1000) =>
+        StreamAsync(valid, bytes => Task.FromResult(accepts(bytes)), inputs);
 
-    /// <param name="good">Inputs that are taken.</param>
-    /// <param name="takes">
-    /// Whether it takes the input. It throws where something does not hold; the parser's own refusal is none.
+    /// <param name="valid">Valid inputs, which must be accepted.</param>
+    /// <param name="accepts">
+    /// Returns whether the input is accepted. It throws if an invariant is violated, but not for a rejected input.
     /// </param>
-    /// <param name="inputs">How many are tried.</param>
-    public static async Task StreamAsync(IEnumerable<byte[]> good, Func<byte[], Task<bool>> takes, int inputs = 300)
+    /// <param name="inputs">The number of inputs to try.</param>
+    public static async Task StreamAsync(IEnumerable<byte[]> valid, Func<byte[], Task<bool>> accepts, int inputs = 300)
     {
-        byte[][] corpus = [.. good];
+        byte[][] corpus = [.. valid];
         foreach (var input in corpus)
-            Assert.True(await takes([.. input]), $"a good input is refused: {InputText.Of(input)}");
-        var trial = new Trial(takes);
-        var course = Task.Run(() => TryAllAsync(trial, new Mutations(Seeds.Next(), corpus), inputs));
-        while (await Task.WhenAny(course, Task.Delay(TimeSpan.FromSeconds(1))) != course)
-            if (trial.Took > LongestInput)
-                Assert.Fail($"no answer within {LongestInput.TotalSeconds} s to {InputText.Of(trial.Input)}");
-        await course;
+            Assert.True(await accepts([.. input]), $"a valid input was rejected: {InputText.Of(input)}");
+        var trial = new Trial(accepts);
+        var fuzzing = Task.Run(() => TryAllAsync(trial, new Mutations(Seeds.Next(), corpus), inputs));
+        while (await Task.WhenAny(fuzzing, Task.Delay(TimeSpan.FromSeconds(1))) != fuzzing)
+            if (trial.Elapsed > InputTimeout)
+                Assert.Fail($"no result within {InputTimeout.TotalSeconds} s for {InputText.Of(trial.Input)}");
+        await fuzzing;
     }
 
-    /// <summary>Texts that were changed like that, for a program that gets many at once.</summary>
-    public static IReadOnlyList<string> Texts(int count, params string[] good)
+    /// <summary>Returns mutated texts, for a program that takes many inputs at once.</summary>
+    public static IReadOnlyList<string> Texts(int count, params string[] valid)
     {
-        var mutations = new Mutations(Seeds.Next(), Array.ConvertAll(good, Encoding.UTF8.GetBytes));
+        var mutations = new Mutations(Seeds.Next(), Array.ConvertAll(valid, Encoding.UTF8.GetBytes));
         return [.. Enumerable.Range(0, count).Select(_ => Encoding.UTF8.GetString(mutations.Next()))];
     }
 
     static async Task TryAllAsync(Trial trial, Mutations mutations, int inputs)
     {
-        var (started, tried, taken) = (Stopwatch.GetTimestamp(), 0, 0);
-        for (; Duration is { } most ? Stopwatch.GetElapsedTime(started) < most : tried < inputs; tried++)
+        var (started, tried, accepted) = (Stopwatch.GetTimestamp(), 0, 0);
+        for (; Duration is { } duration ? Stopwatch.GetElapsedTime(started) < duration : tried < inputs; tried++)
         {
             var input = mutations.Next();
-            var (isTaken, fault) = await trial.TryAsync(input);
-            taken += isTaken ? 1 : 0;
+            var (isAccepted, fault) = await trial.TryAsync(input);
+            accepted += isAccepted ? 1 : 0;
             if (fault is null)
                 continue;
             var smallest = await InputText.SmallestAsync(input, async rest =>
                 (await trial.TryAsync(rest)).Fault?.GetType() == fault.GetType()
             );
             fault = (await trial.TryAsync(smallest)).Fault ?? fault;
-            Assert.Fail($"input {tried + 1}, made smaller: {InputText.Of(smallest)}\n{fault}");
+            Assert.Fail($"input {tried + 1}, minimized: {InputText.Of(smallest)}\n{fault}");
         }
-        Seeds.Say($"{tried} inputs, {taken} of them taken");
+        Seeds.Say($"{tried} inputs, {accepted} of them accepted");
     }
 
-    /// <summary>Tries one input after the other, and tells another thread how the present one fares.</summary>
-    sealed class Trial(Func<byte[], Task<bool>> takes)
+    /// <summary>
+    /// Tries inputs one at a time, and lets another thread see the current input and its elapsed time.
+    /// </summary>
+    sealed class Trial(Func<byte[], Task<bool>> accepts)
     {
-        long _began = Stopwatch.GetTimestamp();
+        long _startedAt = Stopwatch.GetTimestamp();
         volatile byte[] _input = [];
 
         public byte[] Input => _input;
 
-        public TimeSpan Took => Stopwatch.GetElapsedTime(Volatile.Read(ref _began));
+        public TimeSpan Elapsed => Stopwatch.GetElapsedTime(Volatile.Read(ref _startedAt));
 
-        public async Task<(bool IsTaken, Exception? Fault)> TryAsync(byte[] input)
+        public async Task<(bool IsAccepted, Exception? Fault)> TryAsync(byte[] input)
         {
             _input = input;
-            Volatile.Write(ref _began, Stopwatch.GetTimestamp());
+            Volatile.Write(ref _startedAt, Stopwatch.GetTimestamp());
             var (thread, before) = (Environment.CurrentManagedThreadId, GC.GetAllocatedBytesForCurrentThread());
             try
             {
-                var isTaken = await takes([.. input]);
+                var isAccepted = await accepts([.. input]);
                 var allocated =
                     thread == Environment.CurrentManagedThreadId ? GC.GetAllocatedBytesForCurrentThread() - before : 0;
                 return (
-                    isTaken,
+                    isAccepted,
                     allocated > AllocatedBytesMax
                         ? new InsufficientMemoryException($"{allocated} bytes for {input.Length}")
                         : null

@@ -4,7 +4,7 @@ using System.Text.Unicode;
 
 namespace Pipeline.Helpers.Fuzzing;
 
-/// <summary>An input for whoever looks for the fault: as short as it can be, and to be pasted into a test.</summary>
+/// <summary>Minimizes a failing input, and formats it so that it can be pasted into a test.</summary>
 static class InputText
 {
     const int ShownMax = 4000,
@@ -19,8 +19,8 @@ static class InputText
     }
 
     /// <summary>
-    /// Leaves out ever smaller pieces without which it still fails (Zeller and Hildebrandt, "Simplifying and isolating
-    /// failure-inducing input", 2002).
+    /// Removes smaller and smaller pieces as long as the input still fails. This is delta debugging (Zeller and
+    /// Hildebrandt, "Simplifying and isolating failure-inducing input", 2002).
     /// </summary>
     public static async Task<byte[]> SmallestAsync(byte[] input, Func<byte[], Task<bool>> fails)
     {

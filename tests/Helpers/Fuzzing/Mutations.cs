@@ -2,8 +2,8 @@ using System.Text;
 
 namespace Pipeline.Helpers.Fuzzing;
 
-/// <summary>Good inputs with a few changes each.</summary>
-sealed class Mutations(Random random, byte[][] good)
+/// <summary>Generates inputs by applying a few random mutations to valid ones.</summary>
+sealed class Mutations(Random random, byte[][] valid)
 {
     const int BytesMax = 64 * 1024,
         ChangesMax = 4,
@@ -11,7 +11,7 @@ sealed class Mutations(Random random, byte[][] good)
         RepetitionsMax = 300;
 
     /// <summary>
-    /// What ends, escapes or begins something in one of the formats, and numbers and times at the ends of their ranges.
+    /// Delimiters and escape sequences of the supported formats, and numbers and times at the limits of their ranges.
     /// </summary>
     static readonly byte[][] Pieces =
     [
@@ -119,18 +119,18 @@ sealed class Mutations(Random random, byte[][] good)
         [0x1F, 0x8B],
     ];
 
-    /// <summary>How programs save a text that is none of UTF-8.</summary>
-    static readonly Encoding[] Others = [Encoding.Unicode, Encoding.BigEndianUnicode, Encoding.Latin1, Encoding.UTF32];
+    /// <summary>Encodings other than UTF-8 in which programs save text.</summary>
+    static readonly Encoding[] OtherEncodings = [Encoding.Unicode, Encoding.BigEndianUnicode, Encoding.Latin1, Encoding.UTF32];
 
     public byte[] Next()
     {
-        var input = good[random.Next(good.Length)];
+        var input = valid[random.Next(valid.Length)];
         for (var changes = random.Next(1, ChangesMax + 1); changes > 0; changes--)
-            input = Changed(input);
+            input = Mutate(input);
         return input.Length <= BytesMax ? input : input[..BytesMax];
     }
 
-    byte[] Changed(byte[] input)
+    byte[] Mutate(byte[] input)
     {
         var at = random.Next(input.Length + 1);
         var end = Math.Min(input.Length, at + random.Next(random.Next(LongPieceMax) + 1));
@@ -143,11 +143,11 @@ sealed class Mutations(Random random, byte[][] good)
             < 30 => With(input, end, end, input[at..end]),
             < 32 => With(input, end, end, Repeated(input[at..end])),
             < 34 => With(input, at, at, Repeated(Piece())),
-            < 38 => JoinedTo(input[..at]),
+            < 38 => Splice(input[..at]),
             < 45 => With(input, at, end, PieceOfAnother()),
             < 60 => With(input, at, end, Piece()),
-            < 75 => InPlaceOfWord(input, at),
-            < 76 => Others[random.Next(Others.Length)].GetBytes(Encoding.UTF8.GetString(input)),
+            < 75 => ReplaceWord(input, at),
+            < 76 => OtherEncodings[random.Next(OtherEncodings.Length)].GetBytes(Encoding.UTF8.GetString(input)),
             _ => With(input, at, at, Piece()),
         };
     }
@@ -160,31 +160,31 @@ sealed class Mutations(Random random, byte[][] good)
         return [.. Enumerable.Repeat(piece, times).SelectMany(p => p)];
     }
 
-    byte[] JoinedTo(byte[] beginning)
+    byte[] Splice(byte[] beginning)
     {
-        var other = good[random.Next(good.Length)];
+        var other = valid[random.Next(valid.Length)];
         return [.. beginning, .. other.AsSpan(random.Next(other.Length + 1))];
     }
 
     byte[] PieceOfAnother()
     {
-        var other = good[random.Next(good.Length)];
+        var other = valid[random.Next(valid.Length)];
         var at = random.Next(other.Length + 1);
         return other[at..Math.Min(other.Length, at + random.Next(LongPieceMax))];
     }
 
-    /// <summary>Takes away the whole number or word at this place, so that what comes instead stands where it did.</summary>
-    byte[] InPlaceOfWord(byte[] input, int at)
+    /// <summary>Replaces the whole number or word at this position with a piece.</summary>
+    byte[] ReplaceWord(byte[] input, int at)
     {
         var (start, end) = (at, at);
-        while (start > 0 && IsOfWord(input[start - 1]))
+        while (start > 0 && IsWordByte(input[start - 1]))
             start--;
-        while (end < input.Length && IsOfWord(input[end]))
+        while (end < input.Length && IsWordByte(input[end]))
             end++;
         return With(input, start, end, Piece());
     }
 
-    static bool IsOfWord(byte b) => char.IsAsciiLetterOrDigit((char)b) || b is (byte)'.' or (byte)'-' or (byte)'_';
+    static bool IsWordByte(byte b) => char.IsAsciiLetterOrDigit((char)b) || b is (byte)'.' or (byte)'-' or (byte)'_';
 
     static byte[] With(byte[] input, int from, int to, byte[] piece) => [.. input[..from], .. piece, .. input[to..]];
 }

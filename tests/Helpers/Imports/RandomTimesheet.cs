@@ -2,7 +2,9 @@ using System.Text;
 
 namespace Pipeline.Helpers.Imports;
 
-/// <summary>A table with all kinds of rows. It computes what they state and what they pay, minute by minute.</summary>
+/// <summary>
+/// Generates a table with all kinds of rows, and computes its stated and payable totals minute by minute.
+/// </summary>
 sealed class RandomTimesheet
 {
     public RandomTimesheet(Random random, string project, int rows)

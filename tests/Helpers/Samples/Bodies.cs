@@ -7,7 +7,7 @@ using Pipeline.Ingest.Events;
 
 namespace Pipeline.Helpers.Samples;
 
-/// <summary>Bodies of batches, and their reading without a server.</summary>
+/// <summary>Builds request bodies for batches, and parses them without a server.</summary>
 static class Bodies
 {
     public const string Performance =
@@ -43,7 +43,7 @@ static class Bodies
         return http;
     }
 
-    /// <summary>What a batch became, in words that compare.</summary>
+    /// <summary>Formats the result of parsing a batch as text that tests can compare.</summary>
     public static string Describe(Problem? problem, EventBatch batch)
     {
         if (problem is not null)

@@ -45,7 +45,8 @@ static class Points
     }
 
     /// <summary>
-    /// As older releases wrote it: with ids as they were sent. Those points are still asked for and erased.
+    /// Returns the line as older releases wrote it, with the ids exactly as they were sent. Such points must still be
+    /// queried and erased.
     /// </summary>
     public static string LineAsSpelled(string user, string project, Func<string, string, string> lineOf)
     {

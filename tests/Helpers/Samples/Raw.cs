@@ -4,7 +4,8 @@ using Pipeline.Oracle;
 namespace Pipeline.Helpers.Samples;
 
 /// <summary>
-/// Single events for the corners of a definition: of user <c>u</c> in project <c>p</c>, received when they happen.
+/// Builds single events for the edge cases of a metric definition. By default, they belong to user <c>u</c> in project
+/// <c>p</c>. Each is received at the time it occurs.
 /// </summary>
 static class Raw
 {

@@ -34,11 +34,11 @@ static class Records
             IsPartitionEOF = true,
         };
 
-    public static ParseGuard Reading(int faultyMax = 100) =>
+    public static ParseGuard Reading(int failuresMax = 100) =>
         new(
             new ConcurrencyLimiter(int.MaxValue),
             new ProcessingDeadline(TimeSpan.FromSeconds(30), TimeProvider.System),
-            new FailureLimit(faultyMax, TimeProvider.System)
+            new FailureLimit(failuresMax, TimeProvider.System)
         );
 
     public static Headers Header(string value, string name = "ingest") => new() { { name, value.Bytes() } };

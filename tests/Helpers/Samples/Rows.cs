@@ -12,7 +12,9 @@ static class Rows
 
     public static Guid Id(int n) => new($"{n:x8}-0000-4000-8000-000000000000");
 
-    /// <summary>An annotation event whose bytes name its id; <paramref name="content"/> makes them differ.</summary>
+    /// <summary>
+    /// Builds an annotation event whose value contains its id. Use <paramref name="content"/> to vary the value.
+    /// </summary>
     public static EventRow Row(
         long offset,
         Guid? id = null,

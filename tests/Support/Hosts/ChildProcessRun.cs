@@ -15,7 +15,7 @@ sealed class ChildProcessRun : IProgramRun
         Action<string?> onLine
     )
     {
-        // Tests that a shell runs in the background inherit that SIGINT is ignored; the host under test must not.
+        // Tests that a shell runs in the background inherit an ignored SIGINT. The host under test must not ignore it.
         var start = new ProcessStartInfo(
             "env",
             ["--default-signal=INT", "dotnet", HostBuild.Program(program), .. arguments]

@@ -3,7 +3,8 @@ using System.Reflection;
 namespace Pipeline.Support;
 
 /// <summary>
-/// The built hosts, copied once a run: a build in the same tree would write over the files of running processes.
+/// Copies the built hosts once per test run, because a build in the same working tree would overwrite the files of
+/// running processes.
 /// </summary>
 public sealed class HostBuild : IDisposable
 {
@@ -19,12 +20,11 @@ public sealed class HostBuild : IDisposable
     ).ToDictionary(project => Path.GetFileName(project), project => new Lazy<string>(() => CopyBuild(project)));
 
     /// <summary>
-    /// The folder of a host, <c>Ingest</c>, <c>Processors</c>, <c>Cli</c>, the tests' own <c>FailingProcessor</c>, or
-    /// <c>DevTool</c>.
+    /// Returns the folder of <c>Ingest</c>, <c>Processors</c>, <c>Cli</c>, <c>FailingProcessor</c> or <c>DevTool</c>.
     /// </summary>
     public static string Folder(string host) => Folders[host].Value;
 
-    /// <summary>What <c>dotnet</c> runs of it.</summary>
+    /// <summary>Returns the path of the host's entry assembly.</summary>
     public static string Program(string host) =>
         Path.Combine(Folder(host), host == "Cli" ? "pipeline.dll" : $"Pipeline.{host}.dll");
 

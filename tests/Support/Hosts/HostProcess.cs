@@ -25,9 +25,9 @@ public sealed class HostProcess : IAsyncDisposable
     {
         var given = settings.ToList();
         _secrets = LoggedSecrets.Of(given);
-        // What was asked for is no log: a new key is told once.
-        TellsKeys = arguments is ["keys", ..];
-        // No setting ends a process of the product: the tests' own host has its processors and the switches besides.
+        // The keys command is meant to print a new key once, so its output isn't checked for secrets.
+        PrintsKeys = arguments is ["keys", ..];
+        // The product has no setting that crashes it. The test host runs the same processors and adds failpoints.
         if (host == "Processors" && given.Exists(s => s.Key.StartsWith("PIPELINE_ARMED", StringComparison.Ordinal)))
             host = "FailingProcessor";
         var variables = new Dictionary<string, string> { ["ASPNETCORE_URLS"] = "http://127.0.0.1:0" };
@@ -44,7 +44,7 @@ public sealed class HostProcess : IAsyncDisposable
 
     public string Name { get; }
 
-    bool TellsKeys { get; }
+    bool PrintsKeys { get; }
 
     public int Id => _run.Id;
 
@@ -56,33 +56,34 @@ public sealed class HostProcess : IAsyncDisposable
 
     public bool HasExited => _run.HasExited;
 
-    /// <summary>Whether the kernel says that the process was stopped by a signal.</summary>
+    /// <summary>Whether the process is suspended by a signal, according to the kernel.</summary>
     public bool IsStopped => File.ReadAllText($"/proc/{_run.Id}/stat").Split(") ")[^1][0] == 'T';
 
     public async Task ListeningAsync()
     {
-        var line = await PrintedAsync(Listening);
+        var line = await WaitForStartupLineAsync(Listening);
         Url = Address(line);
     }
 
     /// <summary>
-    /// Where a processor with the role <c>engine</c> serves gRPC: it names that behind <see cref="Url"/>.
+    /// Returns the gRPC address of a processor with the role <c>engine</c>, which logs it after <see cref="Url"/>.
     /// </summary>
     public async Task<Uri> GrpcAsync()
     {
-        await PrintedAsync("Application started");
+        await WaitForStartupLineAsync("Application started");
         lock (_sync)
             return Address(_lines.Where(l => l.Contains(Listening, StringComparison.Ordinal)).ElementAt(1));
     }
 
-    /// <summary>In a line of text, or of JSON.</summary>
+    /// <summary>Extracts the address from a log line in text or JSON format.</summary>
     static Uri Address(string line) =>
         new(line[(line.IndexOf(Listening, StringComparison.Ordinal) + Listening.Length)..].Split('"')[0]);
 
     /// <summary>
-    /// The first line with this text of a process that is starting, which takes as long as the machine is busy.
+    /// Waits for the first line that contains the text. Startup takes longer on a busy machine, so the wait lasts as
+    /// long as the process keeps printing.
     /// </summary>
-    async Task<string> PrintedAsync(string text)
+    async Task<string> WaitForStartupLineAsync(string text)
     {
         await Until.DoneAsync(
             $"{Name} prints \"{text}\"",
@@ -93,14 +94,14 @@ public sealed class HostProcess : IAsyncDisposable
         return await LoggedAsync(text, TimeSpan.Zero);
     }
 
-    /// <summary>How much it has printed: it moves with each line.</summary>
+    /// <summary>A progress marker for <see cref="Until"/> that changes with each line printed.</summary>
     public Task<string> MovesAsync()
     {
         lock (_sync)
             return Task.FromResult($"{Name}: {_lines.Count} lines");
     }
 
-    /// <summary>The first line, already printed or still to come, that holds this text.</summary>
+    /// <summary>Waits for the first line that contains the text. The line may have been printed already.</summary>
     public async Task<string> LoggedAsync(string text, TimeSpan usualTime)
     {
         var line = await Until.TrueAsync(
@@ -111,11 +112,11 @@ public sealed class HostProcess : IAsyncDisposable
         );
         if (line is not null)
             return line;
-        // What it printed last may arrive after its end is known.
+        // The last output can arrive after the exit is detected.
         var code = await ExitAsync(Patience.OfWork.Still);
         return Find(text)
             ?? throw new InvalidOperationException(
-                $"{Name} ended with exit code {code} without printing \"{text}\":\n{Tail(30)}"
+                $"{Name} exited with code {code} without printing \"{text}\":\n{Tail(30)}"
             );
     }
 
@@ -127,38 +128,38 @@ public sealed class HostProcess : IAsyncDisposable
 
     public void Signal(int signal) => _run.Signal(signal);
 
-    /// <summary>Waits for the end; 128 + n where signal n was its cause.</summary>
-    public async Task<int> ExitAsync(TimeSpan within)
+    /// <summary>Waits for the exit code, which is 128 + n if signal n killed the process.</summary>
+    public async Task<int> ExitAsync(TimeSpan timeout)
     {
         try
         {
-            return await _run.Exited.WaitAsync(within);
+            return await _run.Exited.WaitAsync(timeout);
         }
         catch (TimeoutException)
         {
-            throw new TimeoutException($"{Name} has not ended within {within.TotalSeconds} s:\n{Tail(30)}");
+            throw new TimeoutException($"{Name} didn't exit within {timeout.TotalSeconds} s:\n{Tail(30)}");
         }
     }
 
     /// <summary>
-    /// The same of a process that has work to do until then; it goes on while it prints, or <paramref name="moves"/>
-    /// changes.
+    /// Waits for the exit code of a process that still has work to do. The wait lasts as long as the process prints or
+    /// <paramref name="progress"/> changes.
     /// </summary>
-    public async Task<int> EndedAsync(Func<Task<string>>? moves = null)
+    public async Task<int> EndedAsync(Func<Task<string>>? progress = null)
     {
         await Until.DoneAsync(
-            $"{Name} ends",
+            $"{Name} exits",
             () => Task.FromResult(HasExited),
-            ended => ended,
-            async () => await MovesAsync() + (moves is null ? "" : await moves())
+            exited => exited,
+            async () => await MovesAsync() + (progress is null ? "" : await progress())
         );
         return await ExitAsync(Patience.OfWork.Still);
     }
 
-    public async Task<int> StopAsync(TimeSpan within)
+    public async Task<int> StopAsync(TimeSpan timeout)
     {
         Signal(SigTerm);
-        return await ExitAsync(within);
+        return await ExitAsync(timeout);
     }
 
     public async Task KillAsync()
@@ -167,7 +168,7 @@ public sealed class HostProcess : IAsyncDisposable
         await ExitAsync(Patience.OfWork.Still);
     }
 
-    /// <summary>Ends it quickly, for tests that only need it to be gone. A child process is killed.</summary>
+    /// <summary>Stops the run quickly, for tests that only need it to be gone. A child process is killed.</summary>
     public async Task AbortAsync()
     {
         _run.Abort();
@@ -189,12 +190,12 @@ public sealed class HostProcess : IAsyncDisposable
             return string.Join('\n', _lines.TakeLast(lines));
     }
 
-    /// <summary>Ends it, and fails where it has printed a secret.</summary>
+    /// <summary>Aborts the run, and fails if it printed a secret.</summary>
     public async ValueTask DisposeAsync()
     {
         await AbortAsync();
         _run.Dispose();
-        if (!TellsKeys)
+        if (!PrintsKeys)
             Assert.Empty(LoggedSecrets.In(Output, _secrets));
     }
 

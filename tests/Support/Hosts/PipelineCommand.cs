@@ -1,6 +1,6 @@
 namespace Pipeline.Support;
 
-/// <summary>Runs the <c>pipeline</c> command to its end, inside the test process.</summary>
+/// <summary>Runs the <c>pipeline</c> command to completion, inside the test process.</summary>
 public static class PipelineCommand
 {
     public static async Task<(int ExitCode, string Output, string Error)> RunAsync(

@@ -6,10 +6,10 @@ using Confluent.Kafka;
 
 namespace Pipeline.Support.Http;
 
-/// <summary>One host process with a topic and, where asked for, a database of its own.</summary>
+/// <summary>An Ingest host with its own topic and, optionally, its own database.</summary>
 sealed class IngestUnderTest : IAsyncDisposable
 {
-    static int _made;
+    static int _instances;
 
     readonly TestTopic? _topic;
 
@@ -24,14 +24,14 @@ sealed class IngestUnderTest : IAsyncDisposable
     public TestDatabase? Database { get; }
     public string Topic => _topic!.Name;
 
-    /// <param name="settings">As environment variables.</param>
+    /// <param name="settings">Settings in the form of environment variables.</param>
     public static async Task<IngestUnderTest> StartAsync(
         Dictionary<string, string>? settings = null,
         bool database = false,
         string? kafka = null
     )
     {
-        var name = $"ingest-{Environment.ProcessId}-{Interlocked.Increment(ref _made)}";
+        var name = $"ingest-{Environment.ProcessId}-{Interlocked.Increment(ref _instances)}";
         var topic = kafka is null ? await TestTopic.CreateAsync(name, 4) : null;
         var store = database
             ? await TestDatabase.CreateAsync(name.Replace('-', '_'), options: await MigratedTemplate.OptionsAsync())
@@ -45,10 +45,10 @@ sealed class IngestUnderTest : IAsyncDisposable
         if (kafka is null)
         {
             await Until.TrueAsync("ingest is ready", TimeSpan.FromSeconds(30), async () =>
-                (await host.AliveAsync()).IsSuccessStatusCode
+                (await host.GetReadinessAsync()).IsSuccessStatusCode
             );
-            // Before its first look at the log it takes no event.
-            await Until.TrueAsync("ingest has looked at the log", TimeSpan.FromSeconds(30), async () =>
+            // Ingest accepts no events before its first backlog probe.
+            await Until.TrueAsync("ingest has probed the backlog", TimeSpan.FromSeconds(30), async () =>
                 (await host.GetAsync("/metrics")).Text.Contains(
                     "\npipeline_ingest_unstored_events{",
                     StringComparison.Ordinal
@@ -58,7 +58,7 @@ sealed class IngestUnderTest : IAsyncDisposable
         return host;
     }
 
-    async Task<HttpResponseMessage> AliveAsync()
+    async Task<HttpResponseMessage> GetReadinessAsync()
     {
         try
         {
@@ -67,7 +67,7 @@ sealed class IngestUnderTest : IAsyncDisposable
         catch (HttpRequestException e) when (Process.HasExited)
         {
             throw new InvalidOperationException(
-                $"{Process.Name} ended with {await Process.ExitAsync(TimeSpan.FromSeconds(10))}:\n{Process.Tail(30)}",
+                $"{Process.Name} exited with code {await Process.ExitAsync(TimeSpan.FromSeconds(10))}:\n{Process.Tail(30)}",
                 e
             );
         }
@@ -112,13 +112,13 @@ sealed class IngestUnderTest : IAsyncDisposable
 
     public async Task<Answer> SendAsync(HttpRequestMessage request)
     {
-        using var answer = await Http.SendAsync(request);
-        return await Answer.OfAsync(answer);
+        using var response = await Http.SendAsync(request);
+        return await Answer.OfAsync(response);
     }
 
     public async Task<Exposition> MetricsAsync() => Exposition.Read(await Http.GetStringAsync("/metrics"));
 
-    /// <summary>Every record of the topic, up to its ends of now.</summary>
+    /// <summary>Reads all records of the topic, up to its current end offsets.</summary>
     public Task<List<Message<byte[], byte[]>>> RecordsAsync() => TopicRecords.ReadAsync(_topic!);
 
     public async ValueTask DisposeAsync()
@@ -132,7 +132,7 @@ sealed class IngestUnderTest : IAsyncDisposable
     }
 }
 
-/// <summary>An answer with its body read as JSON where it is some.</summary>
+/// <summary>An HTTP response with its body, which can be parsed as JSON.</summary>
 sealed record Answer(
     int Status,
     string? Type,
@@ -141,13 +141,13 @@ sealed record Answer(
     HttpContentHeaders ContentHeaders
 )
 {
-    public static async Task<Answer> OfAsync(HttpResponseMessage answer) =>
+    public static async Task<Answer> OfAsync(HttpResponseMessage response) =>
         new(
-            (int)answer.StatusCode,
-            answer.Content.Headers.ContentType?.MediaType,
-            await answer.Content.ReadAsStringAsync(),
-            answer.Headers,
-            answer.Content.Headers
+            (int)response.StatusCode,
+            response.Content.Headers.ContentType?.MediaType,
+            await response.Content.ReadAsStringAsync(),
+            response.Headers,
+            response.Content.Headers
         );
 
     /// <summary>The parsed properties can throw, so <see cref="Until"/> must not serialize them.</summary>
@@ -157,7 +157,7 @@ sealed record Answer(
     [JsonIgnore]
     public string? Code => Json.GetProperty("code").GetString();
 
-    /// <summary>Index, verdict and reason of each event that was not accepted.</summary>
+    /// <summary>The index, verdict and reason of each event that was not accepted.</summary>
     [JsonIgnore]
     public List<string> Results =>
         [
@@ -166,7 +166,7 @@ sealed record Answer(
                 .Select(r => $"{r.GetProperty("index")} {r.GetProperty("verdict")} {r.GetProperty("reason")}"),
         ];
 
-    /// <summary>The form that every error has.</summary>
+    /// <summary>Asserts that the response is a complete problem details document with this status and code.</summary>
     public void IsProblem(int status, string code)
     {
         Assert.Equal((status, code, "application/problem+json", Text), (Status, Code, Type, Text));

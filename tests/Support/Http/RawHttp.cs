@@ -3,7 +3,9 @@ using System.Text;
 
 namespace Pipeline.Support;
 
-/// <summary>An HTTP/1.1 request by hand, so that its body can stop in the middle.</summary>
+/// <summary>
+/// Writes an HTTP/1.1 request directly to a socket, so that a test can stop in the middle of the body.
+/// </summary>
 public sealed class RawHttp : IDisposable
 {
     readonly TcpClient _client = new();
@@ -21,7 +23,7 @@ public sealed class RawHttp : IDisposable
 
     public ValueTask SendAsync(ReadOnlyMemory<byte> bytes) => _client.GetStream().WriteAsync(bytes);
 
-    /// <summary>What comes back, until it holds this text or the other side closes.</summary>
+    /// <summary>Reads the response until it contains the text or the server closes the connection.</summary>
     public async Task<string> ReadAsync(string until)
     {
         using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(60));

@@ -2,7 +2,7 @@
 
 namespace Pipeline.Support.Http;
 
-/// <summary>One host for all tests that need no settings of their own. Started by the first that asks.</summary>
+/// <summary>One host for all tests that use the default settings. It starts on first use.</summary>
 public sealed class SharedHost : IAsyncLifetime
 {
     static readonly Lazy<Task<IngestUnderTest>> Host = new(StartAsync);
@@ -19,9 +19,9 @@ public sealed class SharedHost : IAsyncLifetime
             database: true
         );
         await Until.DoneAsync(
-            "the schema is there",
+            "the schema exists",
             host.Database!.HasSchemaAsync,
-            isThere => isThere,
+            exists => exists,
             host.Process.MovesAsync
         );
         return host;

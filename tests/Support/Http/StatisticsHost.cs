@@ -2,7 +2,7 @@
 
 namespace Pipeline.Support.Http;
 
-/// <summary>One host for all tests of statistics. They need a store and no broker.</summary>
+/// <summary>One host for all statistics tests, which need a database but no broker.</summary>
 public sealed class StatisticsHost : IAsyncLifetime
 {
     const string NoBroker = "127.0.0.1:1";
@@ -14,19 +14,19 @@ public sealed class StatisticsHost : IAsyncLifetime
     internal static async Task<IngestUnderTest> StartAsync(Dictionary<string, string>? settings = null)
     {
         var host = await IngestUnderTest.StartAsync(settings, database: true, kafka: NoBroker);
-        await Until.TrueAsync("the schema is there", TimeSpan.FromSeconds(60), host.Database!.HasSchemaAsync);
+        await Until.TrueAsync("the schema exists", TimeSpan.FromSeconds(60), host.Database!.HasSchemaAsync);
         return host;
     }
 
     /// <summary>
-    /// As the processors would have written it: annotation events of one quarter of an hour, all successful and
-    /// completed, and as many slots of work from its beginning on.
+    /// Inserts the activity row that the processors would write for one 15-minute bucket of annotation events. All of
+    /// them are successful and, by default, completed. The active slots start at the beginning of the bucket.
     /// </summary>
     internal static async Task StoreAsync(
         IngestUnderTest host,
         string user,
         string project,
-        string quarter,
+        string bucket,
         int annotations,
         int activeSlots = 0,
         string tool = "",
@@ -48,7 +48,7 @@ public sealed class StatisticsHost : IAsyncLifetime
             _ => 0,
             user,
             project,
-            quarter,
+            bucket,
             annotations,
             tool,
             type,

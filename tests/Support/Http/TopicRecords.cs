@@ -2,10 +2,9 @@ using Confluent.Kafka;
 
 namespace Pipeline.Support.Http;
 
-/// <summary>What lies in a topic.</summary>
 static class TopicRecords
 {
-    /// <summary>Every record of the topic, up to its ends of now.</summary>
+    /// <summary>Reads all records of the topic, up to its current end offsets.</summary>
     public static async Task<List<Message<byte[], byte[]>>> ReadAsync(TestTopic topic)
     {
         var ends = (await topic.EndsAsync()).Where(e => e.Value > 0).ToDictionary();

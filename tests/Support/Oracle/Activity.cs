@@ -13,7 +13,7 @@ public sealed record ActivityKey(
     string AnnotationType
 );
 
-/// <summary>Sums over events. Durations count within [0, 30 min]; those outside are outliers.</summary>
+/// <summary>Sums over events. Durations from 0 to 30 minutes are summed, and all others count as outliers.</summary>
 public sealed record ActivitySums(
     long Events,
     long Succeeded,
@@ -46,7 +46,7 @@ public sealed record ActivitySums(
         e.DurationMs is not null && e.Type is "annotation" or "task_status" or "tool_efficiency" or "user_interaction";
 }
 
-/// <summary>What the tables must hold after these events, each counted once.</summary>
+/// <summary>Computes the expected activity rows for a set of events, counting each event once.</summary>
 public static class Activity
 {
     static readonly string[] Types =
@@ -81,7 +81,8 @@ public static class Activity
 }
 
 /// <summary>
-/// How many points InfluxDB must hold: one for each series and time, the time made of the event's ms and its id.
+/// Computes the expected number of InfluxDB points: one per series and timestamp. The timestamp is derived from the
+/// event's time in milliseconds and its id.
 /// </summary>
 public static class Points
 {

@@ -6,8 +6,8 @@ using System.Text.Json;
 namespace Pipeline.Support.Oracle;
 
 /// <summary>
-/// One event read plainly, with a JSON document and decimals. Nothing of the product's code is used on purpose: this is
-/// what it is compared with.
+/// An event parsed in the simplest way, with a JSON document and decimals. It deliberately uses no product code,
+/// because the product's results are compared with it.
 /// </summary>
 public sealed record RawEvent(
     string? Id,
@@ -47,7 +47,7 @@ public sealed record RawEvent(
 
     public byte[] Key => Encoding.UTF8.GetBytes(UserId);
 
-    /// <summary>Cut to microseconds, which is what the stores keep.</summary>
+    /// <summary>Truncates to microseconds, the precision of the stores.</summary>
     static DateTime Time(string text)
     {
         var time = DateTime.Parse(text, CultureInfo.InvariantCulture, DateTimeStyles.AdjustToUniversal);
@@ -66,12 +66,11 @@ public static class RealEvents
     static readonly Lazy<IReadOnlyList<RawEvent>> Events = new(ReadAll);
 
     /// <summary>
-    /// All of it: 94,979 events, or the excerpt of 2,000 where the whole trace is not there or the broker could not
-    /// hold it.
+    /// All 94,979 events, or an excerpt of 2,000 if the full trace is missing or the broker is too small for it.
     /// </summary>
     public static IReadOnlyList<RawEvent> Whole => Events.Value;
 
-    /// <summary>About this many events, taken evenly from all of it.</summary>
+    /// <summary>Returns about this many events, spread evenly over the trace.</summary>
     public static IReadOnlyList<RawEvent> Sample(int count)
     {
         var step = Math.Max(1, Whole.Count / count);

@@ -5,8 +5,8 @@ using System.Text.Json;
 namespace Pipeline.Support.Oracle;
 
 /// <summary>
-/// Writes the same JSON value with other bytes, as another client's library would: keys in another order, white space,
-/// escapes, and numbers spelled in another way.
+/// Serializes the same JSON value differently, as another client library would: with a different key order, white
+/// space, escapes and number formats.
 /// </summary>
 public static class Respelling
 {

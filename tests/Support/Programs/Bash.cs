@@ -2,10 +2,10 @@ using System.Diagnostics;
 
 namespace Pipeline.Support;
 
-/// <summary>A command as a user types it, in the repository's folder.</summary>
+/// <summary>Runs a shell command in the repository's root folder.</summary>
 public static class Bash
 {
-    /// <returns>The output holds what went to the error stream too.</returns>
+    /// <returns>The exit code, and standard output combined with standard error.</returns>
     public static async Task<(int ExitCode, string Output)> RunAsync(string command, TimeSpan deadline)
     {
         var start = new ProcessStartInfo("bash", ["-c", command + " 2>&1"])
@@ -16,17 +16,17 @@ public static class Bash
         };
         using var process = TestCosts.StartProcess(start);
         process.StandardInput.Close();
-        using var stop = new CancellationTokenSource(deadline);
+        using var timeout = new CancellationTokenSource(deadline);
         try
         {
-            var output = await process.StandardOutput.ReadToEndAsync(stop.Token);
-            await process.WaitForExitAsync(stop.Token);
+            var output = await process.StandardOutput.ReadToEndAsync(timeout.Token);
+            await process.WaitForExitAsync(timeout.Token);
             return (process.ExitCode, output);
         }
         catch (OperationCanceledException)
         {
             process.Kill(entireProcessTree: true);
-            throw new TimeoutException($"{command} did not end within {deadline}");
+            throw new TimeoutException($"{command} didn't exit within {deadline}");
         }
     }
 }

@@ -3,14 +3,14 @@ using Pipeline.Support.Oracle;
 namespace Pipeline.Support;
 
 /// <summary>
-/// What producers that resend would publish: every event several times, in any order, part of it respelled, part of it
-/// in other partitions.
+/// Generates what retrying producers would publish: several copies of each event in random order, some serialized
+/// differently and some in other partitions.
 /// </summary>
 public static class Load
 {
     /// <summary>
-    /// Every event this many times, shuffled. The first copy of each is its own bytes; a third of the others is
-    /// respelled.
+    /// Returns the given number of copies of each event, shuffled. One copy has the original bytes. A third of the
+    /// others are serialized differently.
     /// </summary>
     public static byte[][] Copies(IReadOnlyList<RawEvent> events, int copies, Random random)
     {
@@ -25,8 +25,8 @@ public static class Load
     }
 
     /// <summary>
-    /// The same as records of the topic. A quarter goes to a partition of chance, so that copies of one id meet in
-    /// different transactions.
+    /// Like <see cref="Copies"/>, but returns Kafka records. A quarter of them go to a random partition, so that copies
+    /// of one id are written by different transactions.
     /// </summary>
     public static TopicRecord[] Records(IReadOnlyList<RawEvent> events, int copies, int partitions, Random random)
     {
@@ -34,10 +34,10 @@ public static class Load
         for (var i = 0; i < records.Length; i++)
         {
             var e = events[i % events.Count];
-            var respelled = i >= events.Count && random.Next(3) == 0;
+            var isReformatted = i >= events.Count && random.Next(3) == 0;
             records[i] = new TopicRecord(
                 e.Key,
-                respelled ? Respelling.Of(e.Bytes, random) : e.Bytes,
+                isReformatted ? Respelling.Of(e.Bytes, random) : e.Bytes,
                 random.Next(4) == 0 ? random.Next(partitions) : null
             );
         }
@@ -46,7 +46,7 @@ public static class Load
     }
 
     /// <summary>
-    /// Publishes the records in slices, one every 100 ms, so that something is always under way for this long.
+    /// Publishes a slice of the records every 100 ms, so that records are in flight for the whole time.
     /// </summary>
     public static async Task PublishOverAsync(this TestTopic topic, TopicRecord[] records, TimeSpan time)
     {

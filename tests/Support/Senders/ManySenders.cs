@@ -8,7 +8,7 @@ using Pipeline.Support.Oracle;
 namespace Pipeline.Support;
 
 /// <summary>
-/// Clients that send events by HTTP as fast as they are taken, and again whatever is to be sent again.
+/// HTTP clients that send events as fast as Ingest accepts them, and resend those that must be retried.
 /// </summary>
 public sealed class ManySenders(IReadOnlyList<RawEvent> events, Random random)
 {
@@ -16,11 +16,11 @@ public sealed class ManySenders(IReadOnlyList<RawEvent> events, Random random)
         BatchEvents = 200,
         NoiseBytes = 750;
 
-    /// <summary>How often which reason was heard for an event, or which code for a whole batch.</summary>
+    /// <summary>The number of rejections by reason (for an event) or by error code (for a whole batch).</summary>
     public ConcurrentDictionary<string, int> Refusals { get; } = new();
 
-    /// <summary>Events of about a kilobyte that no compression makes smaller.</summary>
-    /// <param name="users">How many users they are of.</param>
+    /// <summary>Generates incompressible events of about one kilobyte each.</summary>
+    /// <param name="users">The number of distinct users.</param>
     public static List<RawEvent> Events(int count, int users, Random random)
     {
         var noise = new byte[NoiseBytes];
@@ -44,23 +44,23 @@ public sealed class ManySenders(IReadOnlyList<RawEvent> events, Random random)
         ];
     }
 
-    /// <summary>Ends when every event was accepted.</summary>
-    /// <param name="ingest">Where to send to now; asked for each batch.</param>
+    /// <summary>Completes when every event has been accepted.</summary>
+    /// <param name="ingest">Returns the current address of Ingest. It is called for each batch.</param>
     public Task SendAsync(Func<Uri> ingest) =>
         Task.WhenAll(
             events
                 .Chunk((events.Count / Clients) + 1)
                 .Select(async share =>
                 {
-                    var open = new Queue<RawEvent>(share);
-                    while (open.Count > 0)
+                    var pending = new Queue<RawEvent>(share);
+                    while (pending.Count > 0)
                     {
                         var batch = Enumerable
-                            .Range(0, Math.Min(BatchEvents, open.Count))
-                            .Select(_ => open.Dequeue())
+                            .Range(0, Math.Min(BatchEvents, pending.Count))
+                            .Select(_ => pending.Dequeue())
                             .ToList();
-                        foreach (var again in await PostAsync(ingest(), batch))
-                            open.Enqueue(again);
+                        foreach (var toRetry in await PostAsync(ingest(), batch))
+                            pending.Enqueue(toRetry);
                     }
                 })
         );
@@ -71,39 +71,41 @@ public sealed class ManySenders(IReadOnlyList<RawEvent> events, Random random)
             $$"""{"batch_id":"{{Guid.NewGuid()}}","events":[{{string.Join(',', batch.Select(e => Encoding.UTF8.GetString(e.Bytes)))}}]}""";
         try
         {
-            using var answer = await PipelineUnderTest.Http.PostAsync(
+            using var response = await PipelineUnderTest.Http.PostAsync(
                 new Uri(ingest, "api/v1/events/batch"),
                 new StringContent(body, Encoding.UTF8, "application/json")
             );
-            using var json = JsonDocument.Parse(await answer.Content.ReadAsStringAsync());
-            if (answer.StatusCode == HttpStatusCode.ServiceUnavailable)
+            using var json = JsonDocument.Parse(await response.Content.ReadAsStringAsync());
+            if (response.StatusCode == HttpStatusCode.ServiceUnavailable)
             {
                 Refusals.AddOrUpdate(json.RootElement.GetProperty("code").GetString()!, 1, (_, n) => n + 1);
                 Assert.True(
-                    int.Parse(answer.Headers.GetValues("Retry-After").Single(), CultureInfo.InvariantCulture) >= 1
+                    int.Parse(response.Headers.GetValues("Retry-After").Single(), CultureInfo.InvariantCulture) >= 1
                 );
                 await PauseAsync();
                 return batch;
             }
-            Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
-            var again = json.RootElement.GetProperty("results").EnumerateArray().ToList();
-            foreach (var result in again)
+            Assert.Equal(HttpStatusCode.OK, response.StatusCode);
+            var toRetry = json.RootElement.GetProperty("results").EnumerateArray().ToList();
+            foreach (var result in toRetry)
             {
                 Assert.Equal("retry", result.GetProperty("verdict").GetString());
                 Refusals.AddOrUpdate(result.GetProperty("reason").GetString()!, 1, (_, n) => n + 1);
             }
-            if (again.Count > 0)
+            if (toRetry.Count > 0)
                 await PauseAsync();
-            return [.. again.Select(r => batch[r.GetProperty("index").GetInt32()])];
+            return [.. toRetry.Select(r => batch[r.GetProperty("index").GetInt32()])];
         }
         catch (HttpRequestException)
         {
-            // This Ingest was killed: what it had taken is sent again to the next.
+            // This Ingest instance was killed. The batch is resent to the next one, even if it was accepted.
             await PauseAsync();
             return batch;
         }
     }
 
-    /// <summary>Less than they are told: the more are under way when there is room again.</summary>
+    /// <summary>
+    /// Shorter than <c>Retry-After</c>, so that many batches are in flight when Ingest has capacity again.
+    /// </summary>
     Task PauseAsync() => Task.Delay(random.Next(50, 300));
 }

@@ -5,7 +5,7 @@ using System.Text.Json;
 namespace Pipeline.Support;
 
 /// <summary>
-/// A client that sends small batches all the time. It sends each one again, unchanged, until Ingest has accepted the whole.
+/// A client that sends small batches continuously. It resends each batch unchanged until Ingest accepts all its events.
 /// </summary>
 public sealed class SteadySender : IAsyncDisposable
 {
@@ -15,7 +15,7 @@ public sealed class SteadySender : IAsyncDisposable
 
     static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
 
-    readonly CancellationTokenSource _end = new();
+    readonly CancellationTokenSource _stopping = new();
     readonly HttpClient _http = new() { Timeout = TimeSpan.FromSeconds(10) };
     readonly Task<int> _sending;
 
@@ -46,17 +46,17 @@ public sealed class SteadySender : IAsyncDisposable
             await _sending;
     }
 
-    /// <summary>Ends after the batch that is under way.</summary>
-    /// <returns>How many events were accepted.</returns>
+    /// <summary>Stops after the batch that is in flight.</summary>
+    /// <returns>The number of accepted events.</returns>
     public async Task<int> EndAsync()
     {
-        await _end.CancelAsync();
+        await _stopping.CancelAsync();
         return await _sending;
     }
 
     async Task<int> SendAsync(Uri address)
     {
-        while (!_end.IsCancellationRequested)
+        while (!_stopping.IsCancellationRequested)
         {
             var batch = Batch(_accepted);
             while (!await IsAcceptedAsync(address, batch))
@@ -93,11 +93,11 @@ public sealed class SteadySender : IAsyncDisposable
         try
         {
             using var body = new StringContent(batch, Encoding.UTF8, "application/json");
-            using var answer = await _http.PostAsync(address, body);
-            if (answer.StatusCode == HttpStatusCode.ServiceUnavailable)
+            using var response = await _http.PostAsync(address, body);
+            if (response.StatusCode == HttpStatusCode.ServiceUnavailable)
                 return false;
-            var text = await answer.Content.ReadAsStringAsync();
-            Assert.True(answer.IsSuccessStatusCode, text);
+            var text = await response.Content.ReadAsStringAsync();
+            Assert.True(response.IsSuccessStatusCode, text);
             using var json = JsonDocument.Parse(text);
             return json.RootElement.GetProperty("results").GetArrayLength() == 0;
         }
@@ -110,7 +110,7 @@ public sealed class SteadySender : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await _end.CancelAsync();
+        await _stopping.CancelAsync();
         _http.Dispose();
     }
 }

@@ -1,6 +1,8 @@
 namespace Pipeline.Support;
 
-/// <summary>The broker of machines without Kafka, as <c>./dev</c> starts it: a process of its own.</summary>
+/// <summary>
+/// The broker for machines without Kafka. It runs as a separate process, as it does under <c>./dev</c>.
+/// </summary>
 public sealed class EmbeddedBroker : IAsyncDisposable
 {
     readonly HostProcess _process;
@@ -10,7 +12,7 @@ public sealed class EmbeddedBroker : IAsyncDisposable
 
     public string Servers { get; private set; } = "";
 
-    /// <param name="topics">As <c>name:partitions</c>.</param>
+    /// <param name="topics">Each in the form <c>name:partitions</c>.</param>
     public static async Task<EmbeddedBroker> StartAsync(params string[] topics)
     {
         var file = Path.Combine(Path.GetTempPath(), $"embedded-{Guid.NewGuid():N}");
@@ -25,9 +27,9 @@ public sealed class EmbeddedBroker : IAsyncDisposable
         );
         var broker = new EmbeddedBroker(process, file);
         await Until.DoneAsync(
-            "the embedded broker says where it is",
+            "the embedded broker reports its address",
             () => Task.FromResult(File.Exists(file) || process.HasExited),
-            so => so
+            done => done
         );
         broker.Servers = File.Exists(file)
             ? (await File.ReadAllTextAsync(file)).Trim()

@@ -22,7 +22,7 @@ public sealed class OwnAlertmanager(OwnProcess process) : IAsyncDisposable
     const string Program = "prometheus-alertmanager",
         PasswordHash = "$2b$04$abcdefghijklmnopqrstuu1N.KQJQg5c6zj.NKklcH.l.FkkbgJ6q";
 
-    static readonly TimeSpan Within = TimeSpan.FromSeconds(30);
+    static readonly TimeSpan UsualTime = TimeSpan.FromSeconds(30);
 
     readonly HttpClient _http = new()
     {
@@ -46,7 +46,7 @@ public sealed class OwnAlertmanager(OwnProcess process) : IAsyncDisposable
     public static async Task<OwnAlertmanager> StartAsync()
     {
         Assert.SkipWhen(
-            (await Bash.RunAsync($"command -v {Program}", Within)).ExitCode != 0,
+            (await Bash.RunAsync($"command -v {Program}", UsualTime)).ExitCode != 0,
             $"{Program} is not installed: apt-get install {Program}"
         );
         var process = await OwnProcess.NewAsync();
@@ -79,11 +79,11 @@ public sealed class OwnAlertmanager(OwnProcess process) : IAsyncDisposable
     }
 
     /// <summary>Waits until the alerts that are firing meet the condition.</summary>
-    public Task<List<ReceivedAlert>> UntilAsync(string what, Func<List<ReceivedAlert>, bool> isSo) =>
-        Until.TrueAsync(what, Within, () => GetAsync<ReceivedAlert>("api/v2/alerts"), isSo);
+    public Task<List<ReceivedAlert>> UntilAsync(string what, Func<List<ReceivedAlert>, bool> condition) =>
+        Until.TrueAsync(what, UsualTime, () => GetAsync<ReceivedAlert>("api/v2/alerts"), condition);
 
     public Task<List<AlertGroup>> GroupsAsync(int count) =>
-        Until.TrueAsync("grouped", Within, () => GetAsync<AlertGroup>("api/v2/alerts/groups"), g => g.Count == count);
+        Until.TrueAsync("grouped", UsualTime, () => GetAsync<AlertGroup>("api/v2/alerts/groups"), g => g.Count == count);
 
     public ValueTask DisposeAsync()
     {

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Pipeline.Support;
 
-/// <summary>An InfluxDB 1.x of one test, with limits of its own. Only where Debian's package is installed.</summary>
+/// <summary>An InfluxDB 1.x server that a test owns, with custom limits. It requires Debian's package.</summary>
 public sealed class OwnInfluxOne : IAsyncDisposable
 {
     internal const string Program = "/usr/bin/influxd";
@@ -15,15 +15,15 @@ public sealed class OwnInfluxOne : IAsyncDisposable
 
     public Uri Url => _http.BaseAddress!;
 
-    /// <param name="data">Settings of the section <c>[data]</c>.</param>
+    /// <param name="data">Settings for the section <c>[data]</c>.</param>
     public static async Task<OwnInfluxOne> StartAsync(params string[] data)
     {
         var server = await NewAsync();
         return await StartAsync(server, new HttpClient(), "http", data, []);
     }
 
-    /// <summary>Speaks HTTPS alone, and lets nobody in but this user.</summary>
-    /// <param name="user"><c>name:password</c>.</param>
+    /// <summary>Starts a server that accepts only HTTPS, and only this user.</summary>
+    /// <param name="user">In the form <c>name:password</c>.</param>
     public static async Task<OwnInfluxOne> StartEncryptedAsync(TestAuthority authority, string user)
     {
         var server = await NewAsync();
@@ -98,12 +98,12 @@ public sealed class OwnInfluxOne : IAsyncDisposable
             ),
         ];
 
-    /// <summary>Executes a statement of InfluxQL; the answer in JSON.</summary>
+    /// <summary>Executes an InfluxQL statement and returns the JSON response.</summary>
     public async Task<string> QueryAsync(string statement, string database = "")
     {
         using var content = new FormUrlEncodedContent(new Dictionary<string, string> { ["q"] = statement });
-        using var answer = await _http.PostAsync($"query?db={database}", content);
-        return (await answer.EnsureSuccessStatusCode().Content.ReadAsStringAsync()).Trim();
+        using var response = await _http.PostAsync($"query?db={database}", content);
+        return (await response.EnsureSuccessStatusCode().Content.ReadAsStringAsync()).Trim();
     }
 
     public Task<InfluxStore> NewStoreAsync() =>

@@ -1,6 +1,8 @@
 namespace Pipeline.Support;
 
-/// <summary>A PgBouncer of one test before a PostgreSQL of it. Only where it is installed.</summary>
+/// <summary>
+/// A PgBouncer in front of a test's own PostgreSQL. The test is skipped if PgBouncer isn't installed.
+/// </summary>
 public sealed class OwnPgBouncer : IAsyncDisposable
 {
     const string Program = "/usr/sbin/pgbouncer";

@@ -4,8 +4,8 @@ using Npgsql;
 namespace Pipeline.Support;
 
 /// <summary>
-/// A PostgreSQL cluster of one test, for settings and harm that the shared server must not get. Only where the server's
-/// programs are installed.
+/// A PostgreSQL cluster that a test owns, for settings and faults that must not affect the shared server. The test is
+/// skipped if the server binaries aren't installed.
 /// </summary>
 public sealed class OwnPostgres : IAsyncDisposable
 {
@@ -15,14 +15,14 @@ public sealed class OwnPostgres : IAsyncDisposable
     OwnPostgres(OwnProcess server, string bin, string[] settings) =>
         (_server, Bin, _settings) = (server, bin, settings);
 
-    /// <summary>The folder of this server's programs.</summary>
+    /// <summary>The folder of this server's binaries.</summary>
     public string Bin { get; }
 
     public int Port => _server.Port;
 
     public string Address => _server.Address;
 
-    /// <summary>As a superuser who needs no password.</summary>
+    /// <summary>The URI for a superuser that needs no password.</summary>
     public string Uri(string database = "postgres") => UriAt(Port, database);
 
     /// <summary>The URI for a port that leads to the server, such as a proxy's.</summary>
@@ -63,8 +63,8 @@ public sealed class OwnPostgres : IAsyncDisposable
     }
 
     /// <summary>
-    /// A standby of this server, made of its files while it is stopped: a bundle of PostgreSQL may have no
-    /// pg_basebackup.
+    /// Starts a standby of this server. It stops the server and copies its files, because a PostgreSQL bundle may not
+    /// include pg_basebackup.
     /// </summary>
     public async Task<OwnPostgres> FollowAsync()
     {
@@ -81,10 +81,10 @@ public sealed class OwnPostgres : IAsyncDisposable
         return standby;
     }
 
-    /// <summary>A file that this server may read, and nobody else.</summary>
+    /// <summary>Writes a file that only this server can read.</summary>
     public Task<string> WriteFileAsync(string name, string text) => _server.WriteAsync(name, text);
 
-    /// <summary>Settings that a running server takes over.</summary>
+    /// <summary>Changes settings of the running server, and reloads its configuration.</summary>
     public async Task SetAsync(params (string Name, string Value)[] settings)
     {
         foreach (var (name, value) in settings)
@@ -157,8 +157,8 @@ public sealed class OwnPostgres : IAsyncDisposable
     }
 
     /// <summary>
-    /// Of the PostgreSQL that ./dev runs, or else from the newest versioned folder: programs of the same name elsewhere
-    /// may be wrappers.
+    /// Finds the binaries of the PostgreSQL that ./dev runs, or else the newest versioned folder. Programs with the
+    /// same names in other folders may be wrappers.
     /// </summary>
     static string FindBin()
     {
@@ -172,7 +172,7 @@ public sealed class OwnPostgres : IAsyncDisposable
             .Prepend(Environment.GetEnvironmentVariable("PIPELINE_TEST_POSTGRES_BIN") ?? "")
             .FirstOrDefault(f => File.Exists(Path.Combine(f, "initdb")));
         if (bin is null)
-            Assert.Skip("a PostgreSQL of this test's own: initdb is not installed (apt-get install postgresql).");
+            Assert.Skip("These tests start PostgreSQL, but initdb is not installed: apt-get install postgresql");
         return bin;
     }
 }

@@ -29,12 +29,12 @@ public sealed class OwnProcess : IAsyncDisposable
                 .First();
 
     readonly Account? _account;
-    readonly int _endSignal;
+    readonly int _stopSignal;
     Process? _process;
 
-    OwnProcess(Account? account, int endSignal)
+    OwnProcess(Account? account, int stopSignal)
     {
-        (_account, _endSignal) = (account, endSignal);
+        (_account, _stopSignal) = (account, stopSignal);
         // Another account may have no access to root's temporary folder.
         var parent = account is null ? Path.GetTempPath() : "/var/tmp";
         Folder = Directory.CreateDirectory(Path.Combine(parent, $"pipeline-test-{Guid.NewGuid():N}")).FullName;
@@ -51,10 +51,10 @@ public sealed class OwnProcess : IAsyncDisposable
     string Log => Folder + ".log";
 
     /// <summary>Prepares a server that never runs as root, which PostgreSQL and PgBouncer don't allow.</summary>
-    /// <param name="endSignal">The signal that stops the server even if clients are connected.</param>
-    public static async Task<OwnProcess> NewAsync(int endSignal = SigTerm)
+    /// <param name="stopSignal">The signal that stops the server even if clients are connected.</param>
+    public static async Task<OwnProcess> NewAsync(int stopSignal = SigTerm)
     {
-        var server = new OwnProcess(Unprivileged, endSignal);
+        var server = new OwnProcess(Unprivileged, stopSignal);
         await server.ChangeOwnerAsync(server.Folder);
         return server;
     }
@@ -125,12 +125,12 @@ public sealed class OwnProcess : IAsyncDisposable
     }
 
     /// <summary>Waits until the server is ready, and disposes it if that fails.</summary>
-    public async Task AnswersAsync(string what, Func<Task<bool>> answers)
+    public async Task AnswersAsync(string name, Func<Task<bool>> isReady)
     {
         try
         {
-            if (!await BecomesReadyAsync(what, answers))
-                throw Exited(what);
+            if (!await BecomesReadyAsync(name, isReady))
+                throw Exited(name);
         }
         catch
         {
@@ -188,7 +188,7 @@ public sealed class OwnProcess : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await EndAsync(_endSignal);
+        await EndAsync(_stopSignal);
         await Until.TrueAsync($"{Folder} is deleted", StopTimeout, () =>
         {
             try

@@ -4,31 +4,31 @@ using System.Net.Sockets;
 namespace Pipeline.Support;
 
 /// <summary>
-/// Stands between a host and a server. Held, it takes everything and passes nothing on: what a server that hangs looks
-/// like.
+/// A TCP proxy between a host and a server. While it is paused, it accepts connections but forwards nothing, which
+/// simulates a server that hangs.
 /// </summary>
 public sealed class Relay : IAsyncDisposable
 {
     readonly TcpListener _listener = new(IPAddress.Loopback, 0);
-    readonly CancellationTokenSource _end = new();
+    readonly CancellationTokenSource _stopping = new();
     readonly string _host;
     volatile int _port;
     readonly Task _accepting;
     volatile TaskCompletionSource _open = new(TaskCreationOptions.RunContinuationsAsynchronously),
-        _answering = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        _responsesOpen = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public Relay(string host, int port)
     {
         (_host, _port) = (host, port);
         _open.SetResult();
-        _answering.SetResult();
+        _responsesOpen.SetResult();
         _listener.Start();
         _accepting = AcceptAsync();
     }
 
     public int Port => ((IPEndPoint)_listener.LocalEndpoint).Port;
 
-    /// <summary>A relay in front of this server, and its address.</summary>
+    /// <summary>Starts a proxy in front of the server, and returns it with its URI.</summary>
     public static (Relay Relay, string Uri) Before(string uri)
     {
         var given = new Uri(uri);
@@ -36,72 +36,70 @@ public sealed class Relay : IAsyncDisposable
         return (relay, $"{given.Scheme}://{given.UserInfo}@127.0.0.1:{relay.Port}{given.PathAndQuery}");
     }
 
-    /// <summary>Looks at, and may change, what the client says.</summary>
+    /// <summary>Inspects the bytes that the client sends, and can change them.</summary>
     public Action<Memory<byte>>? Requests { get; init; }
 
-    /// <summary>Looks at, and may change, what the server says.</summary>
+    /// <summary>Inspects the bytes that the server sends, and can change them.</summary>
     public Action<Memory<byte>>? Answers { get; init; }
 
-    /// <summary>
-    /// From now on new connections go to another port, as after a failover; those that are open stay.
-    /// </summary>
+    /// <summary>Sends new connections to another port, as after a failover. Open connections are unaffected.</summary>
     public void LeadTo(int port) => _port = port;
 
-    /// <summary>What was held goes on its way.</summary>
+    /// <summary>Resumes forwarding, starting with the data that was held back.</summary>
     public void Release()
     {
         _open.TrySetResult();
-        _answering.TrySetResult();
+        _responsesOpen.TrySetResult();
     }
 
     public void Hold() => _open = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>What the client says still comes to the server.</summary>
+    /// <summary>Holds back responses. Requests still reach the server.</summary>
     public void HoldAnswers() =>
-        _answering = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _responsesOpen = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
 
     async Task AcceptAsync()
     {
-        while (!_end.IsCancellationRequested)
-            _ = PassAsync(await _listener.AcceptTcpClientAsync(_end.Token));
+        while (!_stopping.IsCancellationRequested)
+            _ = ForwardAsync(await _listener.AcceptTcpClientAsync(_stopping.Token));
     }
 
-    async Task PassAsync(TcpClient accepted)
+    async Task ForwardAsync(TcpClient accepted)
     {
         using var from = accepted;
         using var to = new TcpClient();
         try
         {
-            await _open.Task.WaitAsync(_end.Token);
-            await to.ConnectAsync(_host, _port, _end.Token);
+            await _open.Task.WaitAsync(_stopping.Token);
+            await to.ConnectAsync(_host, _port, _stopping.Token);
             var (client, server) = (from.GetStream(), to.GetStream());
-            await Task.WhenAny(CopyAsync(client, server, Requests), CopyAsync(server, client, Answers, isAnswer: true));
+            await Task.WhenAny(CopyAsync(client, server, Requests), CopyAsync(server, client, Answers, isResponse: true));
         }
         catch (Exception e) when (e is IOException or SocketException or OperationCanceledException)
         {
-            // Either side may go at any time.
+            // Either side can close the connection at any time.
         }
     }
 
-    async Task CopyAsync(NetworkStream from, NetworkStream to, Action<Memory<byte>>? change, bool isAnswer = false)
+    async Task CopyAsync(NetworkStream from, NetworkStream to, Action<Memory<byte>>? change, bool isResponse = false)
     {
         var buffer = new byte[64 * 1024];
-        while (await from.ReadAsync(buffer, _end.Token) is > 0 and var read)
+        while (await from.ReadAsync(buffer, _stopping.Token) is > 0 and var read)
         {
-            await _open.Task.WaitAsync(_end.Token);
-            if (isAnswer)
-                await _answering.Task.WaitAsync(_end.Token);
+            await _open.Task.WaitAsync(_stopping.Token);
+            if (isResponse)
+                await _responsesOpen.Task.WaitAsync(_stopping.Token);
             change?.Invoke(buffer.AsMemory(0, read));
-            await to.WriteAsync(buffer.AsMemory(0, read), _end.Token);
+            await to.WriteAsync(buffer.AsMemory(0, read), _stopping.Token);
         }
     }
 
     public async ValueTask DisposeAsync()
     {
-        await _end.CancelAsync();
+        await _stopping.CancelAsync();
         _listener.Stop();
         await _accepting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _listener.Dispose();
-        _end.Dispose();
+        _stopping.Dispose();
     }
 }

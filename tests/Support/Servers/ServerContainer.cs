@@ -3,7 +3,7 @@ using DotNet.Testcontainers.Containers;
 
 namespace Pipeline.Support;
 
-/// <summary>A server that starts in a container when its address is first asked for.</summary>
+/// <summary>A server that starts in a container when its address is first read.</summary>
 sealed class ServerContainer : IAsyncDisposable
 {
     /// <summary>The first start fetches the image.</summary>
@@ -16,12 +16,12 @@ sealed class ServerContainer : IAsyncDisposable
     public ServerContainer(Func<IContainer> build, Func<IContainer, string> address)
     {
         _build = build;
-        // Tests ask for addresses in constructors and initialisers, which cannot await. A failed start is remembered
-        // too, so that every test that needs the server fails at once.
+        // Tests read addresses in constructors and initializers, which can't await. A failed start is cached too, so
+        // that every test that needs the server fails immediately.
         _address = new(() => Task.Run(StartAsync).GetAwaiter().GetResult() ? address(_container!) : null);
     }
 
-    /// <summary>Null where no container engine answers.</summary>
+    /// <summary>Null if no container engine is available.</summary>
     public string? Address => _address.Value;
 
     async Task<bool> StartAsync()

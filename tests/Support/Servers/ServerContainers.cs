@@ -10,13 +10,13 @@ using Testcontainers.RabbitMq;
 namespace Pipeline.Support;
 
 /// <summary>
-/// The servers of a test process that runs without <c>./dev</c>, in an editor for instance. Each starts when a test
-/// first asks for it, and is removed when the process ends. Images are those of <c>compose/compose.yaml</c>, settings
-/// those that <c>./dev test</c> gives its servers.
+/// The servers for a test process that runs without <c>./dev</c>, for example in an IDE. Each starts on first use and
+/// is removed when the process exits. The images match <c>compose/compose.yaml</c>, and the settings match those of
+/// <c>./dev test</c>.
 /// </summary>
 public sealed class ServerContainers : IAsyncDisposable
 {
-    /// <summary>Of users, databases and the organisation.</summary>
+    /// <summary>The name of every user, database and organization.</summary>
     public const string Name = "pipeline";
 
     const int KafkaPort = KafkaBuilder.KafkaPort,
@@ -36,7 +36,9 @@ public sealed class ServerContainers : IAsyncDisposable
         c => $"{c.Hostname}:{c.GetMappedPublicPort(KafkaPort)}"
     );
 
-    /// <summary>The image makes its user a superuser: tests make databases and look into other sessions.</summary>
+    /// <summary>
+    /// The image's user is a superuser, which tests need to create databases and inspect other sessions.
+    /// </summary>
     internal static readonly ServerContainer Postgres = new(
         () =>
             new PostgreSqlBuilder("postgres:15")
@@ -46,7 +48,7 @@ public sealed class ServerContainers : IAsyncDisposable
                 .WithEnvironment("POSTGRES_INITDB_ARGS", "--encoding=UTF8 --locale=C.UTF-8")
                 .WithCommand(new OverwriteEnumerable<string>(PostgresSettings.SelectMany(s => new[] { "-c", s })))
                 .WithCreateParameterModifier(OnLoopback)
-                // Parallel queries share memory there; an engine gives 64 MB.
+                // Parallel queries use shared memory, and a container gets only 64 MB by default.
                 .WithCreateParameterModifier(p => p.HostConfig!.ShmSize = 512 * 1024 * 1024)
                 .Build(),
         c => $"postgres://{Name}:{Secret}@{c.Hostname}:{c.GetMappedPublicPort(PostgresPort)}/{Name}"
@@ -62,7 +64,7 @@ public sealed class ServerContainers : IAsyncDisposable
                     new FileInfo("/etc/rabbitmq/conf.d/20-pipeline.conf")
                 )
                 .WithResourceMapping(RabbitMqFile("advanced.config"), new FileInfo("/etc/rabbitmq/advanced.config"))
-                // Our settings silence the line of its log that Testcontainers would wait for. The port opens last.
+                // Our settings suppress the log line that Testcontainers would wait for. The port opens last.
                 .WithWaitStrategy(Wait.ForUnixContainer().UntilInternalTcpPortIsAvailable(RabbitMqPort))
                 .WithCreateParameterModifier(OnLoopback)
                 .Build(),
@@ -74,7 +76,7 @@ public sealed class ServerContainers : IAsyncDisposable
             new ContainerBuilder("influxdb:2.10")
                 .WithPortBinding(InfluxPort, assignRandomHostPort: true)
                 .WithEnvironment(InfluxSettings)
-                // While it is set up it answers at another port.
+                // During its initial setup, InfluxDB listens on another port.
                 .WithWaitStrategy(
                     Wait.ForUnixContainer().UntilHttpRequestIsSucceeded(r => r.ForPort(InfluxPort).ForPath("/health"))
                 )
@@ -127,7 +129,7 @@ public sealed class ServerContainers : IAsyncDisposable
 
     static FileInfo RabbitMqFile(string name) => new(Path.Combine(Repository.Root, "compose", "rabbitmq", name));
 
-    /// <summary>An engine publishes ports to the whole network unless it is told an address.</summary>
+    /// <summary>A container engine publishes ports on all interfaces unless an address is specified.</summary>
     static void OnLoopback(CreateContainerParameters container)
     {
         foreach (var binding in container.HostConfig!.PortBindings!.Values.SelectMany(b => b))

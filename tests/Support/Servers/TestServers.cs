@@ -3,16 +3,17 @@ using Npgsql;
 namespace Pipeline.Support;
 
 /// <summary>
-/// The servers that <c>./dev test</c> started for this run and named by variables. Where a variable is not set, the
-/// server starts in a container (<see cref="ServerContainers"/>). A test that lacks a server is skipped and says so.
+/// The shared servers that <c>./dev test</c> started for this run and passed in environment variables. If a variable is
+/// not set, the server starts in a container (<see cref="ServerContainers"/>). A test whose server is unavailable is
+/// skipped with a reason.
 /// </summary>
 public static class TestServers
 {
     public static string Kafka => Server("PIPELINE_TEST_KAFKA", ServerContainers.Kafka);
 
     /// <summary>
-    /// The embedded broker has no admin API and no transactions, holds 5 MB a partition and makes topics when they are
-    /// first named.
+    /// The embedded broker has no admin API and no transactions. It holds 5 MB per partition, and creates topics on
+    /// first use.
     /// </summary>
     public static bool IsEmbedded => Environment.GetEnvironmentVariable("PIPELINE_TEST_KAFKA_KIND") == "embedded";
 
@@ -60,7 +61,7 @@ public static class TestServers
             "These tests need pg_dump and pg_restore: apt-get install postgresql-client"
         );
 
-    /// <summary>A <c>postgres://</c> URI as Npgsql's settings.</summary>
+    /// <summary>Converts a <c>postgres://</c> URI to Npgsql settings.</summary>
     public static NpgsqlConnectionStringBuilder PostgresSettings(string database, string? server = null)
     {
         var uri = new Uri(server ?? Postgres);
@@ -80,7 +81,8 @@ public static class TestServers
     }
 
     /// <summary>
-    /// An empty variable is the answer of <c>./dev</c> that there is no such server; no container takes its place.
+    /// <c>./dev</c> sets a variable to an empty string if it found no such server. No container is started in that
+    /// case.
     /// </summary>
     static string Server(string name, ServerContainer container)
     {
@@ -89,7 +91,7 @@ public static class TestServers
             Assert.Skip($"./dev test found no server for {name}. ./dev doctor shows how to install it.");
         var address = given ?? container.Address;
         if (address is null)
-            Assert.Skip($"{name} is not set and no container engine answers: run ./dev test, or start Docker.");
+            Assert.Skip($"{name} is not set and no container engine is available: run ./dev test, or start Docker.");
         return address;
     }
 }

@@ -7,8 +7,8 @@ using Microsoft.Extensions.Logging;
 namespace Pipeline.Support;
 
 /// <summary>
-/// Answers as releases of InfluxDB that cannot be started here do, by their documentation and source. What is asked
-/// beyond that is not found, as there.
+/// Imitates InfluxDB releases that can't be started here, based on their documentation and source code. Other requests
+/// get 404, as they would from the real server.
 /// </summary>
 public sealed class DescribedInflux : IAsyncDisposable
 {
@@ -18,13 +18,13 @@ public sealed class DescribedInflux : IAsyncDisposable
 
     public Uri Url => new(_server.Urls.Single() + "/");
 
-    /// <summary>Method, path and query of what was asked, in order.</summary>
+    /// <summary>The method, path and query of each request, in order.</summary>
     public ConcurrentQueue<string> Asked { get; } = [];
 
-    /// <summary>What the write API answers. Default: stored.</summary>
+    /// <summary>The response of the write API. The default reports success.</summary>
     public (int Status, string Body) Write { get; set; } = (204, "");
 
-    /// <summary>What the query API of InfluxDB 3 answers.</summary>
+    /// <summary>The response body of the InfluxDB 3 query API.</summary>
     public string Rows { get; set; } = "[]";
 
     /// <summary>The status of that response.</summary>
@@ -33,7 +33,7 @@ public sealed class DescribedInflux : IAsyncDisposable
     /// <summary>Replaces every response if set.</summary>
     public RequestDelegate? Respond { get; set; }
 
-    /// <param name="version">As the header of <c>/ping</c> has it: 3.4.1, v2.7.12 or 1.12.2.</param>
+    /// <param name="version">As in the response header of <c>/ping</c>: 3.4.1, v2.7.12 or 1.12.2.</param>
     public static async Task<DescribedInflux> StartAsync(string version)
     {
         var builder = WebApplication.CreateSlimBuilder();
@@ -49,18 +49,18 @@ public sealed class DescribedInflux : IAsyncDisposable
                 await respond(context);
                 return;
             }
-            var isThree = version.StartsWith('3');
+            var isV3 = version.StartsWith('3');
             var (status, body) = (request.Method, request.Path.Value) switch
             {
-                ("GET", "/ping") => isThree
+                ("GET", "/ping") => isV3
                     ? (200, $$"""{"version":"{{version}}","revision":"0","process_id":"0"}""")
                     : (204, ""),
                 ("POST", "/api/v2/write" or "/write") => influx.Write,
-                ("GET", "/api/v3/query_influxql") when isThree => (influx.QueryStatus, influx.Rows),
+                ("GET", "/api/v3/query_influxql") when isV3 => (influx.QueryStatus, influx.Rows),
                 _ => (404, "not found"),
             };
             context.Response.StatusCode = status;
-            context.Response.Headers["X-Influxdb-Build"] = isThree ? "Core" : "OSS";
+            context.Response.Headers["X-Influxdb-Build"] = isV3 ? "Core" : "OSS";
             context.Response.Headers["X-Influxdb-Version"] = version;
             if (body.Length > 0)
                 await context.Response.WriteAsync(body);

@@ -7,7 +7,7 @@ using Pipeline.Sinks.Influx;
 
 namespace Pipeline.Support;
 
-/// <summary>A bucket (v2) or database (v1) of one test, asked by the HTTP API alone.</summary>
+/// <summary>One test's bucket (v2) or database (v1), accessed only through the HTTP API.</summary>
 public sealed class InfluxStore : IAsyncDisposable
 {
     const string Measurement = "efficiency_events";
@@ -33,7 +33,7 @@ public sealed class InfluxStore : IAsyncDisposable
     public string Token { get; }
     public bool IsV1 { get; }
 
-    /// <summary>As the processors are told.</summary>
+    /// <summary>The settings that point the processors at this bucket.</summary>
     public Dictionary<string, string> Settings =>
         new()
         {
@@ -54,7 +54,7 @@ public sealed class InfluxStore : IAsyncDisposable
         );
 
     /// <summary>
-    /// Shards of twenty years: the trace spans fifteen, and a shard a week would be what is measured.
+    /// Uses 20-year shards. The trace spans 15 years, so creating weekly shards would dominate the time.
     /// </summary>
     public static async Task<InfluxStore> CreateAsync(string bucket, Uri url, string token, string org, bool isV1)
     {
@@ -65,7 +65,7 @@ public sealed class InfluxStore : IAsyncDisposable
             return store;
         }
         using var orgs = JsonDocument.Parse(
-            await store.AnswerAsync(await store._http.GetAsync($"/api/v2/orgs?org={Uri.EscapeDataString(org)}"))
+            await store.ReadBodyAsync(await store._http.GetAsync($"/api/v2/orgs?org={Uri.EscapeDataString(org)}"))
         );
         var rule = $$"""[{"type":"expire","everySeconds":0,"shardGroupDurationSeconds":{{TwentyYearsSeconds}}}]""";
         var orgId = orgs.RootElement.GetProperty("orgs")[0].GetProperty("id").GetString();
@@ -74,21 +74,21 @@ public sealed class InfluxStore : IAsyncDisposable
             Encoding.UTF8,
             "application/json"
         );
-        using var made = JsonDocument.Parse(
-            await store.AnswerAsync(await store._http.PostAsync("/api/v2/buckets", content))
+        using var createdJson = JsonDocument.Parse(
+            await store.ReadBodyAsync(await store._http.PostAsync("/api/v2/buckets", content))
         );
-        store._bucketId = made.RootElement.GetProperty("id").GetString()!;
+        store._bucketId = createdJson.RootElement.GetProperty("id").GetString()!;
         return store;
     }
 
-    /// <summary>The bucket of a tenant, which the product makes, and which goes with this one.</summary>
+    /// <summary>Returns a tenant's bucket. The product creates it, and it is deleted together with this one.</summary>
     public InfluxStore Of(string tenant) =>
         new(new InfluxOptions { Bucket = Bucket }.GetBucket(tenant), Url, Token, _org, IsV1) { _mayBeMissing = true };
 
-    /// <summary>A token of v2 that reads and writes this bucket and may do nothing else.</summary>
+    /// <summary>Creates a v2 token that can only read and write this bucket.</summary>
     public async Task<string> TokenOfAsync()
     {
-        using var found = JsonDocument.Parse(await AnswerAsync(await _http.GetAsync($"/api/v2/buckets/{_bucketId}")));
+        using var found = JsonDocument.Parse(await ReadBodyAsync(await _http.GetAsync($"/api/v2/buckets/{_bucketId}")));
         var org = found.RootElement.GetProperty("orgID").GetString();
         var resource = new
         {
@@ -107,17 +107,17 @@ public sealed class InfluxStore : IAsyncDisposable
             Encoding.UTF8,
             "application/json"
         );
-        using var made = JsonDocument.Parse(
-            await AnswerAsync(await _http.PostAsync("/api/v2/authorizations", content))
+        using var createdJson = JsonDocument.Parse(
+            await ReadBodyAsync(await _http.PostAsync("/api/v2/authorizations", content))
         );
-        return made.RootElement.GetProperty("token").GetString()!;
+        return createdJson.RootElement.GetProperty("token").GetString()!;
     }
 
-    /// <summary>Writes a line of its own, as another writer would.</summary>
+    /// <summary>Writes a line of line protocol, as another application would.</summary>
     public async Task WriteAsync(string line)
     {
         using var content = new StringContent(line, Encoding.UTF8, "text/plain");
-        await AnswerAsync(
+        await ReadBodyAsync(
             await _http.PostAsync(
                 IsV1 ? $"/write?db={Bucket}" : $"/api/v2/write?org={Uri.EscapeDataString(_org)}&bucket={Bucket}",
                 content
@@ -125,10 +125,10 @@ public sealed class InfluxStore : IAsyncDisposable
         );
     }
 
-    /// <summary>How many points there are; every point has the field <c>count</c>.</summary>
+    /// <summary>Counts the points. Every point has the field <c>count</c>.</summary>
     public async Task<long> PointsAsync() => (await CountsAsync("user_id")).Values.Sum();
 
-    /// <summary>Points by the values of one tag.</summary>
+    /// <summary>Counts the points for each value of a tag.</summary>
     public async Task<Dictionary<string, long>> CountsAsync(string tag)
     {
         var counts = new Dictionary<string, long>();
@@ -157,7 +157,7 @@ public sealed class InfluxStore : IAsyncDisposable
         return counts;
     }
 
-    /// <summary>Each point of an event: its id, its time to the nanosecond, its tags.</summary>
+    /// <summary>Returns the id, nanosecond timestamp and tags of each event's point.</summary>
     public async Task<List<string>> EventsAsync()
     {
         if (IsV1)
@@ -171,7 +171,7 @@ public sealed class InfluxStore : IAsyncDisposable
                     .. from one in series.EnumerateArray()
                     let tags = one.GetProperty("tags")
                     from value in one.GetProperty("values").EnumerateArray()
-                    select Shown(value[1].GetString()!, value[0].GetString()!, tag =>
+                    select Format(value[1].GetString()!, value[0].GetString()!, tag =>
                         tags.TryGetProperty(tag, out var text) ? text.GetString()! : ""
                     ),
                 ]
@@ -183,13 +183,13 @@ public sealed class InfluxStore : IAsyncDisposable
               |> filter(fn: (r) => r._measurement == "{Measurement}" and r._field == "event_id") |> group()
             """
         );
-        return [.. rows.Select(r => Shown(r["_value"], r["_time"], tag => r.GetValueOrDefault(tag, "")))];
+        return [.. rows.Select(r => Format(r["_value"], r["_time"], tag => r.GetValueOrDefault(tag, "")))];
 
-        static string Shown(string id, string time, Func<string, string> tag) =>
+        static string Format(string id, string time, Func<string, string> tag) =>
             $"{id} {time} {tag("event_type")} {tag("project_id")} {tag("user_id")} {tag("tool")}";
     }
 
-    /// <summary>One field of what a schedule had analysed.</summary>
+    /// <summary>Returns one field of a scheduled analysis's results.</summary>
     public async Task<List<(string User, string Project, DateTime Time, double Value)>> AnalysesAsync(
         string schedule,
         string part,
@@ -240,16 +240,16 @@ public sealed class InfluxStore : IAsyncDisposable
     async Task<string> QueryV1Async(string query)
     {
         using var content = new FormUrlEncodedContent([new("q", query), new("db", Bucket)]);
-        return await AnswerAsync(await _http.PostAsync("/query", content));
+        return await ReadBodyAsync(await _http.PostAsync("/query", content));
     }
 
     async Task<List<Dictionary<string, string>>> FluxAsync(string flux)
     {
         using var content = new StringContent(flux, Encoding.UTF8, "application/vnd.flux");
-        using var answer = await _http.PostAsync($"/api/v2/query?org={Uri.EscapeDataString(_org)}", content);
-        if (_mayBeMissing && answer.StatusCode == HttpStatusCode.NotFound)
+        using var httpResponse = await _http.PostAsync($"/api/v2/query?org={Uri.EscapeDataString(_org)}", content);
+        if (_mayBeMissing && httpResponse.StatusCode == HttpStatusCode.NotFound)
             return [];
-        var text = await AnswerAsync(answer);
+        var text = await ReadBodyAsync(httpResponse);
         var lines = Csv.Read(text).Where(l => l.Count > 1).ToList();
         return
         [
@@ -260,14 +260,14 @@ public sealed class InfluxStore : IAsyncDisposable
         ];
     }
 
-    async Task<string> AnswerAsync(HttpResponseMessage response)
+    async Task<string> ReadBodyAsync(HttpResponseMessage response)
     {
         using (response)
         {
             var text = await response.Content.ReadAsStringAsync();
             return response.IsSuccessStatusCode
                 ? text
-                : throw new InvalidOperationException($"InfluxDB answered {(int)response.StatusCode}: {text}");
+                : throw new InvalidOperationException($"InfluxDB returned {(int)response.StatusCode}: {text}");
         }
     }
 
@@ -277,7 +277,7 @@ public sealed class InfluxStore : IAsyncDisposable
         await (
             IsV1
                 ? QueryV1Async($"DROP DATABASE \"{Bucket}\"")
-                : AnswerAsync(await _http.DeleteAsync($"/api/v2/buckets/{_bucketId}"))
+                : ReadBodyAsync(await _http.DeleteAsync($"/api/v2/buckets/{_bucketId}"))
         );
         await meanwhile();
         var created = await CreateAsync(Bucket, Url, Token, _org, IsV1);
@@ -290,25 +290,25 @@ public sealed class InfluxStore : IAsyncDisposable
         using (_http)
         {
             if (!IsV1)
-                await AnswerAsync(await _http.DeleteAsync($"/api/v2/buckets/{_bucketId}"));
+                await ReadBodyAsync(await _http.DeleteAsync($"/api/v2/buckets/{_bucketId}"));
             foreach (var (name, id) in await BucketsAsync())
                 if (name == Bucket || name.StartsWith(Bucket + "_", StringComparison.Ordinal))
                     await (
                         IsV1
                             ? QueryV1Async($"DROP DATABASE \"{name}\"")
-                            : AnswerAsync(await _http.DeleteAsync($"/api/v2/buckets/{id}"))
+                            : ReadBodyAsync(await _http.DeleteAsync($"/api/v2/buckets/{id}"))
                     );
         }
     }
 
-    /// <summary>All of the server, by name; at most a hundred of v2.</summary>
+    /// <summary>Lists the server's buckets or databases. For v2, it returns at most 100.</summary>
     public async Task<List<(string Name, string Id)>> BucketsAsync()
     {
         using var json = JsonDocument.Parse(
             await (
                 IsV1
                     ? QueryV1Async("SHOW DATABASES")
-                    : AnswerAsync(
+                    : ReadBodyAsync(
                         await _http.GetAsync(
                             $"/api/v2/buckets?org={Uri.EscapeDataString(_org)}&limit=100&descending=true"
                         )

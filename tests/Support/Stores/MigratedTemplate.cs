@@ -4,25 +4,25 @@ using Pipeline.Sinks.Postgres.Schema;
 namespace Pipeline.Support;
 
 /// <summary>
-/// A database with the schema, from which others of this process are copied: to make the schema anew takes ten times as
-/// long.
+/// A migrated database that is the template for this process's test databases. Running the migrations takes ten times
+/// as long as copying it.
 /// </summary>
 public sealed class MigratedTemplate : IAsyncDisposable
 {
-    static readonly Lazy<Task<TestDatabase>> Made = new(MakeAsync);
+    static readonly Lazy<Task<TestDatabase>> Template = new(CreateTemplateAsync);
 
     static string? _strategy;
 
     static string Name => $"migrated_{Environment.ProcessId}";
 
-    /// <summary>What follows a new database's name.</summary>
+    /// <summary>Returns the options for CREATE DATABASE that copy the template.</summary>
     public static async Task<string> OptionsAsync()
     {
-        await Made.Value;
+        await Template.Value;
         return _strategy is null ? $"TEMPLATE {Name}" : $"TEMPLATE {Name} STRATEGY {_strategy}";
     }
 
-    static async Task<TestDatabase> MakeAsync()
+    static async Task<TestDatabase> CreateTemplateAsync()
     {
         var database = await TestDatabase.CreateAsync(Name);
         var settings = new PostgresOptions
@@ -30,7 +30,7 @@ public sealed class MigratedTemplate : IAsyncDisposable
             ConnectionString = database.Uri,
             ConnectTimeout = TimeSpan.FromSeconds(30),
         }.Build("pipeline-under-test");
-        // Nobody may be connected while it is copied.
+        // A template can't be copied while it has connections.
         settings.Pooling = false;
         await using var source = Npgsql.NpgsqlDataSource.Create(settings);
         await new Migrations(source).ApplyAsync(CancellationToken.None);
@@ -44,7 +44,7 @@ public sealed class MigratedTemplate : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        if (Made.IsValueCreated)
-            await (await Made.Value).DisposeAsync();
+        if (Template.IsValueCreated)
+            await (await Template.Value).DisposeAsync();
     }
 }

@@ -2,13 +2,15 @@ using RabbitMQ.Client;
 
 namespace Pipeline.Support;
 
-/// <summary>Queues and exchanges of one test, told apart by their prefix, as an outsider sees them.</summary>
+/// <summary>
+/// One test's queues and exchanges, identified by their prefix and accessed as an external client would.
+/// </summary>
 public sealed class RabbitQueues : IAsyncDisposable
 {
     readonly string _uri,
         _prefix,
         _consumer;
-    readonly List<string> _own = [];
+    readonly List<string> _extraQueues = [];
     IConnection? _connection;
 
     RabbitQueues(string uri, string prefix, string consumer) => (_uri, _prefix, _consumer) = (uri, prefix, consumer);
@@ -19,16 +21,16 @@ public sealed class RabbitQueues : IAsyncDisposable
     public string Work => $"{_prefix}pipeline.work.{_consumer}";
     public string Alone => Work + ".alone";
 
-    /// <summary>Of requests that take long; only analyses have them.</summary>
+    /// <summary>The queues of long jobs. Only the analysis consumer has them.</summary>
     public IReadOnlyList<string> Jobs =>
         _consumer == "analysis"
             ? [.. new[] { "high", "normal", "low" }.Select(p => $"{_prefix}pipeline.jobs.{p}")]
             : [];
 
-    /// <summary>Of the shortest delay.</summary>
+    /// <summary>The retry queue with the shortest delay.</summary>
     public string Retry => $"{_prefix}pipeline.retry.{DelaysMs[0]}";
 
-    /// <summary>For a host with role failures.</summary>
+    /// <summary>The settings for a host with the role <c>failures</c>.</summary>
     public (string Name, string Value)[] Settings =>
         [
             ("Pipeline__RabbitMq__Uri", _uri),
@@ -38,16 +40,16 @@ public sealed class RabbitQueues : IAsyncDisposable
             ),
         ];
 
-    /// <param name="own">A server of the test; else the run's.</param>
-    /// <param name="consumer">Whose retries they are.</param>
+    /// <param name="own">A server that the test owns. The default is the shared one.</param>
+    /// <param name="consumer">The consumer whose retries the queues carry.</param>
     public static RabbitQueues Create(OwnRabbit? own = null, string consumer = "failing", int firstDelayMs = 100) =>
         new(own?.Uri ?? TestServers.RabbitMq, $"t{Guid.NewGuid():N}"[..12] + ".", consumer)
         {
             DelaysMs = [.. Enumerable.Range(0, 4).Select(i => firstDelayMs + (100 * i))],
         };
 
-    /// <summary>On a channel of its own, which the server may close.</summary>
-    public async Task DoAsync(Func<IChannel, Task> act)
+    /// <summary>Runs the action on a new channel, because the server may close it.</summary>
+    public async Task DoAsync(Func<IChannel, Task> action)
     {
         if (_connection is not { IsOpen: true })
             _connection = await new ConnectionFactory
@@ -56,7 +58,7 @@ public sealed class RabbitQueues : IAsyncDisposable
                 AutomaticRecoveryEnabled = false,
             }.CreateConnectionAsync();
         await using var channel = await _connection.CreateChannelAsync();
-        await act(channel);
+        await action(channel);
     }
 
     public async Task<long> CountAsync(string queue)
@@ -67,10 +69,11 @@ public sealed class RabbitQueues : IAsyncDisposable
     }
 
     /// <summary>
-    /// Waits until nothing waits anywhere, on two looks that are further apart than the longest delay.
+    /// Waits until all queues are empty on more than ten consecutive polls, which take longer than the longest default
+    /// delay.
     /// </summary>
-    /// <param name="look">Called at each look, as to start again what has ended.</param>
-    public async Task EmptyAsync(Action? look = null)
+    /// <param name="onPoll">Called on each poll, for example to restart a process that has exited.</param>
+    public async Task EmptyAsync(Action? onPoll = null)
     {
         string[] queues =
         [
@@ -80,24 +83,24 @@ public sealed class RabbitQueues : IAsyncDisposable
             .. Jobs,
             .. DelaysMs.Select(ms => $"{_prefix}pipeline.retry.{ms}"),
         ];
-        var looks = 0;
+        var emptyPolls = 0;
         await Until.DoneAsync(
             "every queue is empty",
             async () =>
             {
-                look?.Invoke();
+                onPoll?.Invoke();
                 var waiting = new List<string>();
                 foreach (var queue in queues)
                     if (await CountAsync(queue) is > 0 and var n)
                         waiting.Add($"{queue}: {n}");
-                looks = waiting.Count == 0 ? looks + 1 : 0;
+                emptyPolls = waiting.Count == 0 ? emptyPolls + 1 : 0;
                 return string.Join(", ", waiting);
             },
-            waiting => waiting.Length == 0 && looks > 10
+            waiting => waiting.Length == 0 && emptyPolls > 10
         );
     }
 
-    /// <summary>A queue as another system would bind it, with every dead letter from now on.</summary>
+    /// <summary>Binds a queue that receives every dead letter from now on, as an external system would.</summary>
     public async Task<string> WatchAsync()
     {
         var name = _prefix + "watch";
@@ -107,11 +110,11 @@ public sealed class RabbitQueues : IAsyncDisposable
             await c.QueueDeclareAsync(name, durable: true, exclusive: false, autoDelete: false);
             await c.QueueBindAsync(name, DeadLetters, "#");
         });
-        _own.Add(name);
+        _extraQueues.Add(name);
         return name;
     }
 
-    /// <summary>Identities (message ids) of everything in the queue, in its order.</summary>
+    /// <summary>Removes all messages from the queue, and returns their ids in order.</summary>
     public async Task<List<string>> TakeAllAsync(string queue)
     {
         var ids = new List<string>();
@@ -134,7 +137,7 @@ public sealed class RabbitQueues : IAsyncDisposable
                 Alone,
                 .. Jobs,
                 .. DelaysMs.Select(ms => $"{_prefix}pipeline.retry.{ms}"),
-                .. _own,
+                .. _extraQueues,
             ];
             foreach (var queue in queues)
                 await c.QueueDeleteAsync(queue);

@@ -6,10 +6,10 @@ using Pipeline.Sinks.Postgres.Schema;
 
 namespace Pipeline.Support;
 
-/// <summary>A migrated database of one test, and owners of its logs.</summary>
+/// <summary>One test's migrated database, with event writers that own its partitions.</summary>
 public sealed class Store : IAsyncDisposable
 {
-    static int _made;
+    static int _instances;
 
     readonly List<EventWriter> _writers = [];
 
@@ -31,18 +31,18 @@ public sealed class Store : IAsyncDisposable
 
     public NpgsqlDataSource Pool { get; }
 
-    /// <summary>As the consumer has them: an owner is one session.</summary>
+    /// <summary>Unpooled connections, as in the consumer, where each partition owner has one session.</summary>
     public NpgsqlDataSource Sessions { get; }
 
     internal WorkSessions Work => new(Sessions, SchemaReady.Completed);
 
-    /// <param name="server">Another server than the run's.</param>
-    public static Task<Store> EmptyAsync(string? server = null) => MakeAsync(server, "");
+    /// <param name="server">A server other than the shared one.</param>
+    public static Task<Store> EmptyAsync(string? server = null) => CreateStoreAsync(server, "");
 
-    static async Task<Store> MakeAsync(string? server, string options) =>
+    static async Task<Store> CreateStoreAsync(string? server, string options) =>
         new(
             await TestDatabase.CreateAsync(
-                $"sinks_{Environment.ProcessId}_{Interlocked.Increment(ref _made)}",
+                $"sinks_{Environment.ProcessId}_{Interlocked.Increment(ref _instances)}",
                 server,
                 options
             )
@@ -51,13 +51,15 @@ public sealed class Store : IAsyncDisposable
     public static async Task<Store> MigratedAsync(string? server = null)
     {
         if (server is null)
-            return await MakeAsync(null, await MigratedTemplate.OptionsAsync());
+            return await CreateStoreAsync(null, await MigratedTemplate.OptionsAsync());
         var store = await EmptyAsync(server);
         await new Migrations(store.Pool).ApplyAsync(TestContext.Current.CancellationToken);
         return store;
     }
 
-    /// <summary>A revision as an older version left it: with the files before <paramref name="file"/>.</summary>
+    /// <summary>
+    /// Creates a revision as an older version would have, with only the migrations before <paramref name="file"/>.
+    /// </summary>
     public async Task RevisionBeforeAsync(string revision, string file)
     {
         const string folder = "Pipeline.Sinks.Postgres.Schema.Revision.";
@@ -119,7 +121,9 @@ public sealed class Store : IAsyncDisposable
 
     public Task ExecuteAsync(string sql, params object[] values) => Database.RowsAsync(sql, _ => 0, values);
 
-    /// <summary>The promise, and what hangs together with it.</summary>
+    /// <summary>
+    /// Asserts the conservation invariant, and that events, ledger, dead letters and activity agree with it.
+    /// </summary>
     public async Task AssertConservedAsync()
     {
         Assert.Equal(0, await CountAsync("pipeline.conservation WHERE difference <> 0"));

@@ -2,7 +2,7 @@ using Npgsql;
 
 namespace Pipeline.Support;
 
-/// <summary>A database of one test: made before it, dropped after it whoever is still connected.</summary>
+/// <summary>One test's database. Disposing it drops it, even if clients are still connected.</summary>
 public sealed class TestDatabase : IAsyncDisposable
 {
     readonly NpgsqlDataSource _source;
@@ -17,11 +17,11 @@ public sealed class TestDatabase : IAsyncDisposable
         Uri = $"{given.Scheme}://{given.UserInfo}@{given.Authority}/{name}{given.Query}";
     }
 
-    /// <summary>As the hosts are told.</summary>
+    /// <summary>The connection URI for the hosts.</summary>
     public string Uri { get; }
 
-    /// <param name="server">Another server than the run's, with a database that exists.</param>
-    /// <param name="options">What follows the name in CREATE DATABASE.</param>
+    /// <param name="server">The URI of an existing database on a server other than the shared one.</param>
+    /// <param name="options">The text that follows the name in CREATE DATABASE.</param>
     public static async Task<TestDatabase> CreateAsync(string name, string? server = null, string options = "")
     {
         server ??= TestServers.Postgres;
@@ -54,7 +54,7 @@ public sealed class TestDatabase : IAsyncDisposable
     public async Task<T> ValueAsync<T>(string sql, params object[] values) =>
         (await RowsAsync(sql, r => r.GetFieldValue<T>(0), values)).Single();
 
-    /// <summary>With what it may do here: roles are the whole server's, and outlive a database.</summary>
+    /// <summary>Drops a role and its privileges here. Roles belong to the server, so they outlive a database.</summary>
     public async Task DropRoleAsync(string role)
     {
         if (await ValueAsync<bool>("SELECT EXISTS (SELECT FROM pg_roles WHERE rolname = $1)", role))
@@ -63,7 +63,7 @@ public sealed class TestDatabase : IAsyncDisposable
 
     public Task<bool> HasSchemaAsync() => ValueAsync<bool>("SELECT to_regclass('pipeline.conservation') IS NOT NULL");
 
-    /// <summary>Where each partition's open log is stored up to.</summary>
+    /// <summary>Returns the next offset to store for each open partition.</summary>
     public async Task<Dictionary<int, long>> NextOffsetsAsync() =>
         !await HasSchemaAsync()
             ? []
@@ -73,7 +73,7 @@ public sealed class TestDatabase : IAsyncDisposable
                 )
             ).ToDictionary(p => p.Item1, p => p.Item2);
 
-    /// <summary>How many offsets became what, over all logs; an outcome that never was is 0.</summary>
+    /// <summary>Counts the offsets of all partitions by outcome. An outcome that never occurred is 0.</summary>
     public async Task<Outcomes> OutcomesAsync()
     {
         var n = (
@@ -85,8 +85,8 @@ public sealed class TestDatabase : IAsyncDisposable
         return new Outcomes(Of("stored"), Of("duplicate"), Of("dead_lettered"), Of("absent"), Of("expired"));
     }
 
-    /// <summary>Ends every session of the processors, as a failing server or network would.</summary>
-    /// <returns>How many there were.</returns>
+    /// <summary>Terminates all sessions of the hosts, as a server or network failure would.</summary>
+    /// <returns>The number of terminated sessions.</returns>
     public async Task<long> CutSessionsAsync()
     {
         await using var connection = await _source.OpenConnectionAsync();
@@ -104,7 +104,7 @@ public sealed class TestDatabase : IAsyncDisposable
         return (long)(await command.ExecuteScalarAsync())!;
     }
 
-    /// <summary>Takes a table away from everybody until the answer is disposed.</summary>
+    /// <summary>Locks a table exclusively until the result is disposed.</summary>
     public async Task<IAsyncDisposable> LockAsync(string table)
     {
         var connection = await _source.OpenConnectionAsync();
@@ -131,7 +131,7 @@ public sealed class TestDatabase : IAsyncDisposable
     }
 }
 
-/// <summary>What became of the offsets passed.</summary>
+/// <summary>The number of processed offsets with each outcome.</summary>
 public sealed record Outcomes(
     long Stored = 0,
     long Duplicate = 0,

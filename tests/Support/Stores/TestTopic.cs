@@ -7,11 +7,11 @@ using Pipeline.Hosting.Kafka;
 namespace Pipeline.Support;
 
 /// <summary>
-/// A record as a test publishes it. Without a partition its key decides, as the clients of other languages do it.
+/// A record that a test publishes. Without a partition, the key selects one, as in Kafka clients for other languages.
 /// </summary>
 public sealed record TopicRecord(byte[]? Key, byte[]? Value, int? Partition = null, Headers? Headers = null);
 
-/// <summary>A topic of one test.</summary>
+/// <summary>One test's topic.</summary>
 public sealed class TestTopic : IAsyncDisposable
 {
     static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);
@@ -44,9 +44,9 @@ public sealed class TestTopic : IAsyncDisposable
 
     public int Partitions { get; private set; }
 
-    /// <param name="servers">Other brokers than the run's.</param>
-    /// <param name="isEmbedded">Whether those are an embedded broker.</param>
-    /// <param name="settings">Of the topic, beside those that every one has here.</param>
+    /// <param name="servers">Brokers other than the shared one.</param>
+    /// <param name="isEmbedded">Whether <paramref name="servers"/> is an embedded broker.</param>
+    /// <param name="settings">Topic settings in addition to the defaults for tests.</param>
     public static async Task<TestTopic> CreateAsync(
         string name,
         int partitions,
@@ -59,7 +59,7 @@ public sealed class TestTopic : IAsyncDisposable
         if (topic._isEmbedded)
             await topic.CreateOnEmbeddedBrokerAsync(partitions);
         else
-            await topic.MakeAsync(partitions);
+            await topic.CreateOnKafkaAsync(partitions);
         topic.Partitions = topic.CountPartitions();
         return topic;
     }
@@ -84,25 +84,25 @@ public sealed class TestTopic : IAsyncDisposable
             TestServers.SkipForEmbeddedBroker(feature);
     }
 
-    /// <summary>A topic that the product is to make.</summary>
+    /// <summary>Refers to a topic that the product is expected to create.</summary>
     public static TestTopic Awaited(string name, string servers) => new(name, servers);
 
     public async Task MadeAsync(int partitions)
     {
-        using var quiet = new AdminClientBuilder(
+        using var adminWithoutAutoCreate = new AdminClientBuilder(
             new AdminClientConfig { BootstrapServers = _servers, AllowAutoCreateTopics = false }
         )
             .SetLogHandler((_, _) => { })
             .Build();
-        await Until.TrueAsync($"topic {Name} is made", Deadline, () =>
-            quiet
+        await Until.TrueAsync($"topic {Name} is created", Deadline, () =>
+            adminWithoutAutoCreate
                 .GetMetadata(TimeSpan.FromSeconds(10))
                 .Topics.Exists(t => t.Topic == Name && t.Partitions.Count == partitions)
         );
         Partitions = partitions;
     }
 
-    /// <summary>A setting of the topic that is a time.</summary>
+    /// <summary>Reads a topic setting that is a duration in milliseconds.</summary>
     public async Task<long> SettingMsAsync(string name)
     {
         SkipOnEmbeddedBroker("topic settings");
@@ -133,7 +133,7 @@ public sealed class TestTopic : IAsyncDisposable
         return topic.Error.IsError ? 0 : topic.Partitions.Count;
     }
 
-    async Task MakeAsync(int partitions)
+    async Task CreateOnKafkaAsync(int partitions)
     {
         var specification = new TopicSpecification
         {
@@ -144,8 +144,8 @@ public sealed class TestTopic : IAsyncDisposable
         };
         foreach (var (name, value) in _settings)
             specification.Configs[name] = value;
-        // A topic that was deleted just now is in the way for a moment.
-        await Until.TrueAsync($"topic {Name} is made", Deadline, async () =>
+        // A topic that was just deleted blocks its name for a moment.
+        await Until.TrueAsync($"topic {Name} is created", Deadline, async () =>
         {
             try
             {
@@ -157,15 +157,15 @@ public sealed class TestTopic : IAsyncDisposable
                 return false;
             }
         });
-        await ReadyAsync(partitions);
+        await WaitUntilReadyAsync(partitions);
     }
 
-    async Task ReadyAsync(int partitions)
+    async Task WaitUntilReadyAsync(int partitions)
     {
-        await Until.TrueAsync($"topic {Name} is known", Deadline, () => CountPartitions() == partitions);
+        await Until.TrueAsync($"topic {Name} is in the metadata", Deadline, () => CountPartitions() == partitions);
         Partitions = partitions;
         // A broker may know of a partition before it leads it.
-        await Until.TrueAsync($"every partition of {Name} answers", Deadline, async () =>
+        await Until.TrueAsync($"every partition of {Name} responds", Deadline, async () =>
         {
             try
             {
@@ -180,7 +180,7 @@ public sealed class TestTopic : IAsyncDisposable
         });
     }
 
-    /// <summary>Deletes the topic and makes it again under the same name: another log.</summary>
+    /// <summary>Deletes the topic and recreates it with the same name, which gives it a new topic id.</summary>
     public async Task MakeAnewAsync()
     {
         SkipOnEmbeddedBroker("deleting topics");
@@ -188,9 +188,9 @@ public sealed class TestTopic : IAsyncDisposable
         _producer = null;
         var before = await IdAsync();
         await _admin.DeleteTopicsAsync([Name]);
-        await MakeAsync(Partitions);
-        // A broker learns of both a moment after the controller.
-        await Until.TrueAsync($"topic {Name} is known as another one", Deadline, async () =>
+        await CreateOnKafkaAsync(Partitions);
+        // A broker learns of the deletion and the creation a moment after the controller.
+        await Until.TrueAsync($"topic {Name} has a new topic id", Deadline, async () =>
         {
             var now = await IdAsync();
             return now is not null && now != before;
@@ -202,7 +202,7 @@ public sealed class TestTopic : IAsyncDisposable
         SkipOnEmbeddedBroker("adding partitions");
         CloseProducer();
         await _admin.CreatePartitionsAsync([new PartitionsSpecification { Topic = Name, IncreaseTo = partitions }]);
-        await ReadyAsync(partitions);
+        await WaitUntilReadyAsync(partitions);
     }
 
     /// <summary>Leaves the name without a topic until the result is disposed.</summary>
@@ -216,15 +216,15 @@ public sealed class TestTopic : IAsyncDisposable
 
     sealed class Recreation(TestTopic topic) : IAsyncDisposable
     {
-        public ValueTask DisposeAsync() => new(topic.MakeAsync(topic.Partitions));
+        public ValueTask DisposeAsync() => new(topic.CreateOnKafkaAsync(topic.Partitions));
     }
 
     async Task<string?> IdAsync()
     {
         try
         {
-            var answer = await _admin.DescribeTopicsAsync(TopicCollection.OfTopicNames([Name]));
-            return answer.TopicDescriptions[0].TopicId.ToString();
+            var response = await _admin.DescribeTopicsAsync(TopicCollection.OfTopicNames([Name]));
+            return response.TopicDescriptions[0].TopicId.ToString();
         }
         catch (DescribeTopicsException)
         {
@@ -232,21 +232,23 @@ public sealed class TestTopic : IAsyncDisposable
         }
     }
 
-    /// <summary>What retention does: records before these offsets are gone.</summary>
+    /// <summary>Deletes the records before these offsets, as retention would.</summary>
     public Task RemoveBeforeAsync(IEnumerable<KeyValuePair<int, long>> starts)
     {
         SkipOnEmbeddedBroker("deleting records");
         return _admin.DeleteRecordsAsync(starts.Select(s => new TopicPartitionOffset(Name, s.Key, s.Value)));
     }
 
-    /// <summary>One past the last offset of each partition, markers of transactions included.</summary>
+    /// <summary>Returns the end offset of each partition. Transaction markers count too.</summary>
     public Task<Dictionary<int, long>> EndsAsync() => OffsetsAsync(OffsetSpec.Latest(), IsolationLevel.ReadUncommitted);
 
-    /// <summary>The first offset that each partition still has.</summary>
+    /// <summary>Returns the earliest offset of each partition.</summary>
     public Task<Dictionary<int, long>> StartsAsync() =>
         OffsetsAsync(OffsetSpec.Earliest(), IsolationLevel.ReadUncommitted);
 
-    /// <summary>A producer is told that its transaction has ended before every partition has its marker.</summary>
+    /// <summary>
+    /// Waits for the transaction markers. A producer's commit or abort returns before every partition has its marker.
+    /// </summary>
     public Task TransactionsEndedAsync() => Until.TrueAsync("every transaction has its markers", Deadline, async () =>
         {
             var committed = await OffsetsAsync(OffsetSpec.Latest(), IsolationLevel.ReadCommitted);
@@ -255,18 +257,18 @@ public sealed class TestTopic : IAsyncDisposable
 
     async Task<Dictionary<int, long>> OffsetsAsync(OffsetSpec offset, IsolationLevel isolation)
     {
-        var asked = Enumerable
+        var specs = Enumerable
             .Range(0, Partitions)
             .Select(p => new TopicPartitionOffsetSpec
             {
                 TopicPartition = new TopicPartition(Name, p),
                 OffsetSpec = offset,
             });
-        var answer = await _admin.ListOffsetsAsync(
-            asked,
+        var response = await _admin.ListOffsetsAsync(
+            specs,
             new ListOffsetsOptions { IsolationLevel = isolation, RequestTimeout = Deadline }
         );
-        return answer.ResultInfos.ToDictionary(
+        return response.ResultInfos.ToDictionary(
             r => r.TopicPartitionOffsetError.Partition.Value,
             r => r.TopicPartitionOffsetError.Offset.Value
         );
