@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 using OpenTelemetry.Metrics;
 using Pipeline.Hosting.Access;
+using Pipeline.Hosting.Http;
 using Pipeline.Hosting.Https;
 using Pipeline.Hosting.Settings;
 

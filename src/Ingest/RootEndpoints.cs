@@ -5,7 +5,7 @@ static class RootEndpoints
 {
     public static void MapRoot(this WebApplication app)
     {
-        app.MapGet("/", () => TypedResults.Json(
+        app.MapLazyGet("/", () => TypedResults.Json(
                     new
                     {
                         name = "pipeline",
@@ -23,13 +23,13 @@ static class RootEndpoints
                 ))
             .Needs(Scope.None)
             .ExcludeFromDescription();
-        app.MapGet(EventSchema.Path, () =>
+        app.MapLazyGet(EventSchema.Path, () =>
                 TypedResults.Text(EventSchema.Document().ToJsonString(), "application/schema+json")
             )
             .AllowAnonymous()
             .ExcludeFromDescription();
         foreach (var name in (string[])["analysis-request.json", "analysis-result.json"])
-            app.MapGet($"/schemas/{name}", () => TypedResults.Stream(OpenSchema(name), "application/schema+json"))
+            app.MapLazyGet($"/schemas/{name}", () => TypedResults.Stream(OpenSchema(name), "application/schema+json"))
                 .AllowAnonymous()
                 .ExcludeFromDescription();
     }

@@ -56,13 +56,13 @@ static class CacheEndpoints
     public static void MapCache(this IEndpointRouteBuilder operations)
     {
         operations
-            .MapGet(Path, GetAsync)
+            .MapLazyGet(Path, GetAsync)
             .WithName("CacheFigures")
             .WithSummary("Get the size and hit counts of the analysis result caches, for each engine and PostgreSQL")
             .Produces<CacheResponse>()
             .ProducesProblems(400);
         operations
-            .MapDelete(Path, PurgeAsync)
+            .MapLazyDelete(Path, PurgeAsync)
             .WithName("PurgeCache")
             .WithSummary("Delete cached analysis results from every engine and from PostgreSQL")
             .Produces<CachePurge>()

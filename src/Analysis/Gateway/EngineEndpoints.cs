@@ -36,7 +36,7 @@ static class EngineEndpoints
 
     public static void MapEngines(this IEndpointRouteBuilder api)
     {
-        api.MapPost(
+        api.MapLazyPost(
                 "analyze",
                 (
                     HttpContext http,
@@ -54,7 +54,7 @@ static class EngineEndpoints
                 "Run one analysis and wait for its result. Send the request as JSON, or send the numbers as application/x-float64 and the rest in the query string"
             )
             .ProducesProblems(400, 404, 408, 413, 415, 422, 429, 501, 503, 504);
-        api.MapPost(
+        api.MapLazyPost(
                 "analyze/batch",
                 (HttpContext http, EnginePool engines, Pseudonyms pseudonyms, IOptions<EngineOptions> options) =>
                     PostAsync(http, "analysis/batch", engines, pseudonyms, options.Value)
@@ -62,7 +62,7 @@ static class EngineEndpoints
             .WithName("AnalyzeBatch")
             .WithSummary("Run 1 to 1,000 analyses. Each succeeds or fails on its own")
             .ProducesProblems(413, 415, 501, 503);
-        api.MapGet("algorithms", (HttpContext http, EnginePool engines) =>
+        api.MapLazyGet("algorithms", (HttpContext http, EnginePool engines) =>
                 ForwardAsync(http, "analysis/algorithms", null, engines)
             )
             .WithName("Algorithms")
@@ -70,7 +70,7 @@ static class EngineEndpoints
             .ProducesProblems(501, 503);
         api.MapGroup("")
             .CheckQuery()
-            .MapPost("schedules/{name}/preview", PreviewScheduleAsync)
+            .MapLazyPost("schedules/{name}/preview", PreviewScheduleAsync)
             .WithName("PreviewSchedule")
             .WithSummary("Run the first 20 analyses of a schedule, without storing results or raising alerts")
             .ProducesProblems(400, 404, 422, 501, 503);

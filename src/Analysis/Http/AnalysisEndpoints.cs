@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Mvc;
 using Pipeline.Analysis.Cache;
 using Pipeline.Analysis.Schedules;
 using Pipeline.Hosting.Access;
+using Pipeline.Hosting.Http;
 
 namespace Pipeline.Analysis.Http;
 
@@ -24,7 +25,7 @@ static class AnalysisEndpoints
         var cache = app.MapGroup("").Needs(Scope.Operations, forAllTenants: true);
         // The second path matches Ingest's, for clients that call an engine directly.
         foreach (var path in (string[])["analysis/analyze", "api/v1/analyze"])
-            routes.MapPost(
+            routes.MapLazyPost(
                 path,
                 (
                     HttpContext http,
@@ -36,21 +37,21 @@ static class AnalysisEndpoints
                         ? AnalyzeFloat64Async(http, engine, float64Reader)
                         : AnalyzeAsync(http, engine, bodyReader)
             );
-        routes.MapPost("analysis/batch", AnalyzeBatchAsync);
-        routes.MapGet("analysis/algorithms", (IAnalysisEngine engine) =>
+        routes.MapLazyPost("analysis/batch", AnalyzeBatchAsync);
+        routes.MapLazyGet("analysis/algorithms", (IAnalysisEngine engine) =>
             TypedResults.Json(new { algorithms = engine.Algorithms }, JsonOptions)
         );
         routes
-            .MapGet(
+            .MapLazyGet(
                 "analysis/schedule-preview",
                 (HttpContext http, [FromServices] SchedulePreview preview, string? name, string? at, string? project) =>
                     preview.RunAsync(http.AskedTenant(), name ?? "", at, project, http.RequestAborted)
             )
             .AddEndpointFilter<StoreFilter>();
-        cache.MapGet("analysis/cache", (ResultCache results, SharedCache shared) =>
+        cache.MapLazyGet("analysis/cache", (ResultCache results, SharedCache shared) =>
             TypedResults.Json(DescribeCache(results.Statistics, shared.Statistics), JsonOptions)
         );
-        cache.MapDelete("analysis/cache", (ResultCache results, string? algorithm) =>
+        cache.MapLazyDelete("analysis/cache", (ResultCache results, string? algorithm) =>
             TypedResults.Json(new { removed = results.Purge(algorithm) }, JsonOptions)
         );
     }

@@ -30,20 +30,20 @@ static class JobEndpoints
 
     public static void MapJobs(this IEndpointRouteBuilder api)
     {
-        api.MapPost("compute", ComputeAsync)
+        api.MapLazyPost("compute", ComputeAsync)
             .WithName("Compute")
             .WithSummary("Submit an analysis job. Read its result with GET task/{id}")
             .Accepts<object>("application/json")
             .AddEndpointFilter<StoreFilter>()
             .Produces<JobAccepted>(202)
             .ProducesProblems(400, 408, 409, 413, 415, 503);
-        api.MapGet("task/{id}", GetAsync)
+        api.MapLazyGet("task/{id}", GetAsync)
             .WithName("GetTask")
             .WithSummary("Get the status and result of an analysis job")
             .AddEndpointFilter<StoreFilter>()
             .Produces<JobDetails>()
             .ProducesProblems(400, 404, 503);
-        api.MapDelete("task/{id}", CancelAsync)
+        api.MapLazyDelete("task/{id}", CancelAsync)
             .WithName("CancelTask")
             .WithSummary("Cancel an analysis job that hasn't finished")
             .AddEndpointFilter<StoreFilter>()

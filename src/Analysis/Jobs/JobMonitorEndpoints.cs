@@ -41,21 +41,21 @@ static class JobMonitorEndpoints
     public static void MapJobMonitor(this IEndpointRouteBuilder operations)
     {
         operations
-            .MapGet("tasks", ListAsync)
+            .MapLazyGet("tasks", ListAsync)
             .WithName("ListTasks")
             .WithSummary("List analysis jobs, newest first")
             .AddEndpointFilter<StoreFilter>()
             .Produces<JobPage>()
             .ProducesProblems(400, 503);
         operations
-            .MapGet("tasks/algorithms", GetStatisticsAsync)
+            .MapLazyGet("tasks/algorithms", GetStatisticsAsync)
             .WithName("TaskFigures")
             .WithSummary("Get the counts, durations and failures of analysis jobs by algorithm")
             .AddEndpointFilter<StoreFilter>()
             .Produces<JobStatistics>()
             .ProducesProblems(400, 503);
         operations
-            .MapGet("workers", (HttpContext http, EnginePool engines) =>
+            .MapLazyGet("workers", (HttpContext http, EnginePool engines) =>
                 CollectAsync(http, engines, "analysis/workers")
             )
             .WithName("ListWorkers")
@@ -63,7 +63,7 @@ static class JobMonitorEndpoints
             .Produces<EngineReports<Analysis.EngineState>>()
             .Needs(Scope.Operations, forAllTenants: true);
         operations
-            .MapGet("queues", (HttpContext http, EnginePool engines) => CollectAsync(http, engines, "analysis/queues"))
+            .MapLazyGet("queues", (HttpContext http, EnginePool engines) => CollectAsync(http, engines, "analysis/queues"))
             .WithName("ListQueues")
             .WithSummary("Show what is waiting in each engine, and the RabbitMQ queue lengths that it last saw")
             .Produces<EngineReports<EngineQueues>>()

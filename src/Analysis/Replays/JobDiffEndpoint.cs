@@ -29,7 +29,7 @@ static class JobDiffEndpoint
 
     public static void MapJobDiff(this IEndpointRouteBuilder replays) =>
         replays
-            .MapGet("{name}/diff", DiffAsync)
+            .MapLazyGet("{name}/diff", DiffAsync)
             .WithName("DiffRequestReplay")
             .WithSummary("List the jobs whose replayed result differs from the original, largest difference first")
             .Produces<JobDiff>()

@@ -50,25 +50,25 @@ static class JobReplayEndpoints
     {
         var replays = operations.MapGroup("request-replays").AddEndpointFilter<StoreFilter>();
         replays
-            .MapGet("", ListAsync)
+            .MapLazyGet("", ListAsync)
             .WithName("ListRequestReplays")
             .WithSummary("List replays of analysis jobs, newest first")
             .Produces<JobReplayList>()
             .ProducesProblems(400, 503);
         replays
-            .MapPost("", StartAsync)
+            .MapLazyPost("", StartAsync)
             .WithName("StartRequestReplay")
             .WithSummary("Run past analysis jobs again and compare the results with the originals")
             .Produces<JobReplayResponse>(202)
             .ProducesProblems(400, 409, 503);
         replays
-            .MapGet("{name}", FindAsync)
+            .MapLazyGet("{name}", FindAsync)
             .WithName("GetRequestReplay")
             .WithSummary("Get the progress of a job replay")
             .Produces<JobReplayResponse>()
             .ProducesProblems(400, 404, 503);
         replays
-            .MapDelete("{name}", DiscardAsync)
+            .MapLazyDelete("{name}", DiscardAsync)
             .WithName("DiscardRequestReplay")
             .WithSummary("Stop a job replay and delete its results")
             .Produces<JobReplayResponse>(202)

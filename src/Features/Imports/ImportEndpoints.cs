@@ -22,7 +22,7 @@ static class ImportEndpoints
                             ?? await store.InvokeAsync(call, query.IsDryRun() ? next : c => audit.InvokeAsync(c, next))
                         : await next(call)
             );
-        api.MapPost("sources", ([AsParameters] ImportQuery query, HttpContext http, ImportRequestHandler handler) =>
+        api.MapLazyPost("sources", ([AsParameters] ImportQuery query, HttpContext http, ImportRequestHandler handler) =>
                 handler.HandleAsync(null, query, http)
             )
             .WithName("PostSource")
@@ -31,7 +31,7 @@ static class ImportEndpoints
             .ProducesProblems(400, 404, 409, 413, 415, 503);
         foreach (var importer in ImporterCatalog.All)
         {
-            var endpoint = api.MapPost(
+            var endpoint = api.MapLazyPost(
                     $"sources/{importer.Name}",
                     ([AsParameters] ImportQuery query, HttpContext http, ImportRequestHandler handler) =>
                         handler.HandleAsync(importer, query, http)

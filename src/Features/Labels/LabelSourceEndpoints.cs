@@ -32,17 +32,17 @@ static class LabelSourceEndpoints
     public static void MapLabelSources(this IEndpointRouteBuilder audited)
     {
         var api = audited.MapGroup("").Needs(Scope.Team);
-        api.MapGet("label-sources", ListAsync)
+        api.MapLazyGet("label-sources", ListAsync)
             .WithName("ListLabelSources")
             .WithSummary("List the sources that can produce labels, and whether they do")
             .Produces<LabelSourceList>()
             .ProducesProblems(400, 503);
-        api.MapPut("label-sources/{source}", ChangeAsync)
+        api.MapLazyPut("label-sources/{source}", ChangeAsync)
             .WithName("TurnLabelsOn")
             .WithSummary("Turn labels on for a source, and start a full sync of its connector")
             .Produces<LabelSource>()
             .ProducesProblems(400, 409, 503);
-        api.MapDelete("label-sources/{source}", ChangeAsync)
+        api.MapLazyDelete("label-sources/{source}", ChangeAsync)
             .WithName("TurnLabelsOff")
             .WithSummary("Turn labels off for a source; its stored labels stay")
             .Produces<LabelSource>()

@@ -1,33 +1,32 @@
 using System.Diagnostics.CodeAnalysis;
 
-// C# searches the enclosing namespaces before the imported ones, so all of Pipeline gets these methods.
-namespace Pipeline;
+namespace Pipeline.Hosting.Http;
 
 /// <summary>
-/// Replaces ASP.NET Core's <c>MapGet</c> and its siblings with versions that compile a handler's parameter binding and
-/// filters on its first request. ASP.NET Core compiles all handlers before it serves any, which takes seconds.
-/// Metadata, such as the required scope, is not deferred.
+/// Versions of ASP.NET Core's <c>MapGet</c> and its siblings that compile a handler's parameter binding and filters on
+/// its first request. ASP.NET Core compiles all handlers before it serves any, which takes seconds. Metadata, such as
+/// the required scope, is not deferred.
 /// </summary>
 static class LazyEndpoints
 {
     extension(IEndpointRouteBuilder routes)
     {
-        public RouteHandlerBuilder MapGet([StringSyntax("Route")] string pattern, Delegate handler) =>
-            routes.MapMethods(pattern, [HttpMethods.Get], handler);
+        public RouteHandlerBuilder MapLazyGet([StringSyntax("Route")] string pattern, Delegate handler) =>
+            routes.MapLazyMethods(pattern, [HttpMethods.Get], handler);
 
-        public RouteHandlerBuilder MapPost([StringSyntax("Route")] string pattern, Delegate handler) =>
-            routes.MapMethods(pattern, [HttpMethods.Post], handler);
+        public RouteHandlerBuilder MapLazyPost([StringSyntax("Route")] string pattern, Delegate handler) =>
+            routes.MapLazyMethods(pattern, [HttpMethods.Post], handler);
 
-        public RouteHandlerBuilder MapPut([StringSyntax("Route")] string pattern, Delegate handler) =>
-            routes.MapMethods(pattern, [HttpMethods.Put], handler);
+        public RouteHandlerBuilder MapLazyPut([StringSyntax("Route")] string pattern, Delegate handler) =>
+            routes.MapLazyMethods(pattern, [HttpMethods.Put], handler);
 
-        public RouteHandlerBuilder MapPatch([StringSyntax("Route")] string pattern, Delegate handler) =>
-            routes.MapMethods(pattern, [HttpMethods.Patch], handler);
+        public RouteHandlerBuilder MapLazyPatch([StringSyntax("Route")] string pattern, Delegate handler) =>
+            routes.MapLazyMethods(pattern, [HttpMethods.Patch], handler);
 
-        public RouteHandlerBuilder MapDelete([StringSyntax("Route")] string pattern, Delegate handler) =>
-            routes.MapMethods(pattern, [HttpMethods.Delete], handler);
+        public RouteHandlerBuilder MapLazyDelete([StringSyntax("Route")] string pattern, Delegate handler) =>
+            routes.MapLazyMethods(pattern, [HttpMethods.Delete], handler);
 
-        public RouteHandlerBuilder MapMethods(
+        public RouteHandlerBuilder MapLazyMethods(
             [StringSyntax("Route")] string pattern,
             string[] methods,
             Delegate handler
@@ -63,6 +62,13 @@ static class LazyEndpoints
         var compiled = new Lazy<RequestDelegate>(() =>
             RequestDelegateFactory.Create(handler, options, metadata).RequestDelegate
         );
+        options.EndpointBuilder!.Metadata.Add(new LazyHandler(compiled));
         return new RequestDelegateResult(http => compiled.Value(http), []);
     }
 }
+
+/// <summary>
+/// Endpoint metadata with which a test compiles every handler. Otherwise, a parameter that can't be bound would be
+/// noticed only on the route's first request.
+/// </summary>
+sealed record LazyHandler(Lazy<RequestDelegate> Compiled);

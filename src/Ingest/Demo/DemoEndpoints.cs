@@ -14,7 +14,7 @@ static class DemoEndpoints
     }
 
     static void MapFile(WebApplication app, string path, string name, string type) =>
-        app.MapGet(path, (HttpResponse response) =>
+        app.MapLazyGet(path, (HttpResponse response) =>
             {
                 // Browsers pick up a new version at the next visit.
                 response.Headers.CacheControl = "no-cache";

@@ -28,18 +28,18 @@ static class ApiDocs
         // The constraint makes any other document name a plain 404.
         docs.MapOpenApi("/openapi/{documentName:regex(^v1$)}.json");
         var (page, script) = (ReadResource("docs.html"), ReadResource("docs.js"));
-        docs.MapGet("/docs", (HttpContext http) =>
+        docs.MapLazyGet("/docs", (HttpContext http) =>
         {
             http.Response.Headers.ContentSecurityPolicy = ContentSecurityPolicy;
             return TypedResults.Text(page.Replace("{root}", GetPathToRoot(http.Request)), "text/html; charset=utf-8");
         });
-        docs.MapGet("/docs.js", () => TypedResults.Text(script, "text/javascript; charset=utf-8"));
-        docs.MapGet("/redoc", (HttpContext http) => TypedResults.Redirect($"{GetPathToRoot(http.Request)}docs"));
+        docs.MapLazyGet("/docs.js", () => TypedResults.Text(script, "text/javascript; charset=utf-8"));
+        docs.MapLazyGet("/redoc", (HttpContext http) => TypedResults.Redirect($"{GetPathToRoot(http.Request)}docs"));
 
         // Serve only Swashbuckle's script and style sheet. Its HTML page would need a redirect from /docs.
         var assets = app.CreateApplicationBuilder().UseSwaggerUI(ui => ui.RoutePrefix = "docs").Build();
         foreach (var file in (string[])["swagger-ui-bundle.js", "swagger-ui.css"])
-            EndpointRouteBuilderExtensions.MapGet(docs, $"/docs/{file}", assets);
+            EndpointRouteBuilderExtensions.MapLazyGet(docs, $"/docs/{file}", assets);
     }
 
     static bool IsQueryValue(JsonTypeInfo info) =>

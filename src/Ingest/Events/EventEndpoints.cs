@@ -25,7 +25,7 @@ static class EventEndpoints
     }
 
     static RouteHandlerBuilder MapBatch(IEndpointRouteBuilder api) =>
-        api.MapPost("events/batch", PostBatchAsync).AddEndpointFilter<BacklogFilter>();
+        api.MapLazyPost("events/batch", PostBatchAsync).AddEndpointFilter<BacklogFilter>();
 
     static async Task PostBatchAsync(
         HttpContext http,

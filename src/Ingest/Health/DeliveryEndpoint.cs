@@ -18,7 +18,7 @@ namespace Pipeline.Ingest.Health;
 static class DeliveryEndpoint
 {
     public static void MapDeliveryHealth(this IEndpointRouteBuilder app) =>
-        app.MapGet("health/delivery", async (DeliveryHealthReader reader, CancellationToken cancellationToken) =>
+        app.MapLazyGet("health/delivery", async (DeliveryHealthReader reader, CancellationToken cancellationToken) =>
                 TypedResults.Json(await reader.ReadAsync(cancellationToken), ApiJson.Options)
             )
             .AddEndpointFilter<StoreFilter>()

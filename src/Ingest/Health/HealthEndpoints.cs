@@ -11,10 +11,10 @@ static class HealthEndpoints
     /// </summary>
     public static void MapHealth(this IEndpointRouteBuilder app)
     {
-        app.MapGet("health/live", () => TypedResults.Ok(new { status = "live" }))
+        app.MapLazyGet("health/live", () => TypedResults.Ok(new { status = "live" }))
             .AllowAnonymous()
             .ExcludeFromDescription();
-        app.MapGet("health/ready", (Readiness readiness) =>
+        app.MapLazyGet("health/ready", (Readiness readiness) =>
                 CreateResponse(
                     readiness.Reason is null,
                     new { status = readiness.Reason is null ? "ready" : "not_ready", reason = readiness.Reason }
@@ -22,7 +22,7 @@ static class HealthEndpoints
             )
             .AllowAnonymous()
             .ExcludeFromDescription();
-        app.MapGet("health", (HttpContext http, Readiness readiness, HealthDetails health) =>
+        app.MapLazyGet("health", (HttpContext http, Readiness readiness, HealthDetails health) =>
                 CreateResponse(
                     readiness.Reason is null,
                     http.MayWatch() ? health.Describe() : new { status = health.Status }

@@ -8,7 +8,7 @@ static class LagEndpoints
 {
     public static void MapLag(this IEndpointRouteBuilder operations) =>
         operations
-            .MapGet("logs", Read)
+            .MapLazyGet("logs", Read)
             .WithName("ListLogs")
             .WithSummary("List the offsets and the lag of each partition of the events topic")
             .Produces<SeenLogs>()

@@ -32,7 +32,7 @@ static class TopicEndpoints
 
     public static void MapTopics(this IEndpointRouteBuilder operations) =>
         operations
-            .MapGet("topics", ListAsync)
+            .MapLazyGet("topics", ListAsync)
             .WithName("ListTopics")
             .WithSummary("List the pipeline's Kafka topics with their partitions, replicas and retention")
             .Produces<TopicList>()

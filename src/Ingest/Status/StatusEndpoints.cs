@@ -19,7 +19,7 @@ static class StatusEndpoints
 
     /// <summary>Maps a route for <c>pipeline doctor</c> that needs neither the operations API nor its scope.</summary>
     public static void MapInstanceHealth(this IEndpointRouteBuilder app) =>
-        app.MapGet("health/instances", async (FindingsReader reader, CancellationToken cancellationToken) =>
+        app.MapLazyGet("health/instances", async (FindingsReader reader, CancellationToken cancellationToken) =>
                 TypedResults.Json(await reader.CheckInstancesAsync(cancellationToken), ApiJson.Options)
             )
             .AddEndpointFilter<StoreFilter>()
@@ -29,13 +29,13 @@ static class StatusEndpoints
     public static void MapStatus(this IEndpointRouteBuilder operations)
     {
         operations
-            .MapGet("status", GetStatusAsync)
+            .MapLazyGet("status", GetStatusAsync)
             .WithName("GetStatus")
             .WithSummary("Show whether all events are stored, and the state of topics, consumers and stores")
             .Produces<PipelineStatus>()
             .ProducesProblems(400);
         operations
-            .MapGet("findings", async (FindingsReader reader, CancellationToken cancellationToken) =>
+            .MapLazyGet("findings", async (FindingsReader reader, CancellationToken cancellationToken) =>
                 TypedResults.Json(await reader.ReadAsync(cancellationToken), ApiJson.Options)
             )
             .WithName("ListFindings")

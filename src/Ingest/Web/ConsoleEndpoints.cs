@@ -45,7 +45,7 @@ static class ConsoleEndpoints
                 )
             )
         );
-        app.MapMethods("/console/{name?}", [HttpMethods.Get, HttpMethods.Head], (string? name, HttpContext http) =>
+        app.MapLazyMethods("/console/{name?}", [HttpMethods.Get, HttpMethods.Head], (string? name, HttpContext http) =>
                 (name, http.Request.Path.Value!.EndsWith('/')) switch
                 {
                     (null, false) => Serve(http, policy, pageWithoutTrailingSlash.Value),

@@ -31,7 +31,7 @@ sealed record Identity(
 static class IdentityEndpoint
 {
     public static void MapIdentity(this IEndpointRouteBuilder api, AuthOptions auth, bool hasOperations) =>
-        api.MapGet("me", async (HttpContext http, TeamZones zones, PayDatabase pay) =>
+        api.MapLazyGet("me", async (HttpContext http, TeamZones zones, PayDatabase pay) =>
             {
                 var zone = await zones.FindAsync(http.Tenant(), http.RequestAborted);
                 var identity = Describe(http.Caller(), auth, hasOperations, zone);

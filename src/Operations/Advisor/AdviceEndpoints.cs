@@ -15,19 +15,19 @@ static class AdviceEndpoints
         // The inner store filter turns a database error into a 503 that the audit filter can record.
         var advice = operations.MapGroup("advice").AddEndpointFilter<StoreFilter>();
         advice
-            .MapGet("", GetAsync)
+            .MapLazyGet("", GetAsync)
             .WithName("GetAdvice")
             .WithSummary("Show what limits the pipeline, its score, its trends and when space will run out")
             .Produces<Advice>()
             .ProducesProblems(400, 503);
         advice
-            .MapPost("baseline", SaveBaselineAsync)
+            .MapLazyPost("baseline", SaveBaselineAsync)
             .WithName("SaveBaseline")
             .WithSummary("Save the costs of the last 7 days as the baseline for trends")
             .Produces<SavedBaseline>()
             .ProducesProblems(400, 409, 503);
         advice
-            .MapDelete("baseline", DeleteBaselineAsync)
+            .MapLazyDelete("baseline", DeleteBaselineAsync)
             .WithName("DeleteBaseline")
             .WithSummary("Delete the baseline, if there is one")
             .Produces<DeletedBaseline>()

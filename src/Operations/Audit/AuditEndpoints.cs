@@ -13,7 +13,7 @@ static class AuditEndpoints
 
     public static void MapAudit(this IEndpointRouteBuilder operations) =>
         operations
-            .MapGet("audit", ListAsync)
+            .MapLazyGet("audit", ListAsync)
             .WithName("ListAudit")
             .WithSummary("List changes by operators and failed logins, newest first")
             .Produces<AuditPage>()

@@ -23,19 +23,19 @@ static class DeadLetterEndpoints
         var deadLetters = operations.MapGroup("dead-letters").AddEndpointFilter<StoreFilter>();
         var filtered = deadLetters.MapGroup("").CheckQuery(alwaysAllowCacheBusters: true);
         filtered
-            .MapGet("", ListAsync)
+            .MapLazyGet("", ListAsync)
             .WithName("ListDeadLetters")
             .WithSummary("List dead letters, newest first, with large records truncated")
             .Produces<DeadLetterPage>()
             .ProducesProblems(400, 503);
         filtered
-            .MapGet("groups", GroupAsync)
+            .MapLazyGet("groups", GroupAsync)
             .WithName("GroupDeadLetters")
             .WithSummary("Group dead letters by cause, most frequent first")
             .Produces<DeadLetterGroups>()
             .ProducesProblems(400, 503);
         deadLetters
-            .MapGet("{consumer}/{topic_id}/{partition}/{offset}", FindAsync)
+            .MapLazyGet("{consumer}/{topic_id}/{partition}/{offset}", FindAsync)
             .WithName("GetDeadLetter")
             .WithSummary("Get one dead letter with its complete record")
             .Produces<StoredDeadLetter>()

@@ -14,19 +14,19 @@ static class ErasureEndpoints
 
     public static void MapErasures(this IEndpointRouteBuilder api)
     {
-        api.MapDelete("events/events/{user_id}", DeleteAsync)
+        api.MapLazyDelete("events/events/{user_id}", DeleteAsync)
             .WithName("EraseUser")
             .WithSummary("Erase a user's events from every store; from and to limit it to a range of event times")
             .AddEndpointFilter<StoreFilter>()
             .Produces<ErasureResponse>(202)
             .ProducesProblems(400, 409, 503);
-        api.MapGet("erasures/{id}", GetAsync)
+        api.MapLazyGet("erasures/{id}", GetAsync)
             .WithName("GetErasure")
             .WithSummary("Get an erasure's receipt: its status and what each store deleted")
             .AddEndpointFilter<StoreFilter>()
             .Produces<ErasureResponse>()
             .ProducesProblems(404, 503);
-        api.MapGet("erasures/preview/{user_id}", PreviewAsync)
+        api.MapLazyGet("erasures/preview/{user_id}", PreviewAsync)
             .WithName("PreviewErasure")
             .WithSummary("List the ids that an erasure of this user would cover")
             .Produces<ErasurePreview>()

@@ -15,13 +15,13 @@ static class IncidentEndpoints
         // The inner store filter turns a database error into a 503 that the audit filter can record.
         var incidents = operations.MapGroup("incidents").AddEndpointFilter<StoreFilter>();
         incidents
-            .MapGet("", ListAsync)
+            .MapLazyGet("", ListAsync)
             .WithName("ListIncidents")
             .WithSummary("List the incidents in which a Kafka partition lost records, oldest first")
             .Produces<IncidentList>()
             .ProducesProblems(400, 503);
         incidents
-            .MapPost("{id}/acknowledge", AcknowledgeAsync)
+            .MapLazyPost("{id}/acknowledge", AcknowledgeAsync)
             .WithName("AcknowledgeIncident")
             .WithSummary("Acknowledge an incident, which ends its finding, its alert and the warning in reports")
             .WithDescription(

@@ -46,7 +46,7 @@ static class InstanceEndpoints
 
     public static void MapInstances(this IEndpointRouteBuilder operations) =>
         operations
-            .MapGet("instances", ListAsync)
+            .MapLazyGet("instances", ListAsync)
             .WithName("ListInstances")
             .WithSummary("List the running processes, and the analysis engines that this Ingest uses")
             .Produces<InstanceList>()

@@ -40,25 +40,25 @@ static class KeyEndpoints
     public static void MapKeys(this IEndpointRouteBuilder operations)
     {
         operations
-            .MapGet("keys", ListAsync)
+            .MapLazyGet("keys", ListAsync)
             .WithName("ListKeys")
             .WithSummary("List API keys, newest first, without their secrets")
             .Produces<KeyList>()
             .ProducesProblems(401, 403, 503);
         operations
-            .MapPost("keys", AddAsync)
+            .MapLazyPost("keys", AddAsync)
             .WithName("AddKey")
             .WithSummary("Create an API key; only this response contains its secret")
             .Produces<KeyResponse>(201)
             .ProducesProblems(400, 401, 403, 503);
         operations
-            .MapPost("keys/{id}/rotation", RotateAsync)
+            .MapLazyPost("keys/{id}/rotation", RotateAsync)
             .WithName("RotateKey")
             .WithSummary("Replace an API key; the old one stays valid during an overlap")
             .Produces<KeyResponse>(201)
             .ProducesProblems(400, 401, 403, 404, 503);
         operations
-            .MapDelete("keys/{id}", RevokeAsync)
+            .MapLazyDelete("keys/{id}", RevokeAsync)
             .WithName("RevokeKey")
             .WithSummary("Revoke an API key; all hosts reject it within seconds")
             .Produces<KeyResponse>()

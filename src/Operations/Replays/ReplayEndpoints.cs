@@ -18,32 +18,32 @@ static class ReplayEndpoints
     {
         var replays = operations.MapGroup("replays").AddEndpointFilter<StoreFilter>();
         replays
-            .MapGet("", ListAsync)
+            .MapLazyGet("", ListAsync)
             .WithName("ListReplays")
             .WithSummary("List replays and replaced revisions, newest first")
             .Produces<ReplayList>()
             .ProducesProblems(400, 503);
         replays.MapReplayStart();
         replays
-            .MapGet("{name}", FindAsync)
+            .MapLazyGet("{name}", FindAsync)
             .WithName("GetReplay")
             .WithSummary("Get a replay's state and progress")
             .Produces<ReplayResponse>()
             .ProducesProblems(400, 404, 503);
         replays
-            .MapDelete("{name}", DiscardAsync)
+            .MapLazyDelete("{name}", DiscardAsync)
             .WithName("DiscardReplay")
             .WithSummary("Stop a replay and delete its data")
             .Produces<ReplayResponse>(202)
             .ProducesProblems(400, 404, 409, 503);
         replays
-            .MapGet("{name}/diff", DiffAsync)
+            .MapLazyGet("{name}/diff", DiffAsync)
             .WithName("DiffReplay")
             .WithSummary("Compare a replay's metrics with the live ones, largest differences first")
             .Produces<RevisionDiff>()
             .ProducesProblems(400, 404, 409, 503);
         replays
-            .MapPost("{name}/promotion", PromoteAsync)
+            .MapLazyPost("{name}/promotion", PromoteAsync)
             .WithName("PromoteReplay")
             .WithSummary("Make a replay the live revision; the previous one is kept as a replay")
             .Produces<ReplayResponse>()

@@ -9,7 +9,7 @@ static class ReplayStartEndpoint
 
     public static void MapReplayStart(this IEndpointRouteBuilder replays) =>
         replays
-            .MapPost("", StartAsync)
+            .MapLazyPost("", StartAsync)
             .WithName("StartReplay")
             .WithSummary("Process the event topics again into a new revision, alongside the live one")
             .Produces<ReplayResponse>(202)

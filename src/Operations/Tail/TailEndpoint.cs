@@ -13,7 +13,7 @@ static class TailEndpoint
 
     public static void MapTail(this IEndpointRouteBuilder operations) =>
         operations
-            .MapGet("tail", GetAsync)
+            .MapLazyGet("tail", GetAsync)
             .WithName("GetTail")
             .WithSummary("List the latest events and dead letters, or those stored since a cursor")
             .Produces<TailPage>()

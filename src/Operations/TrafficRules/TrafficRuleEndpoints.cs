@@ -20,19 +20,19 @@ static class TrafficRuleEndpoints
         // The inner store filter turns a database error into a 503 that the audit filter can record.
         var rules = operations.MapGroup("switches").AddEndpointFilter<StoreFilter>();
         rules
-            .MapGet("", ListAsync)
+            .MapLazyGet("", ListAsync)
             .WithName("ListSwitches")
             .WithSummary("List traffic rules, newest first")
             .Produces<TrafficRuleList>()
             .ProducesProblems(400, 503);
         rules
-            .MapPost("", AddAsync)
+            .MapLazyPost("", AddAsync)
             .WithName("AddSwitch")
             .WithSummary("Add a temporary traffic rule that pauses a consumer, or drops, samples or redirects events")
             .Produces<StoredTrafficRule>(201)
             .ProducesProblems(400, 409, 503);
         rules
-            .MapDelete("{id}", EndAsync)
+            .MapLazyDelete("{id}", EndAsync)
             .WithName("EndSwitch")
             .WithSummary("End a traffic rule before it expires")
             .Produces<StoredTrafficRule>()

@@ -11,13 +11,13 @@ static class TrailEndpoints
     public static void MapTrail(this IEndpointRouteBuilder operations)
     {
         operations
-            .MapGet("trail/{event_id}", FindByIdAsync)
+            .MapLazyGet("trail/{event_id}", FindByIdAsync)
             .WithName("GetTrail")
             .WithSummary("Trace an event by its id")
             .Produces<EventTrail>()
             .ProducesProblems(400, 404, 503);
         operations
-            .MapGet("trail/{topic}/{partition}/{offset}", FindByOffsetAsync)
+            .MapLazyGet("trail/{topic}/{partition}/{offset}", FindByOffsetAsync)
             .WithName("GetTrailOfOffset")
             .Needs(Scope.Operations, forAllTenants: true)
             .WithSummary("Trace an event by its topic, partition and offset")

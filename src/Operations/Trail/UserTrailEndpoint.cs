@@ -26,7 +26,7 @@ static class UserTrailEndpoint
 
     public static void MapUserTrail(this IEndpointRouteBuilder operations) =>
         operations
-            .MapGet("trail", GetAsync)
+            .MapLazyGet("trail", GetAsync)
             .WithName("GetTrailOfUser")
             .WithSummary(
                 "Count the recent events of a user that are stored, waiting, dropped, dead-lettered or rejected"

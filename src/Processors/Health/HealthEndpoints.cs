@@ -6,6 +6,7 @@ using Pipeline.Contracts.Analysis;
 using Pipeline.Hosting.Access;
 using Pipeline.Hosting.Engines;
 using Pipeline.Hosting.Health;
+using Pipeline.Hosting.Http;
 using Pipeline.Operations.Discovery;
 using Pipeline.Processors.AnalysisJobs.Fallback;
 using Pipeline.Processors.Retries;
@@ -25,10 +26,10 @@ static class HealthEndpoints
     /// </summary>
     public static void MapHealth(this IEndpointRouteBuilder app)
     {
-        app.MapGet("health/live", () => TypedResults.Ok(new { status = "live" })).AllowAnonymous();
-        app.MapGet("health/ready", GetReadiness).AllowAnonymous();
+        app.MapLazyGet("health/live", () => TypedResults.Ok(new { status = "live" })).AllowAnonymous();
+        app.MapLazyGet("health/ready", GetReadiness).AllowAnonymous();
         MapServers(app);
-        app.MapGet("health", GetHealth).AllowAnonymous();
+        app.MapLazyGet("health", GetHealth).AllowAnonymous();
     }
 
     static IResult GetReadiness(HttpContext http, Readiness readiness, [FromServices] DiscoveryOptions discovery)
@@ -53,7 +54,7 @@ static class HealthEndpoints
     }
 
     static void MapServers(IEndpointRouteBuilder app) =>
-        app.MapGet(
+        app.MapLazyGet(
                 "health/servers",
                 async (
                     IEnumerable<IServerStateReader> servers,
@@ -70,10 +71,10 @@ static class HealthEndpoints
     /// <summary>Maps the endpoints from which Ingest reads the state of this engine's workers and queues.</summary>
     public static void MapEngineState(this IEndpointRouteBuilder app)
     {
-        app.MapGet("analysis/workers", (IServiceProvider services) =>
+        app.MapLazyGet("analysis/workers", (IServiceProvider services) =>
             TypedResults.Json(GetEngineState(services), Json)
         );
-        app.MapGet("analysis/queues", ([FromServices] FairJobLimiter? limiter, RetryMetrics metrics) =>
+        app.MapLazyGet("analysis/queues", ([FromServices] FairJobLimiter? limiter, RetryMetrics metrics) =>
             TypedResults.Json(
                 new EngineQueues(
                     limiter is not null

@@ -2,7 +2,6 @@ using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
-using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Metadata;
 using Microsoft.AspNetCore.Routing;
@@ -12,22 +11,9 @@ using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Offer;
 
-/// <summary>
-/// The HTTP routes of both hosts. The hosts are built in this process but not started, because only the routing table
-/// has the routes that OpenAPI omits.
-/// </summary>
+/// <summary>The HTTP routes of both hosts, from their routing tables, which also have those that OpenAPI omits.</summary>
 static class HttpNames
 {
-    /// <summary>
-    /// Together these enable every route. The demo needs authentication off, and key management needs it on.
-    /// </summary>
-    static readonly (string Host, string[] Settings)[] Configurations =
-    [
-        ("Ingest", ["--Pipeline:Ingest:Operations=true", "--Pipeline:Ingest:Demo=true"]),
-        ("Ingest", ["--Pipeline:Auth:Mode=Keys"]),
-        ("Processors", ["--Pipeline:Processors:Roles=engine", "--Pipeline:Analysis:Python=off"]),
-    ];
-
     /// <summary>OpenAPI now describes their responses, but their fields were first recorded from the handlers.</summary>
     static readonly string[] ReleasedWithoutSchema =
     [
@@ -39,9 +25,9 @@ static class HttpNames
     public static async Task<(List<string> Routes, List<string> OpenApi)> ReadAsync(PipelineUnderTest pipeline)
     {
         var (routes, openApi) = (new List<string>(), new List<string>());
-        foreach (var (host, settings) in Configurations)
+        foreach (var (host, settings) in UnstartedHost.Configurations)
         {
-            await using var app = await BuildAsync(host, settings, pipeline);
+            await using var app = await UnstartedHost.BuildAsync(host, settings, pipeline);
             // No worker runs here, so each analysis route would wait ten seconds for the first lookup.
             app.Services.GetService<EngineDirectory>()?.FinishLookup();
             foreach (
@@ -70,7 +56,7 @@ static class HttpNames
     /// <summary>Ingest's OpenAPI document with authentication on, which has the most routes.</summary>
     public static async Task<JsonElement> OpenApiAsync(PipelineUnderTest pipeline)
     {
-        await using var app = await BuildAsync("Ingest", ["--Pipeline:Auth:Mode=Keys"], pipeline);
+        await using var app = await UnstartedHost.BuildAsync("Ingest", ["--Pipeline:Auth:Mode=Keys"], pipeline);
         var endpoint = app
             .Services.GetRequiredService<EndpointDataSource>()
             .Endpoints.OfType<RouteEndpoint>()
@@ -81,34 +67,6 @@ static class HttpNames
     static bool HasOpenApiResponse(Endpoint endpoint) =>
         endpoint.Metadata.GetMetadata<IExcludeFromDescriptionMetadata>() is null
         && endpoint.Metadata.OfType<IProducesResponseTypeMetadata>().Any(r => r.StatusCode < 300);
-
-    static async Task<WebApplication> BuildAsync(string host, string[] settings, PipelineUnderTest pipeline)
-    {
-        WebApplication? built = null;
-        var program = ProductAssemblies.Host(host);
-        var exitsAfterMapping = program with
-        {
-            Map = app =>
-            {
-                app.UseRouting();
-                program.Map(app);
-                // Publishes the routes to EndpointDataSource and OpenAPI, as starting the host would.
-                app.UseEndpoints(_ => { });
-                built = app;
-                throw new OperationCanceledException();
-            },
-        };
-        await Assert.ThrowsAsync<OperationCanceledException>(() =>
-            exitsAfterMapping.RunAsync([
-                $"--Pipeline:Kafka:BootstrapServers={pipeline.Topic.Servers}",
-                $"--Pipeline:Postgres:ConnectionString={pipeline.Database.Uri}",
-                "--urls=http://127.0.0.1:0",
-                "--Logging:LogLevel:Default=None",
-                .. settings,
-            ])
-        );
-        return built!;
-    }
 
     static async Task<JsonElement> OpenApiAsync(RouteEndpoint endpoint, HttpContext http)
     {

@@ -37,7 +37,7 @@ public sealed class OfferTests
     /// <summary>Some gauges appear only after their first measurement.</summary>
     static readonly TimeSpan GaugeTimeout = TimeSpan.FromSeconds(60);
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Theory]
     [MemberData(nameof(KindNames))]
@@ -84,7 +84,7 @@ public sealed class OfferTests
     public async Task Each_host_accepts_the_released_settings(string host)
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
-        var settings = (await File.ReadAllLinesAsync(Repository.Fixture($"offer/{host}.env"), Stop))
+        var settings = (await File.ReadAllLinesAsync(Repository.Fixture($"offer/{host}.env"), Cancellation))
             .Where(l => l.Length > 0 && l[0] != '#')
             .Select(l => l.Split('=', 2));
         var (exitCode, output) = await pipeline.CommandAsync(
@@ -118,12 +118,12 @@ public sealed class OfferTests
         using var sent = await PipelineUnderTest.Http.PostAsJsonAsync(
             new Uri(ingest.Url, "api/v1/events/batch"),
             new { batch_id = "b", events = new object[] { new { }, Event } },
-            Stop
+            Cancellation
         );
-        Assert.True(sent.IsSuccessStatusCode, await sent.Content.ReadAsStringAsync(Stop));
+        Assert.True(sent.IsSuccessStatusCode, await sent.Content.ReadAsStringAsync(Cancellation));
         await pipeline.StoredToTheEndAsync();
 
-        var before = await File.ReadAllLinesAsync(Repository.Fixture("offer/running-hosts.txt"), Stop);
+        var before = await File.ReadAllLinesAsync(Repository.Fixture("offer/running-hosts.txt"), Cancellation);
         var now = new SortedSet<string>(StringComparer.Ordinal);
         await Until.TrueAsync(
             "every recorded name is reported",
@@ -184,7 +184,7 @@ public sealed class OfferTests
         async Task<JsonElement> JsonAsync(HostProcess host, string path) =>
             JsonElement.Parse(await PipelineUnderTest.Http.GetStringAnyAsync(new Uri(host.Url, path)));
         Task<string> TextAsync(HostProcess host) =>
-            PipelineUnderTest.Http.GetStringAsync(new Uri(host.Url, "metrics"), Stop);
+            PipelineUnderTest.Http.GetStringAsync(new Uri(host.Url, "metrics"), Cancellation);
         return
         [
             .. OfferedNames.OfResponse(await JsonAsync(ingest, "health"), "ingest /health"),

@@ -14,13 +14,13 @@ static class JobRequestEndpoints
 
     public static void MapJobRequests(this IEndpointRouteBuilder api)
     {
-        api.MapGet("task/{id}/request", GetAsync)
+        api.MapLazyGet("task/{id}/request", GetAsync)
             .WithName("GetTaskRequest")
             .WithSummary("Get the request of an analysis job, as long as Kafka has it")
             .AddEndpointFilter<StoreFilter>()
             .Produces<JsonElement>()
             .ProducesProblems(400, 404, 409, 410, 503);
-        api.MapPost("task/{id}/resubmit", ResubmitAsync)
+        api.MapLazyPost("task/{id}/resubmit", ResubmitAsync)
             .WithName("ResubmitTask")
             .WithSummary("Submit the request of an analysis job again under a new id")
             .AddEndpointFilter<StoreFilter>()

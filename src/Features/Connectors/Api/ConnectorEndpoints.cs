@@ -18,19 +18,19 @@ static class ConnectorEndpoints
     {
         var operators = audited.MapGroup("connectors").Needs(Scope.Operations);
         operators
-            .MapGet("", ListAsync)
+            .MapLazyGet("", ListAsync)
             .WithName("ListConnectors")
             .WithSummary("List the connectors with their status")
             .Produces<ConnectorList>()
             .ProducesProblems(503);
         operators
-            .MapGet("{name}", GetAsync)
+            .MapLazyGet("{name}", GetAsync)
             .WithName("GetConnector")
             .WithSummary("Get the status of a connector")
             .Produces<ConnectorStatus>()
             .ProducesProblems(404, 503);
         operators
-            .MapPost("{name}/sync", SyncAsync)
+            .MapLazyPost("{name}/sync", SyncAsync)
             .WithName("SyncConnector")
             .WithSummary("Start a sync; it has ended when is_sync_pending is false")
             .Produces<ConnectorStatus>(202)
@@ -38,7 +38,7 @@ static class ConnectorEndpoints
 
         var admins = audited.MapGroup("connectors").Needs(Rights.All);
         admins
-            .MapPut(
+            .MapLazyPut(
                 "{name}",
                 (
                     [FromRoute] string name,
@@ -54,7 +54,7 @@ static class ConnectorEndpoints
             .Produces<ConnectorCheck>(201)
             .ProducesProblems(400, 409, 502, 503);
         admins
-            .MapDelete("{name}", RemoveAsync)
+            .MapLazyDelete("{name}", RemoveAsync)
             .WithName("RemoveConnector")
             .WithSummary("Stop a connector and delete its token; its events stay")
             .Produces<ConnectorStatus>()

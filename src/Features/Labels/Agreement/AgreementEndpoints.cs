@@ -15,7 +15,7 @@ static class AgreementEndpoints
 
     public static void MapAgreement(this IEndpointRouteBuilder api)
     {
-        api.MapGet("stats/agreement", ListAsync)
+        api.MapLazyGet("stats/agreement", ListAsync)
             .WithName("GetAgreementOverview")
             .WithMetadata(new NeedsArchive())
             .ConfinedBy("project_id")
@@ -23,14 +23,14 @@ static class AgreementEndpoints
             .ReadsFromReplica()
             .Produces<AgreementOverview>()
             .ProducesProblems(400, 503);
-        api.MapGet("stats/projects/{project_id}/agreement", GetAsync)
+        api.MapLazyGet("stats/projects/{project_id}/agreement", GetAsync)
             .WithName("GetAgreement")
             .ConfinedBy("project_id")
             .WithSummary("Get a project's agreement, each person's scores, and the tasks to review first")
             .ReadsFromReplica()
             .Produces<ProjectAgreement>()
             .ProducesProblems(400, 503);
-        api.MapGet("stats/projects/{project_id}/consensus", GetConsensusAsync)
+        api.MapLazyGet("stats/projects/{project_id}/consensus", GetConsensusAsync)
             .WithName("GetConsensus")
             .ConfinedBy("project_id")
             .WithSummary("Download the consensus label of each question and task, the least certain first")

@@ -59,7 +59,7 @@ static class LabelSettingsEndpoints
         audited
             .MapGroup("")
             .Needs(Scope.Team)
-            .MapPatch("projects/{project_id}/label-settings", PatchAsync)
+            .MapLazyPatch("projects/{project_id}/label-settings", PatchAsync)
             .WithName("ChangeLabelSettings")
             .WithSummary("Link projects, confirm imported gold or choose scales; an omitted field keeps its value")
             .Accepts<LabelSettings>("application/json")

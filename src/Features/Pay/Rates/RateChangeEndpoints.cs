@@ -27,13 +27,13 @@ static class RateChangeEndpoints
 
     public static void Map(IEndpointRouteBuilder pay)
     {
-        pay.MapPut("rates", SetAsync)
+        pay.MapLazyPut("rates", SetAsync)
             .WithName("SetRate")
             .WithSummary("Set the default rate, or that of a project, a person, or a person in a project")
             .Accepts<NewRate>("application/json")
             .Produces<PayEffect>()
             .ProducesProblems(400, 409, 413, 415, 503);
-        pay.MapDelete("rates", ([AsParameters] RateRequest request) => ChangeAsync(request, rate: null))
+        pay.MapLazyDelete("rates", ([AsParameters] RateRequest request) => ChangeAsync(request, rate: null))
             .WithName("RemoveRate")
             .WithSummary("Remove a rate, as if it had never been set")
             .Produces<PayEffect>()

@@ -46,18 +46,18 @@ static class RateEndpoints
 
     public static void Map(IEndpointRouteBuilder pay)
     {
-        pay.MapGet("rates", ListAsync)
+        pay.MapLazyGet("rates", ListAsync)
             .WithName("ListRates")
             .WithSummary("List all rates and their currency")
             .Produces<RateList>()
             .ProducesProblems(503);
-        pay.MapPut("currency", SetCurrencyAsync)
+        pay.MapLazyPut("currency", SetCurrencyAsync)
             .WithName("SetCurrency")
             .WithSummary("Set the currency of all rates; it is fixed once a month is closed")
             .Accepts<PayCurrency>("application/json")
             .Produces<PayCurrency>()
             .ProducesProblems(400, 409, 413, 415, 503);
-        pay.MapGet("merge-effect", GetMergeEffectAsync)
+        pay.MapLazyGet("merge-effect", GetMergeEffectAsync)
             .WithName("GetMergeEffect")
             .WithSummary("Show the adjustments that merging one person into another would cause")
             .Produces<PayEffect>()

@@ -18,12 +18,12 @@ static class ClosingEndpoints
 
     public static void Map(IEndpointRouteBuilder pay)
     {
-        pay.MapPost("months/{month}/close", CloseAsync)
+        pay.MapLazyPost("months/{month}/close", CloseAsync)
             .WithName("CloseMonth")
             .WithSummary("Freeze a month's statement; later changes become adjustments in the next month")
             .Produces<Statement>()
             .ProducesProblems(400, 409, 503);
-        pay.MapPost("months/{month}/reopen", ReopenAsync)
+        pay.MapLazyPost("months/{month}/reopen", ReopenAsync)
             .WithName("ReopenMonth")
             .WithSummary("Discard the frozen statement of the last closed month")
             .Needs(Scope.Pay | Scope.Keys)

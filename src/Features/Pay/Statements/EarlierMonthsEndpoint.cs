@@ -22,7 +22,7 @@ static class EarlierMonthsEndpoint
         """;
 
     public static void Map(IEndpointRouteBuilder pay) =>
-        pay.MapGet("months/{month}/earlier", GetAsync)
+        pay.MapLazyGet("months/{month}/earlier", GetAsync)
             .WithName("ListEarlierMonths")
             .WithSummary("List the months with work before this one and before every closed one, with their totals")
             .Produces<EarlierMonths>()

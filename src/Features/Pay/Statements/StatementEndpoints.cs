@@ -22,17 +22,17 @@ static class StatementEndpoints
 
     public static void Map(IEndpointRouteBuilder pay)
     {
-        pay.MapGet("months", ListAsync)
+        pay.MapLazyGet("months", ListAsync)
             .WithName("ListPayMonths")
             .WithSummary("List the closed months with their totals")
             .Produces<PayMonths>()
             .ProducesProblems(503);
-        pay.MapGet("months/{month}", GetAsync)
+        pay.MapLazyGet("months/{month}", GetAsync)
             .WithName("GetStatement")
             .WithSummary("Get the statement of a month, such as 2026-11")
             .Produces<Statement>(200, "application/json", "text/csv")
             .ProducesProblems(400, 503);
-        pay.MapGet("me/{month}", GetOwnAsync)
+        pay.MapLazyGet("me/{month}", GetOwnAsync)
             .WithName("GetOwnStatement")
             .WithSummary("Get your own statement of a month, with a key or token that is bound to a user")
             .Needs(Scope.Figures)

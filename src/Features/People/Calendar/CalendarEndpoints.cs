@@ -16,13 +16,13 @@ static class CalendarEndpoints
     {
         var leads = audited.MapGroup("").Needs(Scope.Team);
         leads
-            .MapGet(Route, GetAsync)
+            .MapLazyGet(Route, GetAsync)
             .WithName("GetCalendar")
             .WithSummary("Get the team's time zone, working weekdays, days off and extra working days")
             .Produces<TeamCalendar>()
             .ProducesProblems(503);
         leads
-            .MapPut(Route, PutAsync)
+            .MapLazyPut(Route, PutAsync)
             .WithName("SetCalendar")
             .WithSummary("Replace the team's calendar")
             .Accepts<TeamCalendar>("application/json")

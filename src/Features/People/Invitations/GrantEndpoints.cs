@@ -58,13 +58,13 @@ static class GrantEndpoints
     {
         var leads = audited.MapGroup("").Needs(Scope.Team);
         leads
-            .MapGet("access", ListAsync)
+            .MapLazyGet("access", ListAsync)
             .WithName("ListGrants")
             .WithSummary("List the open invitations and active keys of annotators and clients, newest first")
             .Produces<GrantList>()
             .ProducesProblems(400, 503);
         leads
-            .MapPost("access/annotators", InviteAnnotatorAsync)
+            .MapLazyPost("access/annotators", InviteAnnotatorAsync)
             .WithName("InviteAnnotator")
             .WithSummary("Invite a person to see their own work and pay")
             // The caller could redeem the link and read the person's statement.
@@ -72,14 +72,14 @@ static class GrantEndpoints
             .Produces<Invitation>(201)
             .ProducesProblems(400, 404, 409, 503);
         leads
-            .MapPost("access/clients", InviteClientAsync)
+            .MapLazyPost("access/clients", InviteClientAsync)
             .WithName("InviteClient")
             .WithSummary("Invite a client to see the progress of some projects")
             .Accepts<NewClient>("application/json")
             .Produces<Invitation>(201)
             .ProducesProblems(400, 404, 409, 413, 415, 503);
         leads
-            .MapDelete("access/{id}", RevokeAsync)
+            .MapLazyDelete("access/{id}", RevokeAsync)
             .WithName("RevokeGrant")
             .WithSummary("Revoke the invitation or key of an annotator or a client")
             .Produces(204)

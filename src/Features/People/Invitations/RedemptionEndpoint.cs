@@ -21,7 +21,7 @@ static class RedemptionEndpoint
     );
 
     public static void MapRedemption(this IEndpointRouteBuilder api) =>
-        api.MapPost("access/redemption", RedeemAsync)
+        api.MapLazyPost("access/redemption", RedeemAsync)
             .WithName("RedeemInvitation")
             .WithSummary("Exchange an invitation for an API key, once; this needs no key")
             .AllowAnonymous()

@@ -23,7 +23,7 @@ static class NameEndpoints
     const int BytesMax = 8 * 1024 * 1024;
 
     public static void MapNames(this IEndpointRouteBuilder api) =>
-        api.MapGet("names", GetAsync)
+        api.MapLazyGet("names", GetAsync)
             .WithName("GetNames")
             .WithMetadata(new FiltersByCaller("user_id", "project_id"))
             .WithSummary("List the display names of users and projects, in the format that PUT names accepts")
@@ -33,18 +33,18 @@ static class NameEndpoints
 
     public static void MapNaming(this IEndpointRouteBuilder api)
     {
-        MapPut(api)
+        MapLazyPut(api)
             .WithName("SetNames")
             .WithSummary("Set display names of users and projects from a CSV or JSON table with kind, id and name")
             .Accepts<IReadOnlyList<NameRow>>("application/json", "text/csv")
             .Produces<NamesSet>()
             .ProducesProblems(400, 413, 415, 503);
         // The router rejects content types that Accepts doesn't list, such as curl's default. This route takes those.
-        MapPut(api).ExcludeFromDescription();
+        MapLazyPut(api).ExcludeFromDescription();
     }
 
-    static RouteHandlerBuilder MapPut(IEndpointRouteBuilder api) =>
-        api.MapPut("names", PutAsync).AddEndpointFilter<StoreFilter>();
+    static RouteHandlerBuilder MapLazyPut(IEndpointRouteBuilder api) =>
+        api.MapLazyPut("names", PutAsync).AddEndpointFilter<StoreFilter>();
 
     static async Task<TableStream> GetAsync([AsParameters] TableFormat format, HttpContext http, VisibleNames names)
     {

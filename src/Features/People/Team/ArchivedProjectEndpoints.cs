@@ -29,17 +29,17 @@ static class ArchivedProjectEndpoints
 
     public static void Map(IEndpointRouteBuilder team)
     {
-        team.MapGet("archived-projects", ListAsync)
+        team.MapLazyGet("archived-projects", ListAsync)
             .WithName("GetArchivedProjects")
             .WithSummary("List the archived projects")
             .Produces<ArchivedProjects>()
             .ProducesProblems(400, 503);
-        team.MapPut("archived-projects/{project_id}", ArchiveAsync)
+        team.MapLazyPut("archived-projects/{project_id}", ArchiveAsync)
             .WithName("ArchiveProject")
             .WithSummary("Hide a project from lists of current work; its hours and pay still count")
             .Produces(204)
             .ProducesProblems(400, 404, 503);
-        team.MapDelete("archived-projects/{project_id}", RestoreAsync)
+        team.MapLazyDelete("archived-projects/{project_id}", RestoreAsync)
             .WithName("RestoreProject")
             .WithSummary("Restore an archived project")
             .Produces(204)

@@ -15,20 +15,20 @@ static class MergeEndpoints
     public static void Map(IEndpointRouteBuilder team)
     {
         var guard = team.ServiceProvider.GetRequiredService<IMergeGuard>();
-        team.MapPut("merges/{user_id}", MergeAsync)
+        team.MapLazyPut("merges/{user_id}", MergeAsync)
             .WithName("MergePerson")
             .AddEndpointFilter(guard)
             .WithSummary("Merge an id into another person, so that reports show them as one")
             .Accepts<MergeRequest>("application/json")
             .Produces<PersonProfile>()
             .ProducesProblems(400, 404, 409, 413, 415, 503);
-        team.MapDelete("merges/{user_id}", UndoAsync)
+        team.MapLazyDelete("merges/{user_id}", UndoAsync)
             .WithName("UndoMerge")
             .AddEndpointFilter(guard)
             .WithSummary("Make a merged id a person of its own again")
             .Produces<PersonProfile>()
             .ProducesProblems(400, 404, 409, 503);
-        team.MapGet("suggestions", SuggestAsync)
+        team.MapLazyGet("suggestions", SuggestAsync)
             .WithName("GetMergeSuggestions")
             .WithSummary("List people with similar names, who may be the same person")
             .Produces<MergeSuggestions>()

@@ -11,23 +11,23 @@ static class ProfileEndpoints
 
     public static void Map(IEndpointRouteBuilder team)
     {
-        team.MapGet("people", ListAsync)
+        team.MapLazyGet("people", ListAsync)
             .WithName("GetPersonProfiles")
             .WithSummary("List all people with their ids and teams, including archived ones")
             .Produces<PersonProfiles>()
             .ProducesProblems(400, 503);
-        team.MapGet("people/{user_id}", ([AsParameters] PersonRoute route) => route.RespondAsync())
+        team.MapLazyGet("people/{user_id}", ([AsParameters] PersonRoute route) => route.RespondAsync())
             .WithName("GetPersonProfile")
             .WithSummary("Get a person's name, team and ids, by any of those ids")
             .Produces<PersonProfile>()
             .ProducesProblems(400, 404, 503);
-        team.MapPut("people/{user_id}", PutAsync)
+        team.MapLazyPut("people/{user_id}", PutAsync)
             .WithName("SetPersonProfile")
             .WithSummary("Rename, archive or restore a person, or set their team")
             .Accepts<ProfileChange>("application/json")
             .Produces<PersonProfile>()
             .ProducesProblems(400, 404, 409, 413, 415, 503);
-        team.MapGet("teams", TeamsAsync)
+        team.MapLazyGet("teams", TeamsAsync)
             .WithName("GetTeamNames")
             .WithSummary("List the teams and vendors that people belong to")
             .Needs(Scope.Figures)

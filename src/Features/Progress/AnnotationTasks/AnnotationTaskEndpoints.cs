@@ -14,14 +14,14 @@ static class AnnotationTaskEndpoints
     {
         var project = api.MapGroup("projects/{project_id}").AddEndpointFilter<StoreFilter>().ReadsFromReplica();
         project
-            .MapGet("tasks", ListAsync)
+            .MapLazyGet("tasks", ListAsync)
             .WithName("GetAnnotationTasks")
             .ConfinedBy("user_id", "project_id")
             .WithSummary("List a project's annotation tasks, starting with the longest in their current state")
             .Produces<AnnotationTaskList>(200, "application/json", "text/csv")
             .ProducesProblems(400, 503);
         project
-            .MapGet("tasks/{task_id}", GetAsync)
+            .MapLazyGet("tasks/{task_id}", GetAsync)
             .WithName("GetAnnotationTask")
             .ConfinedBy("project_id")
             .WithMetadata(new FiltersByCaller("user_id"))

@@ -32,7 +32,7 @@ static class OpenTasksEndpoint
         LimitMax = 500;
 
     public static void Map(IEndpointRouteBuilder api) =>
-        api.MapGet("users/{user_id}/open-tasks", GetAsync)
+        api.MapLazyGet("users/{user_id}/open-tasks", GetAsync)
             .WithName("GetOpenTasks")
             .ConfinedBy("user_id", "project_id")
             .WithSummary("List a user's returned, started and assigned annotation tasks in all projects")

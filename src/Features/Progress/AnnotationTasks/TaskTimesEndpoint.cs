@@ -23,7 +23,7 @@ sealed record PersonTaskTimes(
 static class TaskTimesEndpoint
 {
     public static void Map(IEndpointRouteBuilder api) =>
-        api.MapGet("stats/projects/{project_id}/users/{user_id}/tasks", GetAsync)
+        api.MapLazyGet("stats/projects/{project_id}/users/{user_id}/tasks", GetAsync)
             .WithName("GetTaskTimes")
             .ConfinedBy("project_id", "user_id")
             .WithSummary("Get a user's active time in a project by task; the parts add up to active_time_s")

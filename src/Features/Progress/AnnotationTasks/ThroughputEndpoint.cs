@@ -54,7 +54,7 @@ static class ThroughputEndpoint
     }
 
     public static void Map(IEndpointRouteBuilder api) =>
-        api.MapGet("stats/projects/{project_id}/throughput", GetAsync)
+        api.MapLazyGet("stats/projects/{project_id}/throughput", GetAsync)
             .WithName("GetThroughput")
             .ConfinedBy("project_id")
             .WithSummary("Get a project's submitted, reviewed and remaining tasks and its review wait times, over time")

@@ -9,7 +9,7 @@ namespace Pipeline.Features.Progress.Attention;
 static class AttentionEndpoint
 {
     public static void MapAttention(this IEndpointRouteBuilder api) =>
-        api.MapGet("stats/attention", GetAsync)
+        api.MapLazyGet("stats/attention", GetAsync)
             .WithName("GetAttention")
             .WithMetadata(new NeedsArchive())
             .ConfinedBy("project_id")

@@ -56,7 +56,7 @@ static class ForecastEndpoints
 {
     public static void Map(IEndpointRouteBuilder api)
     {
-        api.MapGet("projects/{project_id}/forecast", GetOneAsync)
+        api.MapLazyGet("projects/{project_id}/forecast", GetOneAsync)
             .WithName("GetForecast")
             .AlsoAllows(Scope.Progress)
             .ConfinedBy("project_id")
@@ -65,7 +65,7 @@ static class ForecastEndpoints
             .ReadsFromReplica()
             .Produces<ProjectForecast>()
             .ProducesProblems(400, 503);
-        api.MapGet("stats/projects", GetAllAsync)
+        api.MapLazyGet("stats/projects", GetAllAsync)
             .WithName("GetProjectOverview")
             .AlsoAllows(Scope.Progress)
             .WithMetadata(new NeedsArchive())

@@ -20,7 +20,7 @@ static class PlanEndpoints
 
     public static void MapPlans(this IEndpointRouteBuilder api)
     {
-        api.MapGet(Route, GetAsync)
+        api.MapLazyGet(Route, GetAsync)
             .WithName("GetPlan")
             .ConfinedBy("project_id")
             .WithSummary("Get a project's total number of tasks or objects, and its due date")
@@ -35,14 +35,14 @@ static class PlanEndpoints
     {
         var leads = audited.MapGroup("").Needs(Scope.Analyses);
         leads
-            .MapPut(Route, PutAsync)
+            .MapLazyPut(Route, PutAsync)
             .WithName("SetPlan")
             .WithSummary("Create or replace a project's plan")
             .Accepts<Plan>("application/json")
             .Produces<Plan>()
             .ProducesProblems(400, 413, 415, 503);
         leads
-            .MapDelete(Route, DeleteAsync)
+            .MapLazyDelete(Route, DeleteAsync)
             .WithName("RemovePlan")
             .WithSummary("Remove a project's plan")
             .Produces(204)

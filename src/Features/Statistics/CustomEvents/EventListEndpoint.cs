@@ -34,7 +34,7 @@ static class EventListEndpoint
         FieldsMax = 100;
 
     public static void Map(IEndpointRouteBuilder api) =>
-        api.MapGet("stats/events", GetAsync)
+        api.MapLazyGet("stats/events", GetAsync)
             .WithName("GetEventNames")
             .ConfinedBy("user_id", "project_id")
             .WithSummary("List the names and fields of custom events and interactions")

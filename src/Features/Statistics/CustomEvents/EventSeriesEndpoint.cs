@@ -59,7 +59,7 @@ static class EventSeriesEndpoint
     ];
 
     public static void Map(IEndpointRouteBuilder api) =>
-        api.MapGet("stats/events/series", GetAsync)
+        api.MapLazyGet("stats/events/series", GetAsync)
             .WithName("GetEventSeries")
             .ConfinedBy("user_id", "project_id")
             .WithSummary("Count a custom event or an interaction, and measure one of its fields, by time and group")

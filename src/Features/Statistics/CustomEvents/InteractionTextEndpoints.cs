@@ -10,19 +10,19 @@ static class InteractionTextEndpoints
     {
         var route = audited.MapGroup("ops/interaction-texts").Needs(Scope.Operations);
         route
-            .MapGet("", GetAsync)
+            .MapLazyGet("", GetAsync)
             .WithName("GetInteractionTexts")
             .WithSummary("Check whether the text fields of interactions can be queried")
             .Produces<InteractionTexts>()
             .ProducesProblems(400, 503);
         route
-            .MapPut("", ShowAsync)
+            .MapLazyPut("", ShowAsync)
             .WithName("ShowInteractionTexts")
             .WithSummary("Let everyone who reads statistics query the text fields of interactions")
             .Produces<InteractionTexts>()
             .ProducesProblems(400, 503);
         route
-            .MapDelete("", HideAsync)
+            .MapLazyDelete("", HideAsync)
             .WithName("HideInteractionTexts")
             .WithSummary("Hide the text fields of interactions again")
             .Produces<InteractionTexts>()

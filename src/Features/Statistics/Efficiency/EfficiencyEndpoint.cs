@@ -13,7 +13,7 @@ static class EfficiencyEndpoint
     }
 
     public static void Map(IEndpointRouteBuilder api) =>
-        api.MapGet("stats/efficiency", GetAsync)
+        api.MapLazyGet("stats/efficiency", GetAsync)
             .WithName("GetEfficiency")
             .ConfinedBy("user_id", "project_id")
             .WithSummary("Get efficiency and tool performance, with the previous period and over time")

@@ -9,7 +9,7 @@ namespace Pipeline.Features.Statistics.Exports;
 static class ExportEndpoint
 {
     public static void Map(IEndpointRouteBuilder api) =>
-        api.MapGet("stats/export", GetAsync)
+        api.MapLazyGet("stats/export", GetAsync)
             .WithName("ExportStatistics")
             .ConfinedBy("project_id", "user_id")
             .WithSummary("Export every metric by user, project and bucket, as CSV, XLSX or JSON")

@@ -52,7 +52,7 @@ static class InsightEndpoints
         var group = api.MapGroup("events/analysis").AddEndpointFilter<StoreFilter>().ReadsFromReplica();
         RouteHandlerBuilder Map<TResponse>(string path, Delegate handler, string name, string summary) =>
             group
-                .MapGet(path, handler)
+                .MapLazyGet(path, handler)
                 .WithName(name)
                 .WithSummary(summary)
                 .Produces<TResponse>()

@@ -32,7 +32,7 @@ static partial class PerformanceEndpoint
     }
 
     public static void MapPerformance(this IEndpointRouteBuilder api) =>
-        api.MapGet("events/performance/{project_id}", GetAsync)
+        api.MapLazyGet("events/performance/{project_id}", GetAsync)
             .WithName("GetProjectPerformance")
             .ConfinedBy("user_id", "project_id")
             .WithSummary("Get a project's performance metrics over time, as means per step")

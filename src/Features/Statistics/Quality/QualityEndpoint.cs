@@ -62,7 +62,7 @@ static class QualityEndpoint
             + "The other counts cover the events and dead letters that are still stored.";
 
     public static void MapQuality(this IEndpointRouteBuilder api) =>
-        api.MapGet("stats/quality", GetAsync)
+        api.MapLazyGet("stats/quality", GetAsync)
             .WithName("GetQuality")
             .ConfinedBy("project_id", "user_id")
             .WithSummary("Get data quality: events that arrived late, with a wrong clock, twice, or not at all")

@@ -19,7 +19,7 @@ static class DefinitionsEndpoint
     static readonly TimeSpan DatabaseTimeout = TimeSpan.FromSeconds(1);
 
     public static void Map(IEndpointRouteBuilder api) =>
-        api.MapGet("metrics/definitions", GetAsync)
+        api.MapLazyGet("metrics/definitions", GetAsync)
             .WithName("GetMetricDefinitions")
             .Produces<MetricDefinitions>()
             .Needs(Scope.None)

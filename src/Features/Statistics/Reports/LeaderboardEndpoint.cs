@@ -30,7 +30,7 @@ sealed record Leaderboard(
 static class LeaderboardEndpoint
 {
     public static void Map(IEndpointRouteBuilder api) =>
-        api.MapGet("stats/projects/{project_id}/leaderboard", GetAsync)
+        api.MapLazyGet("stats/projects/{project_id}/leaderboard", GetAsync)
             .WithName("GetLeaderboard")
             .ConfinedBy("project_id")
             .WithSummary("Rank the members of a project by one metric")

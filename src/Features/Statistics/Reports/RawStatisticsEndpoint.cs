@@ -85,7 +85,7 @@ record Xtreme1RawStatistics(
 static class RawStatisticsEndpoint
 {
     public static void Map(IEndpointRouteBuilder api) =>
-        api.MapGet("events/raw-stats/{user_id}", GetAsync)
+        api.MapLazyGet("events/raw-stats/{user_id}", GetAsync)
             .WithName("GetRawStatistics")
             .ConfinedBy("user_id", "project_id")
             .WithSummary("Count a user's stored events by type, project, tool and annotation type")

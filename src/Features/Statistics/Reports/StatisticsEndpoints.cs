@@ -9,7 +9,7 @@ static class StatisticsEndpoints
 {
     public static void MapReports(this IEndpointRouteBuilder api)
     {
-        api.MapGet("events/stats/{user_id}", UserAsync)
+        api.MapLazyGet("events/stats/{user_id}", UserAsync)
             .WithName("GetUserStatistics")
             .ConfinedBy("user_id", "project_id")
             .WithSummary("Get the metrics of one user")
@@ -17,7 +17,7 @@ static class StatisticsEndpoints
             .ReadsFromReplica()
             .Produces<UserStatistics>()
             .ProducesProblems(400, 503);
-        api.MapGet("stats/projects/{project_id}", ProjectAsync)
+        api.MapLazyGet("stats/projects/{project_id}", ProjectAsync)
             .WithName("GetProjectStatistics")
             .ConfinedBy("project_id")
             .WithSummary("Get the metrics of one project")

@@ -36,7 +36,7 @@ static class TeamEndpoint
     const int PageDefault = 50;
 
     public static void Map(IEndpointRouteBuilder api) =>
-        api.MapGet("stats/projects/{project_id}/users", GetAsync)
+        api.MapLazyGet("stats/projects/{project_id}/users", GetAsync)
             .WithName("GetTeam")
             .ConfinedBy("project_id")
             .WithSummary("List the metrics of each member of a project")

@@ -44,7 +44,7 @@ static class TimesheetEndpoint
     }
 
     public static void Map(IEndpointRouteBuilder api) =>
-        api.MapGet("stats/timesheet", GetAsync)
+        api.MapLazyGet("stats/timesheet", GetAsync)
             .WithName("GetTimesheet")
             .ConfinedBy("user_id", "project_id")
             .WithSummary(

@@ -77,7 +77,7 @@ static class TimesheetSummaryEndpoint
     ];
 
     public static void Map(IEndpointRouteBuilder api) =>
-        api.MapGet("stats/timesheet/summary", GetAsync)
+        api.MapLazyGet("stats/timesheet/summary", GetAsync)
             .WithName("GetTimesheetSummary")
             .ConfinedBy("user_id", "project_id")
             .WithSummary("Total each user's hours, tasks and pay for a period, and report whether they are complete")

@@ -48,7 +48,7 @@ static class TimelineEndpoint
     }
 
     public static void Map(IEndpointRouteBuilder api) =>
-        api.MapGet("stats/users/{user_id}/timeline", GetAsync)
+        api.MapLazyGet("stats/users/{user_id}/timeline", GetAsync)
             .WithName("GetUserTimeline")
             .ConfinedBy("user_id", "project_id")
             .WithSummary("Get a user's active time and pauses as intervals, for up to 31 days (default: 1)")

@@ -30,7 +30,7 @@ sealed record UserSummary(
 static class UserSummaryEndpoint
 {
     public static void Map(IEndpointRouteBuilder api) =>
-        api.MapGet("stats/users/{user_id}/summary", GetAsync)
+        api.MapLazyGet("stats/users/{user_id}/summary", GetAsync)
             .WithName("GetUserSummary")
             .ConfinedBy("user_id", "project_id")
             .WithSummary("Get a user's metrics today, this week, this month, in a window and in the window before it")

@@ -95,7 +95,7 @@ static class DirectoryEndpoints
 {
     public static void Map(IEndpointRouteBuilder api)
     {
-        api.MapGet("users", UsersAsync)
+        api.MapLazyGet("users", UsersAsync)
             .WithName("GetUsers")
             .WithMetadata(new NeedsArchive())
             .ConfinedBy("project_id")
@@ -104,7 +104,7 @@ static class DirectoryEndpoints
             .ReadsFromReplica()
             .Produces<KnownUsers>()
             .ProducesProblems(400, 503);
-        api.MapGet("projects", ProjectsAsync)
+        api.MapLazyGet("projects", ProjectsAsync)
             .WithName("GetProjects")
             .WithMetadata(new NeedsArchive())
             .ConfinedBy("user_id")

@@ -59,7 +59,7 @@ static class PeopleEndpoints
 
     public static void MapWorkloads(this IEndpointRouteBuilder api)
     {
-        api.MapGet("stats/people", GetAsync)
+        api.MapLazyGet("stats/people", GetAsync)
             .WithName("GetPeople")
             .ConfinedBy("project_id")
             .WithSummary("List all users with their hours, tasks, reviews and times, sorted by any column")

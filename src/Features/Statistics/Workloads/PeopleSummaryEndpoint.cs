@@ -74,7 +74,7 @@ static class PeopleSummaryEndpoint
     }
 
     public static void Map(IEndpointRouteBuilder api) =>
-        api.MapGet("stats/people/summary", GetAsync)
+        api.MapLazyGet("stats/people/summary", GetAsync)
             .WithName("GetPeopleSummary")
             .WithMetadata(new NeedsArchive())
             .ConfinedBy("project_id")

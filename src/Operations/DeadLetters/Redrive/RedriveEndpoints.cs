@@ -13,13 +13,13 @@ static partial class RedriveEndpoints
     public static void MapRedrive(this IEndpointRouteBuilder deadLetters)
     {
         deadLetters
-            .MapPost("redrive", RedriveAsync)
+            .MapLazyPost("redrive", RedriveAsync)
             .WithName("RedriveDeadLetters")
             .WithSummary("Send dead-lettered events to the events topic again, optionally patched")
             .Produces<DeadLetterOutcomes>()
             .ProducesProblems(400, 413, 415, 503);
         deadLetters
-            .MapPost("discard", DiscardAsync)
+            .MapLazyPost("discard", DiscardAsync)
             .WithName("DiscardDeadLetters")
             .WithSummary("Close dead letters without storing their events")
             .Produces<DeadLetterOutcomes>()

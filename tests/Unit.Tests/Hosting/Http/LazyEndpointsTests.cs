@@ -1,8 +1,10 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Pipeline.Hosting.Http;
 
 namespace Pipeline.Unit.Tests.Hosting.Http;
 
@@ -25,8 +27,8 @@ public sealed class LazyEndpointsTests
                     return async call => $"filtered {await next(call)}";
                 }
             );
-        group.MapGet("used/{id}", (int id) => $"{id}").Add(_ => built++);
-        group.MapPost("unused", () => "");
+        group.MapLazyGet("used/{id}", (int id) => $"{id}").Add(_ => built++);
+        group.MapLazyPost("unused", () => "");
         app.BuildEndpoints();
         await app.StartAsync(TestContext.Current.CancellationToken);
         using var http = new HttpClient();
@@ -37,5 +39,17 @@ public sealed class LazyEndpointsTests
 
         Assert.All(responses, response => Assert.Equal("filtered 7", response));
         Assert.Equal((1, 1), (built, compiled));
+    }
+
+    [Fact]
+    public async Task A_handler_that_cannot_be_bound_is_mapped_but_fails_to_compile()
+    {
+        await using var app = WebApplication.CreateSlimBuilder().Build();
+        // A GET request has no body from which the list could be read.
+        app.MapLazyGet("rows", (List<int> ids) => ids.Count);
+
+        var endpoint = ((IEndpointRouteBuilder)app).DataSources.SelectMany(source => source.Endpoints).Single();
+
+        Assert.Throws<InvalidOperationException>(() => endpoint.Metadata.GetRequiredMetadata<LazyHandler>().Compiled.Value);
     }
 }

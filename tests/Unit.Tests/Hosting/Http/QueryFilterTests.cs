@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.Extensions.Logging;
+using Pipeline.Hosting.Http;
 using Pipeline.Hosting.Http.Queries;
 
 namespace Pipeline.Unit.Tests.Hosting.Http;
@@ -40,7 +41,7 @@ public sealed class QueryFilterTests(QueryFilterTests.Server server) : IClassFix
             builder.Logging.ClearProviders();
             builder.WebHost.UseUrls("http://127.0.0.1:0");
             _app = builder.Build();
-            _app.MapGroup("").CheckQuery().MapGet("rows", Echo);
+            _app.MapGroup("").CheckQuery().MapLazyGet("rows", Echo);
         }
 
         static string Echo(

@@ -21,7 +21,7 @@ public sealed class DeadLetterQueryFuzzTests
         builder.Logging.ClearProviders();
         builder.Services.AddSingleton(TimeProvider.System).AddSingleton(new Pseudonyms(new PrivacyOptions()));
         await using var app = builder.Build();
-        app.MapGet("/", Handle).AddEndpointFilter(CaptureAsync).CheckQuery();
+        app.MapLazyGet("/", Handle).AddEndpointFilter(CaptureAsync).CheckQuery();
         var endpoint = ((IEndpointRouteBuilder)app).DataSources.Single().Endpoints.Single().RequestDelegate!;
         await Fuzz.TextAsync(
             [

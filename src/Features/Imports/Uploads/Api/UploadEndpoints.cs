@@ -13,20 +13,20 @@ static class UploadEndpoints
     {
         var imports = audited.MapGroup("imports").Needs(Scope.Team).AlsoAllows(Scope.Operations);
         imports
-            .MapGet("", ListAsync)
+            .MapLazyGet("", ListAsync)
             .AddEndpointFilter(recordRead)
             .WithName("ListImports")
             .WithSummary("List uploaded files and manual entries, newest first")
             .Produces<ImportList>()
             .ProducesProblems(400, 503);
         imports
-            .MapGet("{id}", GetAsync)
+            .MapLazyGet("{id}", GetAsync)
             .WithName("GetImport")
             .WithSummary("Get an import with its rejected rows and uncounted hours")
             .Produces<ListedImport>()
             .ProducesProblems(404, 503);
         imports
-            .MapDelete("{id}", UndoAsync)
+            .MapLazyDelete("{id}", UndoAsync)
             .WithName("UndoImport")
             .WithSummary("Undo an import; work that another import also has stays")
             .Produces<ListedImport>()

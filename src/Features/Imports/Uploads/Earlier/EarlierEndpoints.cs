@@ -10,13 +10,13 @@ static class EarlierEndpoints
     public static void MapEarlierWork(this IEndpointRouteBuilder imports)
     {
         imports
-            .MapGet("earlier", ListAsync)
+            .MapLazyGet("earlier", ListAsync)
             .WithName("ListEarlierWork")
             .WithSummary("Sum up imported work that belongs to no listed import, by source, person and day")
             .Produces<EarlierList>()
             .ProducesProblems(400, 503);
         imports
-            .MapPost("earlier/undo", UndoAsync)
+            .MapLazyPost("earlier/undo", UndoAsync)
             .WithName("UndoEarlierWork")
             .WithSummary("Take back imported work that belongs to no listed import")
             .Accepts<EarlierUndoRequest>("application/json")

@@ -12,13 +12,13 @@ static class EntryEndpoints
     public static void MapEntries(this IEndpointRouteBuilder imports)
     {
         imports
-            .MapGet("entries", ListAsync)
+            .MapLazyGet("entries", ListAsync)
             .WithName("ListEntries")
             .WithSummary("List the imported rows and manual entries that can be corrected")
             .Produces<EntryList>()
             .ProducesProblems(400, 503);
         imports
-            .MapPost("entries", AddAsync)
+            .MapLazyPost("entries", AddAsync)
             .WithName("AddEntry")
             .WithSummary("Add hours by hand, or correct an entry")
             .Accepts<NewEntry>("application/json")

@@ -8,19 +8,19 @@ static class UncountedEndpoints
     public static void MapUncounted(this IEndpointRouteBuilder imports)
     {
         imports
-            .MapGet("uncounted", ListAsync)
+            .MapLazyGet("uncounted", ListAsync)
             .WithName("ListUncountedWork")
             .WithSummary("List the rejected rows and uncounted hours that are still open")
             .Produces<UncountedList>()
             .ProducesProblems(400, 503);
         imports
-            .MapDelete("uncounted/{id}", DismissAsync)
+            .MapLazyDelete("uncounted/{id}", DismissAsync)
             .WithName("DismissUncountedWork")
             .WithSummary("Dismiss a rejected row or uncounted hours")
             .Produces<Dismissal>()
             .ProducesProblems(404, 503);
         imports
-            .MapDelete("{id}/uncounted", DismissAllAsync)
+            .MapLazyDelete("{id}/uncounted", DismissAllAsync)
             .WithName("DismissUncountedWorkOfImport")
             .WithSummary("Dismiss all rejected rows and uncounted hours of an import")
             .Produces<Dismissal>()
