@@ -14,7 +14,7 @@ public sealed partial class AddAnAlgorithmTests
 {
     static readonly TimeSpan LongTimeout = TimeSpan.FromSeconds(60);
 
-    static CancellationToken Token => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     static string Guide => File.ReadAllText(Path.Combine(Repository.Root, "docs/analyze/add-an-algorithm.md"));
 
@@ -109,9 +109,12 @@ public sealed partial class AddAnAlgorithmTests
     static Task<AnalysisOutcome> RunAsync(AnalysisEngine engine, string json)
     {
         Assert.Null(AnalysisRequestReader.Read(Encoding.UTF8.GetBytes(json), out var request));
-        return engine.ExecuteAsync(request!, Token);
+        return engine.ExecuteAsync(request!, Cancellation);
     }
 
-    static Task<AnalysisOutcome> RunUntilAsync(AnalysisEngine engine, string json, Func<AnalysisOutcome, bool> condition) =>
-        Until.TrueAsync("the changed file is loaded", LongTimeout, () => RunAsync(engine, json), condition);
+    static Task<AnalysisOutcome> RunUntilAsync(
+        AnalysisEngine engine,
+        string json,
+        Func<AnalysisOutcome, bool> condition
+    ) => Until.TrueAsync("the changed file is loaded", LongTimeout, () => RunAsync(engine, json), condition);
 }

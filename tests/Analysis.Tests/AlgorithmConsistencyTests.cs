@@ -9,9 +9,9 @@ namespace Pipeline.Analysis.Tests;
 
 /// <summary>A method or field with the same name has the same meaning in every algorithm and engine.</summary>
 [Collection(PythonFolder.Collection)]
-public sealed class SameMethodTests
+public sealed class AlgorithmConsistencyTests
 {
-    static CancellationToken Token => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     /// <summary>
     /// Uses few distinct values, so that ties, zero interquartile ranges and equal halves are common.
@@ -41,7 +41,7 @@ public sealed class SameMethodTests
     {
         await using var folder = new PythonFolder(misbehaving: false);
         var engine = Engine(await folder.StartOrSkipAsync(o => o.PythonAlgorithms = ""));
-        var (random, found) = (Seeds.Next(), 0);
+        var (random, found) = (CurrentTest.NewRandom(), 0);
         foreach (var x in Series(random).Where(x => method != "zscore" || x.Length > 1))
         {
             var parameters = JsonElement.Parse($$"""{"method":"{{method}}"}""");
@@ -95,7 +95,7 @@ public sealed class SameMethodTests
                     input,
                     new AnalysisOptions(PreferNative: native)
                 ),
-                Token
+                Cancellation
             );
             Assert.Equal(
                 (algorithm.Name, AnalysisFaultCode.TooFewValues, "There are no values."),
@@ -174,7 +174,7 @@ public sealed class SameMethodTests
                 pairs,
                 AnalysisOptions.Default
             ),
-            Token
+            Cancellation
         );
         Assert.Equal(2, JsonElement.Parse(outcome.Result.Span).GetProperty("n").GetInt32());
     }
@@ -201,7 +201,7 @@ public sealed class SameMethodTests
                 new ValuesInput(x),
                 AnalysisOptions.Default
             ),
-            Token
+            Cancellation
         );
         Assert.True(outcome.Fault is null, $"{algorithm} of [{string.Join(", ", x)}]: {outcome.Fault?.Message}");
         return JsonElement.Parse(outcome.Result.Span);

@@ -14,7 +14,7 @@ namespace Pipeline.Analysis.Tests;
 [Collection(PythonFolder.Collection)]
 public sealed class ParityTests
 {
-    static CancellationToken Token => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     /// <summary>
     /// The allowed difference, relative to the larger of the two values. Both solvers get well-conditioned problems.
@@ -80,7 +80,7 @@ public sealed class ParityTests
                         input,
                         new AnalysisOptions(PreferNative: native)
                     ),
-                    Token
+                    Cancellation
                 );
                 Assert.Null(outcome.Fault);
                 Assert.Equal(native ? "native" : "python", outcome.Metadata!.Engine);
@@ -126,7 +126,7 @@ public sealed class ParityTests
                                 input,
                                 new AnalysisOptions(PreferNative: native)
                             ),
-                            Token
+                            Cancellation
                         )
                     ).Fault
                 );

@@ -49,11 +49,11 @@ public sealed class ConsolePipeline : IAsyncDisposable
 
         var (exitCode, output) = await Bash.RunAsync(
             $"dotnet {HostBuild.Program("DevTool")} simulate {Team} --to topic --kafka {_pipeline.Topic.Servers} --topic {_pipeline.Topic.Name}",
-            Patience.OfWork.InAll
+            WaitLimits.Default.Total
         );
         Assert.True(exitCode == 0, output);
-        await _pipeline.StoredToTheEndAsync();
-        await _pipeline.TasksFollowedAsync();
+        await _pipeline.WaitUntilStoredAsync();
+        await _pipeline.WaitForTaskStatesAsync();
         return $"INGEST_URL={ingest.Url.GetLeftPart(UriPartial.Authority)} PIPELINE_API_KEY={key} "
             + $"TOKEN_SIGNING_KEY={Convert.ToBase64String(signingKey.ExportPkcs8PrivateKey())} "
             + $"PROCESSORS_URL={processors.Url.GetLeftPart(UriPartial.Authority)} "

@@ -17,7 +17,7 @@ static class Npm
     {
         await RequireAsync();
         var (exitCode, output) = await Bash.RunAsync($"cd {Folder} && {variables} npm run {script}", Deadline);
-        Seeds.Say(output);
+        CurrentTest.Log(output);
         Assert.True(exitCode == 0, output);
     }
 }

@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 namespace Pipeline.Deploy.Tests;
 
 /// <summary>Compares a host's responses with those that were recorded for the previous release's database.</summary>
-static class RecordedAnswers
+static class RecordedResponses
 {
     /// <param name="request">Returns the response for a path.</param>
     /// <param name="changing">The prefixes of the paths whose responses the test itself changes.</param>

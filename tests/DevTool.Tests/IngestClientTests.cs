@@ -24,7 +24,7 @@ public sealed class IngestClientTests : IDisposable
     public async Task Simulated_events_are_retried_for_as_long_as_Ingest_returns_503()
     {
         await using var ingest = await ScriptedIngest.StartAsync(
-            Enumerable.Repeat(new Scripted(HttpStatusCode.ServiceUnavailable, NoDelay), 50)
+            Enumerable.Repeat(new ScriptedResponse(HttpStatusCode.ServiceUnavailable, NoDelay), 50)
         );
         var (tally, events) = await SimulateAsync(ingest);
         Assert.Equal((events.Count, 0), (tally.Accepted, tally.Rejected));
@@ -36,8 +36,8 @@ public sealed class IngestClientTests : IDisposable
     public async Task Only_the_simulated_events_that_were_not_accepted_are_retried()
     {
         await using var ingest = await ScriptedIngest.StartAsync(
-            new Scripted(RetryIndexes: [1, 3]),
-            new Scripted(HttpStatusCode.ServiceUnavailable, NoDelay)
+            new ScriptedResponse(RetryIndexes: [1, 3]),
+            new ScriptedResponse(HttpStatusCode.ServiceUnavailable, NoDelay)
         );
         var (tally, events) = await SimulateAsync(ingest);
         Assert.Equal((events.Count, 0), (tally.Accepted, tally.Rejected));
@@ -51,7 +51,7 @@ public sealed class IngestClientTests : IDisposable
     public async Task Repeated_429_responses_fail_the_simulation_with_the_last_response()
     {
         await using var ingest = await ScriptedIngest.StartAsync(
-            Enumerable.Repeat(new Scripted(HttpStatusCode.TooManyRequests, NoDelay), 100)
+            Enumerable.Repeat(new ScriptedResponse(HttpStatusCode.TooManyRequests, NoDelay), 100)
         );
         var failure = await Assert.ThrowsAsync<FailureException>(() => SimulateAsync(ingest));
         Assert.EndsWith(
@@ -68,9 +68,9 @@ public sealed class IngestClientTests : IDisposable
         string[] lines = [.. Enumerable.Range(0, 5).Select(i => $$"""{"event_id":"{{i}}"}""")];
         await File.WriteAllLinesAsync(_file, lines);
         await using var ingest = await ScriptedIngest.StartAsync(
-            new Scripted(RetryIndexes: [0, 4]),
-            new Scripted(HttpStatusCode.ServiceUnavailable, NoDelay),
-            new Scripted(RetryIndexes: [1])
+            new ScriptedResponse(RetryIndexes: [0, 4]),
+            new ScriptedResponse(HttpStatusCode.ServiceUnavailable, NoDelay),
+            new ScriptedResponse(RetryIndexes: [1])
         );
         Assert.Equal(
             0,
@@ -85,7 +85,7 @@ public sealed class IngestClientTests : IDisposable
     {
         string[] lines = ["""{"n":0}""", """{"n":1}""", """{"n":2}"""];
         await File.WriteAllLinesAsync(_file, lines);
-        await using var ingest = await ScriptedIngest.StartAsync(new Scripted(RetryIndexes: [1]));
+        await using var ingest = await ScriptedIngest.StartAsync(new ScriptedResponse(RetryIndexes: [1]));
         Assert.Equal(
             0,
             await HttpSender.Run(Arguments.Parse(["--url", $"{ingest.Url}", "--file", _file]), CancellationToken.None)

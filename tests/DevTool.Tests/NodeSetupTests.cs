@@ -25,8 +25,9 @@ public sealed class NodeSetupTests : IDisposable
     [InlineData(":")]
     [InlineData("fake bin/node v18.20.4; fake bin/npm")]
     [InlineData("fake bin/node v22.0.0")]
-    public async Task Without_a_usable_Node_nothing_is_installed_and_one_line_names_the_required_version(string machine) =>
-        Assert.Contains("Node.js 20", Assert.Single(await EnsureAsync(machine, ":")), StringComparison.Ordinal);
+    public async Task Without_a_usable_Node_nothing_is_installed_and_one_line_names_the_required_version(
+        string machine
+    ) => Assert.Contains("Node.js 20", Assert.Single(await EnsureAsync(machine, ":")), StringComparison.Ordinal);
 
     async Task<string[]> EnsureAsync(string machine, string then)
     {

@@ -9,7 +9,11 @@ namespace Pipeline.DevTool.Tests;
 
 /// <summary>The response to one request.</summary>
 /// <param name="RetryIndexes">The indexes of the events that the client must retry.</param>
-sealed record Scripted(HttpStatusCode Status = HttpStatusCode.OK, string? RetryAfter = null, params int[] RetryIndexes);
+sealed record ScriptedResponse(
+    HttpStatusCode Status = HttpStatusCode.OK,
+    string? RetryAfter = null,
+    params int[] RetryIndexes
+);
 
 /// <summary>
 /// A fake Ingest on loopback that simulates lasting failures. It returns the scripted responses in order, and then
@@ -18,12 +22,12 @@ sealed record Scripted(HttpStatusCode Status = HttpStatusCode.OK, string? RetryA
 sealed class ScriptedIngest : IAsyncDisposable
 {
     readonly WebApplication _host;
-    readonly Queue<Scripted> _script;
+    readonly Queue<ScriptedResponse> _script;
     readonly Lock _sync = new();
 
-    ScriptedIngest(IEnumerable<Scripted> script)
+    ScriptedIngest(IEnumerable<ScriptedResponse> script)
     {
-        _script = new Queue<Scripted>(script);
+        _script = new Queue<ScriptedResponse>(script);
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
@@ -39,7 +43,7 @@ sealed class ScriptedIngest : IAsyncDisposable
     /// <summary>The accepted events. An event appears once for each time that it was accepted.</summary>
     public List<string> Accepted { get; } = [];
 
-    public static async Task<ScriptedIngest> StartAsync(params IEnumerable<Scripted> script)
+    public static async Task<ScriptedIngest> StartAsync(params IEnumerable<ScriptedResponse> script)
     {
         var ingest = new ScriptedIngest(script);
         await ingest._host.StartAsync();
@@ -50,10 +54,10 @@ sealed class ScriptedIngest : IAsyncDisposable
     {
         using var body = await JsonDocument.ParseAsync(http.Request.Body);
         string[] events = [.. body.RootElement.GetProperty("events").EnumerateArray().Select(e => e.GetRawText())];
-        Scripted? response;
+        ScriptedResponse? response;
         lock (_sync)
         {
-            response = _script.TryDequeue(out var next) ? next : new Scripted();
+            response = _script.TryDequeue(out var next) ? next : new ScriptedResponse();
             Requests.Add(events);
             if (response.Status == HttpStatusCode.OK)
                 Accepted.AddRange(events.Where((_, i) => !response.RetryIndexes.Contains(i)));

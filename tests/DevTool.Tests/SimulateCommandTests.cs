@@ -87,7 +87,10 @@ public sealed class SimulateCommandTests : IDisposable
     [Theory]
     [InlineData("INGEST_URL", "--users", "3")]
     [InlineData("KAFKA", "--to", "topic", "--kafka", "")]
-    public async Task A_missing_destination_is_reported_with_the_variable_to_set(string expected, params string[] options) =>
+    public async Task A_missing_destination_is_reported_with_the_variable_to_set(
+        string expected,
+        params string[] options
+    ) =>
         Assert.Contains(
             expected,
             (await Assert.ThrowsAsync<FailureException>(() => Run(options))).Message,

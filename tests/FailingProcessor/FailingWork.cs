@@ -18,7 +18,7 @@ namespace Pipeline.FailingProcessor;
 /// </summary>
 /// <param name="Times">The number of initial attempts that fail. If it is absent, all attempts fail. For kill and hang,
 /// the first attempt is a transient failure, so that the record is in RabbitMQ.</param>
-sealed record Wish(string? Fail, int? Times);
+sealed record FailureInstruction(string? Fail, int? Times);
 
 /// <summary>Executes records as they specify, and records attempts and successes in its own tables.</summary>
 sealed partial class FailingWork(
@@ -84,7 +84,12 @@ sealed partial class FailingWork(
     }
 
     /// <returns>Null if the record succeeds.</returns>
-    async Task<FailureCause?> CauseAsync(ConsumerPartition partition, byte[]? value, int attempt, CancellationToken cancellationToken)
+    async Task<FailureCause?> CauseAsync(
+        ConsumerPartition partition,
+        byte[]? value,
+        int attempt,
+        CancellationToken cancellationToken
+    )
     {
         try
         {
@@ -104,10 +109,10 @@ sealed partial class FailingWork(
 
     static FailureCause? Cause(byte[]? value, int attempt)
     {
-        Wish? instruction;
+        FailureInstruction? instruction;
         try
         {
-            instruction = JsonSerializer.Deserialize<Wish>(value, Json);
+            instruction = JsonSerializer.Deserialize<FailureInstruction>(value, Json);
         }
         catch (JsonException e)
         {

@@ -16,25 +16,25 @@ public sealed class ChecksTests
     [Fact]
     public void Accepted_events_that_are_stored_once_or_dead_lettered_pass_the_checks()
     {
-        Store(Send(Told.Ok));
-        Store(Send(Told.Unknown));
-        Send(Told.Unknown);
-        Send(Told.Refused);
-        _deadLetters.Add((Send(Told.Ok).Mark, "missing_field"));
+        Store(Send(SendOutcome.Accepted));
+        Store(Send(SendOutcome.Unknown));
+        Send(SendOutcome.Unknown);
+        Send(SendOutcome.Rejected);
+        _deadLetters.Add((Send(SendOutcome.Accepted).Mark, "missing_field"));
         Assert.Empty(Findings());
     }
 
     [Fact]
     public void A_lost_event_is_detected()
     {
-        var lost = Send(Told.Unknown, Told.Ok);
+        var lost = Send(SendOutcome.Unknown, SendOutcome.Accepted);
         Assert.Contains(lost.Mark.ToString(), Assert.Single(Findings()), StringComparison.Ordinal);
     }
 
     [Fact]
     public void An_event_stored_twice_is_detected_with_the_same_or_different_ids()
     {
-        var twice = Send(Told.Ok);
+        var twice = Send(SendOutcome.Accepted);
         var id = Store(twice);
         Store(twice);
         Assert.Equal(["1 events are stored more than once"], Findings());
@@ -45,7 +45,7 @@ public sealed class ChecksTests
     [Fact]
     public void A_rejected_event_that_is_stored_is_detected()
     {
-        Store(Send(Told.Refused));
+        Store(Send(SendOutcome.Rejected));
         Assert.Contains(Findings(), f => f.Contains("rejected", StringComparison.Ordinal));
     }
 
@@ -53,7 +53,7 @@ public sealed class ChecksTests
     public void An_unsent_event_and_an_event_both_stored_and_dead_lettered_are_detected()
     {
         Store(_traffic.Next(named: true, 0));
-        var both = Send(Told.Ok);
+        var both = Send(SendOutcome.Accepted);
         Store(both);
         _deadLetters.Add((both.Mark, "store_refused"));
         Assert.Equal(2, Findings().Count);
@@ -80,18 +80,18 @@ public sealed class ChecksTests
         );
         await RunAsync(database, "UPDATE rev_1.offsets SET epoch = 2, backend_pid = pg_backend_pid()");
         await RunAsync(database, "UPDATE rev_1.offsets SET next_offset = 5, backend_pid = pg_backend_pid()");
-        Assert.Empty(await FenceLog.BreachesAsync(database));
+        Assert.Empty(await FenceLog.ViolationsAsync(database));
         // A write by a session that doesn't own the row.
         await RunAsync(database, "UPDATE rev_1.offsets SET next_offset = 9, backend_pid = 1");
-        Assert.Single(await FenceLog.BreachesAsync(database));
+        Assert.Single(await FenceLog.ViolationsAsync(database));
         await RunAsync(database, "UPDATE rev_1.offsets SET epoch = 1");
         await RunAsync(database, "UPDATE rev_1.offsets SET next_offset = 3, backend_pid = pg_backend_pid()");
-        Assert.Equal(3, (await FenceLog.BreachesAsync(database)).Count);
+        Assert.Equal(3, (await FenceLog.ViolationsAsync(database)).Count);
     }
 
     static Task RunAsync(TestDatabase database, string sql) => database.RowsAsync(sql, _ => 0);
 
-    SentEvent Send(params Told[] outcomes)
+    SentEvent Send(params SendOutcome[] outcomes)
     {
         var e = _traffic.Next(named: true, 0);
         foreach (var outcome in outcomes)
@@ -109,7 +109,7 @@ public sealed class ChecksTests
     IReadOnlyList<string> Findings()
     {
         var findings = new Findings();
-        new Stored(_rows, _deadLetters, new Outcomes()).CheckSets(_ledger.Read(), findings);
+        new StoredState(_rows, _deadLetters, new Outcomes()).CheckSets(_ledger.Read(), findings);
         return findings.List;
     }
 }

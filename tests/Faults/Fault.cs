@@ -45,25 +45,25 @@ abstract class Fault(string name, int usualSeconds)
     public virtual string ProcessorsHost => "Processors";
 
     /// <summary>The minimum duration of the fault. It also lasts until every signal has been seen.</summary>
-    public virtual TimeSpan Hold => TimeSpan.FromSeconds(2);
+    public virtual TimeSpan MinDuration => TimeSpan.FromSeconds(2);
 
     /// <summary>Each must become visible. The time that takes is reported, but not asserted.</summary>
-    public virtual IReadOnlyList<Sign> Signs => [];
+    public virtual IReadOnlyList<FaultSignal> Signals => [];
 
     /// <summary>Runs before the hosts are started.</summary>
     public virtual Task PrepareAsync(FaultRun run) => Task.CompletedTask;
 
     /// <summary>Runs after the hosts are started, to wait for anything else that the load needs.</summary>
-    public virtual Task ReadyAsync(FaultRun run) => Task.CompletedTask;
+    public virtual Task WaitUntilReadyAsync(FaultRun run) => Task.CompletedTask;
 
     /// <summary>Returns the tablespace for the database, or null for the default.</summary>
     public virtual Task<string?> TablespaceAsync(Lane lane) => Task.FromResult<string?>(null);
 
     /// <summary>
-    /// Whether the fault calls <see cref="FaultRun.Struck"/> itself when it takes effect. Otherwise, it counts as
+    /// Whether the fault calls <see cref="FaultRun.MarkFaultStarted"/> itself when it takes effect. Otherwise, it counts as
     /// active from the start of its injection.
     /// </summary>
-    public virtual bool SaysWhenItStruck => false;
+    public virtual bool MarksOwnStart => false;
 
     public abstract Task InjectAsync(FaultRun run);
 
@@ -72,7 +72,7 @@ abstract class Fault(string name, int usualSeconds)
 
     /// <summary>
     /// Removes the fault. The recovery time is measured from when this returns, unless it calls <see
-    /// cref="FaultRun.Healed"/> earlier.
+    /// cref="FaultRun.MarkHealed"/> earlier.
     /// </summary>
     public virtual Task HealAsync(FaultRun run) => Task.CompletedTask;
 
@@ -84,5 +84,5 @@ abstract class Fault(string name, int usualSeconds)
     /// <summary>
     /// Runs last, even after a failure. Removes anything other than the topic, database, bucket and hosts.
     /// </summary>
-    public virtual Task CleanAsync(Lane lane) => Task.CompletedTask;
+    public virtual Task CleanUpAsync(Lane lane) => Task.CompletedTask;
 }

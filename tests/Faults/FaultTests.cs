@@ -41,11 +41,11 @@ public abstract class FaultTests(Lane lane)
     {
         var fault = Catalogue.Faults.Named(name);
         SkipIfMissing(fault.Needs);
-        Seeds.Say($"seed {seed} (PIPELINE_FAULTS='{name}' PIPELINE_TEST_SEED={seed} repeats it)");
-        CourseReport report;
+        CurrentTest.Log($"seed {seed} (PIPELINE_FAULTS='{name}' PIPELINE_TEST_SEED={seed} repeats it)");
+        FaultReport report;
         try
         {
-            report = await new FaultCourse(lane, fault, seed).RunAsync();
+            report = await new FaultRunner(lane, fault, seed).RunAsync();
         }
         catch (Exception e)
         {
@@ -53,13 +53,13 @@ public abstract class FaultTests(Lane lane)
             throw;
         }
         Report.Add(report.ToString());
-        Seeds.Say(report.Resources);
+        CurrentTest.Log(report.Resources);
         Assert.True(report.Findings.Count == 0, string.Join('\n', report.Findings));
     }
 
     static void SkipIfMissing(Need needs)
     {
-        HarmedProxy.SkipIfMissing();
+        ToxiproxyServer.SkipIfMissing();
         OwnKafka.SkipIfMissing();
         OwnPostgres.SkipIfMissing();
         if (needs.HasFlag(Need.Rabbit))

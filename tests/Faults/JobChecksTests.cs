@@ -5,7 +5,7 @@ namespace Pipeline.Faults;
 
 /// <summary>Tests the checks for analysis jobs, by giving each one the violation that it must detect.</summary>
 [Slow]
-public sealed class RequestChecksTests
+public sealed class JobChecksTests
 {
     static readonly DateTime At = new(2026, 1, 1, 0, 0, 0, DateTimeKind.Utc);
 
@@ -13,53 +13,53 @@ public sealed class RequestChecksTests
     readonly RequestTraffic _invalid = new(new Random(2), new RequestShape { InvalidShare = 1, UnreadableShare = 0 });
     readonly RequestTraffic _unreadable = new(new Random(3), new RequestShape { UnreadableShare = 1 });
     readonly RequestLedger _ledger = new();
-    readonly List<TaskRow> _rows = [];
+    readonly List<StoredJob> _rows = [];
     readonly List<RequestDeadLetter> _deadLetters = [];
-    readonly List<TopicAnswer> _results = [];
+    readonly List<TopicResult> _results = [];
     readonly HashSet<string> _inTopic = [];
 
     [Fact]
     public void Jobs_with_their_expected_outcomes_pass_the_checks()
     {
-        Complete(Submit(_valid, Told.Ok));
-        Complete(Submit(_valid, Told.Unknown));
-        Submit(_valid, Told.Unknown, isInTopic: false);
-        Submit(_unreadable, Told.Refused, isInTopic: false);
-        Abandon(Submit(_invalid, Told.Ok));
-        var first = Submit(_valid, Told.Ok);
+        Complete(Submit(_valid, SendOutcome.Accepted));
+        Complete(Submit(_valid, SendOutcome.Unknown));
+        Submit(_valid, SendOutcome.Unknown, isInTopic: false);
+        Submit(_unreadable, SendOutcome.Rejected, isInTopic: false);
+        Abandon(Submit(_invalid, SendOutcome.Accepted));
+        var first = Submit(_valid, SendOutcome.Accepted);
         Complete(first);
         AddDeadLetter(
-            Register(_valid.Conflicting(first, byHttp: false), Told.Ok, isInTopic: true),
+            Register(_valid.Conflicting(first, byHttp: false), SendOutcome.Accepted, isInTopic: true),
             "conflicting_duplicate",
             "conflicting_duplicate"
         );
-        Register(_valid.Conflicting(first, byHttp: true), Told.Refused, isInTopic: false);
-        var cancelled = Submit(_valid, Told.Ok);
-        _ledger.Cancel(cancelled, CancelWord.Cancelled);
+        Register(_valid.Conflicting(first, byHttp: true), SendOutcome.Rejected, isInTopic: false);
+        var cancelled = Submit(_valid, SendOutcome.Accepted);
+        _ledger.Cancel(cancelled, CancelResponse.Cancelled);
         _rows.Add(Row(cancelled, [1, 2, 9]));
         // This row's record never reached the topic, and its client got no response. It stays submitted until it is
         // abandoned a day later.
-        _rows.Add(Row(Submit(_valid, Told.Unknown, isInTopic: false), [1]));
+        _rows.Add(Row(Submit(_valid, SendOutcome.Unknown, isInTopic: false), [1]));
         Assert.Empty(Findings());
     }
 
     [Fact]
     public void An_accepted_job_without_a_row_a_final_state_or_a_record_is_detected()
     {
-        var lost = Submit(_valid, Told.Ok);
+        var lost = Submit(_valid, SendOutcome.Accepted);
         Assert.Contains(lost.Id, AssertFinding("have no row"), StringComparison.Ordinal);
         _rows.Add(Row(lost, [1, 2, 4]));
         Assert.Contains(lost.Id, AssertFinding("were accepted but have not finished"), StringComparison.Ordinal);
-        Submit(_valid, Told.Ok, isInTopic: false);
+        Submit(_valid, SendOutcome.Accepted, isInTopic: false);
         AssertFinding("are not in the topic");
     }
 
     [Fact]
     public void An_unfinished_job_with_an_unknown_submission_outcome_is_detected()
     {
-        _rows.Add(Row(Submit(_valid, Told.Unknown), [1, 2]));
+        _rows.Add(Row(Submit(_valid, SendOutcome.Unknown), [1, 2]));
         Assert.Contains("have a row that is not in a final state", Assert.Single(Findings()), StringComparison.Ordinal);
-        _rows[0] = Row(Submit(_valid, Told.Unknown, isInTopic: false), [1]);
+        _rows[0] = Row(Submit(_valid, SendOutcome.Unknown, isInTopic: false), [1]);
         Assert.Empty(Findings());
         Assert.Contains(
             "have a row that is not in a final state",
@@ -71,38 +71,38 @@ public sealed class RequestChecksTests
     [Fact]
     public void A_wrong_result_and_a_completed_invalid_job_are_detected()
     {
-        var wrong = Submit(_valid, Told.Ok);
+        var wrong = Submit(_valid, SendOutcome.Accepted);
         Complete(wrong, wrong.Expected.Value + 1);
         AssertFinding("have a wrong result");
         AssertFinding("have a bad value in the results topic");
         _rows.Clear();
         _results.Clear();
-        Complete(Submit(_invalid, Told.Ok));
+        Complete(Submit(_invalid, SendOutcome.Accepted));
         AssertFinding("have a wrong result");
     }
 
     [Fact]
     public void An_accepted_job_that_is_abandoned_as_not_read_is_detected()
     {
-        _rows.Add(Row(Submit(_valid, Told.Ok), [1, 8], code: "not_read"));
+        _rows.Add(Row(Submit(_valid, SendOutcome.Accepted), [1, 8], code: "not_read"));
         AssertFinding("have a wrong result");
     }
 
     [Fact]
     public void A_contradicting_result_is_detected_and_a_repeated_result_is_allowed()
     {
-        var job = Submit(_valid, Told.Ok);
+        var job = Submit(_valid, SendOutcome.Accepted);
         Complete(job);
         _results.Add(_results[0]);
         Assert.Empty(Findings());
-        _results.Add(new TopicAnswer(job.Id, "abandoned timeout", null));
+        _results.Add(new TopicResult(job.Id, "abandoned timeout", null));
         Assert.Contains(job.Id, Assert.Single(Findings()), StringComparison.Ordinal);
     }
 
     [Fact]
     public void An_abandoned_job_without_a_matching_dead_letter_is_detected()
     {
-        var job = Submit(_invalid, Told.Ok);
+        var job = Submit(_invalid, SendOutcome.Accepted);
         Abandon(job);
         var deadLetter = Assert.Single(_deadLetters);
         foreach (
@@ -137,12 +137,12 @@ public sealed class RequestChecksTests
     [Fact]
     public void A_completed_job_with_a_dead_letter_and_a_conflict_without_one_are_detected()
     {
-        var first = Submit(_valid, Told.Ok);
+        var first = Submit(_valid, SendOutcome.Accepted);
         Complete(first);
         AddDeadLetter(first, "retries_exhausted", "engine:timeout");
         AssertFinding("were completed and are dead letters as well");
         _deadLetters.Clear();
-        var second = Register(_valid.Conflicting(first, byHttp: false), Told.Ok, isInTopic: true);
+        var second = Register(_valid.Conflicting(first, byHttp: false), SendOutcome.Accepted, isInTopic: true);
         AssertFinding("no dead letter for the conflict");
         _rows[0] = Row(second, [1, 2, 4, 7], second.Expected.Value);
         AssertFinding("took over the row of an earlier job");
@@ -151,12 +151,12 @@ public sealed class RequestChecksTests
     [Fact]
     public void An_unreadable_job_that_gets_through_and_a_rejected_valid_job_are_detected()
     {
-        Submit(_unreadable, Told.Refused, isInTopic: true);
+        Submit(_unreadable, SendOutcome.Rejected, isInTopic: true);
         AssertFinding("should have been rejected but were accepted or stored");
         _inTopic.Clear();
-        Submit(_unreadable, Told.Ok, isInTopic: false);
+        Submit(_unreadable, SendOutcome.Accepted, isInTopic: false);
         AssertFinding("should have been rejected but were accepted or stored");
-        Submit(_valid, Told.Refused, isInTopic: false);
+        Submit(_valid, SendOutcome.Rejected, isInTopic: false);
         AssertFinding("were rejected although they are valid");
     }
 
@@ -175,7 +175,7 @@ public sealed class RequestChecksTests
     [InlineData(new short[] { 1, 3, 4, 7 }, "went from 1 to 3")]
     public void Invalid_state_transitions_are_detected(short[] states, string violation)
     {
-        var job = Submit(_valid, Told.Ok);
+        var job = Submit(_valid, SendOutcome.Accepted);
         Complete(job);
         _rows[0] = _rows[0] with { States = states, Entered = [.. states.Select(_ => At)] };
         AssertFinding(violation);
@@ -188,49 +188,49 @@ public sealed class RequestChecksTests
     [Fact]
     public void A_final_state_that_contradicts_the_cancel_response_is_detected()
     {
-        var job = Submit(_valid, Told.Ok);
+        var job = Submit(_valid, SendOutcome.Accepted);
         Complete(job);
-        _ledger.Cancel(job, CancelWord.Cancelled);
+        _ledger.Cancel(job, CancelResponse.Cancelled);
         AssertFinding("were reported as cancelled but are not");
-        var ended = Submit(_valid, Told.Ok);
-        _ledger.Cancel(ended, CancelWord.TooLate);
+        var ended = Submit(_valid, SendOutcome.Accepted);
+        _ledger.Cancel(ended, CancelResponse.TooLate);
         _rows.Add(Row(ended, [1, 2, 9]));
         AssertFinding("were reported as finished but are cancelled");
         // No client cancelled this job.
-        _rows.Add(Row(Submit(_valid, Told.Ok), [1, 9]));
+        _rows.Add(Row(Submit(_valid, SendOutcome.Accepted), [1, 9]));
         AssertFinding("have a wrong result");
     }
 
-    AskedRequest Submit(RequestTraffic traffic, Told outcome, bool isInTopic = true) =>
+    SentJob Submit(RequestTraffic traffic, SendOutcome outcome, bool isInTopic = true) =>
         Register(traffic.Next(byHttp: !isInTopic || traffic == _unreadable), outcome, isInTopic);
 
-    AskedRequest Register(AskedRequest job, Told outcome, bool isInTopic)
+    SentJob Register(SentJob job, SendOutcome outcome, bool isInTopic)
     {
-        _ledger.Note(job);
-        _ledger.Told.Write(job.Mark, outcome);
+        _ledger.Register(job);
+        _ledger.Attempts.Write(job.Mark, outcome);
         if (isInTopic)
             _inTopic.Add(job.Digest);
         return job;
     }
 
-    void Complete(AskedRequest job, double? value = null)
+    void Complete(SentJob job, double? value = null)
     {
         value ??= job.Expected.Value;
         _rows.Add(Row(job, [1, 2, 4, 7], value));
-        _results.Add(new TopicAnswer(job.Id, $"completed {value}", value));
+        _results.Add(new TopicResult(job.Id, $"completed {value}", value));
     }
 
-    void Abandon(AskedRequest job)
+    void Abandon(SentJob job)
     {
         _rows.Add(Row(job, [1, 2, 4, 8], code: job.Expected.Code));
-        _results.Add(new TopicAnswer(job.Id, $"abandoned {job.Expected.Code}", null));
+        _results.Add(new TopicResult(job.Id, $"abandoned {job.Expected.Code}", null));
         AddDeadLetter(job, "analysis_refused", $"engine:{job.Expected.Code}");
     }
 
-    void AddDeadLetter(AskedRequest job, string reason, string fingerprint) =>
+    void AddDeadLetter(SentJob job, string reason, string fingerprint) =>
         _deadLetters.Add(new RequestDeadLetter(job.Id, job.Digest, reason, fingerprint, "because"));
 
-    static TaskRow Row(AskedRequest job, short[] states, double? value = null, string? code = null) =>
+    static StoredJob Row(SentJob job, short[] states, double? value = null, string? code = null) =>
         new(job.Id, job.Digest, states[^1], states, [.. states.Select((_, i) => At.AddSeconds(i))], value, code);
 
     /// <returns>The only finding that contains the text. There may be other findings.</returns>
@@ -239,7 +239,7 @@ public sealed class RequestChecksTests
     IReadOnlyList<string> Findings(bool unreadEnds = false)
     {
         var findings = new Findings();
-        new AnswerChecks(_ledger, new Answers(_rows, _deadLetters, _results, _inTopic), findings).Run(unreadEnds);
+        new JobChecks(_ledger, new JobState(_rows, _deadLetters, _results, _inTopic), findings).Run(unreadEnds);
         return findings.List;
     }
 }

@@ -19,7 +19,7 @@ public sealed class Lane : IAsyncDisposable
         ? Directory.CreateDirectory($"/var/tmp/pipeline-faults-{Guid.NewGuid():N}").FullName
         : Directory.CreateTempSubdirectory("pipeline-faults-").FullName;
     readonly Lazy<Task<OwnPostgres>> _postgres;
-    readonly Lazy<Task<HarmedProxy>> _proxy;
+    readonly Lazy<Task<ToxiproxyServer>> _proxy;
     readonly Lazy<Task<(OwnKafka Broker, ProxyLink Link)>> _kafka;
     readonly Lazy<Task<(OwnInflux Server, ProxyLink Link)>> _influx;
     readonly Lazy<Task<ProxyLink>> _postgresLink;
@@ -32,7 +32,7 @@ public sealed class Lane : IAsyncDisposable
         // The folder is private, but when the tests run as root, PostgreSQL's user must be able to traverse it.
         File.SetUnixFileMode(_folder, (UnixFileMode)Convert.ToInt32(IsRoot ? "711" : "700", 8));
         _postgres = new(StartPostgresAsync);
-        _proxy = new(() => TrackAsync(HarmedProxy.StartAsync()));
+        _proxy = new(() => TrackAsync(ToxiproxyServer.StartAsync()));
         _postgresLink = new(async () =>
             await (await _proxy.Value).OpenAsync("postgres", (await _postgres.Value).Address)
         );
@@ -77,7 +77,7 @@ public sealed class Lane : IAsyncDisposable
 
     internal Task<(OwnInflux Server, ProxyLink Link)> Influx => _influx.Value;
 
-    internal Task<HarmedProxy> Proxy => _proxy.Value;
+    internal Task<ToxiproxyServer> Proxy => _proxy.Value;
 
     /// <summary>A database with the product's schema and the test's own triggers.</summary>
     internal async Task<TestDatabase> NewDatabaseAsync(string name, string? tablespace = null)
@@ -103,7 +103,7 @@ public sealed class Lane : IAsyncDisposable
             ],
             "--migrate"
         );
-        if (await migrating.EndedAsync() != 0)
+        if (await migrating.WaitForCompletionAsync() != 0)
             throw new InvalidOperationException($"--migrate failed:\n{migrating.Output}");
         await postgres.ExecuteAsync(FenceLog.Install, Template);
         return postgres;
@@ -127,32 +127,32 @@ public sealed class Lane : IAsyncDisposable
     /// <summary>
     /// Undoes whatever an aborted run did to the servers, so that the next fault starts with healthy ones.
     /// </summary>
-    internal async Task MendAsync()
+    internal async Task ResetAsync()
     {
         if (_postgres.IsValueCreated)
-            await (await Postgres).StartAgainAsync();
+            await (await Postgres).EnsureRunningAsync();
         if (_kafka.IsValueCreated)
-            await MendAsync((await Kafka).Link, (await Kafka).Broker.StartAllAsync);
+            await ResetAsync((await Kafka).Link, (await Kafka).Broker.StartAllAsync);
         if (_cluster is not null)
             await _cluster.StartAllAsync();
         if (_influx.IsValueCreated)
-            await MendAsync((await Influx).Link, (await Influx).Server.StartAgainAsync);
+            await ResetAsync((await Influx).Link, (await Influx).Server.EnsureRunningAsync);
         if (_rabbit.IsValueCreated)
         {
             var (server, link) = await Rabbit;
             // A restart also clears alarms.
             await server.KillAsync();
-            await MendAsync(link, server.StartAgainAsync);
+            await ResetAsync(link, server.EnsureRunningAsync);
         }
         if (_postgresLink.IsValueCreated)
-            await MendAsync(await PostgresLink, () => Task.CompletedTask);
+            await ResetAsync(await PostgresLink, () => Task.CompletedTask);
     }
 
-    static async Task MendAsync(ProxyLink link, Func<Task> server)
+    static async Task ResetAsync(ProxyLink link, Func<Task> server)
     {
         await server();
         await link.ClearAsync();
-        await link.MendAsync();
+        await link.ReconnectAsync();
     }
 
     public async ValueTask DisposeAsync()

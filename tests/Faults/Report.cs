@@ -22,7 +22,7 @@ public sealed class Report : IAsyncDisposable
         {
             Rows.Add(row);
             if (File is { } file)
-                System.IO.File.WriteAllText(file, $"{CourseReport.Head}\n{string.Join('\n', Rows)}\n");
+                System.IO.File.WriteAllText(file, $"{FaultReport.Header}\n{string.Join('\n', Rows)}\n");
         }
     }
 
@@ -30,7 +30,7 @@ public sealed class Report : IAsyncDisposable
     {
         lock (Sync)
             if (Rows.Count > 0)
-                Console.WriteLine($"\nseed {Selection.Seed}\n{CourseReport.Head}\n{string.Join('\n', Rows)}\n");
+                Console.WriteLine($"\nseed {Selection.Seed}\n{FaultReport.Header}\n{string.Join('\n', Rows)}\n");
         return ValueTask.CompletedTask;
     }
 }

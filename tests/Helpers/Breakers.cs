@@ -26,7 +26,7 @@ public static class TestBreaker
 }
 
 /// <summary>Calls a test's callback at each failpoint of one type.</summary>
-public sealed class PassedPoints<TPoint>(Action<TPoint>? onReached) : Failpoints
+public sealed class CallbackFailpoints<TPoint>(Action<TPoint>? onReached) : Failpoints
     where TPoint : struct, Enum
 {
     public override Action<T>? Of<T>() => onReached as Action<T>;

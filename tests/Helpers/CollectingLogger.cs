@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 namespace Pipeline.Helpers;
 
 /// <summary>Collects log messages for a test to inspect.</summary>
-public sealed class CollectingLog<T> : ILogger<T>
+public sealed class CollectingLogger<T> : ILogger<T>
 {
     readonly ConcurrentQueue<string> _lines = new();
 

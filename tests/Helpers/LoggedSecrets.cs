@@ -16,11 +16,12 @@ public static partial class LoggedSecrets
         [.. settings.SelectMany(Of).Where(s => s.Length >= LengthMin).Distinct()];
 
     /// <returns>The lines that contain a secret.</returns>
-    public static IEnumerable<string> In(string output, string[] secrets) =>
+    public static IEnumerable<string> FindIn(string output, string[] secrets) =>
         output
             .Split('\n')
             .Where(line =>
-                Array.Exists(secrets, s => line.Contains(s, StringComparison.Ordinal)) || LooksLikeSecret().IsMatch(line)
+                Array.Exists(secrets, s => line.Contains(s, StringComparison.Ordinal))
+                || LooksLikeSecret().IsMatch(line)
             );
 
     /// <summary>

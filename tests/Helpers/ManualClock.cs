@@ -10,7 +10,7 @@ public sealed class ManualClock(DateTimeOffset start) : FakeTimeProvider(start)
 {
     int _waiting;
 
-    public int Waiting => Volatile.Read(ref _waiting);
+    public int PendingTimers => Volatile.Read(ref _waiting);
 
     /// <summary>Counts from the clock's start, so that a double holds the timestamp exactly.</summary>
     public override long GetTimestamp() => (GetUtcNow() - Start).Ticks;

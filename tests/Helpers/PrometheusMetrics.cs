@@ -6,7 +6,7 @@ namespace Pipeline.Helpers;
 /// <summary>
 /// A small, strict parser for the Prometheus text format. It fails on anything that a scraper would reject.
 /// </summary>
-public sealed class Exposition
+public sealed class PrometheusMetrics
 {
     public sealed record Sample(string Name, IReadOnlyDictionary<string, string> Labels, double Value);
 
@@ -14,9 +14,9 @@ public sealed class Exposition
     public Dictionary<string, string> Help { get; } = [];
     public List<Sample> Samples { get; } = [];
 
-    public static Exposition Read(string text)
+    public static PrometheusMetrics Read(string text)
     {
-        var exposition = new Exposition();
+        var exposition = new PrometheusMetrics();
         Assert.True(text.Length == 0 || text.EndsWith('\n'), "the last line doesn't end with a line feed");
         foreach (var line in text.Split('\n', StringSplitOptions.RemoveEmptyEntries))
             exposition.ReadLine(line);

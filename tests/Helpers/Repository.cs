@@ -11,7 +11,7 @@ public static class Repository
     public static string? Toolbox => Optional("PIPELINE_TOOLBOX");
 
     /// <summary>The path of the full, compressed trace. If it is null, tests use the excerpt in the fixtures.</summary>
-    public static string? WholeTrace => Optional("PIPELINE_TRACE") is { } path && File.Exists(path) ? path : null;
+    public static string? FullTrace => Optional("PIPELINE_TRACE") is { } path && File.Exists(path) ? path : null;
 
     public static string Fixture(string name) => Path.Combine(Root, "tests", "Fixtures", name);
 
@@ -22,7 +22,9 @@ public static class Repository
         for (var folder = new DirectoryInfo(AppContext.BaseDirectory); folder is not null; folder = folder.Parent)
             if (File.Exists(Path.Combine(folder.FullName, "Pipeline.sln")))
                 return folder.FullName;
-        throw new InvalidOperationException("Pipeline.sln was not found in any parent folder of the tests. Set PIPELINE_REPO.");
+        throw new InvalidOperationException(
+            "Pipeline.sln was not found in any parent folder of the tests. Set PIPELINE_REPO."
+        );
     }
 
     static string? Optional(string name) =>

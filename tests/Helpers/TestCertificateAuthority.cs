@@ -9,7 +9,7 @@ namespace Pipeline.Helpers;
 public sealed record TestCertificate(string Certificate, string Key);
 
 /// <summary>One test's certificate authority, which signs certificates for local servers.</summary>
-public sealed class TestAuthority : IDisposable
+public sealed class TestCertificateAuthority : IDisposable
 {
     readonly X509Certificate2 _certificate = CreateCertificate();
 
@@ -17,7 +17,7 @@ public sealed class TestAuthority : IDisposable
     public string Pem => _certificate.ExportCertificatePem();
 
     /// <param name="names">Host names and IP addresses. The default is <c>localhost</c> and 127.0.0.1.</param>
-    public TestCertificate Sign(params string[] names)
+    public TestCertificate IssueCertificate(params string[] names)
     {
         if (names.Length == 0)
             names = ["localhost", "127.0.0.1"];
@@ -30,7 +30,12 @@ public sealed class TestAuthority : IDisposable
             else
                 alternatives.AddDnsName(name);
         request.CertificateExtensions.Add(alternatives.Build());
-        using var signed = request.Create(_certificate, _certificate.NotBefore, _certificate.NotAfter, Guid.NewGuid().ToByteArray());
+        using var signed = request.Create(
+            _certificate,
+            _certificate.NotBefore,
+            _certificate.NotAfter,
+            Guid.NewGuid().ToByteArray()
+        );
         return new TestCertificate(signed.ExportCertificatePem(), key.ExportPkcs8PrivateKeyPem());
     }
 

@@ -28,12 +28,12 @@ public static class Until
         Func<Task<T>> poll,
         Func<T, bool> condition,
         Func<Task<string>>? progress = null
-    ) => DoneAsync(what, Patience.OfWork, poll, condition, progress);
+    ) => DoneAsync(what, WaitLimits.Default, poll, condition, progress);
 
     /// <inheritdoc cref="DoneAsync{T}(string, Func{Task{T}}, Func{T, bool}, Func{Task{string}})"/>
     public static async Task<T> DoneAsync<T>(
         string what,
-        Patience limits,
+        WaitLimits limits,
         Func<Task<T>> poll,
         Func<T, bool> condition,
         Func<Task<string>>? progress = null
@@ -48,13 +48,13 @@ public static class Until
             var now = JsonSerializer.Serialize(result, WithFields) + (progress is null ? "" : await progress());
             if (now != before)
                 (before, progressAt) = (now, Stopwatch.GetTimestamp());
-            else if (Stopwatch.GetElapsedTime(progressAt) > limits.Still)
+            else if (Stopwatch.GetElapsedTime(progressAt) > limits.WithoutProgress)
                 throw new TimeoutException(
-                    $"nothing has moved for {limits.Still.TotalSeconds} s: {what}; seen last: {now}"
+                    $"nothing has moved for {limits.WithoutProgress.TotalSeconds} s: {what}; seen last: {now}"
                 );
-            if (Stopwatch.GetElapsedTime(started) > limits.InAll)
+            if (Stopwatch.GetElapsedTime(started) > limits.Total)
                 throw new TimeoutException(
-                    $"still not after {limits.InAll.TotalSeconds} s, though something moves: {what}; seen last: {now}"
+                    $"still not after {limits.Total.TotalSeconds} s, though something moves: {what}; seen last: {now}"
                 );
             await Task.Delay(PollInterval(started));
         }
@@ -64,16 +64,26 @@ public static class Until
     /// Not a deadline: the wait fails after four times as long, and after one minute at the earliest. A test that passes
     /// proves nothing about speed.
     /// </param>
-    public static async Task<T> TrueAsync<T>(string what, TimeSpan usualTime, Func<Task<T>> poll, Func<T, bool> condition)
+    public static async Task<T> TrueAsync<T>(
+        string what,
+        TimeSpan usualTime,
+        Func<Task<T>> poll,
+        Func<T, bool> condition
+    )
     {
-        var (started, timeout) = (Stopwatch.GetTimestamp(), usualTime * SlowdownFactor > TimeoutMin ? usualTime * SlowdownFactor : TimeoutMin);
+        var (started, timeout) = (
+            Stopwatch.GetTimestamp(),
+            usualTime * SlowdownFactor > TimeoutMin ? usualTime * SlowdownFactor : TimeoutMin
+        );
         while (true)
         {
             var result = await poll();
             if (condition(result))
                 return result;
             if (Stopwatch.GetElapsedTime(started) > timeout)
-                throw new TimeoutException($"Timed out after {timeout.TotalSeconds} s waiting until {what}. Last result: {result}");
+                throw new TimeoutException(
+                    $"Timed out after {timeout.TotalSeconds} s waiting until {what}. Last result: {result}"
+                );
             await Task.Delay(PollInterval(started));
         }
     }
@@ -84,35 +94,35 @@ public static class Until
     /// <summary>
     /// A progress marker for a server that is starting. Its log file doesn't exist until the first line is written.
     /// </summary>
-    public static string Grown(string log) => $"{(File.Exists(log) ? new FileInfo(log).Length : 0)} bytes of log";
+    public static string LogSize(string log) => $"{(File.Exists(log) ? new FileInfo(log).Length : 0)} bytes of log";
 
     public static Task TrueAsync(string what, TimeSpan usualTime, Func<bool> condition) =>
         TrueAsync(what, usualTime, () => Task.FromResult(condition()), isTrue => isTrue);
 }
 
-/// <param name="Still">The longest time without progress.</param>
-/// <param name="InAll">The longest total time, even with progress.</param>
-public readonly record struct Patience(TimeSpan Still, TimeSpan InAll)
+/// <param name="WithoutProgress">The longest time without progress.</param>
+/// <param name="Total">The longest total time, even with progress.</param>
+public readonly record struct WaitLimits(TimeSpan WithoutProgress, TimeSpan Total)
 {
     /// <summary>
     /// Longer than a process needs to start and to be assigned partitions while it shares a core with twenty others.
     /// </summary>
-    public static readonly Patience OfWork = new(TimeSpan.FromMinutes(2), TimeSpan.FromMinutes(15));
+    public static readonly WaitLimits Default = new(TimeSpan.FromMinutes(2), TimeSpan.FromMinutes(15));
 }
 
 /// <summary>
 /// The source of all randomness in tests, and their output. Set <c>PIPELINE_TEST_SEED</c> to repeat a run.
 /// </summary>
-public static class Seeds
+public static class CurrentTest
 {
-    public static Random Next()
+    public static Random NewRandom()
     {
         var seed = int.TryParse(Environment.GetEnvironmentVariable("PIPELINE_TEST_SEED"), out var given)
             ? given
             : Environment.TickCount & 0xFFFFFF;
-        Say($"seed {seed} (PIPELINE_TEST_SEED={seed} repeats it)");
+        Log($"seed {seed} (PIPELINE_TEST_SEED={seed} repeats it)");
         return new Random(seed);
     }
 
-    public static void Say(string line) => TestContext.Current.TestOutputHelper?.WriteLine(line);
+    public static void Log(string line) => TestContext.Current.TestOutputHelper?.WriteLine(line);
 }

@@ -40,7 +40,9 @@ public sealed partial class LinkTests
     public void The_index_links_to_every_page_of_the_manual()
     {
         var listed = Targets(File.ReadAllText(Repository.PathOf("docs/README.md"))).Select(target => $"docs/{target}");
-        SourceTree.AssertNone(SourceTree.Files(["docs"], ".md").Select(p => p.Path).Except([.. listed, "docs/README.md"]));
+        SourceTree.AssertNone(
+            SourceTree.Files(["docs"], ".md").Select(p => p.Path).Except([.. listed, "docs/README.md"])
+        );
     }
 
     /// <summary>A message or comment names a section by its anchor, or in quotes before or after the page.</summary>
@@ -61,7 +63,9 @@ public sealed partial class LinkTests
             )
         ).ToList();
         Assert.Contains(mentions, mention => mention.Target == "docs/alerts.md#diskfull");
-        SourceTree.AssertNone(mentions.Where(m => !Resolves("README.md", m.Target)).Select(m => $"{m.Path}: {m.Target}"));
+        SourceTree.AssertNone(
+            mentions.Where(m => !Resolves("README.md", m.Target)).Select(m => $"{m.Path}: {m.Target}")
+        );
     }
 
     static IEnumerable<string> Targets(string markdown) =>

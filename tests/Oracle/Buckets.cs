@@ -16,7 +16,7 @@ public enum BucketSize
 /// inside the bucket.
 /// </param>
 /// <param name="Window">The part of the bucket inside the query's window.</param>
-public sealed record Bucket(DateTimeOffset Start, Window Window, Figures Figures);
+public sealed record Bucket(DateTimeOffset Start, Window Window, ExpectedMetrics Metrics);
 
 /// <summary>
 /// Computes the buckets of a time zone by stepping through time in 15-minute steps. That needs no special rules for
@@ -39,7 +39,7 @@ static class Buckets
     > Cache = new();
 
     /// <summary>Returns each bucket that overlaps [from, to), with its start and the part inside that range.</summary>
-    public static IReadOnlyList<(DateTimeOffset Start, DateTimeOffset From, DateTimeOffset To)> Touching(
+    public static IReadOnlyList<(DateTimeOffset Start, DateTimeOffset From, DateTimeOffset To)> Overlapping(
         DateTimeOffset from,
         DateTimeOffset to,
         BucketSize size,

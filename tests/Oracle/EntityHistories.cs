@@ -4,10 +4,10 @@ namespace Pipeline.Oracle;
 /// The events of each object and task, across all users and times. Metrics that count once are decided from the whole
 /// history, and then credited to the first matching event.
 /// </summary>
-sealed record Stories(IReadOnlyList<ObjectStory> Objects, IReadOnlyList<TaskStory> Tasks)
+sealed record EntityHistories(IReadOnlyList<ObjectHistory> Objects, IReadOnlyList<TaskEventHistory> Tasks)
 {
     /// <param name="erased">The anonymized submissions, verdicts and changes that remain of erased events.</param>
-    public static Stories Of(IReadOnlyList<Occurrence> events, IReadOnlyList<Occurrence> erased)
+    public static EntityHistories Of(IReadOnlyList<OracleEvent> events, IReadOnlyList<OracleEvent> erased)
     {
         var ofTasks = events.Where(e => e.Task is not null).ToLookup(e => (e.Project, e.Task));
         var reviews = events
@@ -17,7 +17,7 @@ sealed record Stories(IReadOnlyList<ObjectStory> Objects, IReadOnlyList<TaskStor
             .ToDictionary(
                 g => g.Key,
                 g =>
-                    Reviews.OfEachGeneration(
+                    ReviewHistory.OfEachGeneration(
                         [.. g],
                         [.. ofTasks[g.Key], .. erased.Where(e => (e.Project, e.Task) == g.Key)]
                     )
@@ -28,13 +28,13 @@ sealed record Stories(IReadOnlyList<ObjectStory> Objects, IReadOnlyList<TaskStor
                 .. events
                     .Where(e => e.ObjectId is not null)
                     .GroupBy(e => (e.Project, e.ObjectId))
-                    .Select(g => new ObjectStory([.. g])),
+                    .Select(g => new ObjectHistory([.. g])),
             ],
             [
                 .. events
                     .Where(e => e.TaskId is not null)
                     .GroupBy(e => (e.Project, e.TaskId))
-                    .Select(g => new TaskStory([.. g], reviews[g.Key], times)),
+                    .Select(g => new TaskEventHistory([.. g], reviews[g.Key], times)),
             ]
         );
     }
@@ -43,7 +43,7 @@ sealed record Stories(IReadOnlyList<ObjectStory> Objects, IReadOnlyList<TaskStor
     /// Indexes the histories by a key of their events, such as the user or project. The result for a key includes
     /// everything that can be credited to it.
     /// </summary>
-    public Func<string, Stories> By(Func<Occurrence, string> keyOf)
+    public Func<string, EntityHistories> By(Func<OracleEvent, string> keyOf)
     {
         var objects = Objects
             .SelectMany(o => o.Events.Select(keyOf).Distinct().Select(p => (Owner: p, Story: o)))
@@ -51,44 +51,45 @@ sealed record Stories(IReadOnlyList<ObjectStory> Objects, IReadOnlyList<TaskStor
         var tasks = Tasks
             .SelectMany(t => t.Events.Select(keyOf).Distinct().Select(p => (Owner: p, Story: t)))
             .ToLookup(t => t.Owner, t => t.Story);
-        return name => new Stories([.. objects[name]], [.. tasks[name]]);
+        return name => new EntityHistories([.. objects[name]], [.. tasks[name]]);
     }
 }
 
-sealed class ObjectStory(IReadOnlyList<Occurrence> events)
+sealed class ObjectHistory(IReadOnlyList<OracleEvent> events)
 {
-    public IReadOnlyList<Occurrence> Events => events;
-    public Occurrence? FirstCompletion { get; } = First(events, e => e.IsCompletion);
-    public Occurrence? FirstDelete { get; } = First(events, e => e.Is("annotation", "delete") && e.Succeeded);
-    public Occurrence? FirstSave { get; } = First(events, e => e.Is("annotation", "save") && e.Succeeded);
+    public IReadOnlyList<OracleEvent> Events => events;
+    public OracleEvent? FirstCompletion { get; } = First(events, e => e.IsCompletion);
+    public OracleEvent? FirstDelete { get; } = First(events, e => e.Is("annotation", "delete") && e.Succeeded);
+    public OracleEvent? FirstSave { get; } = First(events, e => e.Is("annotation", "save") && e.Succeeded);
 
-    public bool HasChangeAfter(Occurrence first) => events.Any(e => e.IsChange && e.At > first.At);
+    public bool HasChangeAfter(OracleEvent first) => events.Any(e => e.IsChange && e.At > first.At);
 
-    internal static Occurrence? First(IEnumerable<Occurrence> events, Func<Occurrence, bool> matches) =>
-        events.Where(matches).Order(FirstOrder.Instance).FirstOrDefault();
+    internal static OracleEvent? First(IEnumerable<OracleEvent> events, Func<OracleEvent, bool> matches) =>
+        events.Where(matches).Order(EventOrder.Instance).FirstOrDefault();
 }
 
-sealed class TaskStory(IReadOnlyList<Occurrence> events, List<Reviews> generations, Lazy<TaskTimes> times)
+sealed class TaskEventHistory(IReadOnlyList<OracleEvent> events, List<ReviewHistory> generations, Lazy<TaskTimes> times)
 {
     /// <summary>The tasks that have had this id.</summary>
-    public IReadOnlyList<Reviews> Generations => generations;
+    public IReadOnlyList<ReviewHistory> Generations => generations;
 
-    public IReadOnlyList<Occurrence> Events => events;
+    public IReadOnlyList<OracleEvent> Events => events;
 
     public IReadOnlyList<Attempt> Attempts { get; } =
     [.. events.GroupBy(e => e.SubmissionId).Select(g => new Attempt([.. g]))];
 
     /// <summary>The active seconds of all users in the task, split into annotating and reviewing.</summary>
-    public (long Annotating, long Reviewing) TimesOf(Reviews generation) => times.Value.Of(generation);
+    public (long Annotating, long Reviewing) TimesOf(ReviewHistory generation) => times.Value.Of(generation);
 }
 
 /// <summary>A task's events with the same submission id, or without one.</summary>
-sealed class Attempt(IReadOnlyList<Occurrence> events)
+sealed class Attempt(IReadOnlyList<OracleEvent> events)
 {
-    public Occurrence? FirstSubmit { get; } = ObjectStory.First(events, e => e.Is("task_status", "submit"));
-    public Occurrence? FirstItem { get; } = ObjectStory.First(events, e => e.Is("task_status", "submit", "complete"));
+    public OracleEvent? FirstSubmit { get; } = ObjectHistory.First(events, e => e.Is("task_status", "submit"));
+    public OracleEvent? FirstItem { get; } =
+        ObjectHistory.First(events, e => e.Is("task_status", "submit", "complete"));
 
-    public bool PassedAtFirst =>
+    public bool IsFirstPass =>
         events.Count(e => e.Is("task_status", "submit")) == 1
         && !events.Any(e => e.Is("task_status", "modify", "resubmit") && e.At > FirstSubmit!.At);
 }

@@ -7,14 +7,14 @@ namespace Pipeline.Oracle;
 /// Creates the events of one user in one project on the hand-made day. By default, each is received one second after it
 /// occurs.
 /// </summary>
-sealed class Desk(string user, string project, string? tool = null, string? batchTool = null)
+sealed class EventFactory(string user, string project, string? tool = null, string? batchTool = null)
 {
     public const string Date = "2024-05-06";
 
     /// <summary>Event ids increase in the order of creation.</summary>
     static int s_written;
 
-    public TraceEvent Annotates(
+    public TraceEvent Annotation(
         string at,
         string type,
         decimal ms,
@@ -60,14 +60,15 @@ sealed class Desk(string user, string project, string? tool = null, string? batc
             }
         );
 
-    public TraceEvent Clicks(string at) => Write(at, "user_interaction", new JsonObject { ["action"] = "click" });
+    public TraceEvent Click(string at) => Write(at, "user_interaction", new JsonObject { ["action"] = "click" });
 
-    public TraceEvent Shows(string at, decimal? fps) => Write(at, "performance", new JsonObject { ["fps"] = fps });
+    public TraceEvent Performance(string at, decimal? fps) =>
+        Write(at, "performance", new JsonObject { ["fps"] = fps });
 
-    public TraceEvent Fails(string at) =>
+    public TraceEvent Error(string at) =>
         Write(at, "error", new JsonObject { ["type"] = "network", ["message"] = "no answer" });
 
-    public TraceEvent Computes(string at) => Write(at, "backend_computation", []);
+    public TraceEvent Computation(string at) => Write(at, "backend_computation", []);
 
     /// <param name="at">A time of day, or a date and a time.</param>
     TraceEvent Write(string at, string type, JsonObject fields, string? with = null)
@@ -94,7 +95,7 @@ sealed class Desk(string user, string project, string? tool = null, string? batc
     }
 }
 
-static class Sending
+static class TraceEventExtensions
 {
     public static TraceEvent Received(this TraceEvent e, string at, string? sent = null) =>
         e with
@@ -104,5 +105,5 @@ static class Sending
         };
 
     static DateTimeOffset OnDay(string time) =>
-        DateTimeOffset.Parse($"{Desk.Date}T{time}Z", CultureInfo.InvariantCulture);
+        DateTimeOffset.Parse($"{EventFactory.Date}T{time}Z", CultureInfo.InvariantCulture);
 }

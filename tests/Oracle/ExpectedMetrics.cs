@@ -7,7 +7,7 @@ namespace Pipeline.Oracle;
 /// docs/reference/work-metrics.md in Pascal case, and its default is the value for no events. Null means that there is
 /// no data, or that the metric is unavailable with a filter by tool or annotation type.
 /// </summary>
-public sealed record Figures
+public sealed record ExpectedMetrics
 {
     public long? ActiveTimeS { get; init; } = 0;
     public long? SessionTimeS { get; init; } = 0;
@@ -73,7 +73,7 @@ public sealed record Figures
     /// The values as <c>events/stats</c> returns them. For older clients, it returns 0 instead of null for two metrics
     /// when there is no data.
     /// </summary>
-    public Figures ForOlderClients() =>
+    public ExpectedMetrics ForOlderClients() =>
         this with
         {
             AvgAnnotationTime = AvgAnnotationTime ?? 0,
@@ -86,5 +86,5 @@ public sealed record Figures
     /// Returns a line for each metric that is missing or different in the product's response. See <see
     /// cref="JsonNames"/>.
     /// </summary>
-    public IEnumerable<string> DifferencesTo(JsonElement response) => JsonNames.Differences(ByJsonName(), response);
+    public IEnumerable<string> DifferencesFrom(JsonElement response) => JsonNames.Differences(ByJsonName(), response);
 }

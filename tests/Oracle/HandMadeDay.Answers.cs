@@ -6,7 +6,7 @@ namespace Pipeline.Oracle;
 /// </summary>
 public static partial class HandMadeDay
 {
-    public static Figures AnnaInAlpha =>
+    public static ExpectedMetrics AnnaInAlpha =>
         new()
         {
             // Active: 0–17, 28–45, 225, 406–408 (407 between 406 and 408), 1083–1084: 18 + 18 + 1 + 3 + 2 = 42 slots.
@@ -63,7 +63,7 @@ public static partial class HandMadeDay
             Events = 19,
         };
 
-    public static Figures BoInAlpha =>
+    public static ExpectedMetrics BoInAlpha =>
         new()
         {
             // Active: 1–2, 59–90, 1079–1101 (the longest gap, 79 to 87, is 80 s): 2 + 32 + 23 = 57 slots.
@@ -118,7 +118,7 @@ public static partial class HandMadeDay
     /// <summary>
     /// Both users in alpha. Totals are the sums of the two above, and rates are ratios of those sums.
     /// </summary>
-    public static Figures Alpha =>
+    public static ExpectedMetrics Alpha =>
         new()
         {
             ActiveTimeS = 420 + 570,
@@ -167,7 +167,7 @@ public static partial class HandMadeDay
             Events = 38,
         };
 
-    public static Figures Beta =>
+    public static ExpectedMetrics Beta =>
         new()
         {
             // Anna's active: 17–18, 719–720: 4 slots; bo's: 1797–1800, 5399: 5 slots; 5400 starts on the next day.
@@ -210,7 +210,7 @@ public static partial class HandMadeDay
         };
 
     /// <summary>Anna in both projects. Her time is the union of the slots of both.</summary>
-    public static Figures Anna =>
+    public static ExpectedMetrics Anna =>
         new()
         {
             // Beta's slot 18 bridges 17 and 28. Active: 0–45, 225, 406–408, 719–720, 1083–1084: 46 + 1 + 3 + 2 + 2 = 54
@@ -266,7 +266,7 @@ public static partial class HandMadeDay
         };
 
     /// <summary>Bo in both projects. His slots in the two are far apart, so the times are plain sums.</summary>
-    public static Figures Bo =>
+    public static ExpectedMetrics Bo =>
         new()
         {
             ActiveTimeS = 570 + 50,

@@ -7,7 +7,7 @@ namespace Pipeline.Oracle;
 public static partial class HandMadeDay
 {
     /// <summary>The tool <c>wand</c> in alpha: bo creates and saves o4, and anna modifies it.</summary>
-    public static Figures AlphaByWand =>
+    public static ExpectedMetrics AlphaByWand =>
         WithoutTime with
         {
             TotalAnnotations = 3,
@@ -28,7 +28,7 @@ public static partial class HandMadeDay
         };
 
     /// <summary>Polygons in alpha: anna's completion without an object, and the three events of o4.</summary>
-    public static Figures AlphaPolygons =>
+    public static ExpectedMetrics AlphaPolygons =>
         WithoutTime with
         {
             TotalAnnotations = 4,
@@ -50,7 +50,7 @@ public static partial class HandMadeDay
         };
 
     /// <summary>The tool <c>pen</c> in beta, which only the metadata of anna's batches specifies.</summary>
-    public static Figures BetaByPen =>
+    public static ExpectedMetrics BetaByPen =>
         WithoutTime with
         {
             TotalAnnotations = 3,
@@ -72,7 +72,7 @@ public static partial class HandMadeDay
             Events = 4,
         };
 
-    static Figures WithoutTime =>
+    static ExpectedMetrics WithoutTime =>
         new()
         {
             ActiveTimeS = null,

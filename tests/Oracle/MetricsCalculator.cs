@@ -5,32 +5,37 @@ namespace Pipeline.Oracle;
 /// <summary>
 /// Computes the metrics of one query for any window, following the tables of docs/reference/work-metrics.md.
 /// </summary>
-public sealed class Reckoning
+public sealed class MetricsCalculator
 {
     const int ActiveSMin = 60;
 
-    readonly IReadOnlyList<Occurrence> _all;
-    readonly Stories _histories;
-    readonly Question _query;
+    readonly IReadOnlyList<OracleEvent> _all;
+    readonly EntityHistories _histories;
+    readonly OracleQuery _query;
     readonly Lazy<UserTimes> _times;
 
-    internal Reckoning(IReadOnlyList<Occurrence> all, Stories histories, Question query)
+    internal MetricsCalculator(IReadOnlyList<OracleEvent> all, EntityHistories histories, OracleQuery query)
     {
         (_all, _histories, _query) = (all, histories, query);
-        _times = new(() => new UserTimes(all.Where(query.HasPlaceOf), query.GapS));
+        _times = new(() => new UserTimes(all.Where(query.MatchesUserAndProject), query.GapS));
     }
 
-    public Figures In(Window window)
+    public ExpectedMetrics In(Window window)
     {
         var events = EventsIn(window);
-        var metrics = _query.OffersTime ? TimeIn(window) : NoTime;
-        return AddRates(AddPerformanceMetrics(AddReviewMetrics(AddOncePerEntityMetrics(AddPerEventMetrics(metrics, events), events, window), window), events));
+        var metrics = _query.IncludesTime ? TimeIn(window) : NoTime;
+        return AddRates(
+            AddPerformanceMetrics(
+                AddReviewMetrics(AddOncePerEntityMetrics(AddPerEventMetrics(metrics, events), events, window), window),
+                events
+            )
+        );
     }
 
     /// <summary>
     /// Only the per-event metrics, without time metrics and without those that count once per object or task.
     /// </summary>
-    internal Figures WorkIn(Window window) => AddPerEventMetrics(new Figures(), EventsIn(window));
+    internal ExpectedMetrics WorkIn(Window window) => AddPerEventMetrics(new ExpectedMetrics(), EventsIn(window));
 
     /// <summary>
     /// Returns every bucket of the window, including empty ones. An open window starts at the first event or occupied
@@ -46,7 +51,7 @@ public sealed class Reckoning
         var end = window.To ?? Times.At(((span.Last / Times.QuarterUs) + 1) * Times.QuarterUs);
         return
         [
-            .. from bucket in Buckets.Touching(start, end, size, zone)
+            .. from bucket in Buckets.Overlapping(start, end, size, zone)
             let part = new Window(bucket.From, bucket.To)
             select new Bucket(bucket.Start, part, In(part)),
         ];
@@ -57,16 +62,16 @@ public sealed class Reckoning
     {
         get
         {
-            var times = _all.Where(_query.HasPlaceOf).Select(e => e.At).ToList();
+            var times = _all.Where(_query.MatchesUserAndProject).Select(e => e.At).ToList();
             if (_times.Value.Span is { } slots)
                 times.AddRange([slots.First, slots.Last]);
             return times.Count == 0 ? null : (times.Min(), times.Max());
         }
     }
 
-    List<Occurrence> EventsIn(Window window) => [.. _all.Where(e => IsCounted(e, window))];
+    List<OracleEvent> EventsIn(Window window) => [.. _all.Where(e => IsCounted(e, window))];
 
-    static Figures NoTime { get; } =
+    static ExpectedMetrics NoTime { get; } =
         new()
         {
             ActiveTimeS = null,
@@ -79,13 +84,13 @@ public sealed class Reckoning
             ReviewsTimed = null,
         };
 
-    bool IsCounted(Occurrence? e, Window window) =>
-        e is { IsErased: false } && _query.Covers(e) && window.Holds(e.At);
+    bool IsCounted(OracleEvent? e, Window window) =>
+        e is { IsErased: false } && _query.Covers(e) && window.Contains(e.At);
 
-    Figures TimeIn(Window window)
+    ExpectedMetrics TimeIn(Window window)
     {
         var (active, session) = (_times.Value.ActiveS(window), _times.Value.SessionS(window));
-        return new Figures
+        return new ExpectedMetrics
         {
             ActiveTimeS = active,
             SessionTimeS = session,
@@ -97,7 +102,7 @@ public sealed class Reckoning
     }
 
     /// <summary>Adds the metrics to which each event contributes independently.</summary>
-    static Figures AddPerEventMetrics(Figures metrics, List<Occurrence> events)
+    static ExpectedMetrics AddPerEventMetrics(ExpectedMetrics metrics, List<OracleEvent> events)
     {
         var annotations = events.Where(e => e.IsAnnotation).ToList();
         var saves = events.Where(e => e.Is("annotation", "save") || e.Is("tool_efficiency", "save")).ToList();
@@ -122,9 +127,9 @@ public sealed class Reckoning
     }
 
     /// <summary>Adds the metrics that count an object or task once, if its first event matches the query.</summary>
-    Figures AddOncePerEntityMetrics(Figures metrics, List<Occurrence> events, Window window)
+    ExpectedMetrics AddOncePerEntityMetrics(ExpectedMetrics metrics, List<OracleEvent> events, Window window)
     {
-        bool Counts(Occurrence? first) => IsCounted(first, window);
+        bool Counts(OracleEvent? first) => IsCounted(first, window);
         var withoutObject = events.Where(e => e.IsAnnotation && e.ObjectId is null && e.Succeeded).ToList();
         var completed = _histories.Objects.Where(o => Counts(o.FirstCompletion)).ToList();
         var assisted = completed.Where(o => o.FirstCompletion!.Source == "model").ToList();
@@ -141,12 +146,12 @@ public sealed class Reckoning
             ReworkRate = Ratio(saved.Count(o => o.HasChangeAfter(o.FirstSave!)), saved.Count),
             AssistRate = Ratio(assisted.Count, completed.Count(o => o.FirstCompletion!.Source is not null)),
             AssistEditRate = Ratio(assisted.Count(o => o.HasChangeAfter(o.FirstCompletion!)), assisted.Count),
-            FirstPassRate = Ratio(submitted.Count(t => t.PassedAtFirst), submitted.Count),
+            FirstPassRate = Ratio(submitted.Count(t => t.IsFirstPass), submitted.Count),
             Items = _histories.Tasks.SelectMany(t => t.Attempts).Count(a => Counts(a.FirstItem)),
         };
     }
 
-    static Figures AddPerformanceMetrics(Figures metrics, List<Occurrence> events)
+    static ExpectedMetrics AddPerformanceMetrics(ExpectedMetrics metrics, List<OracleEvent> events)
     {
         List<decimal> Durations(string action) =>
             [
@@ -173,7 +178,7 @@ public sealed class Reckoning
     }
 
     /// <summary>Adds task times and verdicts. A verdict counts both for the submission and for the reviewer.</summary>
-    Figures AddReviewMetrics(Figures metrics, Window window)
+    ExpectedMetrics AddReviewMetrics(ExpectedMetrics metrics, Window window)
     {
         var tasks = _histories.Tasks.SelectMany(t => t.Generations).ToList();
         var judged = tasks
@@ -200,7 +205,7 @@ public sealed class Reckoning
             ReviewsFixed = Given("fixed"),
             ReviewsReturned = Given("returned"),
         };
-        if (!_query.OffersTime)
+        if (!_query.IncludesTime)
             return metrics;
         var times = _histories
             .Tasks.SelectMany(t =>
@@ -223,7 +228,7 @@ public sealed class Reckoning
     }
 
     /// <summary>Adds the rates per hour and the time per item.</summary>
-    static Figures AddRates(Figures f) =>
+    static ExpectedMetrics AddRates(ExpectedMetrics f) =>
         f with
         {
             AnnotationsPerHour = PerHour(f.AnnotationsCompleted, f.ActiveTimeS),

@@ -21,20 +21,20 @@ public sealed class MetricsOracle
     const int GapSMin = 30,
         GapSMax = 600;
 
-    readonly List<Occurrence> _events;
-    readonly Stories _histories;
+    readonly List<OracleEvent> _events;
+    readonly EntityHistories _histories;
 
     // A query for one user or project scans only the relevant events, so that a test can query every user and project
     // of a real trace.
-    readonly ILookup<string, Occurrence> _ofUser,
+    readonly ILookup<string, OracleEvent> _ofUser,
         _ofProject;
-    readonly Func<string, Stories> _historiesOfUser,
+    readonly Func<string, EntityHistories> _historiesOfUser,
         _historiesOfProject;
 
-    MetricsOracle(IEnumerable<Occurrence> events, IEnumerable<Occurrence> erased)
+    MetricsOracle(IEnumerable<OracleEvent> events, IEnumerable<OracleEvent> erased)
     {
         _events = [.. events];
-        _histories = Stories.Of(_events, [.. erased]);
+        _histories = EntityHistories.Of(_events, [.. erased]);
         (_ofUser, _historiesOfUser) = (_events.ToLookup(e => e.User), _histories.By(e => e.User));
         (_ofProject, _historiesOfProject) = (_events.ToLookup(e => e.Project), _histories.By(e => e.Project));
     }
@@ -50,11 +50,11 @@ public sealed class MetricsOracle
         params IEnumerable<TraceEvent>[] erasures
     ) =>
         new(
-            events.Where(e => e.Tenant == tenant).Select(Occurrence.Read).DistinctBy(e => e.Id),
+            events.Where(e => e.Tenant == tenant).Select(OracleEvent.Read).DistinctBy(e => e.Id),
             erasures
                 .SelectMany((erased, i) => erased.Select(e => (Event: e, Erasure: i)))
                 .Where(e => e.Event.Tenant == tenant)
-                .Select(e => Occurrence.Read(e.Event) with { IsErased = true, Erasure = e.Erasure })
+                .Select(e => OracleEvent.Read(e.Event) with { IsErased = true, Erasure = e.Erasure })
                 .DistinctBy(e => e.Id)
                 .Where(e =>
                     e.Is("task_status", "create", "assign", "complete", "submit", "skip", "mark_valid", "mark_invalid")
@@ -77,28 +77,29 @@ public sealed class MetricsOracle
     public IReadOnlyList<string> AnnotationTypes =>
         InByteOrder(_events.Where(e => e.AnnotationType is not null).Select(e => e.AnnotationType!));
 
-    public Figures Ask(Question query) => Reckon(query).In(query.Window);
+    public ExpectedMetrics Query(OracleQuery query) => CreateCalculator(query).In(query.Window);
 
     /// <summary>The metrics of a user. The query can restrict the window, the projects and so on.</summary>
-    public Figures User(string user, Question? query = null) =>
-        Ask((query ?? new Question()) with { User = user });
+    public ExpectedMetrics User(string user, OracleQuery? query = null) =>
+        Query((query ?? new OracleQuery()) with { User = user });
 
     /// <summary>The metrics of a project: the sum over its users, counting only their time in that project.</summary>
-    public Figures Project(string project, Question? query = null) =>
-        Ask((query ?? new Question()) with { Projects = [project] });
+    public ExpectedMetrics Project(string project, OracleQuery? query = null) =>
+        Query((query ?? new OracleQuery()) with { Projects = [project] });
 
     /// <summary>The result of the query for each bucket.</summary>
-    public IReadOnlyList<Bucket> Series(Question query, BucketSize size, TimeZoneInfo zone) =>
-        Reckon(query).Series(query.Window, size, zone);
+    public IReadOnlyList<Bucket> Series(OracleQuery query, BucketSize size, TimeZoneInfo zone) =>
+        CreateCalculator(query).Series(query.Window, size, zone);
 
     /// <summary>The projects in which the user has an annotation event in the window, in byte order.</summary>
     public IReadOnlyList<ProjectRow> ProjectsOf(string user, Window? window = null) =>
         [
             .. from project in InByteOrder(_ofUser[user].Select(e => e.Project))
-            let metrics = Reckon(new Question { User = user, Projects = [project] }).WorkIn(window ?? Window.Open)
+            let metrics = CreateCalculator(new OracleQuery { User = user, Projects = [project] })
+                .WorkIn(window ?? Window.Open)
             where metrics.TotalAnnotations > 0
             let last = _ofUser[user]
-                .Where(e => e.Project == project && e.IsAnnotation && (window ?? Window.Open).Holds(e.At))
+                .Where(e => e.Project == project && e.IsAnnotation && (window ?? Window.Open).Contains(e.At))
                 .Max(e => e.At)
             select new ProjectRow(
                 project,
@@ -115,10 +116,10 @@ public sealed class MetricsOracle
     /// <summary>
     /// The rows that add up to a project: users with an event in the window, or with session time in it, in byte order.
     /// </summary>
-    public IReadOnlyList<(string User, Figures Figures)> UsersOf(string project, Question? query = null) =>
+    public IReadOnlyList<(string User, ExpectedMetrics Figures)> UsersOf(string project, OracleQuery? query = null) =>
         [
             .. from user in MembersOf(project)
-            let metrics = Ask((query ?? new Question()) with { User = user, Projects = [project] })
+            let metrics = Query((query ?? new OracleQuery()) with { User = user, Projects = [project] })
             where metrics.Events > 0 || metrics.SessionTimeS > 0
             select (user, metrics),
         ];
@@ -148,7 +149,7 @@ public sealed class MetricsOracle
             .. from task in _histories.Tasks
             where task.Events[0].Project == project
             from submission in task.Generations.SelectMany(g => g.Submissions)
-            where submission.Verdict is not null && window.Holds(submission.Verdict.At)
+            where submission.Verdict is not null && window.Contains(submission.Verdict.At)
             select (submission.Verdict!.At - submission.Event.At) / 1e6,
         ];
 
@@ -175,15 +176,15 @@ public sealed class MetricsOracle
     }
 
     /// <summary>Prepares a query for evaluation over many windows. The query's own window is ignored.</summary>
-    public Reckoning Reckon(Question query)
+    public MetricsCalculator CreateCalculator(OracleQuery query)
     {
         if (query.GapS is < GapSMin or > GapSMax)
             throw new ArgumentOutOfRangeException(nameof(query), query.GapS, "The gap limit is 30 to 600 s.");
         if (query.User is { } user)
-            return new Reckoning([.. _ofUser[user]], _historiesOfUser(user), query);
+            return new MetricsCalculator([.. _ofUser[user]], _historiesOfUser(user), query);
         if (query.Projects is { Count: 1 } one)
-            return new Reckoning([.. _ofProject[one.Single()]], _historiesOfProject(one.Single()), query);
-        return new Reckoning(_events, _histories, query);
+            return new MetricsCalculator([.. _ofProject[one.Single()]], _historiesOfProject(one.Single()), query);
+        return new MetricsCalculator(_events, _histories, query);
     }
 
     static List<string> InByteOrder(IEnumerable<string> names) =>

@@ -4,7 +4,7 @@ using System.Text.Json;
 namespace Pipeline.Oracle;
 
 /// <summary>A parsed event, with its time corrected for clock skew.</summary>
-sealed record Occurrence
+sealed record OracleEvent
 {
     const long AheadToleratedUs = 5 * Times.SecondUs,
         BehindToleratedUs = 300 * Times.SecondUs,
@@ -83,7 +83,7 @@ sealed record Occurrence
 
     public bool Is(string type, params ReadOnlySpan<string> actions) => Type == type && actions.Contains(Action);
 
-    public static Occurrence Read(TraceEvent e)
+    public static OracleEvent Read(TraceEvent e)
     {
         using var json = JsonDocument.Parse(e.Bytes);
         var root = json.RootElement;
@@ -100,8 +100,9 @@ sealed record Occurrence
         var duration = TypesWithDuration.Contains(type) && !isUnknown ? Number(fields, "duration") : null;
         var id = Text(root, "event_id") is { } named
             ? Guid.Parse(named)
-            : e.DerivedId ?? throw new ArgumentException("The event has neither an event_id nor a DerivedId.", nameof(e));
-        return new Occurrence
+            : e.DerivedId
+                ?? throw new ArgumentException("The event has neither an event_id nor a DerivedId.", nameof(e));
+        return new OracleEvent
         {
             Id = id.ToString("D"),
             Type = type,
@@ -127,9 +128,12 @@ sealed record Occurrence
             IsWithoutIdle = type == "annotation" && Number(fields, "idleMs") is not null,
             Succeeded = fields.TryGetProperty("success", out var success) && success.ValueKind == JsonValueKind.True,
             DurationUs =
-                duration is { } d && IsInRange(d, e.DurationMsMax) ? (long)decimal.Floor((Exact(d) * 1000) + 0.5m) : null,
+                duration is { } d && IsInRange(d, e.DurationMsMax)
+                    ? (long)decimal.Floor((Exact(d) * 1000) + 0.5m)
+                    : null,
             IsOutlier = duration is { } o && !IsInRange(o, e.DurationMsMax),
-            Fps = type == "performance" && Number(fields, "fps") is { } fps && IsInRange(fps, FpsMax) ? Exact(fps) : null,
+            Fps =
+                type == "performance" && Number(fields, "fps") is { } fps && IsInRange(fps, FpsMax) ? Exact(fps) : null,
         };
     }
 
@@ -169,7 +173,8 @@ sealed record Occurrence
     /// <summary>
     /// The contract allows any float64, so the range is checked as a double. Only values in range must be exact.
     /// </summary>
-    static bool IsInRange(JsonElement number, double max) => number.GetDouble() is var value && value >= 0 && value <= max;
+    static bool IsInRange(JsonElement number, double max) =>
+        number.GetDouble() is var value && value >= 0 && value <= max;
 
     static decimal Exact(JsonElement number) =>
         number.TryGetDecimal(out var value) ? value : (decimal)number.GetDouble();
@@ -184,11 +189,11 @@ sealed record Occurrence
 }
 
 /// <summary>The order that decides which of several events is the first.</summary>
-sealed class FirstOrder : IComparer<Occurrence>
+sealed class EventOrder : IComparer<OracleEvent>
 {
-    public static readonly FirstOrder Instance = new();
+    public static readonly EventOrder Instance = new();
 
-    public int Compare(Occurrence? x, Occurrence? y)
+    public int Compare(OracleEvent? x, OracleEvent? y)
     {
         var byTime = x!.At.CompareTo(y!.At);
         var byUser = Encoding.UTF8.GetBytes(x.User).AsSpan().SequenceCompareTo(Encoding.UTF8.GetBytes(y.User));

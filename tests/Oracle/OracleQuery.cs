@@ -4,7 +4,7 @@ namespace Pipeline.Oracle;
 /// A query for metrics. One user with all projects gives the user's metrics, and one project with all users gives the
 /// project's.
 /// </summary>
-public sealed record Question
+public sealed record OracleQuery
 {
     /// <summary>Null selects all users.</summary>
     public string? User { get; init; }
@@ -26,16 +26,16 @@ public sealed record Question
     public string? AnnotationType { get; init; }
 
     /// <summary>Time metrics are unavailable with a filter by tool or annotation type.</summary>
-    internal bool OffersTime => Tool is null && AnnotationType is null;
+    internal bool IncludesTime => Tool is null && AnnotationType is null;
 
     /// <summary>
     /// Whether the event matches the user and projects, regardless of its time, tool and annotation type.
     /// </summary>
-    internal bool HasPlaceOf(Occurrence e) =>
+    internal bool MatchesUserAndProject(OracleEvent e) =>
         (User is null || e.User == User) && (Projects is null || Projects.Contains(e.Project));
 
-    internal bool Covers(Occurrence e) =>
-        HasPlaceOf(e)
+    internal bool Covers(OracleEvent e) =>
+        MatchesUserAndProject(e)
         && (Tool is null || e.Tool == Tool)
         && (AnnotationType is null || e.AnnotationType == AnnotationType);
 }

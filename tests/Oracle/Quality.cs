@@ -24,13 +24,13 @@ public sealed record Quality
     /// Returns a line for each metric that is missing or different in the product's response. See <see
     /// cref="JsonNames"/>.
     /// </summary>
-    public IEnumerable<string> DifferencesTo(JsonElement response) => JsonNames.Differences(ByJsonName(), response);
+    public IEnumerable<string> DifferencesFrom(JsonElement response) => JsonNames.Differences(ByJsonName(), response);
 
     const long LateUs = 5 * 60 * Times.SecondUs;
 
-    internal static Quality Of(IReadOnlyList<Occurrence> events, UserTimes times, Window window)
+    internal static Quality Of(IReadOnlyList<OracleEvent> events, UserTimes times, Window window)
     {
-        var received = events.Where(e => window.Holds(e.ReceivedAt)).ToList();
+        var received = events.Where(e => window.Contains(e.ReceivedAt)).ToList();
         var late = received.Count(e => e.ReceivedAt - e.At > LateUs);
         var deliveries = received
             .Where(e => e.SentAt is not null)

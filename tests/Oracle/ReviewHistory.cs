@@ -1,46 +1,46 @@
 namespace Pipeline.Oracle;
 
 /// <summary>A submission, and the verdict that counts for it.</summary>
-sealed class Submission(Occurrence e, Submission? of)
+sealed class Submission(OracleEvent e, Submission? of)
 {
-    public Occurrence Event => e;
+    public OracleEvent Event => e;
 
     /// <summary>The submission by another user that this one corrects.</summary>
     public Submission? Correction => of;
 
-    public Occurrence? Verdict { get; set; }
+    public OracleEvent? Verdict { get; set; }
 
     /// <summary>Whether somebody else submitted or fixed the same work between this submission and its verdict.</summary>
     public bool IsRedone { get; set; }
 }
 
 /// <summary>The review history of one task, derived from its task_status events in order.</summary>
-sealed class Reviews
+sealed class ReviewHistory
 {
     /// <summary>Stands for a missing submission id.</summary>
     const string NoId = "";
 
-    readonly IReadOnlyList<Occurrence> _all;
+    readonly IReadOnlyList<OracleEvent> _all;
 
     // Each of these is by submission id.
     readonly Dictionary<string, List<Submission>> _submissions = [];
     readonly Dictionary<string, string> _states = [];
-    readonly Dictionary<string, Occurrence> _verdicts = [];
+    readonly Dictionary<string, OracleEvent> _verdicts = [];
 
     readonly HashSet<string> _annotators = [];
     readonly HashSet<Submission> _fixed = [];
 
     /// <summary>Submissions, verdicts and reopenings, with the submitter of the work that each leaves under review.</summary>
-    readonly List<(Occurrence Event, string? Submitter)> _handovers = [];
+    readonly List<(OracleEvent Event, string? Submitter)> _handovers = [];
 
     /// <summary>Verdicts after which another submission still had none.</summary>
-    readonly HashSet<Occurrence> _withOthersWaiting = [];
+    readonly HashSet<OracleEvent> _withOthersWaiting = [];
 
     bool _isReopened;
 
     /// <param name="status">The task's task_status events in order, including anonymized erased ones.</param>
     /// <param name="all">All events of the task.</param>
-    Reviews(IEnumerable<Occurrence> status, IReadOnlyList<Occurrence> all, long? deletedAt)
+    ReviewHistory(IEnumerable<OracleEvent> status, IReadOnlyList<OracleEvent> all, long? deletedAt)
     {
         _all = all;
         var state = "";
@@ -53,15 +53,18 @@ sealed class Reviews
 
     public List<Submission> Submissions { get; } = [];
 
-    public List<Occurrence> Skips { get; } = [];
+    public List<OracleEvent> Skips { get; } = [];
 
     /// <summary>Each change of the state.</summary>
     public List<(long At, string State)> States { get; } = [];
 
     /// <summary>The tasks that have had one id, oldest first.</summary>
-    public static List<Reviews> OfEachGeneration(IReadOnlyList<Occurrence> status, IReadOnlyList<Occurrence> all)
+    public static List<ReviewHistory> OfEachGeneration(
+        IReadOnlyList<OracleEvent> status,
+        IReadOnlyList<OracleEvent> all
+    )
     {
-        bool HasSuccessor(Occurrence delete) =>
+        bool HasSuccessor(OracleEvent delete) =>
             status.Any(c =>
                 c.IsReset
                 && c.ReceivedAt > delete.ReceivedAt
@@ -71,13 +74,13 @@ sealed class Reviews
         var rest = status
             .Where(e => e.Action != "delete" || !HasSuccessor(e))
             .OrderBy(e => (e.At, e.Action == "delete", e.Action == "reopen", IsVerdict(e), !e.IsReset))
-            .ThenBy(e => e, FirstOrder.Instance)
+            .ThenBy(e => e, EventOrder.Instance)
             .ToList();
-        var generations = new List<Reviews>();
+        var generations = new List<ReviewHistory>();
         while ((rest = [.. rest.SkipWhile(e => e.Action == "delete")]).Count > 0)
         {
             var count = 1 + rest.Skip(1).TakeWhile(e => e.Action != "delete" && !e.IsReset).Count();
-            generations.Add(new Reviews(rest[..count], all, rest.ElementAtOrDefault(count)?.At));
+            generations.Add(new ReviewHistory(rest[..count], all, rest.ElementAtOrDefault(count)?.At));
             rest = rest[count..];
         }
         return generations;
@@ -105,7 +108,7 @@ sealed class Reviews
         && (e.Action != "mark_invalid" || e.User == user || _withOthersWaiting.Contains(e));
 
     /// <returns>The task's state after the event.</returns>
-    string After(Occurrence e, string state)
+    string After(OracleEvent e, string state)
     {
         switch (e.Action)
         {
@@ -113,7 +116,10 @@ sealed class Reviews
                 return "to do";
             case "pause" when state is "returned" or "skipped":
                 return state;
-            case "start" or "pause" or "resume" or "modify" when !IsSubmittedOrAccepted(state) && !IsSubmittedOrAccepted(StateOf(NoId)):
+            case "start"
+            or "pause"
+            or "resume"
+            or "modify" when !IsSubmittedOrAccepted(state) && !IsSubmittedOrAccepted(StateOf(NoId)):
                 return Set(NoId, "in work");
             case "prefill" when !IsSubmittedOrAccepted(state):
                 return "submitted";
@@ -134,7 +140,7 @@ sealed class Reviews
     }
 
     /// <returns>Null if the event doesn't count.</returns>
-    string? AfterWork(Occurrence e, string id)
+    string? AfterWork(OracleEvent e, string id)
     {
         var own = SubmissionsOf(id);
         var last = own.LastOrDefault();
@@ -181,7 +187,7 @@ sealed class Reviews
     }
 
     /// <summary>The submission id that the event applies to. A new id may take over work that has none.</summary>
-    string IdOf(Occurrence e)
+    string IdOf(OracleEvent e)
     {
         var withoutId = SubmissionsOf(NoId).LastOrDefault();
         if (e.SubmissionId is not { } id)
@@ -215,8 +221,8 @@ sealed class Reviews
 
     static bool IsSubmittedOrAccepted(string? state) => state is "submitted" or "accepted";
 
-    static bool IsChange(Occurrence e, long after, long until) =>
+    static bool IsChange(OracleEvent e, long after, long until) =>
         e.Is("annotation", "create", "complete", "update", "modify", "delete") && e.At > after && e.At <= until;
 
-    static bool IsVerdict(Occurrence e) => e.Is("task_status", "mark_valid", "mark_invalid");
+    static bool IsVerdict(OracleEvent e) => e.Is("task_status", "mark_valid", "mark_invalid");
 }

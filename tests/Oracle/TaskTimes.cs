@@ -10,11 +10,11 @@ sealed class TaskTimes
         ReachUs = 8 * 3600 * Oracle.Times.SecondUs;
     const int GapS = 100;
 
-    readonly Dictionary<Reviews, (long Annotating, long Reviewing)> _times = [];
+    readonly Dictionary<ReviewHistory, (long Annotating, long Reviewing)> _times = [];
 
     public TaskTimes(
-        IEnumerable<Occurrence> events,
-        IReadOnlyDictionary<(string Project, string? Task), List<Reviews>> reviews
+        IEnumerable<OracleEvent> events,
+        IReadOnlyDictionary<(string Project, string? Task), List<ReviewHistory>> reviews
     )
     {
         foreach (var person in events.Where(e => e.IsWork).GroupBy(e => (e.User, e.Project)))
@@ -47,5 +47,5 @@ sealed class TaskTimes
         }
     }
 
-    public (long Annotating, long Reviewing) Of(Reviews task) => _times.GetValueOrDefault(task);
+    public (long Annotating, long Reviewing) Of(ReviewHistory task) => _times.GetValueOrDefault(task);
 }

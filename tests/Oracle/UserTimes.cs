@@ -3,7 +3,7 @@ namespace Pipeline.Oracle;
 /// <summary>
 /// The 10-second slots of each user in the given events. A user's projects are merged before gaps are filled.
 /// </summary>
-sealed class UserTimes(IEnumerable<Occurrence> events, int gapS)
+sealed class UserTimes(IEnumerable<OracleEvent> events, int gapS)
 {
     const long SlotUs = 10 * Times.SecondUs;
     const int SlotS = 10,
@@ -36,7 +36,7 @@ sealed class UserTimes(IEnumerable<Occurrence> events, int gapS)
     public (long First, long Last)? Span =>
         _users.Count == 0 ? null : (_users.Min(u => u.Session[0]) * SlotUs, _users.Max(u => u.Session[^1]) * SlotUs);
 
-    static Slots Of(List<Occurrence> events, int gapS)
+    static Slots Of(List<OracleEvent> events, int gapS)
     {
         var session = Filled(Occupied(events), SessionGapS);
         return new Slots(
@@ -47,7 +47,7 @@ sealed class UserTimes(IEnumerable<Occurrence> events, int gapS)
         );
     }
 
-    internal static HashSet<long> Occupied(IEnumerable<Occurrence> events)
+    internal static HashSet<long> Occupied(IEnumerable<OracleEvent> events)
     {
         var slots = new HashSet<long>();
         foreach (var e in events)
@@ -93,5 +93,5 @@ sealed class UserTimes(IEnumerable<Occurrence> events, int gapS)
             ? at
             : ~Array.BinarySearch(slots, Times.Us(time) / SlotUs);
 
-    static bool Starts(long slot, Window window) => window.Holds(slot * SlotUs);
+    static bool Starts(long slot, Window window) => window.Contains(slot * SlotUs);
 }

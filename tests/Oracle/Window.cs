@@ -12,7 +12,7 @@ public sealed record Window(DateTimeOffset? From, DateTimeOffset? To)
     /// <summary>From two times such as <c>2024-05-06T09:15:00Z</c>.</summary>
     public static Window Of(string from, string to) => new(Times.At(Times.Parse(from)), Times.At(Times.Parse(to)));
 
-    internal bool Holds(long us) =>
+    internal bool Contains(long us) =>
         (From is null || us >= Times.Us(From.Value)) && (To is null || us < Times.Us(To.Value));
 
     static DateTimeOffset? OnGrid(DateTimeOffset? time) =>

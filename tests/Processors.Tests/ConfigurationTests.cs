@@ -249,7 +249,7 @@ public sealed class ConfigurationTests
         settings["Pipeline__Kafka__BootstrapServers"] = broker.Servers;
         settings["Pipeline__Processors__Roles"] = "events-postgres";
         await using var process = new HostProcess("Processors", settings);
-        Assert.Equal(1, await process.ExitAsync(TimeSpan.FromMinutes(2)));
+        Assert.Equal(1, await process.WaitForExitAsync(TimeSpan.FromMinutes(2)));
         Assert.Contains("no id for topic efficiency.events", process.Output, StringComparison.Ordinal);
         Assert.DoesNotContain("   at ", process.Output, StringComparison.Ordinal);
     }
@@ -260,7 +260,7 @@ public sealed class ConfigurationTests
     )
     {
         await using var process = new HostProcess("Processors", settings, arguments);
-        var exit = await process.ExitAsync(TimeSpan.FromSeconds(60));
+        var exit = await process.WaitForExitAsync(TimeSpan.FromSeconds(60));
         await Until.TrueAsync("its output was read", TimeSpan.FromSeconds(10), () => process.Output.Length > 0);
         return (exit, process.Output);
     }

@@ -7,7 +7,7 @@ namespace Pipeline.Support;
 /// Polls <c>pipeline.conservation</c> continuously. Each poll is one statement, and therefore one snapshot. The
 /// difference must be 0 in every snapshot.
 /// </summary>
-public sealed class ConservationWatch : IAsyncDisposable
+public sealed class ConservationPoller : IAsyncDisposable
 {
     readonly CancellationTokenSource _stopping = new();
     readonly List<string> _differences = [];
@@ -16,7 +16,7 @@ public sealed class ConservationWatch : IAsyncDisposable
     int _polls,
         _pollsWithProgress;
 
-    public ConservationWatch(TestDatabase database) =>
+    public ConservationPoller(TestDatabase database) =>
         (_database, _watching) = (database, Task.Run(() => WatchAsync(database)));
 
     /// <summary>Stops polling. Fails if any poll found a difference, or if no poll saw the offsets advance.</summary>
@@ -26,7 +26,7 @@ public sealed class ConservationWatch : IAsyncDisposable
         await _watching;
         // The last offsets may have moved after the last poll.
         await PollAsync(_database);
-        Seeds.Say(
+        CurrentTest.Log(
             $"conservation: {_polls} polls, {_pollsWithProgress} of them at a new state, {_differences.Count} with a difference"
         );
         Assert.Empty(_differences);

@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 namespace Pipeline.Support;
 
 /// <summary>Reads commands from the documentation, so that tests run what a reader would copy.</summary>
-public static partial class Manual
+public static partial class Documentation
 {
     /// <summary>The Markdown files of the repository, relative to its root.</summary>
     public static IEnumerable<string> Pages() =>

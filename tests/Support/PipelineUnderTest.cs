@@ -19,7 +19,7 @@ public sealed class PipelineUnderTest : IAsyncDisposable
     PipelineUnderTest(string id, TestTopic topic, TestDatabase database, InfluxStore? influx, bool ownsInflux)
     {
         (_id, Topic, Database, Influx, _ownsInflux) = (id, topic, database, influx, ownsInflux);
-        Watch = new ConservationWatch(database);
+        Conservation = new ConservationPoller(database);
     }
 
     public TestTopic Topic { get; }
@@ -36,7 +36,7 @@ public sealed class PipelineUnderTest : IAsyncDisposable
 
     public TestDatabase Database { get; }
     public InfluxStore? Influx { get; }
-    public ConservationWatch Watch { get; }
+    public ConservationPoller Conservation { get; }
 
     /// <param name="influx">A bucket on a server that the test owns. It is deleted with that server.</param>
     /// <param name="isEmpty">Whether the database starts empty, so that the hosts must create the schema.</param>
@@ -85,7 +85,7 @@ public sealed class PipelineUnderTest : IAsyncDisposable
             $"{host.Name} is ready",
             async () => (int)(await Http.GetAsync(new Uri(host.Url, "health/ready"))).StatusCode,
             status => status == 200,
-            host.MovesAsync
+            host.ProgressAsync
         );
         return host;
     }
@@ -96,7 +96,7 @@ public sealed class PipelineUnderTest : IAsyncDisposable
     public async Task<HostProcess> LaunchIngestAsync(params (string Name, string Value)[] settings)
     {
         var host = Launch("Ingest", [.. IngestSettings(), .. settings]);
-        await host.ListeningAsync();
+        await host.WaitUntilListeningAsync();
         return host;
     }
 
@@ -104,7 +104,7 @@ public sealed class PipelineUnderTest : IAsyncDisposable
     public async Task<HostProcess> StartProcessorsAsync(params (string Name, string Value)[] settings)
     {
         var host = LaunchProcessors(settings);
-        await host.ListeningAsync();
+        await host.WaitUntilListeningAsync();
         return host;
     }
 
@@ -124,7 +124,7 @@ public sealed class PipelineUnderTest : IAsyncDisposable
         );
 
     /// <summary>Counts the failing processor's records that have succeeded or become dead letters.</summary>
-    public async Task<long> FailingEndedAsync() =>
+    public async Task<long> CountFailingFinishedAsync() =>
         await Database.ValueAsync<bool>("SELECT to_regclass('failing.successes') IS NOT NULL")
             ? await Database.ValueAsync<long>(
                 "SELECT (SELECT count(*) FROM failing.successes) + (SELECT count(*) FROM pipeline.dead_letters WHERE consumer = 'failing')"
@@ -136,14 +136,14 @@ public sealed class PipelineUnderTest : IAsyncDisposable
     /// while, so each execution and each process start also counts as progress.
     /// </summary>
     /// <param name="poll">Replaces the default count, for tests that must act on each poll.</param>
-    public Task FailingDoneAsync(string what, Func<long, bool> condition, Func<Task<long>>? poll = null) =>
-        Until.DoneAsync(what, poll ?? FailingEndedAsync, condition, FailingMovesAsync);
+    public Task WaitForFailingFinishedAsync(string what, Func<long, bool> condition, Func<Task<long>>? poll = null) =>
+        Until.DoneAsync(what, poll ?? CountFailingFinishedAsync, condition, FailingProgressAsync);
 
     /// <summary>A progress marker that changes with each execution and each start of the failing processor.</summary>
-    public async Task<string> FailingMovesAsync() =>
+    public async Task<string> FailingProgressAsync() =>
         await Database.ValueAsync<bool>("SELECT to_regclass('failing.attempts') IS NOT NULL")
             ? $"; {await Database.ValueAsync<long>("SELECT count(*) FROM failing.attempts")} executions by {_hosts.Count} processes"
-            : $"; {_hosts.Count} processes, {await Failing.MovesAsync()}";
+            : $"; {_hosts.Count} processes, {await Failing.ProgressAsync()}";
 
     public HostProcess LaunchProcessors(params (string Name, string Value)[] settings) =>
         Launch("Processors", [.. ProcessorsSettings(), .. settings]);
@@ -169,7 +169,7 @@ public sealed class PipelineUnderTest : IAsyncDisposable
             Merge([.. host == "Ingest" ? IngestSettings() : ProcessorsSettings(), .. settings]),
             arguments
         );
-        var exitCode = await process.EndedAsync();
+        var exitCode = await process.WaitForCompletionAsync();
         return (exitCode, process.Output);
     }
 
@@ -179,17 +179,17 @@ public sealed class PipelineUnderTest : IAsyncDisposable
     /// Waits until every partition is stored at least up to the end offset that it has at the time of the call.
     /// </summary>
     /// <param name="usualTime">See <see cref="Until"/>. Without it, the wait lasts as long as there is progress.</param>
-    public async Task StoredToTheEndAsync(TimeSpan? usualTime = null)
+    public async Task WaitUntilStoredAsync(TimeSpan? usualTime = null)
     {
         var started = Stopwatch.GetTimestamp();
-        var ends = await Topic.EndsAsync();
+        var ends = await Topic.EndOffsetsAsync();
         const string what = "every partition is stored up to its end";
         await (
             usualTime is { } time
                 ? Until.TrueAsync(what, time, MissingAsync, missing => missing.Length == 0)
-                : Until.DoneAsync(what, MissingAsync, missing => missing.Length == 0, OwnersAsync)
+                : Until.DoneAsync(what, MissingAsync, missing => missing.Length == 0, AcquisitionProgressAsync)
         );
-        Seeds.Say(
+        CurrentTest.Log(
             $"stored to the end ({ends.Values.Sum()} offsets) after {Stopwatch.GetElapsedTime(started).TotalSeconds:F1} s"
         );
 
@@ -209,7 +209,7 @@ public sealed class PipelineUnderTest : IAsyncDisposable
     /// A progress marker that counts partition acquisitions. Nothing else changes while a record keeps crashing
     /// processes.
     /// </summary>
-    public async Task<string> OwnersAsync() =>
+    public async Task<string> AcquisitionProgressAsync() =>
         await Database.HasSchemaAsync()
             ? $"; {await Database.ValueAsync<long>("SELECT coalesce(sum(epoch), 0)::bigint FROM pipeline.offsets")} acquisitions"
             : "";
@@ -217,7 +217,7 @@ public sealed class PipelineUnderTest : IAsyncDisposable
     /// <summary>
     /// Waits until every closed day is rolled up and none has changed since. A day closes a few hours after midnight.
     /// </summary>
-    public Task DaysAddedUpAsync() =>
+    public Task WaitForDailyRollupAsync() =>
         Until.DoneAsync(
             "every day is rolled up",
             () =>
@@ -235,7 +235,7 @@ public sealed class PipelineUnderTest : IAsyncDisposable
         );
 
     /// <summary>Waits until the states and times of annotation tasks reflect all stored events.</summary>
-    public async Task TasksFollowedAsync()
+    public async Task WaitForTaskStatesAsync()
     {
         var live = await Database.ValueAsync<string>("SELECT revision FROM control.live");
         await Until.DoneAsync(
@@ -258,17 +258,24 @@ public sealed class PipelineUnderTest : IAsyncDisposable
     }
 
     /// <summary>Counts the offsets that are stored so far.</summary>
-    public async Task<long> PassedAsync() =>
+    public async Task<long> CountStoredOffsetsAsync() =>
         await Database.HasSchemaAsync()
             ? await Database.ValueAsync<long>(
                 "SELECT coalesce(sum(next_offset - first_offset), 0)::bigint FROM pipeline.offsets"
             )
             : 0;
 
-    public Task PassedAtLeastAsync(long offsets, TimeSpan? usualTime = null) =>
+    public Task WaitForStoredOffsetsAsync(long offsets, TimeSpan? usualTime = null) =>
         usualTime is { } time
-            ? Until.TrueAsync($"{offsets} offsets are stored", time, PassedAsync, passed => passed >= offsets)
-            : Until.DoneAsync($"{offsets} offsets are stored", PassedAsync, passed => passed >= offsets, OwnersAsync);
+            ? Until.TrueAsync($"{offsets} offsets are stored", time, CountStoredOffsetsAsync, passed =>
+                passed >= offsets
+            )
+            : Until.DoneAsync(
+                $"{offsets} offsets are stored",
+                CountStoredOffsetsAsync,
+                passed => passed >= offsets,
+                AcquisitionProgressAsync
+            );
 
     HostProcess Launch(string host, (string, string)[] settings)
     {
@@ -309,7 +316,7 @@ public sealed class PipelineUnderTest : IAsyncDisposable
     /// The product's default PostgreSQL connect timeout, for tests in which the server hangs. Other tests use a longer
     /// one, to allow for a busy machine.
     /// </summary>
-    public static readonly (string Name, string Value) UsualConnectTimeout = (
+    public static readonly (string Name, string Value) DefaultConnectTimeout = (
         "Pipeline__Postgres__ConnectTimeout",
         $"{new PostgresOptions().ConnectTimeout}"
     );
@@ -333,11 +340,11 @@ public sealed class PipelineUnderTest : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         foreach (var host in _hosts)
-            Seeds.Say($"--- the last lines of {host.Name}\n{host.Tail(LinesShown)}");
+            CurrentTest.Log($"--- the last lines of {host.Name}\n{host.Tail(LinesShown)}");
         // A host that fails to stop is reported below, after the cleanup.
         await Task.WhenAll(_hosts.Select(host => host.AbortAsync()))
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await Watch.DisposeAsync();
+        await Conservation.DisposeAsync();
         await Database.DisposeAsync();
         await Topic.DisposeAsync();
         foreach (var topic in (TestTopic?[])[Requests, Results])

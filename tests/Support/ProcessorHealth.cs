@@ -8,7 +8,7 @@ public sealed record PartitionHealth(int Partition, string State, long NextOffse
 public static class ProcessorHealth
 {
     /// <summary>Returns the response body, regardless of the status code.</summary>
-    public static async Task<string> GetStringAnyAsync(this HttpClient http, Uri address)
+    public static async Task<string> GetStringIgnoringStatusAsync(this HttpClient http, Uri address)
     {
         using var response = await http.GetAsync(address);
         return await response.Content.ReadAsStringAsync();
@@ -43,7 +43,7 @@ public static class ProcessorHealth
     )
     {
         using var json = JsonDocument.Parse(
-            await PipelineUnderTest.Http.GetStringAnyAsync(new Uri(processor.Url, "health"))
+            await PipelineUnderTest.Http.GetStringIgnoringStatusAsync(new Uri(processor.Url, "health"))
         );
         return !json.RootElement.GetProperty("groups").TryGetProperty(consumer, out var group)
             ? ("", 0, 0)
@@ -55,7 +55,11 @@ public static class ProcessorHealth
     }
 
     /// <summary>Waits until exactly these partitions have stopped, each with this error.</summary>
-    public static Task StoppedAsync(this HostProcess processor, IReadOnlyCollection<int> partitions, string error) =>
+    public static Task WaitForStoppedPartitionsAsync(
+        this HostProcess processor,
+        IReadOnlyCollection<int> partitions,
+        string error
+    ) =>
         Until.TrueAsync(
             $"partitions {string.Join(',', partitions)} stop with the error \"{error}\"",
             TimeSpan.FromSeconds(60),

@@ -18,7 +18,7 @@ public sealed class ApiPageTests
 
         var (exitCode, output) = await Bash.RunAsync(
             $"node tests/Tracker.Tests/Browser/apiPage.js {Chromium.HeadlessShell} {ingest.Url} {key}",
-            Patience.OfWork.InAll
+            WaitLimits.Default.Total
         );
 
         Assert.True(exitCode == 0, output);

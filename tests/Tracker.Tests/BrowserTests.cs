@@ -2,7 +2,7 @@ namespace Pipeline.Tracker.Tests;
 
 /// <summary>Pages that close, crash, go offline, run side by side or record many events.</summary>
 [Slow]
-public sealed class PageTests(Stage fixture)
+public sealed class PageTests(TrackerFixture fixture)
 {
     public static IEnumerable<TheoryDataRow<string, int>> Scenarios => Scenario.In("Pages");
 
@@ -14,7 +14,7 @@ public sealed class PageTests(Stage fixture)
 
 /// <summary>Events are rejected by the server, by a proxy in front of it, or by the browser's own storage.</summary>
 [Slow]
-public sealed class RefusalTests(Stage fixture)
+public sealed class RefusalTests(TrackerFixture fixture)
 {
     const string RepeatedDrops = "Refusals/repeatedDrops";
 
@@ -34,7 +34,7 @@ public sealed class RefusalTests(Stage fixture)
     [MemberData(nameof(Drops))]
     public async Task Dropped_events_are_counted_once_even_if_the_page_reports_them_repeatedly(string scenario, int run)
     {
-        await using var own = new Stage();
+        await using var own = new TrackerFixture();
         var result = await own.RunAndVerifyAsync(scenario, run);
         Assert.Equal((5, 5), (result.Dropped, await own.ReportedDropsAsync()));
     }

@@ -16,7 +16,7 @@ static class Npm
     {
         await RequireAsync();
         var (exitCode, output) = await Bash.RunAsync($"cd {Folder} && npm {command}", Deadline);
-        Seeds.Say(output);
+        CurrentTest.Log(output);
         Assert.True(exitCode == 0, output);
     }
 }

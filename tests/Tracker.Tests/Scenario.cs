@@ -21,7 +21,7 @@ sealed record Scenario(
 )
 {
     /// <summary>Stops a script that hangs. Each wait in a scenario also times out when there is no progress.</summary>
-    static readonly TimeSpan Deadline = Patience.OfWork.InAll;
+    static readonly TimeSpan Deadline = WaitLimits.Default.Total;
 
     static readonly string Folder = Path.Combine(Repository.Root, "tests", "Tracker.Tests", "Scenarios");
 

@@ -1,11 +1,11 @@
 using Pipeline.Support;
 
-[assembly: AssemblyFixture(typeof(Pipeline.Tracker.Tests.Stage))]
+[assembly: AssemblyFixture(typeof(Pipeline.Tracker.Tests.TrackerFixture))]
 
 namespace Pipeline.Tracker.Tests;
 
 /// <summary>One pipeline that all scenarios share. Each scenario uses its own project.</summary>
-public sealed class Stage : IAsyncDisposable
+public sealed class TrackerFixture : IAsyncDisposable
 {
     /// <summary>A corrected timestamp is off by the latency of the request.</summary>
     static readonly TimeSpan Tolerance = TimeSpan.FromMinutes(1);
@@ -15,7 +15,7 @@ public sealed class Stage : IAsyncDisposable
     readonly Lazy<Task<Running>> _running;
     PipelineUnderTest? _pipeline;
 
-    public Stage() => _running = new(StartAsync);
+    public TrackerFixture() => _running = new(StartAsync);
 
     sealed record Running(PipelineUnderTest Pipeline, HostProcess Ingest, HostProcess SmallIngest);
 
@@ -43,7 +43,7 @@ public sealed class Stage : IAsyncDisposable
         var (pipeline, ingest, smallIngest) = await _running.Value;
         var project = $"{name}-{run}";
         var result = await Scenario.RunAsync(name, project, ingest.Url, smallIngest.Url);
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         var rows = await pipeline.Database.RowsAsync(
             "SELECT event_id, occurred_at FROM pipeline.events WHERE project_id = $1",
             row => (Id: row.GetGuid(0), At: row.GetDateTime(1)),
@@ -51,8 +51,8 @@ public sealed class Stage : IAsyncDisposable
         );
 
         foreach (var note in result.Notes)
-            Seeds.Say(note);
-        Seeds.Say(
+            CurrentTest.Log(note);
+        CurrentTest.Log(
             $"{result.Stored.Count} events reached the storage; the pages count {result.Accepted} as accepted and {result.Dropped} as dropped; PostgreSQL has {rows.Count}"
         );
         Assert.True(result.Console.Count == 0, string.Join('\n', result.Console));

@@ -63,7 +63,9 @@ static class JobMonitorEndpoints
             .Produces<EngineReports<Analysis.EngineState>>()
             .Needs(Scope.Operations, forAllTenants: true);
         operations
-            .MapLazyGet("queues", (HttpContext http, EnginePool engines) => CollectAsync(http, engines, "analysis/queues"))
+            .MapLazyGet("queues", (HttpContext http, EnginePool engines) =>
+                CollectAsync(http, engines, "analysis/queues")
+            )
             .WithName("ListQueues")
             .WithSummary("Show what is waiting in each engine, and the RabbitMQ queue lengths that it last saw")
             .Produces<EngineReports<EngineQueues>>()

@@ -41,6 +41,6 @@ public sealed class CacheTests
     public async Task The_cache_endpoints_exist_only_with_the_operations_API(string method)
     {
         await using var host = await IngestUnderTest.StartAsync(new(), kafka: "127.0.0.1:1");
-        (await host.SendAsync(new HttpRequestMessage(new HttpMethod(method), Path))).IsProblem(404, "not_found");
+        (await host.SendAsync(new HttpRequestMessage(new HttpMethod(method), Path))).AssertProblem(404, "not_found");
     }
 }

@@ -21,7 +21,7 @@ public sealed class SharedCacheTests
         Python = PythonUse.Off,
     };
 
-    static CancellationToken Token => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     AnalysisEngine Engine(NpgsqlDataSource store) =>
         Engines.New(
@@ -43,7 +43,7 @@ public sealed class SharedCacheTests
         await using var database = await TestDatabase.CreateAsync(name, options: await MigratedTemplate.OptionsAsync());
         await using var store = NpgsqlDataSource.Create(TestServers.PostgresSettings(name));
         static async Task<bool> IsCachedAsync(AnalysisEngine engine, string tenant) =>
-            (await engine.ExecuteAsync(Request() with { Tenant = tenant }, Token)).Metadata!.IsCached;
+            (await engine.ExecuteAsync(Request() with { Tenant = tenant }, Cancellation)).Metadata!.IsCached;
 
         // A new engine has an empty memory. Engines skip the shared cache while it responds slowly.
         await Until.DoneAsync("the result is shared", () => IsCachedAsync(Engine(store), "acme"), cached => cached);
@@ -59,7 +59,7 @@ public sealed class SharedCacheTests
         await using var store = NpgsqlDataSource.Create(
             TestServers.PostgresSettings($"shared_{Environment.ProcessId}")
         );
-        var outcome = await Engine(store).ExecuteAsync(Request(), Token);
+        var outcome = await Engine(store).ExecuteAsync(Request(), Cancellation);
         Assert.Equal("""{"value":3,"n":2}""", Encoding.UTF8.GetString(outcome.Result.Span));
     }
 
@@ -68,7 +68,7 @@ public sealed class SharedCacheTests
     {
         // Nothing listens on port 1.
         await using var store = NpgsqlDataSource.Create("Host=127.0.0.1;Port=1;Username=nobody;Timeout=1");
-        Assert.Null((await Engine(store).ExecuteAsync(Request(), Token)).Fault);
+        Assert.Null((await Engine(store).ExecuteAsync(Request(), Cancellation)).Fault);
         using var cancelled = new CancellationTokenSource();
         await cancelled.CancelAsync();
         Assert.Equal(

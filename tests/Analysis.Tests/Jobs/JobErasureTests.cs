@@ -19,7 +19,7 @@ public sealed class JobErasureTests
 {
     static readonly TimeSpan Within = TimeSpan.FromSeconds(30);
 
-    static CancellationToken Token => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task Only_results_that_name_an_erased_user_are_erased()
@@ -39,20 +39,20 @@ public sealed class JobErasureTests
         {
             await execution.AdmitAsync(
                 [(new NewJob(new JobKey(tenant, requestId), [1], "kmeans", AnalysisPriority.Normal), true)],
-                Token
+                Cancellation
             );
             await new JobResultStore(store.Pool).WriteAsync(
                 [new JobResult(new JobKey(tenant, requestId), TaskState.Completed, "{}", null, metadata)],
-                Token
+                Cancellation
             );
         }
         var requests = new ErasureRequests(store.Pool);
-        var id = await requests.CreateAsync("default", "anna", null, null, Token);
-        var request = (await requests.PendingAsync(ErasureRequests.Postgres, Token)).Single(r => r.Id == id);
+        var id = await requests.CreateAsync("default", "anna", null, null, Cancellation);
+        var request = (await requests.PendingAsync(ErasureRequests.Postgres, Cancellation)).Single(r => r.Id == id);
         var erasure = new PostgresErasure(store.Sessions, AllFeatures.Catalog);
-        Assert.Equal(2, (await erasure.FindAsync(request, Token))["control.tasks"]);
-        Assert.Equal(2, (await erasure.EraseAsync(request, Token))["analyses"]);
-        Assert.Empty(await erasure.FindAsync(request, Token));
+        Assert.Equal(2, (await erasure.FindAsync(request, Cancellation))["control.tasks"]);
+        Assert.Equal(2, (await erasure.EraseAsync(request, Cancellation))["analyses"]);
+        Assert.Empty(await erasure.FindAsync(request, Cancellation));
         Assert.Equal(
             ["none", "others", "tenant's", "unmade"],
             await store.Database.RowsAsync("SELECT request_id FROM control.tasks ORDER BY 1", r => r.GetString(0))
@@ -71,13 +71,13 @@ public sealed class JobErasureTests
         Task AdmitAsync(string id) =>
             execution.AdmitAsync(
                 [(new NewJob(new JobKey("default", id), [1], "kmeans", AnalysisPriority.Normal), true)],
-                Token
+                Cancellation
             );
         await AdmitAsync("under way");
         await AdmitAsync("of another");
         var logged = await store.Database.ValueAsync<DateTime>("SELECT clock_timestamp()");
         var requests = new ErasureRequests(store.Pool);
-        var id = await requests.CreateAsync("default", "anna", null, null, Token);
+        var id = await requests.CreateAsync("default", "anna", null, null, Cancellation);
         // The events that this job reads still exist.
         await AdmitAsync("before it was carried out");
         await requests.RecordAttemptAsync(
@@ -86,7 +86,7 @@ public sealed class JobErasureTests
             new Dictionary<string, long>(),
             null,
             verified: true,
-            Token
+            Cancellation
         );
         await AdmitAsync("of who returned");
         // The erasure deleted this job's row, and its record is read again.
@@ -100,7 +100,7 @@ public sealed class JobErasureTests
                     true
                 ),
             ],
-            Token
+            Cancellation
         );
         Assert.Equal(
             5,
@@ -112,7 +112,7 @@ public sealed class JobErasureTests
                     Result("of who returned", "anna"),
                     Result("read again", "anna"),
                 ],
-                Token
+                Cancellation
             )
         );
         Assert.Equal(
@@ -147,14 +147,14 @@ public sealed class JobErasureTests
         await using var store = await Store.MigratedAsync();
         await new JobExecutionStore(store.Pool, "one", TimeSpan.FromMinutes(1)).AdmitAsync(
             [(new NewJob(new JobKey("default", "written"), [1], "kmeans", AnalysisPriority.Normal), true)],
-            Token
+            Cancellation
         );
-        await using var holder = await store.Sessions.OpenConnectionAsync(Token);
-        await using var held = await holder.BeginTransactionAsync(Token);
+        await using var holder = await store.Sessions.OpenConnectionAsync(Cancellation);
+        await using var held = await holder.BeginTransactionAsync(Cancellation);
         await using (
             var row = new NpgsqlCommand("SELECT FROM control.tasks WHERE request_id = 'written' FOR UPDATE", holder)
         )
-            await row.ExecuteNonQueryAsync(Token);
+            await row.ExecuteNonQueryAsync(Cancellation);
         var writing = new JobResultStore(store.Pool).WriteAsync(
             [
                 new JobResult(
@@ -165,24 +165,26 @@ public sealed class JobErasureTests
                     """{"users":["bert"]}"""
                 ),
             ],
-            Token
+            Cancellation
         );
         await Until.TrueAsync("the result waits for the row", Within, async () =>
             writing.IsCompleted ? await writing > 0 : await WaitingAsync(store, "%UPDATE control.tasks%")
         );
         var requests = new ErasureRequests(store.Pool);
-        var creating = requests.CreateAsync("default", "bert", null, null, Token);
+        var creating = requests.CreateAsync("default", "bert", null, null, Cancellation);
         await Until.TrueAsync("the erasure waits or finishes", Within, async () =>
             creating.IsCompleted || await WaitingAsync(store, "UPDATE control.tombstone_state%")
         );
         Assert.False(creating.IsCompleted);
-        await held.RollbackAsync(Token);
+        await held.RollbackAsync(Cancellation);
         Assert.Equal(1, await writing);
         var id = await creating;
-        var request = (await requests.PendingAsync(ErasureRequests.Postgres, Token)).Single(r => r.Id == id);
+        var request = (await requests.PendingAsync(ErasureRequests.Postgres, Cancellation)).Single(r => r.Id == id);
         Assert.Equal(
             1,
-            (await new PostgresErasure(store.Sessions, AllFeatures.Catalog).EraseAsync(request, Token))["analyses"]
+            (await new PostgresErasure(store.Sessions, AllFeatures.Catalog).EraseAsync(request, Cancellation))[
+                "analyses"
+            ]
         );
     }
 
@@ -213,17 +215,19 @@ public sealed class JobErasureTests
         await new DeadLetterWriter(store.Pool).WriteAsync(
             partition,
             [DeadLetter(1, @"\u0061nna"), DeadLetter(2, "bert"), DeadLetter(3, "anna")],
-            Token
+            Cancellation
         );
         var requests = new ErasureRequests(store.Pool);
-        var id = await requests.CreateAsync("default", "anna", null, null, Token);
-        var request = (await requests.PendingAsync(ErasureRequests.Postgres, Token)).Single(r => r.Id == id);
+        var id = await requests.CreateAsync("default", "anna", null, null, Cancellation);
+        var request = (await requests.PendingAsync(ErasureRequests.Postgres, Cancellation)).Single(r => r.Id == id);
         Assert.Equal(
             2,
-            (await new PostgresErasure(store.Sessions, AllFeatures.Catalog).EraseAsync(request, Token))["dead_letters"]
+            (await new PostgresErasure(store.Sessions, AllFeatures.Catalog).EraseAsync(request, Cancellation))[
+                "dead_letters"
+            ]
         );
         // This one arrives after the erasure.
-        await new DeadLetterWriter(store.Pool).WriteAsync(partition, [DeadLetter(4, @"a\u006ena", 1)], Token);
+        await new DeadLetterWriter(store.Pool).WriteAsync(partition, [DeadLetter(4, @"a\u006ena", 1)], Cancellation);
         Assert.Equal(
             [2L],
             await store.Database.RowsAsync("SELECT \"offset\" FROM control.dead_letters", r => r.GetInt64(0))

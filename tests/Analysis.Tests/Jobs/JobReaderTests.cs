@@ -9,7 +9,7 @@ namespace Pipeline.Analysis.Tests.Jobs;
 
 public sealed class JobReaderTests
 {
-    static CancellationToken Token => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task Jobs_are_listed_and_filtered_and_counted()
@@ -28,7 +28,7 @@ public sealed class JobReaderTests
                         true
                     ),
                 ],
-                Token
+                Cancellation
             );
         await new JobResultStore(store.Pool).WriteAsync(
             [
@@ -36,31 +36,37 @@ public sealed class JobReaderTests
                 JobStoreTests.Result("t1", "1"),
                 new(JobStoreTests.Key("t2"), TaskState.Abandoned, null, new("x", "y", ""), null),
             ],
-            Token
+            Cancellation
         );
-        var (page, next) = await reader.ListAsync(new JobFilter(), 3, null, Token);
+        var (page, next) = await reader.ListAsync(new JobFilter(), 3, null, Cancellation);
         Assert.Equal(["t4", "t3", "t2"], page.Select(t => t.TaskId));
         Assert.True(Cursor<JobPageKey>.TryParse(next, out var cursor));
         Assert.Matches(@"^task\n\d{16}\ndefault\nt2$", Encoding.UTF8.GetString(Base64Url.DecodeFromChars(next)));
-        var (rest, end) = await reader.ListAsync(new JobFilter(), 3, cursor!.After, Token);
+        var (rest, end) = await reader.ListAsync(new JobFilter(), 3, cursor!.After, Cancellation);
         Assert.Equal(["t1", "t0"], rest.Select(t => t.TaskId));
         Assert.Null(end);
         Assert.Equal(
             ["t4", "t3"],
-            (await reader.ListAsync(new JobFilter(TaskState.Running), 9, null, Token)).Tasks.Select(t => t.TaskId)
-        );
-        Assert.Equal(
-            ["t0"],
-            (await reader.ListAsync(new JobFilter(Priority: AnalysisPriority.High), 9, null, Token)).Tasks.Select(t =>
+            (await reader.ListAsync(new JobFilter(TaskState.Running), 9, null, Cancellation)).Tasks.Select(t =>
                 t.TaskId
             )
         );
         Assert.Equal(
-            ["t4", "t3"],
-            (await reader.ListAsync(new JobFilter(Algorithm: "mean"), 9, null, Token)).Tasks.Select(t => t.TaskId)
+            ["t0"],
+            (
+                await reader.ListAsync(new JobFilter(Priority: AnalysisPriority.High), 9, null, Cancellation)
+            ).Tasks.Select(t => t.TaskId)
         );
-        Assert.Empty((await reader.ListAsync(new JobFilter(OlderThan: TimeSpan.FromHours(1)), 9, null, Token)).Tasks);
-        var statistics = await reader.GetStatisticsAsync(TimeSpan.FromHours(1), Token);
+        Assert.Equal(
+            ["t4", "t3"],
+            (await reader.ListAsync(new JobFilter(Algorithm: "mean"), 9, null, Cancellation)).Tasks.Select(t =>
+                t.TaskId
+            )
+        );
+        Assert.Empty(
+            (await reader.ListAsync(new JobFilter(OlderThan: TimeSpan.FromHours(1)), 9, null, Cancellation)).Tasks
+        );
+        var statistics = await reader.GetStatisticsAsync(TimeSpan.FromHours(1), Cancellation);
         Assert.Equal(
             [("sum", 3, 0, 2, 1, 1.0 / 3, 1.5), ("mean", 2, 2, 0, 0, null, (double?)null)],
             statistics.Select(f =>
@@ -72,7 +78,7 @@ public sealed class JobReaderTests
             (
                 await reader.FindFinishedAsync(
                     [JobStoreTests.Key("t0"), JobStoreTests.Key("t4"), JobStoreTests.Key("none")],
-                    Token
+                    Cancellation
                 )
             ).OrderBy(k => k.RequestId)
         );

@@ -11,7 +11,7 @@ public sealed class JobStoreTests
     static readonly TimeSpan Lease = TimeSpan.FromMinutes(1),
         Expired = TimeSpan.FromMilliseconds(1);
 
-    static CancellationToken Token => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     internal static JobKey Key(string id) => new("default", id);
 
@@ -42,17 +42,19 @@ public sealed class JobStoreTests
     {
         await using var store = await Store.MigratedAsync();
         var requests = new JobSubmissionStore(store.Pool);
-        Assert.True(await requests.SubmitAsync(Task("a"), Token) is (Submission.New, TaskState.Submitted, _));
-        var (known, state, at) = await requests.SubmitAsync(Task("a"), Token);
+        Assert.True(await requests.SubmitAsync(Task("a"), Cancellation) is (Submission.New, TaskState.Submitted, _));
+        var (known, state, at) = await requests.SubmitAsync(Task("a"), Cancellation);
         Assert.Equal((Submission.Known, TaskState.Submitted), (known, state));
-        Assert.True(await requests.SubmitAsync(Task("a", 2), Token) is (Submission.Conflict, TaskState.Submitted, _));
+        Assert.True(
+            await requests.SubmitAsync(Task("a", 2), Cancellation) is (Submission.Conflict, TaskState.Submitted, _)
+        );
         Assert.Equal(
             Submission.New,
-            (await requests.SubmitAsync(Task("a") with { Key = new("other", "a") }, Token)).Submission
+            (await requests.SubmitAsync(Task("a") with { Key = new("other", "a") }, Cancellation)).Submission
         );
-        await requests.RemoveAsync(Task("a", 2), at, Token);
+        await requests.RemoveAsync(Task("a", 2), at, Cancellation);
         Assert.Equal("1|0", (await StateAsync(store, "a' AND tenant = 'default")));
-        await requests.RemoveAsync(Task("a"), at, Token);
+        await requests.RemoveAsync(Task("a"), at, Cancellation);
         Assert.Equal("none", await StateAsync(store, "a' AND tenant = 'default"));
     }
 
@@ -78,9 +80,9 @@ public sealed class JobStoreTests
             if (batch == Batches)
                 await store.Database.RowsAsync(Grow, _ => 0, OtherJobs);
             var ids = Enumerable.Range(0, BatchSize).Column(i => $"{batch}-{i}");
-            await process.AdmitAsync(ids.Column(id => (Task(id), false)), Token);
-            await process.AdmitAsync(ids.Column(id => (Task(id), true)), Token);
-            Assert.Equal(BatchSize, await results.WriteAsync(ids.Column(id => Result(id, "1")), Token));
+            await process.AdmitAsync(ids.Column(id => (Task(id), false)), Cancellation);
+            await process.AdmitAsync(ids.Column(id => (Task(id), true)), Cancellation);
+            Assert.Equal(BatchSize, await results.WriteAsync(ids.Column(id => Result(id, "1")), Cancellation));
         }
         // A session reports its statistics when it ends.
         store.Pool.Clear();
@@ -103,14 +105,14 @@ public sealed class JobStoreTests
         {
             InvalidRequestDigest = "ab",
         };
-        await process.AdmitAsync([(invalid, false)], Token);
-        Assert.Equal(1, await results.WriteAsync([error], Token));
-        Assert.Equal([Admission.Finished], await process.AdmitAsync([(invalid, false)], Token));
+        await process.AdmitAsync([(invalid, false)], Cancellation);
+        Assert.Equal(1, await results.WriteAsync([error], Cancellation));
+        Assert.Equal([Admission.Finished], await process.AdmitAsync([(invalid, false)], Cancellation));
 
-        Assert.Equal([Admission.Execute], await process.AdmitAsync([(Task("a"), true)], Token));
-        Assert.Equal([Admission.Conflict], await process.AdmitAsync([(invalid, false)], Token));
-        Assert.Equal(0, await results.WriteAsync([error], Token));
-        Assert.Equal(1, await results.WriteAsync([error, Result("a", "5")], Token));
+        Assert.Equal([Admission.Execute], await process.AdmitAsync([(Task("a"), true)], Cancellation));
+        Assert.Equal([Admission.Conflict], await process.AdmitAsync([(invalid, false)], Cancellation));
+        Assert.Equal(0, await results.WriteAsync([error], Cancellation));
+        Assert.Equal(1, await results.WriteAsync([error, Result("a", "5")], Cancellation));
         Assert.Equal("1,2,4,7|1|p|5", await StateAsync(store, "a"));
     }
 
@@ -119,20 +121,20 @@ public sealed class JobStoreTests
     {
         await using var store = await Store.MigratedAsync();
         var requests = new JobSubmissionStore(store.Pool);
-        var first = await requests.SubmitAsync(Task("a"), Token);
-        var second = await requests.SubmitAsync(Task("a"), Token);
+        var first = await requests.SubmitAsync(Task("a"), Cancellation);
+        var second = await requests.SubmitAsync(Task("a"), Cancellation);
         Assert.Equal((Submission.New, Submission.Known), (first.Submission, second.Submission));
         // The second submission was produced and acknowledged, so the job must exist and keep its id.
-        await requests.RemoveAsync(Task("a"), first.At, Token);
+        await requests.RemoveAsync(Task("a"), first.At, Cancellation);
         Assert.Equal("1|0", await StateAsync(store, "a"));
-        Assert.Equal(Submission.Conflict, (await requests.SubmitAsync(Task("a", 2), Token)).Submission);
+        Assert.Equal(Submission.Conflict, (await requests.SubmitAsync(Task("a", 2), Cancellation)).Submission);
         // A row that wasn't resubmitted is deleted. A row that a processor has read is not.
-        var alone = await requests.SubmitAsync(Task("b"), Token);
-        await requests.RemoveAsync(Task("b"), alone.At, Token);
+        var alone = await requests.SubmitAsync(Task("b"), Cancellation);
+        await requests.RemoveAsync(Task("b"), alone.At, Cancellation);
         Assert.Equal("none", await StateAsync(store, "b"));
-        var read = await requests.SubmitAsync(Task("c"), Token);
-        await Process(store, "one").AdmitAsync([(Task("c"), true)], Token);
-        await requests.RemoveAsync(Task("c"), read.At, Token);
+        var read = await requests.SubmitAsync(Task("c"), Cancellation);
+        await Process(store, "one").AdmitAsync([(Task("c"), true)], Cancellation);
+        await requests.RemoveAsync(Task("c"), read.At, Cancellation);
         Assert.Equal("1,2,4|1|one", await StateAsync(store, "c"));
     }
 
@@ -142,11 +144,11 @@ public sealed class JobStoreTests
         await using var store = await Store.MigratedAsync();
         var requests = new JobSubmissionStore(store.Pool);
         foreach (var id in (string[])["submitted", "cancelled", "conflict"])
-            await requests.SubmitAsync(Task(id), Token);
-        Assert.True(await requests.CancelAsync(Key("cancelled"), Token));
-        Assert.False(await requests.CancelAsync(Key("cancelled"), Token));
+            await requests.SubmitAsync(Task(id), Cancellation);
+        Assert.True(await requests.CancelAsync(Key("cancelled"), Cancellation));
+        Assert.False(await requests.CancelAsync(Key("cancelled"), Cancellation));
         var (one, two) = (Process(store, "one"), Process(store, "two"));
-        Assert.Equal([Admission.Execute], await two.AdmitAsync([(Task("begun"), true)], Token));
+        Assert.Equal([Admission.Execute], await two.AdmitAsync([(Task("begun"), true)], Cancellation));
         Assert.Equal(
             [
                 Admission.Execute,
@@ -165,7 +167,7 @@ public sealed class JobStoreTests
                     (Task("conflict", 9), true),
                     (Task("begun"), true),
                 ],
-                Token
+                Cancellation
             )
         );
         Assert.Equal(
@@ -180,7 +182,7 @@ public sealed class JobStoreTests
             ]
         );
         // The same process reads it again after its batch failed. That is not a crash.
-        Assert.Equal([Admission.Execute], await one.AdmitAsync([(Task("new"), true)], Token));
+        Assert.Equal([Admission.Execute], await one.AdmitAsync([(Task("new"), true)], Cancellation));
         Assert.Equal("1,2,4,2,4|2|one", await StateAsync(store, "new"));
     }
 
@@ -188,28 +190,28 @@ public sealed class JobStoreTests
     public async Task A_job_abandoned_as_unread_does_not_run_but_a_released_job_does()
     {
         await using var store = await Store.MigratedAsync();
-        await new JobSubmissionStore(store.Pool).SubmitAsync(Task("unread"), Token);
-        await System.Threading.Tasks.Task.Delay(20, Token);
-        await new JobResultStore(store.Pool).AbandonUnreadAsync(Expired, Token);
+        await new JobSubmissionStore(store.Pool).SubmitAsync(Task("unread"), Cancellation);
+        await System.Threading.Tasks.Task.Delay(20, Cancellation);
+        await new JobResultStore(store.Pool).AbandonUnreadAsync(Expired, Cancellation);
         var (one, two) = (Process(store, "one"), Process(store, "two"));
         Assert.Equal(
             [Admission.TooLate, Admission.Execute],
-            await one.AdmitAsync([(Task("unread"), true), (Task("begun"), true)], Token)
+            await one.AdmitAsync([(Task("unread"), true), (Task("begun"), true)], Cancellation)
         );
-        await two.ReleaseAsync([Key("begun")], Token);
-        Assert.Equal([Admission.Interrupted], await two.AdmitAsync([(Task("begun"), true)], Token));
-        await one.ReleaseAsync([Key("begun"), Key("unread"), Key("none")], Token);
-        Assert.Equal([Admission.Execute], await two.AdmitAsync([(Task("begun"), true)], Token));
+        await two.ReleaseAsync([Key("begun")], Cancellation);
+        Assert.Equal([Admission.Interrupted], await two.AdmitAsync([(Task("begun"), true)], Cancellation));
+        await one.ReleaseAsync([Key("begun"), Key("unread"), Key("none")], Cancellation);
+        Assert.Equal([Admission.Execute], await two.AdmitAsync([(Task("begun"), true)], Cancellation));
         Assert.Equal(
             ["1,8|0|not_read", "1,2,4,2,2,4|2|two"],
             [await StateAsync(store, "unread"), await StateAsync(store, "begun")]
         );
         // A job that another process took over, or that has finished, must stop.
-        await new JobSubmissionStore(store.Pool).SubmitAsync(Task("ended"), Token);
-        await new JobResultStore(store.Pool).WriteAsync([Result("ended", "1")], Token);
+        await new JobSubmissionStore(store.Pool).SubmitAsync(Task("ended"), Cancellation);
+        await new JobResultStore(store.Pool).WriteAsync([Result("ended", "1")], Cancellation);
         Assert.Equal(
             [Key("begun"), Key("ended")],
-            (await one.RenewAsync([Key("begun"), Key("ended")], Token)).OrderBy(k => k.RequestId)
+            (await one.RenewAsync([Key("begun"), Key("ended")], Cancellation)).OrderBy(k => k.RequestId)
         );
     }
 
@@ -223,36 +225,47 @@ public sealed class JobStoreTests
             Process(store, "one")
         );
         foreach (var id in (string[])["a", "ended"])
-            await requests.SubmitAsync(Task(id), Token);
+            await requests.SubmitAsync(Task(id), Cancellation);
         await results.WriteAsync(
             [new(Key("ended"), TaskState.Abandoned, null, new("timeout", "late", ""), null)],
-            Token
+            Cancellation
         );
-        await System.Threading.Tasks.Task.Delay(20, Token);
-        await results.AbandonUnreadAsync(Expired, Token);
-        Assert.True(await requests.IsAbandonedUnreadAsync(Task("a"), Token));
-        Assert.False(await requests.IsAbandonedUnreadAsync(Task("a", 2), Token));
-        Assert.True(await requests.SubmitAsync(Task("a", 2), Token) is (Submission.Conflict, TaskState.Abandoned, _));
-        Assert.True(await requests.SubmitAsync(Task("ended"), Token) is (Submission.Known, TaskState.Abandoned, _));
-        Assert.True(await requests.SubmitAsync(Task("a"), Token) is (Submission.Known, TaskState.Submitted, _));
+        await System.Threading.Tasks.Task.Delay(20, Cancellation);
+        await results.AbandonUnreadAsync(Expired, Cancellation);
+        Assert.True(await requests.IsAbandonedUnreadAsync(Task("a"), Cancellation));
+        Assert.False(await requests.IsAbandonedUnreadAsync(Task("a", 2), Cancellation));
+        Assert.True(
+            await requests.SubmitAsync(Task("a", 2), Cancellation) is (Submission.Conflict, TaskState.Abandoned, _)
+        );
+        Assert.True(
+            await requests.SubmitAsync(Task("ended"), Cancellation) is (Submission.Known, TaskState.Abandoned, _)
+        );
+        Assert.True(await requests.SubmitAsync(Task("a"), Cancellation) is (Submission.Known, TaskState.Submitted, _));
         Assert.Equal(["1|0", "1,8|0|timeout"], [await StateAsync(store, "a"), await StateAsync(store, "ended")]);
-        Assert.False(await requests.IsAbandonedUnreadAsync(Task("a"), Token));
-        Assert.Equal([Admission.Execute], await one.AdmitAsync([(Task("a"), true)], Token));
+        Assert.False(await requests.IsAbandonedUnreadAsync(Task("a"), Cancellation));
+        Assert.Equal([Admission.Execute], await one.AdmitAsync([(Task("a"), true)], Cancellation));
     }
 
     [Fact]
     public async Task A_process_does_not_rerun_its_own_job_whose_result_is_not_stored_yet()
     {
         await using var store = await Store.MigratedAsync();
-        var (one, two, withResult) = (Process(store, "one"), Process(store, "two"), Task("a") with { HasResult = true });
-        Assert.Equal([Admission.Execute], await one.AdmitAsync([(withResult, true)], Token));
-        Assert.Equal([Admission.Finished], await one.AdmitAsync([(withResult, true)], Token));
-        Assert.Equal([Admission.Finished], await one.AdmitAsync([(withResult, false)], Token));
+        var (one, two, withResult) = (
+            Process(store, "one"),
+            Process(store, "two"),
+            Task("a") with
+            {
+                HasResult = true,
+            }
+        );
+        Assert.Equal([Admission.Execute], await one.AdmitAsync([(withResult, true)], Cancellation));
+        Assert.Equal([Admission.Finished], await one.AdmitAsync([(withResult, true)], Cancellation));
+        Assert.Equal([Admission.Finished], await one.AdmitAsync([(withResult, false)], Cancellation));
         Assert.Equal("1,2,4|1|one", await StateAsync(store, "a"));
-        Assert.Equal([Admission.Interrupted], await two.AdmitAsync([(withResult, true)], Token));
+        Assert.Equal([Admission.Interrupted], await two.AdmitAsync([(withResult, true)], Cancellation));
         // After a release, the earlier result no longer counts.
-        await one.ReleaseAsync([Key("a")], Token);
-        Assert.Equal([Admission.Execute], await one.AdmitAsync([(withResult, true)], Token));
+        await one.ReleaseAsync([Key("a")], Cancellation);
+        Assert.Equal([Admission.Execute], await one.AdmitAsync([(withResult, true)], Cancellation));
     }
 
     [Fact]
@@ -261,13 +274,10 @@ public sealed class JobStoreTests
         await using var store = await Store.MigratedAsync();
         var one = Process(store, "one");
         for (var i = 0; i < 110; i++)
-            await one.AdmitAsync([(Task("a"), true)], Token);
-        await new JobResultStore(store.Pool).WriteAsync([Result("a", "1")], Token);
-        var job = (await new JobReader(store.Pool).FindAsync(Key("a"), Token))!;
-        Assert.Equal(
-            ("completed", 202, "completed"),
-            (job.Status, job.Transitions.Count, job.Transitions[^1].Status)
-        );
+            await one.AdmitAsync([(Task("a"), true)], Cancellation);
+        await new JobResultStore(store.Pool).WriteAsync([Result("a", "1")], Cancellation);
+        var job = (await new JobReader(store.Pool).FindAsync(Key("a"), Cancellation))!;
+        Assert.Equal(("completed", 202, "completed"), (job.Status, job.Transitions.Count, job.Transitions[^1].Status));
     }
 
     [Fact]
@@ -275,37 +285,37 @@ public sealed class JobStoreTests
     {
         await using var store = await Store.MigratedAsync();
         var (one, two, brief) = (Process(store, "one"), Process(store, "two"), Process(store, "brief", Expired));
-        Assert.Equal(Claim.Missing, await one.ClaimAsync(Task("a"), false, Token));
-        await one.AdmitAsync([(Task("a"), false), (Task("b"), false)], Token);
-        Assert.Equal(Claim.Acquired, await one.ClaimAsync(Task("a"), false, Token));
-        Assert.Equal(Claim.Leased, await two.ClaimAsync(Task("a"), true, Token));
-        Assert.Equal(Claim.Acquired, await one.ClaimAsync(Task("a"), false, Token));
+        Assert.Equal(Claim.Missing, await one.ClaimAsync(Task("a"), false, Cancellation));
+        await one.AdmitAsync([(Task("a"), false), (Task("b"), false)], Cancellation);
+        Assert.Equal(Claim.Acquired, await one.ClaimAsync(Task("a"), false, Cancellation));
+        Assert.Equal(Claim.Leased, await two.ClaimAsync(Task("a"), true, Cancellation));
+        Assert.Equal(Claim.Acquired, await one.ClaimAsync(Task("a"), false, Cancellation));
         Assert.Equal("1,2,3,4,3,4|2|one", await StateAsync(store, "a"));
-        Assert.Equal(Claim.Acquired, await brief.ClaimAsync(Task("b"), false, Token));
-        await System.Threading.Tasks.Task.Delay(20, Token);
-        Assert.Equal(Claim.LeaseExpired, await two.ClaimAsync(Task("b"), false, Token));
-        Assert.Equal(Claim.Acquired, await two.ClaimAsync(Task("b"), true, Token));
+        Assert.Equal(Claim.Acquired, await brief.ClaimAsync(Task("b"), false, Cancellation));
+        await System.Threading.Tasks.Task.Delay(20, Cancellation);
+        Assert.Equal(Claim.LeaseExpired, await two.ClaimAsync(Task("b"), false, Cancellation));
+        Assert.Equal(Claim.Acquired, await two.ClaimAsync(Task("b"), true, Cancellation));
         Assert.Equal("1,2,3,4,3,4|2|two", await StateAsync(store, "b"));
         // The record is read again while its isolation message exists. A second message is created only later, when the
         // first may have been lost.
         Assert.Equal(
             [Admission.InterruptedInIsolation, Admission.Interrupted],
-            await brief.AdmitAsync([(Task("b"), true), (Task("a"), true)], Token)
+            await brief.AdmitAsync([(Task("b"), true), (Task("a"), true)], Cancellation)
         );
         Assert.Equal("1,2,3,4,3,4|2|two", await StateAsync(store, "b"));
         await store.Database.RowsAsync(
             "UPDATE control.tasks SET tried_alone_at = tried_alone_at - interval '10 minutes'",
             _ => 0
         );
-        Assert.Equal([Admission.Interrupted], await brief.AdmitAsync([(Task("b"), true)], Token));
+        Assert.Equal([Admission.Interrupted], await brief.AdmitAsync([(Task("b"), true)], Cancellation));
         // The process that lost the lease can't record a retry.
-        await brief.MarkRetryingAsync([Key("b")], Token);
-        await two.MarkRetryingAsync([Key("b")], Token);
+        await brief.MarkRetryingAsync([Key("b")], Cancellation);
+        await two.MarkRetryingAsync([Key("b")], Cancellation);
         Assert.Equal("1,2,3,4,3,4,5,6|2", await StateAsync(store, "b"));
-        await new JobResultStore(store.Pool).WriteAsync([Result("b", "1")], Token);
-        Assert.Equal(Claim.Finished, await one.ClaimAsync(Task("b"), true, Token));
+        await new JobResultStore(store.Pool).WriteAsync([Result("b", "1")], Cancellation);
+        Assert.Equal(Claim.Finished, await one.ClaimAsync(Task("b"), true, Cancellation));
         // The row belongs to a different request: the original was deleted and its id reused.
-        Assert.Equal(Claim.Finished, await two.ClaimAsync(Task("a", 2), true, Token));
+        Assert.Equal(Claim.Finished, await two.ClaimAsync(Task("a", 2), true, Cancellation));
         Assert.Equal("1,2,3,4,3,4|2|one", await StateAsync(store, "a"));
     }
 
@@ -317,7 +327,7 @@ public sealed class JobStoreTests
         for (var n = 0; n < 20; n++)
         {
             var admissions = await System.Threading.Tasks.Task.WhenAll(
-                Enumerable.Range(1, 6).Select(p => one.AdmitAsync([(Task($"{n}", (byte)p), true)], Token))
+                Enumerable.Range(1, 6).Select(p => one.AdmitAsync([(Task($"{n}", (byte)p), true)], Cancellation))
             );
             Assert.Equal(
                 [Admission.Execute, .. Enumerable.Repeat(Admission.Conflict, 5)],
@@ -330,26 +340,26 @@ public sealed class JobStoreTests
     public async Task Admission_waits_for_a_concurrent_insert_and_then_uses_that_row()
     {
         await using var store = await Store.MigratedAsync();
-        await using var other = await store.Sessions.OpenConnectionAsync(Token);
-        await using var transaction = await other.BeginTransactionAsync(Token);
+        await using var other = await store.Sessions.OpenConnectionAsync(Cancellation);
+        await using var transaction = await other.BeginTransactionAsync(Cancellation);
         await using (
             var insert = new Npgsql.NpgsqlCommand(
                 "INSERT INTO control.tasks (tenant, request_id, digest, algorithm, priority, state, states, entered, submitted_at) VALUES ('default', 'a', '\\x01', 'sum', 2, 1, '{1}', ARRAY[now()], now())",
                 other
             )
         )
-            await insert.ExecuteNonQueryAsync(Token);
+            await insert.ExecuteNonQueryAsync(Cancellation);
         var admitting = Process(store, "one")
-            .AdmitAsync([(Task("b"), true), (Task("a"), true), (Task("c"), false)], Token);
+            .AdmitAsync([(Task("b"), true), (Task("a"), true), (Task("c"), false)], Cancellation);
         while (
             await store.Database.ValueAsync<long>(
                 "SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND wait_event_type = 'Lock'"
             ) == 0
             && !admitting.IsCompleted
         )
-            await System.Threading.Tasks.Task.Delay(10, Token);
+            await System.Threading.Tasks.Task.Delay(10, Cancellation);
         Assert.False(admitting.IsCompleted);
-        await transaction.CommitAsync(Token);
+        await transaction.CommitAsync(Cancellation);
         Assert.Equal([Admission.Execute, Admission.Execute, Admission.Execute], await admitting);
         Assert.Equal(
             ["1,2,4|1|one", "1,2,4|1|one", "1,2|0"],
@@ -362,18 +372,18 @@ public sealed class JobStoreTests
     {
         await using var store = await Store.MigratedAsync();
         var (one, two) = (Process(store, "one", TimeSpan.FromSeconds(10)), Process(store, "two"));
-        await one.AdmitAsync([(Task("a"), true), (Task("b"), true)], Token);
+        await one.AdmitAsync([(Task("a"), true), (Task("b"), true)], Cancellation);
         for (var i = 0; i < 24; i++)
         {
-            await System.Threading.Tasks.Task.Delay(500, Token);
-            Assert.Empty(await one.RenewAsync([Key("a")], Token));
+            await System.Threading.Tasks.Task.Delay(500, Cancellation);
+            Assert.Empty(await one.RenewAsync([Key("a")], Cancellation));
         }
         Assert.Equal(
             (Claim.Leased, Claim.LeaseExpired),
-            (await two.ClaimAsync(Task("a"), false, Token), await two.ClaimAsync(Task("b"), false, Token))
+            (await two.ClaimAsync(Task("a"), false, Cancellation), await two.ClaimAsync(Task("b"), false, Cancellation))
         );
-        await new JobSubmissionStore(store.Pool).CancelAsync(Key("b"), Token);
-        Assert.Equal([Key("b")], await one.RenewAsync([Key("a"), Key("b")], Token));
+        await new JobSubmissionStore(store.Pool).CancelAsync(Key("b"), Cancellation);
+        Assert.Equal([Key("b")], await one.RenewAsync([Key("a"), Key("b")], Cancellation));
     }
 
     [Fact]
@@ -381,7 +391,7 @@ public sealed class JobStoreTests
     {
         await using var store = await Store.MigratedAsync();
         var results = new JobResultStore(store.Pool);
-        await Process(store, "one").AdmitAsync([(Task("a"), true), (Task("b"), true), (Task("c"), true)], Token);
+        await Process(store, "one").AdmitAsync([(Task("a"), true), (Task("b"), true), (Task("c"), true)], Cancellation);
         Assert.Equal(
             2,
             await results.WriteAsync(
@@ -391,18 +401,18 @@ public sealed class JobStoreTests
                     new(Key("b"), TaskState.Abandoned, null, new("timeout", "late", "/x"), null),
                     Result("unknown", "1"),
                 ],
-                Token
+                Cancellation
             )
         );
-        Assert.Equal(0, await results.WriteAsync([Result("a", "3"), Result("b", "3")], Token));
-        Assert.False(await new JobSubmissionStore(store.Pool).CancelAsync(Key("a"), Token));
-        await new JobSubmissionStore(store.Pool).CancelAsync(Key("c"), Token);
-        Assert.Equal(0, await results.WriteAsync([Result("c", "3")], Token));
+        Assert.Equal(0, await results.WriteAsync([Result("a", "3"), Result("b", "3")], Cancellation));
+        Assert.False(await new JobSubmissionStore(store.Pool).CancelAsync(Key("a"), Cancellation));
+        await new JobSubmissionStore(store.Pool).CancelAsync(Key("c"), Cancellation);
+        Assert.Equal(0, await results.WriteAsync([Result("c", "3")], Cancellation));
         Assert.Equal(
             ["1,2,4,7|1|one|1", "1,2,4,8|1|one|timeout", "1,2,4,9|1|one"],
             [await StateAsync(store, "a"), await StateAsync(store, "b"), await StateAsync(store, "c")]
         );
-        var job = (await new JobReader(store.Pool).FindAsync(Key("b"), Token))!;
+        var job = (await new JobReader(store.Pool).FindAsync(Key("b"), Cancellation))!;
         Assert.Equal(
             (new JobError("timeout", "late", "/x"), "abandoned", 4),
             (job.Error, job.Status, job.Transitions[^1].Sequence)
@@ -418,17 +428,17 @@ public sealed class JobStoreTests
     {
         await using var store = await Store.MigratedAsync();
         var results = new JobResultStore(store.Pool);
-        await Process(store, "one").AdmitAsync([(Task("before"), false)], Token);
-        Assert.Equal(0, await results.AbandonLostAsync(TimeSpan.Zero, Token));
+        await Process(store, "one").AdmitAsync([(Task("before"), false)], Cancellation);
+        Assert.Equal(0, await results.AbandonLostAsync(TimeSpan.Zero, Cancellation));
         await store.ExecuteAsync(
             """
             INSERT INTO control.incidents (topic, topic_id, partition, generation, is_event_topic, from_offset, to_offset)
             VALUES ('t', 'T', 0, 1, false, 0, 1)
             """
         );
-        await Process(store, "one").AdmitAsync([(Task("after"), false)], Token);
-        Assert.Equal(0, await results.AbandonLostAsync(TimeSpan.FromHours(1), Token));
-        Assert.Equal(1, await results.AbandonLostAsync(TimeSpan.Zero, Token));
+        await Process(store, "one").AdmitAsync([(Task("after"), false)], Cancellation);
+        Assert.Equal(0, await results.AbandonLostAsync(TimeSpan.FromHours(1), Cancellation));
+        Assert.Equal(1, await results.AbandonLostAsync(TimeSpan.Zero, Cancellation));
         Assert.Equal(
             ["1,2,8|0|not_read", "1,2|0"],
             [await StateAsync(store, "before"), await StateAsync(store, "after")]
@@ -440,15 +450,15 @@ public sealed class JobStoreTests
     {
         await using var store = await Store.MigratedAsync();
         var (requests, results) = (new JobSubmissionStore(store.Pool), new JobResultStore(store.Pool));
-        await requests.SubmitAsync(Task("unread"), Token);
-        await Process(store, "one").AdmitAsync([(Task("queued"), false)], Token);
-        Assert.Equal(0, await results.AbandonUnreadAsync(TimeSpan.FromHours(1), Token));
-        await System.Threading.Tasks.Task.Delay(20, Token);
-        Assert.Equal(1, await results.AbandonUnreadAsync(Expired, Token));
+        await requests.SubmitAsync(Task("unread"), Cancellation);
+        await Process(store, "one").AdmitAsync([(Task("queued"), false)], Cancellation);
+        Assert.Equal(0, await results.AbandonUnreadAsync(TimeSpan.FromHours(1), Cancellation));
+        await System.Threading.Tasks.Task.Delay(20, Cancellation);
+        Assert.Equal(1, await results.AbandonUnreadAsync(Expired, Cancellation));
         Assert.Equal("1,8|0|not_read", await StateAsync(store, "unread"));
-        Assert.Equal(0, await results.DeleteFinishedAsync(TimeSpan.FromHours(1), Token));
-        await System.Threading.Tasks.Task.Delay(20, Token);
-        Assert.Equal(1, await results.DeleteFinishedAsync(Expired, Token));
+        Assert.Equal(0, await results.DeleteFinishedAsync(TimeSpan.FromHours(1), Cancellation));
+        await System.Threading.Tasks.Task.Delay(20, Cancellation);
+        Assert.Equal(1, await results.DeleteFinishedAsync(Expired, Cancellation));
         Assert.Equal(["none", "1,2|0"], [await StateAsync(store, "unread"), await StateAsync(store, "queued")]);
     }
 }

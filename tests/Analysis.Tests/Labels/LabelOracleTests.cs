@@ -9,7 +9,7 @@ namespace Pipeline.Analysis.Tests.Labels;
 /// <summary>Compares the label algorithms with independent implementations, on generated labels.</summary>
 public sealed class LabelOracleTests
 {
-    readonly Random _random = Seeds.Next();
+    readonly Random _random = CurrentTest.NewRandom();
 
     /// <summary>Covers both models, full and padded blocks, and tasks with one vote or enough for logarithms.</summary>
     IEnumerable<object> Choices =>

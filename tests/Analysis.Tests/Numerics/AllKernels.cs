@@ -3,7 +3,7 @@ using Pipeline.Numerics;
 namespace Pipeline.Analysis.Tests.Numerics;
 
 /// <summary>Runs every kernel on one series and returns all results as one sequence.</summary>
-static class Everything
+static class AllKernels
 {
     public static IEnumerable<double> Of(double[] x, NanPolicy nan)
     {

@@ -32,7 +32,8 @@ public sealed class NumpyTests(ITestOutputHelper output)
 
     [Fact]
     [Slow]
-    public Task Statistics_of_random_series_agree_with_numpy_and_scipy() => CompareAsync(DefaultSeed, [.. Enumerable.Range(0, 2_500)]);
+    public Task Statistics_of_random_series_agree_with_numpy_and_scipy() =>
+        CompareAsync(DefaultSeed, [.. Enumerable.Range(0, 2_500)]);
 
     /// <summary>
     /// Covers kurtosis with an outlier, autocorrelation at lag 0, and the median absolute deviation with infinities.
@@ -42,7 +43,8 @@ public sealed class NumpyTests(ITestOutputHelper output)
     [InlineData(1942630337, new[] { 6321 })]
     [InlineData(995944993, new[] { 3212 })]
     [Slow]
-    public Task Series_that_differed_in_the_past_agree_with_numpy_and_scipy(int seed, int[] indexes) => CompareAsync(seed, indexes);
+    public Task Series_that_differed_in_the_past_agree_with_numpy_and_scipy(int seed, int[] indexes) =>
+        CompareAsync(seed, indexes);
 
     async Task CompareAsync(int seed, int[] indexes)
     {
@@ -100,8 +102,20 @@ public sealed class NumpyTests(ITestOutputHelper output)
             expected[5],
             expected[5] * 2 * condition
         );
-        Near(index, "std", x.Length > 1 ? Variance.Deviation(x, 1, propagate).Value : double.NaN, expected[6], expected[6] * condition);
-        Near(index, "std of a population", Variance.Deviation(x, 0, propagate).Value, expected[7], expected[7] * condition);
+        Near(
+            index,
+            "std",
+            x.Length > 1 ? Variance.Deviation(x, 1, propagate).Value : double.NaN,
+            expected[6],
+            expected[6] * condition
+        );
+        Near(
+            index,
+            "std of a population",
+            Variance.Deviation(x, 0, propagate).Value,
+            expected[7],
+            expected[7] * condition
+        );
         Near(index, "min", Extremes.Min(x, propagate).Value, expected[8], 0);
         Near(index, "max", Extremes.Max(x, propagate).Value, expected[9], 0);
         Near(index, "median", Median.Of(x, propagate).Value, expected[10], 0);

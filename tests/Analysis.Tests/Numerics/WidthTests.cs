@@ -39,7 +39,7 @@ public sealed class WidthTests(ITestOutputHelper output)
         using var sha = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         var results = Enumerable
             .Range(0, 300)
-            .SelectMany(i => Everything.Of(Series.Of(i, 3000), i % 2 == 0 ? NanPolicy.Propagate : NanPolicy.Omit))
+            .SelectMany(i => AllKernels.Of(Series.Of(i, 3000), i % 2 == 0 ? NanPolicy.Propagate : NanPolicy.Omit))
             .Concat(Large());
         foreach (var result in results)
             // Treat all NaN bit patterns as equal.

@@ -7,7 +7,7 @@ namespace Pipeline.Analysis.Tests.Python;
 [Collection(PythonFolder.Collection)]
 public sealed class DiscoveryTests
 {
-    static readonly TimeSpan LongTimeout = Patience.OfWork.InAll;
+    static readonly TimeSpan LongTimeout = WaitLimits.Default.Total;
 
     static string Version(int n, string wait = "") =>
         $"import time\n\ndef versioned(data, params):\n    {(wait.Length > 0 ? wait : "pass")}\n    return {{'version': {n}}}\n";
@@ -90,7 +90,10 @@ public sealed class DiscoveryTests
         Assert.Matches("could not be loaded.*SyntaxError.*line 3", RequestError("broken"));
         Assert.Contains("no_such_package", RequestError("missing"), StringComparison.Ordinal);
         Assert.Contains("broken.py, crashing.py", RequestError("named_unlike_its_file"), StringComparison.Ordinal);
-        var call = await engine.CallAsync(PythonCall.Create("broken", new[] { 1.0 }, LongTimeout), CancellationToken.None);
+        var call = await engine.CallAsync(
+            PythonCall.Create("broken", new[] { 1.0 }, LongTimeout),
+            CancellationToken.None
+        );
         Assert.Contains("SyntaxError", call.Error!.Message, StringComparison.Ordinal);
         folder.Write("broken.py", "def broken(data, params): return {}\n");
         await Until.DoneAsync(

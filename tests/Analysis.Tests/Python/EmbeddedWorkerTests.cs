@@ -17,9 +17,14 @@ public sealed class EmbeddedWorkerTests
         double[] values,
         string parameters = "{}",
         TimeSpan? deadline = null
-    ) => engine.CallAsync(PythonCall.Create(algorithm, values, deadline ?? LongTimeout, parameters), CancellationToken.None);
+    ) =>
+        engine.CallAsync(
+            PythonCall.Create(algorithm, values, deadline ?? LongTimeout, parameters),
+            CancellationToken.None
+        );
 
-    static void UseOneEmbeddedWorker(PythonOptions options) => (options.Python, options.PythonWorkersMax) = (PythonUse.Embedded, 1);
+    static void UseOneEmbeddedWorker(PythonOptions options) =>
+        (options.Python, options.PythonWorkersMax) = (PythonUse.Embedded, 1);
 
     [Fact]
     public async Task An_embedded_worker_returns_the_same_result_as_a_forked_worker()
@@ -92,7 +97,7 @@ public sealed class EmbeddedWorkerTests
             folder.Folder,
             "embedded"
         );
-        await host.LoggedAsync("calls run", LongTimeout);
+        await host.WaitForLogAsync("calls run", LongTimeout);
         Assert.True(folder.Processes().Count > 2);
         await host.KillAsync();
         await Until.TrueAsync("no worker is left", TimeSpan.FromSeconds(10), () => folder.Processes().Count == 0);

@@ -79,7 +79,7 @@ public sealed class MisbehaviourTests : IClassFixture<MisbehaviourTests.Running>
         // After the alarm, the error has a traceback. On a very busy machine, the worker may be killed instead.
         if (!byAlarm)
             Assert.Contains("killed", outcome.Error!.Message, StringComparison.Ordinal);
-        Seeds.Say($"ended after {took.TotalSeconds:F1} s; the deadline is {ShortTimeout.TotalSeconds} s");
+        CurrentTest.Log($"ended after {took.TotalSeconds:F1} s; the deadline is {ShortTimeout.TotalSeconds} s");
         Assert.True(took >= ShortTimeout - TimeSpan.FromMilliseconds(300), "The call ended before its deadline.");
         await WaitForReplacementAsync(outcome.Worker);
     }
@@ -194,7 +194,10 @@ public sealed class MisbehaviourTests : IClassFixture<MisbehaviourTests.Running>
     public async Task A_cancelled_call_returns_Cancelled_and_its_worker_is_replaced()
     {
         using var cancellation = new CancellationTokenSource();
-        var running = _engine.CallAsync(PythonCall.Create("sleeps_visibly", new double[] { 1 }, LongTimeout), cancellation.Token);
+        var running = _engine.CallAsync(
+            PythonCall.Create("sleeps_visibly", new double[] { 1 }, LongTimeout),
+            cancellation.Token
+        );
         await _running.Folder.WaitForSleepingWorkerAsync();
         await cancellation.CancelAsync();
         var outcome = await running;
@@ -218,7 +221,9 @@ public sealed class MisbehaviourTests : IClassFixture<MisbehaviourTests.Running>
         {
             var processes = _running.Folder.Processes();
             // The four processes are the zygote, the process outside its namespace and two workers.
-            return processes.Count <= 4 && (workerSurvives || !processes.Contains(worker.Value)) && _engine.Pool.WorkerCount == 2;
+            return processes.Count <= 4
+                && (workerSurvives || !processes.Contains(worker.Value))
+                && _engine.Pool.WorkerCount == 2;
         });
     }
 

@@ -16,7 +16,11 @@ public sealed class PythonEngineTests
         double[] values,
         string parameters = "{}",
         TimeSpan? deadline = null
-    ) => engine.CallAsync(PythonCall.Create(algorithm, values, deadline ?? LongTimeout, parameters), CancellationToken.None);
+    ) =>
+        engine.CallAsync(
+            PythonCall.Create(algorithm, values, deadline ?? LongTimeout, parameters),
+            CancellationToken.None
+        );
 
     [Fact]
     public async Task The_algorithms_of_this_repository_are_found_and_run()
@@ -116,7 +120,9 @@ public sealed class PythonEngineTests
         var running = CallAsync(engine, "sleeps", [1], """{"s": 10}""");
         await Until.TrueAsync("the first call is running", LongTimeout, () => engine.Pool.Idle == 0);
         var waiting = CallAsync(engine, "echo", [1], deadline: TimeSpan.FromSeconds(5));
-        await Until.TrueAsync("the second call is waiting", LongTimeout, () => engine.Pool.Waiting == 1 || waiting.IsCompleted);
+        await Until.TrueAsync("the second call is waiting", LongTimeout, () =>
+            engine.Pool.Waiting == 1 || waiting.IsCompleted
+        );
         if (!waiting.IsCompleted)
             Assert.Equal(PythonErrorCode.Busy, (await CallAsync(engine, "echo", [1])).Error?.Code);
         Assert.Equal(PythonErrorCode.Busy, (await waiting).Error?.Code);

@@ -26,7 +26,7 @@ public sealed class PythonFaultTests
             var error = (await CallAsync(engine, "segfaults")).Error;
             Assert.Equal((PythonErrorCode.Crashed, 11), (error?.Code, error?.Signal));
         }
-        Seeds.Say($"{crashes} crashes took {Stopwatch.GetElapsedTime(began).TotalSeconds:F1} s");
+        CurrentTest.Log($"{crashes} crashes took {Stopwatch.GetElapsedTime(began).TotalSeconds:F1} s");
         Assert.Null((await CallAsync(engine, "echo")).Error);
         Assert.Equal(0, engine.State.Restarts);
         await Until.TrueAsync("no process and no descriptor is left", TimeSpan.FromSeconds(30), () =>
@@ -69,13 +69,13 @@ public sealed class PythonFaultTests
             folder.Folder,
             "on"
         );
-        await host.LoggedAsync("calls run", LongTimeout);
+        await host.WaitForLogAsync("calls run", LongTimeout);
         Assert.InRange(folder.Processes().Count - own, 5, 8);
         var began = Stopwatch.GetTimestamp();
         await host.KillAsync();
         // The host's own command line names the folder too.
         await Until.TrueAsync("no worker is left", TimeSpan.FromSeconds(2), () => folder.Processes().Count <= own);
-        Seeds.Say($"gone after {Stopwatch.GetElapsedTime(began).TotalMilliseconds:F0} ms");
+        CurrentTest.Log($"gone after {Stopwatch.GetElapsedTime(began).TotalMilliseconds:F0} ms");
     }
 
     static int CountSharedMemoryFiles() =>

@@ -14,7 +14,7 @@ public sealed class PythonSuiteTests
     {
         await SkipWithoutModulesAsync("pytest", "numpy", "scipy", "sklearn", "statsmodels");
         var (exit, output) = await RunAsync("-B", "-m", "pytest", "-q");
-        Seeds.Say(output.TrimEnd().Split('\n')[^1]);
+        CurrentTest.Log(output.TrimEnd().Split('\n')[^1]);
         Assert.True(exit == 0, output);
     }
 

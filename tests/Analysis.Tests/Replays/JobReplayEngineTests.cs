@@ -20,7 +20,7 @@ public sealed class JobReplayEngineTests
         }
     );
 
-    static CancellationToken Token => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task A_replayed_job_waits_for_an_engine_that_is_full_for_minutes()
@@ -41,21 +41,21 @@ public sealed class JobReplayEngineTests
         // The request reads no stored events, so that dependency can be null.
         var engine = new JobReplayEngine(registry, runs, python, null!, clock);
         Assert.True(runs.TryReserveSlot());
-        var replayed = engine.ExecuteAsync(Request, Token);
+        var replayed = engine.ExecuteAsync(Request, Cancellation);
         for (var waits = 0; waits < 200; waits++)
             await PassAsync(TimeSpan.FromSeconds(1));
         Assert.False(replayed.IsCompleted);
 
         var live = new AnalysisMetadata("native", "1", TimeSpan.Zero, 2);
-        await runs.RunAsync(registry.Choose(Request), Request, live, TimeSpan.FromMinutes(1), Token);
+        await runs.RunAsync(registry.Choose(Request), Request, live, TimeSpan.FromMinutes(1), Cancellation);
         while (!replayed.IsCompleted)
             await PassAsync(TimeSpan.FromMilliseconds(10));
         Assert.Null((await replayed).Fault);
 
         async Task PassAsync(TimeSpan time)
         {
-            do await Task.Delay(1, Token);
-            while (clock.Waiting == 0 && !replayed.IsCompleted);
+            do await Task.Delay(1, Cancellation);
+            while (clock.PendingTimers == 0 && !replayed.IsCompleted);
             clock.Advance(time);
         }
     }

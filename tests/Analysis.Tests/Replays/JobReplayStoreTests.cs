@@ -16,17 +16,17 @@ public sealed class JobReplayStoreTests
 {
     static readonly JobReplayRange Range = new("analysis.requests", "id", 0, 0, 100);
 
-    static CancellationToken Token => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     static JobReplayClaims Claims(Store store, string owner, TimeSpan? lease = null) =>
         new(store.Pool, owner, lease ?? TimeSpan.FromMinutes(1));
 
     static async Task<JobReplayClaims> StartedAsync(Store store, string name)
     {
-        await new JobReplayStore(store.Pool).CreateAsync(name, new JobReplayScope(), 100, null, Token);
+        await new JobReplayStore(store.Pool).CreateAsync(name, new JobReplayScope(), 100, null, Cancellation);
         var claims = Claims(store, "me");
-        Assert.Equal(name, await claims.ClaimAsync(Token));
-        await claims.BeginAsync(name, [Range], null, Token);
+        Assert.Equal(name, await claims.ClaimAsync(Cancellation));
+        await claims.BeginAsync(name, [Range], null, Cancellation);
         return claims;
     }
 
@@ -51,24 +51,24 @@ public sealed class JobReplayStoreTests
         var claims = await StartedAsync(store, "erased");
         var requests = new ReplayedJobStore(store.Pool);
         Task WriteAsync(int offset, ReplayedJob request) =>
-            requests.WriteAsync("erased", claims.Owner, Range with { Next = offset }, request, Token);
+            requests.WriteAsync("erased", claims.Owner, Range with { Next = offset }, request, Cancellation);
         await WriteAsync(0, Outcome("annas", "anna", "bert"));
         await WriteAsync(1, Outcome("berts", "bert"));
 
         var erasures = new ErasureRequests(store.Pool);
-        var id = await erasures.CreateAsync("default", "anna", null, null, Token);
-        var request = (await erasures.PendingAsync(ErasureRequests.Postgres, Token)).Single(r => r.Id == id);
+        var id = await erasures.CreateAsync("default", "anna", null, null, Cancellation);
+        var request = (await erasures.PendingAsync(ErasureRequests.Postgres, Cancellation)).Single(r => r.Id == id);
         var erasure = new PostgresErasure(store.Sessions, AllFeatures.Catalog);
-        Assert.Equal(1, (await erasure.FindAsync(request, Token))["control.replayed_requests"]);
-        Assert.Equal(1, (await erasure.EraseAsync(request, Token))["replayed_requests"]);
-        Assert.Empty(await erasure.FindAsync(request, Token));
+        Assert.Equal(1, (await erasure.FindAsync(request, Cancellation))["control.replayed_requests"]);
+        Assert.Equal(1, (await erasure.EraseAsync(request, Cancellation))["replayed_requests"]);
+        Assert.Empty(await erasure.FindAsync(request, Cancellation));
         Assert.Equal(["berts"], await KeptAsync(store));
 
         // Read before the erasure, and stored after it.
         await WriteAsync(2, Outcome("annas again", "anna"));
         await WriteAsync(3, Outcome("nobodys"));
         Assert.Equal(["berts", "nobodys"], await KeptAsync(store));
-        Assert.Equal(4, Assert.Single(await claims.GetRangesAsync("erased", Token)).Next);
+        Assert.Equal(4, Assert.Single(await claims.GetRangesAsync("erased", Cancellation)).Next);
     }
 
     [Fact]
@@ -77,29 +77,29 @@ public sealed class JobReplayStoreTests
         await using var store = await Store.MigratedAsync();
         var requests = new ReplayedJobStore(store.Pool);
         var first = await StartedAsync(store, "mine");
-        Assert.Null(await Claims(store, "other").ClaimAsync(Token));
-        Assert.Equal(1, await first.RecordAttemptAsync("mine", "id/0/0", Token));
+        Assert.Null(await Claims(store, "other").ClaimAsync(Cancellation));
+        Assert.Equal(1, await first.RecordAttemptAsync("mine", "id/0/0", Cancellation));
         await store.Database.RowsAsync("UPDATE control.request_replays SET lease_until = now() - interval '1 s'", _ =>
             0
         );
         var other = Claims(store, "other");
-        Assert.Equal("mine", await other.ClaimAsync(Token));
-        Assert.Equal(2, await other.RecordAttemptAsync("mine", "id/0/0", Token));
-        Assert.False(await first.RenewAsync("mine", Token));
+        Assert.Equal("mine", await other.ClaimAsync(Cancellation));
+        Assert.Equal(2, await other.RecordAttemptAsync("mine", "id/0/0", Cancellation));
+        Assert.False(await first.RenewAsync("mine", Cancellation));
         await Assert.ThrowsAsync<JobReplayLostException>(() =>
-            requests.WriteAsync("mine", first.Owner, Range, Outcome("a"), Token)
+            requests.WriteAsync("mine", first.Owner, Range, Outcome("a"), Cancellation)
         );
         Assert.Empty(await KeptAsync(store));
-        await requests.WriteAsync("mine", other.Owner, Range, Outcome("a"), Token);
-        Assert.True((await requests.FindAsync("mine", new JobKey("default", "a"), [1], Token)).ShouldSkip);
+        await requests.WriteAsync("mine", other.Owner, Range, Outcome("a"), Cancellation);
+        Assert.True((await requests.FindAsync("mine", new JobKey("default", "a"), [1], Cancellation)).ShouldSkip);
 
-        await new JobReplayStore(store.Pool).DiscardAsync("mine", Token);
+        await new JobReplayStore(store.Pool).DiscardAsync("mine", Cancellation);
         await Assert.ThrowsAsync<JobReplayLostException>(() =>
-            requests.WriteAsync("mine", other.Owner, Range with { Next = 1 }, Outcome("b"), Token)
+            requests.WriteAsync("mine", other.Owner, Range with { Next = 1 }, Outcome("b"), Cancellation)
         );
-        await new JobReplayStore(store.Pool).CreateAsync("old", new JobReplayScope(), 100, null, Token);
-        Assert.Equal(["mine"], await other.RemoveAsync(TimeSpan.FromDays(1), Token));
-        Assert.Equal(["old"], await other.RemoveAsync(TimeSpan.Zero, Token));
+        await new JobReplayStore(store.Pool).CreateAsync("old", new JobReplayScope(), 100, null, Cancellation);
+        Assert.Equal(["mine"], await other.RemoveAsync(TimeSpan.FromDays(1), Cancellation));
+        Assert.Equal(["old"], await other.RemoveAsync(TimeSpan.Zero, Cancellation));
         Assert.Empty(await KeptAsync(store));
     }
 
@@ -108,24 +108,24 @@ public sealed class JobReplayStoreTests
     {
         await using var store = await Store.MigratedAsync();
         var dies = await StartedAsync(store, "tried");
-        Assert.Equal(1, await dies.RecordAttemptAsync("tried", "id/0/0", Token));
+        Assert.Equal(1, await dies.RecordAttemptAsync("tried", "id/0/0", Cancellation));
         await store.Database.RowsAsync("UPDATE control.request_replays SET lease_until = now() - interval '1 s'", _ =>
             0
         );
         foreach (var (owner, tries) in new[] { ("waits", false), ("stops", true), ("waits too", false) })
         {
             var claims = Claims(store, owner);
-            Assert.Equal("tried", await claims.ClaimAsync(Token));
+            Assert.Equal("tried", await claims.ClaimAsync(Cancellation));
             if (tries)
-                Assert.Equal(2, await claims.RecordAttemptAsync("tried", "id/0/0", Token));
-            await claims.ReleaseAsync("tried", TimeSpan.Zero, null, Token);
+                Assert.Equal(2, await claims.RecordAttemptAsync("tried", "id/0/0", Cancellation));
+            await claims.ReleaseAsync("tried", TimeSpan.Zero, null, Cancellation);
         }
         var last = Claims(store, "last");
-        Assert.Equal("tried", await last.ClaimAsync(Token));
-        Assert.Equal(2, await last.RecordAttemptAsync("tried", "id/0/0", Token));
+        Assert.Equal("tried", await last.ClaimAsync(Cancellation));
+        Assert.Equal(2, await last.RecordAttemptAsync("tried", "id/0/0", Cancellation));
         // The release failed, and the same process claims the replay again.
-        Assert.Equal("tried", await last.ClaimAsync(Token));
-        Assert.Equal(2, await last.RecordAttemptAsync("tried", "id/0/0", Token));
+        Assert.Equal("tried", await last.ClaimAsync(Cancellation));
+        Assert.Equal(2, await last.RecordAttemptAsync("tried", "id/0/0", Cancellation));
     }
 
     [Fact]
@@ -133,7 +133,8 @@ public sealed class JobReplayStoreTests
     {
         await using var store = await Store.MigratedAsync();
         var replays = new JobReplayStore(store.Pool);
-        Task<JobReplay?> RequestAsync(string? name) => replays.CreateAsync(name, new JobReplayScope(), 100, null, Token);
+        Task<JobReplay?> RequestAsync(string? name) =>
+            replays.CreateAsync(name, new JobReplayScope(), 100, null, Cancellation);
         Assert.NotNull(await RequestAsync("requests-1"));
         Assert.Null(await RequestAsync("requests-1"));
         Assert.Equal("requests-2", (await RequestAsync(null))?.Name);
@@ -164,21 +165,21 @@ public sealed class JobReplayStoreTests
                     new ReplayedResult("""{"value":1}""", null, "1", 2),
                     new ReplayedResult($$"""{"value":2,"text":"{{(i == 3 ? text : "")}}"}""", null, "2", 4)
                 ),
-                Token
+                Cancellation
             );
         var diffs = new JobDiffReader(store.Pool);
-        Assert.Equal(new JobDiffCounts(6, 2, 4, 0, 0, 0, 0, 2, 4), await diffs.CountAsync("paged", 1e-9, Token));
+        Assert.Equal(new JobDiffCounts(6, 2, 4, 0, 0, 0, 0, 2, 4), await diffs.CountAsync("paged", 1e-9, Cancellation));
         var (seen, after) = (new List<string>(), (JobDiffPageKey?)null);
         do
         {
-            var (page, next) = await diffs.ListAsync("paged", 1e-9, null, 1, after, Token);
+            var (page, next) = await diffs.ListAsync("paged", 1e-9, null, 1, after, Cancellation);
             if (after is null)
                 Assert.Equal(Base64Url.EncodeToString("difference\nInfinity\ndefault\n5"u8), next);
             after = Cursor<JobDiffPageKey>.TryParse(next, out var cursor) ? cursor!.After : null;
             seen.AddRange(page.Select(r => $"{r.RequestId}:{r.Difference}:{r.Now.Result is null}"));
         } while (after is not null);
         Assert.Equal(["5::False", "3:0.5:True", "4:0.5:False", "2:0.1:False"], seen);
-        var whole = Assert.Single((await diffs.ListAsync("paged", 0, "3", 5, null, Token)).Requests);
+        var whole = Assert.Single((await diffs.ListAsync("paged", 0, "3", 5, null, Cancellation)).Requests);
         Assert.Equal(text, whole.Now.Result?.GetProperty("text").GetString());
     }
 
@@ -191,9 +192,9 @@ public sealed class JobReplayStoreTests
             new ReplayedJobStore(store.Pool)
         );
         var key = new JobKey("default", "a");
-        await execution.AdmitAsync([(new NewJob(key, [1], "kmeans", AnalysisPriority.Normal), true)], Token);
+        await execution.AdmitAsync([(new NewJob(key, [1], "kmeans", AnalysisPriority.Normal), true)], Cancellation);
         // The job hasn't finished.
-        Assert.True(await requests.FindAsync("r", key, [1], Token) is { ShouldSkip: false, Result: null });
+        Assert.True(await requests.FindAsync("r", key, [1], Cancellation) is { ShouldSkip: false, Result: null });
         await new JobResultStore(store.Pool).WriteAsync(
             [
                 new JobResult(
@@ -204,18 +205,19 @@ public sealed class JobReplayStoreTests
                     """{"algorithm_version":"1.0","duration_ms":2.5,"users":["anna","bert"],"user_id":"dora"}"""
                 ),
             ],
-            Token
+            Cancellation
         );
-        var found = await requests.FindAsync("r", key, [1], Token);
+        var found = await requests.FindAsync("r", key, [1], Cancellation);
         Assert.False(found.ShouldSkip);
         Assert.Equal(
             ("""{"value":1}""", "1.0", 2.5, "anna bert dora"),
             (found.Result!.Result, found.Result.Version, found.Result.DurationMs, string.Join(' ', found.Result.Users))
         );
         // A different request with the same id.
-        Assert.True((await requests.FindAsync("r", key, [2], Token)).ShouldSkip);
+        Assert.True((await requests.FindAsync("r", key, [2], Cancellation)).ShouldSkip);
         Assert.True(
-            await requests.FindAsync("r", new JobKey("acme", "a"), [1], Token) is { ShouldSkip: false, Result: null }
+            await requests.FindAsync("r", new JobKey("acme", "a"), [1], Cancellation)
+                is { ShouldSkip: false, Result: null }
         );
         const string cached = """{"duration_ms":0.1,"cached":true}""";
         Assert.Null(OriginalJob.Read("{}", null, cached, null).DurationMs);

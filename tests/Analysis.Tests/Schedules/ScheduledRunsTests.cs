@@ -13,7 +13,7 @@ public sealed class ScheduledRunsTests
 {
     static readonly DateTime Due = new(2026, 11, 22, 4, 20, 0, DateTimeKind.Utc);
 
-    static CancellationToken Token => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     static NewJob Task(string id) => new(new JobKey("default", id), [1], "kmeans", AnalysisPriority.Low);
 
@@ -38,7 +38,7 @@ public sealed class ScheduledRunsTests
                     """{"rows":["x"]}"""
                 ),
             ],
-            Token
+            Cancellation
         );
 
     static readonly Schedule Styles = ScheduleFile.Parse(
@@ -51,7 +51,7 @@ public sealed class ScheduledRunsTests
         string id,
         ScheduledRun run,
         bool isComplete = true
-    ) => (await new ScheduledRuns(store.Pool).SubmitAsync(Styles, isComplete, Due, [(Task(id), run)], Token))!;
+    ) => (await new ScheduledRuns(store.Pool).SubmitAsync(Styles, isComplete, Due, [(Task(id), run)], Cancellation))!;
 
     [Fact]
     public async Task Groups_that_were_read_before_an_erasure_finished_are_not_stored()
@@ -64,24 +64,33 @@ public sealed class ScheduledRunsTests
         )[0];
         var run = new ScheduledRun("s", Due, null, null, "v", "data.k=v");
         var job = schedule.Request(run).Job;
-        var readAt = await runs.GetDatabaseTimeAsync(Token);
+        var readAt = await runs.GetDatabaseTimeAsync(Cancellation);
         await SubmitAsync(store, "running", Run());
-        await new ErasureRequests(store.Pool).CreateAsync("default", "anna", null, null, Token);
-        Assert.Null(await runs.SubmitAsync(schedule, true, readAt, [(job, run)], Token));
+        await new ErasureRequests(store.Pool).CreateAsync("default", "anna", null, null, Cancellation);
+        Assert.Null(await runs.SubmitAsync(schedule, true, readAt, [(job, run)], Cancellation));
         await ExecuteAsync(store, "UPDATE control.erasure_steps SET verified_at = now()");
-        Assert.Null(await runs.SubmitAsync(schedule, true, readAt, [(job, run)], Token));
+        Assert.Null(await runs.SubmitAsync(schedule, true, readAt, [(job, run)], Cancellation));
         Assert.NotNull(
-            await runs.SubmitAsync(schedule, true, await runs.GetDatabaseTimeAsync(Token), [(job, run)], Token)
+            await runs.SubmitAsync(
+                schedule,
+                true,
+                await runs.GetDatabaseTimeAsync(Cancellation),
+                [(job, run)],
+                Cancellation
+            )
         );
 
         await ExecuteAsync(store, "UPDATE control.scheduled_runs SET claimed_at = now() - interval '2 minutes'");
         Assert.Equal(
             job.Digest,
-            schedule.Request(Assert.Single(await runs.ClaimUnproducedAsync(["s"], Token)).Run).Job.Digest
+            schedule.Request(Assert.Single(await runs.ClaimUnproducedAsync(["s"], Cancellation)).Run).Job.Digest
         );
 
         var result = new JobResult(job.Key, TaskState.Completed, "{}", null, """{"event":{"filter":{"data.k":"v"}}}""");
-        await new JobResultStore(store.Pool).WriteAsync([result, result with { Key = Task("running").Key }], Token);
+        await new JobResultStore(store.Pool).WriteAsync(
+            [result, result with { Key = Task("running").Key }],
+            Cancellation
+        );
         Assert.Equal(
             ["erased", "{}"],
             await store.Database.RowsAsync(
@@ -101,22 +110,27 @@ public sealed class ScheduledRunsTests
             Enumerable
                 .Range(0, 8)
                 .Select(_ =>
-                    System.Threading.Tasks.Task.Run(() => runs.SubmitAsync(Styles, isComplete: true, Due, both, Token))
+                    System.Threading.Tasks.Task.Run(() =>
+                        runs.SubmitAsync(Styles, isComplete: true, Due, both, Cancellation)
+                    )
                 )
         );
         Assert.Equal(["a", "b"], seen.SelectMany(t => t!.Select(k => k.RequestId)).Order(StringComparer.Ordinal));
-        await runs.MarkProducedAsync([Task("a").Key], Token);
+        await runs.MarkProducedAsync([Task("a").Key], Cancellation);
         // A run can be claimed only after a minute, and then by one process per minute.
-        Assert.Empty(await runs.ClaimUnproducedAsync(["styles"], Token));
+        Assert.Empty(await runs.ClaimUnproducedAsync(["styles"], Cancellation));
         await ExecuteAsync(store, "UPDATE control.scheduled_runs SET claimed_at = now() - interval '2 minutes'");
-        Assert.Empty(await runs.ClaimUnproducedAsync(["others"], Token));
-        var (key, run, digest) = Assert.Single(await runs.ClaimUnproducedAsync(["styles"], Token));
+        Assert.Empty(await runs.ClaimUnproducedAsync(["others"], Cancellation));
+        var (key, run, digest) = Assert.Single(await runs.ClaimUnproducedAsync(["styles"], Cancellation));
         Assert.Equal((Task("b").Key, Run(project: "q"), 1), (key, run, digest.Single()));
-        Assert.Empty(await runs.ClaimUnproducedAsync(["styles"], Token));
+        Assert.Empty(await runs.ClaimUnproducedAsync(["styles"], Cancellation));
         // A processor read the request, so it was in the topic after all.
         await ExecuteAsync(store, "UPDATE control.scheduled_runs SET claimed_at = now() - interval '2 minutes'");
-        await new JobExecutionStore(store.Pool, "one", TimeSpan.FromMinutes(1)).AdmitAsync([(Task("b"), false)], Token);
-        Assert.Empty(await runs.ClaimUnproducedAsync(["styles"], Token));
+        await new JobExecutionStore(store.Pool, "one", TimeSpan.FromMinutes(1)).AdmitAsync(
+            [(Task("b"), false)],
+            Cancellation
+        );
+        Assert.Empty(await runs.ClaimUnproducedAsync(["styles"], Cancellation));
         Assert.Equal(2, await store.Database.ValueAsync<long>("SELECT count(*) FROM control.tasks"));
     }
 
@@ -125,7 +139,7 @@ public sealed class ScheduledRunsTests
     {
         await using var store = await Store.MigratedAsync();
         await MembersAsync(store, "anna", "carl");
-        await new ErasureRequests(store.Pool).CreateAsync("default", "carl", null, null, Token);
+        await new ErasureRequests(store.Pool).CreateAsync("default", "carl", null, null, Cancellation);
         Assert.Single(await SubmitAsync(store, "a", Run("anna")));
         Assert.Empty(await SubmitAsync(store, "b", Run("bert")));
         Assert.Empty(await SubmitAsync(store, "c", Run("anna", "q")));
@@ -150,14 +164,14 @@ public sealed class ScheduledRunsTests
         // A client's own request has taken the id of the next run.
         await new JobExecutionStore(store.Pool, "one", TimeSpan.FromMinutes(1)).AdmitAsync(
             [(Task("forged") with { Digest = [2] }, false)],
-            Token
+            Cancellation
         );
         await SubmitAsync(store, "forged", Run());
         foreach (var id in (string[])["done", "other", "forged"])
             await EndAsync(store, id);
         await EndAsync(store, "failed", TaskState.Abandoned);
         await Assert.ThrowsAsync<TimeoutException>(() =>
-            finished.WriteAsync(["styles"], (_, _) => throw new TimeoutException(), Token)
+            finished.WriteAsync(["styles"], (_, _) => throw new TimeoutException(), Cancellation)
         );
         var written = new List<FinishedRun>();
         Task<string?> Write(FinishedRun run, CancellationToken cancellationToken)
@@ -176,7 +190,7 @@ public sealed class ScheduledRunsTests
             ),
             written.Single(w => w.Key.RequestId == "done")
         );
-        Assert.Equal(0, await finished.WriteAsync(["styles"], Write, Token));
+        Assert.Equal(0, await finished.WriteAsync(["styles"], Write, Cancellation));
         await EndAsync(store, "running");
         Assert.Equal(1, await WrittenAsync(finished, Write));
         Assert.Equal(
@@ -193,7 +207,7 @@ public sealed class ScheduledRunsTests
         Until.TrueAsync(
             "runs are written",
             TimeSpan.FromSeconds(20),
-            () => finished.WriteAsync(["styles"], write, Token),
+            () => finished.WriteAsync(["styles"], write, Cancellation),
             written => written > 0
         );
 
@@ -277,7 +291,7 @@ public sealed class ScheduledRunsTests
                         new ScheduleSubjectFilter("default", project, days, users, each),
                         from ?? November(10),
                         to ?? November(13),
-                        Token
+                        Cancellation
                     )
                 ).Select(s => $"{s.ProjectId}/{s.UserId}")
             );
@@ -314,14 +328,14 @@ public sealed class ScheduledRunsTests
         foreach (var user in (string?[])["anna", "bert", null])
             await SubmitAsync(store, user ?? "project", Run(user));
         var requests = new ErasureRequests(store.Pool);
-        var id = await requests.CreateAsync("default", "anna", null, null, Token);
-        var request = (await requests.PendingAsync(ErasureRequests.Postgres, Token)).Single(r => r.Id == id);
+        var id = await requests.CreateAsync("default", "anna", null, null, Cancellation);
+        var request = (await requests.PendingAsync(ErasureRequests.Postgres, Cancellation)).Single(r => r.Id == id);
         var erasure = new PostgresErasure(store.Sessions, AllFeatures.Catalog);
-        Assert.Equal(1, (await erasure.FindAsync(request, Token))["control.scheduled_runs"]);
-        Assert.Equal(1, (await erasure.EraseAsync(request, Token))["scheduled_runs"]);
+        Assert.Equal(1, (await erasure.FindAsync(request, Cancellation))["control.scheduled_runs"]);
+        Assert.Equal(1, (await erasure.EraseAsync(request, Cancellation))["scheduled_runs"]);
         // The erasure knows no project for a user without events.
         await ExecuteAsync(store, "DELETE FROM rev_1.members WHERE user_id = 'anna'");
-        Assert.Empty(await erasure.FindAsync(request, Token));
+        Assert.Empty(await erasure.FindAsync(request, Cancellation));
         Assert.Equal(
             ["bert", "project"],
             await store.Database.RowsAsync(
@@ -332,7 +346,7 @@ public sealed class ScheduledRunsTests
 
         await ExecuteAsync(store, "UPDATE control.scheduled_runs SET due_at = now() - interval '2 days'");
         await ExecuteAsync(store, "DELETE FROM control.tasks WHERE request_id = 'bert'");
-        Assert.Equal(1, await runs.DeleteOldAsync(TimeSpan.FromDays(1), Token));
+        Assert.Equal(1, await runs.DeleteOldAsync(TimeSpan.FromDays(1), Cancellation));
         Assert.Equal(
             ["project"],
             await store.Database.RowsAsync("SELECT request_id FROM control.scheduled_runs", r => r.GetString(0))

@@ -57,7 +57,7 @@ public sealed class AnalysisExampleTests
             ("Pipeline__Analysis__Python", "off")
         );
         var script = $"PYTHONPATH={stubs.Path} {Python} examples/python/grpc_call.py";
-        var example = $"{script} {(await engine.GrpcAsync()).Authority}";
+        var example = $"{script} {(await engine.WaitForGrpcAddressAsync()).Authority}";
 
         await AssertMedianAsync($"{example} median 3 1 2");
         await AssertFailsAsync($"{example} no_such_algorithm 1", "unknown_algorithm: ");

@@ -67,7 +67,7 @@ public sealed class DemoTests
         finally
         {
             await Bash.RunAsync($"kill -INT {demo.Id}", TimeSpan.FromMinutes(1));
-            Seeds.Say(output + await demo.StandardOutput.ReadToEndAsync(deadline.Token));
+            CurrentTest.Log(output + await demo.StandardOutput.ReadToEndAsync(deadline.Token));
             await demo.WaitForExitAsync(deadline.Token);
         }
 
@@ -151,16 +151,16 @@ public sealed class DemoTests
         {
             await using (var interrupted = Demo(address))
             {
-                await interrupted.LoggedAsync("Sending", TimeSpan.FromMinutes(10));
+                await interrupted.WaitForLogAsync("Sending", TimeSpan.FromMinutes(10));
                 await AssertFailsAsync(address, 1, "Another demo is using");
                 interrupted.Signal(HostProcess.SigTerm);
-                Assert.Contains(await interrupted.EndedAsync(), (int[])[0, 130]);
+                Assert.Contains(await interrupted.WaitForCompletionAsync(), (int[])[0, 130]);
             }
             Assert.Equal("public", await database.ValueAsync<string>(SelectSchemas));
 
             await using (var second = Demo(address, "--exit"))
             {
-                Assert.True(await second.ExitAsync(TimeSpan.FromMinutes(15)) == 0, second.Output);
+                Assert.True(await second.WaitForExitAsync(TimeSpan.FromMinutes(15)) == 0, second.Output);
                 Assert.Contains(Conserved, second.Output, StringComparison.Ordinal);
                 Assert.Matches(@"median \(C#\): .* [1-9]\d*\.\d ", second.Output);
             }
@@ -196,7 +196,7 @@ public sealed class DemoTests
     static async Task AssertFailsAsync(string address, int exitCode, string cause)
     {
         await using var demo = Demo(address, "--exit");
-        Assert.Equal(exitCode, await demo.EndedAsync());
+        Assert.Equal(exitCode, await demo.WaitForCompletionAsync());
         Assert.Contains(cause, Assert.Single(demo.Output.Split('\n')), StringComparison.Ordinal);
     }
 

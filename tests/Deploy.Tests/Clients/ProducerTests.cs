@@ -86,9 +86,9 @@ public sealed class ProducerTests(RunningPipeline running) : IClassFixture<Runni
     {
         var (pipeline, ingest) = await running.GetAsync();
         var responses = 0;
-        await using var relay = new Relay(ingest.Host, ingest.Port)
+        await using var relay = new TcpProxy(ingest.Host, ingest.Port)
         {
-            Answers = bytes =>
+            OnResponse = bytes =>
             {
                 if (bytes.Span.StartsWith("HTTP/1.1 200"u8) && Interlocked.Increment(ref responses) == 1)
                     throw new IOException("The relay drops the connection.");
@@ -130,7 +130,7 @@ public sealed class ProducerTests(RunningPipeline running) : IClassFixture<Runni
             "keys",
             "init"
         );
-        Assert.Equal(0, await init.EndedAsync());
+        Assert.Equal(0, await init.WaitForCompletionAsync());
         var key = init.Output.Split('\n').Select(line => line.Trim().Split(' ')).Single(words => words.Length == 2)[1];
         var ingest = await pipeline.StartIngestAsync(
             ("Pipeline__Auth__Mode", "Keys"),
@@ -232,7 +232,7 @@ public sealed class ProducerTests(RunningPipeline running) : IClassFixture<Runni
             WasEarly |= Stopwatch.GetElapsedTime(_respondedAt) < _retryAfter;
             var response = await base.SendAsync(request, cancellationToken);
             Statuses.Add(response.StatusCode);
-            Seeds.Say($"{(int)response.StatusCode}, Retry-After: {response.Headers.RetryAfter}");
+            CurrentTest.Log($"{(int)response.StatusCode}, Retry-After: {response.Headers.RetryAfter}");
             (_respondedAt, _retryAfter) = (
                 Stopwatch.GetTimestamp(),
                 response.Headers.RetryAfter?.Delta ?? TimeSpan.Zero

@@ -18,7 +18,7 @@ public sealed class RunningPipeline : IAsyncDisposable
     public async Task<List<string>> StoredAsync(string project, string expression)
     {
         var (pipeline, _) = await GetAsync();
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         var database = pipeline.Database;
         Assert.Equal(
             0,

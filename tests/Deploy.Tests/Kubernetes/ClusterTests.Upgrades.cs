@@ -20,7 +20,7 @@ public sealed partial class ClusterTests(Cluster cluster) : IClassFixture<Cluste
         await site.WaitUntilStoredAsync(sender);
 
         await UpgradeAsync(site, sender, Builds.CurrentVersion);
-        await RecordedAnswers.AssertAsync(path => site.RequestAsync(path));
+        await RecordedResponses.AssertAsync(path => site.RequestAsync(path));
         await AssertEnginesAsync(site, 1);
         await KillHostsAsync(site, sender);
         await RollBackBrokenProcessorsAsync(site, sender);
@@ -46,7 +46,7 @@ public sealed partial class ClusterTests(Cluster cluster) : IClassFixture<Cluste
         await site.WaitForPodsAsync("the old build runs", pods => pods.All(p => p.Tag == Builds.CurrentVersion));
         Assert.Equal("t", await site.SqlAsync("SELECT to_regclass('control.next_release') IS NULL", "restored"));
         await site.AssertStoredOnceAsync(sender, "restored");
-        await RecordedAnswers.AssertAsync(path => site.RequestAsync(path));
+        await RecordedResponses.AssertAsync(path => site.RequestAsync(path));
     }
 
     static async Task InstallPreviousAsync(Installation site)

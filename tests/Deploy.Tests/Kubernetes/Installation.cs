@@ -109,7 +109,7 @@ sealed partial class Installation : IAsyncDisposable
     /// <summary>One block of commands from the guide, with this installation's names.</summary>
     public string Commands(string heading, int block = 0)
     {
-        var commands = Manual
+        var commands = Documentation
             .Commands(Guide, heading)
             .Split("\n\n")[block]
             .Replace("namespace pipeline", $"namespace {_namespace}", StringComparison.Ordinal)
@@ -145,7 +145,7 @@ sealed partial class Installation : IAsyncDisposable
     public Task<(int ExitCode, string Output)> TryAsync(string script) =>
         Bash.RunAsync($"(set -eo pipefail\ncd '{_folder}'\n{_variables}\n{script}\n)", Deadline);
 
-    public void Say(string text) => Seeds.Say($"{_time.Elapsed:mm\\:ss} {text}");
+    public void Say(string text) => CurrentTest.Log($"{_time.Elapsed:mm\\:ss} {text}");
 
     public string Read(string file) => File.ReadAllText(Path.Combine(_folder, file)).Trim();
 
@@ -234,7 +234,7 @@ sealed partial class Installation : IAsyncDisposable
 
     public async Task AssertStoredOnceAsync(SteadySender sender, string database = "pipeline")
     {
-        var accepted = await sender.EndAsync();
+        var accepted = await sender.StopAsync();
         Assert.Equal(accepted, await WaitUntilStoredAsync(accepted, database));
         Assert.Equal("0", await SqlAsync("SELECT sum(abs(difference)) FROM pipeline.conservation", database));
         Say($"{accepted} events were accepted and stored. {sender.Retries} batches were retried.");

@@ -79,7 +79,7 @@ sealed class InstalledHosts(PipelineUnderTest servers, ReleaseFolder folder) : I
             """
         );
         Assert.True(status == HttpStatusCode.OK, response.ToString());
-        await servers.StoredToTheEndAsync();
+        await servers.WaitUntilStoredAsync();
         var statistics = await GetAsync($"{Ingest}/api/v1/events/stats/ada");
         Assert.Equal((1, 5000), ((int)statistics["total_annotations"]!, (double)statistics["total_time"]!));
     }
@@ -110,7 +110,7 @@ sealed class InstalledHosts(PipelineUnderTest servers, ReleaseFolder folder) : I
             "both hosts are ready",
             async () => await IsReadyAsync(Processors) && await IsReadyAsync(Ingest),
             isReady => isReady,
-            () => Task.FromResult(Until.Grown(LogPath))
+            () => Task.FromResult(Until.LogSize(LogPath))
         );
 
     async Task<bool> IsReadyAsync(string host)
@@ -129,7 +129,7 @@ sealed class InstalledHosts(PipelineUnderTest servers, ReleaseFolder folder) : I
 
     public async ValueTask DisposeAsync()
     {
-        Seeds.Say(Log);
+        CurrentTest.Log(Log);
         foreach (var container in _containers)
             await Bash.RunAsync($"docker kill {container}; docker rm -f {container}", TimeSpan.FromMinutes(5));
         foreach (var process in _processes)

@@ -26,7 +26,7 @@ sealed class ReleaseFolder : IDisposable
     }
 
     public Task<string> FollowManualAsync(string heading) =>
-        RunAsync(Manual.Commands("docs/install/packages.md", heading));
+        RunAsync(Documentation.Commands("docs/install/packages.md", heading));
 
     public void Dispose() => Directory.Delete(Path, recursive: true);
 }

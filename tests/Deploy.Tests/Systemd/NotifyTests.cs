@@ -44,7 +44,7 @@ public sealed class NotifyTests : IDisposable
             ["all", "--roles=events-postgres", $"--processors-urls=http://{taken.LocalEndpoint}"]
         );
 
-        Assert.NotEqual(0, await host.ExitAsync(Timeout));
+        Assert.NotEqual(0, await host.WaitForExitAsync(Timeout));
 
         Assert.Equal(["STOPPING=1"], await RemainingAsync());
     }
@@ -54,7 +54,7 @@ public sealed class NotifyTests : IDisposable
     {
         await using var host = Start(SocketPath + "-missing", ["ingest"]);
 
-        await host.LoggedAsync("cannot send READY=1", Timeout);
+        await host.WaitForLogAsync("cannot send READY=1", Timeout);
 
         Assert.Equal(0, await host.StopAsync(Timeout));
     }

@@ -35,7 +35,7 @@ public sealed class ServiceSettingsTests : IDisposable
             "--validate"
         );
 
-        Assert.Equal(exitCode, await host.EndedAsync());
+        Assert.Equal(exitCode, await host.WaitForCompletionAsync());
         Assert.Contains(message, host.Output);
     }
 

@@ -121,7 +121,7 @@ sealed class SystemdHost : IAsyncDisposable
                     .Replace("postgres://pipeline:PASSWORD@db.example/pipeline", Postgres, StringComparison.Ordinal)
         );
 
-    public static string Guide(string heading) => Manual.Commands("docs/install/systemd.md", heading);
+    public static string Guide(string heading) => Documentation.Commands("docs/install/systemd.md", heading);
 
     /// <summary>Copies a file or a folder into a folder below the user's home.</summary>
     public Task CopyAsync(string path, string folder) =>
@@ -161,7 +161,7 @@ sealed class SystemdHost : IAsyncDisposable
     public async Task AssertAllStoredAsync(SteadySender sender)
     {
         await sender.WaitForProgressAsync();
-        var accepted = await sender.EndAsync();
+        var accepted = await sender.StopAsync();
         const string Events = $"FROM pipeline.events WHERE project_id = '{SteadySender.Project}'";
         await Until.TrueAsync(
             $"{accepted} events are stored",
@@ -190,7 +190,7 @@ sealed class SystemdHost : IAsyncDisposable
 
     static string Expect(int exitCode, string script, (int ExitCode, string Output) result)
     {
-        Seeds.Say(
+        CurrentTest.Log(
             $"{TimeProvider.System.GetUtcNow():HH:mm:ss} $ {script}\n{result.Output[..Math.Min(result.Output.Length, 4000)]}"
         );
         Assert.True(result.ExitCode == exitCode, $"{script}\nexited with {result.ExitCode}:\n{result.Output}");

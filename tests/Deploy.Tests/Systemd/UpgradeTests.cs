@@ -80,7 +80,7 @@ public sealed class UpgradeTests
         using var http = new HttpClient { BaseAddress = await host.AddressAsync(SystemdHost.ProxyPort) };
         // The three lists gain the sender's users and project, and the job's result expires.
         string[] changing = ["/api/v1/users?", "/api/v1/projects?", "/api/v1/team/people?", "/api/v1/task/"];
-        await RecordedAnswers.AssertAsync(async path => JsonNode.Parse(await http.GetStringAsync(path))!, changing);
+        await RecordedResponses.AssertAsync(async path => JsonNode.Parse(await http.GetStringAsync(path))!, changing);
     }
 
     static async Task KillAsync(SystemdHost host)

@@ -8,7 +8,7 @@ namespace Pipeline.DevTool.Tests.Simulation;
 /// <summary>A simulated event, parsed independently of the product's parser.</summary>
 /// <param name="Kind">The event type and its subtype or action, such as <c>annotation create</c> or <c>tool_efficiency
 /// undo</c>.</param>
-sealed record Seen(
+sealed record ObservedEvent(
     SimulatedEvent Event,
     string Id,
     string Kind,
@@ -34,9 +34,9 @@ sealed record Seen(
     public bool Is(string kind) => Kind == kind;
 
     /// <summary>Four weeks of work by twelve people, generated once and shared by all read-only tests.</summary>
-    public static IReadOnlyList<Seen> FourWeeks => Shared.Value;
+    public static IReadOnlyList<ObservedEvent> FourWeeks => Shared.Value;
 
-    static readonly Lazy<IReadOnlyList<Seen>> Shared = new(() =>
+    static readonly Lazy<IReadOnlyList<ObservedEvent>> Shared = new(() =>
         Of(
             new SimulationOptions
             {
@@ -49,13 +49,16 @@ sealed record Seen(
         )
     );
 
-    public static List<Seen> Of(SimulationOptions options) => [.. new SimulatedWork(options).Events().Select(Read)];
+    public static List<ObservedEvent> Of(SimulationOptions options) =>
+        [.. new SimulatedWork(options).Events().Select(Read)];
 
     /// <summary>Groups the events by a key, in time order and without duplicates.</summary>
-    public static IEnumerable<IGrouping<string, Seen>> By(IEnumerable<Seen> events, Func<Seen, string?> key) =>
-        events.Where(e => !e.Event.IsDuplicate && key(e) is not null).OrderBy(e => e.At).GroupBy(e => key(e)!);
+    public static IEnumerable<IGrouping<string, ObservedEvent>> By(
+        IEnumerable<ObservedEvent> events,
+        Func<ObservedEvent, string?> key
+    ) => events.Where(e => !e.Event.IsDuplicate && key(e) is not null).OrderBy(e => e.At).GroupBy(e => key(e)!);
 
-    static Seen Read(SimulatedEvent e)
+    static ObservedEvent Read(SimulatedEvent e)
     {
         using var json = JsonDocument.Parse(e.Bytes);
         var root = json.RootElement;
@@ -63,7 +66,7 @@ sealed record Seen(
         var type = Text(root, "event_type")!;
         var kind = Text(fields, type is "annotation" or "task_status" ? "type" : "action");
         var time = DateTimeOffset.Parse(Text(root, "timestamp")!, CultureInfo.InvariantCulture);
-        return new Seen(
+        return new ObservedEvent(
             e with
             {
                 Bytes = e.Bytes.ToArray(),

@@ -10,12 +10,12 @@ public sealed class ShapeTests
     [Fact]
     public void A_session_belongs_to_one_user_and_lasts_at_most_twelve_hours()
     {
-        foreach (var session in Seen.By(Seen.FourWeeks, e => e.Session))
+        foreach (var session in ObservedEvent.By(ObservedEvent.FourWeeks, e => e.Session))
         {
             Assert.Single(session.Select(e => e.User).Distinct());
             Assert.InRange(session.Last().At - session.First().At, 0, 12 * 60 * MinuteMs);
         }
-        Assert.All(Seen.FourWeeks, e => Assert.NotNull(e.Session));
+        Assert.All(ObservedEvent.FourWeeks, e => Assert.NotNull(e.Session));
     }
 
     [Fact]
@@ -23,8 +23,8 @@ public sealed class ShapeTests
     {
         var ends = new HashSet<string>();
         foreach (
-            var task in Seen.By(
-                Seen.FourWeeks.Where(e => e.Kind.StartsWith("task_status ", StringComparison.Ordinal)),
+            var task in ObservedEvent.By(
+                ObservedEvent.FourWeeks.Where(e => e.Kind.StartsWith("task_status ", StringComparison.Ordinal)),
                 e => e.Fields.GetProperty("taskId").GetString()
             )
         )
@@ -66,10 +66,11 @@ public sealed class ShapeTests
     [Fact]
     public void An_object_belongs_to_one_task_and_is_created_once_before_it_is_used()
     {
-        foreach (var history in Seen.By(Seen.FourWeeks, e => e.Object))
+        foreach (var history in ObservedEvent.By(ObservedEvent.FourWeeks, e => e.Object))
         {
             Assert.Single(history.Select(e => e.Task).Distinct());
-            var created = history.Where(e => e.Is("annotation create") && e.Fields.GetProperty("success").GetBoolean())
+            var created = history
+                .Where(e => e.Is("annotation create") && e.Fields.GetProperty("success").GetBoolean())
                 .ToList();
             Assert.InRange(created.Count, 0, 1);
             Assert.DoesNotContain(history, e =>
@@ -81,11 +82,11 @@ public sealed class ShapeTests
     [Fact]
     public void A_submitted_task_reports_the_number_of_objects_created_in_it()
     {
-        var created = Seen
+        var created = ObservedEvent
             .FourWeeks.Where(e => e.Is("annotation create") && e.Fields.GetProperty("success").GetBoolean())
             .GroupBy(e => e.Task!)
             .ToDictionary(g => g.Key, g => g.Count());
-        var submits = Seen.FourWeeks.Where(e => e.Is("task_status submit")).ToList();
+        var submits = ObservedEvent.FourWeeks.Where(e => e.Is("task_status submit")).ToList();
         Assert.All(submits, e => Assert.Equal(created[e.Task!], e.Fields.GetProperty("annotationCount").GetInt32()));
         Assert.InRange(submits.Count, 100, 100_000);
     }
@@ -99,9 +100,9 @@ public sealed class ShapeTests
             Days = 28,
             Projects = 5,
             Rate = 60,
-            Until = Seen.Until,
+            Until = ObservedEvent.Until,
         };
-        foreach (var user in Seen.By(Seen.FourWeeks, e => e.User))
+        foreach (var user in ObservedEvent.By(ObservedEvent.FourWeeks, e => e.User))
         {
             var zone = Habits.Generate(options, user.First().Event.User).ZoneMinutes;
             var local = user.Select(e => DateTimeOffset.FromUnixTimeMilliseconds(e.At).AddMinutes(zone)).ToList();
@@ -125,25 +126,25 @@ public sealed class ShapeTests
             Days = 60,
             Projects = 2,
             Rate = 60,
-            Until = Seen.Until,
+            Until = ObservedEvent.Until,
         };
         Project[] projects = [new(options.Seed, 0), new(options.Seed, 1)];
         var newcomers = Enumerable
             .Range(0, options.Users)
             .Where(user => Annotator.Generate(options, user, projects).DaysWorked == 0)
             .ToHashSet();
-        var events = Seen.Of(options).Where(e => newcomers.Contains(e.Event.User));
+        var events = ObservedEvent.Of(options).Where(e => newcomers.Contains(e.Event.User));
         var created = events.Where(e => e.Is("annotation create")).OrderBy(e => e.At).ToList();
         var third = created.Count / 3;
-        List<Seen> first = created[..third],
+        List<ObservedEvent> first = created[..third],
             last = created[^third..];
-        static double Share(List<Seen> creates) =>
+        static double Share(List<ObservedEvent> creates) =>
             creates.Count(e => e.Fields.GetProperty("source").GetString() == "model") / (double)creates.Count;
         // The mix of people and annotation types changes over time, so each duration is divided by the person's typical
         // duration for that type.
-        static (string, string?) Work(Seen e) => (e.User, e.Fields.GetProperty("annotationType").GetString());
+        static (string, string?) Work(ObservedEvent e) => (e.User, e.Fields.GetProperty("annotationType").GetString());
         var usual = created.GroupBy(Work).ToDictionary(g => g.Key, g => g.Average(e => Math.Log(e.Duration!.Value)));
-        double Median(List<Seen> creates)
+        double Median(List<ObservedEvent> creates)
         {
             var byHand = creates
                 .Where(e => e.Fields.GetProperty("source").GetString() == "manual")

@@ -10,7 +10,7 @@ public sealed class ShareTests
         Users = 20,
         Days = 14,
         Projects = 4,
-        Until = Seen.Until,
+        Until = ObservedEvent.Until,
     };
 
     [Theory]
@@ -54,7 +54,7 @@ public sealed class ShareTests
             Days = 365,
             Projects = 30,
             Presence = 0.02,
-            Until = Seen.Until,
+            Until = ObservedEvent.Until,
         };
         Assert.InRange(new SimulatedWork(year.WithEvents(100_000)).Events().Count(), 90_000, 110_000);
         Assert.Equal(year.WithEvents(100_000).Rate * 5, year.WithEvents(500_000).Rate, 6);
@@ -88,7 +88,7 @@ public sealed class ShareTests
         var seen = new HashSet<string>();
         int duplicates = 0,
             all = 0;
-        foreach (var e in Seen.Of(Options with { DuplicateShare = 0.1, LateShare = 0.1 }))
+        foreach (var e in ObservedEvent.Of(Options with { DuplicateShare = 0.1, LateShare = 0.1 }))
         {
             Assert.Equal(e.Event.IsDuplicate, !seen.Add(e.ToString()));
             duplicates += e.Event.IsDuplicate ? 1 : 0;

@@ -14,7 +14,7 @@ public sealed class SimulatedWorkTests
         LateShare = 0.1,
         DuplicateShare = 0.1,
         SkewShare = 0.4,
-        Until = Seen.Until,
+        Until = ObservedEvent.Until,
     };
 
     [Fact]
@@ -28,7 +28,7 @@ public sealed class SimulatedWorkTests
     public void Late_and_duplicate_delivery_do_not_change_the_set_of_events()
     {
         static IEnumerable<string> Once(SimulationOptions options) =>
-            Seen.Of(options).Where(e => !e.Event.IsDuplicate).Select(e => e.ToString()).Order();
+            ObservedEvent.Of(options).Where(e => !e.Event.IsDuplicate).Select(e => e.ToString()).Order();
         Assert.Equal(Once(Small with { LateShare = 0, DuplicateShare = 0 }), Once(Small));
     }
 
@@ -97,17 +97,19 @@ public sealed class SimulatedWorkTests
             "error",
             "backend_computation",
         ];
-        Assert.Empty(named.Except(Seen.FourWeeks.Select(e => e.Kind)));
+        Assert.Empty(named.Except(ObservedEvent.FourWeeks.Select(e => e.Kind)));
         string[] fields = ["fps", "memory_usage", "cpu_usage", "render_time", "network_latency", "load_time"];
         Assert.Empty(
             fields.Except(
-                Seen.FourWeeks.Where(e => e.Is("performance"))
+                ObservedEvent
+                    .FourWeeks.Where(e => e.Is("performance"))
                     .SelectMany(e => e.Fields.EnumerateObject().Select(f => f.Name))
             )
         );
         Assert.Equal(
             ["imported", "manual", "model"],
-            Seen.FourWeeks.Where(e => e.Fields.TryGetProperty("source", out _))
+            ObservedEvent
+                .FourWeeks.Where(e => e.Fields.TryGetProperty("source", out _))
                 .Select(e => e.Fields.GetProperty("source").GetString()!)
                 .Distinct()
                 .Order()
@@ -117,19 +119,19 @@ public sealed class SimulatedWorkTests
     [Fact]
     public void Event_ids_are_unique_and_user_and_project_ids_have_the_sim_prefix()
     {
-        Assert.Equal(Seen.FourWeeks.Count, Seen.FourWeeks.Select(e => e.Id).Distinct().Count());
-        Assert.All(Seen.FourWeeks, e => Assert.StartsWith("sim-", e.Project, StringComparison.Ordinal));
-        Assert.All(Seen.FourWeeks, e => Assert.StartsWith("sim-user-", e.User, StringComparison.Ordinal));
-        Assert.All(Seen.By(Seen.FourWeeks, e => e.User), user =>
+        Assert.Equal(ObservedEvent.FourWeeks.Count, ObservedEvent.FourWeeks.Select(e => e.Id).Distinct().Count());
+        Assert.All(ObservedEvent.FourWeeks, e => Assert.StartsWith("sim-", e.Project, StringComparison.Ordinal));
+        Assert.All(ObservedEvent.FourWeeks, e => Assert.StartsWith("sim-user-", e.User, StringComparison.Ordinal));
+        Assert.All(ObservedEvent.By(ObservedEvent.FourWeeks, e => e.User), user =>
             Assert.InRange(user.Select(e => e.Project).Distinct().Count(), 1, 3)
         );
-        Assert.Equal(5, Seen.FourWeeks.Select(e => e.Project).Distinct().Count());
+        Assert.Equal(5, ObservedEvent.FourWeeks.Select(e => e.Project).Distinct().Count());
     }
 
     [Fact]
     public void Runs_with_different_options_reuse_an_id_only_for_an_identical_event()
     {
-        var first = Seen.Of(Small).GroupBy(e => e.Id).ToDictionary(g => g.Key, g => g.First().ToString());
+        var first = ObservedEvent.Of(Small).GroupBy(e => e.Id).ToDictionary(g => g.Key, g => g.First().ToString());
         SimulationOptions[] others =
         [
             Small with
@@ -149,7 +151,9 @@ public sealed class SimulatedWorkTests
                 Until = Small.Until.AddMinutes(10),
             },
         ];
-        var shared = others.Select(other => Seen.Of(other).Where(e => first.ContainsKey(e.Id)).ToList()).ToList();
+        var shared = others
+            .Select(other => ObservedEvent.Of(other).Where(e => first.ContainsKey(e.Id)).ToList())
+            .ToList();
         Assert.All(shared.SelectMany(e => e), e => Assert.Equal(first[e.Id], e.ToString()));
         // A run ten minutes later has the same events and a few more, so the pipeline detects them as duplicates.
         Assert.InRange(shared[^1].Count, first.Count * 9 / 10, int.MaxValue);
@@ -158,12 +162,12 @@ public sealed class SimulatedWorkTests
     [Fact]
     public void Events_stay_within_the_simulated_days_and_each_day_is_in_arrival_order()
     {
-        var until = Seen.Until.ToUnixTimeMilliseconds();
-        Assert.All(Seen.FourWeeks, e => Assert.InRange(e.At, until - (28L * 24 * 3600 * 1000), until - 1));
-        Assert.All(Seen.FourWeeks, e => Assert.InRange(e.Event.ArrivedAtMs, e.At, until));
+        var until = ObservedEvent.Until.ToUnixTimeMilliseconds();
+        Assert.All(ObservedEvent.FourWeeks, e => Assert.InRange(e.At, until - (28L * 24 * 3600 * 1000), until - 1));
+        Assert.All(ObservedEvent.FourWeeks, e => Assert.InRange(e.Event.ArrivedAtMs, e.At, until));
         // The days of different time zones overlap, so the arrival time can go back once per day.
-        var backward = Seen
-            .FourWeeks.Zip(Seen.FourWeeks.Skip(1))
+        var backward = ObservedEvent
+            .FourWeeks.Zip(ObservedEvent.FourWeeks.Skip(1))
             .Count(pair => pair.Second.Event.ArrivedAtMs < pair.First.Event.ArrivedAtMs);
         Assert.InRange(backward, 0, 28);
     }
@@ -172,7 +176,9 @@ public sealed class SimulatedWorkTests
     public void A_users_events_have_increasing_times_and_do_not_overlap()
     {
         // A heartbeat spans the events since the previous one, so heartbeats are compared only with each other.
-        foreach (var user in Seen.By(Seen.FourWeeks, e => $"{e.User} {e.Is("user_interaction heartbeat")}"))
+        foreach (
+            var user in ObservedEvent.By(ObservedEvent.FourWeeks, e => $"{e.User} {e.Is("user_interaction heartbeat")}")
+        )
         foreach (var (before, e) in user.Zip(user.Skip(1)))
         {
             Assert.True(before.At < e.At, $"{before}\n{e}");

@@ -8,23 +8,23 @@ namespace Pipeline.Faults.Catalogue;
 /// <summary>The only broker is killed with SIGKILL, and restarts with its data.</summary>
 sealed class BrokerKilled() : Fault("broker killed and restarted", 25)
 {
-    public override TimeSpan Hold => TimeSpan.FromSeconds(4);
+    public override TimeSpan MinDuration => TimeSpan.FromSeconds(4);
 
-    public override IReadOnlyList<Sign> Signs =>
+    public override IReadOnlyList<FaultSignal> Signals =>
         [
-            .. Sign.Down(Sign.Processors, "kafka"),
-            .. Sign.Down(Sign.Ingest, "kafka"),
-            Sign.Grows(Sign.Ingest, "pipeline_ingest_client_errors_total"),
+            .. FaultSignal.Down(FaultSignal.Processors, "kafka"),
+            .. FaultSignal.Down(FaultSignal.Ingest, "kafka"),
+            FaultSignal.Increases(FaultSignal.Ingest, "pipeline_ingest_client_errors_total"),
         ];
 
     public override Task InjectAsync(FaultRun run) => run.Kafka.Broker.KillAsync(1);
 
     public override async Task HealAsync(FaultRun run)
     {
-        await run.Kafka.Broker.StartAgainAsync(1);
-        run.Healed();
+        await run.Kafka.Broker.EnsureRunningAsync(1);
+        run.MarkHealed();
         // This forces every partition to be reacquired, by Kafka clients that were connected before the restart.
-        await run.Database.CutSessionsAsync();
+        await run.Database.TerminateSessionsAsync();
     }
 }
 
@@ -45,30 +45,34 @@ sealed class LeaderLost(string name, bool isGraceful) : Fault(name, 40)
     int _lost;
 
     /// <summary>Whether the processors create the topic while only two of the three brokers are up.</summary>
-    public bool MadeByTwo { get; init; }
+    public bool IsCreatedWithTwoBrokers { get; init; }
 
-    public override bool SaysWhenItStruck => true;
+    public override bool MarksOwnStart => true;
 
-    public override int UsualSeconds => MadeByTwo ? 65 : base.UsualSeconds;
+    public override int UsualSeconds => IsCreatedWithTwoBrokers ? 65 : base.UsualSeconds;
 
     public override Need Needs => Need.Cluster;
 
-    public override TimeSpan Hold => TimeSpan.FromSeconds(6);
+    public override TimeSpan MinDuration => TimeSpan.FromSeconds(6);
 
-    public override IReadOnlyList<Sign> Signs =>
+    public override IReadOnlyList<FaultSignal> Signals =>
         isGraceful
             ?
             [
-                Sign.Grows(Sign.Ingest, "pipeline_ingest_under_replicated_partitions"),
-                new(Sign.Ingest, "/health under_replicated_partitions", (_, now) =>
+                FaultSignal.Increases(FaultSignal.Ingest, "pipeline_ingest_under_replicated_partitions"),
+                new(FaultSignal.Ingest, "/health under_replicated_partitions", (_, now) =>
                     now.Field("under_replicated_partitions") is { } n && n != "0"
                 ),
             ]
-            : [Sign.Grows(Sign.Ingest, "pipeline_ingest_client_errors_total"), Sign.KafkaClientError];
+            :
+            [
+                FaultSignal.Increases(FaultSignal.Ingest, "pipeline_ingest_client_errors_total"),
+                FaultSignal.KafkaClientError,
+            ];
 
     public override async Task PrepareAsync(FaultRun run)
     {
-        if (!MadeByTwo)
+        if (!IsCreatedWithTwoBrokers)
             return;
         await run.Cluster!.KillAsync(LateBroker);
         await Until.TrueAsync("the cluster shows two brokers", TimeSpan.FromSeconds(30), () =>
@@ -78,24 +82,24 @@ sealed class LeaderLost(string name, bool isGraceful) : Fault(name, 40)
 
     public override async Task InjectAsync(FaultRun run)
     {
-        if (MadeByTwo)
+        if (IsCreatedWithTwoBrokers)
         {
-            await run.Cluster!.StartAgainAsync(LateBroker);
+            await run.Cluster!.EnsureRunningAsync(LateBroker);
             await Until.TrueAsync("every replica is in sync", TimeSpan.FromSeconds(60), () =>
                 run.Cluster!.PartitionsOf(run.Topic.Name).All(p => p.InSyncReplicas.Length == p.Replicas.Length)
             );
         }
         _lost = await run.Cluster!.LeaderAsync(run.Topic.Name, run.Random.Next(FaultRun.Partitions));
-        run.Struck();
+        run.MarkFaultStarted();
         await (isGraceful ? run.Cluster!.StopAsync(_lost) : run.Cluster!.KillAsync(_lost));
     }
 
     public override async Task HealAsync(FaultRun run)
     {
         await _findingsDuringFault.ExpectAsync("the processors reach the remaining brokers", async () =>
-            (await HostView.LookAsync(run.Processors)).Field("dependencies.kafka.healthy") == "true"
+            (await HostSnapshot.ProbeAsync(run.Processors)).Field("dependencies.kafka.healthy") == "true"
         );
-        await run.Cluster!.StartAgainAsync(_lost);
+        await run.Cluster!.EnsureRunningAsync(_lost);
     }
 
     public override async Task CheckAsync(FaultRun run, Findings findings)
@@ -131,16 +135,16 @@ sealed class OnlyReplicaLost() : Fault("the only replica of some partitions lost
 
     public override (string, string)[] ProcessorsSettings => [("Pipeline__Kafka__ReplicationFactor", "1")];
 
-    public override IReadOnlyList<Sign> Signs =>
+    public override IReadOnlyList<FaultSignal> Signals =>
         [
-            Sign.Partition("waiting"),
-            Sign.Grows(Sign.Ingest, "pipeline_ingest_under_replicated_partitions"),
-            new(Sign.Ingest, "/health under_replicated_partitions", (_, now) =>
+            FaultSignal.Partition("waiting"),
+            FaultSignal.Increases(FaultSignal.Ingest, "pipeline_ingest_under_replicated_partitions"),
+            new(FaultSignal.Ingest, "/health under_replicated_partitions", (_, now) =>
                 now.Field("under_replicated_partitions") is { } n && n != "0"
             ),
         ];
 
-    public override bool SaysWhenItStruck => true;
+    public override bool MarksOwnStart => true;
 
     public override async Task InjectAsync(FaultRun run)
     {
@@ -159,16 +163,18 @@ sealed class OnlyReplicaLost() : Fault("the only replica of some partitions lost
         await run.StartIngestAsync();
         processors.Signal(HostProcess.SigTerm);
         ingest.Signal(HostProcess.SigTerm);
-        run.Struck();
+        run.MarkFaultStarted();
         await _findingsDuringFault.ExpectAsync("new processors run every partition that has its replica", async () =>
-            left.IsSubsetOf((await HostView.LookAsync(run.Processors)).PartitionsIn("running", Sign.EventsPostgres))
+            left.IsSubsetOf(
+                (await HostSnapshot.ProbeAsync(run.Processors)).PartitionsIn("running", FaultSignal.EventsPostgres)
+            )
         );
         await _findingsDuringFault.ExpectAsync("a new Ingest is ready", async () =>
-            (await HostView.LookAsync(run.Ingest)).Field("dependencies.kafka.healthy") == "true"
+            (await HostSnapshot.ProbeAsync(run.Ingest)).Field("dependencies.kafka.healthy") == "true"
         );
     }
 
-    public override Task HealAsync(FaultRun run) => run.Cluster!.StartAgainAsync(_lost);
+    public override Task HealAsync(FaultRun run) => run.Cluster!.EnsureRunningAsync(_lost);
 
     public override Task CheckAsync(FaultRun run, Findings findings)
     {
@@ -187,13 +193,13 @@ sealed class AllBrokersDown() : Fault("all brokers down for 60 s", 120)
 
     public override LoadShape FaultLoad => new() { BatchesPerSecond = 4, DirectPerSecond = 100 };
 
-    public override TimeSpan Hold => TimeSpan.FromSeconds(60);
+    public override TimeSpan MinDuration => TimeSpan.FromSeconds(60);
 
-    public override IReadOnlyList<Sign> Signs =>
+    public override IReadOnlyList<FaultSignal> Signals =>
         [
-            .. Sign.Down(Sign.Processors, "kafka"),
-            .. Sign.Down(Sign.Ingest, "kafka"),
-            Sign.Health(Sign.Ingest, "status", "\"unhealthy\""),
+            .. FaultSignal.Down(FaultSignal.Processors, "kafka"),
+            .. FaultSignal.Down(FaultSignal.Ingest, "kafka"),
+            FaultSignal.Health(FaultSignal.Ingest, "status", "\"unhealthy\""),
         ];
 
     public override Task InjectAsync(FaultRun run) => run.Cluster!.KillAllAsync();
@@ -208,11 +214,11 @@ sealed class SlowBroker() : Fault("broker slow while partitions are acquired", 3
 {
     const int LatencyMs = 1000;
 
-    public override TimeSpan Hold => TimeSpan.FromSeconds(8);
+    public override TimeSpan MinDuration => TimeSpan.FromSeconds(8);
 
-    public override IReadOnlyList<Sign> Signs =>
+    public override IReadOnlyList<FaultSignal> Signals =>
         [
-            new(Sign.Ingest, "/health dependencies.kafka.latency_ms > 800", (_, now) =>
+            new(FaultSignal.Ingest, "/health dependencies.kafka.latency_ms > 800", (_, now) =>
                 double.TryParse(
                     now.Field("dependencies.kafka.latency_ms"),
                     System.Globalization.CultureInfo.InvariantCulture,
@@ -220,7 +226,7 @@ sealed class SlowBroker() : Fault("broker slow while partitions are acquired", 3
                 )
                 && ms > 800
             ),
-            new(Sign.Ingest, "pipeline_dependency_latency_seconds{dependency=\"kafka\"} > 0.8", (_, now) =>
+            new(FaultSignal.Ingest, "pipeline_dependency_latency_seconds{dependency=\"kafka\"} > 0.8", (_, now) =>
                 now.Metric("pipeline_dependency_latency_seconds", "dependency=\"kafka\"") > 0.8
             ),
         ];
@@ -259,13 +265,13 @@ sealed class FatalProducer() : Fault("Ingest's producer meets a fatal error", 25
     public override (string, string)[] IngestSettings =>
         [("Pipeline__Kafka__Client__enable.gapless.guarantee", "true")];
 
-    public override TimeSpan Hold => TimeSpan.FromSeconds(3);
+    public override TimeSpan MinDuration => TimeSpan.FromSeconds(3);
 
-    public override IReadOnlyList<Sign> Signs =>
+    public override IReadOnlyList<FaultSignal> Signals =>
         [
-            Sign.Grows(Sign.Ingest, "pipeline_ingest_events_total", "verdict=\"retry\""),
-            Sign.Grows(Sign.Ingest, "pipeline_ingest_client_errors_total"),
-            Sign.KafkaClientError,
+            FaultSignal.Increases(FaultSignal.Ingest, "pipeline_ingest_events_total", "verdict=\"retry\""),
+            FaultSignal.Increases(FaultSignal.Ingest, "pipeline_ingest_client_errors_total"),
+            FaultSignal.KafkaClientError,
         ];
 
     public override Task InjectAsync(FaultRun run) => LimitAsync(run, TooSmall);
@@ -276,7 +282,7 @@ sealed class FatalProducer() : Fault("Ingest's producer meets a fatal error", 25
     {
         findings.Expect(run.Ingest.Find(Replaced) is not null, "no producer was replaced");
         await findings.ExpectAsync("Ingest is healthy with its new producer", async () =>
-            (await HostView.LookAsync(run.Ingest)).Field("status") == "\"healthy\""
+            (await HostSnapshot.ProbeAsync(run.Ingest)).Field("status") == "\"healthy\""
         );
     }
 

@@ -10,9 +10,9 @@ sealed class BrokerKilledWhilePaused() : Fault("broker killed while partitions a
     public override (string Name, string Value)[] ProcessorsSettings =>
         [("Pipeline__Processors__QueueRecordsMax", $"{QueueRecords}")];
 
-    public override IReadOnlyList<Sign> Signs => [.. Sign.Down(Sign.Processors, "kafka")];
+    public override IReadOnlyList<FaultSignal> Signals => [.. FaultSignal.Down(FaultSignal.Processors, "kafka")];
 
-    public override bool SaysWhenItStruck => true;
+    public override bool MarksOwnStart => true;
 
     public override async Task InjectAsync(FaultRun run)
     {
@@ -22,17 +22,17 @@ sealed class BrokerKilledWhilePaused() : Fault("broker killed while partitions a
             () => QueuedAsync(run),
             queued => queued > FaultRun.Partitions * (QueueRecords - 1)
         );
-        run.Struck();
+        run.MarkFaultStarted();
         await run.Kafka.Broker.KillAsync(1);
     }
 
     public override Task WaitForEffectsAsync(FaultRun run) =>
         Until.DoneAsync("the queues are empty", () => QueuedAsync(run), queued => queued == 0);
 
-    public override Task HealAsync(FaultRun run) => run.Kafka.Broker.StartAgainAsync(1);
+    public override Task HealAsync(FaultRun run) => run.Kafka.Broker.EnsureRunningAsync(1);
 
     static async Task<double> QueuedAsync(FaultRun run) =>
-        await HostView.LookAsync(run.Processors) is { Answers: true } view
+        await HostSnapshot.ProbeAsync(run.Processors) is { Responds: true } view
             ? view.Metric("pipeline_process_queued_records", "events-postgres")
             : -1;
 }

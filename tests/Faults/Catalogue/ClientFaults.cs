@@ -9,17 +9,17 @@ namespace Pipeline.Faults.Catalogue;
 /// </summary>
 sealed class WholeTopicTwice() : Fault("duplicate delivery of the whole topic", 22)
 {
-    public override IReadOnlyList<Sign> Signs =>
+    public override IReadOnlyList<FaultSignal> Signals =>
         [
-            Sign.Grows(Sign.Processors, "pipeline_process_offsets_total", "outcome=\"duplicate\""),
-            Sign.Counted(Sign.EventsPostgres, "duplicates"),
+            FaultSignal.Increases(FaultSignal.Processors, "pipeline_process_offsets_total", "outcome=\"duplicate\""),
+            FaultSignal.Counted(FaultSignal.EventsPostgres, "duplicates"),
         ];
 
-    public override TimeSpan Hold => TimeSpan.FromSeconds(3);
+    public override TimeSpan MinDuration => TimeSpan.FromSeconds(3);
 
     public override async Task InjectAsync(FaultRun run)
     {
-        var ends = (await run.Topic.EndsAsync()).Where(e => e.Value > 0).ToDictionary();
+        var ends = (await run.Topic.EndOffsetsAsync()).Where(e => e.Value > 0).ToDictionary();
         using var consumer = new ConsumerBuilder<byte[], byte[]>(
             new ConsumerConfig
             {
@@ -73,22 +73,22 @@ sealed class ClientRetries() : Fault("client retries after lost answers", 25)
         new()
         {
             ResendShare = 1,
-            TwiceShare = 0.5,
+            DuplicateShare = 0.5,
             DirectPerSecond = 100,
         };
 
-    public override TimeSpan Hold => TimeSpan.FromSeconds(5);
+    public override TimeSpan MinDuration => TimeSpan.FromSeconds(5);
 
-    public override IReadOnlyList<Sign> Signs =>
+    public override IReadOnlyList<FaultSignal> Signals =>
         [
-            Sign.Grows(Sign.Processors, "pipeline_process_offsets_total", "outcome=\"duplicate\""),
-            Sign.Counted(Sign.EventsPostgres, "duplicates"),
+            FaultSignal.Increases(FaultSignal.Processors, "pipeline_process_offsets_total", "outcome=\"duplicate\""),
+            FaultSignal.Counted(FaultSignal.EventsPostgres, "duplicates"),
         ];
 
     public override async Task InjectAsync(FaultRun run)
     {
         _link = await (await run.Lane.Proxy).OpenAsync($"ingest-{run.Topic.Name}", $"127.0.0.1:{run.Ingest.Url.Port}");
-        await _link.SwallowAsync(300);
+        await _link.DropTrafficAsync(300);
         run.IngestAddress = () => new Uri($"http://127.0.0.1:{_link.Port}");
     }
 

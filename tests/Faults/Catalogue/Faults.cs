@@ -27,7 +27,7 @@ static class Faults
             new LeaderLost("leader stopped in order, three brokers", isGraceful: true),
             new LeaderLost("leader killed of a topic that was made with one of three brokers down", isGraceful: false)
             {
-                MadeByTwo = true,
+                IsCreatedWithTwoBrokers = true,
             },
             new OnlyReplicaLost(),
             new AllBrokersDown(),
@@ -56,16 +56,16 @@ static class Faults
             new InfluxSlow(),
             new InfluxTypeConflict(),
             new InfluxTooLarge(),
-            new InfluxPlaceLost(),
+            new InfluxOffsetsLost(),
             new RecordThrows(),
-            new RecordEndsTheProcess(
+            new RecordCrashesProcess(
                 "a record that hangs",
                 90,
                 "HANG",
                 ("Pipeline__Processors__ProcessingDeadline", "00:00:02")
             ),
-            new RecordEndsTheProcess("a record that kills the process", 75, "KILL"),
-            new RecordEndsTheProcess(
+            new RecordCrashesProcess("a record that kills the process", 75, "KILL"),
+            new RecordCrashesProcess(
                 "a record that exhausts memory",
                 90,
                 "MEMORY",
@@ -74,30 +74,34 @@ static class Faults
             new Flood(),
             new WholeTopicTwice(),
             new ClientRetries(),
-            new ClockJumps("clock of Ingest one hour ahead", Sign.Ingest, "+3600"),
-            new ClockJumps("clock of Ingest one hour behind", Sign.Ingest, "-3600"),
-            new ClockJumps("clock of the processors one hour ahead", Sign.Processors, "+3600"),
-            new ClockJumps("clock of the processors one hour behind", Sign.Processors, "-3600"),
-            new Terminated("SIGTERM under load, processors", Sign.Processors),
-            new Terminated("SIGTERM under load, Ingest", Sign.Ingest),
+            new ClockJumps("clock of Ingest one hour ahead", FaultSignal.Ingest, "+3600"),
+            new ClockJumps("clock of Ingest one hour behind", FaultSignal.Ingest, "-3600"),
+            new ClockJumps("clock of the processors one hour ahead", FaultSignal.Processors, "+3600"),
+            new ClockJumps("clock of the processors one hour behind", FaultSignal.Processors, "-3600"),
+            new Terminated("SIGTERM under load, processors", FaultSignal.Processors),
+            new Terminated("SIGTERM under load, Ingest", FaultSignal.Ingest),
             new TerminatedInOutage(
                 "SIGTERM of the processors while PostgreSQL does not answer",
-                Sign.Processors,
+                FaultSignal.Processors,
                 "postgres"
             ),
-            new TerminatedInOutage("SIGTERM of the processors while Kafka does not answer", Sign.Processors, "kafka"),
-            new TerminatedInOutage("SIGTERM of Ingest while Kafka does not answer", Sign.Ingest, "kafka"),
+            new TerminatedInOutage(
+                "SIGTERM of the processors while Kafka does not answer",
+                FaultSignal.Processors,
+                "kafka"
+            ),
+            new TerminatedInOutage("SIGTERM of Ingest while Kafka does not answer", FaultSignal.Ingest, "kafka"),
             new MemoryPressure(),
-            new BrokerKilledUnderRequests(),
-            new BrokerSaysNothingUnderRequests(),
-            new PostgresStopsUnderRequests("PostgreSQL restarted, fast", OwnProcess.SigInt),
-            new PostgresStopsUnderRequests("PostgreSQL restarted, immediate", OwnProcess.SigQuit),
-            new PostgresStopsUnderRequests("PostgreSQL killed", OwnProcess.SigKill),
-            new CutInsideTaskCommit(),
-            new RabbitKilledUnderRequests(),
-            new KilledAtRandomUnderRequests(),
-            new IngestKilledUnderRequests(),
-            new PythonKilledUnderRequests(),
+            new BrokerKilledWithJobs(),
+            new BrokerAcksLostWithJobs(),
+            new PostgresStopsWithJobs("PostgreSQL restarted, fast", OwnProcess.SigInt),
+            new PostgresStopsWithJobs("PostgreSQL restarted, immediate", OwnProcess.SigQuit),
+            new PostgresStopsWithJobs("PostgreSQL killed", OwnProcess.SigKill),
+            new CutInsideJobCommit(),
+            new RabbitKilledWithJobs(),
+            new KilledAtRandomWithJobs(),
+            new IngestKilledWithJobs(),
+            new PythonKilledWithJobs(),
         ];
 
     public static Fault Named(string name) => All.Single(f => f.Name == name);

@@ -42,13 +42,13 @@ sealed class ClockJumps(string name, string host, string by) : Fault(name, 25)
 
     public override Need Needs => Need.FakeTime;
 
-    public override (string, string)[] IngestSettings => host == Sign.Ingest ? _clock!.Settings : [];
+    public override (string, string)[] IngestSettings => host == FaultSignal.Ingest ? _clock!.Settings : [];
 
-    public override (string, string)[] ProcessorsSettings => host == Sign.Processors ? _clock!.Settings : [];
+    public override (string, string)[] ProcessorsSettings => host == FaultSignal.Processors ? _clock!.Settings : [];
 
-    public override TimeSpan Hold => TimeSpan.FromSeconds(5);
+    public override TimeSpan MinDuration => TimeSpan.FromSeconds(5);
 
-    public override IReadOnlyList<Sign> Signs =>
+    public override IReadOnlyList<FaultSignal> Signals =>
         [
             new(host, "pipeline_clock_skew_seconds = ±3600", (_, now) =>
                 Math.Abs(now.Metric("pipeline_clock_skew_seconds")) > SkewMin
@@ -90,12 +90,12 @@ sealed class Terminated(string name, string host) : Fault(name, 15)
 {
     int _exitCode = -1;
 
-    public override IReadOnlyList<Sign> Signs => [Sign.Silent(host)];
+    public override IReadOnlyList<FaultSignal> Signals => [FaultSignal.Unresponsive(host)];
 
     public override async Task InjectAsync(FaultRun run) => _exitCode = await run.StopAsync(host);
 
     public override Task HealAsync(FaultRun run) =>
-        host == Sign.Ingest ? run.StartIngestAsync() : run.StartProcessorsAsync();
+        host == FaultSignal.Ingest ? run.StartIngestAsync() : run.StartProcessorsAsync();
 
     public override Task CheckAsync(FaultRun run, Findings findings)
     {
@@ -109,17 +109,17 @@ sealed class TerminatedInOutage(string name, string host, string dependency) : F
 {
     int _exitCode = -1;
 
-    public override IReadOnlyList<Sign> Signs => Sign.Down(host, dependency);
+    public override IReadOnlyList<FaultSignal> Signals => FaultSignal.Down(host, dependency);
 
-    public override TimeSpan Hold => TimeSpan.FromSeconds(1);
+    public override TimeSpan MinDuration => TimeSpan.FromSeconds(1);
 
-    public override Task InjectAsync(FaultRun run) => LinkOf(run).SwallowAsync(0, upstream: true);
+    public override Task InjectAsync(FaultRun run) => LinkOf(run).DropTrafficAsync(0, upstream: true);
 
     public override async Task HealAsync(FaultRun run)
     {
         _exitCode = await run.StopAsync(host);
         await LinkOf(run).ClearAsync();
-        await (host == Sign.Ingest ? run.StartIngestAsync() : run.StartProcessorsAsync());
+        await (host == FaultSignal.Ingest ? run.StartIngestAsync() : run.StartProcessorsAsync());
     }
 
     public override Task CheckAsync(FaultRun run, Findings findings)
@@ -150,12 +150,12 @@ sealed class MemoryPressure() : Fault("Ingest under memory pressure", 22)
             ("Pipeline__Ingest__BodyBytesMax", $"{512 * 1024}"),
         ];
 
-    public override TimeSpan Hold => TimeSpan.FromSeconds(5);
+    public override TimeSpan MinDuration => TimeSpan.FromSeconds(5);
 
-    public override IReadOnlyList<Sign> Signs =>
+    public override IReadOnlyList<FaultSignal> Signals =>
         [
-            Sign.Grows(Sign.Ingest, "pipeline_ingest_refused_batches_total", "code=\"overloaded\""),
-            new(Sign.Ingest, "/health in_flight_bytes near in_flight_limit_bytes", (_, now) =>
+            FaultSignal.Increases(FaultSignal.Ingest, "pipeline_ingest_refused_batches_total", "code=\"overloaded\""),
+            new(FaultSignal.Ingest, "/health in_flight_bytes near in_flight_limit_bytes", (_, now) =>
                 double.TryParse(now.Field("in_flight_bytes"), out var bytes) && bytes > 6 * 1024 * 1024
             ),
         ];

@@ -41,7 +41,7 @@ abstract class InfluxFault(string name, int usualSeconds) : Fault(name, usualSec
 
     public override async Task CheckAsync(FaultRun run, Findings findings)
     {
-        await FenceLog.CheckNotHeldUpAsync(run, findings, run.HealingAtUtc);
+        await FenceLog.CheckNotBlockedAsync(run, findings, run.HealingAtUtc);
         if (!LosesPoints)
             await WaitForPointsAsync(run, RejectedPoints);
         var deadLetters = await run.Database.ValueAsync<long>(
@@ -56,14 +56,17 @@ abstract class InfluxFault(string name, int usualSeconds) : Fault(name, usualSec
 
 sealed class InfluxDown() : InfluxFault("InfluxDB killed and restarted", 25)
 {
-    public override TimeSpan Hold => TimeSpan.FromSeconds(5);
+    public override TimeSpan MinDuration => TimeSpan.FromSeconds(5);
 
-    public override IReadOnlyList<Sign> Signs =>
-        [.. Sign.Down(Sign.Processors, "influxdb"), .. Sign.Fails("influxdb", Sign.EventsInflux)];
+    public override IReadOnlyList<FaultSignal> Signals =>
+        [
+            .. FaultSignal.Down(FaultSignal.Processors, "influxdb"),
+            .. FaultSignal.Fails("influxdb", FaultSignal.EventsInflux),
+        ];
 
     public override Task InjectAsync(FaultRun run) => run.InfluxServer!.KillAsync();
 
-    public override Task HealAsync(FaultRun run) => run.InfluxServer!.StartAgainAsync();
+    public override Task HealAsync(FaultRun run) => run.InfluxServer!.EnsureRunningAsync();
 }
 
 /// <summary>Every response takes longer than the write timeout.</summary>
@@ -71,17 +74,17 @@ sealed class InfluxSlow() : InfluxFault("InfluxDB slow", 28)
 {
     public override (string, string)[] ProcessorsSettings => [("Pipeline__Influx__Timeout", "00:00:02")];
 
-    public override TimeSpan Hold => TimeSpan.FromSeconds(8);
+    public override TimeSpan MinDuration => TimeSpan.FromSeconds(8);
 
     /// <summary>
     /// The backoff after the first failure is only 100 ms, and the next failure takes seconds. So these signals use the
     /// failure count, which persists, and not the partition's state.
     /// </summary>
-    public override IReadOnlyList<Sign> Signs =>
+    public override IReadOnlyList<FaultSignal> Signals =>
         [
-            .. Sign.Down(Sign.Processors, "influxdb"),
-            Sign.Grows(Sign.Processors, "pipeline_process_failures_total", "kind=\"influxdb\""),
-            Sign.Failures(Sign.EventsInflux),
+            .. FaultSignal.Down(FaultSignal.Processors, "influxdb"),
+            FaultSignal.Increases(FaultSignal.Processors, "pipeline_process_failures_total", "kind=\"influxdb\""),
+            FaultSignal.Failures(FaultSignal.EventsInflux),
         ];
 
     public override Task InjectAsync(FaultRun run) => run.InfluxLink!.DelayAsync(10_000);
@@ -99,8 +102,11 @@ sealed class InfluxTypeConflict() : InfluxFault("InfluxDB type conflict", 22)
 
     protected override int RejectedPoints => Conflicts;
 
-    public override IReadOnlyList<Sign> Signs =>
-        [Sign.Grows(Sign.Processors, "pipeline_write_refused_points_total"), Sign.DeadLetters(Sign.EventsInflux)];
+    public override IReadOnlyList<FaultSignal> Signals =>
+        [
+            FaultSignal.Increases(FaultSignal.Processors, "pipeline_write_refused_points_total"),
+            FaultSignal.DeadLetters(FaultSignal.EventsInflux),
+        ];
 
     public override async Task InjectAsync(FaultRun run)
     {
@@ -108,7 +114,7 @@ sealed class InfluxTypeConflict() : InfluxFault("InfluxDB type conflict", 22)
         await run.Influx!.WriteAsync(
             $"efficiency_events,event_type=backend_computation,project_id=other,user_id={Traffic.Machine} render_time=\"slow\" {((DateTimeOffset)Traffic.FirstTime).ToUnixTimeSeconds()}000000000"
         );
-        run.Struck();
+        run.MarkFaultStarted();
         for (var i = 0; i < Conflicts; i++)
         {
             run.FaultLoad.Direct.Send(traffic.Computation($"\"render_time\":{i}"));
@@ -116,7 +122,7 @@ sealed class InfluxTypeConflict() : InfluxFault("InfluxDB type conflict", 22)
         }
     }
 
-    public override bool SaysWhenItStruck => true;
+    public override bool MarksOwnStart => true;
 }
 
 /// <summary>A proxy returns 413 for large writes, so batches are halved until they fit.</summary>
@@ -124,21 +130,21 @@ sealed class InfluxTooLarge() : InfluxFault("InfluxDB answers 413", 22)
 {
     const int BytesMax = 1500;
 
-    SizeLimit? _limit;
+    SizeLimitProxy? _limit;
 
     public override (string, string)[] ProcessorsSettings => [("Pipeline__Influx__Url", _limit!.Url.ToString())];
 
-    public override TimeSpan Hold => TimeSpan.FromSeconds(4);
+    public override TimeSpan MinDuration => TimeSpan.FromSeconds(4);
 
-    public override IReadOnlyList<Sign> Signs =>
+    public override IReadOnlyList<FaultSignal> Signals =>
         [
-            Sign.Grows(Sign.Processors, "pipeline_write_halved_batches_total"),
-            Sign.Counted(Sign.EventsInflux, "halved_writes"),
+            FaultSignal.Increases(FaultSignal.Processors, "pipeline_write_halved_batches_total"),
+            FaultSignal.Counted(FaultSignal.EventsInflux, "halved_writes"),
         ];
 
     public override Task PrepareAsync(FaultRun run)
     {
-        _limit = new SizeLimit(new Uri($"http://127.0.0.1:{run.InfluxLink!.Port}"), BytesMax);
+        _limit = new SizeLimitProxy(new Uri($"http://127.0.0.1:{run.InfluxLink!.Port}"), BytesMax);
         return Task.CompletedTask;
     }
 
@@ -156,11 +162,11 @@ sealed class InfluxTooLarge() : InfluxFault("InfluxDB answers 413", 22)
 
     public override async Task CheckAsync(FaultRun run, Findings findings)
     {
-        findings.Expect(_limit!.Refused > 0, "no write was too large");
+        findings.Expect(_limit!.Rejected > 0, "no write was too large");
         await base.CheckAsync(run, findings);
     }
 
-    public override async Task CleanAsync(Lane lane)
+    public override async Task CleanUpAsync(Lane lane)
     {
         if (_limit is not null)
             await _limit.DisposeAsync();
@@ -171,26 +177,26 @@ sealed class InfluxTooLarge() : InfluxFault("InfluxDB answers 413", 22)
 /// While InfluxDB is down, Kafka deletes records that weren't written to it yet. The loss is logged and counted, and
 /// PostgreSQL has all events.
 /// </summary>
-sealed class InfluxPlaceLost() : InfluxFault("the log loses what InfluxDB has not got", 28)
+sealed class InfluxOffsetsLost() : InfluxFault("the log loses what InfluxDB has not got", 28)
 {
     protected override bool LosesPoints => true;
 
-    public override bool SaysWhenItStruck => true;
+    public override bool MarksOwnStart => true;
 
-    public override IReadOnlyList<Sign> Signs =>
+    public override IReadOnlyList<FaultSignal> Signals =>
         [
-            Sign.Grows(Sign.Processors, "pipeline_write_lost_offsets_total"),
-            Sign.Counted(Sign.EventsInflux, "lost_offsets"),
+            FaultSignal.Increases(FaultSignal.Processors, "pipeline_write_lost_offsets_total"),
+            FaultSignal.Counted(FaultSignal.EventsInflux, "lost_offsets"),
         ];
 
     public override async Task InjectAsync(FaultRun run)
     {
         await run.InfluxServer!.KillAsync();
-        var before = await run.PassedAsync();
-        await run.PassedAtLeastAsync(before + 1500);
-        await run.Topic.RemoveBeforeAsync(await run.Database.NextOffsetsAsync());
-        await run.InfluxServer.StartAgainAsync();
-        run.Struck();
+        var before = await run.CountStoredOffsetsAsync();
+        await run.WaitForStoredOffsetsAsync(before + 1500);
+        await run.Topic.DeleteRecordsBeforeAsync(await run.Database.NextOffsetsAsync());
+        await run.InfluxServer.EnsureRunningAsync();
+        run.MarkFaultStarted();
     }
 
     public override async Task CheckAsync(FaultRun run, Findings findings)

@@ -7,14 +7,18 @@ namespace Pipeline.Faults.Catalogue;
 /// <summary>PostgreSQL is stopped with one of three signals, and restarted.</summary>
 sealed class PostgresStops(string name, int signal) : Fault(name, 18)
 {
-    public override TimeSpan Hold => TimeSpan.FromSeconds(5);
+    public override TimeSpan MinDuration => TimeSpan.FromSeconds(5);
 
-    public override IReadOnlyList<Sign> Signs =>
-        [.. Sign.Down(Sign.Processors, "postgres"), .. Sign.Down(Sign.Ingest, "postgres"), .. Sign.Fails("postgres")];
+    public override IReadOnlyList<FaultSignal> Signals =>
+        [
+            .. FaultSignal.Down(FaultSignal.Processors, "postgres"),
+            .. FaultSignal.Down(FaultSignal.Ingest, "postgres"),
+            .. FaultSignal.Fails("postgres"),
+        ];
 
     public override Task InjectAsync(FaultRun run) => run.Postgres.StopAsync(signal);
 
-    public override Task HealAsync(FaultRun run) => run.Postgres.StartAgainAsync();
+    public override Task HealAsync(FaultRun run) => run.Postgres.EnsureRunningAsync();
 
     public override Task WaitForEffectsAsync(FaultRun run) => OpenedBreaker.WaitAsync(run);
 }
@@ -27,11 +31,11 @@ static class OpenedBreaker
     public static Task WaitAsync(FaultRun run) =>
         Until.DoneAsync(
             "PostgreSQL's circuit breaker opens",
-            Patience.OfWork with
+            WaitLimits.Default with
             {
-                Still = TimeSpan.FromSeconds(30),
+                WithoutProgress = TimeSpan.FromSeconds(30),
             },
-            async () => (await HostView.LookAsync(run.Processors)).Field("breakers.postgres.opened") ?? "0",
+            async () => (await HostSnapshot.ProbeAsync(run.Processors)).Field("breakers.postgres.opened") ?? "0",
             opened => opened != "0"
         );
 }
@@ -51,8 +55,11 @@ sealed class CutInsideCommit() : Fault("connection cut inside COMMIT", 25)
 
     int _unacknowledgedCommits;
 
-    public override IReadOnlyList<Sign> Signs =>
-        [Sign.Grows(Sign.Processors, "pipeline_process_failures_total", "kind=\"fenced\""), Sign.Failures()];
+    public override IReadOnlyList<FaultSignal> Signals =>
+        [
+            FaultSignal.Increases(FaultSignal.Processors, "pipeline_process_failures_total", "kind=\"fenced\""),
+            FaultSignal.Failures(),
+        ];
 
     public override async Task InjectAsync(FaultRun run)
     {
@@ -62,7 +69,7 @@ sealed class CutInsideCommit() : Fault("connection cut inside COMMIT", 25)
         for (var round = 0; round < Rounds || (round < RoundsMax && Missed()); round++)
         {
             if (round % 2 == 1)
-                await run.PostgresLink.SwallowAsync(300, upstream: true);
+                await run.PostgresLink.DropTrafficAsync(300, upstream: true);
             else
                 await Until.TrueAsync(
                     "a COMMIT is in progress",
@@ -84,7 +91,7 @@ sealed class CutInsideCommit() : Fault("connection cut inside COMMIT", 25)
                     ? 1
                     : 0;
             await run.PostgresLink.ClearAsync();
-            await run.PostgresLink.MendAsync();
+            await run.PostgresLink.ReconnectAsync();
             await Task.Delay(run.Random.Next(500, 1200));
         }
     }
@@ -94,7 +101,10 @@ sealed class CutInsideCommit() : Fault("connection cut inside COMMIT", 25)
     public override Task CheckAsync(FaultRun run, Findings findings)
     {
         findings.Expect(_unacknowledgedCommits > 0, "no connection was cut while the server was committing");
-        findings.Expect(run.Processors.Find(CommitLost) is not null, "the processors logged no COMMIT with an unknown outcome");
+        findings.Expect(
+            run.Processors.Find(CommitLost) is not null,
+            "the processors logged no COMMIT with an unknown outcome"
+        );
         return Task.CompletedTask;
     }
 }
@@ -110,9 +120,9 @@ sealed class DiskFull() : Fault("disk full", 25)
 
     public override Need Needs => Need.Root;
 
-    public override TimeSpan Hold => TimeSpan.FromSeconds(5);
+    public override TimeSpan MinDuration => TimeSpan.FromSeconds(5);
 
-    public override IReadOnlyList<Sign> Signs => Sign.Fails("postgres");
+    public override IReadOnlyList<FaultSignal> Signals => FaultSignal.Fails("postgres");
 
     public override async Task<string?> TablespaceAsync(Lane lane)
     {
@@ -150,7 +160,7 @@ sealed class DiskFull() : Fault("disk full", 25)
         return Task.CompletedTask;
     }
 
-    public override async Task CleanAsync(Lane lane)
+    public override async Task CleanUpAsync(Lane lane)
     {
         if (_mount.Length == 0)
             return;
@@ -166,9 +176,9 @@ sealed class LongLock() : Fault("lock held for 30 s", 50)
 
     public override LoadShape FaultLoad => new() { BatchesPerSecond = 5, DirectPerSecond = 120 };
 
-    public override TimeSpan Hold => TimeSpan.FromSeconds(30);
+    public override TimeSpan MinDuration => TimeSpan.FromSeconds(30);
 
-    public override IReadOnlyList<Sign> Signs => [Sign.Queued(20), Sign.Old];
+    public override IReadOnlyList<FaultSignal> Signals => [FaultSignal.Queued(20), FaultSignal.OldBacklog];
 
     public override async Task InjectAsync(FaultRun run)
     {
@@ -193,11 +203,12 @@ sealed class TooManyConnections() : Fault("too many connections", 25)
 
     readonly List<NpgsqlConnection> _taken = [];
 
-    public override bool SaysWhenItStruck => true;
+    public override bool MarksOwnStart => true;
 
-    public override TimeSpan Hold => TimeSpan.FromSeconds(10);
+    public override TimeSpan MinDuration => TimeSpan.FromSeconds(10);
 
-    public override IReadOnlyList<Sign> Signs => [.. Sign.Down(Sign.Processors, "postgres"), .. Sign.Fails("postgres")];
+    public override IReadOnlyList<FaultSignal> Signals =>
+        [.. FaultSignal.Down(FaultSignal.Processors, "postgres"), .. FaultSignal.Fails("postgres")];
 
     public override async Task InjectAsync(FaultRun run)
     {
@@ -208,10 +219,10 @@ sealed class TooManyConnections() : Fault("too many connections", 25)
         {
             while (await TryTakeAsync(run)) { }
             // The test's own pool may have no idle connection, and it can't open one now.
-            clear = await run.Database.CutSessionsAsync(_taken[0]) > 0 ? 0 : clear + 1;
+            clear = await run.Database.TerminateSessionsAsync(_taken[0]) > 0 ? 0 : clear + 1;
             if (clear == ClearPollsMin)
             {
-                run.Struck();
+                run.MarkFaultStarted();
                 return;
             }
             if (clear > 0)
@@ -258,8 +269,11 @@ sealed class Deadlock() : Fault("deadlock", 22)
 
     long _deadlocks;
 
-    public override IReadOnlyList<Sign> Signs =>
-        [Sign.Grows(Sign.Processors, "pipeline_process_failures_total", "kind=\"postgres\""), Sign.Failures()];
+    public override IReadOnlyList<FaultSignal> Signals =>
+        [
+            FaultSignal.Increases(FaultSignal.Processors, "pipeline_process_failures_total", "kind=\"postgres\""),
+            FaultSignal.Failures(),
+        ];
 
     public override async Task InjectAsync(FaultRun run)
     {
@@ -311,9 +325,9 @@ sealed class Deadlock() : Fault("deadlock", 22)
 /// <summary>Every transaction fails with a serialization failure, so the server is up but no write succeeds.</summary>
 sealed class EveryCommitFails() : Fault("100 % transient failure of the store", 22)
 {
-    public override TimeSpan Hold => TimeSpan.FromSeconds(6);
+    public override TimeSpan MinDuration => TimeSpan.FromSeconds(6);
 
-    public override IReadOnlyList<Sign> Signs => Sign.Fails("postgres");
+    public override IReadOnlyList<FaultSignal> Signals => FaultSignal.Fails("postgres");
 
     public override Task InjectAsync(FaultRun run) => FenceLog.FailCommitsAsync(run.Database, true);
 

@@ -8,20 +8,20 @@ namespace Pipeline.Faults.Catalogue;
 /// </summary>
 sealed class KilledAtPoint(string name, string point) : Fault(name, 16)
 {
-    public override bool SaysWhenItStruck => true;
+    public override bool MarksOwnStart => true;
 
-    public override IReadOnlyList<Sign> Signs => [Sign.Silent(Sign.Processors)];
+    public override IReadOnlyList<FaultSignal> Signals => [FaultSignal.Unresponsive(FaultSignal.Processors)];
 
     public override async Task InjectAsync(FaultRun run)
     {
         var first = run.Processors;
         var armed = run.LaunchProcessors(("PIPELINE_ARMED", $"{point}:KILL:{run.Random.Next(2, 6)}"));
-        await armed.ListeningAsync();
+        await armed.WaitUntilListeningAsync();
         // The armed processor gets the partitions when the first one leaves the group.
         await first.StopAsync(FaultRun.Deadline);
-        if (await armed.ExitAsync(FaultRun.Deadline) != 128 + HostProcess.SigKill)
+        if (await armed.WaitForExitAsync(FaultRun.Deadline) != 128 + HostProcess.SigKill)
             throw new InvalidOperationException($"the armed processor exited without SIGKILL:\n{armed.Tail(20)}");
-        run.Struck();
+        run.MarkFaultStarted();
     }
 
     public override Task HealAsync(FaultRun run) => run.StartProcessorsAsync();
@@ -36,9 +36,9 @@ sealed class KilledAtRandom() : Fault("processors killed at random", 0)
 
     public override LoadShape FaultLoad => new() { BatchesPerSecond = 6, DirectPerSecond = 150 };
 
-    public override IReadOnlyList<Sign> Signs => [Sign.Silent(Sign.Processors)];
+    public override IReadOnlyList<FaultSignal> Signals => [FaultSignal.Unresponsive(FaultSignal.Processors)];
 
-    public override async Task InjectAsync(FaultRun run) => Seeds.Say($"{await KillAsync(run, Duration)} kills");
+    public override async Task InjectAsync(FaultRun run) => CurrentTest.Log($"{await KillAsync(run, Duration)} kills");
 
     /// <returns>The number of kills.</returns>
     public static async Task<int> KillAsync(FaultRun run, TimeSpan duration)
@@ -69,12 +69,12 @@ sealed class Zombie(string name, string? point) : Fault(name, 24)
 {
     HostProcess? _zombie;
 
-    public override bool SaysWhenItStruck => true;
+    public override bool MarksOwnStart => true;
 
-    public override IReadOnlyList<Sign> Signs => [Sign.Silent(Sign.Processors)];
+    public override IReadOnlyList<FaultSignal> Signals => [FaultSignal.Unresponsive(FaultSignal.Processors)];
 
     /// <summary>The session timeout is 6 s.</summary>
-    public override TimeSpan Hold => TimeSpan.FromSeconds(7);
+    public override TimeSpan MinDuration => TimeSpan.FromSeconds(7);
 
     public override async Task InjectAsync(FaultRun run)
     {
@@ -87,20 +87,20 @@ sealed class Zombie(string name, string? point) : Fault(name, 24)
         {
             var first = run.Processors;
             _zombie = run.LaunchProcessors(("PIPELINE_ARMED", $"{point}:STOP:{run.Random.Next(2, 6)}"));
-            await _zombie.ListeningAsync();
+            await _zombie.WaitUntilListeningAsync();
             await first.StopAsync(FaultRun.Deadline);
             await Until.TrueAsync("the armed processor is suspended", TimeSpan.FromSeconds(30), () =>
-                _zombie.IsStopped
+                _zombie.IsSuspended
             );
         }
-        run.Struck();
+        run.MarkFaultStarted();
     }
 
     public override async Task HealAsync(FaultRun run)
     {
         await run.StartProcessorsAsync();
-        run.Healed();
-        await run.StoredUpToAsync(await run.EndsAsync(), TimeSpan.FromSeconds(50));
+        run.MarkHealed();
+        await run.WaitUntilStoredAsync(await run.EndOffsetsAsync(), TimeSpan.FromSeconds(50));
         _zombie!.Signal(HostProcess.SigCont);
     }
 
@@ -119,14 +119,14 @@ sealed class RebalanceStorm() : Fault("rebalance storm", 35)
         OthersMax = 2;
     static readonly TimeSpan Pause = TimeSpan.FromSeconds(1.5);
 
-    public override bool SaysWhenItStruck => true;
+    public override bool MarksOwnStart => true;
 
-    public override IReadOnlyList<Sign> Signs => Sign.Rebalancing();
+    public override IReadOnlyList<FaultSignal> Signals => FaultSignal.Rebalancing();
 
     public override async Task InjectAsync(FaultRun run)
     {
-        await run.LaunchMoreProcessors().ListeningAsync();
-        run.Struck();
+        await run.LaunchMoreProcessors().WaitUntilListeningAsync();
+        run.MarkFaultStarted();
         Queue<HostProcess> others = new();
         using var timer = new PeriodicTimer(Pause);
         for (var change = 0; change < Changes; change++)
@@ -156,9 +156,9 @@ sealed class SlowerThanThePollInterval() : Fault("commits slower than max.poll.i
 
     public override LoadShape FaultLoad => new() { BatchesPerSecond = 4, DirectPerSecond = 100 };
 
-    public override TimeSpan Hold => TimeSpan.FromSeconds(CommitSeconds + 4);
+    public override TimeSpan MinDuration => TimeSpan.FromSeconds(CommitSeconds + 4);
 
-    public override IReadOnlyList<Sign> Signs => [Sign.Queued(20), Sign.Old];
+    public override IReadOnlyList<FaultSignal> Signals => [FaultSignal.Queued(20), FaultSignal.OldBacklog];
 
     public override async Task InjectAsync(FaultRun run)
     {

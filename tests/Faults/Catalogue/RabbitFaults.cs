@@ -43,7 +43,8 @@ abstract class RabbitFault(string name, int usualSeconds) : Fault(name, usualSec
     /// </summary>
     protected virtual bool BlocksEvents => false;
 
-    protected static Sign Rabbit(string state) => Sign.Health(Sign.Processors, "dependencies.rabbitmq.healthy", state);
+    protected static FaultSignal Rabbit(string state) =>
+        FaultSignal.Health(FaultSignal.Processors, "dependencies.rabbitmq.healthy", state);
 
     public override Task WaitForEffectsAsync(FaultRun run) =>
         BlocksEvents ? Task.CompletedTask : FenceLog.WaitForNewEventsAsync(run);
@@ -51,7 +52,7 @@ abstract class RabbitFault(string name, int usualSeconds) : Fault(name, usualSec
     public override async Task CheckAsync(FaultRun run, Findings findings)
     {
         if (!BlocksEvents)
-            await FenceLog.CheckNotHeldUpAsync(run, findings, run.HealingAtUtc);
+            await FenceLog.CheckNotBlockedAsync(run, findings, run.HealingAtUtc);
         await WaitUntilSettledAsync(run);
         var unpublished = await run.Database.ValueAsync<long>(
             "SELECT count(*) FROM rev_1.dead_letters WHERE published_at IS NULL"
@@ -61,7 +62,7 @@ abstract class RabbitFault(string name, int usualSeconds) : Fault(name, usualSec
 
     protected static async Task WaitUntilSettledAsync(FaultRun run)
     {
-        foreach (var (partition, end) in await run.EndsAsync())
+        foreach (var (partition, end) in await run.EndOffsetsAsync())
             await Until.TrueAsync(
                 $"each record of partition {partition} has succeeded or become a dead letter of the test processor",
                 SettledWithin,
@@ -79,40 +80,40 @@ abstract class RabbitFault(string name, int usualSeconds) : Fault(name, usualSec
                         ),
                 missing => missing == 0
             );
-        var queues = new HarmedQueues(run);
-        await queues.SettledAsync(SettledWithin);
+        var queues = new RunQueues(run);
+        await queues.WaitUntilEmptyAsync(SettledWithin);
     }
 }
 
 sealed class RabbitStops(string name, int signal) : RabbitFault(name, 40)
 {
-    public override TimeSpan Hold => TimeSpan.FromSeconds(3);
+    public override TimeSpan MinDuration => TimeSpan.FromSeconds(3);
 
-    public override IReadOnlyList<Sign> Signs =>
+    public override IReadOnlyList<FaultSignal> Signals =>
         [
-            .. Sign.Down(Sign.Processors, "rabbitmq"),
-            Sign.Grows(Sign.Processors, "pipeline_process_failures_total", "kind=\"rabbitmq\""),
+            .. FaultSignal.Down(FaultSignal.Processors, "rabbitmq"),
+            FaultSignal.Increases(FaultSignal.Processors, "pipeline_process_failures_total", "kind=\"rabbitmq\""),
         ];
 
     public override Task InjectAsync(FaultRun run) => run.Rabbit!.StopAsync(signal);
 
-    public override Task HealAsync(FaultRun run) => run.Rabbit!.StartAgainAsync();
+    public override Task HealAsync(FaultRun run) => run.Rabbit!.EnsureRunningAsync();
 }
 
 /// <summary>RabbitMQ is low on memory and blocks all publishers.</summary>
 sealed class RabbitMemoryAlarm() : RabbitFault("RabbitMQ memory alarm", 35)
 {
-    public override TimeSpan Hold => TimeSpan.FromSeconds(5);
+    public override TimeSpan MinDuration => TimeSpan.FromSeconds(5);
 
     /// <summary>The command itself takes some seconds.</summary>
-    public override bool SaysWhenItStruck => true;
+    public override bool MarksOwnStart => true;
 
-    public override IReadOnlyList<Sign> Signs => [.. Sign.Down(Sign.Processors, "rabbitmq")];
+    public override IReadOnlyList<FaultSignal> Signals => [.. FaultSignal.Down(FaultSignal.Processors, "rabbitmq")];
 
     public override async Task InjectAsync(FaultRun run)
     {
         await run.Rabbit!.ControlAsync("set_vm_memory_high_watermark", "absolute", "1MB");
-        run.Struck();
+        run.MarkFaultStarted();
     }
 
     public override Task HealAsync(FaultRun run) => run.Rabbit!.ControlAsync("set_vm_memory_high_watermark", "0.4");
@@ -121,31 +122,31 @@ sealed class RabbitMemoryAlarm() : RabbitFault("RabbitMQ memory alarm", 35)
 /// <summary>Queues are unbound under load, and then deleted while receivers are subscribed to them.</summary>
 sealed class RabbitQueueDeleted() : RabbitFault("RabbitMQ queues deleted", 45)
 {
-    public override IReadOnlyList<Sign> Signs =>
-        [Sign.Grows(Sign.Processors, "pipeline_publish_returns_total"), .. Sign.WorkRestarted];
+    public override IReadOnlyList<FaultSignal> Signals =>
+        [FaultSignal.Increases(FaultSignal.Processors, "pipeline_publish_returns_total"), .. FaultSignal.WorkRestarted];
 
-    public override bool SaysWhenItStruck => true;
+    public override bool MarksOwnStart => true;
 
     public override async Task InjectAsync(FaultRun run)
     {
-        var queues = new HarmedQueues(run);
+        var queues = new RunQueues(run);
         await queues.UnbindUntilReturnedAsync(queues.DeadLetters, "#");
         await queues.BindAsync(queues.WorkQueue, queues.Work, "failing");
         await queues.BindAsync(queues.DeadLetters, queues.DeadLetters, "#");
 
         // Deleting a queue destroys its messages. Under load, a count of zero doesn't prove that there are none: it
         // omits unacknowledged messages, and the processors restore the bindings at any time.
-        await run.FaultLoad.EndAsync(TimeSpan.FromSeconds(30));
+        await run.FaultLoad.StopAsync(TimeSpan.FromSeconds(30));
         await WaitUntilSettledAsync(run);
         var restarts = await CountRestartsAsync();
-        run.Struck();
+        run.MarkFaultStarted();
         await queues.DeleteAsync(queues.WorkQueue);
         await queues.DeleteAsync(queues.DeadLetters);
         await run.RestartLoadAsync();
         await Until.TrueAsync("the receiver restarts", FaultRun.Deadline, CountRestartsAsync, n => n > restarts);
 
         async Task<double> CountRestartsAsync() =>
-            (await HostView.LookAsync(run.Processors)).Metric(
+            (await HostSnapshot.ProbeAsync(run.Processors)).Metric(
                 "pipeline_failures_work_restarts_total",
                 $"work=\"{queues.WorkQueue}\""
             );
@@ -155,23 +156,26 @@ sealed class RabbitQueueDeleted() : RabbitFault("RabbitMQ queues deleted", 45)
 /// <summary>An exchange is no longer bound to a queue, so messages that are published to it are returned.</summary>
 sealed class RabbitTargetMissing() : RabbitFault("RabbitMQ target queue missing", 30)
 {
-    public override TimeSpan Hold => TimeSpan.FromSeconds(4);
+    public override TimeSpan MinDuration => TimeSpan.FromSeconds(4);
 
-    public override IReadOnlyList<Sign> Signs =>
-        [Sign.Grows(Sign.Processors, "pipeline_publish_returns_total"), Sign.Failures("failing")];
+    public override IReadOnlyList<FaultSignal> Signals =>
+        [
+            FaultSignal.Increases(FaultSignal.Processors, "pipeline_publish_returns_total"),
+            FaultSignal.Failures("failing"),
+        ];
 
-    public override bool SaysWhenItStruck => true;
+    public override bool MarksOwnStart => true;
 
     public override async Task InjectAsync(FaultRun run)
     {
-        var queues = new HarmedQueues(run);
+        var queues = new RunQueues(run);
         await queues.UnbindUntilReturnedAsync(queues.FirstRetry, "");
-        run.Struck();
+        run.MarkFaultStarted();
     }
 
     public override async Task HealAsync(FaultRun run)
     {
-        var queues = new HarmedQueues(run);
+        var queues = new RunQueues(run);
         await queues.BindAsync(queues.WorkQueue, queues.Work, "failing");
         await queues.BindAsync(queues.FirstRetry, queues.FirstRetry, "");
     }
@@ -184,19 +188,19 @@ sealed class KilledAtHandOver(string name, string point) : RabbitFault(name, 35)
 {
     protected override bool BlocksEvents => true;
 
-    public override bool SaysWhenItStruck => true;
+    public override bool MarksOwnStart => true;
 
-    public override IReadOnlyList<Sign> Signs => [Sign.Silent(Sign.Processors)];
+    public override IReadOnlyList<FaultSignal> Signals => [FaultSignal.Unresponsive(FaultSignal.Processors)];
 
     public override async Task InjectAsync(FaultRun run)
     {
         var first = run.Processors;
         var armed = run.LaunchProcessors(("PIPELINE_ARMED", $"{point}:KILL:{run.Random.Next(2, 8)}"));
-        await armed.ListeningAsync();
+        await armed.WaitUntilListeningAsync();
         await first.StopAsync(FaultRun.Deadline);
-        if (await armed.ExitAsync(FaultRun.Deadline) != 128 + HostProcess.SigKill)
+        if (await armed.WaitForExitAsync(FaultRun.Deadline) != 128 + HostProcess.SigKill)
             throw new InvalidOperationException($"the armed processor exited without SIGKILL:\n{armed.Tail(20)}");
-        run.Struck();
+        run.MarkFaultStarted();
     }
 
     public override Task HealAsync(FaultRun run) => run.StartProcessorsAsync();
@@ -214,16 +218,16 @@ sealed class EveryRecordFails() : RabbitFault("100 % transient failure of a proc
             BatchesPerSecond = 2,
             DirectPerSecond = 60,
             FailShare = 1,
-            FailsForGood = true,
+            FailsPermanently = true,
         };
 
-    public override TimeSpan Hold => TimeSpan.FromSeconds(6);
+    public override TimeSpan MinDuration => TimeSpan.FromSeconds(6);
 
-    public override IReadOnlyList<Sign> Signs =>
+    public override IReadOnlyList<FaultSignal> Signals =>
         [
-            Sign.Grows(Sign.Processors, "pipeline_publish_hand_overs_total", "outcome=\"retry\""),
-            Sign.Grows(Sign.Processors, "pipeline_receive_dead_letters_total"),
-            Sign.Counted("failing", "handed_over"),
+            FaultSignal.Increases(FaultSignal.Processors, "pipeline_publish_hand_overs_total", "outcome=\"retry\""),
+            FaultSignal.Increases(FaultSignal.Processors, "pipeline_receive_dead_letters_total"),
+            FaultSignal.Counted("failing", "handed_over"),
         ];
 
     public override Task InjectAsync(FaultRun run) => Task.CompletedTask;
@@ -231,7 +235,7 @@ sealed class EveryRecordFails() : RabbitFault("100 % transient failure of a proc
 
 /// <summary>Inspects and breaks the RabbitMQ queues of one run.</summary>
 /// <param name="consumer">The consumer whose retries the queues carry.</param>
-sealed class HarmedQueues(FaultRun run, string consumer = "failing")
+sealed class RunQueues(FaultRun run, string consumer = "failing")
 {
     public string Work => $"{run.RabbitPrefix}pipeline.work";
     public string WorkQueue => $"{Work}.{consumer}";
@@ -247,7 +251,7 @@ sealed class HarmedQueues(FaultRun run, string consumer = "failing")
     public string DeadLetters => $"{run.RabbitPrefix}dead-letters";
 
     /// <summary>Waits until every queue exists and has been empty on more than 20 consecutive polls.</summary>
-    public async Task SettledAsync(TimeSpan usualTime)
+    public async Task WaitUntilEmptyAsync(TimeSpan usualTime)
     {
         await using var connection = await run.Rabbit!.ConnectAsync();
         var emptyPolls = 0;
@@ -306,7 +310,7 @@ sealed class HarmedQueues(FaultRun run, string consumer = "failing")
     public Task UnbindUntilReturnedAsync(string queue, string key) =>
         Until.TrueAsync("a message is returned", FaultRun.Deadline, async () =>
         {
-            if ((await HostView.LookAsync(run.Processors)).Metric("pipeline_publish_returns_total") > 0)
+            if ((await HostSnapshot.ProbeAsync(run.Processors)).Metric("pipeline_publish_returns_total") > 0)
                 return true;
             await UnbindAsync(queue, queue, key);
             await UnbindAsync(WorkQueue, Work, consumer);

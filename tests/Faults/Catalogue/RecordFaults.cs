@@ -4,7 +4,8 @@ using Pipeline.Support;
 namespace Pipeline.Faults.Catalogue;
 
 /// <summary>One record makes parsing fail. Only that record becomes a dead letter.</summary>
-abstract class Poison(string name, int usualSeconds, string action, string reason) : Fault(name, usualSeconds)
+abstract class PoisonRecordFault(string name, int usualSeconds, string action, string reason)
+    : Fault(name, usualSeconds)
 {
     protected const string Marker = "poison-user";
 
@@ -31,12 +32,16 @@ abstract class Poison(string name, int usualSeconds, string action, string reaso
     }
 }
 
-sealed class RecordThrows() : Poison("a record that throws", 15, "THROW", "processor_failed")
+sealed class RecordThrows() : PoisonRecordFault("a record that throws", 15, "THROW", "processor_failed")
 {
-    public override IReadOnlyList<Sign> Signs =>
+    public override IReadOnlyList<FaultSignal> Signals =>
         [
-            Sign.Grows(Sign.Processors, "pipeline_process_dead_letters_total", "reason=\"processor_failed\""),
-            Sign.DeadLetters(Sign.EventsPostgres),
+            FaultSignal.Increases(
+                FaultSignal.Processors,
+                "pipeline_process_dead_letters_total",
+                "reason=\"processor_failed\""
+            ),
+            FaultSignal.DeadLetters(FaultSignal.EventsPostgres),
         ];
 
     public override Task InjectAsync(FaultRun run)
@@ -48,7 +53,7 @@ sealed class RecordThrows() : Poison("a record that throws", 15, "THROW", "proce
     public override async Task CheckAsync(FaultRun run, Findings findings)
     {
         await base.CheckAsync(run, findings);
-        await FenceLog.CheckNotHeldUpAsync(run, findings, DateTime.UtcNow);
+        await FenceLog.CheckNotBlockedAsync(run, findings, DateTime.UtcNow);
     }
 }
 
@@ -56,8 +61,8 @@ sealed class RecordThrows() : Poison("a record that throws", 15, "THROW", "proce
 /// Every process that parses the record crashes and is restarted. After six crashes, the record becomes a dead letter
 /// without being parsed.
 /// </summary>
-sealed class RecordEndsTheProcess(string name, int usualSeconds, string action, (string, string)? setting = null)
-    : Poison(name, usualSeconds, action, "killed_processor")
+sealed class RecordCrashesProcess(string name, int usualSeconds, string action, (string, string)? setting = null)
+    : PoisonRecordFault(name, usualSeconds, action, "killed_processor")
 {
     const int CrashesMin = 6,
         CrashesMax = 8;
@@ -69,9 +74,9 @@ sealed class RecordEndsTheProcess(string name, int usualSeconds, string action, 
     public override (string, string)[] ProcessorsSettings =>
         setting is { } one ? [.. base.ProcessorsSettings, one] : base.ProcessorsSettings;
 
-    public override bool SaysWhenItStruck => true;
+    public override bool MarksOwnStart => true;
 
-    public override IReadOnlyList<Sign> Signs => [Sign.Silent(Sign.Processors)];
+    public override IReadOnlyList<FaultSignal> Signals => [FaultSignal.Unresponsive(FaultSignal.Processors)];
 
     public override async Task InjectAsync(FaultRun run)
     {
@@ -83,7 +88,7 @@ sealed class RecordEndsTheProcess(string name, int usualSeconds, string action, 
                 if (run.Processors.HasExited)
                 {
                     if (_crashes++ == 0)
-                        run.Struck();
+                        run.MarkFaultStarted();
                     // The record can crash this process before it listens.
                     run.LaunchProcessors();
                 }
@@ -92,12 +97,12 @@ sealed class RecordEndsTheProcess(string name, int usualSeconds, string action, 
             reasons => reasons.Contains("killed_processor"),
             () => Task.FromResult($"; at least {Math.Min(_crashes, CrashesMax)} processes crashed")
         );
-        await run.Processors.ListeningAsync();
+        await run.Processors.WaitUntilListeningAsync();
     }
 
     public override async Task CheckAsync(FaultRun run, Findings findings)
     {
-        Seeds.Say($"{_crashes} processes crashed");
+        CurrentTest.Log($"{_crashes} processes crashed");
         findings.Expect(
             _crashes is >= CrashesMin and <= CrashesMax,
             $"{_crashes} processes crashed, not {CrashesMin} to {CrashesMax}"
@@ -135,10 +140,14 @@ sealed class Flood() : Fault("flood of invalid events from one tenant", 25)
             ("Pipeline__Kafka__EventTopics__1__TrustHeaders", "false"),
         ];
 
-    public override IReadOnlyList<Sign> Signs =>
+    public override IReadOnlyList<FaultSignal> Signals =>
         [
-            Sign.Grows(Sign.Processors, "pipeline_process_dead_letters_total", "reason=\"missing_field\""),
-            Sign.DeadLetters(Sign.EventsPostgres),
+            FaultSignal.Increases(
+                FaultSignal.Processors,
+                "pipeline_process_dead_letters_total",
+                "reason=\"missing_field\""
+            ),
+            FaultSignal.DeadLetters(FaultSignal.EventsPostgres),
         ];
 
     public override async Task PrepareAsync(FaultRun run)
@@ -162,16 +171,16 @@ sealed class Flood() : Fault("flood of invalid events from one tenant", 25)
 
     public override async Task CheckAsync(FaultRun run, Findings findings)
     {
-        await run.StoredUpToAsync(await _topic!.EndsAsync(), TimeSpan.FromSeconds(60), _topicName);
+        await run.WaitUntilStoredAsync(await _topic!.EndOffsetsAsync(), TimeSpan.FromSeconds(60), _topicName);
         var dead = await run.Database.ValueAsync<long>(
             "SELECT count(*) FROM rev_1.dead_letters WHERE tenant = $1 AND reason = 'missing_field'",
             Tenant
         );
         findings.Expect(dead == _sent, $"{dead} dead letters for {_sent} invalid events");
-        await FenceLog.CheckNotHeldUpAsync(run, findings, _endedAt);
+        await FenceLog.CheckNotBlockedAsync(run, findings, _endedAt);
     }
 
-    public override async Task CleanAsync(Lane lane)
+    public override async Task CleanUpAsync(Lane lane)
     {
         if (_topic is not null)
             await _topic.DisposeAsync();

@@ -7,9 +7,9 @@ namespace Pipeline.Faults.Catalogue;
 /// <summary>
 /// Adds analysis jobs to the event load, through Ingest and through the topic. They are short, long, invalid,
 /// cancelled, resent or conflicting. Whatever fails, each accepted job reaches exactly one final state (<see
-/// cref="AnswerChecks"/>), and RabbitMQ's queues are eventually empty.
+/// cref="JobChecks"/>), and RabbitMQ's queues are eventually empty.
 /// </summary>
-abstract class RequestFault(string name, int usualSeconds) : Fault($"requests: {name}", usualSeconds)
+abstract class JobFault(string name, int usualSeconds) : Fault($"requests: {name}", usualSeconds)
 {
     /// <summary>A threshold between the estimated run times of a sum and of a median of 100 values.</summary>
     protected const string MediansAreLong = "00:00:00.0000102";
@@ -31,20 +31,20 @@ abstract class RequestFault(string name, int usualSeconds) : Fault($"requests: {
         ];
 }
 
-sealed class BrokerKilledUnderRequests() : RequestFault("broker killed and restarted", 45)
+sealed class BrokerKilledWithJobs() : JobFault("broker killed and restarted", 45)
 {
-    public override TimeSpan Hold => TimeSpan.FromSeconds(4);
+    public override TimeSpan MinDuration => TimeSpan.FromSeconds(4);
 
-    public override IReadOnlyList<Sign> Signs =>
+    public override IReadOnlyList<FaultSignal> Signals =>
         [
-            .. Sign.Down(Sign.Processors, "kafka"),
-            .. Sign.Down(Sign.Ingest, "kafka"),
-            Sign.Grows(Sign.Ingest, "pipeline_ingest_client_errors_total"),
+            .. FaultSignal.Down(FaultSignal.Processors, "kafka"),
+            .. FaultSignal.Down(FaultSignal.Ingest, "kafka"),
+            FaultSignal.Increases(FaultSignal.Ingest, "pipeline_ingest_client_errors_total"),
         ];
 
     public override Task InjectAsync(FaultRun run) => run.Kafka.Broker.KillAsync(1);
 
-    public override Task HealAsync(FaultRun run) => run.Kafka.Broker.StartAgainAsync(1);
+    public override Task HealAsync(FaultRun run) => run.Kafka.Broker.EnsureRunningAsync(1);
 }
 
 /// <summary>
@@ -52,7 +52,7 @@ sealed class BrokerKilledUnderRequests() : RequestFault("broker killed and resta
 /// the outcome is unknown, and the jobs' rows are removed, although the records are in the topic. Each job runs once,
 /// whether or not its client resends it.
 /// </summary>
-sealed class BrokerSaysNothingUnderRequests() : RequestFault("broker takes records and says nothing", 60)
+sealed class BrokerAcksLostWithJobs() : JobFault("broker takes records and says nothing", 60)
 {
     /// <summary>
     /// Longer than Ingest's delivery timeout. Few records get through each time, because the Kafka client limits its
@@ -73,27 +73,27 @@ sealed class BrokerSaysNothingUnderRequests() : RequestFault("broker takes recor
 
     public override (string, string)[] IngestSettings => [("Pipeline__Kafka__DeliveryTimeout", "00:00:03")];
 
-    public override bool SaysWhenItStruck => true;
+    public override bool MarksOwnStart => true;
 
-    public override TimeSpan Hold => TimeSpan.FromSeconds(8);
+    public override TimeSpan MinDuration => TimeSpan.FromSeconds(8);
 
-    public override IReadOnlyList<Sign> Signs =>
-        [.. Sign.Down(Sign.Processors, "kafka"), .. Sign.Down(Sign.Ingest, "kafka")];
+    public override IReadOnlyList<FaultSignal> Signals =>
+        [.. FaultSignal.Down(FaultSignal.Processors, "kafka"), .. FaultSignal.Down(FaultSignal.Ingest, "kafka")];
 
     public override async Task InjectAsync(FaultRun run)
     {
         for (var i = 0; i < OutagesMin || (i < OutagesMax && await CountExecutedAsync(run) == 0); i++)
         {
-            await run.Kafka.Link.SwallowAsync(0);
+            await run.Kafka.Link.DropTrafficAsync(0);
             await Task.Delay(Outage);
             await HealAsync(run);
             foreach (var host in (HostProcess[])[run.Ingest, run.Processors])
                 await Until.TrueAsync("the host has reconnected to the broker", TimeSpan.FromSeconds(30), async () =>
-                    (await HostView.LookAsync(host)).Field("dependencies.kafka.healthy") == "true"
+                    (await HostSnapshot.ProbeAsync(host)).Field("dependencies.kafka.healthy") == "true"
                 );
         }
-        await run.Kafka.Link.SwallowAsync(0);
-        run.Struck();
+        await run.Kafka.Link.DropTrafficAsync(0);
+        run.MarkFaultStarted();
     }
 
     public override async Task HealAsync(FaultRun run)
@@ -101,7 +101,7 @@ sealed class BrokerSaysNothingUnderRequests() : RequestFault("broker takes recor
         // Otherwise, requests on an old connection would wait for the client's own timeout of one minute.
         await run.Kafka.Link.CutAsync();
         await run.Kafka.Link.ClearAsync();
-        await run.Kafka.Link.MendAsync();
+        await run.Kafka.Link.ReconnectAsync();
     }
 
     public override async Task CheckAsync(FaultRun run, Findings findings)
@@ -112,7 +112,7 @@ sealed class BrokerSaysNothingUnderRequests() : RequestFault("broker takes recor
             () => CountExecutedAsync(run),
             n => n > 0
         );
-        Seeds.Say($"{executed} jobs with an unknown submission outcome had completed by then");
+        CurrentTest.Log($"{executed} jobs with an unknown submission outcome had completed by then");
     }
 
     /// <summary>
@@ -122,29 +122,29 @@ sealed class BrokerSaysNothingUnderRequests() : RequestFault("broker takes recor
     async Task<long> CountExecutedAsync(FaultRun run)
     {
         var ledger = run.FaultLoad.Requests!.Ledger;
-        var unknown = ledger.Told.Read().Unknown;
+        var unknown = ledger.Attempts.Read().Unknown;
         var executed = await run.Database.ValueAsync<long>(
             "SELECT count(*) FROM control.tasks WHERE request_id = ANY($1) AND state = 7",
-            (object)ledger.Asked.Where(a => unknown.Contains(a.Mark)).Select(a => a.Id).ToArray()
+            (object)ledger.Sent.Where(a => unknown.Contains(a.Mark)).Select(a => a.Id).ToArray()
         );
         return _executed = Math.Max(_executed, executed);
     }
 }
 
-sealed class PostgresStopsUnderRequests(string name, int signal) : RequestFault(name, 30)
+sealed class PostgresStopsWithJobs(string name, int signal) : JobFault(name, 30)
 {
-    public override TimeSpan Hold => TimeSpan.FromSeconds(5);
+    public override TimeSpan MinDuration => TimeSpan.FromSeconds(5);
 
-    public override IReadOnlyList<Sign> Signs =>
+    public override IReadOnlyList<FaultSignal> Signals =>
         [
-            .. Sign.Down(Sign.Processors, "postgres"),
-            .. Sign.Down(Sign.Ingest, "postgres"),
-            .. Sign.Fails("postgres", Consumer),
+            .. FaultSignal.Down(FaultSignal.Processors, "postgres"),
+            .. FaultSignal.Down(FaultSignal.Ingest, "postgres"),
+            .. FaultSignal.Fails("postgres", Consumer),
         ];
 
     public override Task InjectAsync(FaultRun run) => run.Postgres.StopAsync(signal);
 
-    public override Task HealAsync(FaultRun run) => run.Postgres.StartAgainAsync();
+    public override Task HealAsync(FaultRun run) => run.Postgres.EnsureRunningAsync();
 }
 
 /// <summary>
@@ -152,7 +152,7 @@ sealed class PostgresStopsUnderRequests(string name, int signal) : RequestFault(
 /// consumer, and with its result. The cut alternates between after the server has received the statement, which then
 /// commits without the client knowing, and before.
 /// </summary>
-sealed class CutInsideTaskCommit() : RequestFault("connection cut inside the commit of a task", 38)
+sealed class CutInsideJobCommit() : JobFault("connection cut inside the commit of a task", 38)
 {
     const float CommitSeconds = 0.4f;
     const int AttemptsMax = 10;
@@ -192,8 +192,11 @@ sealed class CutInsideTaskCommit() : RequestFault("connection cut inside the com
 
     readonly HashSet<string> _committed = [];
 
-    public override IReadOnlyList<Sign> Signs =>
-        [Sign.Grows(Sign.Processors, "pipeline_process_failures_total", "kind=\"postgres\""), Sign.Failures(Consumer)];
+    public override IReadOnlyList<FaultSignal> Signals =>
+        [
+            FaultSignal.Increases(FaultSignal.Processors, "pipeline_process_failures_total", "kind=\"postgres\""),
+            FaultSignal.Failures(Consumer),
+        ];
 
     public override Task PrepareAsync(FaultRun run) => run.Database.RowsAsync(Install, _ => 0);
 
@@ -206,11 +209,11 @@ sealed class CutInsideTaskCommit() : RequestFault("connection cut inside the com
             for (var attempt = 0; attempt < AttemptsMax && !_committed.Contains(step); attempt++)
                 await CutDuringCommitAsync(run, pattern, step);
             // From here on, nothing that is sent reaches the server.
-            await run.PostgresLink.SwallowAsync(300, upstream: true);
+            await run.PostgresLink.DropTrafficAsync(300, upstream: true);
             await Task.Delay(350);
             await run.PostgresLink.CutAsync();
             await run.PostgresLink.ClearAsync();
-            await run.PostgresLink.MendAsync();
+            await run.PostgresLink.ReconnectAsync();
             await Task.Delay(run.Random.Next(1000, 2000));
         }
     }
@@ -246,7 +249,7 @@ sealed class CutInsideTaskCommit() : RequestFault("connection cut inside the com
             ) > 0
         )
             _committed.Add(step);
-        await run.PostgresLink.MendAsync();
+        await run.PostgresLink.ReconnectAsync();
         await Task.Delay(run.Random.Next(1000, 2000));
     }
 
@@ -257,7 +260,7 @@ sealed class CutInsideTaskCommit() : RequestFault("connection cut inside the com
 /// <summary>
 /// Every job is long, only one runs at a time, and hundreds are waiting in RabbitMQ's queues when it is killed.
 /// </summary>
-sealed class RabbitKilledUnderRequests() : RequestFault("RabbitMQ killed while long ones wait", 65)
+sealed class RabbitKilledWithJobs() : JobFault("RabbitMQ killed while long ones wait", 65)
 {
     const int Burst = 1000,
         WaitingMin = 250;
@@ -267,9 +270,9 @@ sealed class RabbitKilledUnderRequests() : RequestFault("RabbitMQ killed while l
     /// </summary>
     public override RequestShape Requests => new() { HttpPerSecond = 5, DirectPerSecond = 8 };
 
-    public override bool SaysWhenItStruck => true;
+    public override bool MarksOwnStart => true;
 
-    public override TimeSpan Hold => TimeSpan.FromSeconds(3);
+    public override TimeSpan MinDuration => TimeSpan.FromSeconds(3);
 
     public override (string, string)[] ProcessorsSettings =>
         [
@@ -278,12 +281,12 @@ sealed class RabbitKilledUnderRequests() : RequestFault("RabbitMQ killed while l
             ("Pipeline__Analysis__JobsMax", "1"),
         ];
 
-    public override IReadOnlyList<Sign> Signs =>
-        [.. Sign.Down(Sign.Processors, "rabbitmq"), .. Sign.Fails("rabbitmq", Consumer)];
+    public override IReadOnlyList<FaultSignal> Signals =>
+        [.. FaultSignal.Down(FaultSignal.Processors, "rabbitmq"), .. FaultSignal.Fails("rabbitmq", Consumer)];
 
     public override async Task InjectAsync(FaultRun run)
     {
-        var queues = new HarmedQueues(run, Consumer);
+        var queues = new RunQueues(run, Consumer);
         run.FaultLoad.Requests!.Direct.SendMany(Burst);
         await Until.TrueAsync(
             "long jobs wait in RabbitMQ",
@@ -292,8 +295,8 @@ sealed class RabbitKilledUnderRequests() : RequestFault("RabbitMQ killed while l
             n => n >= WaitingMin
         );
         await run.Rabbit!.StopAsync(OwnProcess.SigKill);
-        run.Struck();
+        run.MarkFaultStarted();
     }
 
-    public override Task HealAsync(FaultRun run) => run.Rabbit!.StartAgainAsync();
+    public override Task HealAsync(FaultRun run) => run.Rabbit!.EnsureRunningAsync();
 }

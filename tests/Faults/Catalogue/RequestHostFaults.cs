@@ -6,16 +6,16 @@ namespace Pipeline.Faults.Catalogue;
 /// <summary>
 /// Two processors run short and long jobs. One of them is repeatedly killed at a random moment and restarted.
 /// </summary>
-sealed class KilledAtRandomUnderRequests() : RequestFault("processors killed at random", 0)
+sealed class KilledAtRandomWithJobs() : JobFault("processors killed at random", 0)
 {
     static TimeSpan Duration => TimeSpan.FromSeconds(Selection.IsAll ? 120 : 30);
 
     public override int UsualSeconds => (int)Duration.TotalSeconds + 40;
 
-    public override IReadOnlyList<Sign> Signs => [Sign.Silent(Sign.Processors)];
+    public override IReadOnlyList<FaultSignal> Signals => [FaultSignal.Unresponsive(FaultSignal.Processors)];
 
     public override async Task InjectAsync(FaultRun run) =>
-        Seeds.Say($"{await KilledAtRandom.KillAsync(run, Duration)} kills");
+        CurrentTest.Log($"{await KilledAtRandom.KillAsync(run, Duration)} kills");
 }
 
 /// <summary>
@@ -23,7 +23,7 @@ sealed class KilledAtRandomUnderRequests() : RequestFault("processors killed at 
 /// topic (the produce requests were lost), and rows whose records did (the responses were lost). A job that is resent
 /// runs once. A job that has no record and isn't resent is abandoned as <c>not_read</c>.
 /// </summary>
-sealed class IngestKilledUnderRequests() : RequestFault("Ingest killed between a request's row and its record", 75)
+sealed class IngestKilledWithJobs() : JobFault("Ingest killed between a request's row and its record", 75)
 {
     const int RowsMin = 8;
 
@@ -34,21 +34,21 @@ sealed class IngestKilledUnderRequests() : RequestFault("Ingest killed between a
         {
             HttpPerSecond = 25,
             ResendShare = 0.5,
-            UnreadEnds = true,
+            AbandonsUnread = true,
         };
 
-    public override bool SaysWhenItStruck => true;
+    public override bool MarksOwnStart => true;
 
     public override (string, string)[] ProcessorsSettings =>
         [.. base.ProcessorsSettings, ("Pipeline__Analysis__UnreadAfter", "00:00:25")];
 
-    public override IReadOnlyList<Sign> Signs => [Sign.Silent(Sign.Ingest)];
+    public override IReadOnlyList<FaultSignal> Signals => [FaultSignal.Unresponsive(FaultSignal.Ingest)];
 
     public override async Task InjectAsync(FaultRun run)
     {
         foreach (var recordIsLost in (bool[])[true, false, true])
         {
-            await run.Kafka.Link.SwallowAsync(0, upstream: recordIsLost);
+            await run.Kafka.Link.DropTrafficAsync(0, upstream: recordIsLost);
             _rows += (int)
                 await Until.TrueAsync(
                     "submissions wait for the broker",
@@ -57,8 +57,8 @@ sealed class IngestKilledUnderRequests() : RequestFault("Ingest killed between a
                     n => n >= RowsMin
                 );
             await run.Ingest.KillAsync();
-            if (run.StruckAt == 0)
-                run.Struck();
+            if (run.FaultStartedAt == 0)
+                run.MarkFaultStarted();
             await run.Kafka.Link.ClearAsync();
             await Task.Delay(400);
             await run.StartIngestAsync();
@@ -68,7 +68,7 @@ sealed class IngestKilledUnderRequests() : RequestFault("Ingest killed between a
 
     public override async Task CheckAsync(FaultRun run, Findings findings)
     {
-        Seeds.Say($"{_rows} rows waited for their records when Ingest was killed");
+        CurrentTest.Log($"{_rows} rows waited for their records when Ingest was killed");
         await Until.TrueAsync(
             "jobs without a record are abandoned",
             TimeSpan.FromSeconds(60),
@@ -82,7 +82,7 @@ sealed class IngestKilledUnderRequests() : RequestFault("Ingest killed between a
 /// Python workers are killed during execution, about once a second. Each kill costs the running job one attempt, but
 /// every job still gets its result.
 /// </summary>
-sealed class PythonKilledUnderRequests() : RequestFault("Python workers killed", 40)
+sealed class PythonKilledWithJobs() : JobFault("Python workers killed", 40)
 {
     const int Kills = 15;
 
@@ -98,10 +98,16 @@ sealed class PythonKilledUnderRequests() : RequestFault("Python workers killed",
             PythonShare = 0.4,
         };
 
-    public override bool SaysWhenItStruck => true;
+    public override bool MarksOwnStart => true;
 
-    public override IReadOnlyList<Sign> Signs =>
-        [Sign.Grows(Sign.Processors, "pipeline_analysis_executions_total", "outcome=\"worker_crashed\"")];
+    public override IReadOnlyList<FaultSignal> Signals =>
+        [
+            FaultSignal.Increases(
+                FaultSignal.Processors,
+                "pipeline_analysis_executions_total",
+                "outcome=\"worker_crashed\""
+            ),
+        ];
 
     /// <summary>A job could be hit five times in a row by chance, but eight times is very unlikely.</summary>
     public override (string, string)[] ProcessorsSettings =>
@@ -132,7 +138,7 @@ sealed class PythonKilledUnderRequests() : RequestFault("Python workers killed",
     /// <summary>
     /// Python first imports its libraries. Until then, attempts fail, and each job has a limited number of them.
     /// </summary>
-    public override Task ReadyAsync(FaultRun run) =>
+    public override Task WaitUntilReadyAsync(FaultRun run) =>
         Until.TrueAsync("Python workers are running", TimeSpan.FromSeconds(30), () =>
             PythonWorkers.Of(run.Processors.Id).Count > 0
         );
@@ -141,11 +147,11 @@ sealed class PythonKilledUnderRequests() : RequestFault("Python workers killed",
     {
         for (var kill = 0; kill < Kills; kill++)
         {
-            await ReadyAsync(run);
+            await WaitUntilReadyAsync(run);
             await Task.Delay(run.Random.Next(300, 1500));
             PythonWorkers.Kill(run.Processors.Id);
-            if (run.StruckAt == 0)
-                run.Struck();
+            if (run.FaultStartedAt == 0)
+                run.MarkFaultStarted();
         }
     }
 }

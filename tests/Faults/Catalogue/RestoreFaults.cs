@@ -10,14 +10,14 @@ abstract class RestoreFault(string name, int usualSeconds) : Fault(name, usualSe
 
     public override LoadShape FaultLoad => new() { BatchesPerSecond = 2, DirectPerSecond = 50 };
 
-    public override bool SaysWhenItStruck => true;
+    public override bool MarksOwnStart => true;
 
     public override async Task CheckAsync(FaultRun run, Findings findings)
     {
         await InfluxFault.WaitForPointsAsync(run);
         foreach (var host in (HostProcess[])[run.Ingest, run.Processors])
             await findings.ExpectAsync($"{host.Name} is healthy again", async () =>
-                (await HostView.LookAsync(host)).Field("status") == "\"healthy\""
+                (await HostSnapshot.ProbeAsync(host)).Field("status") == "\"healthy\""
             );
     }
 
@@ -33,7 +33,7 @@ abstract class RestoreFault(string name, int usualSeconds) : Fault(name, usualSe
             run.FaultLoad.Http.PostAsync(label, events)
         );
         await Until.TrueAsync($"the batch '{label}' is stored", TimeSpan.FromSeconds(30), async () =>
-            await run.PassedAsync() > 0
+            await run.CountStoredOffsetsAsync() > 0
             && await run.Database.ValueAsync<long>(
                 "SELECT count(*) FROM pipeline.events WHERE user_id LIKE $1",
                 $"{label}-%"
@@ -51,8 +51,8 @@ sealed class KafkaRestored() : RestoreFault("Kafka restored from an earlier copy
     volatile bool _isWatching,
         _isReported;
 
-    public override IReadOnlyList<Sign> Signs =>
-        [.. Sign.Down(Sign.Processors, "kafka"), .. Sign.Down(Sign.Ingest, "kafka")];
+    public override IReadOnlyList<FaultSignal> Signals =>
+        [.. FaultSignal.Down(FaultSignal.Processors, "kafka"), .. FaultSignal.Down(FaultSignal.Ingest, "kafka")];
 
     public override async Task InjectAsync(FaultRun run)
     {
@@ -61,27 +61,27 @@ sealed class KafkaRestored() : RestoreFault("Kafka restored from an earlier copy
         var broker = run.Kafka.Broker;
         await broker.StopAsync(1);
         await broker.CopyDataAsync(1);
-        await broker.StartAgainAsync(1);
+        await broker.EnsureRunningAsync(1);
         // Clients may miss the epoch of a shutdown, but not that of another start.
-        await run.EndsAsync();
+        await run.EndOffsetsAsync();
         await broker.StopAsync(1);
-        await broker.StartAgainAsync(1);
+        await broker.EnsureRunningAsync(1);
         await StoreNewEventsAsync(run, "after-copy");
 
         // The restore destroys unread records. Without any, the checks can require every accepted event.
-        await run.FaultLoad.EndAsync(TimeSpan.FromSeconds(30));
-        await run.StoredUpToAsync(await run.EndsAsync(), TimeSpan.FromSeconds(30));
+        await run.FaultLoad.StopAsync(TimeSpan.FromSeconds(30));
+        await run.WaitUntilStoredAsync(await run.EndOffsetsAsync(), TimeSpan.FromSeconds(30));
         await InfluxFault.WaitForPointsAsync(run);
         await broker.StopAsync(1);
-        run.Struck();
+        run.MarkFaultStarted();
         await run.RestartLoadAsync();
         await broker.RestoreDataAsync(1);
     }
 
     public override async Task HealAsync(FaultRun run)
     {
-        await run.Kafka.Broker.StartAgainAsync(1);
-        run.Healed();
+        await run.Kafka.Broker.EnsureRunningAsync(1);
+        run.MarkHealed();
         await StoreNewEventsAsync(run, "after-restore");
     }
 
@@ -90,13 +90,13 @@ sealed class KafkaRestored() : RestoreFault("Kafka restored from an earlier copy
     {
         for (; _isWatching && !_isReported; await Task.Delay(250))
         {
-            var view = await HostView.LookAsync(run.Processors);
+            var view = await HostSnapshot.ProbeAsync(run.Processors);
             _isReported =
                 view.Field("status") == "\"unhealthy\"" && view.Field("stuck_kafka_clients") is not (null or "[]");
         }
     }
 
-    public override Task CleanAsync(Lane lane)
+    public override Task CleanUpAsync(Lane lane)
     {
         _isWatching = false;
         return Task.CompletedTask;
@@ -108,8 +108,11 @@ sealed class KafkaRestored() : RestoreFault("Kafka restored from an earlier copy
         var incidents = await CountIncidentsAsync(run);
         findings.Expect(incidents == FaultRun.Partitions, $"{incidents} incidents instead of one for each partition");
         // A client that happens to drop its metadata during the outage doesn't get stuck.
-        var recreated = (await HostView.LookAsync(run.Processors)).Metric("pipeline_kafka_clients_recreated_total", "");
-        Seeds.Say($"the processors recreated {recreated} Kafka clients");
+        var recreated = (await HostSnapshot.ProbeAsync(run.Processors)).Metric(
+            "pipeline_kafka_clients_recreated_total",
+            ""
+        );
+        CurrentTest.Log($"the processors recreated {recreated} Kafka clients");
         await findings.ExpectAsync("/health reports the stuck clients", () =>
             Task.FromResult(recreated == 0 || _isReported)
         );
@@ -119,22 +122,23 @@ sealed class KafkaRestored() : RestoreFault("Kafka restored from an earlier copy
 /// <summary>PostgreSQL loses its latest commits, as after a failover to a replica that was behind.</summary>
 sealed class PostgresRestored() : RestoreFault("PostgreSQL restored from an earlier copy", 30)
 {
-    public override IReadOnlyList<Sign> Signs => [.. Sign.Down(Sign.Processors, "postgres"), .. Sign.Fails("postgres")];
+    public override IReadOnlyList<FaultSignal> Signals =>
+        [.. FaultSignal.Down(FaultSignal.Processors, "postgres"), .. FaultSignal.Fails("postgres")];
 
     public override async Task InjectAsync(FaultRun run)
     {
         var folder = await run.Database.ValueAsync<string>("SHOW data_directory");
         await run.Postgres.StopAsync(OwnProcess.SigInt);
         await OwnProcess.RunAsync("cp", "-a", folder, $"{folder}.copy");
-        await run.Postgres.StartAgainAsync();
+        await run.Postgres.EnsureRunningAsync();
         await StoreNewEventsAsync(run, "after-copy");
         await run.Postgres.StopAsync();
-        run.Struck();
+        run.MarkFaultStarted();
         Directory.Delete(folder, recursive: true);
         Directory.Move($"{folder}.copy", folder);
     }
 
-    public override Task HealAsync(FaultRun run) => run.Postgres.StartAgainAsync();
+    public override Task HealAsync(FaultRun run) => run.Postgres.EnsureRunningAsync();
 
     public override async Task CheckAsync(FaultRun run, Findings findings)
     {

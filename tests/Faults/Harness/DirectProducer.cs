@@ -40,7 +40,7 @@ sealed class DirectProducer : IDisposable
                 {
                     var e = _traffic.Next(named: true, _shape.InvalidShare);
                     Send(e);
-                    if (_random.NextDouble() < _shape.TwiceShare)
+                    if (_random.NextDouble() < _shape.DuplicateShare)
                         Send(e);
                 }
         }
@@ -57,12 +57,16 @@ sealed class DirectProducer : IDisposable
             _producer.Produce(
                 topic ?? _topic,
                 new Message<byte[], byte[]> { Key = System.Text.Encoding.UTF8.GetBytes(e.User), Value = e.Bytes },
-                report => _ledger.Write(e.Mark, Acknowledgement.ErrorOf(report).IsError ? Told.Unknown : Told.Ok)
+                report =>
+                    _ledger.Write(
+                        e.Mark,
+                        Acknowledgement.ErrorOf(report).IsError ? SendOutcome.Unknown : SendOutcome.Accepted
+                    )
             );
         }
         catch (ProduceException<byte[], byte[]>)
         {
-            _ledger.Write(e.Mark, Told.Unknown);
+            _ledger.Write(e.Mark, SendOutcome.Unknown);
         }
     }
 

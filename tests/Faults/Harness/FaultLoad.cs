@@ -24,7 +24,7 @@ sealed class FaultLoad(FaultRun run) : IAsyncDisposable
     /// <summary>Null if the fault sends no analysis jobs.</summary>
     public RequestLoad? Requests { get; } = run.Fault.Requests is { } shape ? new RequestLoad(run, shape) : null;
 
-    public void Begin() =>
+    public void Start() =>
         _running = Task.WhenAll(
             _http.RunAsync(_stop.Token),
             Direct.RunAsync(_stop.Token),
@@ -32,7 +32,7 @@ sealed class FaultLoad(FaultRun run) : IAsyncDisposable
         );
 
     /// <summary>Stops sending new data, and gives pending retries this long to finish.</summary>
-    public async Task EndAsync(TimeSpan timeout)
+    public async Task StopAsync(TimeSpan timeout)
     {
         await _stop.CancelAsync();
         await _running;
@@ -45,7 +45,7 @@ sealed class FaultLoad(FaultRun run) : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await EndAsync(TimeSpan.Zero);
+        await StopAsync(TimeSpan.Zero);
         _http.Dispose();
         Direct.Dispose();
         Requests?.Dispose();

@@ -27,7 +27,9 @@ sealed class FaultRun : IAsyncDisposable
     readonly string _id = $"f{Guid.NewGuid():N}"[..16];
 
     FaultRun(Lane lane, Fault fault, Random random) =>
-        (Lane, Fault, Random, IngestAddress) = (lane, fault, random, () => HostView.UrlOf(HostOf(Sign.Ingest)));
+        (Lane, Fault, Random, IngestAddress) = (lane, fault, random, () =>
+            HostSnapshot.UrlOf(HostOf(FaultSignal.Ingest))
+        );
 
     public Lane Lane { get; }
     public Fault Fault { get; }
@@ -42,7 +44,7 @@ sealed class FaultRun : IAsyncDisposable
 
     public TestDatabase Database { get; private set; } = null!;
     public InfluxStore? Influx { get; private set; }
-    public ConservationWatch Watch { get; private set; } = null!;
+    public ConservationPoller Conservation { get; private set; } = null!;
     public Ledger Ledger { get; } = new();
     public FaultLoad FaultLoad { get; private set; } = null!;
     public OwnRabbit? Rabbit { get; private set; }
@@ -64,28 +66,28 @@ sealed class FaultRun : IAsyncDisposable
     public ProxyLink? InfluxLink { get; private set; }
 
     /// <summary>When the fault took effect, or 0 if it hasn't yet.</summary>
-    public long StruckAt { get; private set; }
+    public long FaultStartedAt { get; private set; }
 
-    public DateTime StruckAtUtc { get; private set; }
+    public DateTime FaultStartedAtUtc { get; private set; }
 
     /// <summary>When the pipeline began to work normally, before the fault.</summary>
-    public DateTime AtWorkUtc { get; private set; }
+    public DateTime WarmedUpAtUtc { get; private set; }
 
-    public void AtWork() => AtWorkUtc = DateTime.UtcNow;
+    public void MarkWarmedUp() => WarmedUpAtUtc = DateTime.UtcNow;
 
-    public void Struck() => (StruckAt, StruckAtUtc) = (Stopwatch.GetTimestamp(), DateTime.UtcNow);
+    public void MarkFaultStarted() => (FaultStartedAt, FaultStartedAtUtc) = (Stopwatch.GetTimestamp(), DateTime.UtcNow);
 
     /// <summary>
     /// When healing began. The fault was certainly active until then, and healing itself can load the machine heavily.
     /// </summary>
     public DateTime HealingAtUtc { get; private set; }
 
-    public void Healing() => HealingAtUtc = DateTime.UtcNow;
+    public void MarkHealing() => HealingAtUtc = DateTime.UtcNow;
 
     /// <summary>When the fault was healed, or 0 if it hasn't been yet.</summary>
     public long HealedAt { get; private set; }
 
-    public void Healed() => HealedAt = Stopwatch.GetTimestamp();
+    public void MarkHealed() => HealedAt = Stopwatch.GetTimestamp();
 
     /// <summary>The address at which HTTP clients reach Ingest. A fault can replace it with a proxy's.</summary>
     public Func<Uri?> IngestAddress { get; set; }
@@ -99,9 +101,9 @@ sealed class FaultRun : IAsyncDisposable
         }
     }
 
-    public HostProcess Processors => _current[Sign.Processors];
+    public HostProcess Processors => _current[FaultSignal.Processors];
 
-    public HostProcess Ingest => _current[Sign.Ingest];
+    public HostProcess Ingest => _current[FaultSignal.Ingest];
 
     public HostProcess? HostOf(string name) => _current.GetValueOrDefault(name);
 
@@ -119,7 +121,7 @@ sealed class FaultRun : IAsyncDisposable
         {
             Cluster = await Lane.ClusterAsync();
             Brokers = Cluster.Servers;
-            Topic = TestTopic.Awaited(_id, Brokers);
+            Topic = TestTopic.Expect(_id, Brokers);
             return;
         }
         await Lane.RemoveClusterAsync();
@@ -136,7 +138,7 @@ sealed class FaultRun : IAsyncDisposable
     {
         (Postgres, PostgresLink) = (await Lane.Postgres, await Lane.PostgresLink);
         Database = await Lane.NewDatabaseAsync(_id, await Fault.TablespaceAsync(Lane));
-        Watch = new ConservationWatch(Database);
+        Conservation = new ConservationPoller(Database);
     }
 
     async Task StartOptionalServersAsync()
@@ -159,17 +161,17 @@ sealed class FaultRun : IAsyncDisposable
         {
             await StartIngestAsync();
             await Until.TrueAsync("ingest has requested the topic's metadata", DefaultUsualTime, async () =>
-                (await HostView.LookAsync(Ingest)).Field("dependencies.kafka.healthy") == "false"
+                (await HostSnapshot.ProbeAsync(Ingest)).Field("dependencies.kafka.healthy") == "false"
             );
             await StartProcessorsAsync();
-            await Topic.MadeAsync(Partitions);
+            await Topic.WaitUntilCreatedAsync(Partitions);
         }
         else
         {
             await Task.WhenAll(StartIngestAsync(), StartProcessorsAsync());
         }
         await Until.TrueAsync("ingest is ready", DefaultUsualTime, async () =>
-            (await HostView.LookAsync(Ingest)).Field("status") is "\"healthy\"" or "\"degraded\""
+            (await HostSnapshot.ProbeAsync(Ingest)).Field("status") is "\"healthy\"" or "\"degraded\""
         );
     }
 
@@ -178,17 +180,17 @@ sealed class FaultRun : IAsyncDisposable
     {
         await FaultLoad.DisposeAsync();
         FaultLoad = new FaultLoad(this);
-        FaultLoad.Begin();
+        FaultLoad.Start();
     }
 
     /// <summary>Waits for all partitions and consumers, which can start far apart on a busy machine.</summary>
-    public Task ConsumersRunningAsync() =>
+    public Task WaitForConsumersAsync() =>
         Until.TrueAsync("the consumers are processing all partitions", DefaultUsualTime, async () =>
         {
-            var view = await HostView.LookAsync(Processors);
+            var view = await HostSnapshot.ProbeAsync(Processors);
             bool IsRunning(string consumer) => view.PartitionsIn("running", consumer).Count() >= Partitions;
-            return IsRunning(Sign.EventsPostgres)
-                && (Influx is null || IsRunning(Sign.EventsInflux))
+            return IsRunning(FaultSignal.EventsPostgres)
+                && (Influx is null || IsRunning(FaultSignal.EventsInflux))
                 && (Fault.FaultLoad.FailShare == 0 || view.Count("failing", "handed_over") > 0);
         });
 
@@ -200,16 +202,16 @@ sealed class FaultRun : IAsyncDisposable
         var started = Stopwatch.GetTimestamp();
         // The shutdown watchdog ends a host after 22 seconds.
         var exitCode = await _current[host].StopAsync(TimeSpan.FromSeconds(40));
-        Seeds.Say($"{host} exited {Stopwatch.GetElapsedTime(started).TotalSeconds:F1} s after SIGTERM");
+        CurrentTest.Log($"{host} exited {Stopwatch.GetElapsedTime(started).TotalSeconds:F1} s after SIGTERM");
         return exitCode;
     }
 
     public Task<HostProcess> StartIngestAsync(params (string, string)[] settings) =>
-        StartAsync(Sign.Ingest, "Ingest", [.. IngestSettings(), .. Fault.IngestSettings, .. settings]);
+        StartAsync(FaultSignal.Ingest, "Ingest", [.. IngestSettings(), .. Fault.IngestSettings, .. settings]);
 
     public Task<HostProcess> StartProcessorsAsync(params (string, string)[] settings) =>
         StartAsync(
-            Sign.Processors,
+            FaultSignal.Processors,
             Fault.ProcessorsHost,
             [.. ProcessorsSettings(), .. Fault.ProcessorsSettings, .. settings]
         );
@@ -217,7 +219,7 @@ sealed class FaultRun : IAsyncDisposable
     /// <summary>Starts a processor that may crash before it listens. It becomes the current one.</summary>
     public HostProcess LaunchProcessors(params (string, string)[] settings) =>
         Launch(
-            Sign.Processors,
+            FaultSignal.Processors,
             Fault.ProcessorsHost,
             [.. ProcessorsSettings(), .. Fault.ProcessorsSettings, .. settings]
         );
@@ -227,14 +229,14 @@ sealed class FaultRun : IAsyncDisposable
     {
         var current = Processors;
         var more = LaunchProcessors();
-        _current[Sign.Processors] = current;
+        _current[FaultSignal.Processors] = current;
         return more;
     }
 
     async Task<HostProcess> StartAsync(string name, string host, (string, string)[] settings)
     {
         var process = Launch(name, host, settings);
-        await process.ListeningAsync();
+        await process.WaitUntilListeningAsync();
         return process;
     }
 
@@ -311,7 +313,7 @@ sealed class FaultRun : IAsyncDisposable
         ];
 
     /// <summary>Counts the stored offsets. Returns -1 if the query fails.</summary>
-    public async Task<long> PassedAsync()
+    public async Task<long> CountStoredOffsetsAsync()
     {
         try
         {
@@ -325,10 +327,10 @@ sealed class FaultRun : IAsyncDisposable
         }
     }
 
-    public Task<Dictionary<int, long>> EndsAsync() => EndsAsync(Topic);
+    public Task<Dictionary<int, long>> EndOffsetsAsync() => EndOffsetsAsync(Topic);
 
     /// <summary>Returns the topic's end offsets, and retries while a broker is still recovering.</summary>
-    public async Task<Dictionary<int, long>> EndsAsync(TestTopic topic)
+    public async Task<Dictionary<int, long>> EndOffsetsAsync(TestTopic topic)
     {
         var ends = new Dictionary<int, long>();
         await Until.TrueAsync(
@@ -375,11 +377,16 @@ sealed class FaultRun : IAsyncDisposable
             .ToDictionary(r => r.Partition.Value, r => r.Offset.Value);
     }
 
-    public Task PassedAtLeastAsync(long offsets, TimeSpan? usualTime = null) =>
-        Until.TrueAsync($"{offsets} offsets are stored", usualTime ?? DefaultUsualTime, PassedAsync, passed => passed >= offsets);
+    public Task WaitForStoredOffsetsAsync(long offsets, TimeSpan? usualTime = null) =>
+        Until.TrueAsync(
+            $"{offsets} offsets are stored",
+            usualTime ?? DefaultUsualTime,
+            CountStoredOffsetsAsync,
+            passed => passed >= offsets
+        );
 
     /// <summary>Waits until every partition is stored up to these end offsets.</summary>
-    public Task StoredUpToAsync(Dictionary<int, long> ends, TimeSpan usualTime, string? topic = null) =>
+    public Task WaitUntilStoredAsync(Dictionary<int, long> ends, TimeSpan usualTime, string? topic = null) =>
         Until.TrueAsync(
             "every partition is stored up to its end",
             usualTime,
@@ -414,9 +421,9 @@ sealed class FaultRun : IAsyncDisposable
         foreach (var host in _hosts)
         {
             await host.DisposeAsync();
-            Seeds.Say($"--- the last lines of {host.Name}\n{host.Tail(LinesShown)}");
+            CurrentTest.Log($"--- the last lines of {host.Name}\n{host.Tail(LinesShown)}");
         }
-        await Watch.DisposeAsync();
+        await Conservation.DisposeAsync();
         await Database.DisposeAsync();
         await Topic.DisposeAsync();
         if (Requests is not null)

@@ -6,7 +6,7 @@ namespace Pipeline.Faults.Harness;
 /// <summary>
 /// Runs one fault: starts the load, injects, holds and heals the fault, waits until idle, and checks the result.
 /// </summary>
-sealed class FaultCourse(Lane lane, Fault fault, int seed)
+sealed class FaultRunner(Lane lane, Fault fault, int seed)
 {
     static readonly TimeSpan AfterHealing = TimeSpan.FromSeconds(1.5),
         GiveUpAfter = TimeSpan.FromSeconds(90);
@@ -19,7 +19,7 @@ sealed class FaultCourse(Lane lane, Fault fault, int seed)
 
     readonly Findings _findings = new();
 
-    public async Task<CourseReport> RunAsync()
+    public async Task<FaultReport> RunAsync()
     {
         try
         {
@@ -27,52 +27,52 @@ sealed class FaultCourse(Lane lane, Fault fault, int seed)
         }
         finally
         {
-            await fault.CleanAsync(lane);
+            await fault.CleanUpAsync(lane);
         }
     }
 
-    async Task<CourseReport> RunStepsAsync()
+    async Task<FaultReport> RunStepsAsync()
     {
         var started = Stopwatch.GetTimestamp();
         var random = new Random(StableHash(seed, fault.Name));
         await using var run = await FaultRun.CreateAsync(lane, fault, random);
-        await using var resources = new Resources(() => run.Hosts);
+        await using var resources = new ResourceMonitor(() => run.Hosts);
         try
         {
             return await RunStepsAsync(run, resources, started);
         }
         catch (Exception)
         {
-            foreach (var host in (string[])[Sign.Processors, Sign.Ingest])
-                Seeds.Say(
-                    $"/health of {host} at the time of the failure: {(await HostView.LookAsync(run.HostOf(host))).Health?.GetRawText() ?? "no response"}"
+            foreach (var host in (string[])[FaultSignal.Processors, FaultSignal.Ingest])
+                CurrentTest.Log(
+                    $"/health of {host} at the time of the failure: {(await HostSnapshot.ProbeAsync(run.HostOf(host))).Health?.GetRawText() ?? "no response"}"
                 );
-            await lane.MendAsync();
+            await lane.ResetAsync();
             throw;
         }
     }
 
-    async Task<CourseReport> RunStepsAsync(FaultRun run, Resources resources, long started)
+    async Task<FaultReport> RunStepsAsync(FaultRun run, ResourceMonitor resources, long started)
     {
         // 1. Start the pipeline and the load.
         await fault.PrepareAsync(run);
         await run.StartHostsAsync();
-        await fault.ReadyAsync(run);
-        run.FaultLoad.Begin();
-        await run.PassedAtLeastAsync(WarmUpOffsets);
+        await fault.WaitUntilReadyAsync(run);
+        run.FaultLoad.Start();
+        await run.WaitForStoredOffsetsAsync(WarmUpOffsets);
         if (run.FaultLoad.Requests is { } requests)
-            await requests.EndedAtLeastAsync(WarmUpJobs, GiveUpAfter);
-        await run.ConsumersRunningAsync();
-        run.AtWork();
+            await requests.WaitForFinishedCountAsync(WarmUpJobs, GiveUpAfter);
+        await run.WaitForConsumersAsync();
+        run.MarkWarmedUp();
         await Task.Delay(run.Random.Next(200, 1000));
         // 2. Inject the fault, and hold it for its minimum duration and until all signals are seen.
-        using var signals = new SignWatch(run, fault.Signs);
+        using var signals = new SignalMonitor(run, fault.Signals);
         await InjectAndHoldAsync(run, signals);
         // 3. Heal the fault, and measure the recovery time.
-        run.Healing();
+        run.MarkHealing();
         await fault.HealAsync(run);
         if (run.HealedAt == 0)
-            run.Healed();
+            run.MarkHealed();
         var recovery = await RecoverAsync(run, run.HealedAt);
         // 4. The pipeline is idle. Check the result.
         await fault.CheckAsync(run, _findings);
@@ -80,7 +80,7 @@ sealed class FaultCourse(Lane lane, Fault fault, int seed)
         var jobs = run.FaultLoad.Requests is null ? null : await CheckRequestsAsync(run, run.FaultLoad.Requests);
         foreach (var (signal, after) in signals.Seen)
             _findings.Expect(after is not null, $"never visible: {signal.Host} {signal.Text}");
-        return new CourseReport(
+        return new FaultReport(
             fault.Name,
             seed,
             run.Ledger.Read(),
@@ -99,26 +99,26 @@ sealed class FaultCourse(Lane lane, Fault fault, int seed)
     /// <summary>A stable hash. The runtime's string hash differs between processes.</summary>
     static int StableHash(int seed, string name) => name.Aggregate(seed, (hash, c) => unchecked((hash * 31) + c));
 
-    async Task InjectAndHoldAsync(FaultRun run, SignWatch signals)
+    async Task InjectAndHoldAsync(FaultRun run, SignalMonitor signals)
     {
-        await signals.BeginAsync();
+        await signals.StartAsync();
         var injecting = fault.InjectAsync(run);
         // A fault that is injected in several steps reports itself when it takes effect.
-        if (!fault.SaysWhenItStruck)
-            run.Struck();
+        if (!fault.MarksOwnStart)
+            run.MarkFaultStarted();
         await injecting;
-        await Task.WhenAll(signals.EndedAsync(), Task.Delay(fault.Hold));
+        await Task.WhenAll(signals.WaitForAllAsync(), Task.Delay(fault.MinDuration));
         await fault.WaitForEffectsAsync(run);
     }
 
     async Task<TimeSpan> RecoverAsync(FaultRun run, long healed)
     {
-        var backlog = await run.EndsAsync();
+        var backlog = await run.EndOffsetsAsync();
         var caughtUp = CatchUpAsync(run, (backlog, run.FaultLoad.Requests?.Ledger.AcceptedIds ?? []), healed);
         await Task.Delay(AfterHealing);
-        await run.FaultLoad.EndAsync(TimeSpan.FromSeconds(30));
+        await run.FaultLoad.StopAsync(TimeSpan.FromSeconds(30));
         var recovery = await caughtUp;
-        await run.StoredUpToAsync(await run.EndsAsync(), GiveUpAfter);
+        await run.WaitUntilStoredAsync(await run.EndOffsetsAsync(), GiveUpAfter);
         await EndedAsync(run.FaultLoad.Requests, run.FaultLoad.Requests?.Ledger.AcceptedIds);
         return recovery;
     }
@@ -129,7 +129,7 @@ sealed class FaultCourse(Lane lane, Fault fault, int seed)
         long healed
     )
     {
-        await run.StoredUpToAsync(backlog.Ends, GiveUpAfter);
+        await run.WaitUntilStoredAsync(backlog.Ends, GiveUpAfter);
         await EndedAsync(run.FaultLoad.Requests, backlog.Requests);
         return Stopwatch.GetElapsedTime(healed);
     }
@@ -141,7 +141,7 @@ sealed class FaultCourse(Lane lane, Fault fault, int seed)
     {
         try
         {
-            await (load?.EndedAsync(ids!, GiveUpAfter) ?? Task.CompletedTask);
+            await (load?.WaitUntilFinishedAsync(ids!, GiveUpAfter) ?? Task.CompletedTask);
         }
         catch (TimeoutException e)
         {
@@ -149,19 +149,19 @@ sealed class FaultCourse(Lane lane, Fault fault, int seed)
         }
     }
 
-    async Task<Stored> CheckAsync(FaultRun run, Resources resources)
+    async Task<StoredState> CheckAsync(FaultRun run, ResourceMonitor resources)
     {
-        var stored = await Stored.ReadAsync(run.Database);
+        var stored = await StoredState.ReadAsync(run.Database);
         var sent = run.Ledger.Read();
         stored.CheckSets(sent, _findings);
         if (stored.Missing(sent) is { Count: > 0 } missing)
             _findings.Add(await LostEvents.TraceAsync(run, missing));
         await stored.CheckActivityAsync(run.Database, _findings);
-        _findings.AddRange(await FenceLog.BreachesAsync(run.Database));
-        _findings.AddRange(resources.Breaches());
+        _findings.AddRange(await FenceLog.ViolationsAsync(run.Database));
+        _findings.AddRange(resources.Violations());
         try
         {
-            await run.Watch.AssertAlwaysZeroAsync();
+            await run.Conservation.AssertAlwaysZeroAsync();
         }
         catch (Xunit.Sdk.XunitException e)
         {
@@ -175,38 +175,38 @@ sealed class FaultCourse(Lane lane, Fault fault, int seed)
     {
         try
         {
-            await load.SettledAsync(GiveUpAfter);
+            await load.WaitUntilIdleAsync(GiveUpAfter);
         }
         catch (TimeoutException e)
         {
             _findings.Add(e.Message);
         }
-        var (jobs, sent) = (await Answers.ReadAsync(run), load.Ledger.Told.Read());
-        new AnswerChecks(load.Ledger, jobs, _findings).Run(load.Shape.UnreadEnds);
-        return $"{sent.Ok.Count} ok, {sent.Refused.Count} rejected, {sent.Unknown.Count} unknown: {jobs}";
+        var (jobs, sent) = (await JobState.ReadAsync(run), load.Ledger.Attempts.Read());
+        new JobChecks(load.Ledger, jobs, _findings).Run(load.Shape.AbandonsUnread);
+        return $"{sent.Accepted.Count} ok, {sent.Rejected.Count} rejected, {sent.Unknown.Count} unknown: {jobs}";
     }
 }
 
 /// <summary>One row of the test run's report.</summary>
-sealed record CourseReport(
+sealed record FaultReport(
     string Fault,
     int Seed,
-    Word Word,
-    Stored Stored,
+    SentEventSets Sent,
+    StoredState Stored,
     TimeSpan Recovery,
-    IReadOnlyList<(Sign Sign, TimeSpan? After)> Signs,
+    IReadOnlyList<(FaultSignal Sign, TimeSpan? After)> Signals,
     string Resources,
-    TimeSpan Took,
+    TimeSpan Elapsed,
     IReadOnlyList<string> Findings
 )
 {
-    public const string Head =
+    public const string Header =
         "| fault | seed | ok | rejected | unknown | stored | dead letters | duplicates | requests | recovery s | visible by (s) | took s | verdict |\n| --- | --: | --: | --: | --: | --: | --: | --: | --- | --: | --- | --: | --- |";
 
     /// <summary>The summary of the analysis jobs, or null if there were none.</summary>
     public string? Requests { get; init; }
 
     public override string ToString() =>
-        $"| {Fault} | {Seed} | {Word.Ok.Count} | {Word.Refused.Count} | {Word.Unknown.Count} | {Stored.Rows.Count} | {Stored.DeadLetters.Count} | {Stored.Outcomes.Duplicate} | {Requests ?? "-"} | {Recovery.TotalSeconds:F1} | "
-        + $"{string.Join("; ", Signs.Select(s => $"{s.Sign.Host} {s.Sign.Text} ({(s.After is null ? "never" : $"{s.After.Value.TotalSeconds:F1}")})"))} | {Took.TotalSeconds:F0} | {(Findings.Count == 0 ? "held" : "BROKEN")} |";
+        $"| {Fault} | {Seed} | {Sent.Accepted.Count} | {Sent.Rejected.Count} | {Sent.Unknown.Count} | {Stored.Rows.Count} | {Stored.DeadLetters.Count} | {Stored.Outcomes.Duplicate} | {Requests ?? "-"} | {Recovery.TotalSeconds:F1} | "
+        + $"{string.Join("; ", Signals.Select(s => $"{s.Sign.Host} {s.Sign.Text} ({(s.After is null ? "never" : $"{s.After.Value.TotalSeconds:F1}")})"))} | {Elapsed.TotalSeconds:F0} | {(Findings.Count == 0 ? "held" : "BROKEN")} |";
 }

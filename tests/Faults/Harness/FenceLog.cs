@@ -63,7 +63,7 @@ static class FenceLog
     /// Returns changes that fencing should have prevented: a decreasing epoch, an offset that jumped, or a write by a
     /// session other than the owner.
     /// </summary>
-    public static Task<List<string>> BreachesAsync(TestDatabase database) =>
+    public static Task<List<string>> ViolationsAsync(TestDatabase database) =>
         database.RowsAsync(ViolationsSql, r => r.GetString(0));
 
     static async Task<TimeSpan> DelayAsync(FaultRun run, DateTime from, DateTime to) =>
@@ -73,11 +73,11 @@ static class FenceLog
     /// Checks that unaffected events weren't blocked: of those appended after the fault began, some were stored before
     /// <paramref name="until"/>. Their delay depends on the machine, so it is only logged.
     /// </summary>
-    public static async Task CheckNotHeldUpAsync(FaultRun run, Findings findings, DateTime until)
+    public static async Task CheckNotBlockedAsync(FaultRun run, Findings findings, DateTime until)
     {
-        var before = await DelayAsync(run, run.AtWorkUtc, run.StruckAtUtc);
-        var during = await DelayAsync(run, run.StruckAtUtc, until);
-        Seeds.Say(
+        var before = await DelayAsync(run, run.WarmedUpAtUtc, run.FaultStartedAtUtc);
+        var during = await DelayAsync(run, run.FaultStartedAtUtc, until);
+        CurrentTest.Log(
             $"events waited {during.TotalSeconds:F2} s (p99) while the fault lasted, {before.TotalSeconds:F2} s before"
         );
         findings.Expect(
@@ -88,12 +88,12 @@ static class FenceLog
 
     /// <summary>Whether an event that arrived after the fault began was stored before the given time.</summary>
     public static async Task<bool> StoredNewEventsAsync(FaultRun run, DateTime until) =>
-        await run.Database.ValueAsync<long>(StoredMeanwhile, run.StruckAtUtc, until) > 0;
+        await run.Database.ValueAsync<long>(StoredMeanwhile, run.FaultStartedAtUtc, until) > 0;
 
     public static Task WaitForNewEventsAsync(FaultRun run) =>
         Until.DoneAsync(
             "new events are stored while the fault lasts",
-            new Patience(Still: TimeSpan.FromSeconds(20), InAll: TimeSpan.FromSeconds(20)),
+            new WaitLimits(WithoutProgress: TimeSpan.FromSeconds(20), Total: TimeSpan.FromSeconds(20)),
             () => StoredNewEventsAsync(run, DateTime.UtcNow),
             stored => stored
         );

@@ -31,7 +31,7 @@ sealed class Findings
     }
 
     /// <summary>Expects an empty set. Otherwise, it reports the set's size and a few of its members.</summary>
-    public void Empty(IReadOnlyCollection<Guid> set, string what, string noun = "events")
+    public void ExpectEmpty(IReadOnlyCollection<Guid> set, string what, string noun = "events")
     {
         if (set.Count > 0)
             _list.Add($"{set.Count} {noun} {what}, such as {string.Join(", ", set.Take(3))}");

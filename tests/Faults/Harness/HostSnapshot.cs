@@ -8,27 +8,27 @@ namespace Pipeline.Faults.Harness;
 /// <summary>
 /// What an operator sees of a host at one moment: <c>/health</c> and <c>/metrics</c>, or no response.
 /// </summary>
-sealed record HostView(bool Answers, JsonElement? Health, string Metrics)
+sealed record HostSnapshot(bool Responds, JsonElement? Health, string Metrics)
 {
     static readonly HttpClient Http = new(new ConnectErrors(new SocketsHttpHandler()));
 
-    public static HostView Nothing { get; } = new(false, null, "");
+    public static HostSnapshot NoResponse { get; } = new(false, null, "");
 
     /// <summary>Null unless the host is running and has reported its port.</summary>
     public static Uri? UrlOf(HostProcess? host) =>
         host is { HasExited: false, Url.IsDefaultPort: false } ? host.Url : null;
 
-    public static async Task<HostView> LookAsync(HostProcess? host, TimeSpan? timeout = null)
+    public static async Task<HostSnapshot> ProbeAsync(HostProcess? host, TimeSpan? timeout = null)
     {
         if (UrlOf(host) is not { } url)
-            return Nothing;
+            return NoResponse;
         using var deadline = new CancellationTokenSource(timeout ?? TimeSpan.FromSeconds(10));
         try
         {
             // An unhealthy host returns 503 with the same body.
             using var health = await Http.GetAsync(new Uri(url, "health"), deadline.Token);
             using var json = JsonDocument.Parse(await health.Content.ReadAsStringAsync());
-            return new HostView(
+            return new HostSnapshot(
                 true,
                 json.RootElement.Clone(),
                 await Http.GetStringAsync(new Uri(url, "metrics"), deadline.Token)
@@ -36,7 +36,7 @@ sealed record HostView(bool Answers, JsonElement? Health, string Metrics)
         }
         catch (Exception e) when (e is HttpRequestException or OperationCanceledException or JsonException)
         {
-            return Nothing;
+            return NoResponse;
         }
     }
 

@@ -37,7 +37,7 @@ sealed class HttpClients(Func<Uri?> ingest, Ledger ledger, LoadShape shape, Rand
                         SendAsync(
                             NextBatch(),
                             random.NextDouble() < shape.ResendShare,
-                            random.NextDouble() < shape.TwiceShare
+                            random.NextDouble() < shape.DuplicateShare
                         )
                     );
             }
@@ -102,22 +102,26 @@ sealed class HttpClients(Func<Uri?> ingest, Ledger ledger, LoadShape shape, Rand
         catch (Exception e)
             when (e is HttpRequestException or OperationCanceledException or IOException or JsonException)
         {
-            ledger.Write(events.Select(s => s.Mark), Told.Unknown);
+            ledger.Write(events.Select(s => s.Mark), SendOutcome.Unknown);
             return false;
         }
     }
 
     bool Read(HttpStatusCode status, string text, SentEvent[] events)
     {
-        var outcomes = Enumerable.Repeat(status == HttpStatusCode.OK ? Told.Ok : Told.Unknown, events.Length).ToArray();
+        var outcomes = Enumerable
+            .Repeat(status == HttpStatusCode.OK ? SendOutcome.Accepted : SendOutcome.Unknown, events.Length)
+            .ToArray();
         using var json = JsonDocument.Parse(text);
         if (json.RootElement.TryGetProperty("results", out var results) && results.ValueKind == JsonValueKind.Array)
             foreach (var result in results.EnumerateArray())
                 outcomes[result.GetProperty("index").GetInt32()] =
-                    result.GetProperty("verdict").GetString() == "rejected" ? Told.Refused : Told.Unknown;
+                    result.GetProperty("verdict").GetString() == "rejected"
+                        ? SendOutcome.Rejected
+                        : SendOutcome.Unknown;
         for (var i = 0; i < events.Length; i++)
             ledger.Write(events[i].Mark, outcomes[i]);
-        return !outcomes.Contains(Told.Unknown);
+        return !outcomes.Contains(SendOutcome.Unknown);
     }
 
     public void Dispose()

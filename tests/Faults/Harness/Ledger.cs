@@ -3,13 +3,13 @@ using System.Collections.Concurrent;
 namespace Pipeline.Faults.Harness;
 
 /// <summary>The outcome of one attempt to send an event, as the client saw it.</summary>
-enum Told
+enum SendOutcome
 {
     /// <summary>The event was accepted, so it must not be lost.</summary>
-    Ok,
+    Accepted,
 
     /// <summary>The event was rejected as invalid, so it must not be stored.</summary>
-    Refused,
+    Rejected,
 
     /// <summary>No response, a 503 or a failed delivery report. The event may or may not be in the topic.</summary>
     Unknown,
@@ -18,11 +18,11 @@ enum Told
 /// <summary>An append-only record of the outcome of every attempt to send an event.</summary>
 sealed class Ledger
 {
-    readonly ConcurrentQueue<(Guid Event, Told Told)> _entries = new();
+    readonly ConcurrentQueue<(Guid Event, SendOutcome Told)> _entries = new();
 
-    public void Write(Guid e, Told outcome) => _entries.Enqueue((e, outcome));
+    public void Write(Guid e, SendOutcome outcome) => _entries.Enqueue((e, outcome));
 
-    public void Write(IEnumerable<Guid> events, Told outcome)
+    public void Write(IEnumerable<Guid> events, SendOutcome outcome)
     {
         foreach (var e in events)
             Write(e, outcome);
@@ -34,7 +34,7 @@ sealed class Ledger
     /// Groups the events by their overall outcome. One accepted attempt is enough, and an event counts as rejected only
     /// if no attempt can have succeeded.
     /// </summary>
-    public Word Read()
+    public SentEventSets Read()
     {
         var attempts = _entries.ToLookup(e => e.Event, e => e.Told);
         HashSet<Guid> ok = [],
@@ -42,13 +42,13 @@ sealed class Ledger
             unknown = [];
         foreach (var e in attempts)
             (
-                e.Contains(Told.Ok) ? ok
-                : e.Contains(Told.Unknown) ? unknown
+                e.Contains(SendOutcome.Accepted) ? ok
+                : e.Contains(SendOutcome.Unknown) ? unknown
                 : rejected
             ).Add(e.Key);
-        return new Word(ok, rejected, unknown);
+        return new SentEventSets(ok, rejected, unknown);
     }
 }
 
 /// <summary>The sent events, in three disjoint sets.</summary>
-sealed record Word(HashSet<Guid> Ok, HashSet<Guid> Refused, HashSet<Guid> Unknown);
+sealed record SentEventSets(HashSet<Guid> Accepted, HashSet<Guid> Rejected, HashSet<Guid> Unknown);

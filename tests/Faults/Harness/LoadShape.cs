@@ -17,11 +17,11 @@ sealed record LoadShape
     /// The share of batches and directly published records that are sent twice concurrently, regardless of the
     /// response.
     /// </summary>
-    public double TwiceShare { get; init; } = 0.03;
+    public double DuplicateShare { get; init; } = 0.03;
 
     /// <summary>The share of events that tell the test processor to fail. events-postgres ignores that field.</summary>
     public double FailShare { get; init; }
 
     /// <summary>Whether those events fail on every attempt, instead of mostly once or twice.</summary>
-    public bool FailsForGood { get; init; }
+    public bool FailsPermanently { get; init; }
 }

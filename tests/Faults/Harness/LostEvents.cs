@@ -11,7 +11,7 @@ static class LostEvents
 
     public static async Task<string> TraceAsync(FaultRun run, HashSet<Guid> marks)
     {
-        var ends = await run.EndsAsync();
+        var ends = await run.EndOffsetsAsync();
         var positions = await Task.Run(() =>
             TopicRecords
                 .Read(run.Brokers, run.Topic.Name, ends)

@@ -4,7 +4,7 @@ using Pipeline.Support;
 namespace Pipeline.Faults.Harness;
 
 /// <summary>Tracks the peak memory, file descriptors and threads of the hosts, by sampling /proc.</summary>
-sealed class Resources : IAsyncDisposable
+sealed class ResourceMonitor : IAsyncDisposable
 {
     /// <summary>
     /// Typical values are 150 MB, 300 descriptors and 35 threads. An outage adds the connections of 200 clients that
@@ -21,11 +21,11 @@ sealed class Resources : IAsyncDisposable
         _descriptors,
         _threads;
 
-    public Resources(Func<IReadOnlyList<HostProcess>> hosts) => _watching = Task.Run(() => WatchAsync(hosts));
+    public ResourceMonitor(Func<IReadOnlyList<HostProcess>> hosts) => _watching = Task.Run(() => WatchAsync(hosts));
 
     public override string ToString() => $"{_memoryMb} MB, {_descriptors} descriptors, {_threads} threads";
 
-    public IEnumerable<string> Breaches()
+    public IEnumerable<string> Violations()
     {
         if (_memoryMb > MemoryMbMax || _descriptors > DescriptorsMax || _threads > ThreadsMax)
             yield return $"a host grew to {this} (at most {MemoryMbMax} MB, {DescriptorsMax}, {ThreadsMax})";

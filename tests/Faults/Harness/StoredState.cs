@@ -5,7 +5,7 @@ using Pipeline.Support.Oracle;
 namespace Pipeline.Faults.Harness;
 
 /// <summary>The final contents of PostgreSQL, and their comparison with the responses that the clients got.</summary>
-sealed record Stored(
+sealed record StoredState(
     IReadOnlyList<(Guid Id, RawEvent Event)> Rows,
     IReadOnlyList<(Guid? Mark, string Reason)> DeadLetters,
     Outcomes Outcomes
@@ -14,7 +14,7 @@ sealed record Stored(
     const string Sums =
         "sum(events)::bigint, sum(succeeded)::bigint, sum(durations)::bigint, sum(duration_us)::bigint, sum(duration_outliers)::bigint, min(first_at), max(last_at)";
 
-    public static async Task<Stored> ReadAsync(TestDatabase database)
+    public static async Task<StoredState> ReadAsync(TestDatabase database)
     {
         // Times and tools come from the rows, because a skewed clock shifts the rows and the aggregates alike.
         var rows = await database.RowsAsync("SELECT event_id, value, occurred_at, tool FROM rev_1.unpacked_events", r =>
@@ -30,33 +30,33 @@ sealed record Stored(
         var deadLetters = await database.RowsAsync("SELECT value, reason FROM rev_1.dead_letters", r =>
             (r.IsDBNull(0) ? null : Traffic.MarkOf(r.GetFieldValue<byte[]>(0)), r.GetString(1))
         );
-        return new Stored(rows, deadLetters, await database.OutcomesAsync());
+        return new StoredState(rows, deadLetters, await database.OutcomesAsync());
     }
 
     /// <summary>Compares the stored events and dead letters with the ledger's sets.</summary>
-    public void CheckSets(Word sent, Findings findings)
+    public void CheckSets(SentEventSets sent, Findings findings)
     {
         var marks = Rows.Select(r => Traffic.MarkOf(r.Event.Bytes)).OfType<Guid>().ToList();
         var stored = marks.ToHashSet();
         var dead = DeadLetters.Select(l => l.Mark).OfType<Guid>().ToHashSet();
-        findings.Empty(Missing(sent), "were accepted but are neither stored nor dead letters");
-        findings.Empty(
-            [.. sent.Refused.Where(e => stored.Contains(e) || dead.Contains(e))],
+        findings.ExpectEmpty(Missing(sent), "were accepted but are neither stored nor dead letters");
+        findings.ExpectEmpty(
+            [.. sent.Rejected.Where(e => stored.Contains(e) || dead.Contains(e))],
             "were rejected but are stored or dead letters"
         );
-        findings.Empty(
-            [.. stored.Union(dead).Except(sent.Ok).Except(sent.Unknown)],
+        findings.ExpectEmpty(
+            [.. stored.Union(dead).Except(sent.Accepted).Except(sent.Unknown)],
             "exist but were never sent"
         );
-        findings.Empty([.. stored.Intersect(dead)], "are both stored and dead letters");
+        findings.ExpectEmpty([.. stored.Intersect(dead)], "are both stored and dead letters");
         findings.Expect(stored.Count == marks.Count, $"{marks.Count - stored.Count} events are stored more than once");
         findings.Expect(Rows.DistinctBy(r => r.Id).Count() == Rows.Count, "an event_id is stored twice");
     }
 
-    public HashSet<Guid> Missing(Word sent) =>
+    public HashSet<Guid> Missing(SentEventSets sent) =>
         [
             .. sent
-                .Ok.Except(Rows.Select(r => Traffic.MarkOf(r.Event.Bytes)).OfType<Guid>())
+                .Accepted.Except(Rows.Select(r => Traffic.MarkOf(r.Event.Bytes)).OfType<Guid>())
                 .Except(DeadLetters.Select(l => l.Mark).OfType<Guid>()),
         ];
 

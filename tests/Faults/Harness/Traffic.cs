@@ -31,7 +31,7 @@ sealed class Traffic(Random random, LoadShape? shape = null)
 
     string FailureFields() =>
         shape is null || random.NextDouble() >= shape.FailShare ? ""
-        : shape.FailsForGood || random.Next(10) == 0 ? "\"fail\":\"transient\","
+        : shape.FailsPermanently || random.Next(10) == 0 ? "\"fail\":\"transient\","
         : $"\"fail\":\"transient\",\"times\":{random.Next(1, 3)},";
 
     /// <summary>Generates a <c>backend_computation</c> event, which can have any fields.</summary>

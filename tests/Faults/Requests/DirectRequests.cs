@@ -21,7 +21,7 @@ sealed class DirectRequests : IDisposable
     readonly RequestShape _shape;
     readonly Random _random;
     readonly RequestTraffic _traffic;
-    readonly ConcurrentQueue<AskedRequest> _accepted = new();
+    readonly ConcurrentQueue<SentJob> _accepted = new();
 
     public DirectRequests(string servers, string topic, RequestLedger ledger, RequestShape shape, Random random)
     {
@@ -61,24 +61,24 @@ sealed class DirectRequests : IDisposable
     {
         for (var i = 0; i < count; i++)
             lock (_traffic)
-                Send(_ledger.Note(_traffic.Next(byHttp: false)));
+                Send(_ledger.Register(_traffic.Next(byHttp: false)));
     }
 
     void SendOne()
     {
         lock (_traffic)
         {
-            var job = _ledger.Note(_traffic.Next(byHttp: false));
+            var job = _ledger.Register(_traffic.Next(byHttp: false));
             Send(job);
-            if (_random.NextDouble() < _shape.TwiceShare)
+            if (_random.NextDouble() < _shape.DuplicateShare)
                 Send(job);
             // This record follows the first in its partition, because the first was acknowledged and has the same key.
             if (_accepted.TryDequeue(out var first) && _random.NextDouble() < _shape.ConflictShare)
-                Send(_ledger.Note(_traffic.Conflicting(first, byHttp: false)));
+                Send(_ledger.Register(_traffic.Conflicting(first, byHttp: false)));
         }
     }
 
-    void Send(AskedRequest job)
+    void Send(SentJob job)
     {
         try
         {
@@ -88,15 +88,15 @@ sealed class DirectRequests : IDisposable
                 report =>
                 {
                     var isDelivered = !Acknowledgement.ErrorOf(report).IsError;
-                    _ledger.Told.Write(job.Mark, isDelivered ? Told.Ok : Told.Unknown);
-                    if (isDelivered && job.Expected.Ending != Ending.Conflict)
+                    _ledger.Attempts.Write(job.Mark, isDelivered ? SendOutcome.Accepted : SendOutcome.Unknown);
+                    if (isDelivered && job.Expected.End != ExpectedEnd.Conflict)
                         _accepted.Enqueue(job);
                 }
             );
         }
         catch (ProduceException<byte[], byte[]>)
         {
-            _ledger.Told.Write(job.Mark, Told.Unknown);
+            _ledger.Attempts.Write(job.Mark, SendOutcome.Unknown);
         }
     }
 

@@ -7,14 +7,14 @@ namespace Pipeline.Faults.Requests;
 /// correct result or with a dead letter that has its cause and its bytes. A rejected job must leave nothing. The
 /// results topic may repeat a result, but must never contradict it.
 /// </summary>
-sealed class AnswerChecks(RequestLedger ledger, Answers stored, Findings findings)
+sealed class JobChecks(RequestLedger ledger, JobState stored, Findings findings)
 {
     const string NotRead = "not_read";
 
-    readonly Word _outcomes = ledger.Told.Read();
-    readonly ILookup<Guid, CancelWord> _cancels = ledger.Cancels;
-    readonly Dictionary<string, AskedRequest> _sent = ledger.Asked.ToDictionary(a => a.Digest);
-    readonly Dictionary<string, TaskRow> _rows = stored.Rows.ToDictionary(r => r.Digest);
+    readonly SentEventSets _outcomes = ledger.Attempts.Read();
+    readonly ILookup<Guid, CancelResponse> _cancels = ledger.Cancels;
+    readonly Dictionary<string, SentJob> _sent = ledger.Sent.ToDictionary(a => a.Digest);
+    readonly Dictionary<string, StoredJob> _rows = stored.Rows.ToDictionary(r => r.Digest);
     readonly ILookup<string, RequestDeadLetter> _deadLetters = stored.DeadLetters.ToLookup(l => l.Digest ?? "");
 
     /// <param name="unreadEnds">Whether jobs whose record was never consumed are abandoned during the test. Otherwise,
@@ -29,39 +29,39 @@ sealed class AnswerChecks(RequestLedger ledger, Answers stored, Findings finding
         CheckCancels();
     }
 
-    TaskRow? RowOf(AskedRequest job) => _rows.GetValueOrDefault(job.Digest);
+    StoredJob? RowOf(SentJob job) => _rows.GetValueOrDefault(job.Digest);
 
-    bool IsAccepted(AskedRequest job) => _outcomes.Ok.Contains(job.Mark);
+    bool IsAccepted(SentJob job) => _outcomes.Accepted.Contains(job.Mark);
 
-    IEnumerable<AskedRequest> Accepted => ledger.Asked.Where(IsAccepted);
+    IEnumerable<SentJob> Accepted => ledger.Sent.Where(IsAccepted);
 
-    void Empty(IEnumerable<AskedRequest> set, string what) =>
-        findings.Empty([.. set.Select(a => a.Mark)], what, "jobs");
+    void Empty(IEnumerable<SentJob> set, string what) =>
+        findings.ExpectEmpty([.. set.Select(a => a.Mark)], what, "jobs");
 
     void CheckFinalStates(bool unreadEnds)
     {
-        Empty(Accepted.Where(a => !stored.Logged.Contains(a.Digest)), "were accepted and are not in the topic");
+        Empty(Accepted.Where(a => !stored.InTopic.Contains(a.Digest)), "were accepted and are not in the topic");
         Empty(
-            Accepted.Where(a => a.Expected.Ending != Ending.Conflict && RowOf(a) is null),
+            Accepted.Where(a => a.Expected.End != ExpectedEnd.Conflict && RowOf(a) is null),
             "were accepted and have no row"
         );
         Empty(
-            Accepted.Where(a => RowOf(a) is { } row && !TaskChain.IsFinal(row.State)),
+            Accepted.Where(a => RowOf(a) is { } row && !JobTransitions.IsFinal(row.State)),
             "were accepted but have not finished"
         );
         // The other jobs have an unknown outcome. Those in the topic must run, and the rest are eventually abandoned.
         Empty(
-            ledger.Asked.Where(a =>
+            ledger.Sent.Where(a =>
                 !IsAccepted(a)
                 && RowOf(a) is { } row
-                && !TaskChain.IsFinal(row.State)
-                && (unreadEnds || row.State != TaskChain.Submitted || stored.Logged.Contains(a.Digest))
+                && !JobTransitions.IsFinal(row.State)
+                && (unreadEnds || row.State != JobTransitions.Submitted || stored.InTopic.Contains(a.Digest))
             ),
             "have a row that is not in a final state"
         );
         foreach (
             var violation in stored
-                .Rows.Select(r => (r.Id, Breach: TaskChain.Breach(r), r.States))
+                .Rows.Select(r => (r.Id, Breach: JobTransitions.FindViolation(r), r.States))
                 .Where(b => b.Breach is not null)
                 .Take(3)
         )
@@ -71,17 +71,17 @@ sealed class AnswerChecks(RequestLedger ledger, Answers stored, Findings finding
     void CheckRejected()
     {
         Empty(
-            ledger.Asked.Where(a => _outcomes.Refused.Contains(a.Mark) && a.Expected.Ending != Ending.Refused),
+            ledger.Sent.Where(a => _outcomes.Rejected.Contains(a.Mark) && a.Expected.End != ExpectedEnd.Rejected),
             "were rejected although they are valid"
         );
         Empty(
-            ledger.Asked.Where(a =>
-                a.Expected.Ending == Ending.Refused
+            ledger.Sent.Where(a =>
+                a.Expected.End == ExpectedEnd.Rejected
                 && (
                     IsAccepted(a)
                     || RowOf(a) is not null
                     || _deadLetters.Contains(a.Digest)
-                    || stored.Logged.Contains(a.Digest)
+                    || stored.InTopic.Contains(a.Digest)
                 )
             ),
             "should have been rejected but were accepted or stored"
@@ -95,32 +95,32 @@ sealed class AnswerChecks(RequestLedger ledger, Answers stored, Findings finding
     /// <summary>
     /// A job whose record was never consumed may be abandoned only if it wasn't reported as accepted.
     /// </summary>
-    bool IsUnread(AskedRequest job, TaskRow row) =>
-        row.State == TaskChain.Abandoned && row.Code == NotRead && !IsAccepted(job);
+    bool IsUnread(SentJob job, StoredJob row) =>
+        row.State == JobTransitions.Abandoned && row.Code == NotRead && !IsAccepted(job);
 
     void CheckResults()
     {
         Empty(
-            ledger.Asked.Where(a =>
-                RowOf(a) is { } row && TaskChain.IsFinal(row.State) && !IsUnread(a, row) && !IsCorrect(a, row)
+            ledger.Sent.Where(a =>
+                RowOf(a) is { } row && JobTransitions.IsFinal(row.State) && !IsUnread(a, row) && !IsCorrect(a, row)
             ),
             "have a wrong result"
         );
     }
 
-    bool IsCorrect(AskedRequest job, TaskRow row) =>
+    bool IsCorrect(SentJob job, StoredJob row) =>
         row.State switch
         {
-            TaskChain.Completed => job.Expected.Ending == Ending.Completed && row.Value == job.Expected.Value,
-            TaskChain.Abandoned => job.Expected.Ending == Ending.Abandoned && row.Code == job.Expected.Code,
+            JobTransitions.Completed => job.Expected.End == ExpectedEnd.Completed && row.Value == job.Expected.Value,
+            JobTransitions.Abandoned => job.Expected.End == ExpectedEnd.Abandoned && row.Code == job.Expected.Code,
             _ => _cancels[job.Mark].Any(),
         };
 
     void CheckDeadLetters()
     {
         Empty(
-            ledger.Asked.Where(a =>
-                RowOf(a) is { State: TaskChain.Abandoned, Code: not NotRead } row
+            ledger.Sent.Where(a =>
+                RowOf(a) is { State: JobTransitions.Abandoned, Code: not NotRead } row
                 && !_deadLetters[a.Digest]
                     .Any(l => l.Fingerprint.EndsWith($":{row.Code}", StringComparison.Ordinal) && IsComplete(l, a))
             ),
@@ -128,7 +128,7 @@ sealed class AnswerChecks(RequestLedger ledger, Answers stored, Findings finding
         );
         Empty(
             Accepted.Where(a =>
-                a.Expected.Ending == Ending.Conflict
+                a.Expected.End == ExpectedEnd.Conflict
                 && !_deadLetters[a.Digest].Any(l => l.Reason == "conflicting_duplicate" && IsComplete(l, a))
             ),
             "conflict with another job but have no dead letter for the conflict"
@@ -136,14 +136,14 @@ sealed class AnswerChecks(RequestLedger ledger, Answers stored, Findings finding
         // A record that is consumed while its job is abandoned as not_read becomes a dead letter, even if the job is
         // later resent and completes.
         Empty(
-            ledger.Asked.Where(a =>
+            ledger.Sent.Where(a =>
                 _deadLetters[a.Digest].Any(l => l.Fingerprint != $"analysis:{NotRead}")
-                && RowOf(a) is { State: TaskChain.Completed }
+                && RowOf(a) is { State: JobTransitions.Completed }
             ),
             "were completed and are dead letters as well"
         );
         Empty(
-            ledger.Asked.Where(a => a.Expected.Ending == Ending.Conflict && RowOf(a) is not null),
+            ledger.Sent.Where(a => a.Expected.End == ExpectedEnd.Conflict && RowOf(a) is not null),
             "took over the row of an earlier job"
         );
         findings.Expect(
@@ -152,14 +152,14 @@ sealed class AnswerChecks(RequestLedger ledger, Answers stored, Findings finding
         );
     }
 
-    static bool IsComplete(RequestDeadLetter deadLetter, AskedRequest job) =>
+    static bool IsComplete(RequestDeadLetter deadLetter, SentJob job) =>
         deadLetter.Id == job.Id && deadLetter.Message.Length > 0;
 
     void CheckTopic()
     {
         var resultsById = stored
             .Results.GroupBy(r => r.Id)
-            .ToDictionary(r => r.Key, r => r.Select(a => a.Answer).Distinct().ToList());
+            .ToDictionary(r => r.Key, r => r.Select(a => a.Summary).Distinct().ToList());
         var different = resultsById.Where(t => t.Value.Count > 1).ToList();
         findings.Expect(
             different.Count == 0,
@@ -167,8 +167,8 @@ sealed class AnswerChecks(RequestLedger ledger, Answers stored, Findings finding
         );
         // A row's result must also be in the results topic.
         Empty(
-            ledger.Asked.Where(a =>
-                RowOf(a) is { State: TaskChain.Completed or TaskChain.Abandoned } row
+            ledger.Sent.Where(a =>
+                RowOf(a) is { State: JobTransitions.Completed or JobTransitions.Abandoned } row
                 && !IsUnread(a, row)
                 && !resultsById.ContainsKey(a.Id)
             ),
@@ -176,9 +176,9 @@ sealed class AnswerChecks(RequestLedger ledger, Answers stored, Findings finding
         );
         var values = stored.Results.Where(r => r.Value is not null).ToLookup(r => r.Id, r => r.Value);
         Empty(
-            ledger.Asked.Where(a =>
+            ledger.Sent.Where(a =>
                 RowOf(a) is not null
-                && values[a.Id].Any(v => a.Expected.Ending != Ending.Completed || v != a.Expected.Value)
+                && values[a.Id].Any(v => a.Expected.End != ExpectedEnd.Completed || v != a.Expected.Value)
             ),
             "have a bad value in the results topic"
         );
@@ -187,18 +187,19 @@ sealed class AnswerChecks(RequestLedger ledger, Answers stored, Findings finding
     void CheckCancels()
     {
         Empty(
-            ledger.Asked.Where(a => _cancels[a.Mark].Contains(CancelWord.Missing)),
+            ledger.Sent.Where(a => _cancels[a.Mark].Contains(CancelResponse.Missing)),
             "were accepted and could not be found right after"
         );
         Empty(
-            ledger.Asked.Where(a =>
-                _cancels[a.Mark].Contains(CancelWord.Cancelled) && RowOf(a) is not { State: TaskChain.Cancelled }
+            ledger.Sent.Where(a =>
+                _cancels[a.Mark].Contains(CancelResponse.Cancelled)
+                && RowOf(a) is not { State: JobTransitions.Cancelled }
             ),
             "were reported as cancelled but are not"
         );
         Empty(
-            ledger.Asked.Where(a =>
-                _cancels[a.Mark].Contains(CancelWord.TooLate) && RowOf(a) is { State: TaskChain.Cancelled }
+            ledger.Sent.Where(a =>
+                _cancels[a.Mark].Contains(CancelResponse.TooLate) && RowOf(a) is { State: JobTransitions.Cancelled }
             ),
             "were reported as finished but are cancelled"
         );

@@ -8,7 +8,7 @@ namespace Pipeline.Faults.Requests;
 /// <summary>A job's row in <c>control.tasks</c>.</summary>
 /// <param name="Digest">The digest of the request that the row belongs to.</param>
 /// <param name="States">Every state that the job entered, in order.</param>
-sealed record TaskRow(
+sealed record StoredJob(
     string Id,
     string Digest,
     short State,
@@ -18,7 +18,7 @@ sealed record TaskRow(
     string? Code
 )
 {
-    public static TaskRow Read(NpgsqlDataReader row) =>
+    public static StoredJob Read(NpgsqlDataReader row) =>
         new(
             row.GetString(0),
             row.GetString(1),
@@ -35,11 +35,11 @@ sealed record TaskRow(
 sealed record RequestDeadLetter(string? Id, string? Digest, string Reason, string Fingerprint, string Message);
 
 /// <summary>One record of the results topic.</summary>
-/// <param name="Answer">The status, error code and result, without metadata, so that equal results have equal
+/// <param name="Summary">The status, error code and result, without metadata, so that equal results have equal
 /// text.</param>
-sealed record TopicAnswer(string Id, string Answer, double? Value)
+sealed record TopicResult(string Id, string Summary, double? Value)
 {
-    public static TopicAnswer Read(byte[] json)
+    public static TopicResult Read(byte[] json)
     {
         using var document = JsonDocument.Parse(json);
         var root = document.RootElement;
@@ -51,7 +51,7 @@ sealed record TopicAnswer(string Id, string Answer, double? Value)
             root.TryGetProperty("error", out var error) && error.ValueKind == JsonValueKind.Object
                 ? error.GetProperty("code").GetString()
                 : null;
-        return new TopicAnswer(
+        return new TopicResult(
             root.GetProperty("request_id").GetString()!,
             $"{root.GetProperty("status").GetString()} {code}{result?.GetRawText()}",
             result is { } r && r.TryGetProperty("value", out var value) && value.ValueKind == JsonValueKind.Number
@@ -62,14 +62,14 @@ sealed record TopicAnswer(string Id, string Answer, double? Value)
 }
 
 /// <summary>
-/// The final state of all jobs, read when the pipeline is idle. <see cref="AnswerChecks"/> verifies it.
+/// The final state of all jobs, read when the pipeline is idle. <see cref="JobChecks"/> verifies it.
 /// </summary>
-/// <param name="Logged">The digests of all records in the requests topic.</param>
-sealed record Answers(
-    IReadOnlyList<TaskRow> Rows,
+/// <param name="InTopic">The digests of all records in the requests topic.</param>
+sealed record JobState(
+    IReadOnlyList<StoredJob> Rows,
     IReadOnlyList<RequestDeadLetter> DeadLetters,
-    IReadOnlyList<TopicAnswer> Results,
-    IReadOnlySet<string> Logged
+    IReadOnlyList<TopicResult> Results,
+    IReadOnlySet<string> InTopic
 )
 {
     const string Tasks =
@@ -78,31 +78,31 @@ sealed record Answers(
     const string DeadLettersSql =
         "SELECT key, value, reason, fingerprint, message FROM pipeline.dead_letters WHERE consumer = 'analysis'";
 
-    public static async Task<Answers> ReadAsync(FaultRun run)
+    public static async Task<JobState> ReadAsync(FaultRun run)
     {
-        var (requests, results) = (await run.EndsAsync(run.Requests!), await run.EndsAsync(run.Results!));
+        var (requests, results) = (await run.EndOffsetsAsync(run.Requests!), await run.EndOffsetsAsync(run.Results!));
         var inTopic = await Task.Run(() =>
             TopicRecords
                 .Read(run.Brokers, run.Requests!.Name, requests)
-                .Select(r => AskedRequest.DigestOf(r.Message.Value))
+                .Select(r => SentJob.DigestOf(r.Message.Value))
                 .ToHashSet()
         );
         var resultRecords = await Task.Run(() =>
             TopicRecords
                 .Read(run.Brokers, run.Results!.Name, results)
-                .ConvertAll(r => TopicAnswer.Read(r.Message.Value))
+                .ConvertAll(r => TopicResult.Read(r.Message.Value))
         );
-        var rows = await run.Database.RowsAsync(Tasks, TaskRow.Read);
+        var rows = await run.Database.RowsAsync(Tasks, StoredJob.Read);
         var deadLetters = await run.Database.RowsAsync(DeadLettersSql, r => new RequestDeadLetter(
             r.IsDBNull(0) ? null : Encoding.UTF8.GetString(r.GetFieldValue<byte[]>(0)),
-            r.IsDBNull(1) ? null : AskedRequest.DigestOf(r.GetFieldValue<byte[]>(1)),
+            r.IsDBNull(1) ? null : SentJob.DigestOf(r.GetFieldValue<byte[]>(1)),
             r.GetString(2),
             r.GetString(3),
             r.IsDBNull(4) ? "" : r.GetString(4)
         ));
-        return new Answers(rows, deadLetters, resultRecords, inTopic);
+        return new JobState(rows, deadLetters, resultRecords, inTopic);
     }
 
     public override string ToString() =>
-        $"{Rows.Count(r => r.State == TaskChain.Completed)} completed, {Rows.Count(r => r.State == TaskChain.Abandoned)} abandoned, {Rows.Count(r => r.State == TaskChain.Cancelled)} cancelled, {Results.Count} results";
+        $"{Rows.Count(r => r.State == JobTransitions.Completed)} completed, {Rows.Count(r => r.State == JobTransitions.Abandoned)} abandoned, {Rows.Count(r => r.State == JobTransitions.Cancelled)} cancelled, {Results.Count} results";
 }

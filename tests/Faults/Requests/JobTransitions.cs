@@ -4,7 +4,7 @@ namespace Pipeline.Faults.Requests;
 /// The allowed state transitions of a job, according to docs/analyze/jobs.md and src/Analysis/README.md. This copy is
 /// independent of the product's.
 /// </summary>
-static class TaskChain
+static class JobTransitions
 {
     public const short Submitted = 1,
         Queued = 2,
@@ -33,7 +33,7 @@ static class TaskChain
     public static bool IsFinal(short state) => state >= Completed;
 
     /// <returns>A description of the violation, or null if there is none.</returns>
-    public static string? Breach(TaskRow row)
+    public static string? FindViolation(StoredJob row)
     {
         if (row.States is not [Submitted, ..])
             return "does not begin with submitted";

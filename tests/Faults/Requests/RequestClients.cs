@@ -49,18 +49,18 @@ sealed class RequestClients(Func<Uri?> ingest, RequestLedger ledger, RequestShap
 
     /// <summary>All random choices for one job. They are made on one thread, so that a seed reproduces them.</summary>
     /// <param name="FollowUp">A job with the same id, which is sent after this one is accepted.</param>
-    sealed record Plan(AskedRequest Job, bool Twice, bool Resends, bool Cancels, AskedRequest? FollowUp);
+    sealed record Plan(SentJob Job, bool Twice, bool Resends, bool Cancels, SentJob? FollowUp);
 
     Plan NextPlan()
     {
-        var job = ledger.Note(_traffic.Next(byHttp: true));
+        var job = ledger.Register(_traffic.Next(byHttp: true));
         var conflicting =
-            job.Expected.Ending != Ending.Refused && random.NextDouble() < shape.ConflictShare
-                ? ledger.Note(_traffic.Conflicting(job, byHttp: true))
+            job.Expected.End != ExpectedEnd.Rejected && random.NextDouble() < shape.ConflictShare
+                ? ledger.Register(_traffic.Conflicting(job, byHttp: true))
                 : null;
         return new Plan(
             job,
-            random.NextDouble() < shape.TwiceShare,
+            random.NextDouble() < shape.DuplicateShare,
             random.NextDouble() < shape.ResendShare,
             random.NextDouble() < shape.CancelShare,
             conflicting
@@ -72,12 +72,12 @@ sealed class RequestClients(Func<Uri?> ingest, RequestLedger ledger, RequestShap
         var outcome = plan.Twice
             ? Combine(await Task.WhenAll(PostAsync(plan.Job), PostAsync(plan.Job)))
             : await PostAsync(plan.Job);
-        while (outcome == Told.Unknown && plan.Resends && !_giveUp.IsCancellationRequested)
+        while (outcome == SendOutcome.Unknown && plan.Resends && !_giveUp.IsCancellationRequested)
         {
             await Task.Delay(ResendPause);
             outcome = await PostAsync(plan.Job);
         }
-        if (outcome != Told.Ok)
+        if (outcome != SendOutcome.Accepted)
             return;
         if (plan.Cancels)
             ledger.Cancel(plan.Job, await CancelAsync(plan.Job));
@@ -85,12 +85,12 @@ sealed class RequestClients(Func<Uri?> ingest, RequestLedger ledger, RequestShap
             await PostAsync(other);
     }
 
-    static Told Combine(Told[] outcome) =>
-        outcome.Contains(Told.Ok) ? Told.Ok
-        : outcome.Contains(Told.Unknown) ? Told.Unknown
-        : Told.Refused;
+    static SendOutcome Combine(SendOutcome[] outcome) =>
+        outcome.Contains(SendOutcome.Accepted) ? SendOutcome.Accepted
+        : outcome.Contains(SendOutcome.Unknown) ? SendOutcome.Unknown
+        : SendOutcome.Rejected;
 
-    async Task<Told> PostAsync(AskedRequest job)
+    async Task<SendOutcome> PostAsync(SentJob job)
     {
         using var content = new ByteArrayContent(job.Bytes)
         {
@@ -98,21 +98,21 @@ sealed class RequestClients(Func<Uri?> ingest, RequestLedger ledger, RequestShap
         };
         var outcome = await RequestAsync(HttpMethod.Post, "api/v1/compute", content) switch
         {
-            HttpStatusCode.Accepted => Told.Ok,
-            HttpStatusCode.BadRequest or HttpStatusCode.Conflict => Told.Refused,
-            _ => Told.Unknown,
+            HttpStatusCode.Accepted => SendOutcome.Accepted,
+            HttpStatusCode.BadRequest or HttpStatusCode.Conflict => SendOutcome.Rejected,
+            _ => SendOutcome.Unknown,
         };
-        ledger.Told.Write(job.Mark, outcome);
+        ledger.Attempts.Write(job.Mark, outcome);
         return outcome;
     }
 
-    async Task<CancelWord> CancelAsync(AskedRequest job) =>
+    async Task<CancelResponse> CancelAsync(SentJob job) =>
         await RequestAsync(HttpMethod.Delete, $"api/v1/task/{job.Id}") switch
         {
-            HttpStatusCode.OK => CancelWord.Cancelled,
-            HttpStatusCode.Conflict => CancelWord.TooLate,
-            HttpStatusCode.NotFound => CancelWord.Missing,
-            _ => CancelWord.Unknown,
+            HttpStatusCode.OK => CancelResponse.Cancelled,
+            HttpStatusCode.Conflict => CancelResponse.TooLate,
+            HttpStatusCode.NotFound => CancelResponse.Missing,
+            _ => CancelResponse.Unknown,
         };
 
     /// <returns>Null if there was no response.</returns>

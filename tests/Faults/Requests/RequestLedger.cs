@@ -4,7 +4,7 @@ using Pipeline.Faults.Harness;
 namespace Pipeline.Faults.Requests;
 
 /// <summary>The response to a request to cancel a job.</summary>
-enum CancelWord
+enum CancelResponse
 {
     /// <summary>200: the job must stay cancelled.</summary>
     Cancelled,
@@ -22,20 +22,20 @@ enum CancelWord
 /// <summary>Every job that was sent, and every response that its client got.</summary>
 sealed class RequestLedger
 {
-    readonly ConcurrentDictionary<Guid, AskedRequest> _sent = new();
-    readonly ConcurrentQueue<(Guid Mark, CancelWord Outcome)> _cancels = new();
+    readonly ConcurrentDictionary<Guid, SentJob> _sent = new();
+    readonly ConcurrentQueue<(Guid Mark, CancelResponse Outcome)> _cancels = new();
 
-    public Ledger Told { get; } = new();
+    public Ledger Attempts { get; } = new();
 
-    public IReadOnlyCollection<AskedRequest> Asked => [.. _sent.Values];
+    public IReadOnlyCollection<SentJob> Sent => [.. _sent.Values];
 
-    public ILookup<Guid, CancelWord> Cancels => _cancels.ToLookup(c => c.Mark, c => c.Outcome);
+    public ILookup<Guid, CancelResponse> Cancels => _cancels.ToLookup(c => c.Mark, c => c.Outcome);
 
     /// <summary>Registers a job before it is first sent.</summary>
-    public AskedRequest Note(AskedRequest job) => _sent[job.Mark] = job;
+    public SentJob Register(SentJob job) => _sent[job.Mark] = job;
 
-    public void Cancel(AskedRequest job, CancelWord outcome) => _cancels.Enqueue((job.Mark, outcome));
+    public void Cancel(SentJob job, CancelResponse outcome) => _cancels.Enqueue((job.Mark, outcome));
 
     /// <summary>The ids of the jobs that must finish, because they were accepted at least once.</summary>
-    public string[] AcceptedIds => [.. Told.Read().Ok.Select(m => _sent[m].Id).Distinct()];
+    public string[] AcceptedIds => [.. Attempts.Read().Accepted.Select(m => _sent[m].Id).Distinct()];
 }

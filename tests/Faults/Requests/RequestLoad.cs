@@ -37,7 +37,7 @@ sealed class RequestLoad(FaultRun run, RequestShape shape) : IDisposable
     }
 
     /// <summary>Waits until each of these jobs is in a final state.</summary>
-    public Task EndedAsync(string[] ids, TimeSpan within) =>
+    public Task WaitUntilFinishedAsync(string[] ids, TimeSpan within) =>
         Until.TrueAsync(
             $"{ids.Length} accepted jobs have finished",
             within,
@@ -58,10 +58,10 @@ sealed class RequestLoad(FaultRun run, RequestShape shape) : IDisposable
     /// <summary>
     /// Waits until every job in the topic has finished, regardless of its client's response, and all queues are empty.
     /// </summary>
-    public async Task SettledAsync(TimeSpan within)
+    public async Task WaitUntilIdleAsync(TimeSpan within)
     {
-        var ends = await run.EndsAsync(run.Requests!);
-        await EndedAsync(
+        var ends = await run.EndOffsetsAsync(run.Requests!);
+        await WaitUntilFinishedAsync(
             await Task.Run(() =>
                 TopicRecords
                     .Read(run.Brokers, run.Requests!.Name, ends)
@@ -71,17 +71,17 @@ sealed class RequestLoad(FaultRun run, RequestShape shape) : IDisposable
             ),
             within
         );
-        if (shape.UnreadEnds)
+        if (shape.AbandonsUnread)
             await Until.TrueAsync(
                 "jobs without a record are abandoned",
                 within,
                 () => run.Database.ValueAsync<long>("SELECT count(*) FROM control.tasks WHERE state < 7"),
                 n => n == 0
             );
-        await new HarmedQueues(run, "analysis").SettledAsync(within);
+        await new RunQueues(run, "analysis").WaitUntilEmptyAsync(within);
     }
 
-    public Task EndedAtLeastAsync(int count, TimeSpan within) =>
+    public Task WaitForFinishedCountAsync(int count, TimeSpan within) =>
         Until.TrueAsync(
             $"{count} jobs have finished",
             within,

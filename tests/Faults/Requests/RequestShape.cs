@@ -25,7 +25,7 @@ sealed record RequestShape
     public double ConflictShare { get; init; } = 0.04;
 
     /// <summary>The share of jobs that are sent twice concurrently, regardless of the response.</summary>
-    public double TwiceShare { get; init; } = 0.06;
+    public double DuplicateShare { get; init; } = 0.06;
 
     /// <summary>The share of HTTP jobs that are resent until they get a definite response.</summary>
     public double ResendShare { get; init; } = 0.8;
@@ -36,5 +36,5 @@ sealed record RequestShape
     /// <summary>
     /// Whether <c>UnreadAfter</c> is short enough for the hosts to abandon jobs without a record during the test.
     /// </summary>
-    public bool UnreadEnds { get; init; }
+    public bool AbandonsUnread { get; init; }
 }

@@ -13,7 +13,7 @@ sealed class RequestTraffic(Random random, RequestShape shape)
     static readonly string[] Priorities = ["high", "normal", "low"];
 
     /// <param name="byHttp">Ingest rejects a malformed request. In the topic, it becomes a dead letter.</param>
-    public AskedRequest Next(bool byHttp)
+    public SentJob Next(bool byHttp)
     {
         var (mark, roll) = (NewMark(), random.NextDouble());
         if (roll < shape.UnreadableShare)
@@ -21,7 +21,9 @@ sealed class RequestTraffic(Random random, RequestShape shape)
                 mark,
                 $"{mark}",
                 "\"algorithm\":\"sum\",\"timeout_seconds\":-1",
-                byHttp ? new Expected(Ending.Refused) : new Expected(Ending.Abandoned, Code: "invalid_request")
+                byHttp
+                    ? new Expected(ExpectedEnd.Rejected)
+                    : new Expected(ExpectedEnd.Abandoned, Code: "invalid_request")
             );
         if (roll < shape.UnreadableShare + shape.InvalidShare)
             return random.Next(2) == 0
@@ -29,23 +31,23 @@ sealed class RequestTraffic(Random random, RequestShape shape)
                     mark,
                     $"{mark}",
                     "\"algorithm\":\"nothing\"",
-                    new Expected(Ending.Abandoned, Code: "unknown_algorithm")
+                    new Expected(ExpectedEnd.Abandoned, Code: "unknown_algorithm")
                 )
                 : Create(
                     mark,
                     $"{mark}",
                     "\"algorithm\":\"mean\",\"input\":{\"values\":[]}",
-                    new Expected(Ending.Abandoned, Code: "too_few_values")
+                    new Expected(ExpectedEnd.Abandoned, Code: "too_few_values")
                 );
         return Valid(mark, $"{mark}", expectedInstead: null);
     }
 
     /// <summary>Generates a different job with the id of an existing one.</summary>
-    public AskedRequest Conflicting(AskedRequest first, bool byHttp) =>
-        Valid(NewMark(), first.Id, new Expected(byHttp ? Ending.Refused : Ending.Conflict));
+    public SentJob Conflicting(SentJob first, bool byHttp) =>
+        Valid(NewMark(), first.Id, new Expected(byHttp ? ExpectedEnd.Rejected : ExpectedEnd.Conflict));
 
     /// <param name="expectedInstead">The expected outcome, if the job must not complete with its own value.</param>
-    AskedRequest Valid(Guid mark, string id, Expected? expectedInstead)
+    SentJob Valid(Guid mark, string id, Expected? expectedInstead)
     {
         var (algorithm, values, value) =
             random.NextDouble() < shape.PythonShare ? Sum(Slow)
@@ -61,7 +63,7 @@ sealed class RequestTraffic(Random random, RequestShape shape)
                 values
             )}}]}
             """,
-            expectedInstead ?? new Expected(Ending.Completed, value)
+            expectedInstead ?? new Expected(ExpectedEnd.Completed, value)
         );
     }
 
@@ -86,7 +88,7 @@ sealed class RequestTraffic(Random random, RequestShape shape)
 
     int[] Values(int count) => [.. Enumerable.Range(0, count).Select(_ => random.Next(-1_000_000, 1_000_000))];
 
-    static AskedRequest Create(Guid mark, string id, string fields, Expected expected) =>
+    static SentJob Create(Guid mark, string id, string fields, Expected expected) =>
         new(mark, id, Encoding.UTF8.GetBytes($$"""{"request_id":"{{id}}",{{fields}}}"""), expected);
 
     Guid NewMark()

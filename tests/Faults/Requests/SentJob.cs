@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 namespace Pipeline.Faults.Requests;
 
 /// <summary>How a job must end under any fault, unless its client cancels it.</summary>
-enum Ending
+enum ExpectedEnd
 {
     Completed,
 
@@ -14,18 +14,18 @@ enum Ending
     Conflict,
 
     /// <summary>Ingest returns 4xx, and nothing is stored.</summary>
-    Refused,
+    Rejected,
 }
 
 /// <param name="Value">The result's value, as computed by the test.</param>
 /// <param name="Code">The error code with which the job is abandoned.</param>
-sealed record Expected(Ending Ending, double Value = 0, string Code = "");
+sealed record Expected(ExpectedEnd End, double Value = 0, string Code = "");
 
 /// <summary>
 /// A job as a client sends it. The test identifies it by the digest of its bytes, so two different requests with the
 /// same id are distinct.
 /// </summary>
-sealed record AskedRequest(Guid Mark, string Id, byte[] Bytes, Expected Expected)
+sealed record SentJob(Guid Mark, string Id, byte[] Bytes, Expected Expected)
 {
     public string Digest { get; } = DigestOf(Bytes);
 

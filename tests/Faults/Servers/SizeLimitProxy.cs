@@ -5,7 +5,7 @@ namespace Pipeline.Faults.Servers;
 /// <summary>
 /// A proxy in front of InfluxDB that returns 413 for writes above a size, like a load balancer with a body limit.
 /// </summary>
-sealed class SizeLimit : IAsyncDisposable
+sealed class SizeLimitProxy : IAsyncDisposable
 {
     readonly HttpListener _listener = new();
     readonly HttpClient _http;
@@ -13,7 +13,7 @@ sealed class SizeLimit : IAsyncDisposable
     readonly Task _serving;
     int _rejected;
 
-    public SizeLimit(Uri upstream, int bytesMax)
+    public SizeLimitProxy(Uri upstream, int bytesMax)
     {
         (_http, _bytesMax) = (new HttpClient { BaseAddress = upstream }, bytesMax);
         Url = new Uri($"http://127.0.0.1:{Ports.Free()}/");
@@ -27,7 +27,7 @@ sealed class SizeLimit : IAsyncDisposable
     /// <summary>Whether the limit is enforced.</summary>
     public bool IsOn { get; set; }
 
-    public int Refused => _rejected;
+    public int Rejected => _rejected;
 
     async Task ServeAsync()
     {

@@ -5,14 +5,14 @@ using Pipeline.Support;
 namespace Pipeline.Faults.Servers;
 
 /// <summary>Runs Toxiproxy between the hosts and the servers, to cut, delay or drop their traffic on command.</summary>
-sealed class HarmedProxy : IAsyncDisposable
+sealed class ToxiproxyServer : IAsyncDisposable
 {
     const string Program = "toxiproxy-server";
 
     readonly OwnProcess _server;
     readonly HttpClient _http;
 
-    HarmedProxy(OwnProcess server) =>
+    ToxiproxyServer(OwnProcess server) =>
         (_server, _http) = (server, new HttpClient { BaseAddress = new Uri($"http://{server.Address}") });
 
     public static void SkipIfMissing() =>
@@ -23,7 +23,7 @@ sealed class HarmedProxy : IAsyncDisposable
             $"The fault suite needs toxiproxy-server on PATH. tests/Faults/README.md says how to install it."
         );
 
-    public static async Task<HarmedProxy> StartAsync()
+    public static async Task<ToxiproxyServer> StartAsync()
     {
         var server = OwnProcess.AsCurrentUser();
         await server.EnsureRunningAsync(
@@ -31,7 +31,7 @@ sealed class HarmedProxy : IAsyncDisposable
             [Program, "-host", "127.0.0.1", "-port", $"{server.Port}"],
             server.IsListeningAsync
         );
-        return new HarmedProxy(server);
+        return new ToxiproxyServer(server);
     }
 
     /// <summary>Creates a proxy for a server.</summary>
@@ -70,7 +70,7 @@ sealed class ProxyLink(HttpClient http, string name, int port)
     /// <summary>Closes all connections, and accepts no new ones.</summary>
     public Task CutAsync() => EnableAsync(false);
 
-    public Task MendAsync() => EnableAsync(true);
+    public Task ReconnectAsync() => EnableAsync(true);
 
     /// <summary>
     /// Delays every response by this many milliseconds. With <paramref name="upstream"/>, it delays requests instead.
@@ -79,7 +79,7 @@ sealed class ProxyLink(HttpClient http, string name, int port)
         AddAsync("latency", upstream, new { latency = latencyMs, jitter = latencyMs / 5 });
 
     /// <summary>Drops all data, and closes each connection after this time. With 0, connections stay open.</summary>
-    public Task SwallowAsync(int thenCloseMs, bool upstream = false) =>
+    public Task DropTrafficAsync(int thenCloseMs, bool upstream = false) =>
         AddAsync("timeout", upstream, new { timeout = thenCloseMs });
 
     public Task ThrottleAsync(int kilobytesPerSecond, bool upstream = false) =>

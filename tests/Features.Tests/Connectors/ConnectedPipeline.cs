@@ -32,7 +32,7 @@ public sealed class ConnectedPipeline : IAsyncDisposable
         };
         pipeline.Processors = pipeline.Stores.LaunchProcessors();
         pipeline.Ingest = await pipeline.StartIngestAsync();
-        await pipeline.Stores.StoredToTheEndAsync();
+        await pipeline.Stores.WaitUntilStoredAsync();
         return pipeline;
     }
 
@@ -45,7 +45,7 @@ public sealed class ConnectedPipeline : IAsyncDisposable
         ]);
 
     /// <param name="body">JSON, or an object to serialize.</param>
-    internal async Task<Answer> SendAsync(HttpMethod method, string path, object? body = null)
+    internal async Task<TestResponse> SendAsync(HttpMethod method, string path, object? body = null)
     {
         using var request = new HttpRequestMessage(method, new Uri(Ingest.Url, $"api/v1/{path}"));
         if (body is not null)
@@ -55,7 +55,7 @@ public sealed class ConnectedPipeline : IAsyncDisposable
                 "application/json"
             );
         using var response = await PipelineUnderTest.Http.SendAsync(request);
-        return await Answer.OfAsync(response);
+        return await TestResponse.ReadAsync(response);
     }
 
     internal async Task<JsonElement> GetAsync(string path) => (await SendAsync(HttpMethod.Get, path)).Json;
@@ -151,7 +151,7 @@ public sealed class ConnectedPipeline : IAsyncDisposable
     }
 
     internal async Task<double?> MetricAsync(string name, string connector) =>
-        Exposition
+        PrometheusMetrics
             .Read(await PipelineUnderTest.Http.GetStringAsync(new Uri(Ingest.Url, "metrics")))
             .Samples.Find(s => s.Name == name && s.Labels["connector"] == connector)
             ?.Value;
@@ -159,13 +159,13 @@ public sealed class ConnectedPipeline : IAsyncDisposable
     /// <summary>Runs <c>pipeline</c>.</summary>
     internal async Task<(int ExitCode, string Output)> RunAsync(params string[] arguments)
     {
-        await Processors.ListeningAsync();
+        await Processors.WaitUntilListeningAsync();
         await using var command = new HostProcess(
             "Cli",
             [new("INGEST_URL", $"{Ingest.Url}"), new("PROCESSORS_URL", $"{Processors.Url}")],
             arguments
         );
-        return (await command.EndedAsync(), command.Output);
+        return (await command.WaitForCompletionAsync(), command.Output);
     }
 
     public async ValueTask DisposeAsync()

@@ -37,9 +37,9 @@ public sealed class ConnectorApiTests : IAsyncLifetime
         body = body.Replace("URL", $"{_tool.Server.Url}", StringComparison.Ordinal)
             .Replace("TOKEN", Token, StringComparison.Ordinal);
         var response = await _pipeline.SendAsync(HttpMethod.Put, "connectors/invalid", body);
-        response.IsProblem(400, code);
+        response.AssertProblem(400, code);
         Assert.DoesNotContain(Token, response.Text, StringComparison.Ordinal);
-        (await _pipeline.SendAsync(HttpMethod.Get, "connectors/invalid")).IsProblem(404, "no_such_connector");
+        (await _pipeline.SendAsync(HttpMethod.Get, "connectors/invalid")).AssertProblem(404, "no_such_connector");
     }
 
     [Fact]
@@ -50,7 +50,7 @@ public sealed class ConnectorApiTests : IAsyncLifetime
         await using var other = await LabelStudioServer.StartAsync();
         (
             await _pipeline.SendAsync(HttpMethod.Put, "connectors/secret", new { kind = Kind, url = other.Server.Url })
-        ).IsProblem(400, "invalid_parameter");
+        ).AssertProblem(400, "invalid_parameter");
         Assert.Empty(other.Server.Requests);
         var moved = await _pipeline.SendAsync(
             HttpMethod.Put,

@@ -80,7 +80,7 @@ public sealed class ConnectorHostTests
             Assert.Equal("configuration", (await pipeline.SyncAsync(Kind)).GetProperty("origin").GetString());
         }
         Assert.Equal((2, 0), (await pipeline.ToDoAsync($"{Kind}:1"), await pipeline.ToDoAsync($"{Kind}:2")));
-        (await pipeline.SendAsync(HttpMethod.Delete, $"connectors/{Kind}")).IsProblem(409, "connector_configured");
+        (await pipeline.SendAsync(HttpMethod.Delete, $"connectors/{Kind}")).AssertProblem(409, "connector_configured");
     }
 
     /// <summary>
@@ -100,7 +100,7 @@ public sealed class ConnectorHostTests
         void Report(string moment)
         {
             using var ingest = Process.GetProcessById(pipeline.Ingest.Id);
-            Seeds.Say(
+            CurrentTest.Log(
                 $"{moment}: {Stopwatch.GetElapsedTime(started).TotalSeconds:F0} s, {tool.Server.Requests.Count} requests, Ingest has {ingest.WorkingSet64 >> 20} MiB"
             );
         }

@@ -48,7 +48,7 @@ public sealed class ConnectorSyncTests : IAsyncLifetime
             "sources/label-studio?source=undone",
             await File.ReadAllTextAsync(Path.Combine(folder, "export.json"))
         );
-        await _pipeline.Stores.StoredToTheEndAsync();
+        await _pipeline.Stores.WaitUntilStoredAsync();
         await ConnectAsync("undone");
         var before = await AnnotationsAsync();
 

@@ -67,7 +67,7 @@ public class AgreementApiTests
         );
 
         Assert.Contains("200", (string?)(await team.AgreementAsync())["error"], StringComparison.Ordinal);
-        (await team.SendAsync("GET", "stats/projects/p/consensus")).IsProblem(409, "not_analyzed");
+        (await team.SendAsync("GET", "stats/projects/p/consensus")).AssertProblem(409, "not_analyzed");
     }
 
     [Fact]
@@ -105,7 +105,7 @@ public class AgreementApiTests
         await team.OkAsync("PATCH", "projects/p/label-settings", """{"linked_project_ids": ["copy"]}""");
 
         Assert.Empty(await viewer.ListAsync("stats/agreement?project_id=p"));
-        (await viewer.SendAsync("GET", "stats/projects/p/agreement")).IsProblem(403, "outside_of_key");
-        (await viewer.SendAsync("GET", "stats/projects/p/consensus")).IsProblem(403, "outside_of_key");
+        (await viewer.SendAsync("GET", "stats/projects/p/agreement")).AssertProblem(403, "outside_of_key");
+        (await viewer.SendAsync("GET", "stats/projects/p/consensus")).AssertProblem(403, "outside_of_key");
     }
 }

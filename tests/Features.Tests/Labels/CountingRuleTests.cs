@@ -140,18 +140,18 @@ public class CountingRuleTests
         const string Link = """{"linked_project_ids": ["copy/2"]}""";
 
         await team.OkAsync("PATCH", Settings, Link);
-        (await team.SendAsync("GET", "stats/projects/p/consensus")).IsProblem(409, "not_analyzed");
+        (await team.SendAsync("GET", "stats/projects/p/consensus")).AssertProblem(409, "not_analyzed");
         Assert.Equal(
             "2 1 1",
             Team.Fields(await team.OnlyQuestionAsync("copy/2"), "tasks_labeled tasks_compared agreement")
         );
         Assert.Equal(2, Assert.Single(await team.ListAsync("stats/agreement"))["projects"]!.AsArray().Count);
-        (await team.SendAsync("PATCH", "projects/third/label-settings", Link)).IsProblem(409, "already_linked");
-        (await team.SendAsync("PATCH", Settings, """{"linked_project_ids": ["cpy"]}""")).IsProblem(
+        (await team.SendAsync("PATCH", "projects/third/label-settings", Link)).AssertProblem(409, "already_linked");
+        (await team.SendAsync("PATCH", Settings, """{"linked_project_ids": ["cpy"]}""")).AssertProblem(
             404,
             "unknown_project"
         );
-        (await team.SendAsync("PATCH", Settings, """{"linked_project_ids": [null]}""")).IsProblem(
+        (await team.SendAsync("PATCH", Settings, """{"linked_project_ids": [null]}""")).AssertProblem(
             400,
             "invalid_parameter"
         );

@@ -20,20 +20,20 @@ public class LabelSourceTests
             (await team.ListAsync("label-sources")).Select(s => Team.Fields(s, "source is_on"))
         );
         Assert.Equal("1 0 0 0", LabelCounts(await team.PreviewAsync(Table, "source=crowd")));
-        (await team.SendAsync("POST", "sources", Table)).IsProblem(400, "labels_off");
-        (await other.SendAsync("POST", "sources?source=crowd", Table)).IsProblem(400, "labels_off");
-        (await team.SendAsync("PUT", "label-sources/a%20b")).IsProblem(400, "invalid_parameter");
+        (await team.SendAsync("POST", "sources", Table)).AssertProblem(400, "labels_off");
+        (await other.SendAsync("POST", "sources?source=crowd", Table)).AssertProblem(400, "labels_off");
+        (await team.SendAsync("PUT", "label-sources/a%20b")).AssertProblem(400, "invalid_parameter");
         Assert.Equal(403, (await (team with { Role = "producer" }).SendAsync("PUT", "label-sources/table")).Status);
 
         await team.OkAsync("DELETE", "label-sources/crowd");
-        (await team.SendAsync("POST", "sources?source=crowd", Table)).IsProblem(400, "labels_off");
+        (await team.SendAsync("POST", "sources?source=crowd", Table)).AssertProblem(400, "labels_off");
     }
 
     [Fact]
     public async Task A_webhooks_labels_are_accepted_while_PostgreSQL_is_unresponsive()
     {
         var team = await Team.CreateAsync();
-        var (relay, address) = Relay.Before(team.Stores.Database.Uri);
+        var (relay, address) = TcpProxy.InFrontOf(team.Stores.Database.Uri);
         await using var _ = relay;
         await using var ingest = await team.Stores.StartIngestAsync(
             ("Pipeline__Auth__Mode", "Keys"),
@@ -43,13 +43,13 @@ public class LabelSourceTests
         await team.OkAsync("PUT", "label-sources/label-studio");
         var webhooks = File.ReadAllLines(RecordingPath("06", "webhooks.ndjson"));
 
-        relay.Hold();
+        relay.Pause();
         var response = await Until.DoneAsync(
             "Kafka responds within the timeout of a webhook",
             () => team.SendAsync("POST", "sources/label-studio", webhooks[2]),
             sent => sent.Status == 200
         );
-        relay.Release();
+        relay.Resume();
 
         Assert.Equal("1 null 0 0", LabelCounts(JsonNode.Parse(response.Text)!));
     }
@@ -64,7 +64,7 @@ public class LabelSourceTests
 
         Assert.Equal(0, (await pipeline.RunAsync("labels", "on", "labeled")).ExitCode);
         await pipeline.SyncedAsync("labeled");
-        await pipeline.Stores.StoredToTheEndAsync();
+        await pipeline.Stores.WaitUntilStoredAsync();
 
         var export = await pipeline.SendAsync(
             HttpMethod.Post,

@@ -135,7 +135,10 @@ public class LabelTableTests
         var team = await TeamWithLabelsAsync("table");
         var query = $"{Project}&replace={await team.ImportAsync($"{Team.Hours}ada,p,2025-11-03,2")}";
 
-        (await team.SendAsync("POST", $"sources?{query}", $"{Header}ada,1,cat")).IsProblem(400, "nothing_to_import");
+        (await team.SendAsync("POST", $"sources?{query}", $"{Header}ada,1,cat")).AssertProblem(
+            400,
+            "nothing_to_import"
+        );
         Assert.Equal(2, await team.HoursAsync());
 
         await team.ImportAsync($"{Header}ada,1,cat", $"{query}&labels_only=true");

@@ -86,7 +86,7 @@ public class NotComparedTests
     [Fact]
     public async Task Every_stored_answer_is_counted_or_has_a_reason()
     {
-        var (team, random) = (await Team.CreateAsync(), Seeds.Next());
+        var (team, random) = (await Team.CreateAsync(), CurrentTest.NewRandom());
         T Any<T>(params T[] options) => options[random.Next(options.Length)];
         var box = new LabelRegion(0, 0, 5, 5, "car");
         LabelAnswer Choices(string question, params string[][] options) =>

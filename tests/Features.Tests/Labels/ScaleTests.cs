@@ -61,7 +61,11 @@ public class ScaleTests
     [Theory]
     [InlineData("rating", 5, "ordinal")]
     [InlineData("number", 500, "interval")]
-    public async Task Label_Studio_ratings_are_ordinal_and_its_numbers_are_on_an_interval_scale(string type, int value, string scale)
+    public async Task Label_Studio_ratings_are_ordinal_and_its_numbers_are_on_an_interval_scale(
+        string type,
+        int value,
+        string scale
+    )
     {
         var team = await TeamWithLabelsAsync("label-studio");
         string Annotation(int user, int number) =>
@@ -103,11 +107,11 @@ public class ScaleTests
         await team.OkAsync("PATCH", Settings, """{"scales": {"q": "auto"}}""");
         Assert.Equal("nominal true", Team.Fields(await team.OnlyQuestionAsync(), Scale));
         foreach (var scales in (string[])["""{"q": "ratio"}""", """{"q": null}""", """{"": "ordinal"}"""])
-            (await team.SendAsync("PATCH", Settings, $$"""{"scales": {{scales}} }""")).IsProblem(
+            (await team.SendAsync("PATCH", Settings, $$"""{"scales": {{scales}} }""")).AssertProblem(
                 400,
                 "invalid_parameter"
             );
-        (await team.SendAsync("PATCH", Settings, """{"scales": {"rating": "ordinal"}}""")).IsProblem(
+        (await team.SendAsync("PATCH", Settings, """{"scales": {"rating": "ordinal"}}""")).AssertProblem(
             404,
             "unknown_question"
         );

@@ -58,7 +58,7 @@ sealed class PayPipeline(PipelineUnderTest pipeline, Uri api) : IAsyncDisposable
         using var response = await Http.PostAsync(new Uri(api, path), content);
         var body = await response.Content.ReadAsStringAsync();
         Assert.True(response.IsSuccessStatusCode, body);
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         return JsonNode.Parse(body)!;
     }
 

@@ -27,7 +27,7 @@ public sealed class PayableHoursPropertyTests
     [Fact]
     public async Task Payable_hours_match_in_every_zone_and_after_an_erasure_and_a_replay()
     {
-        var work = Generate(Seeds.Next());
+        var work = Generate(CurrentTest.NewRandom());
         await using var pipeline = await PayPipeline.StartAsync(OutlierLimitSeconds * 1000);
         string Rows(Kind kind, Func<Work, string> times) =>
             string.Concat(

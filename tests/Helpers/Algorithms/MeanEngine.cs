@@ -23,7 +23,7 @@ sealed class MeanEngine : IAnalysisEngine
 
     public AnalysisRequest? Last { get; private set; }
 
-    public int MostAtOnce { get; private set; }
+    public int PeakConcurrency { get; private set; }
 
     /// <summary>Completing this releases the requests for the algorithm <c>wait</c>.</summary>
     public TaskCompletionSource Gate { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -62,7 +62,7 @@ sealed class MeanEngine : IAnalysisEngine
         if (Algorithms.All(a => a.Name != request.Algorithm))
             return AnalysisOutcome.Failed(AnalysisFaultCode.UnknownAlgorithm, $"There is no {request.Algorithm}.");
         lock (Gate)
-            MostAtOnce = Math.Max(MostAtOnce, ++_running);
+            PeakConcurrency = Math.Max(PeakConcurrency, ++_running);
         try
         {
             if (request.Algorithm == "wait")

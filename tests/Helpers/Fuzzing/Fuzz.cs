@@ -54,7 +54,7 @@ public static class Fuzz
         foreach (var input in corpus)
             Assert.True(await accepts([.. input]), $"a valid input was rejected: {InputText.Of(input)}");
         var trial = new Trial(accepts);
-        var fuzzing = Task.Run(() => TryAllAsync(trial, new Mutations(Seeds.Next(), corpus), inputs));
+        var fuzzing = Task.Run(() => TryAllAsync(trial, new Mutations(CurrentTest.NewRandom(), corpus), inputs));
         while (await Task.WhenAny(fuzzing, Task.Delay(TimeSpan.FromSeconds(1))) != fuzzing)
             if (trial.Elapsed > InputTimeout)
                 Assert.Fail($"no result within {InputTimeout.TotalSeconds} s for {InputText.Of(trial.Input)}");
@@ -64,7 +64,7 @@ public static class Fuzz
     /// <summary>Returns mutated texts, for a program that takes many inputs at once.</summary>
     public static IReadOnlyList<string> Texts(int count, params string[] valid)
     {
-        var mutations = new Mutations(Seeds.Next(), Array.ConvertAll(valid, Encoding.UTF8.GetBytes));
+        var mutations = new Mutations(CurrentTest.NewRandom(), Array.ConvertAll(valid, Encoding.UTF8.GetBytes));
         return [.. Enumerable.Range(0, count).Select(_ => Encoding.UTF8.GetString(mutations.Next()))];
     }
 
@@ -78,13 +78,13 @@ public static class Fuzz
             accepted += isAccepted ? 1 : 0;
             if (fault is null)
                 continue;
-            var smallest = await InputText.SmallestAsync(input, async rest =>
+            var smallest = await InputText.MinimizeAsync(input, async rest =>
                 (await trial.TryAsync(rest)).Fault?.GetType() == fault.GetType()
             );
             fault = (await trial.TryAsync(smallest)).Fault ?? fault;
             Assert.Fail($"input {tried + 1}, minimized: {InputText.Of(smallest)}\n{fault}");
         }
-        Seeds.Say($"{tried} inputs, {accepted} of them accepted");
+        CurrentTest.Log($"{tried} inputs, {accepted} of them accepted");
     }
 
     /// <summary>

@@ -22,7 +22,7 @@ static class InputText
     /// Removes smaller and smaller pieces as long as the input still fails. This is delta debugging (Zeller and
     /// Hildebrandt, "Simplifying and isolating failure-inducing input", 2002).
     /// </summary>
-    public static async Task<byte[]> SmallestAsync(byte[] input, Func<byte[], Task<bool>> fails)
+    public static async Task<byte[]> MinimizeAsync(byte[] input, Func<byte[], Task<bool>> fails)
     {
         var tries = 0;
         for (var piece = Math.Max(1, input.Length / 2); piece > 0; piece /= 2)

@@ -120,7 +120,13 @@ sealed class Mutations(Random random, byte[][] valid)
     ];
 
     /// <summary>Encodings other than UTF-8 in which programs save text.</summary>
-    static readonly Encoding[] OtherEncodings = [Encoding.Unicode, Encoding.BigEndianUnicode, Encoding.Latin1, Encoding.UTF32];
+    static readonly Encoding[] OtherEncodings =
+    [
+        Encoding.Unicode,
+        Encoding.BigEndianUnicode,
+        Encoding.Latin1,
+        Encoding.UTF32,
+    ];
 
     public byte[] Next()
     {

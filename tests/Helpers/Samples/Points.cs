@@ -48,7 +48,7 @@ static class Points
     /// Returns the line as older releases wrote it, with the ids exactly as they were sent. Such points must still be
     /// queried and erased.
     /// </summary>
-    public static string LineAsSpelled(string user, string project, Func<string, string, string> lineOf)
+    public static string LineWithRawIds(string user, string project, Func<string, string, string> lineOf)
     {
         return lineOf("THE-USER", "THE-PROJECT")
             .Replace("THE-USER", Tag(user), StringComparison.Ordinal)

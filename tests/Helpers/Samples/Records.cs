@@ -34,7 +34,7 @@ static class Records
             IsPartitionEOF = true,
         };
 
-    public static ParseGuard Reading(int failuresMax = 100) =>
+    public static ParseGuard NewParseGuard(int failuresMax = 100) =>
         new(
             new ConcurrencyLimiter(int.MaxValue),
             new ProcessingDeadline(TimeSpan.FromSeconds(30), TimeProvider.System),

@@ -103,7 +103,7 @@ public sealed class BoundKeyTests
             $"/api/v1/{path}",
             await ingest.KeyAsync("admin", "reasons", user, project)
         );
-        response.IsProblem(403, "outside_of_key");
+        response.AssertProblem(403, "outside_of_key");
         Assert.Contains(reason, response.Json.GetProperty("detail").GetString(), StringComparison.Ordinal);
     }
 
@@ -158,7 +158,7 @@ public sealed class BoundKeyTests
         return $"/api/v1/{path}?{string.Join('&', query)}";
     }
 
-    static string Comparable(Answer response)
+    static string Comparable(TestResponse response)
     {
         // Completeness depends on the events that other tests have sent by then.
         var text = Regex.Replace(

@@ -21,7 +21,7 @@ public sealed class ConnectorAccessTests
         );
         foreach (var (method, path) in ((string, string)[])[("GET", Path), ("POST", $"{Path}/sync"), ("DELETE", Path)])
         {
-            (await ingest.SendAsync(method, path, other)).IsProblem(404, "no_such_connector");
+            (await ingest.SendAsync(method, path, other)).AssertProblem(404, "no_such_connector");
             Assert.Equal(
                 "pulling",
                 (await ingest.SendAsync(method, path, owner)).Json.GetProperty("tenant").GetString()

@@ -27,7 +27,7 @@ public sealed class CrossOriginTests
         foreach (var (method, path) in changes)
         {
             if (method == "POST")
-                (await SendAsync(open.Http, method, path, null, Other)).IsProblem(403, "foreign_page");
+                (await SendAsync(open.Http, method, path, null, Other)).AssertProblem(403, "foreign_page");
             using var preflight = new HttpRequestMessage(HttpMethod.Options, path)
             {
                 Headers = { { "Origin", "http://other.example" }, { "Access-Control-Request-Method", method } },
@@ -42,11 +42,12 @@ public sealed class CrossOriginTests
     {
         var ingest = await GuardedIngest.GetAsync();
         var key = $"X-API-Key: {await ingest.KeyAsync("admin")}";
-        Task<Answer> PostAsync(string path) => SendAsync(ingest.Http, "POST", $"/api/v1/{path}", null, Other, key);
+        Task<TestResponse> PostAsync(string path) =>
+            SendAsync(ingest.Http, "POST", $"/api/v1/{path}", null, Other, key);
 
         Assert.Equal(404, (await PostAsync($"task/{Guid.NewGuid()}/resubmit")).Status);
-        (await PostAsync("ops/switches")).IsProblem(403, "foreign_page");
-        (await PostAsync("connectors/a/sync")).IsProblem(403, "foreign_page");
+        (await PostAsync("ops/switches")).AssertProblem(403, "foreign_page");
+        (await PostAsync("connectors/a/sync")).AssertProblem(403, "foreign_page");
     }
 
     [Theory]
@@ -87,7 +88,7 @@ public sealed class CrossOriginTests
         Assert.True(response.Status == status, response.Text);
     }
 
-    static async Task<Answer> SendAsync(
+    static async Task<TestResponse> SendAsync(
         HttpClient http,
         string method,
         string path,
@@ -99,6 +100,6 @@ public sealed class CrossOriginTests
         foreach (var header in headers.Select(h => h.Split(": ")))
             request.Headers.Add(header[0], header[1]);
         using var response = await http.SendAsync(request);
-        return await Answer.OfAsync(response);
+        return await TestResponse.ReadAsync(response);
     }
 }

@@ -105,8 +105,8 @@ public sealed partial class EndpointAccessTests
                 .Order(StringComparer.Ordinal)
         );
         foreach (var (method, path, endpoint) in Calls(ingest).Where(c => !PublicRoutes.Contains(Pattern(c.Endpoint))))
-            (await ingest.SendAsync(method, path, key: null)).IsProblem(401, "no_key");
-        (await ingest.GetAsync("/nowhere", key: null)).IsProblem(401, "no_key");
+            (await ingest.SendAsync(method, path, key: null)).AssertProblem(401, "no_key");
+        (await ingest.GetAsync("/nowhere", key: null)).AssertProblem(401, "no_key");
         Assert.Equal(["status"], (await ingest.GetAsync("/health", null)).Json.EnumerateObject().Select(p => p.Name));
         Assert.Equal(200, (await ingest.GetAsync("/docs", key: null)).Status);
         // The security scheme makes the API page prompt for a key.
@@ -172,7 +172,9 @@ public sealed partial class EndpointAccessTests
         )
             .OrderByDescending(rule => rule.Route.Length)
             .ToList();
-        var calls = Calls(ingest).Where(c => c.Path == "/health" || !PublicRoutes.Contains(Pattern(c.Endpoint))).ToList();
+        var calls = Calls(ingest)
+            .Where(c => c.Path == "/health" || !PublicRoutes.Contains(Pattern(c.Endpoint)))
+            .ToList();
         Assert.All(rules, rule => Assert.Contains(calls, c => Matches(rule.Route, c.Method, c.Endpoint)));
         foreach (var role in Rights.Roles.Keys)
         foreach (var tenant in new[] { "default", null })
@@ -226,7 +228,7 @@ public sealed partial class EndpointAccessTests
                 endpoint.Metadata.GetMetadata<CallNeeds>() is
                 { Scope: Scope.Team or Scope.Pay or (Scope.Team | Scope.Pay) }
             )
-                (await ingest.SendAsync(method, $"{path}?user_id=ada&project_id=p", key)).IsProblem(
+                (await ingest.SendAsync(method, $"{path}?user_id=ada&project_id=p", key)).AssertProblem(
                     403,
                     "outside_of_key"
                 );
@@ -242,7 +244,7 @@ public sealed partial class EndpointAccessTests
     {
         var ingest = await GuardedIngest.GetAsync();
         var key = await ingest.KeyAsync("reader", tenant: "acme");
-        (await ingest.GetAsync("/api/v1/nowhere", key)).IsProblem(404, "not_found");
+        (await ingest.GetAsync("/api/v1/nowhere", key)).AssertProblem(404, "not_found");
         Assert.Equal(405, (await ingest.SendAsync("DELETE", "/api/v1/users", key)).Status);
     }
 }

@@ -107,10 +107,10 @@ public sealed class GuardedIngest : IAsyncLifetime
     }
 
     /// <summary>Writes pending failed logins to the audit log, as the host does once a minute.</summary>
-    internal Task EnterFailedLoginsAsync() =>
+    internal Task RecordFailedLoginsAsync() =>
         _app!.Services.GetRequiredService<LoginWatch>().EnterAsync(TestContext.Current.CancellationToken);
 
-    internal async Task<Answer> SendAsync(
+    internal async Task<TestResponse> SendAsync(
         string method,
         string path,
         string? key,
@@ -124,10 +124,10 @@ public sealed class GuardedIngest : IAsyncLifetime
         if (tenant is not null)
             request.Headers.Add("X-Tenant", tenant);
         using var response = await Http.SendAsync(request, TestContext.Current.CancellationToken);
-        return await Answer.OfAsync(response);
+        return await TestResponse.ReadAsync(response);
     }
 
-    internal Task<Answer> GetAsync(string path, string? key) => SendAsync("GET", path, key);
+    internal Task<TestResponse> GetAsync(string path, string? key) => SendAsync("GET", path, key);
 
     /// <summary>Returns the tenant of each event in the topic.</summary>
     internal async Task<IEnumerable<string>> TenantsOfRecordsAsync() =>

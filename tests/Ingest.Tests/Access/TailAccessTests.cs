@@ -9,7 +9,7 @@ public sealed class TailAccessTests
     {
         var ingest = await GuardedIngest.GetAsync();
         var key = await ingest.KeyAsync("operator", "tail");
-        (await ingest.GetAsync($"{Route}?tenant=other", key)).IsProblem(403, "tenant_bound");
+        (await ingest.GetAsync($"{Route}?tenant=other", key)).AssertProblem(403, "tenant_bound");
         foreach (
             var bound in (string[])
                 [

@@ -48,12 +48,15 @@ public sealed class TenantTests
             );
             if (ContainsTenantData(own, task, erasure))
                 routesWithData = [.. routesWithData, pattern];
-            Assert.False(ContainsTenantData(foreign, task, erasure), $"{path} leaks data to another tenant: {foreign.Text}");
+            Assert.False(
+                ContainsTenantData(foreign, task, erasure),
+                $"{path} leaks data to another tenant: {foreign.Text}"
+            );
         }
         // Many routes do return the data to its owner, which proves that the test would detect a leak.
         Assert.True(routesWithData.Length >= 12, string.Join('\n', routesWithData));
-        (await ingest.GetAsync($"/api/v1/ops/dead-letters?tenant=acme", other)).IsProblem(403, "tenant_bound");
-        (await ingest.SendAsync("GET", "/api/v1/users", other, tenant: "acme")).IsProblem(403, "tenant_bound");
+        (await ingest.GetAsync($"/api/v1/ops/dead-letters?tenant=acme", other)).AssertProblem(403, "tenant_bound");
+        (await ingest.SendAsync("GET", "/api/v1/users", other, tenant: "acme")).AssertProblem(403, "tenant_bound");
         // A key for all tenants selects the tenant with the X-Tenant header.
         var all = await ingest.KeyAsync("figures");
         Assert.DoesNotContain(User, (await ingest.GetAsync("/api/v1/users", all)).Text, StringComparison.Ordinal);
@@ -68,7 +71,7 @@ public sealed class TenantTests
     /// Whether the response contains stored data. User and project ids don't count, because a response may echo them
     /// from the path.
     /// </summary>
-    static bool ContainsTenantData(Answer response, string task, string erasure) =>
+    static bool ContainsTenantData(TestResponse response, string task, string erasure) =>
         response.Status == 200
         && (
             response.Text.Contains(Name, StringComparison.Ordinal)

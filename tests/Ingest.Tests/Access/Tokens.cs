@@ -53,7 +53,7 @@ static class Tokens
         string keyId = KeyId,
         string algorithm = "RS256",
         int seconds = 300,
-        RSA? by = null
+        RSA? signingKey = null
     )
     {
         var claims = new Dictionary<string, object>
@@ -72,7 +72,7 @@ static class Tokens
         {
             "none" => [],
             "HS256" => HMACSHA256.HashData(PublicKey, bytes),
-            _ => (by ?? Key).SignData(bytes, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1),
+            _ => (signingKey ?? Key).SignData(bytes, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1),
         };
         return $"{signed}.{Base64Url.EncodeToString(signature)}";
     }

@@ -45,7 +45,7 @@ public sealed class BacklogTests
 
         // 1. One partition is full, so only its user must retry.
         var rejected = await FillAsync(host, users[0]);
-        rejected.IsProblem(503, "backlog_full");
+        rejected.AssertProblem(503, "backlog_full");
         Assert.Equal(("7", "0 retry backlog_full"), (rejected.Header("Retry-After"), rejected.Results[0]));
         var mixed = await host.PostAsync(Batch(Event(users[1]), Event(users[0]), "{}"));
         Assert.Equal((200, 1), (mixed.Status, mixed.Json.GetProperty("processed_count").GetInt32()));
@@ -158,7 +158,7 @@ public sealed class BacklogTests
     }
 
     /// <summary>Sends one user's events until a whole batch is rejected.</summary>
-    static async Task<Answer> FillAsync(IngestUnderTest host, string user)
+    static async Task<TestResponse> FillAsync(IngestUnderTest host, string user)
     {
         var body = Batch(Enumerable.Repeat(Event(user, data: $$"""{"x":"{{new string('x', 20_000)}}"}"""), 50));
         return await Until.TrueAsync(

@@ -14,7 +14,7 @@ using static Pipeline.Helpers.Samples.Bodies;
 namespace Pipeline.Ingest.Tests.Backlog;
 
 /// <summary>Until its first backlog probe, Ingest doesn't know whether the topic is full.</summary>
-public sealed class FirstLookTests
+public sealed class FirstProbeTests
 {
     [Fact]
     public async Task Before_the_first_probe_valid_events_get_retry_and_are_not_produced()
@@ -32,7 +32,7 @@ public sealed class FirstLookTests
         using var producer = ActivatorUtilities.CreateInstance<EventProducer>(host.Services, backlog);
 
         Assert.Equal([Verdict.Retry, Verdict.Rejected], await ProduceAsync(producer));
-        Assert.Equal(0, (await topic.EndsAsync()).Values.Sum());
+        Assert.Equal(0, (await topic.EndOffsetsAsync()).Values.Sum());
         backlog.MarkProbed();
         Assert.Equal([Verdict.Accepted, Verdict.Rejected], await ProduceAsync(producer));
     }

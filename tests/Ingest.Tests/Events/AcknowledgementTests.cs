@@ -20,19 +20,21 @@ public sealed class AcknowledgementTests
 
     [Fact]
     public Task An_event_that_the_broker_rejected_gets_retry_although_a_later_one_is_in_the_topic() =>
-        RejectFirstBatchAsync(Events, Batch(Event("a")), response => Assert.Equal(["0 retry not_acknowledged"], response.Results));
+        RejectFirstBatchAsync(Events, Batch(Event("a")), response =>
+            Assert.Equal(["0 retry not_acknowledged"], response.Results)
+        );
 
     [Fact]
     public Task A_job_that_the_broker_rejected_gets_503_although_a_later_record_is_in_the_topic() =>
-        RejectFirstBatchAsync(Compute, Request, response => response.IsProblem(503, "broker_unavailable"));
+        RejectFirstBatchAsync(Compute, Request, response => response.AssertProblem(503, "broker_unavailable"));
 
-    static async Task RejectFirstBatchAsync(string path, string body, Action<Answer> assertNotAccepted)
+    static async Task RejectFirstBatchAsync(string path, string body, Action<TestResponse> assertNotAccepted)
     {
         TestServers.NeedsRealKafka("a broker that validates batches");
         var name = $"refused-{Guid.NewGuid():N}";
         await using var topic = await TestTopic.CreateAsync(name, 1);
         await using var database = await TestDatabase.CreateAsync(name.Replace('-', '_'));
-        await using var relay = new RefusedBatch(TestServers.Kafka);
+        await using var relay = new CorruptingRelay(TestServers.Kafka);
         await using var host = await IngestInProcess.StartAsync(relay.Servers, topic.Name, database, DeliveryTimeout);
 
         // 1. The second record reaches the topic before the client learns that the first one was rejected.
@@ -52,5 +54,5 @@ public sealed class AcknowledgementTests
         Assert.Equal(2, await CountAsync(topic));
     }
 
-    static async Task<long> CountAsync(TestTopic topic) => (await topic.EndsAsync()).Values.Sum();
+    static async Task<long> CountAsync(TestTopic topic) => (await topic.EndOffsetsAsync()).Values.Sum();
 }

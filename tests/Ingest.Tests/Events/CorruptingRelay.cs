@@ -8,21 +8,21 @@ namespace Pipeline.Ingest.Tests.Events;
 /// A relay in front of a real broker that corrupts the first record batch, so that the broker rejects it. The client
 /// gets the rejection only after <see cref="ReleaseResponses"/>, and can send more batches until then.
 /// </summary>
-sealed class RefusedBatch : IAsyncDisposable
+sealed class CorruptingRelay : IAsyncDisposable
 {
     const int FrameLengthBytes = 4,
         // Skips the few bytes after the records that hold the numbers of tagged fields.
         FromEnd = 16;
 
-    readonly Relay _relay;
+    readonly TcpProxy _relay;
     readonly byte[] _brokerPort = new byte[sizeof(int)],
         _relayPort = new byte[sizeof(int)];
 
-    public RefusedBatch(string servers)
+    public CorruptingRelay(string servers)
     {
         var broker = servers.Split(',')[0].Split(':');
         var port = int.Parse(broker[1], CultureInfo.InvariantCulture);
-        _relay = new Relay(broker[0], port) { Requests = CorruptFirstBatch, Answers = RewriteBrokerPort };
+        _relay = new TcpProxy(broker[0], port) { OnRequest = CorruptFirstBatch, OnResponse = RewriteBrokerPort };
         BinaryPrimitives.WriteInt32BigEndian(_brokerPort, port);
         BinaryPrimitives.WriteInt32BigEndian(_relayPort, _relay.Port);
     }
@@ -31,7 +31,7 @@ sealed class RefusedBatch : IAsyncDisposable
 
     public bool IsSent { get; private set; }
 
-    public void ReleaseResponses() => _relay.Release();
+    public void ReleaseResponses() => _relay.Resume();
 
     void CorruptFirstBatch(Memory<byte> requests)
     {
@@ -45,7 +45,7 @@ sealed class RefusedBatch : IAsyncDisposable
             if (BinaryPrimitives.ReadInt16BigEndian(frame.Span[FrameLengthBytes..]) != produce)
                 continue;
             frame.Span[^FromEnd] ^= 1;
-            _relay.HoldAnswers();
+            _relay.PauseResponses();
             IsSent = true;
         }
     }

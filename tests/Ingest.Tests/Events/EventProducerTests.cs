@@ -25,8 +25,8 @@ public sealed class EventProducerTests
         await using var topic = await TestTopic.CreateAsync(name, 1);
         await using var database = await TestDatabase.CreateAsync(name.Replace('-', '_'));
         var broker = TestServers.Kafka.Split(',')[0].Split(':');
-        await using var relay = new Relay(broker[0], int.Parse(broker[1], CultureInfo.InvariantCulture));
-        relay.Hold();
+        await using var relay = new TcpProxy(broker[0], int.Parse(broker[1], CultureInfo.InvariantCulture));
+        relay.Pause();
         await using var host = await IngestInProcess.StartAsync(
             $"127.0.0.1:{relay.Port}",
             topic.Name,
@@ -45,7 +45,9 @@ public sealed class EventProducerTests
             await database.ValueAsync<long>("SELECT count(*) FROM control.tasks") == 1
         );
         using (var client = new DependentProducerBuilder<Null, Null>(producer.Client.Handle).Build())
-            await Until.TrueAsync("all three records are queued in the client", Within, () => client.Flush(TimeSpan.Zero) == 3);
+            await Until.TrueAsync("all three records are queued in the client", Within, () =>
+                client.Flush(TimeSpan.Zero) == 3
+            );
         Assert.False(posting.IsCompleted || submitting.IsCompleted);
 
         // 2. The client has a fatal error. Both requests return at once, and nothing is reported as accepted.
@@ -54,11 +56,11 @@ public sealed class EventProducerTests
             ["0 retry not_acknowledged", "1 retry not_acknowledged", "2 rejected missing_field"],
             (await posting.WaitAsync(Within)).Results
         );
-        (await submitting.WaitAsync(Within)).IsProblem(503, "broker_unavailable");
+        (await submitting.WaitAsync(Within)).AssertProblem(503, "broker_unavailable");
         Assert.Equal(0, await database.ValueAsync<long>("SELECT count(*) FROM control.tasks"));
 
         // 3. The broker responds again, and a new client accepts the retries.
-        relay.Release();
+        relay.Resume();
         Assert.Equal(
             ["2 rejected missing_field"],
             (await host.PostAsync("/api/v1/events/batch", batch).WaitAsync(Within)).Results
@@ -68,7 +70,7 @@ public sealed class EventProducerTests
             (1, 3),
             (
                 await database.ValueAsync<long>("SELECT count(*) FROM control.tasks WHERE state = 1"),
-                (await topic.EndsAsync()).Values.Sum()
+                (await topic.EndOffsetsAsync()).Values.Sum()
             )
         );
     }

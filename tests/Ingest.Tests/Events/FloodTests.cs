@@ -43,7 +43,7 @@ public sealed class FloodTests
     public async Task A_known_flood_expires_while_PostgreSQL_hangs()
     {
         await using var database = await TestDatabase.CreateAsync($"ingest_flood_{Environment.ProcessId}");
-        var (relay, uri) = Relay.Before(database.Uri);
+        var (relay, uri) = TcpProxy.InFrontOf(database.Uri);
         await using var _ = relay;
         await using var host = await IngestUnderTest.StartAsync(
             new() { ["Pipeline__Postgres__ConnectionString"] = uri }
@@ -51,7 +51,7 @@ public sealed class FloodTests
         await Until.TrueAsync("the schema exists", Timeout, database.HasSchemaAsync);
         await database.RowsAsync(InsertFlood, _ => 0, "default", TimeSpan.FromSeconds(15));
         await FloodsAsync(host, 1);
-        relay.Hold();
+        relay.Pause();
         await Until.TrueAsync("health reports PostgreSQL as unavailable", Timeout, async () =>
             !await IsPostgresHealthyAsync(host)
         );

@@ -17,12 +17,11 @@ public sealed class IngestCountsTests
         await using var host = await StatisticsHost.StartAsync();
         // While the table is locked, requests are still served and the counts stay in memory.
         var locked = await host.Database!.LockAsync("control.ingest_counts");
-        (await host.PostAsync("""{"batch_id":"b","metadata":{"dropped":7,"tool":"t"},"events":[{},[]]}""")).IsProblem(
-            422,
-            "nothing_valid"
-        );
-        (await host.PostAsync("{")).IsProblem(400, "malformed_json");
-        await host.Process.LoggedAsync(
+        (
+            await host.PostAsync("""{"batch_id":"b","metadata":{"dropped":7,"tool":"t"},"events":[{},[]]}""")
+        ).AssertProblem(422, "nothing_valid");
+        (await host.PostAsync("{")).AssertProblem(400, "malformed_json");
+        await host.Process.WaitForLogAsync(
             "Saving the counts of rejected and dropped events failed",
             TimeSpan.FromSeconds(30)
         );
@@ -44,14 +43,13 @@ public sealed class IngestCountsTests
         // A dropped count that isn't a whole number in range is ignored. So is that of a batch that must be retried,
         // because the retry carries it again.
         foreach (var dropped in (string[])["-1", "1.5", "1e30", "\"3\"", "null", "[5]", "{\"a\":1}", "1000000001"])
-            (await host.PostAsync($$"""{"batch_id":"b","metadata":{"dropped":{{dropped}}},"events":[{}]}""")).IsProblem(
-                422,
-                "nothing_valid"
-            );
+            (
+                await host.PostAsync($$"""{"batch_id":"b","metadata":{"dropped":{{dropped}}},"events":[{}]}""")
+            ).AssertProblem(422, "nothing_valid");
         (
             await host.PostAsync($$"""{"batch_id":"b","metadata":{"dropped":1000},"events":[{{Performance}}]}""")
-        ).IsProblem(503, "broker_unavailable");
-        (await host.PostAsync("""{"batch_id":"b","metadata":{"dropped":1},"events":[{}]}""")).IsProblem(
+        ).AssertProblem(503, "broker_unavailable");
+        (await host.PostAsync("""{"batch_id":"b","metadata":{"dropped":1},"events":[{}]}""")).AssertProblem(
             422,
             "nothing_valid"
         );
@@ -61,7 +59,7 @@ public sealed class IngestCountsTests
                 await host.PostAsync(
                     $$"""{"batch_id":"0190a2c4-5b1e-7c3d-8a5f-0123456789ab","metadata":{"dropped":20},"sent_at":"2026-12-10T10:00:0{{attempt}}Z","events":[{}]}"""
                 )
-            ).IsProblem(422, "nothing_valid");
+            ).AssertProblem(422, "nothing_valid");
         Assert.Equal(0, await host.Process.StopAsync(TimeSpan.FromSeconds(60)));
         Assert.Equal(
             (28, 13),

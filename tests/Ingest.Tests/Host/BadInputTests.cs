@@ -27,17 +27,12 @@ public sealed class BadInputTests
         };
 
     [Theory, MemberData(nameof(InvalidBodies))]
-    public async Task An_invalid_body_is_rejected_with_its_error_code(
-        string what,
-        string body,
-        int status,
-        string code
-    )
+    public async Task An_invalid_body_is_rejected_with_its_error_code(string what, string body, int status, string code)
     {
         var host = await SharedHost.GetAsync();
         TestContext.Current.TestOutputHelper?.WriteLine(what);
         foreach (var chunked in (bool[])[false, true])
-            (await host.PostAsync(body.Bytes(), chunked: chunked)).IsProblem(status, code);
+            (await host.PostAsync(body.Bytes(), chunked: chunked)).AssertProblem(status, code);
     }
 
     [Fact]
@@ -63,7 +58,7 @@ public sealed class BadInputTests
             [Event("v"), Performance],
             (await host.RecordsAsync()).Select(r => Encoding.UTF8.GetString(r.Value)).Order(StringComparer.Ordinal)
         );
-        (await host.PostAsync([.. "{\"batch_id\":\"b"u8, 0xFF, .. "\",\"events\":[{}]}"u8])).IsProblem(
+        (await host.PostAsync([.. "{\"batch_id\":\"b"u8, 0xFF, .. "\",\"events\":[{}]}"u8])).AssertProblem(
             400,
             "invalid_batch_id"
         );
@@ -99,7 +94,7 @@ public sealed class BadInputTests
     {
         var host = await SharedHost.GetAsync();
         var alone = await host.PostAsync(Batch(bad));
-        alone.IsProblem(422, "nothing_valid");
+        alone.AssertProblem(422, "nothing_valid");
         Assert.Equal([$"0 rejected {reason}"], alone.Results);
         var among = await host.PostAsync(Batch(Performance, bad, Performance));
         Assert.Equal(
@@ -138,7 +133,7 @@ public sealed class BadInputTests
     [InlineData("application/json; charset=iso-8859-1")]
     [InlineData("multipart/form-data; boundary=x")]
     public async Task An_unsupported_content_type_gets_415(string? type) =>
-        (await (await SharedHost.GetAsync()).PostAsync(Batch(Performance).Bytes(), type)).IsProblem(
+        (await (await SharedHost.GetAsync()).PostAsync(Batch(Performance).Bytes(), type)).AssertProblem(
             415,
             "unsupported_media_type"
         );
@@ -162,15 +157,15 @@ public sealed class BadInputTests
         var body = Batch(Performance).Bytes();
         Assert.Equal(200, (await host.PostAsync(Gzip(body), encoding: "gzip")).Status);
         Assert.Equal(200, (await host.PostAsync(Brotli(body), encoding: "br")).Status);
-        (await host.PostAsync(body, encoding: "gzip")).IsProblem(400, "invalid_encoding");
-        (await host.PostAsync(body, encoding: "br")).IsProblem(400, "invalid_encoding");
-        (await host.PostAsync(Gzip(body)[..^5], encoding: "gzip")).IsProblem(400, "invalid_encoding");
-        (await host.PostAsync(Brotli(body)[..^2], encoding: "br")).IsProblem(400, "invalid_encoding");
-        (await host.PostAsync(Gzip(Gzip(body)), encoding: "gzip")).IsProblem(400, "malformed_json");
+        (await host.PostAsync(body, encoding: "gzip")).AssertProblem(400, "invalid_encoding");
+        (await host.PostAsync(body, encoding: "br")).AssertProblem(400, "invalid_encoding");
+        (await host.PostAsync(Gzip(body)[..^5], encoding: "gzip")).AssertProblem(400, "invalid_encoding");
+        (await host.PostAsync(Brotli(body)[..^2], encoding: "br")).AssertProblem(400, "invalid_encoding");
+        (await host.PostAsync(Gzip(Gzip(body)), encoding: "gzip")).AssertProblem(400, "malformed_json");
         var unknown = await host.PostAsync(body, encoding: "zstd");
-        unknown.IsProblem(415, "unsupported_encoding");
+        unknown.AssertProblem(415, "unsupported_encoding");
         Assert.Equal("gzip, br", unknown.Header("Accept-Encoding"));
-        (await host.PostAsync(Gzip(Gzip(body)), encoding: "gzip, gzip")).IsProblem(415, "unsupported_encoding");
+        (await host.PostAsync(Gzip(Gzip(body)), encoding: "gzip, gzip")).AssertProblem(415, "unsupported_encoding");
     }
 
     [Fact]
@@ -185,10 +180,10 @@ public sealed class BadInputTests
         foreach (var chunked in (bool[])[false, true])
         {
             Assert.Equal(200, (await host.PostAsync(Body(1_000_000), chunked: chunked)).Status);
-            (await host.PostAsync(Body(1_000_001), chunked: chunked)).IsProblem(413, "body_too_large");
+            (await host.PostAsync(Body(1_000_001), chunked: chunked)).AssertProblem(413, "body_too_large");
         }
         Assert.Equal(200, (await host.PostAsync(Gzip(Body(1_000_000)), encoding: "gzip")).Status);
-        (await host.PostAsync(Gzip(Body(1_000_001)), encoding: "gzip")).IsProblem(413, "body_too_large");
+        (await host.PostAsync(Gzip(Body(1_000_001)), encoding: "gzip")).AssertProblem(413, "body_too_large");
     }
 
     [Fact]
@@ -200,18 +195,20 @@ public sealed class BadInputTests
             new() { ["Pipeline__Ingest__BodyBytesMax"] = "1000000" }
         );
         // This depends on a runtime setting of Ingest's own process.
-        (await host.PostAsync(Gzip(Batch(Performance).Bytes())[..^5], encoding: "gzip")).IsProblem(
+        (await host.PostAsync(Gzip(Batch(Performance).Bytes())[..^5], encoding: "gzip")).AssertProblem(
             400,
             "invalid_encoding"
         );
         var bomb = Gzip(new byte[50_000_000]);
-        (await host.PostAsync(bomb, encoding: "gzip")).IsProblem(413, "body_too_large");
+        (await host.PostAsync(bomb, encoding: "gzip")).AssertProblem(413, "body_too_large");
         var before = await ResidentBytesAsync(host);
         for (var round = 0; round < 5; round++)
             await Task.WhenAll(
                 Enumerable
                     .Range(0, 8)
-                    .Select(async _ => (await host.PostAsync(bomb, encoding: "gzip")).IsProblem(413, "body_too_large"))
+                    .Select(async _ =>
+                        (await host.PostAsync(bomb, encoding: "gzip")).AssertProblem(413, "body_too_large")
+                    )
             );
         Assert.InRange(await ResidentBytesAsync(host) - before, long.MinValue, 60_000_000);
         await Until.TrueAsync("no byte is in flight", TimeSpan.FromSeconds(10), async () =>

@@ -185,7 +185,7 @@ public sealed class ConfigurationTests
     )
     {
         await using var process = new HostProcess("Ingest", settings, arguments);
-        var exit = await process.ExitAsync(TimeSpan.FromSeconds(60));
+        var exit = await process.WaitForExitAsync(TimeSpan.FromSeconds(60));
         await Until.TrueAsync("its output was read", TimeSpan.FromSeconds(10), () => process.Output.Length > 0);
         return (exit, process.Output);
     }

@@ -37,7 +37,7 @@ public sealed class ConsoleTests
             ("User-Agent", agent)
         );
 
-        Assert.Equal("pipeline", (await Answer.OfAsync(response)).Json.GetProperty("name").GetString());
+        Assert.Equal("pipeline", (await TestResponse.ReadAsync(response)).Json.GetProperty("name").GetString());
     }
 
     [Theory]

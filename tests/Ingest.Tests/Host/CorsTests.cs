@@ -75,7 +75,10 @@ public sealed class CorsTests
     public async Task Scripts_can_read_error_responses_and_the_Retry_After_header(string body, int status)
     {
         var response = await PostAsync("http://tool.example", body);
-        Assert.Equal((status, "http://tool.example"), (response.Status, response.Header("Access-Control-Allow-Origin")));
+        Assert.Equal(
+            (status, "http://tool.example"),
+            (response.Status, response.Header("Access-Control-Allow-Origin"))
+        );
         Assert.Contains(
             "Retry-After",
             response.Header("Access-Control-Expose-Headers"),
@@ -89,7 +92,7 @@ public sealed class CorsTests
         using var request = new HttpRequestMessage(HttpMethod.Get, "/api/v1/nothing");
         request.Headers.Add("Origin", "http://tool.example");
         var response = await (await SharedHost.GetAsync()).SendAsync(request);
-        response.IsProblem(404, "not_found");
+        response.AssertProblem(404, "not_found");
         Assert.Equal("http://tool.example", response.Header("Access-Control-Allow-Origin"));
     }
 
@@ -108,7 +111,7 @@ public sealed class CorsTests
         );
     }
 
-    static async Task<Answer> PreflightAsync(string origin)
+    static async Task<TestResponse> PreflightAsync(string origin)
     {
         using var request = new HttpRequestMessage(HttpMethod.Options, "/api/v1/events/batch");
         request.Headers.Add("Origin", origin);
@@ -117,7 +120,7 @@ public sealed class CorsTests
         return await (await SharedHost.GetAsync()).SendAsync(request);
     }
 
-    static async Task<Answer> PostAsync(string origin, string body)
+    static async Task<TestResponse> PostAsync(string origin, string body)
     {
         using var request = new HttpRequestMessage(HttpMethod.Post, "/api/v1/events/batch")
         {

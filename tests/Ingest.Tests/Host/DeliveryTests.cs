@@ -14,7 +14,9 @@ public sealed class DeliveryTests
     public async Task A_batch_for_the_Xtreme1_efficiency_service_is_accepted_unchanged()
     {
         await using var host = await IngestUnderTest.StartAsync();
-        var response = await host.PostAsync(await File.ReadAllBytesAsync(Repository.Fixture("older-client-batch.json")));
+        var response = await host.PostAsync(
+            await File.ReadAllBytesAsync(Repository.Fixture("older-client-batch.json"))
+        );
         Assert.Equal(
             (200, "success", "batch_001", 1, 1),
             (

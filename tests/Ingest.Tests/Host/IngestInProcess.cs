@@ -65,20 +65,23 @@ sealed class IngestInProcess : IAsyncDisposable
         return new IngestInProcess(app);
     }
 
-    public async Task<Answer> PostAsync(string path, string body)
+    public async Task<TestResponse> PostAsync(string path, string body)
     {
         using var response = await Http.PostAsync(
             new Uri(path, UriKind.Relative),
             new StringContent(body, System.Text.Encoding.UTF8, "application/json"),
             TestContext.Current.CancellationToken
         );
-        return await Answer.OfAsync(response);
+        return await TestResponse.ReadAsync(response);
     }
 
-    public async Task<Answer> GetAsync(string path)
+    public async Task<TestResponse> GetAsync(string path)
     {
-        using var response = await Http.GetAsync(new Uri(path, UriKind.Relative), TestContext.Current.CancellationToken);
-        return await Answer.OfAsync(response);
+        using var response = await Http.GetAsync(
+            new Uri(path, UriKind.Relative),
+            TestContext.Current.CancellationToken
+        );
+        return await TestResponse.ReadAsync(response);
     }
 
     public async ValueTask DisposeAsync()

@@ -4,7 +4,7 @@ using Pipeline.Support.Http;
 namespace Pipeline.Ingest.Tests.Host;
 
 /// <summary>The content of the OpenAPI document.</summary>
-public sealed class DescriptionTests
+public sealed class OpenApiDocumentTests
 {
     /// <summary>These routes exist only if API keys are enabled, and the shared host runs without keys.</summary>
     static readonly string[] KeyRoutes = ["/api/v1/access/", "/api/v1/ops/keys/"];

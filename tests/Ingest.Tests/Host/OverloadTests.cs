@@ -19,18 +19,21 @@ public sealed class OverloadTests
             kafka: ClosedPort
         );
         var response = await host.PostAsync(Batch(Performance, Event("v")));
-        response.IsProblem(503, "broker_unavailable");
+        response.AssertProblem(503, "broker_unavailable");
         Assert.Equal("7", response.Header("Retry-After"));
         Assert.Equal(["0 retry not_acknowledged", "1 retry not_acknowledged"], response.Results);
         Assert.Equal(
             (0, 2),
-            (response.Json.GetProperty("processed_count").GetInt32(), response.Json.GetProperty("total_count").GetInt32())
+            (
+                response.Json.GetProperty("processed_count").GetInt32(),
+                response.Json.GetProperty("total_count").GetInt32()
+            )
         );
         // An invalid event is rejected immediately, and a valid one in the same batch still gets retry.
         var mixed = await host.PostAsync(Batch("{}", Performance));
         Assert.Equal((200, "partial"), (mixed.Status, mixed.Json.GetProperty("status").GetString()));
         Assert.Equal(["0 rejected missing_field", "1 retry not_acknowledged"], mixed.Results);
-        (await host.PostAsync(Batch("{}"))).IsProblem(422, "nothing_valid");
+        (await host.PostAsync(Batch("{}"))).AssertProblem(422, "nothing_valid");
         var ready = await host.GetAsync("/health/ready");
         Assert.Equal(
             (503, "not_ready", "Kafka is unavailable"),
@@ -60,16 +63,19 @@ public sealed class OverloadTests
         );
         var body = (Batch(Performance)[..^1] + ",\"x\":\"" + new string('x', 400_000) + "\"}").Bytes();
         // After its first backlog probe, Ingest holds each body until the delivery times out.
-        await host.Process.LoggedAsync("Measuring the backlog of the events topic failed", TimeSpan.FromSeconds(60));
+        await host.Process.WaitForLogAsync(
+            "Measuring the backlog of the events topic failed",
+            TimeSpan.FromSeconds(60)
+        );
         var waiting = new[] { host.PostAsync(body), host.PostAsync(body) };
         await Until.TrueAsync("two bodies are in flight", TimeSpan.FromSeconds(60), async () =>
             (await host.MetricsAsync()).Value("pipeline_ingest_in_flight_bytes") > 800_000
         );
         var rejected = await host.PostAsync(body);
-        rejected.IsProblem(503, "overloaded");
+        rejected.AssertProblem(503, "overloaded");
         Assert.Equal("2", rejected.Header("Retry-After"));
         foreach (var response in await Task.WhenAll(waiting))
-            response.IsProblem(503, "broker_unavailable");
+            response.AssertProblem(503, "broker_unavailable");
         var metrics = await host.MetricsAsync();
         Assert.Equal(
             (0, 1_048_576, 1),
@@ -111,7 +117,7 @@ public sealed class OverloadTests
             };
             request.Headers.Add("Origin", "http://tool.example");
             var rejected = await host.SendAsync(request);
-            rejected.IsProblem(503, "overloaded");
+            rejected.AssertProblem(503, "overloaded");
             Assert.Equal(
                 ("2", "http://tool.example"),
                 (rejected.Header("Retry-After"), rejected.Header("Access-Control-Allow-Origin"))

@@ -49,7 +49,7 @@ public sealed class PagesTests
     {
         var response = await (await SharedHost.GetAsync()).GetAsync(path);
         Assert.Equal((200, "text/plain"), (response.Status, response.Type));
-        var read = Exposition.Read(response.Text);
+        var read = PrometheusMetrics.Read(response.Text);
         Assert.Contains("pipeline_ingest_in_flight_bytes", read.Types.Keys);
         Assert.All(read.Types.Keys.Where(n => n.StartsWith("pipeline_", StringComparison.Ordinal)), n =>
             Assert.NotEmpty(read.Help[n])
@@ -108,7 +108,7 @@ public sealed class PagesTests
     [InlineData("/openapi/v2.json", 404, "not_found")]
     [InlineData("/api/v1/events/batch", 405, "method_not_allowed")]
     public async Task Unknown_paths_and_methods_return_problem_details(string path, int status, string code) =>
-        (await (await SharedHost.GetAsync()).GetAsync(path)).IsProblem(status, code);
+        (await (await SharedHost.GetAsync()).GetAsync(path)).AssertProblem(status, code);
 
     [Fact]
     public async Task A_trailing_slash_reaches_the_same_route()

@@ -32,7 +32,7 @@ public sealed partial class RepeatedParameterTests
     public async Task The_error_names_the_parameter(string call, string parameter)
     {
         var response = await (await StatisticsHost.GetAsync()).GetAsync($"/api/v1/{call}");
-        response.IsProblem(400, "invalid_parameter");
+        response.AssertProblem(400, "invalid_parameter");
         Assert.Equal(parameter, response.Json.GetProperty("parameter").GetString(), ignoreCase: true);
     }
 

@@ -18,7 +18,7 @@ public sealed class KeyLimitTests
         var rejected = await ingest.SendAsync("POST", Path, key, Batch("greedy", 10));
         for (var i = 0; i < 50 && rejected.Status == 200; i++)
             rejected = await ingest.SendAsync("POST", Path, key, Batch("greedy", 10));
-        rejected.IsProblem(429, "rate_limited");
+        rejected.AssertProblem(429, "rate_limited");
         Assert.InRange(int.Parse(rejected.Header("Retry-After")!, null), 1, 10);
         Assert.Equal("10", rejected.Header("RateLimit-Limit"));
         Assert.All(rejected.Results, r => Assert.EndsWith("retry rate_limited", r, StringComparison.Ordinal));

@@ -5,7 +5,7 @@ using Pipeline.Support.Http;
 namespace Pipeline.Ingest.Tests.Privacy;
 
 /// <summary>A shared host with every privacy option enabled.</summary>
-public sealed class PrivateHost : IAsyncLifetime
+public sealed class PrivacyHost : IAsyncLifetime
 {
     internal static readonly Pseudonyms Pseudonyms = new(
         new PrivacyOptions { PseudonymKey = PseudonymKey.Hexadecimal }

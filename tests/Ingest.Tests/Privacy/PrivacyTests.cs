@@ -3,11 +3,11 @@ using System.Text.Json;
 using Confluent.Kafka;
 using Pipeline.Contracts;
 using Pipeline.Support.Http;
-using static Pipeline.Ingest.Tests.Privacy.PrivateHost;
+using static Pipeline.Ingest.Tests.Privacy.PrivacyHost;
 
 namespace Pipeline.Ingest.Tests.Privacy;
 
-public sealed class PrivacyTests(PrivateHost host) : IClassFixture<PrivateHost>
+public sealed class PrivacyTests(PrivacyHost host) : IClassFixture<PrivacyHost>
 {
     const string FirstBucket = "2024-01-01T00:00Z",
         NextBucket = "2024-01-01T00:15Z";
@@ -198,7 +198,7 @@ public sealed class PrivacyTests(PrivateHost host) : IClassFixture<PrivateHost>
         return response.Json;
     }
 
-    static double RemovedOf(Exposition metrics, string what) =>
+    static double RemovedOf(PrometheusMetrics metrics, string what) =>
         metrics.Value("pipeline_ingest_removed_total", "what", what);
 
     static string Text(byte[] bytes) => Encoding.UTF8.GetString(bytes);

@@ -7,13 +7,13 @@ using Pipeline.Support;
 namespace Pipeline.Ingest.Tests.Tasks;
 
 /// <summary>A client resubmits a job that was abandoned because no processor had read its record.</summary>
-public sealed class GivenUpRequestTests
+public sealed class AbandonedJobResubmitTests
 {
     const string Body = """{"request_id":"again","algorithm":"sum","input":{"values":[1,1]}}""";
 
     static readonly TimeSpan Within = TimeSpan.FromSeconds(30);
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task A_resubmitted_job_restarts_with_a_new_record_and_a_different_request_with_its_id_gets_409()
@@ -30,14 +30,14 @@ public sealed class GivenUpRequestTests
         );
         Assert.Equal(202, (await host.PostAsync("/api/v1/compute", Body)).Status);
         await AbandonAsync(database);
-        (await host.PostAsync("/api/v1/compute", Body.Replace("1,1", "1,2", StringComparison.Ordinal))).IsProblem(
+        (await host.PostAsync("/api/v1/compute", Body.Replace("1,1", "1,2", StringComparison.Ordinal))).AssertProblem(
             409,
             "request_conflict"
         );
 
         var again = await host.PostAsync("/api/v1/compute", Body);
         Assert.Equal((202, "submitted"), (again.Status, again.Json.GetProperty("status").GetString()));
-        Assert.Equal(2, (await topic.EndsAsync()).Values.Sum());
+        Assert.Equal(2, (await topic.EndOffsetsAsync()).Values.Sum());
         Assert.Equal(["{1}|0|f"], await RowsAsync(database));
         Assert.Equal("submitted", (await host.GetAsync("/api/v1/task/again")).Json.GetProperty("status").GetString());
     }
@@ -53,8 +53,8 @@ public sealed class GivenUpRequestTests
         await using var topic = await TestTopic.CreateAsync(name, 1);
         await using var database = await TestDatabase.CreateAsync(name.Replace('-', '_'));
         var broker = TestServers.Kafka.Split(',')[0].Split(':');
-        await using var relay = new Relay(broker[0], int.Parse(broker[1], CultureInfo.InvariantCulture));
-        relay.Hold();
+        await using var relay = new TcpProxy(broker[0], int.Parse(broker[1], CultureInfo.InvariantCulture));
+        relay.Pause();
         var clock = new ManualClock(TimeProvider.System.GetUtcNow());
         await using var host = await IngestInProcess.StartAsync(
             $"127.0.0.1:{relay.Port}",
@@ -68,10 +68,10 @@ public sealed class GivenUpRequestTests
         await Until.TrueAsync("the job has a row", Within, async () => (await RowsAsync(database)).Count == 1);
         await AbandonAsync(database);
         clock.Advance(TimeSpan.FromSeconds(1));
-        relay.Release();
+        relay.Resume();
         var response = await submitting;
         Assert.Equal((202, "submitted"), (response.Status, response.Json.GetProperty("status").GetString()));
-        Assert.Equal(2, (await topic.EndsAsync()).Values.Sum());
+        Assert.Equal(2, (await topic.EndOffsetsAsync()).Values.Sum());
         Assert.Equal(["{1}|0|f"], await RowsAsync(database));
     }
 
@@ -81,7 +81,7 @@ public sealed class GivenUpRequestTests
             TestServers.PostgresSettings(new Uri(database.Uri).AbsolutePath.Trim('/'))
         );
         await Until.TrueAsync("the job is abandoned", Within, async () =>
-            await new JobResultStore(store).AbandonUnreadAsync(TimeSpan.Zero, Stop) == 1
+            await new JobResultStore(store).AbandonUnreadAsync(TimeSpan.Zero, Cancellation) == 1
         );
         Assert.Equal(["{1,8}|0|not_read|t"], await RowsAsync(database));
     }

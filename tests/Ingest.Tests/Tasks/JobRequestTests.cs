@@ -22,7 +22,7 @@ public sealed class JobRequestTests : IAsyncLifetime
     TestDatabase _database = null!;
     IngestInProcess _host = null!;
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     NpgsqlDataSource Pool => _host.Services.GetRequiredService<NpgsqlDataSource>();
 
@@ -66,11 +66,11 @@ public sealed class JobRequestTests : IAsyncLifetime
         Assert.Equal(random, (await RequestOfAsync(random)).Json.GetProperty("request_id").GetString());
         Assert.Equal("low", (await _host.GetAsync("/api/v1/task/copy")).Json.GetProperty("priority").GetString());
 
-        (await ResubmitAsync("copy", "a/b é")).IsProblem(409, "request_conflict");
-        (await ResubmitAsync("copy", "copy")).IsProblem(400, "invalid_parameter");
+        (await ResubmitAsync("copy", "a/b é")).AssertProblem(409, "request_conflict");
+        (await ResubmitAsync("copy", "copy")).AssertProblem(400, "invalid_parameter");
         foreach (var id in (string[])["..", "schedule/1", new('x', 129)])
-            (await ResubmitAsync("copy", id)).IsProblem(400, "invalid_request");
-        (await ResubmitAsync("none", "new")).IsProblem(404, "no_such_task");
+            (await ResubmitAsync("copy", id)).AssertProblem(400, "invalid_request");
+        (await ResubmitAsync("none", "new")).AssertProblem(404, "no_such_task");
         Assert.Equal(3, await _database.ValueAsync<long>("SELECT count(*) FROM control.tasks"));
     }
 
@@ -83,7 +83,7 @@ public sealed class JobRequestTests : IAsyncLifetime
         await SubmitAsync(Request("second", Sum));
 
         await AssertNotKeptAsync("second");
-        Assert.Equal(2, (await _topic.EndsAsync())[0]);
+        Assert.Equal(2, (await _topic.EndOffsetsAsync())[0]);
     }
 
     [Fact]
@@ -108,7 +108,7 @@ public sealed class JobRequestTests : IAsyncLifetime
         Assert.StartsWith("p_", pseudonym, StringComparison.Ordinal);
         Assert.Equal(pseudonym, await UserOfAsync(IdOf(await ResubmitAsync("first", "copy"))));
 
-        await new ErasureRequests(Pool).CreateAsync("default", pseudonym, null, null, Stop);
+        await new ErasureRequests(Pool).CreateAsync("default", pseudonym, null, null, Cancellation);
 
         await AssertNotKeptAsync("first");
         Assert.Equal(200, (await RequestOfAsync("other")).Status);
@@ -126,11 +126,11 @@ public sealed class JobRequestTests : IAsyncLifetime
                 (Job("replaced", "{}", 1), true),
                 (Job("old", request, null), true),
             ],
-            Stop
+            Cancellation
         );
 
         Assert.Equal(request, (await RequestOfAsync("wrapped")).Text);
-        (await RequestOfAsync("broken")).IsProblem(409, "invalid_request");
+        (await RequestOfAsync("broken")).AssertProblem(409, "invalid_request");
         await AssertNotKeptAsync("replaced");
         await AssertNotKeptAsync("old");
 
@@ -149,7 +149,7 @@ public sealed class JobRequestTests : IAsyncLifetime
         await SubmitAsync(Request("expired", Sum));
         await SubmitAsync(Request("recent", Sum));
 
-        await _topic.RemoveBeforeAsync([new(0, 1)]);
+        await _topic.DeleteRecordsBeforeAsync([new(0, 1)]);
 
         await AssertNotKeptAsync("expired");
         Assert.Equal(200, (await RequestOfAsync("recent")).Status);
@@ -157,7 +157,7 @@ public sealed class JobRequestTests : IAsyncLifetime
 
     static string Request(string id, string fields) => $$"""{"request_id":"{{id}}",{{fields}}}""";
 
-    static string IdOf(Answer accepted)
+    static string IdOf(TestResponse accepted)
     {
         Assert.True(accepted.Status == 202, accepted.Text);
         return accepted.Json.GetProperty("task_id").GetString()!;
@@ -165,9 +165,9 @@ public sealed class JobRequestTests : IAsyncLifetime
 
     async Task<string> SubmitAsync(string request) => IdOf(await _host.PostAsync("/api/v1/compute", request));
 
-    Task<Answer> RequestOfAsync(string id) => _host.GetAsync($"/api/v1/task/{id}/request");
+    Task<TestResponse> RequestOfAsync(string id) => _host.GetAsync($"/api/v1/task/{id}/request");
 
-    Task<Answer> ResubmitAsync(string id, string newId) =>
+    Task<TestResponse> ResubmitAsync(string id, string newId) =>
         _host.PostAsync($"/api/v1/task/{id}/resubmit?request_id={Uri.EscapeDataString(newId)}", "");
 
     async Task<string> UserOfAsync(string id) =>
@@ -175,8 +175,8 @@ public sealed class JobRequestTests : IAsyncLifetime
 
     async Task AssertNotKeptAsync(string id)
     {
-        (await RequestOfAsync(id)).IsProblem(410, "request_not_kept");
-        (await ResubmitAsync(id, "new")).IsProblem(410, "request_not_kept");
+        (await RequestOfAsync(id)).AssertProblem(410, "request_not_kept");
+        (await ResubmitAsync(id, "new")).AssertProblem(410, "request_not_kept");
     }
 
     public async ValueTask DisposeAsync()

@@ -20,7 +20,7 @@ public sealed class RequestProducerTests
     static readonly TimeSpan DeliveryTimeout = TimeSpan.FromMinutes(2),
         Within = TimeSpan.FromSeconds(30);
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     /// <summary>
     /// The broker hangs, and the host's clock runs ahead of the Kafka client's. The deadline therefore passes without a
@@ -35,11 +35,11 @@ public sealed class RequestProducerTests
         await using var topic = await TestTopic.CreateAsync(name, 1);
         await using var database = await TestDatabase.CreateAsync(name.Replace('-', '_'));
         var broker = TestServers.Kafka.Split(',')[0].Split(':');
-        await using var relay = new Relay(
+        await using var relay = new TcpProxy(
             broker[0],
             int.Parse(broker[1], System.Globalization.CultureInfo.InvariantCulture)
         );
-        relay.Hold();
+        relay.Pause();
         var clock = new ManualClock(TimeProvider.System.GetUtcNow());
         await using var host = await IngestInProcess.StartAsync(
             $"127.0.0.1:{relay.Port}",
@@ -48,14 +48,12 @@ public sealed class RequestProducerTests
             DeliveryTimeout,
             clock
         );
-        Task<Answer> SubmitAsync() => host.PostAsync("/api/v1/compute", Body);
+        Task<TestResponse> SubmitAsync() => host.PostAsync("/api/v1/compute", Body);
 
         // 1. The row is inserted and the record goes to the Kafka client. Twice the delivery timeout passes without a
         // delivery report.
         var submitting = SubmitAsync();
-        await Until.TrueAsync("the job has a row", Within, async () =>
-            await CountAsync(database, "state = 1") == 1
-        );
+        await Until.TrueAsync("the job has a row", Within, async () => await CountAsync(database, "state = 1") == 1);
         await Until.TrueAsync("the client gets a response", Within, async () =>
         {
             clock.Advance(DeliveryTimeout / 4);
@@ -65,7 +63,7 @@ public sealed class RequestProducerTests
             return submitting.IsCompleted;
         });
         var response = await submitting;
-        response.IsProblem(503, "broker_unavailable");
+        response.AssertProblem(503, "broker_unavailable");
         Assert.Contains(
             new TimeoutException().Message,
             response.Json.GetProperty("detail").GetString(),
@@ -78,16 +76,16 @@ public sealed class RequestProducerTests
         );
 
         // 2. The broker responds again and accepts the pending record, although the client got a 503.
-        relay.Release();
+        relay.Resume();
         await Until.TrueAsync("the record is in the topic", Within, async () =>
-            (await topic.EndsAsync()).Values.Sum() == 1
+            (await topic.EndOffsetsAsync()).Values.Sum() == 1
         );
         Assert.Equal(0, await CountAsync(database, "true"));
 
         // 3. A retry is accepted. There are now two records and one row.
         var again = await SubmitAsync();
         Assert.Equal((202, "submitted"), (again.Status, again.Json.GetProperty("status").GetString()));
-        Assert.Equal((2, 1), ((await topic.EndsAsync()).Values.Sum(), await CountAsync(database, "state = 1")));
+        Assert.Equal((2, 1), ((await topic.EndOffsetsAsync()).Values.Sum(), await CountAsync(database, "state = 1")));
 
         // 4. Both records are processed one after the other, as a processor would.
         await AssertCompletesOnceAsync(database);
@@ -95,7 +93,7 @@ public sealed class RequestProducerTests
             (202, "completed"),
             (await SubmitAsync() is var last ? last.Status : 0, last.Json.GetProperty("status").GetString())
         );
-        Assert.Equal(2, (await topic.EndsAsync()).Values.Sum());
+        Assert.Equal(2, (await topic.EndOffsetsAsync()).Values.Sum());
     }
 
     static async Task AssertCompletesOnceAsync(TestDatabase database)
@@ -114,10 +112,10 @@ public sealed class RequestProducerTests
             AnalysisPriority.Normal
         );
         var result = new JobResult(job.Key, TaskState.Completed, """{"value":2}""", null, null);
-        Assert.Equal([Admission.Execute], await execution.AdmitAsync([(job, true)], Stop));
-        Assert.Equal(1, await results.WriteAsync([result], Stop));
-        Assert.Equal([Admission.Finished], await execution.AdmitAsync([(job, true)], Stop));
-        Assert.Equal(0, await results.WriteAsync([result], Stop));
+        Assert.Equal([Admission.Execute], await execution.AdmitAsync([(job, true)], Cancellation));
+        Assert.Equal(1, await results.WriteAsync([result], Cancellation));
+        Assert.Equal([Admission.Finished], await execution.AdmitAsync([(job, true)], Cancellation));
+        Assert.Equal(0, await results.WriteAsync([result], Cancellation));
         Assert.Equal(
             ["owed|{1,2,4,7}|1"],
             await database.RowsAsync("SELECT concat_ws('|', request_id, states, attempts) FROM control.tasks", r =>

@@ -12,12 +12,17 @@ public sealed class AdviceReaderTests
 {
     static readonly TuningStep Step = new("node-1:7", "BatchEventsMax", 10, 40, "kept", 1, 2);
 
-    static CancellationToken Token => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     static async Task SaveAsync(Store store, Snapshot snapshot, IEnumerable<int> minutesAgo, TuningStep? step = null)
     {
         foreach (var minutes in minutesAgo)
-            await new SnapshotStore(store.Pool, new()).SaveAsync(snapshot, step, TimeSpan.FromMinutes(minutes), Token);
+            await new SnapshotStore(store.Pool, new()).SaveAsync(
+                snapshot,
+                step,
+                TimeSpan.FromMinutes(minutes),
+                Cancellation
+            );
     }
 
     static Task<DateTime> NewestAsync(Store store) =>
@@ -34,8 +39,8 @@ public sealed class AdviceReaderTests
         var then = await NewestAsync(store);
         await SaveAsync(store, Processor, [0], Step);
 
-        var earlier = await reader.ReadAsync(then, Token);
-        var later = await reader.ReadAsync(await NewestAsync(store), Token);
+        var earlier = await reader.ReadAsync(then, Cancellation);
+        var later = await reader.ReadAsync(await NewestAsync(store), Cancellation);
 
         Assert.Equal(("tenant", 0), (earlier.Bottleneck?.Kind, earlier.TuningSteps.Count));
         Assert.Contains(flooded.Tenants.Top, earlier.Summary, StringComparison.Ordinal);
@@ -48,19 +53,22 @@ public sealed class AdviceReaderTests
     {
         await using var store = await Store.MigratedAsync();
         var reader = new AdviceReader(store.Pool, new());
-        Assert.Null(await reader.SaveBaselineAsync(Token));
+        Assert.Null(await reader.SaveBaselineAsync(Cancellation));
         await SaveAsync(store, Processor, [3, 2, 1]);
-        Assert.NotNull(await reader.SaveBaselineAsync(Token));
+        Assert.NotNull(await reader.SaveBaselineAsync(Cancellation));
         var upgraded = Processor with { Version = "2.0", Resources = Processor.Resources with { CpuS = 18 } };
         await SaveAsync(store, upgraded, [-2, -3, -4]);
 
-        var advice = await reader.ReadAsync(await NewestAsync(store), Token);
+        var advice = await reader.ReadAsync(await NewestAsync(store), Cancellation);
 
         Assert.Equal(
             [("baseline", "cpu_per_event", 0.5), ("previous_version", "cpu_per_event", 0.5)],
             advice.Trends.Where(t => t.Change != 0).Select(t => (t.Against, t.Metric, t.Change))
         );
-        Assert.Equal((true, false), (await reader.DeleteBaselineAsync(Token), await reader.DeleteBaselineAsync(Token)));
+        Assert.Equal(
+            (true, false),
+            (await reader.DeleteBaselineAsync(Cancellation), await reader.DeleteBaselineAsync(Cancellation))
+        );
     }
 
     [Fact]

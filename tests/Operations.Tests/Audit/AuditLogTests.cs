@@ -165,7 +165,9 @@ public sealed class AuditLogTests
         await RecordAsync(log, "a");
         await log.RecordAsync(new NewAuditEntry("ann", "DELETE", "b", "") { UserHash = hash }, Cancellation);
         Assert.Equal("b", Assert.Single(await log.ListAsync(9, null, hash, Cancellation)).Path);
-        Assert.Empty(await log.ListAsync(9, null, await log.HashUserAsync("other", "anna", Cancellation), Cancellation));
+        Assert.Empty(
+            await log.ListAsync(9, null, await log.HashUserAsync("other", "anna", Cancellation), Cancellation)
+        );
     }
 
     [Theory]

@@ -68,7 +68,7 @@ public sealed class AuditTests
     {
         var ingest = await GuardedIngest.GetAsync();
         var admin = await ingest.KeyAsync("admin");
-        (await ingest.SendAsync("POST", $"/api/v1/ops/{request}", admin)).IsProblem(400, "invalid_parameter");
+        (await ingest.SendAsync("POST", $"/api/v1/ops/{request}", admin)).AssertProblem(400, "invalid_parameter");
         var statuses = (await EntriesAsync(ingest, admin))
             .Where(e => Text(e, "query").Contains(text, StringComparison.Ordinal))
             .Select(e => e.GetProperty("status").GetInt32());
@@ -85,7 +85,7 @@ public sealed class AuditTests
         var wrong = admin[..^1] + (admin[^1] == 'A' ? 'B' : 'A');
         for (var i = 0; i < Tries; i++)
             Assert.Equal(401, (await ingest.GetAsync("/api/v1/users", wrong)).Status);
-        await ingest.EnterFailedLoginsAsync();
+        await ingest.RecordFailedLoginsAsync();
         var counts = (await EntriesAsync(ingest, admin))
             .Where(e => (Text(e, "method"), Text(e, "path")) == ("LOGIN", "wrong_key"))
             .Select(e =>

@@ -217,7 +217,10 @@ public sealed class BackupTests : IDisposable
             await requests.CreateAsync("t", user, null, null, Cancellation);
         foreach (var request in await requests.PendingAsync(ErasureRequests.Postgres, Cancellation))
         {
-            var deleted = await new PostgresErasure(store.Sessions, AllFeatures.Catalog).EraseAsync(request, Cancellation);
+            var deleted = await new PostgresErasure(store.Sessions, AllFeatures.Catalog).EraseAsync(
+                request,
+                Cancellation
+            );
             await requests.RecordAttemptAsync(request.Id, ErasureRequests.Postgres, deleted, null, true, Cancellation);
         }
         Assert.Equal(0, await store.CountAsync("control.erasures WHERE user_id IS NOT NULL"));
@@ -357,12 +360,19 @@ public sealed class BackupTests : IDisposable
 
     async Task BackUpAsync(Store store, DataCatalog? catalog = null)
     {
-        await new Backup(store.Pool, Settings(store), catalog ?? AllFeatures.Catalog, _ => { }).WriteAsync(File, Cancellation);
+        await new Backup(store.Pool, Settings(store), catalog ?? AllFeatures.Catalog, _ => { }).WriteAsync(
+            File,
+            Cancellation
+        );
         await ErasureList.WriteAsync(store.Pool, _folder, Cancellation);
     }
 
     Task<RestoreResult> RestoreAsync(Store store, string? file = null) =>
-        new BackupRestorer(store.Sessions, Settings(store), AllFeatures.Catalog).RunAsync(file ?? File, List, Cancellation);
+        new BackupRestorer(store.Sessions, Settings(store), AllFeatures.Catalog).RunAsync(
+            file ?? File,
+            List,
+            Cancellation
+        );
 
     static AuditLog Audit(Store store) => new(store.Pool, new AuditKeys(new AuditOptions()));
 

@@ -20,7 +20,7 @@ public sealed class DeadLetterReaderTests
         await using var store = await Store.MigratedAsync();
         var batch = Batch(0, 1);
         batch.DeadLetters.Add(DeadLetter(0));
-        await (await store.OwnerAsync()).WriteAsync(batch, Cancellation);
+        await (await store.AcquireWriterAsync()).WriteAsync(batch, Cancellation);
         await WriteAsync(store, "events-influx", DeadLetter(5));
         var (deadLetters, next) = await new DeadLetterReader(store.Pool).ListAsync(All, 50, null, Cancellation);
         Assert.Equal([("events-influx", 5), ("events-postgres", 0)], deadLetters.Select(l => (l.Consumer, l.Offset)));
@@ -42,7 +42,9 @@ public sealed class DeadLetterReaderTests
             DeadLetterWith(9, "é漢😀\0"u8.ToArray(), [], [])
         );
         var reader = new DeadLetterReader(store.Pool);
-        var deadLetters = await Task.WhenAll(new[] { 7L, 8, 9 }.Select(o => reader.FindAsync(Position(o), Cancellation)));
+        var deadLetters = await Task.WhenAll(
+            new[] { 7L, 8, 9 }.Select(o => reader.FindAsync(Position(o), Cancellation))
+        );
         Assert.Equal(
             ("00FF80", "C32800", null, 3, "why", false),
             (
@@ -150,7 +152,10 @@ public sealed class DeadLetterReaderTests
             (largest.Count, largest.Tenants, largest.Consumer, largest.Kind, largest.Stage)
         );
         Assert.True(largest.First <= largest.Last);
-        Assert.Contains((await reader.FindAsync(Position(largest.Example.Offset), Cancellation))!.Offset, new[] { 1L, 2, 3 });
+        Assert.Contains(
+            (await reader.FindAsync(Position(largest.Example.Offset), Cancellation))!.Offset,
+            new[] { 1L, 2, 3 }
+        );
         Assert.True((await reader.GroupAsync(All, 1, Cancellation)) is { More: true, Groups.Count: 1 });
     }
 
@@ -170,7 +175,7 @@ public sealed class DeadLetterReaderTests
         Assert.Equal(key, cursor!.After);
     }
 
-    static DeadLetterPosition Position(long offset) => new("events-influx", Store.Log().TopicId, 0, offset);
+    static DeadLetterPosition Position(long offset) => new("events-influx", Store.PartitionOf().TopicId, 0, offset);
 
     static DeadLetter DeadLetter(long offset, string tenant = "default") =>
         new()
@@ -203,5 +208,12 @@ public sealed class DeadLetterReaderTests
         };
 
     static Task WriteAsync(Store store, string consumer, params DeadLetter[] deadLetters) =>
-        new DeadLetterWriter(store.Pool).WriteAsync(Store.Log() with { Consumer = consumer }, deadLetters, Cancellation);
+        new DeadLetterWriter(store.Pool).WriteAsync(
+            Store.PartitionOf() with
+            {
+                Consumer = consumer,
+            },
+            deadLetters,
+            Cancellation
+        );
 }

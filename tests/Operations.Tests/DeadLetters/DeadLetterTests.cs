@@ -36,11 +36,11 @@ public sealed class DeadLetterTests
             JsonElement.DeepEquals(one.Json, Assert.Single(list.Json.GetProperty("dead_letters").EnumerateArray())),
             list.Text
         );
-        (await host.GetAsync($"{Path}/c%2F1/a%2Fb+c/3/8")).IsProblem(404, "no_such_dead_letter");
-        (await host.GetAsync($"{Path}/c%0A1/a/3/8")).IsProblem(404, "no_such_dead_letter");
-        (await host.GetAsync($"{Path}/c/a/x/8")).IsProblem(400, "invalid_parameter");
-        (await host.GetAsync($"{Path}/c/a/0/9223372036854775808")).IsProblem(400, "invalid_parameter");
-        (await host.GetAsync($"{Path}/c/a/0")).IsProblem(404, "not_found");
+        (await host.GetAsync($"{Path}/c%2F1/a%2Fb+c/3/8")).AssertProblem(404, "no_such_dead_letter");
+        (await host.GetAsync($"{Path}/c%0A1/a/3/8")).AssertProblem(404, "no_such_dead_letter");
+        (await host.GetAsync($"{Path}/c/a/x/8")).AssertProblem(400, "invalid_parameter");
+        (await host.GetAsync($"{Path}/c/a/0/9223372036854775808")).AssertProblem(400, "invalid_parameter");
+        (await host.GetAsync($"{Path}/c/a/0")).AssertProblem(404, "not_found");
     }
 
     [Fact]
@@ -226,7 +226,7 @@ public sealed class DeadLetterTests
         )
         {
             var response = await host.GetAsync($"{path}?{query}");
-            response.IsProblem(400, code);
+            response.AssertProblem(400, code);
             Assert.Equal(parameter, response.Json.GetProperty("parameter").GetString());
             Assert.StartsWith(parameter, response.Json.GetProperty("detail").GetString(), StringComparison.Ordinal);
         }
@@ -234,7 +234,10 @@ public sealed class DeadLetterTests
 
     [Fact]
     public async Task Groups_have_no_cursor() =>
-        (await (await SharedHost.GetAsync()).GetAsync($"{Path}/groups?cursor=MQ")).IsProblem(400, "invalid_parameter");
+        (await (await SharedHost.GetAsync()).GetAsync($"{Path}/groups?cursor=MQ")).AssertProblem(
+            400,
+            "invalid_parameter"
+        );
 
     [Theory]
     [InlineData("")]
@@ -244,7 +247,7 @@ public sealed class DeadLetterTests
     {
         await using var host = await IngestUnderTest.StartAsync(Operations, kafka: "127.0.0.1:1");
         var response = await host.GetAsync(Path + call);
-        response.IsProblem(503, "store_unavailable");
+        response.AssertProblem(503, "store_unavailable");
         Assert.Equal("7", response.Header("Retry-After"));
     }
 
@@ -252,7 +255,7 @@ public sealed class DeadLetterTests
     public async Task The_routes_do_not_exist_unless_operations_are_enabled()
     {
         await using var host = await IngestUnderTest.StartAsync(kafka: "127.0.0.1:1");
-        (await host.GetAsync(Path)).IsProblem(404, "not_found");
+        (await host.GetAsync(Path)).AssertProblem(404, "not_found");
         Assert.DoesNotContain("dead-letters", (await host.GetAsync("/openapi/v1.json")).Text, StringComparison.Ordinal);
     }
 

@@ -15,7 +15,7 @@ public sealed class EngineDirectoryTests
 
     readonly FakeTimeProvider _clock = new();
 
-    static CancellationToken Token => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Theory]
     [InlineData(null, null, null, true)]
@@ -130,15 +130,15 @@ public sealed class EngineDirectoryTests
     public async Task Analyses_are_unconfigured_only_if_PostgreSQL_has_responded_and_never_listed_an_engine()
     {
         var directory = new EngineDirectory([], new(), _clock);
-        var early = directory.IsConfiguredAsync(Token);
+        var early = directory.IsConfiguredAsync(Cancellation);
         Assert.False(early.IsCompleted);
         directory.FinishLookup();
         Assert.True(await early);
         directory.Update(EngineSource.Registered, []);
-        Assert.False(await directory.IsConfiguredAsync(Token));
+        Assert.False(await directory.IsConfiguredAsync(Cancellation));
         directory.Update(EngineSource.Registered, [First]);
         directory.Update(EngineSource.Registered, []);
-        Assert.True(await directory.IsConfiguredAsync(Token));
+        Assert.True(await directory.IsConfiguredAsync(Cancellation));
     }
 
     [Fact]
@@ -155,9 +155,9 @@ public sealed class EngineDirectoryTests
             _clock,
             NullLogger<EngineLookupWorker>.Instance
         );
-        await worker.StartAsync(Token);
-        Assert.False(await directory.IsConfiguredAsync(Token));
-        await worker.StopAsync(Token);
+        await worker.StartAsync(Cancellation);
+        Assert.False(await directory.IsConfiguredAsync(Cancellation));
+        await worker.StopAsync(Cancellation);
     }
 
     [Theory]

@@ -14,7 +14,7 @@ public sealed class InfluxErasureTargetTests
     [Fact]
     public async Task An_erasure_finishes_if_InfluxDB_cannot_delete_points_and_the_receipt_says_so()
     {
-        await using var influx = await DescribedInflux.StartAsync("3.4.1");
+        await using var influx = await FakeInflux.StartAsync("3.4.1");
         await using var store = await Store.MigratedAsync();
         var requests = new ErasureRequests(store.Pool);
         await requests.RegisterAsync(ErasureRequests.InfluxDb, isEraser: true, Cancellation);
@@ -33,7 +33,14 @@ public sealed class InfluxErasureTargetTests
         Assert.Empty(await target.FindAsync(request, Cancellation));
 
         foreach (var name in (string[])[ErasureRequests.InfluxDb, ErasureRequests.Postgres])
-            await requests.RecordAttemptAsync(id, name, new Dictionary<string, long>(), null, verified: true, Cancellation);
+            await requests.RecordAttemptAsync(
+                id,
+                name,
+                new Dictionary<string, long>(),
+                null,
+                verified: true,
+                Cancellation
+            );
         var receipt = (await requests.ReadAsync(id, Cancellation))!;
         Assert.NotNull(receipt.FinishedAt);
         var kept = Assert.Single(receipt.ByAge);
@@ -94,8 +101,14 @@ public sealed class InfluxErasureTargetTests
             new Failpoints(),
             TimeProvider.System
         );
-        await target.EraseAsync(Assert.Single(await requests.PendingAsync(ErasureRequests.InfluxDb, Cancellation)), Cancellation);
-        Assert.Equal((defaultPoints, acmePoints), (await influx.PointsAsync(), await influx.Of("acme").PointsAsync()));
+        await target.EraseAsync(
+            Assert.Single(await requests.PendingAsync(ErasureRequests.InfluxDb, Cancellation)),
+            Cancellation
+        );
+        Assert.Equal(
+            (defaultPoints, acmePoints),
+            (await influx.PointsAsync(), await influx.ForTenant("acme").PointsAsync())
+        );
 
         static string Line(int year) =>
             $"efficiency_events,user_id=u count=1i {new DateTimeOffset(year, 6, 1, 0, 0, 0, TimeSpan.Zero).ToUnixTimeSeconds()}000000000";

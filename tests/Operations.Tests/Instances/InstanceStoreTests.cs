@@ -5,7 +5,7 @@ namespace Pipeline.Operations.Tests.Instances;
 
 public sealed class InstanceStoreTests
 {
-    static CancellationToken Token => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task A_silent_processor_is_listed_until_others_have_its_roles_or_an_hour_has_passed()
@@ -23,14 +23,14 @@ public sealed class InstanceStoreTests
 
         Assert.Equal(
             [("live", true), ("live \0 too", true), ("crashed", false)],
-            (await instances.ListAsync(Token)).Select(i => (i.Heartbeat.Name, i.IsLive))
+            (await instances.ListAsync(Cancellation)).Select(i => (i.Heartbeat.Name, i.IsLive))
         );
         Assert.Equal(6, await store.CountAsync("control.instances"));
 
         async Task SaveAsync(string name, int minutesAgo, params string[] roles)
         {
             var id = Guid.NewGuid();
-            await instances.SaveAsync(id, new Heartbeat(name, "1", default, roles, roles, [], [], []), Token);
+            await instances.SaveAsync(id, new Heartbeat(name, "1", default, roles, roles, [], [], []), Cancellation);
             await store.ExecuteAsync(
                 "UPDATE control.instances SET seen_at = now() - $2 WHERE id = $1",
                 id,

@@ -48,9 +48,9 @@ public sealed class InvitationTests : IAsyncLifetime
         Assert.Equal(["active"], await ListAsync("state"));
         Assert.Equal(_tenant, Text(await SendAsync("GET me", key), "tenant"));
         Assert.Equal(200, (await SendAsync("GET events/stats/anna", key)).Status);
-        (await SendAsync("GET events/stats/ben", key)).IsProblem(403, "outside_of_key");
+        (await SendAsync("GET events/stats/ben", key)).AssertProblem(403, "outside_of_key");
         Assert.Equal(204, (await SendAsync($"DELETE access/{id}", _lead)).Status);
-        (await SendAsync("GET me", key)).IsProblem(401, "wrong_key");
+        (await SendAsync("GET me", key)).AssertProblem(401, "wrong_key");
         Assert.Empty(await ListAsync("id"));
     }
 
@@ -73,14 +73,14 @@ public sealed class InvitationTests : IAsyncLifetime
         await SendAsync($"DELETE access/{revoked.Id}", _lead);
 
         foreach (var secret in new[] { expired.Secret, revoked.Secret, open.Secret[..^1], "" })
-            (await RedeemAsync(secret)).IsProblem(410, "invitation_invalid");
+            (await RedeemAsync(secret)).AssertProblem(410, "invitation_invalid");
         Assert.Equal([open.Id], await ListAsync("id"));
         var admin = await _ingest.KeyAsync("admin", _tenant);
         Assert.Equal(
             ["active", "invited", "revoked", "expired", "active"],
             Texts(await SendAsync("GET ops/keys", admin), "keys", "state")
         );
-        (await SendAsync($"POST ops/keys/{open.Id}/rotation", admin)).IsProblem(404, "no_such_key");
+        (await SendAsync($"POST ops/keys/{open.Id}/rotation", admin)).AssertProblem(404, "no_such_key");
     }
 
     [Fact]
@@ -98,8 +98,8 @@ public sealed class InvitationTests : IAsyncLifetime
         );
         await Service<KeyWatch>().ReadAsync(Cancellation);
 
-        (await RedeemAsync(open.Secret)).IsProblem(410, "invitation_invalid");
-        (await SendAsync("GET me", key)).IsProblem(401, "wrong_key");
+        (await RedeemAsync(open.Secret)).AssertProblem(410, "invitation_invalid");
+        (await SendAsync("GET me", key)).AssertProblem(401, "wrong_key");
         var entries = await audit.ListAsync(
             10,
             null,
@@ -115,7 +115,7 @@ public sealed class InvitationTests : IAsyncLifetime
     {
         var (_, secret) = await InviteAsync("anna");
         await SqlAsync("UPDATE control.keys SET user_id = '', name = '' WHERE tenant = $1 AND user_id = 'anna'");
-        (await RedeemAsync(secret)).IsProblem(410, "invitation_invalid");
+        (await RedeemAsync(secret)).AssertProblem(410, "invitation_invalid");
     }
 
     [Fact]
@@ -130,7 +130,7 @@ public sealed class InvitationTests : IAsyncLifetime
             await _ingest.KeyAsync("reader", tenant: null, "anna"),
         ];
         foreach (var key in others)
-            (await SendAsync($"DELETE access/{NewKeyText.IdOf(key)}", _lead)).IsProblem(404, "no_such_grant");
+            (await SendAsync($"DELETE access/{NewKeyText.IdOf(key)}", _lead)).AssertProblem(404, "no_such_grant");
         await _ingest.KeyAsync("client", _tenant, project: "atlas");
         await _ingest.KeyAsync("reader", _tenant, "anna");
         await SqlAsync(
@@ -168,9 +168,9 @@ public sealed class InvitationTests : IAsyncLifetime
             Assert.Equal(2, all.Json.GetProperty("counts").EnumerateObject().Sum(count => count.Value.GetInt32()));
             Assert.Equal(200, one.Status);
             Assert.DoesNotMatch("anna|ben|user|cosmos", all.Text + one.Text);
-            (await SendAsync("GET projects/cosmos/forecast", key)).IsProblem(403, "outside_of_key");
-            (await SendAsync("GET stats/projects?project_id=cosmos", key)).IsProblem(403, "outside_of_key");
-            (await SendAsync("GET stats/people?project_id=atlas", key)).IsProblem(403, "scope_missing");
+            (await SendAsync("GET projects/cosmos/forecast", key)).AssertProblem(403, "outside_of_key");
+            (await SendAsync("GET stats/projects?project_id=cosmos", key)).AssertProblem(403, "outside_of_key");
+            (await SendAsync("GET stats/people?project_id=atlas", key)).AssertProblem(403, "scope_missing");
         }
     }
 
@@ -179,11 +179,11 @@ public sealed class InvitationTests : IAsyncLifetime
     {
         const string Create = "POST ops/keys?name=n&role=client";
         var admin = await _ingest.KeyAsync("admin", _tenant);
-        (await SendAsync(Create, admin)).IsProblem(400, "invalid_parameter");
+        (await SendAsync(Create, admin)).AssertProblem(400, "invalid_parameter");
         var key = Text(await SendAsync($"{Create}&project_id=atlas", admin), "key");
         Assert.Equal(["atlas"], Texts(await SendAsync("GET stats/projects", key), "projects", "project_id"));
         // A client key without a project is rejected, like a token without a project claim.
-        (await SendAsync("GET stats/projects", await _ingest.KeyAsync("client", _tenant))).IsProblem(
+        (await SendAsync("GET stats/projects", await _ingest.KeyAsync("client", _tenant))).AssertProblem(
             403,
             "outside_of_key"
         );
@@ -198,7 +198,7 @@ public sealed class InvitationTests : IAsyncLifetime
             await _ingest.KeyAsync("reader,keys", _tenant)
         );
         var (id, secret) = await InviteAsync("anna");
-        bool HidesPay(Answer created) => Service<KnownKeys>().Find(Text(created, "key"))!.Caller.HidesPay;
+        bool HidesPay(TestResponse created) => Service<KnownKeys>().Find(Text(created, "key"))!.Caller.HidesPay;
 
         Assert.False(HidesPay(await RedeemAsync(secret)));
         Assert.False(HidesPay(await SendAsync(Create, admin)));
@@ -232,7 +232,7 @@ public sealed class InvitationTests : IAsyncLifetime
     [InlineData("redemption", """{"secret":null}""", 400, "malformed_json")]
     public async Task An_invalid_invitation_is_rejected(string path, string? body, int status, string code)
     {
-        (await SendAsync($"POST access/{path}", _lead, body)).IsProblem(status, code);
+        (await SendAsync($"POST access/{path}", _lead, body)).AssertProblem(status, code);
         Assert.Empty(await ListAsync("id"));
     }
 
@@ -245,7 +245,7 @@ public sealed class InvitationTests : IAsyncLifetime
             SELECT $1 || n, '', '', 'client', $1, '', '2020-01-01', '2999-01-01' FROM generate_series(1, 5000) AS n
             """
         );
-        (await SendAsync("POST access/annotators?user_id=anna", _lead)).IsProblem(409, "too_many_grants");
+        (await SendAsync("POST access/annotators?user_id=anna", _lead)).AssertProblem(409, "too_many_grants");
     }
 
     async Task<(string Id, string Secret)> InviteAsync(string user)
@@ -255,13 +255,13 @@ public sealed class InvitationTests : IAsyncLifetime
         return (response.Json.GetProperty("grant").GetProperty("id").GetString()!, Text(response, "secret"));
     }
 
-    Task<Answer> RedeemAsync(string secret) =>
+    Task<TestResponse> RedeemAsync(string secret) =>
         SendAsync("POST access/redemption", null, $$"""{"secret":"{{secret}}"}""");
 
     async Task<IEnumerable<string?>> ListAsync(string field, string query = "") =>
         Texts(await SendAsync($"GET access{query}", _lead), "grants", field);
 
-    Task<Answer> SendAsync(string request, string? key, string? body = null) =>
+    Task<TestResponse> SendAsync(string request, string? key, string? body = null) =>
         _ingest.SendAsync(
             request.Split(' ')[0],
             $"/api/v1/{request.Split(' ')[1]}",
@@ -274,8 +274,8 @@ public sealed class InvitationTests : IAsyncLifetime
     T Service<T>()
         where T : notnull => _ingest.Services.GetRequiredService<T>();
 
-    static string Text(Answer response, string field) => response.Json.GetProperty(field).GetString()!;
+    static string Text(TestResponse response, string field) => response.Json.GetProperty(field).GetString()!;
 
-    static IEnumerable<string?> Texts(Answer response, string list, string field) =>
+    static IEnumerable<string?> Texts(TestResponse response, string list, string field) =>
         response.Json.GetProperty(list).EnumerateArray().Select(item => item.GetProperty(field).GetString());
 }

@@ -32,9 +32,9 @@ public sealed class KeyTests
         );
 
         Assert.Equal(200, (await ingest.SendAsync("DELETE", $"{Keys}/{id}", admin)).Status);
-        (await ingest.GetAsync(Users, key)).IsProblem(401, "wrong_key");
+        (await ingest.GetAsync(Users, key)).AssertProblem(401, "wrong_key");
         Assert.Equal(200, (await ingest.GetAsync(Users, next)).Status);
-        (await ingest.SendAsync("DELETE", $"{Keys}/{id}", admin)).IsProblem(404, "no_such_key");
+        (await ingest.SendAsync("DELETE", $"{Keys}/{id}", admin)).AssertProblem(404, "no_such_key");
 
         var expired = NewKeyText.IdOf(await ingest.KeyAsync("reader", expiresAt: DateTime.UtcNow.AddDays(-1)));
         var states = (await ingest.GetAsync(Keys, admin))
@@ -73,8 +73,11 @@ public sealed class KeyTests
         var (producer, admin) = (await ingest.KeyAsync("producer"), await ingest.KeyAsync("admin"));
         // A browser beacon sends its key this way.
         Assert.Equal(400, (await ingest.SendAsync("POST", $"{Batch}?api_key={producer}", null, Body("{"))).Status);
-        (await ingest.SendAsync("POST", $"{Batch}?api_key={admin}", null, Body("{"))).IsProblem(401, "key_in_query");
-        (await ingest.GetAsync($"{Users}?api_key={producer}", null)).IsProblem(403, "scope_missing");
+        (await ingest.SendAsync("POST", $"{Batch}?api_key={admin}", null, Body("{"))).AssertProblem(
+            401,
+            "key_in_query"
+        );
+        (await ingest.GetAsync($"{Users}?api_key={producer}", null)).AssertProblem(403, "scope_missing");
     }
 
     [Fact]
@@ -83,16 +86,22 @@ public sealed class KeyTests
         var ingest = await GuardedIngest.GetAsync();
         var acmeAdmin = await ingest.KeyAsync("admin", tenant: "acme");
         var onlyKeys = await ingest.KeyAsync("keys");
-        (await ingest.SendAsync("POST", $"{Keys}?name=n&role=reader&tenant=*", acmeAdmin)).IsProblem(403, "more_than_own");
-        (await ingest.SendAsync("POST", $"{Keys}?name=n&role=reader&tenant=b", acmeAdmin)).IsProblem(403, "more_than_own");
-        (await ingest.SendAsync("POST", $"{Keys}?name=n&role=admin", onlyKeys)).IsProblem(403, "more_than_own");
+        (await ingest.SendAsync("POST", $"{Keys}?name=n&role=reader&tenant=*", acmeAdmin)).AssertProblem(
+            403,
+            "more_than_own"
+        );
+        (await ingest.SendAsync("POST", $"{Keys}?name=n&role=reader&tenant=b", acmeAdmin)).AssertProblem(
+            403,
+            "more_than_own"
+        );
+        (await ingest.SendAsync("POST", $"{Keys}?name=n&role=admin", onlyKeys)).AssertProblem(403, "more_than_own");
         var own = await ingest.SendAsync("POST", $"{Keys}?name=n&role=reader", acmeAdmin);
         Assert.Equal("acme", own.Json.GetProperty("tenant").GetString());
         var foreign = (await ingest.KeyAsync("reader", tenant: "b")).Substring(4, 12);
-        (await ingest.SendAsync("DELETE", $"{Keys}/{foreign}", acmeAdmin)).IsProblem(404, "no_such_key");
+        (await ingest.SendAsync("DELETE", $"{Keys}/{foreign}", acmeAdmin)).AssertProblem(404, "no_such_key");
         Assert.DoesNotContain(foreign, (await ingest.GetAsync(Keys, acmeAdmin)).Text, StringComparison.Ordinal);
-        (await ingest.SendAsync("POST", $"{Keys}?name=n&role=king", acmeAdmin)).IsProblem(400, "invalid_parameter");
-        (await ingest.SendAsync("POST", $"{Keys}?name=n&role=producer&user_id=anna", acmeAdmin)).IsProblem(
+        (await ingest.SendAsync("POST", $"{Keys}?name=n&role=king", acmeAdmin)).AssertProblem(400, "invalid_parameter");
+        (await ingest.SendAsync("POST", $"{Keys}?name=n&role=producer&user_id=anna", acmeAdmin)).AssertProblem(
             400,
             "invalid_parameter"
         );
@@ -159,14 +168,14 @@ public sealed class KeyTests
                 ("signed with the public key as a secret", Tokens.Make(algorithm: "HS256"), 401),
                 ("another audience", Tokens.Make(audience: "wiki"), 401),
                 ("another issuer", Tokens.Make(issuer: "https://other.example"), 401),
-                ("an unknown key", Tokens.Make(keyId: "two", by: foreign), 401),
-                ("another key of this name", Tokens.Make(by: foreign), 401),
+                ("an unknown key", Tokens.Make(keyId: "two", signingKey: foreign), 401),
+                ("another key of this name", Tokens.Make(signingKey: foreign), 401),
                 ("expired", Tokens.Make(seconds: -120), 401),
                 ("no token", "x.y.z", 401),
             }
         )
             Assert.Equal((name, status), (name, (await ingest.GetAsync(Users, token)).Status));
-        (await ingest.GetAsync(Users, Tokens.Make(algorithm: "none"))).IsProblem(401, "wrong_token");
+        (await ingest.GetAsync(Users, Tokens.Make(algorithm: "none"))).AssertProblem(401, "wrong_token");
     }
 
     [Fact]

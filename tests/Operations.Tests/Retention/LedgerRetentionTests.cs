@@ -22,7 +22,7 @@ public sealed class LedgerRetentionTests
     public async Task Old_ids_are_removed_and_those_within_the_window_still_detect_duplicates()
     {
         await using var store = await Store.MigratedAsync();
-        var writer = await store.OwnerAsync();
+        var writer = await store.AcquireWriterAsync();
         await writer.WriteAsync(
             Batch(0, 10, Enumerable.Range(0, 10).Select(i => Row(i, Id(i), loggedAtUs: Monday + (i * DayUs)))),
             Cancellation
@@ -81,7 +81,7 @@ public sealed class LedgerRetentionTests
     public async Task Ids_of_open_dead_letters_are_kept_whatever_their_source_and_removed_once_closed()
     {
         await using var store = await Store.MigratedAsync();
-        var writer = await store.OwnerAsync();
+        var writer = await store.AcquireWriterAsync();
         var header = new IngestHeader(1, "default", "batch", 7, null, null, null).Encode();
         var value = """{"data":{}}"""u8.ToArray();
         Guid[] kept = [Id(0), EventIdentity.FromBatch("batch", 7, value), EventIdentity.FromLog("topic-id", 0, 102)];
@@ -128,12 +128,12 @@ public sealed class LedgerRetentionTests
     public async Task Partition_positions_have_the_time_of_the_newest_retained_row()
     {
         await using var store = await Store.MigratedAsync();
-        var writer = await store.OwnerAsync();
+        var writer = await store.AcquireWriterAsync();
         await writer.WriteAsync(
             Batch(0, 3, Row(0), Row(1, loggedAtUs: Monday + DayUs), Row(2, Id(0), loggedAtUs: Monday + (2 * DayUs))),
             Cancellation
         );
-        await store.OwnerAsync(1);
+        await store.AcquireWriterAsync(1);
         await using var session = await store.Sessions.OpenConnectionAsync(Cancellation);
         Assert.Equal(
             [
@@ -152,7 +152,7 @@ public sealed class LedgerRetentionTests
     {
         await using var store = await Store.MigratedAsync();
         var writers = new Writers(store);
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         var seeds = (random.Next(), random.Next());
         using var stopRetention = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
         var (dropped, trimmed) = (0, 0L);
@@ -180,7 +180,7 @@ public sealed class LedgerRetentionTests
         );
         await stopRetention.CancelAsync();
         await retention;
-        Seeds.Say($"{dropped} weeks dropped, {trimmed} ids trimmed, {stored.Sum(s => s.Fenced)} reacquisitions");
+        CurrentTest.Log($"{dropped} weeks dropped, {trimmed} ids trimmed, {stored.Sum(s => s.Fenced)} reacquisitions");
         Assert.True(dropped > 3 && trimmed > 0 && stored.Sum(s => s.Fenced) > 0);
         Assert.Equal(0, await store.CountAsync("pipeline.conservation WHERE difference <> 0"));
         var outcomes = await store.Database.OutcomesAsync();
@@ -216,7 +216,7 @@ public sealed class LedgerRetentionTests
         /// </summary>
         public async Task<(long Stored, int Fenced)> WriteAsync(int partition, Random own)
         {
-            var writer = await store.OwnerAsync(partition);
+            var writer = await store.AcquireWriterAsync(partition);
             var (n, fenced) = (0L, 0);
             var seen = new HashSet<int>();
             for (var round = 0; round < BatchesEach; round++)
@@ -255,7 +255,11 @@ public sealed class LedgerRetentionTests
                     catch (FencedException)
                     {
                         fenced++;
-                        await writer.AcquireAsync(Store.Log(partition), new PartitionExtent(0, 1_000_000), Cancellation);
+                        await writer.AcquireAsync(
+                            Store.PartitionOf(partition),
+                            new PartitionExtent(0, 1_000_000),
+                            Cancellation
+                        );
                     }
                 }
             }

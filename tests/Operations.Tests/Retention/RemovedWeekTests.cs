@@ -38,9 +38,15 @@ public sealed class RemovedWeekTests
         await using var session = await store.Sessions.OpenConnectionAsync(Cancellation);
         var rewrittenFrom = await new PointRewriteSession(session).RowsFromAsync(Cancellation);
         Assert.Equal(new DateTime(2024, 1, 16, 1, 0, 0, DateTimeKind.Utc), rewrittenFrom);
-        Assert.Equal([new RemovedWeek("2024-01-08", IsRecent: true)], await RemovedWeeks.ListAsync(session, Cancellation));
+        Assert.Equal(
+            [new RemovedWeek("2024-01-08", IsRecent: true)],
+            await RemovedWeeks.ListAsync(session, Cancellation)
+        );
         await store.ExecuteAsync("UPDATE rev_1.weeks SET removed_at = removed_at - interval '8 days'");
-        Assert.Equal([new RemovedWeek("2024-01-08", IsRecent: false)], await RemovedWeeks.ListAsync(session, Cancellation));
+        Assert.Equal(
+            [new RemovedWeek("2024-01-08", IsRecent: false)],
+            await RemovedWeeks.ListAsync(session, Cancellation)
+        );
     }
 
     [Fact]
@@ -68,7 +74,7 @@ public sealed class RemovedWeekTests
     public async Task Removal_is_also_detected_for_weeks_that_earlier_releases_created()
     {
         await using var store = await ThreeWeeksAsync();
-        await store.RevisionBeforeAsync("rev_2", "0067");
+        await store.CreateRevisionBeforeAsync("rev_2", "0067");
         await store.ExecuteAsync(
             """
             BEGIN; SET LOCAL search_path = rev_2; SELECT ensure_week(logged_at) FROM rev_1.events;
@@ -88,7 +94,7 @@ public sealed class RemovedWeekTests
     {
         var store = await Store.MigratedAsync();
         var rows = Enumerable.Range(0, 6).Select(i => Row(i, loggedAtUs: Monday + (i / 2 * WeekUs)));
-        await (await store.OwnerAsync()).WriteAsync(Batch(0, 6, rows), Cancellation);
+        await (await store.AcquireWriterAsync()).WriteAsync(Batch(0, 6, rows), Cancellation);
         return store;
     }
 }

@@ -33,7 +33,7 @@ public sealed class TombstoneRetentionTests
         Assert.Equal(0, await MergeAsync(store));
         Assert.Equal([firstFive[3], firstFive[4], sixth], await VersionsAsync(store));
         // A new session still drops every event that any of the six covered.
-        var writer = await store.OwnerAsync();
+        var writer = await store.AcquireWriterAsync();
         Assert.Equal(
             new BatchOutcome(1, 0, 0, 2, 0),
             await writer.WriteAsync(Batch(0, 3, Row(0, user: "u"), Row(1, user: "v"), Row(2, user: "w")), Cancellation)

@@ -31,9 +31,9 @@ public sealed class TopicRetentionReaderTests
         await CreateAsync(admin, prefix + "century", ("retention.ms", "9000000000000000000"));
         try
         {
-            var read = (await WaitForTopicsAsync(() => ReadAsync(admin, "month", "ever", "compacted", "century"))).ToDictionary(
-                t => t.Topic[prefix.Length..]
-            );
+            var read = (
+                await WaitForTopicsAsync(() => ReadAsync(admin, "month", "ever", "compacted", "century"))
+            ).ToDictionary(t => t.Topic[prefix.Length..]);
             Assert.Equal(
                 new TopicRetention(prefix + "month", TimeSpan.FromDays(30), TimeSpan.FromHours(1), true),
                 read["month"]
@@ -68,7 +68,9 @@ public sealed class TopicRetentionReaderTests
     }
 
     /// <summary>A new topic exists before every broker knows it.</summary>
-    static async Task<IReadOnlyList<TopicRetention>> WaitForTopicsAsync(Func<Task<IReadOnlyList<TopicRetention>>> read) =>
+    static async Task<IReadOnlyList<TopicRetention>> WaitForTopicsAsync(
+        Func<Task<IReadOnlyList<TopicRetention>>> read
+    ) =>
         (
             await Until.TrueAsync(
                 "the topics are known",
@@ -105,7 +107,7 @@ public sealed class TopicRetentionReaderTests
         };
         await using var process = new HostProcess("Processors", settings);
         // The topic has the broker's default retention of seven days.
-        Assert.Equal(1, await process.ExitAsync(TimeSpan.FromSeconds(90)));
+        Assert.Equal(1, await process.WaitForExitAsync(TimeSpan.FromSeconds(90)));
         Assert.NotNull(process.Find($"Ledger is 10 days, but topic {topic.Name} keeps records for 7 days"));
     }
 

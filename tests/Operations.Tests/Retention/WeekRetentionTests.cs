@@ -22,7 +22,7 @@ public sealed class WeekRetentionTests
     public async Task Expired_weeks_are_dropped_and_totals_and_ids_and_conservation_are_kept()
     {
         await using var store = await Store.MigratedAsync();
-        var writer = await store.OwnerAsync();
+        var writer = await store.AcquireWriterAsync();
         await writer.WriteAsync(
             Batch(
                 0,
@@ -63,14 +63,14 @@ public sealed class WeekRetentionTests
     public async Task An_event_of_a_dropped_week_is_stored_once_and_the_next_pass_drops_it()
     {
         await using var store = await Store.MigratedAsync();
-        var writer = await store.OwnerAsync();
+        var writer = await store.AcquireWriterAsync();
         await writer.WriteAsync(Batch(0, 1, Row(0)), Cancellation);
         Assert.Single(await DropAsync(store, At(Monday + WeekUs)));
         // This session still assumes that the week exists.
         var late = Batch(1, 3, Row(1), Row(2));
         await Assert.ThrowsAsync<FencedException>(() => writer.WriteAsync(late, Cancellation));
         Assert.Equal(1, await store.Database.ValueAsync<long>("SELECT next_offset FROM rev_1.offsets"));
-        await writer.AcquireAsync(Store.Log(), new PartitionExtent(0, 1_000_000), Cancellation);
+        await writer.AcquireAsync(Store.PartitionOf(), new PartitionExtent(0, 1_000_000), Cancellation);
         Assert.Equal(new BatchOutcome(2, 0, 0, 0, 0), await writer.WriteAsync(late, Cancellation));
         Assert.Equal(2, await store.CountAsync("pipeline.events"));
         Assert.Single(await DropAsync(store, At(Monday + WeekUs)));
@@ -86,7 +86,7 @@ public sealed class WeekRetentionTests
     public async Task A_slow_reader_blocks_the_drop_but_delays_writers_only_briefly()
     {
         await using var store = await Store.MigratedAsync();
-        var writer = await store.OwnerAsync();
+        var writer = await store.AcquireWriterAsync();
         await writer.WriteAsync(Batch(0, 1, Row(0)), Cancellation);
         await using (var reader = await store.Sessions.OpenConnectionAsync(Cancellation))
         {
@@ -109,7 +109,7 @@ public sealed class WeekRetentionTests
     public async Task A_week_is_kept_during_a_point_rewrite_unless_no_processor_has_InfluxDB()
     {
         await using var store = await Store.MigratedAsync();
-        await (await store.OwnerAsync()).WriteAsync(Batch(0, 1, Row(0)), Cancellation);
+        await (await store.AcquireWriterAsync()).WriteAsync(Batch(0, 1, Row(0)), Cancellation);
         await store.ExecuteAsync(
             "INSERT INTO control.point_rewrites (revision) VALUES ('rev_1'); INSERT INTO control.erasing_stores (store) VALUES ('influxdb')"
         );

@@ -25,7 +25,7 @@ public sealed class TailReaderTests
     public async Task Each_record_appears_once_and_in_order_despite_new_partitions_gaps_and_wrong_clocks()
     {
         await using var store = await Store.MigratedAsync();
-        var (random, reader) = (Seeds.Next(), new TailReader(store.Pool));
+        var (random, reader) = (CurrentTest.NewRandom(), new TailReader(store.Pool));
         var page = await ReadAsync(reader, All);
         List<(int Partition, long Offset)> expected = [],
             seen = [];
@@ -42,7 +42,7 @@ public sealed class TailReaderTests
                 if (tenant == "default")
                     expected.Add((partition, offset));
             }
-            await (await store.OwnerAsync(partition)).WriteAsync(batch, Cancellation);
+            await (await store.AcquireWriterAsync(partition)).WriteAsync(batch, Cancellation);
             await PollAsync();
         }
         while (page.More)
@@ -64,8 +64,8 @@ public sealed class TailReaderTests
         await using var store = await Store.MigratedAsync();
         var reader = new TailReader(store.Pool) { OffsetsMax = 4 };
         var start = await ReadAsync(reader, All);
-        await (await store.OwnerAsync()).WriteAsync(Batch(0, 1, Row(0, Id(99))), Cancellation);
-        await (await store.OwnerAsync(1)).WriteAsync(
+        await (await store.AcquireWriterAsync()).WriteAsync(Batch(0, 1, Row(0, Id(99))), Cancellation);
+        await (await store.AcquireWriterAsync(1)).WriteAsync(
             Batch(0, 10, Enumerable.Range(0, 10).Select(i => Row(i, user: $"u{i}"))),
             Cancellation
         );
@@ -89,7 +89,7 @@ public sealed class TailReaderTests
         await using var store = await Store.MigratedAsync();
         var batch = Batch(0, 2);
         batch.DeadLetters.AddRange([DeadLetter(0), DeadLetter(1, FaultReason.InvalidHeader)]);
-        await (await store.OwnerAsync()).WriteAsync(batch, Cancellation);
+        await (await store.AcquireWriterAsync()).WriteAsync(batch, Cancellation);
         await store.ExecuteAsync("UPDATE rev_1.dead_letters SET sealed_by = 'lost'");
         var reader = new TailReader(store.Pool);
         Assert.Equal(2, (await ReadAsync(reader, All)).Entries.Count);
@@ -108,7 +108,7 @@ public sealed class TailReaderTests
             """;
         string[] insertions = ["", "x", "\"", "[", "{", "\\", "\\ud800", "1", ","];
         await using var store = await Store.MigratedAsync();
-        var (random, batch) = (Seeds.Next(), Batch(0, 500));
+        var (random, batch) = (CurrentTest.NewRandom(), Batch(0, 500));
         for (var offset = 0; offset < batch.NextOffset; offset++)
         {
             var at = random.Next(Label.Length);
@@ -125,7 +125,7 @@ public sealed class TailReaderTests
                 }
             );
         }
-        await (await store.OwnerAsync()).WriteAsync(batch, Cancellation);
+        await (await store.AcquireWriterAsync()).WriteAsync(batch, Cancellation);
         var page = await ReadAsync(new TailReader(store.Pool), All);
         Assert.Equal(500, page.Entries.Count);
         Assert.DoesNotContain("SECRET", JsonSerializer.Serialize(page, ApiJson.Options), StringComparison.Ordinal);
@@ -137,7 +137,7 @@ public sealed class TailReaderTests
         await using var store = await Store.MigratedAsync();
         var batch = Batch(0, 601, Row(0, user: "only"));
         batch.DeadLetters.AddRange(Enumerable.Range(1, 600).Select(offset => DeadLetter(offset)));
-        await (await store.OwnerAsync()).WriteAsync(batch, Cancellation);
+        await (await store.AcquireWriterAsync()).WriteAsync(batch, Cancellation);
 
         var page = await ReadAsync(new TailReader(store.Pool), All with { UserIds = ["only"] });
 

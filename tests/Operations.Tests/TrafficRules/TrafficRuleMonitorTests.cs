@@ -22,7 +22,7 @@ public sealed class TrafficRuleMonitorTests
             INSERT INTO control.switches (kind, tenant, made_by, expires_at) VALUES ('drop', 'acme', 'ann', now() + interval '2 hours')
             """
         );
-        var (relay, uri) = Relay.Before(store.Database.Uri);
+        var (relay, uri) = TcpProxy.InFrontOf(store.Database.Uri);
         await using var _ = relay;
         await using var database = NpgsqlDataSource.Create(
             new PostgresOptions { ConnectionString = uri }.Build("pipeline-under-test")
@@ -37,7 +37,7 @@ public sealed class TrafficRuleMonitorTests
         );
         await monitor.StartAsync(Cancellation);
         await monitor.WaitUntilLoadedAsync(Cancellation);
-        relay.Hold();
+        relay.Pause();
 
         clock.Advance(TimeSpan.FromMinutes(9));
         Assert.Equal((true, 1), Active());
@@ -45,7 +45,7 @@ public sealed class TrafficRuleMonitorTests
         Assert.Equal((false, 1), Active());
         clock.Advance(TimeSpan.FromHours(2));
         Assert.Equal((false, 0), Active());
-        relay.Release();
+        relay.Resume();
         await monitor.StopAsync(Cancellation);
 
         (bool IsPaused, int Events) Active() =>

@@ -43,13 +43,15 @@ public sealed class TrafficRuleStoreTests
     public async Task A_replay_reads_the_applied_offsets_within_its_range()
     {
         await using var store = await Store.MigratedAsync();
-        await store.OwnerAsync();
+        await store.AcquireWriterAsync();
         var rule = await new TrafficRuleStore(store.Pool).AddAsync(
             new(TrafficRuleKind.Drop, "ben", TimeSpan.FromHours(1)),
             Cancellation
         );
         await store.ExecuteAsync("INSERT INTO rev_1.switched SELECT log_id, $1, 2, 9, 7 FROM rev_1.offsets", rule!.Id);
-        var range = Assert.Single(await new TrafficRuleReader(store.Pool).ReadRangesAsync(Store.Log(), 0, 5, Cancellation));
+        var range = Assert.Single(
+            await new TrafficRuleReader(store.Pool).ReadRangesAsync(Store.PartitionOf(), 0, 5, Cancellation)
+        );
         Assert.Equal((rule.Id, 2, 5), (range.Rule.Id, range.From, range.To));
     }
 }

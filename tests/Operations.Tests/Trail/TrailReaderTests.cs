@@ -15,10 +15,12 @@ public sealed class TrailReaderTests
         await using var store = await Store.MigratedAsync();
         var batch = Batch(0, 3, Row(0));
         batch.DeadLetters.Add(DeadLetter(1));
-        await (await store.OwnerAsync()).WriteAsync(batch, Cancellation);
+        await (await store.AcquireWriterAsync()).WriteAsync(batch, Cancellation);
         var reader = new TrailReader(store.Pool);
         var trails = await Task.WhenAll(
-            Enumerable.Range(0, 4).Select(offset => reader.FindAsync(Store.Log().Topic, 0, offset, Cancellation))
+            Enumerable
+                .Range(0, 4)
+                .Select(offset => reader.FindAsync(Store.PartitionOf().Topic, 0, offset, Cancellation))
         );
         Assert.Equal(["stored", "dead_letter", "passed", "in_flight"], trails.Select(t => t.State));
         Assert.Equal(1, Assert.Single(trails[1].DeadLetters).Offset);
@@ -35,7 +37,7 @@ public sealed class TrailReaderTests
     {
         await using var store = await Store.MigratedAsync();
         var header = new IngestHeader(1_700_000_000_000, "default", "b", 3, sentAtMs, null, null).Encode();
-        await (await store.OwnerAsync()).WriteAsync(Batch(0, 1, Row(0)), Cancellation);
+        await (await store.AcquireWriterAsync()).WriteAsync(Batch(0, 1, Row(0)), Cancellation);
         await store.ExecuteAsync($@"UPDATE rev_1.events SET header = '\x{Convert.ToHexString(header)}'");
         var trail = await new TrailReader(store.Pool).FindAsync("default", Id(0), Cancellation);
         Assert.Equal("stored", trail.State);

@@ -28,7 +28,7 @@ public sealed class UserTrailReaderTests
             Row(4, occurredAtUs: midnightUs + MinuteUs, project: "q"),
             Row(5, occurredAtUs: midnightUs, user: "other")
         );
-        await (await store.OwnerAsync()).WriteAsync(batch, Cancellation);
+        await (await store.AcquireWriterAsync()).WriteAsync(batch, Cancellation);
         await store.ExecuteAsync(
             "INSERT INTO control.names (tenant, kind, id, name) "
                 + "VALUES ('default', 'project', 'p', 'Streets'), ('other', 'project', 'q', 'Hidden')"

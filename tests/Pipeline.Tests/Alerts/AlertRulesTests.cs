@@ -44,7 +44,10 @@ public sealed partial class AlertRulesTests
 
     [Theory]
     [MemberData(nameof(Alerts))]
-    public void Each_alert_links_to_a_runbook_section_that_says_who_is_notified_and_what_to_do(string name, string severity)
+    public void Each_alert_links_to_a_runbook_section_that_says_who_is_notified_and_what_to_do(
+        string name,
+        string severity
+    )
     {
         Assert.Contains($"runbook_url: docs/alerts.md#{name.ToLowerInvariant()}\n", Rules, StringComparison.Ordinal);
         var section = File.ReadAllText(PathOf("docs/alerts.md"))
@@ -84,7 +87,7 @@ public sealed partial class AlertRulesTests
         foreach (var path in (string[])["events/batch", "sources/table"])
             using (await PipelineUnderTest.Http.PostAsync(new Uri(ingest.Url, $"api/v1/{path}"), new StringContent("")))
             { }
-        var samples = Exposition
+        var samples = PrometheusMetrics
             .Read(await PipelineUnderTest.Http.GetStringAsync(new Uri(ingest.Url, "metrics")))
             .Samples;
         var requests = samples

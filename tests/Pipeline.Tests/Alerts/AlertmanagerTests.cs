@@ -27,7 +27,9 @@ public sealed class AlertmanagerTests
 
         await Until.TrueAsync("the webhook is notified", Within, () => receiver.Has("/webhook", "\"IngestDown\""));
         await Until.TrueAsync("Slack is notified", Within, () => receiver.Has("/slack", "IngestDown (page)"));
-        await Until.TrueAsync("the heartbeat service is notified", Within, () => receiver.Has("/heartbeat", "\"Heartbeat\""));
+        await Until.TrueAsync("the heartbeat service is notified", Within, () =>
+            receiver.Has("/heartbeat", "\"Heartbeat\"")
+        );
         Assert.False(receiver.Has("/webhook", "\"Heartbeat\""));
         Assert.True(receiver.Has("/slack", "docs/alerts.md in the Pipeline repository"));
     }
@@ -46,7 +48,9 @@ public sealed class AlertmanagerTests
         Assert.Contains($"\nChart: {Chart}ada\n", (await ReadSlackTextAsync(receiver, "hourly")).GetString());
         if (isSent)
         {
-            await Until.TrueAsync("the DeadLetters alert is sent", Within, () => receiver.Has("/webhook", "\"DeadLetters\""));
+            await Until.TrueAsync("the DeadLetters alert is sent", Within, () =>
+                receiver.Has("/webhook", "\"DeadLetters\"")
+            );
             await Until.TrueAsync("the NoEvents alert is sent", Within, () => receiver.Has("/webhook", "\"NoEvents\""));
             await ReadSlackTextAsync(receiver, "daily");
             return;
@@ -180,7 +184,7 @@ public sealed class AlertmanagerTests
             $"--web.listen-address=127.0.0.1:{process.Port}",
             "--cluster.listen-address="
         );
-        await process.AnswersAsync("Alertmanager", () => IsReadyAsync(process));
+        await process.WaitUntilReadyAsync("Alertmanager", () => IsReadyAsync(process));
         return process;
     }
 
@@ -227,7 +231,10 @@ public sealed class AlertmanagerTests
                 runbook_url = "docs/alerts.md",
             },
         };
-        var response = await PipelineUnderTest.Http.PostAsJsonAsync(Url(alertmanager, "api/v2/alerts"), new[] { alert });
+        var response = await PipelineUnderTest.Http.PostAsJsonAsync(
+            Url(alertmanager, "api/v2/alerts"),
+            new[] { alert }
+        );
         response.EnsureSuccessStatusCode();
     }
 

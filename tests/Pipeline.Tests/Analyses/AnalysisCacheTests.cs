@@ -100,7 +100,7 @@ public sealed class AnalysisCacheTests
         Assert.False(recomputed.GetProperty("metadata").GetProperty("cached").GetBoolean());
 
         engines[0].Signal(HostProcess.SigKill);
-        await engines[0].ExitAsync(TimeSpan.FromSeconds(10));
+        await engines[0].WaitForExitAsync(TimeSpan.FromSeconds(10));
         var partial = await CacheAsync(HttpMethod.Delete, api);
         Assert.Equal("False 4 2: ,2", Purged(partial));
         Assert.Equal(

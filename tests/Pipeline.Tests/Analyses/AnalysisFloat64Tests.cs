@@ -27,7 +27,7 @@ public sealed class AnalysisFloat64Tests
             ("Pipeline__Analysis__CacheBytesMax", "0")
         );
         var api = (await pipeline.StartIngestAsync(("Pipeline__Analysis__Engines__0", engine.Url.ToString()))).Url;
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         var values = Enumerable.Range(0, 1_000_000).Select(_ => random.Next(-1_000_000, 1_000_000) / 1000.0).ToArray();
         var expected = (
             await JsonAsync(api, $$$"""{"algorithm":"summary","input":{"values":[{{{Join(values)}}}] } }""")
@@ -45,7 +45,7 @@ public sealed class AnalysisFloat64Tests
                     (api, null, true),
                     (engine.Url, null, false),
                     (engine.Url, null, true),
-                    (await engine.GrpcAsync(), http2Client, false),
+                    (await engine.WaitForGrpcAddressAsync(), http2Client, false),
                     (new Uri("http://localhost"), socketClient, false),
                 ]
         )
@@ -162,7 +162,7 @@ public sealed class AnalysisFloat64Tests
         );
         Assert.SkipWhen(python.GetProperty("status").GetString() == "unavailable", python.ToString());
         // The input is too large for a frame, so it is passed through shared memory.
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         var values = Enumerable
             .Range(0, 20_000)
             .Select(i => (i < 10_000 ? 0 : 100) + random.Next(10))

@@ -22,7 +22,7 @@ public sealed class AnalysisGrpcTests
         var socket = $"/tmp/pipeline-test-{Guid.NewGuid():N}.sock";
         var engine = await pipeline.StartProcessorsAsync(Engine, ("Pipeline__Analysis__GrpcSocket", socket));
         await SkipWithoutAlgorithmsAsync(engine);
-        await CallAsync((await engine.GrpcAsync()).Authority, "older");
+        await CallAsync((await engine.WaitForGrpcAddressAsync()).Authority, "older");
         await CallAsync("unix:" + socket, "older");
         Assert.DoesNotContain("Overriding address", engine.Output, StringComparison.Ordinal);
         Assert.Equal(0, await engine.StopAsync(TimeSpan.FromSeconds(30)));
@@ -42,15 +42,15 @@ public sealed class AnalysisGrpcTests
         await Until.TrueAsync("the engine is ready", TimeSpan.FromSeconds(60), async () =>
             (await PipelineUnderTest.Http.GetAsync(new Uri(engine.Url, "health/ready"))).IsSuccessStatusCode
         );
-        await CallAsync((await engine.GrpcAsync()).Authority, "refusals");
+        await CallAsync((await engine.WaitForGrpcAddressAsync()).Authority, "refusals");
         var small = await pipeline.StartProcessorsAsync(Engine, NoPython, ("Pipeline__Analysis__MaxConcurrent", "1"));
-        await CallAsync((await small.GrpcAsync()).Authority, "busy");
+        await CallAsync((await small.WaitForGrpcAddressAsync()).Authority, "busy");
         var unready = await pipeline.StartProcessorsAsync(
             Engine,
             NoPython,
             ("Pipeline__Kafka__BootstrapServers", "127.0.0.1:1")
         );
-        await CallAsync((await unready.GrpcAsync()).Authority, "unready");
+        await CallAsync((await unready.WaitForGrpcAddressAsync()).Authority, "unready");
     }
 
     [Fact]
@@ -70,7 +70,7 @@ public sealed class AnalysisGrpcTests
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         var engine = await pipeline.StartProcessorsAsync(Engine);
         await SkipWithoutAlgorithmsAsync(engine);
-        var (address, script) = ((await engine.GrpcAsync()).Authority, Path.GetTempFileName());
+        var (address, script) = ((await engine.WaitForGrpcAddressAsync()).Authority, Path.GetTempFileName());
         try
         {
             await File.WriteAllTextAsync(script, example, TestContext.Current.CancellationToken);
@@ -96,7 +96,11 @@ public sealed class AnalysisGrpcTests
             .Single(line => line.StartsWith("curl ", StringComparison.Ordinal) && line.Contains(Address));
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         var engine = await pipeline.StartProcessorsAsync(Engine, NoPython);
-        command = command.Replace(Address, (await engine.GrpcAsync()).Authority, StringComparison.Ordinal);
+        command = command.Replace(
+            Address,
+            (await engine.WaitForGrpcAddressAsync()).Authority,
+            StringComparison.Ordinal
+        );
 
         var (_, output) = await Until.TrueAsync(
             "the health check succeeds",

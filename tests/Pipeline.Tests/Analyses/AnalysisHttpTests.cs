@@ -217,7 +217,7 @@ public sealed class AnalysisHttpTests
         await Task.WhenAll(clients);
 
         engines[1].Signal(HostProcess.SigKill);
-        await engines[1].ExitAsync(TimeSpan.FromSeconds(10));
+        await engines[1].WaitForExitAsync(TimeSpan.FromSeconds(10));
         var (status, problem) = await PostAsync(api, """{"algorithm":"mean","input":{"values":[1]}}""");
         Assert.Equal(
             (HttpStatusCode.ServiceUnavailable, "engine_unavailable"),

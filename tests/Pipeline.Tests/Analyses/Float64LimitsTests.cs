@@ -133,7 +133,7 @@ public sealed class Float64LimitsTests
             i => i >= 0
         );
         engines[readingEngine].Signal(HostProcess.SigKill);
-        await engines[readingEngine].ExitAsync(TimeSpan.FromSeconds(10));
+        await engines[readingEngine].WaitForExitAsync(TimeSpan.FromSeconds(10));
         await interrupted.SendAsync(new byte[300_000]);
         var response = await interrupted.ReadAsync("engine_lost");
         Assert.StartsWith("HTTP/1.1 503", response, StringComparison.Ordinal);

@@ -44,7 +44,7 @@ public sealed class StoredInputTests
             ("Pipeline__Analysis__Python", "off")
         );
         await pipeline.Topic.PublishAsync(RealEvents.Sample(4000).Select(e => new TopicRecord(e.Key, e.Bytes)));
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         var api = (await pipeline.StartIngestAsync(("Pipeline__Analysis__Engines__0", engine.Url.ToString()))).Url;
         var (project, days, from, to) = (
             await pipeline.Database.RowsAsync(
@@ -74,7 +74,7 @@ public sealed class StoredInputTests
         );
         var rows = sum.GetProperty("metadata").GetProperty("rows").EnumerateArray().Select(r => r.GetString()).ToList();
         Assert.Equal(((to - from).TotalDays, $"{from:yyyy-MM-dd'T'HH:mm:ss'Z'}"), (rows.Count, rows[0]));
-        Seeds.Say($"{rows.Count} days, {days} of them with events");
+        CurrentTest.Log($"{rows.Count} days, {days} of them with events");
         await AssertMonthsAsync(api, window, statistics.GetProperty("total_annotations").GetDouble());
         await AssertDurationsAsync(pipeline, api, project, window);
         await AssertFeaturesAsync(pipeline, api, project, window);
@@ -125,7 +125,9 @@ public sealed class StoredInputTests
             "SELECT count(DISTINCT user_id) FROM pipeline.activity WHERE project_id = $1",
             project
         );
-        Seeds.Say($"{users} users: {features.Body.GetRawText()[..Math.Min(300, features.Body.GetRawText().Length)]}");
+        CurrentTest.Log(
+            $"{users} users: {features.Body.GetRawText()[..Math.Min(300, features.Body.GetRawText().Length)]}"
+        );
         if (users >= 2)
         {
             Assert.Equal(
@@ -208,7 +210,7 @@ public sealed class StoredInputTests
         await pipeline.Topic.PublishAsync(
             written.Select(w => new TopicRecord("José"u8.ToArray(), Encoding.UTF8.GetBytes(w)))
         );
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         var api = (await pipeline.StartIngestAsync(("Pipeline__Analysis__Engines__0", engine.Url.ToString()))).Url;
         const string Window = "\"project_id\":\"p\",\"from\":\"2024-03-05T00:00:00Z\",\"to\":\"2024-03-06T00:00:00Z\"";
         var sum = (await AnalyzeAsync(api, "sum", $$"""{"metric":"durations",{{Window}}}""")).Body.GetProperty(
@@ -267,7 +269,7 @@ public sealed class StoredInputTests
             Cancellation
         );
         Assert.Equal(HttpStatusCode.OK, sent.StatusCode);
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
 
         const string Events = """ "project_id":"p","from":"2024-03-04T00:00:00Z","to":"2024-03-07T00:00:00Z" """;
         var mean = (

@@ -24,7 +24,10 @@ public sealed class AbandonedJobTests
     {
         await using var queues = RabbitQueues.Create(consumer: "analysis");
         await using var pipeline = await (await PipelineUnderTest.CreateAsync(1)).WithAnalysisAsync(1);
-        var resultsProcessor = await pipeline.StartProcessorsAsync([.. Settings(queues, "results-postgres"), ShortUnreadTimeout]);
+        var resultsProcessor = await pipeline.StartProcessorsAsync([
+            .. Settings(queues, "results-postgres"),
+            ShortUnreadTimeout,
+        ]);
         var ingest = await StartIngestAsync(pipeline);
         await PostAsync(ingest);
         await WaitForRowAsync(pipeline, "8|0|not_read");
@@ -39,7 +42,10 @@ public sealed class AbandonedJobTests
         );
         Assert.Equal(
             (2, 1),
-            ((await pipeline.Requests.EndsAsync()).Values.Sum(), (await pipeline.Results.EndsAsync()).Values.Sum())
+            (
+                (await pipeline.Requests.EndOffsetsAsync()).Values.Sum(),
+                (await pipeline.Results.EndOffsetsAsync()).Values.Sum()
+            )
         );
         Assert.Equal(0, await DeadLettersAsync(pipeline));
     }
@@ -49,7 +55,10 @@ public sealed class AbandonedJobTests
     {
         await using var queues = RabbitQueues.Create(consumer: "analysis");
         await using var pipeline = await (await PipelineUnderTest.CreateAsync(1)).WithAnalysisAsync(1);
-        var resultsProcessor = await pipeline.StartProcessorsAsync([.. Settings(queues, "results-postgres"), ShortUnreadTimeout]);
+        var resultsProcessor = await pipeline.StartProcessorsAsync([
+            .. Settings(queues, "results-postgres"),
+            ShortUnreadTimeout,
+        ]);
         var ingest = await StartIngestAsync(pipeline);
         await PostAsync(ingest);
         await WaitForRowAsync(pipeline, "8|0|not_read");
@@ -65,10 +74,10 @@ public sealed class AbandonedJobTests
         await PostAsync(ingest);
         await pipeline.StartProcessorsAsync(Settings(queues, "failures,results-postgres"));
         await Until.DoneAsync("the dead letter is stored", () => DeadLettersAsync(pipeline), n => n == 1);
-        await queues.EmptyAsync();
+        await queues.WaitUntilEmptyAsync();
         await pipeline.StartProcessorsAsync(Settings(queues, "analysis"));
         await WaitForRowAsync(pipeline, "7|1|2");
-        Assert.Equal(1, (await pipeline.Results.EndsAsync()).Values.Sum());
+        Assert.Equal(1, (await pipeline.Results.EndOffsetsAsync()).Values.Sum());
         Assert.Equal(
             ["analysis:not_read"],
             await pipeline.Database.RowsAsync("SELECT fingerprint FROM pipeline.dead_letters", r => r.GetString(0))
@@ -90,7 +99,7 @@ public sealed class AbandonedJobTests
             );
             await WaitForRowAsync(pipeline, "4|1");
         }
-        Assert.Equal(1, (await pipeline.Results.EndsAsync()).Values.Sum());
+        Assert.Equal(1, (await pipeline.Results.EndOffsetsAsync()).Values.Sum());
         await pipeline.StartProcessorsAsync(Settings(queues, "results-postgres"));
         await WaitForRowAsync(pipeline, "7|1|2");
     }

@@ -38,20 +38,20 @@ public sealed class JobCrashTests
             ],
             TimeSpan.FromSeconds(20)
         );
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         var kills = 0;
         while (!loading.IsCompleted)
         {
             await Task.Delay(random.Next(500, 2500), Cancellation);
             var which = random.Next(hosts.Length);
             hosts[which].Signal(HostProcess.SigKill);
-            await hosts[which].ExitAsync(TimeSpan.FromSeconds(10));
+            await hosts[which].WaitForExitAsync(TimeSpan.FromSeconds(10));
             hosts[which] = pipeline.LaunchProcessors(settings);
             kills++;
         }
         await loading;
         await EndedAsync(pipeline, count);
-        Seeds.Say($"{kills} kills");
+        CurrentTest.Log($"{kills} kills");
         Assert.Equal(
             ["3|7|400", "7|8|400"],
             (
@@ -74,7 +74,7 @@ public sealed class JobCrashTests
                 "SELECT count(*) FROM control.tasks WHERE states[cardinality(states)] <> state OR (SELECT count(*) FROM unnest(states) s WHERE s >= 7) <> 1"
             )
         );
-        await queues.EmptyAsync();
+        await queues.WaitUntilEmptyAsync();
         Assert.Equal(
             400,
             await pipeline.Database.ValueAsync<long>(
@@ -121,10 +121,10 @@ public sealed class JobCrashTests
         await Until.TrueAsync("the partitions wait", TimeSpan.FromSeconds(30), async () =>
             (await host.PartitionsAsync("analysis")).Any(p => p.State == "waiting")
         );
-        await rabbit.StartAgainAsync();
+        await rabbit.EnsureRunningAsync();
         await loading;
         await EndedAsync(pipeline, count);
-        await queues.EmptyAsync();
+        await queues.WaitUntilEmptyAsync();
         Assert.Equal(
             ["7|800", "8|200"],
             await pipeline.Database.RowsAsync(
@@ -171,7 +171,7 @@ public sealed class JobCrashTests
             },
             n => n == 40
         );
-        Seeds.Say($"{crashes} processes crashed");
+        CurrentTest.Log($"{crashes} processes crashed");
         Assert.InRange(crashes, 2, 8);
         Assert.Equal(
             ["20|8|killed_processor"],
@@ -187,7 +187,7 @@ public sealed class JobCrashTests
                 r => r.GetString(0)
             )
         );
-        await queues.EmptyAsync();
+        await queues.WaitUntilEmptyAsync();
     }
 
     [Fact]
@@ -250,6 +250,6 @@ public sealed class JobCrashTests
                 r => r.GetString(0)
             )
         );
-        await queues.EmptyAsync();
+        await queues.WaitUntilEmptyAsync();
     }
 }

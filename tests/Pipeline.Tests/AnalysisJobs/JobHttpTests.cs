@@ -191,7 +191,7 @@ public sealed class JobHttpTests
                 "SELECT count(*) FROM control.tasks WHERE state = 7 AND states = '{1,2,3,4,7}' AND (result ->> 'value')::int = request_id::int"
             )
         );
-        await queues.EmptyAsync();
+        await queues.WaitUntilEmptyAsync();
     }
 
     [Theory]
@@ -240,7 +240,7 @@ public sealed class JobHttpTests
                 .Body.GetProperty("status")
                 .GetString()
         );
-        await queues.EmptyAsync();
+        await queues.WaitUntilEmptyAsync();
         Assert.Equal(0, await pipeline.Database.ValueAsync<long>("SELECT count(*) FROM pipeline.dead_letters"));
     }
 }

@@ -90,7 +90,7 @@ public sealed class JobTopicTests
                 r => r.GetString(0)
             )
         );
-        await queues.EmptyAsync();
+        await queues.WaitUntilEmptyAsync();
     }
 
     [Fact]
@@ -138,7 +138,7 @@ public sealed class JobTopicTests
             )
         );
         await AssertStrangeIdsAsync(api);
-        await queues.EmptyAsync();
+        await queues.WaitUntilEmptyAsync();
     }
 
     /// <summary>

@@ -67,7 +67,7 @@ public sealed class LongJobTests : IDisposable
         await pipeline.StartProcessorsAsync(WithoutRabbitMq);
 
         await UntilAsync(pipeline, "a-timeout|8|1|timeout", "b-long|7|3|1", "c-later|7|1|2");
-        Assert.Equal(3, (await pipeline.Results.EndsAsync()).Values.Sum());
+        Assert.Equal(3, (await pipeline.Results.EndOffsetsAsync()).Values.Sum());
         Assert.Equal(3, await pipeline.CountAsync("control.tasks, unnest(states) s WHERE s >= 7"));
         Assert.Equal(1, await pipeline.CountAsync("control.dead_letters"));
     }
@@ -89,7 +89,7 @@ public sealed class LongJobTests : IDisposable
 
         await EndedAsync(pipeline, 2);
         Assert.Equal(2, await pipeline.CountAsync("control.tasks WHERE state = 7"));
-        Assert.Equal(2, (await pipeline.Results.EndsAsync()).Values.Sum());
+        Assert.Equal(2, (await pipeline.Results.EndOffsetsAsync()).Values.Sum());
     }
 
     static TopicRecord Gated(string id, int partition, int timeoutMs = 600_000) =>

@@ -24,8 +24,8 @@ public sealed class UnreachableBrokerTests
         await using var queues = RabbitQueues.Create(consumer: "analysis");
         await using var pipeline = await (await PipelineUnderTest.CreateAsync(1)).WithAnalysisAsync(1);
         var broker = TestServers.Kafka.Split(',')[0].Split(':');
-        await using var relay = new Relay(broker[0], int.Parse(broker[1], CultureInfo.InvariantCulture));
-        relay.Hold();
+        await using var relay = new TcpProxy(broker[0], int.Parse(broker[1], CultureInfo.InvariantCulture));
+        relay.Pause();
         await pipeline.StartProcessorsAsync([
             .. queues.Settings,
             ("Pipeline__Processors__Roles", "analysis,results-postgres,failures"),
@@ -50,7 +50,7 @@ public sealed class UnreachableBrokerTests
             Assert.Equal(0, await pipeline.Database.ValueAsync<long>("SELECT count(*) FROM control.tasks"));
         }
 
-        relay.Release();
+        relay.Resume();
         await Until.TrueAsync(
             "the request is accepted",
             Within,
@@ -65,7 +65,7 @@ public sealed class UnreachableBrokerTests
             ("completed", 2),
             (task.GetProperty("status").GetString(), task.GetProperty("result").GetProperty("value").GetInt32())
         );
-        await queues.EmptyAsync();
+        await queues.WaitUntilEmptyAsync();
         Assert.Equal(
             ["a|7|1|1"],
             await pipeline.Database.RowsAsync(

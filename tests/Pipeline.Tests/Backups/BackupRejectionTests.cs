@@ -5,7 +5,7 @@ namespace Pipeline.Pipeline.Tests.Backups;
 
 /// <summary>Backup and restore report wrong arguments and missing or damaged files, and change nothing.</summary>
 [Slow]
-public sealed class BackupRefusalTests
+public sealed class BackupRejectionTests
 {
     [Fact]
     public async Task Restore_rejects_a_bad_backup_a_bad_erasure_list_and_a_database_that_is_not_empty()
@@ -122,6 +122,9 @@ public sealed class BackupRefusalTests
     static async Task AssertRejectedAsync(PipelineUnderTest pipeline, string message, params string[] args)
     {
         var (code, output) = await pipeline.CommandAsync("Cli", args);
-        Assert.True(code == 1 && output.Contains(message, StringComparison.Ordinal), $"{code}, not \"{message}\":\n{output}");
+        Assert.True(
+            code == 1 && output.Contains(message, StringComparison.Ordinal),
+            $"{code}, not \"{message}\":\n{output}"
+        );
     }
 }

@@ -34,7 +34,7 @@ public sealed class BackupTests
         await using var pipeline = await PipelineUnderTest.CreateAsync(Partitions);
         using var folder = new BackupFolder(pipeline);
         var events = RealEvents.Sample(12_000);
-        var records = Load.Records(events, 2, Partitions, Seeds.Next()).ToArray();
+        var records = Load.Records(events, 2, Partitions, CurrentTest.NewRandom()).ToArray();
         var erased = events.GroupBy(e => e.UserId).MaxBy(u => u.Count())!;
         // All events of the erased user are received before the erasure request, most of them after the backup.
         var isLater = records
@@ -48,7 +48,7 @@ public sealed class BackupTests
         var processors = await pipeline.StartProcessorsAsync();
         // The backup has an event of the erased user, and one that only names another erased person as assignee.
         await pipeline.Topic.PublishAsync([.. Spread(erased).Take(1), Assignment, .. first[..1_000]]);
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         var backup = folder.BackUpAsync();
         foreach (var part in first[1_000..].Chunk(30))
         {
@@ -58,7 +58,7 @@ public sealed class BackupTests
         }
         var file = await backup;
         await pipeline.Topic.PublishAsync(LateRecords());
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         foreach (var user in (string[])[erased.Key, Late, Assignee])
             await EraseAsync(pipeline, ingest, user);
         Assert.Equal(0, (await pipeline.CommandAsync("Cli", ["backup", folder.Name, "--erasures"])).ExitCode);
@@ -85,17 +85,17 @@ public sealed class BackupTests
                 Encoding.UTF8.GetBytes(Assignee)
             )
         );
-        var passed = await pipeline.PassedAsync();
+        var passed = await pipeline.CountStoredOffsetsAsync();
         Assert.InRange(passed, 1, first.Length + 2);
-        Seeds.Say($"the backup has {passed} of {first.Length} offsets");
+        CurrentTest.Log($"the backup has {passed} of {first.Length} offsets");
 
         await pipeline.StartProcessorsAsync();
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         await ErasedAsync(pipeline);
         Assert.Contains("\"known\":false", await StatisticsAsync(erased.Key), StringComparison.Ordinal);
         // A client resends the erased user's events.
         await pipeline.Topic.PublishAsync([.. isLater[true], .. Spread(erased)]);
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         Assert.Equal(
             events.Where(e => e.UserId != erased.Key).Select(e => Guid.Parse(e.Id!)).Append(AssignmentId).Order(),
             (await pipeline.Database.RowsAsync("SELECT event_id FROM pipeline.events", r => r.GetGuid(0))).Order()
@@ -107,7 +107,7 @@ public sealed class BackupTests
                 (object)new[] { erased.Key, Late }
             )
         );
-        await pipeline.Watch.AssertAlwaysZeroAsync();
+        await pipeline.Conservation.AssertAlwaysZeroAsync();
     }
 
     /// <summary>
@@ -123,21 +123,21 @@ public sealed class BackupTests
         var events = RealEvents.Sample(2_000);
         await pipeline.Topic.PublishAsync(Spread(events.Take(1_000)));
         var processors = await pipeline.StartProcessorsAsync();
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         var file = await folder.BackUpAsync();
 
         await processors.AbortAsync();
         await folder.LoseDatabaseAsync();
-        await pipeline.Topic.MakeAnewAsync();
+        await pipeline.Topic.RecreateAsync();
         await folder.RestoreAsync(file);
         await pipeline.Topic.PublishAsync(Spread(events.Skip(1_000)));
         processors = await pipeline.StartProcessorsAsync();
-        await processors.StoppedAsync([.. Enumerable.Range(0, Partitions)], "was recreated");
+        await processors.WaitForStoppedPartitionsAsync([.. Enumerable.Range(0, Partitions)], "was recreated");
         Assert.Equal(
             0,
             (await pipeline.CommandAsync("Cli", ["process", "--accept", "new_log", pipeline.Topic.Name])).ExitCode
         );
-        await pipeline.PassedAtLeastAsync(events.Count);
+        await pipeline.WaitForStoredOffsetsAsync(events.Count);
         await new Expected(events, events.Count).AssertStoredAsync(pipeline);
     }
 
@@ -159,7 +159,7 @@ public sealed class BackupTests
             (await pipeline.CommandAsync("Processors", ["--migrate"])).Output,
             StringComparison.Ordinal
         );
-        await pipeline.Watch.AssertAlwaysZeroAsync();
+        await pipeline.Conservation.AssertAlwaysZeroAsync();
     }
 
     static IEnumerable<TopicRecord> Spread(IEnumerable<RawEvent> events) =>

@@ -16,8 +16,8 @@ public sealed class CommandLineTests
             ("Pipeline__Ingest__Operations", "true"),
             ("Pipeline__Analysis__Python", "off")
         );
-        var ingest = Address(await all.LoggedAsync("pipeline ingest: ", TimeSpan.FromMinutes(2)));
-        var processors = Address(await all.LoggedAsync("pipeline process: ", TimeSpan.FromMinutes(2)));
+        var ingest = Address(await all.WaitForLogAsync("pipeline ingest: ", TimeSpan.FromMinutes(2)));
+        var processors = Address(await all.WaitForLogAsync("pipeline process: ", TimeSpan.FromMinutes(2)));
 
         // A CSV file as a spreadsheet program would save it.
         var table = Path.GetTempFileName();
@@ -33,7 +33,7 @@ public sealed class CommandLineTests
 
         // This dead letter contains a terminal escape sequence.
         await pipeline.Topic.PublishAsync([new TopicRecord("k"u8.ToArray(), Encoding.UTF8.GetBytes("{\u001b[31m"))]);
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         Assert.True(await pipeline.Database.ValueAsync<long>("SELECT count(*) FROM pipeline.events") > 0);
         (code, printed) = await RunAsync(ingest, "dlq", "list", "--json");
         var deadLetter = Assert.Single(JsonNode.Parse(printed)!.AsArray())!;
@@ -91,17 +91,25 @@ public sealed class CommandLineTests
                     )
                 )),
         ]);
-        await pipeline.StoredToTheEndAsync();
-        var (code, printed) = await RunAsync(ingest, "dlq", "redrive", "--all", "--patch", "@" + patchFile, "--dry-run");
+        await pipeline.WaitUntilStoredAsync();
+        var (code, printed) = await RunAsync(
+            ingest,
+            "dlq",
+            "redrive",
+            "--all",
+            "--patch",
+            "@" + patchFile,
+            "--dry-run"
+        );
         Assert.Equal(1, code);
         Assert.Equal(["refused", "ready", "ready", "ready"], printed.Trim().Split('\n').Select(l => l.Split('\t')[0]));
         string[] redrive = ["dlq", "redrive", "--reason", "missing_field", "--patch", "@" + patchFile, "--yes"];
         (code, printed) = await RunAsync(ingest, [.. redrive, "--limit", "1", "--json"]);
         Assert.Equal((0, "produced"), (code, (string?)Assert.Single(JsonNode.Parse(printed)!.AsArray())!["outcome"]));
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         (code, printed) = await RunAsync(ingest, [.. redrive, "--rate", "1"]);
         Assert.Equal((0, 2), (code, printed.Trim().Split('\n').Length));
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         Assert.Equal(
             3,
             await pipeline.Database.ValueAsync<long>("SELECT count(*) FROM pipeline.events WHERE user_id = 'eve'")
@@ -111,7 +119,7 @@ public sealed class CommandLineTests
         Assert.Equal(2, (await RunAsync(ingest, "dlq", "discard", "--all")).Code);
         (code, printed) = await RunAsync(ingest, "dlq", "discard", "--reason", "malformed_json", "--yes");
         Assert.Equal((0, $"discarded\t{malformed}\t\n"), (code, printed));
-        Assert.Equal("[]", (await RunAsync(ingest, "dlq", "list", "--json")).Said.Trim());
+        Assert.Equal("[]", (await RunAsync(ingest, "dlq", "list", "--json")).Output.Trim());
     }
 
     [Theory]
@@ -129,10 +137,14 @@ public sealed class CommandLineTests
     [InlineData(0, "compdef _pipeline pipeline", "completion", "zsh")]
     [InlineData(0, "Examples:", "--help")]
     [InlineData(0, "Pipeline:Postgres", "process", "--help")]
-    public async Task A_command_prints_the_expected_message_and_exit_code(int exitCode, string printed, params string[] args)
+    public async Task A_command_prints_the_expected_message_and_exit_code(
+        int exitCode,
+        string printed,
+        params string[] args
+    )
     {
         await using var process = new HostProcess("Cli", [], args);
-        Assert.Equal(exitCode, await process.EndedAsync());
+        Assert.Equal(exitCode, await process.WaitForCompletionAsync());
         Assert.Contains(printed, process.Output, StringComparison.Ordinal);
     }
 
@@ -140,7 +152,7 @@ public sealed class CommandLineTests
     public async Task Shell_completion_suggests_the_subcommands()
     {
         await using var process = new HostProcess("Cli", [], "[suggest:13]", "pipeline dlq ");
-        Assert.Equal(0, await process.EndedAsync());
+        Assert.Equal(0, await process.WaitForCompletionAsync());
         Assert.All((string[])["list", "groups", "show", "redrive", "discard"], w =>
             Assert.Contains(w, process.Output, StringComparison.Ordinal)
         );
@@ -152,10 +164,10 @@ public sealed class CommandLineTests
     static Task<string> MetricsAsync(Uri host) => PipelineUnderTest.Http.GetStringAsync(new Uri(host, "metrics"));
 
     /// <returns>The exit code and the exact standard output.</returns>
-    internal static async Task<(int Code, string Said)> RunAsync(Uri ingest, params string[] args)
+    internal static async Task<(int Code, string Output)> RunAsync(Uri ingest, params string[] args)
     {
         var (exitCode, output, error) = await PipelineCommand.RunAsync(args, ("INGEST_URL", ingest.ToString()));
-        Seeds.Say(error);
+        CurrentTest.Log(error);
         return (exitCode, output);
     }
 }

@@ -17,15 +17,17 @@ public sealed class DoctorCommandTests
     public async Task Doctor_names_the_unavailable_server_and_lag_shows_the_backlog()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
-        var (relay, uri) = Relay.Before(pipeline.Database.Uri);
+        var (relay, uri) = TcpProxy.InFrontOf(pipeline.Database.Uri);
         await using var _ = relay;
         var processors = await pipeline.StartProcessorsAsync(
             ("Pipeline__Postgres__ConnectionString", uri),
-            PipelineUnderTest.UsualConnectTimeout
+            PipelineUnderTest.DefaultConnectTimeout
         );
         var ingest = await pipeline.StartIngestAsync(("Pipeline__Ingest__Operations", "true"));
-        await pipeline.Topic.PublishAsync(Load.Records(Support.Oracle.RealEvents.Sample(100), 1, 1, Seeds.Next()));
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.Topic.PublishAsync(
+            Load.Records(Support.Oracle.RealEvents.Sample(100), 1, 1, CurrentTest.NewRandom())
+        );
+        await pipeline.WaitUntilStoredAsync();
         async Task<(int Code, string Findings)> RunDoctorAsync()
         {
             var (code, stdout) = await CommandLineTests.RunAsync(
@@ -59,14 +61,16 @@ public sealed class DoctorCommandTests
         Assert.Equal(0, code);
         Assert.Contains($"{pipeline.Topic.Name}\tevents\t1\t1\t1\t", table, StringComparison.Ordinal);
 
-        relay.Hold();
-        await pipeline.Topic.PublishAsync(Load.Records(Support.Oracle.RealEvents.Sample(50), 1, 1, Seeds.Next()));
+        relay.Pause();
+        await pipeline.Topic.PublishAsync(
+            Load.Records(Support.Oracle.RealEvents.Sample(50), 1, 1, CurrentTest.NewRandom())
+        );
         await Until.DoneAsync("doctor reports that PostgreSQL is unavailable", RunDoctorAsync, a =>
             a.Code == 1 && a.Findings.Contains("processors: postgres is unavailable", StringComparison.Ordinal)
         );
         await Until.DoneAsync(
             "lag shows the backlog",
-            async () => (await CommandLineTests.RunAsync(ingest.Url, "lag")).Said.Split('\n')[1],
+            async () => (await CommandLineTests.RunAsync(ingest.Url, "lag")).Output.Split('\n')[1],
             line => line == "0\t0\t100\t150\t50"
         );
         await processors.KillAsync();
@@ -87,8 +91,8 @@ public sealed class DoctorCommandTests
             () => CommandLineTests.RunAsync(ingest.Url, "doctor", "--processors-url", $"{processors.Url}"),
             result =>
                 result.Code == 1
-                && Regex.IsMatch(result.Said, "rejects writes: 401 .*Pipeline:Influx:Token")
-                && Regex.IsMatch(result.Said, "cannot query InfluxDB: 401 .*Pipeline:Influx:Token")
+                && Regex.IsMatch(result.Output, "rejects writes: 401 .*Pipeline:Influx:Token")
+                && Regex.IsMatch(result.Output, "cannot query InfluxDB: 401 .*Pipeline:Influx:Token")
         );
     }
 

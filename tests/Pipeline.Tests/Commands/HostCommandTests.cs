@@ -16,7 +16,7 @@ public sealed class HostCommandTests
     public async Task Version_needs_no_settings(string host, string prefix)
     {
         await using var process = new HostProcess(host, [], "--version");
-        Assert.Equal(0, await process.ExitAsync(TimeSpan.FromSeconds(30)));
+        Assert.Equal(0, await process.WaitForExitAsync(TimeSpan.FromSeconds(30)));
         Assert.Matches(prefix + @"\d+\.\d+\.\d+", process.Output);
     }
 
@@ -31,7 +31,7 @@ public sealed class HostCommandTests
     )
     {
         await using var process = new HostProcess(host, [], argument);
-        Assert.Equal(0, await process.ExitAsync(TimeSpan.FromSeconds(30)));
+        Assert.Equal(0, await process.WaitForExitAsync(TimeSpan.FromSeconds(30)));
         string[] own =
             host == "Processors"
                 ? ["--accept new_log|loss TOPIC [PARTITION]", "Pipeline:RabbitMq"]
@@ -64,7 +64,7 @@ public sealed class HostCommandTests
     )
     {
         await using var process = new HostProcess(host, [], arguments);
-        Assert.Equal(2, await process.ExitAsync(TimeSpan.FromSeconds(30)));
+        Assert.Equal(2, await process.WaitForExitAsync(TimeSpan.FromSeconds(30)));
         Assert.Contains(message, process.Output, StringComparison.Ordinal);
         Assert.DoesNotContain("configuration:", process.Output, StringComparison.Ordinal);
     }
@@ -186,7 +186,7 @@ public sealed class HostCommandTests
                 )
             );
             Assert.Equal(200, (int)sent.StatusCode);
-            await pipeline.StoredToTheEndAsync();
+            await pipeline.WaitUntilStoredAsync();
             return (await GetAsync($"api/v1/events/stats/{user}?from=2024-03-05&to=2024-03-06"))
                 .GetProperty("active_time_s")
                 .GetDouble();

@@ -61,7 +61,7 @@ public sealed class KeyCommandTests
             {"event_type":"performance","timestamp":"2026-03-02T10:00:00Z","user_id":"ann","project_id":"streets","data":{"fps":48.5}}]}
             """;
         Assert.Equal(HttpStatusCode.OK, await PostAsync(ingest.Url, "api/v1/events/batch", producer, Event));
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         const string Statistics = "api/v1/events/stats/ann",
             Performance = "api/v1/events/performance/streets?from=2026-03-02T00:00:00Z&to=2026-03-03T00:00:00Z";
         Assert.Contains(
@@ -154,7 +154,7 @@ public sealed class KeyCommandTests
             ],
             "--validate"
         );
-        Assert.Equal(1, await process.EndedAsync());
+        Assert.Equal(1, await process.WaitForCompletionAsync());
         Assert.Contains("TrustHeaders", process.Output, StringComparison.Ordinal);
     }
 

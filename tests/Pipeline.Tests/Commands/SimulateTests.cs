@@ -56,7 +56,7 @@ public sealed class SimulateTests : IDisposable
         var events = await WrittenAsync(Work);
         await SimulateAsync($"{Work} --skew 0.5", $"INGEST_URL={ingest.Url}");
 
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         Assert.Equal(new Outcomes(Stored: events.Count), await pipeline.Database.OutcomesAsync());
         var happened = events.ToDictionary(e => Guid.Parse(e.Id!), e => e.Timestamp);
         var stored = await pipeline.Database.RowsAsync("SELECT event_id, occurred_at FROM rev_1.events", r =>
@@ -76,7 +76,10 @@ public sealed class SimulateTests : IDisposable
         var ingest = await pipeline.StartIngestAsync();
         var events = await WrittenAsync(Work);
         var storageOptions = $"--topic {pipeline.Topic.Name} --postgres {pipeline.Database.Uri}";
-        var printed = await SimulateAsync($"{Work} {storageOptions}", $"INGEST_URL={ingest.Url} KAFKA={TestServers.Kafka}");
+        var printed = await SimulateAsync(
+            $"{Work} {storageOptions}",
+            $"INGEST_URL={ingest.Url} KAFKA={TestServers.Kafka}"
+        );
         Assert.Equal(new Outcomes(Stored: events.Count), await pipeline.Database.OutcomesAsync());
         Assert.Contains(
             $"all events have arrived in PostgreSQL: {events.Count} stored",
@@ -90,8 +93,11 @@ public sealed class SimulateTests : IDisposable
         Assert.Contains("\"known\":true", statistics, StringComparison.Ordinal);
 
         var tool = $"dotnet '{HostBuild.Program("DevTool")}'";
-        var (exitCode, week) = await Bash.RunAsync($"{tool} week --url {ingest.Url} {storageOptions}", TimeSpan.FromSeconds(30));
-        Seeds.Say(week);
+        var (exitCode, week) = await Bash.RunAsync(
+            $"{tool} week --url {ingest.Url} {storageOptions}",
+            TimeSpan.FromSeconds(30)
+        );
+        CurrentTest.Log(week);
         Assert.Equal(0, exitCode);
         Assert.Contains("conservation difference: 0, so no event is missing", week, StringComparison.Ordinal);
         Assert.Contains($"{events.Count} events received: {events.Count} stored", week, StringComparison.Ordinal);
@@ -110,7 +116,7 @@ public sealed class SimulateTests : IDisposable
             $"{environment} ./dev simulate {options}",
             TimeSpan.FromMinutes(2)
         );
-        Seeds.Say(output);
+        CurrentTest.Log(output);
         Assert.True(exitCode == 0, output);
         return output;
     }

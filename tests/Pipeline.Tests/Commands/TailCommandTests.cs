@@ -27,7 +27,7 @@ public sealed class TailCommandTests
     static async Task ProduceAsync(PipelineUnderTest pipeline, params string[] values)
     {
         await pipeline.Topic.PublishAsync(values.Select(v => new TopicRecord(null, Encoding.UTF8.GetBytes(v))));
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
     }
 
     [Fact, Smoke]
@@ -66,7 +66,7 @@ public sealed class TailCommandTests
         Assert.Equal(["name", "a", "text", "duration"], all[2]["data"]!.AsObject().Select(f => f.Key));
         Assert.True((bool)all[2]["data_truncated"]!);
         var text = await RunAsync();
-        Seeds.Say(text);
+        CurrentTest.Log(text);
         Assert.Contains("stored custom 雷达", text, StringComparison.Ordinal);
         Assert.DoesNotMatch("SECRET|[\u001b\u009b\u202e]", text + await RunAsync("--json"));
 
@@ -117,17 +117,17 @@ public sealed class TailCommandTests
         var ingest = await pipeline.StartIngestAsync(OperationsApi, ("ASPNETCORE_URLS", url));
         await using var tail = new HostProcess("Cli", [], "tail", "--url", url);
         await ProduceAsync(pipeline, Event("annotation", Box(1), "first"));
-        await tail.LoggedAsync("user=first", usualTime);
+        await tail.WaitForLogAsync("user=first", usualTime);
 
         await ingest.AbortAsync();
-        await tail.LoggedAsync("retrying", usualTime);
+        await tail.WaitForLogAsync("retrying", usualTime);
         await ProduceAsync(pipeline, Event("annotation", Box(1), "second"));
         var replays = new ReplayCalls(await pipeline.StartIngestAsync(OperationsApi, ("ASPNETCORE_URLS", url)));
         await replays.StartAsync($"name=tail&topic={pipeline.Topic.Name}");
         await replays.CaughtUpAsync("tail");
         await replays.PromoteAsync("tail");
         await ProduceAsync(pipeline, Event("annotation", Box(1), "third"));
-        await tail.LoggedAsync("user=third", usualTime);
+        await tail.WaitForLogAsync("user=third", usualTime);
 
         Assert.Equal(0, await tail.StopAsync(usualTime));
         Assert.Equal(["first", "second", "third"], tail.Output.Split("user=")[1..].Select(rest => rest.Split(' ')[0]));

@@ -22,10 +22,14 @@ public sealed class TenantCommandTests
         {
             var firstOutput = await RunAsync("tenants", "add", tenant);
             Assert.Contains($"user: \"{role}\"", firstOutput, StringComparison.Ordinal);
-            Assert.Contains($"dbName: \"{influx.Of(tenant).Bucket}\"", firstOutput, StringComparison.Ordinal);
-            Assert.Contains(await influx.BucketsAsync(), b => b.Name == influx.Of(tenant).Bucket);
+            Assert.Contains($"dbName: \"{influx.ForTenant(tenant).Bucket}\"", firstOutput, StringComparison.Ordinal);
+            Assert.Contains(await influx.BucketsAsync(), b => b.Name == influx.ForTenant(tenant).Bucket);
             var settings = TestServers.PostgresSettings(new Uri(pipeline.Database.Uri).AbsolutePath.TrimStart('/'));
-            (settings.Username, settings.Password, settings.Pooling) = (role, PrintedSecret(firstOutput, "GRAFANA_PASSWORD"), false);
+            (settings.Username, settings.Password, settings.Pooling) = (
+                role,
+                PrintedSecret(firstOutput, "GRAFANA_PASSWORD"),
+                false
+            );
             await using var tenantDataSource = NpgsqlDataSource.Create(settings);
             Assert.Equal(tenant, await TenantAsync(tenantDataSource));
             if (!influx.IsV1)
@@ -43,7 +47,7 @@ public sealed class TenantCommandTests
             using var list = JsonDocument.Parse(await RunAsync("tenants", "list", "--json"));
             var listed = Assert.Single(list.RootElement.EnumerateArray());
             Assert.Equal(
-                (tenant, role, influx.Of(tenant).Bucket),
+                (tenant, role, influx.ForTenant(tenant).Bucket),
                 (
                     listed.GetProperty("tenant").GetString(),
                     listed.GetProperty("role").GetString(),
@@ -87,8 +91,8 @@ public sealed class TenantCommandTests
     static async Task AssertReadsOnlyOwnBucketAsync(InfluxStore influx, string tenant, string token)
     {
         await influx.WriteAsync("efficiency_events,user_id=d count=1i 1714521600000000000");
-        await influx.Of(tenant).WriteAsync("efficiency_events,user_id=a count=1i 1714521600000000000");
-        Assert.Contains("\"a\"", await QueryAsync(influx.Of(tenant).Bucket), StringComparison.Ordinal);
+        await influx.ForTenant(tenant).WriteAsync("efficiency_events,user_id=a count=1i 1714521600000000000");
+        Assert.Contains("\"a\"", await QueryAsync(influx.ForTenant(tenant).Bucket), StringComparison.Ordinal);
         Assert.DoesNotContain("\"d\"", await QueryAsync(influx.Bucket), StringComparison.Ordinal);
 
         async Task<string> QueryAsync(string bucket)

@@ -37,7 +37,9 @@ public sealed class FormatTests
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1, isEmpty: true);
         await RestoreAsync(pipeline.Database, Repository.Fixture("format-1/postgres.dump"));
-        using var recordedFile = JsonDocument.Parse(await File.ReadAllBytesAsync(Repository.Fixture("format-1/answers.json")));
+        using var recordedFile = JsonDocument.Parse(
+            await File.ReadAllBytesAsync(Repository.Fixture("format-1/answers.json"))
+        );
         var ingest = await pipeline.StartIngestAsync(("Pipeline__Ingest__Operations", "true"));
         await pipeline.StartProcessorsAsync(("Pipeline__Processors__DaysInterval", "00:00:01"));
         await Until.TrueAsync("known objects are recounted", RecountTimeout, async () =>
@@ -65,7 +67,7 @@ public sealed class FormatTests
                     )
                 )
             );
-        await pipeline.Watch.AssertAlwaysZeroAsync();
+        await pipeline.Conservation.AssertAlwaysZeroAsync();
     }
 
     [Theory]
@@ -88,12 +90,12 @@ public sealed class FormatTests
                 && await pipeline.Database.ValueAsync<bool>(
                     "SELECT EXISTS (SELECT FROM pipeline.events WHERE event_type = 4)"
                 ),
-            $"{await StatisticsApiTests.AskAsync(ingest, "stats/events")}".Contains(
+            $"{await StatisticsApiTests.QueryAsync(ingest, "stats/events")}".Contains(
                 "replay_needed",
                 StringComparison.Ordinal
             )
         );
-        await pipeline.Watch.AssertAlwaysZeroAsync();
+        await pipeline.Conservation.AssertAlwaysZeroAsync();
     }
 
     [Theory]
@@ -123,7 +125,7 @@ public sealed class FormatTests
             Assert.True(report.GetProperty("already_known").GetInt32() > 0, $"{report}");
         }
         // The database also has the offsets of the topic that filled it.
-        var sent = (await pipeline.Topic.EndsAsync()).Values.Sum();
+        var sent = (await pipeline.Topic.EndOffsetsAsync()).Values.Sum();
         await Until.DoneAsync(
             "the imported events are processed",
             () =>
@@ -133,19 +135,19 @@ public sealed class FormatTests
                 ),
             processed => processed >= sent
         );
-        await pipeline.TasksFollowedAsync();
+        await pipeline.WaitForTaskStatesAsync();
         // Until then, Ingest can't rule out a backlog in that topic, and calls a pay statement incomplete.
         await Until.DoneAsync(
             "a heartbeat reports the consumer as running",
             async () =>
-                $"{(await StatisticsApiTests.AskAsync(ingest, "ops/status")).GetProperty("consumers")[0].GetProperty("state")}",
+                $"{(await StatisticsApiTests.QueryAsync(ingest, "ops/status")).GetProperty("consumers")[0].GetProperty("state")}",
             state => state == "running"
         );
 
         Assert.Equal(before, await pipeline.Database.ValueAsync<string>(counts));
         // The list has every upload, even one that added nothing.
         await AssertRecordedAsync(ingest, format, except: "/api/v1/imports");
-        await pipeline.Watch.AssertAlwaysZeroAsync();
+        await pipeline.Conservation.AssertAlwaysZeroAsync();
     }
 
     [Theory]
@@ -201,9 +203,9 @@ public sealed class FormatTests
         var ingest = await pipeline.StartIngestAsync(("Pipeline__Ingest__Operations", "true"));
         // The later formats' responses report whether the task metrics are up to date.
         if (format != "format-1")
-            await pipeline.TasksFollowedAsync();
+            await pipeline.WaitForTaskStatesAsync();
         await AssertRecordedAsync(ingest, format);
-        await pipeline.Watch.AssertAlwaysZeroAsync();
+        await pipeline.Conservation.AssertAlwaysZeroAsync();
     }
 
     /// <summary>Kafka has none of the database's events, so the replay reads only rows.</summary>
@@ -213,7 +215,9 @@ public sealed class FormatTests
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(3, isEmpty: true);
         await RestoreAsync(pipeline.Database, Repository.Fixture("format-1/postgres.dump"));
-        using var recordedFile = JsonDocument.Parse(await File.ReadAllBytesAsync(Repository.Fixture("format-1/answers.json")));
+        using var recordedFile = JsonDocument.Parse(
+            await File.ReadAllBytesAsync(Repository.Fixture("format-1/answers.json"))
+        );
         // Pretends that the database was filled from this topic, which has since been recreated.
         await pipeline.Database.RowsAsync("UPDATE rev_1.offsets SET topic = $1", r => 0, pipeline.Topic.Name);
         var ingest = await pipeline.StartIngestAsync(ReplayCalls.Operations);
@@ -227,13 +231,13 @@ public sealed class FormatTests
         await replays.StartAsync("name=again");
         await replays.CaughtUpAsync("again");
         await replays.PromoteAsync("again", force: true);
-        await pipeline.TasksFollowedAsync();
+        await pipeline.WaitForTaskStatesAsync();
         var (oracle, compared) = (await StoredAsync(pipeline.Database), 0);
         foreach (var path in recordedFile.RootElement.GetProperty("answers").EnumerateObject().Select(a => a.Name))
-            if (ExpectedMetrics(oracle, path) is { } metrics)
+            if (QueryOracle(oracle, path) is { } metrics)
             {
                 Assert.Empty(
-                    metrics.DifferencesTo(await StatisticsApiTests.AskAsync(ingest, path["/api/v1/".Length..]))
+                    metrics.DifferencesFrom(await StatisticsApiTests.QueryAsync(ingest, path["/api/v1/".Length..]))
                 );
                 compared++;
             }
@@ -245,7 +249,7 @@ public sealed class FormatTests
                 "SELECT sum(n)::bigint FROM pipeline.outcomes WHERE outcome = 'stored'"
             )
         );
-        await pipeline.Watch.AssertAlwaysZeroAsync();
+        await pipeline.Conservation.AssertAlwaysZeroAsync();
     }
 
     /// <summary>Restores and migrates a database, and starts Ingest on it.</summary>
@@ -268,7 +272,7 @@ public sealed class FormatTests
             var recording in recorded.RootElement.GetProperty("answers").EnumerateObject().Where(a => a.Name != except)
         )
         {
-            var now = await StatisticsApiTests.AskAsync(ingest, recording.Name["/api/v1/".Length..]);
+            var now = await StatisticsApiTests.QueryAsync(ingest, recording.Name["/api/v1/".Length..]);
             // Stored label results open as they are. They stay outdated, because no host has the role analysis.
             var hasLabels = recording.Name.EndsWith("/agreement", StringComparison.Ordinal);
             if (hasLabels)
@@ -283,7 +287,11 @@ public sealed class FormatTests
         Assert.True(differences.Count == 0, string.Join('\n', differences));
     }
 
-    static async Task AssertRecordedOrCorrectedAsync(PipelineUnderTest pipeline, HostProcess ingest, JsonDocument recordedFile)
+    static async Task AssertRecordedOrCorrectedAsync(
+        PipelineUnderTest pipeline,
+        HostProcess ingest,
+        JsonDocument recordedFile
+    )
     {
         var (oracle, differences, corrected) = (await StoredAsync(pipeline.Database), new List<string>(), 0);
         foreach (
@@ -293,19 +301,19 @@ public sealed class FormatTests
                 .Select(a => (a.Name, a.Value))
         )
         {
-            var now = await StatisticsApiTests.AskAsync(ingest, path["/api/v1/".Length..]);
+            var now = await StatisticsApiTests.QueryAsync(ingest, path["/api/v1/".Length..]);
             foreach (var difference in Differences(path, before, now))
                 if (
                     Corrected.ContainsKey(difference.Field)
-                    && ExpectedMetrics(oracle, path) is { } metrics
-                    && !metrics.DifferencesTo(now).Any(d => d.StartsWith(difference.Field, StringComparison.Ordinal))
+                    && QueryOracle(oracle, path) is { } metrics
+                    && !metrics.DifferencesFrom(now).Any(d => d.StartsWith(difference.Field, StringComparison.Ordinal))
                 )
                     corrected++;
                 else
                     differences.Add(difference.Text);
         }
         Assert.True(differences.Count == 0, string.Join('\n', differences));
-        Seeds.Say($"{corrected} values were corrected");
+        CurrentTest.Log($"{corrected} values were corrected");
         Assert.True(corrected > 0);
     }
 
@@ -344,7 +352,7 @@ public sealed class FormatTests
             ? Math.Abs(before.GetDouble() - now.GetDouble()) <= FloatTolerance * Math.Abs(before.GetDouble())
             : JsonElement.DeepEquals(before, now);
 
-    static Figures? ExpectedMetrics(MetricsOracle oracle, string path) =>
+    static ExpectedMetrics? QueryOracle(MetricsOracle oracle, string path) =>
         path.Split('/')[^2] switch
         {
             "stats" => oracle.User(path.Split('/')[^1]).ForOlderClients(),

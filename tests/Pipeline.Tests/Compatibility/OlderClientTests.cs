@@ -32,7 +32,7 @@ public sealed class OlderClientTests
             Assert.Equal("batch_001", json.RootElement.GetProperty("batch_id").GetString());
             Assert.Equal(1, json.RootElement.GetProperty("processed_count").GetInt32());
         }
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         Assert.Equal(new Outcomes(Stored: 1, Duplicate: 1), await pipeline.Database.OutcomesAsync());
         Assert.Equal(
             ("pc-tool", "user123", "project456"),
@@ -50,7 +50,7 @@ public sealed class OlderClientTests
             counts => counts.Count == 1 && counts.GetValueOrDefault("pc-tool") == 1
         );
         await AssertStatisticsAsync(ingest);
-        await pipeline.Watch.AssertAlwaysZeroAsync();
+        await pipeline.Conservation.AssertAlwaysZeroAsync();
     }
 
     static async Task AssertStatisticsAsync(HostProcess ingest)

@@ -87,9 +87,9 @@ sealed partial class ComposeCopy : IAsyncDisposable
     /// </summary>
     public async ValueTask DisposeAsync()
     {
-        Seeds.Say((await TryAsync($"{Compose} ps --all; {Compose} logs --tail 20")).Output);
+        CurrentTest.Log((await TryAsync($"{Compose} ps --all; {Compose} logs --tail 20")).Output);
         var (exitCode, output) = await TryAsync($"{Compose} down -v; docker image rm -f {_name}");
-        Seeds.Say(exitCode == 0 ? "everything is deleted" : output);
+        CurrentTest.Log(exitCode == 0 ? "everything is deleted" : output);
         Directory.Delete(_folder, recursive: true);
     }
 

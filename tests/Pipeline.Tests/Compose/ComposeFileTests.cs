@@ -100,9 +100,7 @@ public sealed partial class ComposeFileTests : IDisposable
     [Theory]
     [InlineData("no_proxy")]
     [InlineData("NO_PROXY")]
-    public async Task The_hosts_and_Grafana_add_the_services_that_they_call_to_no_proxy(
-        string variable
-    )
+    public async Task The_hosts_and_Grafana_add_the_services_that_they_call_to_no_proxy(string variable)
     {
         var text = await File.ReadAllTextAsync(Path.Combine(Sources, "compose.yaml"));
         await File.WriteAllTextAsync(Path.Combine(_folder, "dotnet"), "#!/bin/sh\nprintenv no_proxy NO_PROXY\n");
@@ -138,7 +136,7 @@ public sealed partial class ComposeFileTests : IDisposable
         using var starting = new TcpListener(IPAddress.Loopback, 0);
         proxy.Start();
         starting.Start();
-        await using var relay = new Relay("127.0.0.1", ((IPEndPoint)starting.LocalEndpoint).Port);
+        await using var relay = new TcpProxy("127.0.0.1", ((IPEndPoint)starting.LocalEndpoint).Port);
         await File.WriteAllTextAsync(Path.Combine(_folder, "admin"), influx.Token);
         var script = (await File.ReadAllTextAsync(Path.Combine(Sources, "influx-token.py")))
             .Replace("influx:8086", $"127.0.0.1:{relay.Port}")
@@ -154,7 +152,7 @@ public sealed partial class ComposeFileTests : IDisposable
         await Until.TrueAsync("the script connects", TimeSpan.FromMinutes(1), () =>
             starting.Pending() || proxy.Pending() || run.IsCompleted
         );
-        relay.LeadTo(influx.Url.Port);
+        relay.RedirectTo(influx.Url.Port);
         starting.Stop();
 
         var (exitCode, output) = await run;

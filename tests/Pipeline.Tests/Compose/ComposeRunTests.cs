@@ -29,7 +29,7 @@ public sealed class ComposeRunTests
         await using var compose = await ComposeCopy.CreateAsync(previous);
         // Fails before the long build if PowerShell is missing.
         await compose.RunAsync($"{Scripts[1]} --help");
-        await compose.RunAsync(Manual.Commands(Guide, "Docker Compose"));
+        await compose.RunAsync(Documentation.Commands(Guide, "Docker Compose"));
         await FollowTheTutorialAsync(compose);
 
         await using var sender = new SteadySender(compose.Address("INGEST_PORT"));
@@ -48,7 +48,7 @@ public sealed class ComposeRunTests
         await compose.ComposeAsync("down");
         await compose.ComposeAsync("up -d --wait");
 
-        var accepted = $"{await sender.EndAsync()}";
+        var accepted = $"{await sender.StopAsync()}";
         await Until.DoneAsync(
             $"PostgreSQL has the {accepted} events that were accepted",
             () =>
@@ -60,8 +60,8 @@ public sealed class ComposeRunTests
 
         // A fresh installation, whose image the upgrade has already built.
         await compose.RunAsync($"{Scripts[1]} start postgres");
-        await compose.RunAsync(Manual.Commands(Guide, "Docker Compose"));
-        await compose.RunAsync(Manual.Commands(Guide, "Use Xtreme1's ports"));
+        await compose.RunAsync(Documentation.Commands(Guide, "Docker Compose"));
+        await compose.RunAsync(Documentation.Commands(Guide, "Use Xtreme1's ports"));
         await FollowTheTutorialAsync(compose);
         await AssertFilesAreReadableWithoutRootAsync(compose);
         await AssertHostsAreConfinedAsync(compose);
@@ -165,7 +165,8 @@ public sealed class ComposeRunTests
 
     static async Task FollowTheTutorialAsync(ComposeCopy compose)
     {
-        Task<string> RunAsync(string heading) => compose.RunAsync(Manual.Commands("docs/start/tutorial.md", heading));
+        Task<string> RunAsync(string heading) =>
+            compose.RunAsync(Documentation.Commands("docs/start/tutorial.md", heading));
 
         Assert.Contains("\"status\":\"success\"", await RunAsync("Send an event"), StringComparison.Ordinal);
         await Until.DoneAsync(
@@ -214,7 +215,9 @@ public sealed class ComposeRunTests
             await compose.ComposeAsync("exec -T ingest pipeline ingest --version"),
             StringComparison.Ordinal
         );
-        await compose.RunAsync(Manual.Commands(Guide, "Upgrade").Replace("git pull &&", "", StringComparison.Ordinal));
+        await compose.RunAsync(
+            Documentation.Commands(Guide, "Upgrade").Replace("git pull &&", "", StringComparison.Ordinal)
+        );
         foreach (var host in (string[])["ingest", "processors"])
             Assert.Contains(
                 version,
@@ -223,7 +226,7 @@ public sealed class ComposeRunTests
             );
         Assert.Contains(
             "\"total_annotations\":1",
-            await compose.RunAsync(Manual.Commands("docs/start/tutorial.md", "Read the statistics")),
+            await compose.RunAsync(Documentation.Commands("docs/start/tutorial.md", "Read the statistics")),
             StringComparison.Ordinal
         );
     }
@@ -231,7 +234,7 @@ public sealed class ComposeRunTests
     /// <summary>The manual's commands, run verbatim, give Prometheus and an operator the keys that they need.</summary>
     static async Task AssertKeysAreRequiredAsync(ComposeCopy compose)
     {
-        await compose.RunAsync(Manual.Commands("docs/secure/api-keys.md", "With Docker Compose"));
+        await compose.RunAsync(Documentation.Commands("docs/secure/api-keys.md", "With Docker Compose"));
         Assert.Contains(
             "no_key",
             await compose.RunAsync("curl -s \"$INGEST_URL/api/v1/events/stats/user123\""),

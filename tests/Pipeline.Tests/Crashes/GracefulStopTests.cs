@@ -21,7 +21,7 @@ public sealed class GracefulStopTests
     public async Task Processors_release_their_partitions_and_the_next_ones_take_them_over()
     {
         const int copies = 2;
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         await using var pipeline = await PipelineUnderTest.CreateAsync();
         var events = RealEvents.Sample(12_000);
         var loading = pipeline.Topic.PublishOverAsync(
@@ -30,9 +30,9 @@ public sealed class GracefulStopTests
         );
         for (var i = 0; i < 3; i++)
         {
-            var before = await pipeline.PassedAsync();
+            var before = await pipeline.CountStoredOffsetsAsync();
             var processor = await pipeline.StartProcessorsAsync(("Pipeline__Processors__BatchEventsMax", "200"));
-            await pipeline.PassedAtLeastAsync(before + random.Next(1, 500));
+            await pipeline.WaitForStoredOffsetsAsync(before + random.Next(1, 500));
             Assert.Equal(0, await processor.StopAsync(Budget));
             Assert.Null(processor.Find("was not released cleanly"));
             Assert.Equal(
@@ -74,9 +74,9 @@ public sealed class GracefulStopTests
         await Until.TrueAsync("some batches were accepted", TimeSpan.FromSeconds(30), () => accepted.Count > 20);
         Assert.Equal(0, await first.StopAsync(Budget));
         await sending;
-        Seeds.Say($"{accepted.Count} batches accepted, {unacknowledged.Count} not, when Ingest had stopped");
+        CurrentTest.Log($"{accepted.Count} batches accepted, {unacknowledged.Count} not, when Ingest had stopped");
 
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         var stored = (
             await pipeline.Database.RowsAsync("SELECT event_id FROM rev_1.events", r => r.GetGuid(0))
         ).ToHashSet();
@@ -90,8 +90,8 @@ public sealed class GracefulStopTests
             Assert.True(
                 await TryPostAsync(second, Body(number, [.. events.Skip(number * batchEvents).Take(batchEvents)]))
             );
-        await pipeline.StoredToTheEndAsync();
-        var records = (await pipeline.Topic.EndsAsync()).Values.Sum();
+        await pipeline.WaitUntilStoredAsync();
+        var records = (await pipeline.Topic.EndOffsetsAsync()).Values.Sum();
         await new Expected(events, records).AssertStoredAsync(pipeline);
     }
 

@@ -25,7 +25,7 @@ public sealed class KilledProcessorTests
     public async Task Every_event_is_stored_once_when_processors_are_killed_at_random_under_load()
     {
         const int kills = 3;
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         await using var pipeline = await PipelineUnderTest.CreateAsync();
         var events = RealEvents.Sample(20_000);
         var loading = pipeline.Topic.PublishOverAsync(
@@ -34,11 +34,11 @@ public sealed class KilledProcessorTests
         );
         for (var i = 0; i < kills; i++)
         {
-            var before = await pipeline.PassedAsync();
+            var before = await pipeline.CountStoredOffsetsAsync();
             var processor = await pipeline.StartProcessorsAsync(SmallBatches);
-            await pipeline.PassedAtLeastAsync(before + 1);
+            await pipeline.WaitForStoredOffsetsAsync(before + 1);
             var life = TimeSpan.FromMilliseconds(random.Next(1500));
-            Seeds.Say($"kill {i + 1}: {life.TotalMilliseconds} ms after its first commit beyond {before}");
+            CurrentTest.Log($"kill {i + 1}: {life.TotalMilliseconds} ms after its first commit beyond {before}");
             await Task.WhenAny(Task.Delay(life), loading);
             await processor.KillAsync();
         }
@@ -53,20 +53,25 @@ public sealed class KilledProcessorTests
     [InlineData("AfterCommit:KILL:3")]
     public async Task The_next_processor_resumes_from_the_last_commit_after_a_kill_at_a_fault_point(string armed)
     {
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         await using var pipeline = await PipelineUnderTest.CreateAsync();
         var events = RealEvents.Sample(6_000);
         await pipeline.Topic.PublishAsync(Load.Records(events, Copies, pipeline.Topic.Partitions, random));
         var killed = await pipeline.StartProcessorsAsync(SmallBatches, ("PIPELINE_ARMED", armed));
-        Assert.Equal(SigKillExit, await killed.EndedAsync(async () => $"{await pipeline.PassedAsync()}"));
-        var passed = await pipeline.PassedAsync();
+        Assert.Equal(
+            SigKillExit,
+            await killed.WaitForCompletionAsync(async () => $"{await pipeline.CountStoredOffsetsAsync()}")
+        );
+        var passed = await pipeline.CountStoredOffsetsAsync();
         // Several batches are in flight at once, so the kill may come before the first commit, but never after the
         // last.
         Assert.InRange(passed, 0, (events.Count * Copies) - 1);
         var started = Stopwatch.GetTimestamp();
         await pipeline.StartProcessorsAsync(SmallBatches);
-        await pipeline.PassedAtLeastAsync(passed + 1, ResumeTimeout);
-        Seeds.Say($"resumed {Stopwatch.GetElapsedTime(started).TotalSeconds:F1} s after the successor was started");
+        await pipeline.WaitForStoredOffsetsAsync(passed + 1, ResumeTimeout);
+        CurrentTest.Log(
+            $"resumed {Stopwatch.GetElapsedTime(started).TotalSeconds:F1} s after the successor was started"
+        );
         await new Expected(events, (long)events.Count * Copies).AssertStoredAsync(pipeline);
     }
 }

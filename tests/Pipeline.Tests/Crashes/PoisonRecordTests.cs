@@ -34,8 +34,8 @@ public sealed class PoisonRecordTests
             ("PIPELINE_ARMED_RECORD", "THROW:event_id"),
             ("Pipeline__Processors__FaultyRecordsMax", "100")
         );
-        Assert.Equal(1, await processor.EndedAsync());
-        Assert.Equal(0, await pipeline.PassedAsync());
+        Assert.Equal(1, await processor.WaitForCompletionAsync());
+        Assert.Equal(0, await pipeline.CountStoredOffsetsAsync());
         await pipeline.StartProcessorsAsync();
         await new Expected([.. All], Events).AssertStoredAsync(pipeline);
     }
@@ -58,16 +58,16 @@ public sealed class PoisonRecordTests
             .. setting is null ? [] : ((string, string)[])[(setting, value)],
         ];
         var died = 0;
-        var stored = pipeline.StoredToTheEndAsync();
+        var stored = pipeline.WaitUntilStoredAsync();
         while (!stored.IsCompleted)
         {
             // Restart the processor immediately, as a supervisor would.
             var processor = await pipeline.StartProcessorsAsync(settings);
-            if (await Task.WhenAny(stored, processor.ExitAsync(Patience.OfWork.InAll)) != stored)
+            if (await Task.WhenAny(stored, processor.WaitForExitAsync(WaitLimits.Default.Total)) != stored)
                 died++;
         }
         await stored;
-        Seeds.Say($"{died} processes died");
+        CurrentTest.Log($"{died} processes died");
         Assert.InRange(died, 6, 8);
         await AssertDeadLetterAsync(pipeline, "killed_processor", "6 processes");
         Assert.Equal(
@@ -88,16 +88,16 @@ public sealed class PoisonRecordTests
             "every event but one is a point",
             pipeline.Influx!.PointsAsync,
             points => points == Events - 1,
-            pipeline.OwnersAsync
+            pipeline.AcquisitionProgressAsync
         );
         while (!stored.IsCompleted)
         {
             var processor = await pipeline.StartProcessorsAsync(("PIPELINE_ARMED_RECORD", $"KILL:{Marker}"));
-            if (await Task.WhenAny(stored, processor.ExitAsync(Patience.OfWork.InAll)) != stored)
+            if (await Task.WhenAny(stored, processor.WaitForExitAsync(WaitLimits.Default.Total)) != stored)
                 died++;
         }
         await stored;
-        Seeds.Say($"{died} processes died");
+        CurrentTest.Log($"{died} processes died");
         Assert.InRange(died, 6, 9);
         await new Expected([.. All.Where((_, i) => i != Poisoned)], Events) { DeadLetters = 1 }.AssertStoredAsync(
             pipeline

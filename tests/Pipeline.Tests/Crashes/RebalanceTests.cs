@@ -22,7 +22,7 @@ public sealed class RebalanceTests
     [ChildProcess("Processors")]
     public async Task Every_event_is_stored_once_while_processors_join_and_leave_every_second()
     {
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         await using var pipeline = await PipelineUnderTest.CreateAsync();
         var events = RealEvents.Sample(20_000);
         var loading = pipeline.Topic.PublishOverAsync(
@@ -106,7 +106,7 @@ public sealed class RebalanceTests
     /// <summary>Waits for the host to start first, because it can't shut down gracefully before then.</summary>
     static async Task<int> LeaveAsync(HostProcess host)
     {
-        await host.ListeningAsync();
+        await host.WaitUntilListeningAsync();
         return await host.StopAsync(TimeSpan.FromSeconds(30));
     }
 }

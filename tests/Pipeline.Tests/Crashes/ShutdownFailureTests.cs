@@ -42,8 +42,8 @@ public sealed class ShutdownFailureTests
         using var response = await PostAsync(ingest);
         Assert.True(response.IsSuccessStatusCode);
         Assert.Equal((503, "stopping"), await StatusAsync(ingest, "health/ready"));
-        Assert.Equal(0, await ingest.ExitAsync(TimeSpan.FromSeconds(20)));
-        Assert.Equal(1, (await pipeline.Topic.EndsAsync()).Values.Sum());
+        Assert.Equal(0, await ingest.WaitForExitAsync(TimeSpan.FromSeconds(20)));
+        Assert.Equal(1, (await pipeline.Topic.EndOffsetsAsync()).Values.Sum());
     }
 
     [Fact]
@@ -54,16 +54,16 @@ public sealed class ShutdownFailureTests
         await Until.TrueAsync("the processor is ready", TimeSpan.FromSeconds(30), async () =>
             (await StatusAsync(processor, "health/ready")).Status == 200
         );
-        await pipeline.Topic.PublishAsync(Load.Records(RealEvents.Sample(50), 1, 2, Seeds.Next()));
-        await pipeline.PassedAtLeastAsync(50);
+        await pipeline.Topic.PublishAsync(Load.Records(RealEvents.Sample(50), 1, 2, CurrentTest.NewRandom()));
+        await pipeline.WaitForStoredOffsetsAsync(50);
         processor.Signal(HostProcess.SigTerm);
         await Until.TrueAsync("readiness is false", AtOnce, async () =>
             (await StatusAsync(processor, "health/ready")).Status == 503
         );
-        await pipeline.Topic.PublishAsync(Load.Records(RealEvents.Sample(50), 1, 2, Seeds.Next()));
-        await pipeline.PassedAtLeastAsync(100, AtOnce);
+        await pipeline.Topic.PublishAsync(Load.Records(RealEvents.Sample(50), 1, 2, CurrentTest.NewRandom()));
+        await pipeline.WaitForStoredOffsetsAsync(100, AtOnce);
         Assert.Equal(200, (await StatusAsync(processor, "health/live")).Status);
-        Assert.Equal(0, await processor.ExitAsync(TimeSpan.FromSeconds(20)));
+        Assert.Equal(0, await processor.WaitForExitAsync(TimeSpan.FromSeconds(20)));
     }
 
     [Theory]
@@ -77,10 +77,10 @@ public sealed class ShutdownFailureTests
         var waiting = PostAsync(ingest);
         await InFlightAsync(ingest, 1);
         ingest.Signal(HostProcess.SigTerm);
-        await ingest.LoggedAsync(Stopping, AtOnce);
+        await ingest.WaitForLogAsync(Stopping, AtOnce);
         Assert.False(ingest.HasExited);
         ingest.Signal(signal);
-        Assert.Equal(128 + signal, await ingest.EndedAsync());
+        Assert.Equal(128 + signal, await ingest.WaitForCompletionAsync());
         await Assert.ThrowsAsync<HttpRequestException>(() => waiting);
     }
 
@@ -114,24 +114,24 @@ public sealed class ShutdownFailureTests
     [Fact]
     public async Task Processors_stop_within_their_budget_and_lose_nothing_while_PostgreSQL_hangs()
     {
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         await using var pipeline = await PipelineUnderTest.CreateAsync(4);
-        var (relay, uri) = Relay.Before(pipeline.Database.Uri);
+        var (relay, uri) = TcpProxy.InFrontOf(pipeline.Database.Uri);
         await using var _ = relay;
         var events = RealEvents.Sample(4_000);
         var records = Load.Records(events, 1, 4, random);
         var processor = await pipeline.StartProcessorsAsync(
             ("Pipeline__Postgres__ConnectionString", uri),
-            PipelineUnderTest.UsualConnectTimeout,
+            PipelineUnderTest.DefaultConnectTimeout,
             ("Pipeline__Processors__StopBudget", "00:00:02")
         );
         await pipeline.Topic.PublishAsync(records.Take(2_000));
-        await pipeline.PassedAtLeastAsync(1);
-        relay.Hold();
+        await pipeline.WaitForStoredOffsetsAsync(1);
+        relay.Pause();
         await pipeline.Topic.PublishAsync(records.Skip(2_000));
         var started = Stopwatch.GetTimestamp();
         Assert.Equal(0, await processor.StopAsync(TimeSpan.FromSeconds(2) + ExitMargin));
-        Seeds.Say($"stopped after {Stopwatch.GetElapsedTime(started).TotalSeconds:F1} s");
+        CurrentTest.Log($"stopped after {Stopwatch.GetElapsedTime(started).TotalSeconds:F1} s");
         await pipeline.StartProcessorsAsync();
         await new Expected(events, events.Count).AssertStoredAsync(pipeline);
     }
@@ -141,20 +141,20 @@ public sealed class ShutdownFailureTests
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         var processor = await pipeline.StartProcessorsAsync();
-        await pipeline.Topic.PublishAsync(Load.Records(RealEvents.Sample(10), 1, 1, Seeds.Next()));
-        await pipeline.PassedAtLeastAsync(10);
+        await pipeline.Topic.PublishAsync(Load.Records(RealEvents.Sample(10), 1, 1, CurrentTest.NewRandom()));
+        await pipeline.WaitForStoredOffsetsAsync(10);
         await using var held = await pipeline.Database.LockAsync("rev_1.event_ledger");
-        await pipeline.Topic.PublishAsync(Load.Records(RealEvents.Sample(10), 1, 1, Seeds.Next()));
+        await pipeline.Topic.PublishAsync(Load.Records(RealEvents.Sample(10), 1, 1, CurrentTest.NewRandom()));
         await Until.TrueAsync("a batch waits for the lock", TimeSpan.FromSeconds(20), async () =>
             await pipeline.Database.ValueAsync<long>(
                 "SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND wait_event_type = 'Lock'"
             ) > 0
         );
         processor.Signal(HostProcess.SigTerm);
-        await processor.LoggedAsync(Stopping, AtOnce);
+        await processor.WaitForLogAsync(Stopping, AtOnce);
         Assert.False(processor.HasExited);
         processor.Signal(HostProcess.SigTerm);
-        Assert.Equal(128 + HostProcess.SigTerm, await processor.EndedAsync());
+        Assert.Equal(128 + HostProcess.SigTerm, await processor.WaitForCompletionAsync());
     }
 
     static Task<HttpResponseMessage> PostAsync(HostProcess ingest)
@@ -168,7 +168,7 @@ public sealed class ShutdownFailureTests
     /// Waits for Ingest's first backlog probe. Only after that does Ingest hold a request until the delivery times out.
     /// </summary>
     static Task WaitForBacklogProbeAsync(HostProcess ingest) =>
-        ingest.LoggedAsync("Measuring the backlog of the events topic failed", TimeSpan.FromSeconds(60));
+        ingest.WaitForLogAsync("Measuring the backlog of the events topic failed", TimeSpan.FromSeconds(60));
 
     /// <summary>Waits until this many bodies await the broker.</summary>
     static Task InFlightAsync(HostProcess ingest, int bodies) =>

@@ -25,7 +25,7 @@ public sealed class SuspendedProcessorTests
     [InlineData("BeforeCommit:STOP:2")]
     public async Task A_processor_suspended_mid_batch_is_replaced_and_its_late_write_is_rejected(string armed)
     {
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         await using var pipeline = await PipelineUnderTest.CreateAsync();
         var events = RealEvents.Sample(8_000);
         var records = Load.Records(events, Copies, pipeline.Topic.Partitions, random);
@@ -35,13 +35,13 @@ public sealed class SuspendedProcessorTests
             ("Pipeline__Processors__BatchEventsMax", "200"),
             ("PIPELINE_ARMED", armed)
         );
-        await Until.TrueAsync("the first processor is suspended", TimeSpan.FromSeconds(60), () => zombie.IsStopped);
+        await Until.TrueAsync("the first processor is suspended", TimeSpan.FromSeconds(60), () => zombie.IsSuspended);
         var before = zombie.Output.Length;
 
         var started = Stopwatch.GetTimestamp();
         await pipeline.StartProcessorsAsync();
-        await pipeline.StoredToTheEndAsync(TakeOverWithin);
-        Seeds.Say(
+        await pipeline.WaitUntilStoredAsync(TakeOverWithin);
+        CurrentTest.Log(
             $"taken over and stored {Stopwatch.GetElapsedTime(started).TotalSeconds:F1} s after the second processor was started"
         );
 
@@ -72,18 +72,18 @@ public sealed class SuspendedProcessorTests
     [ChildProcess("Processors")]
     public async Task A_processor_suspended_with_SIGSTOP_resumes_and_no_partition_is_stranded()
     {
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         await using var pipeline = await PipelineUnderTest.CreateAsync();
         var events = RealEvents.Sample(8_000);
         var records = Load.Records(events, Copies, pipeline.Topic.Partitions, random);
         var loading = pipeline.Topic.PublishOverAsync(records, TimeSpan.FromSeconds(12));
         var one = await pipeline.StartProcessorsAsync();
-        await pipeline.PassedAtLeastAsync(1);
+        await pipeline.WaitForStoredOffsetsAsync(1);
         var other = await pipeline.StartProcessorsAsync();
-        await pipeline.PassedAtLeastAsync(random.Next(records.Length / 8, records.Length / 3));
+        await pipeline.WaitForStoredOffsetsAsync(random.Next(records.Length / 8, records.Length / 3));
         one.Signal(HostProcess.SigStop);
         await loading;
-        await pipeline.StoredToTheEndAsync(TakeOverWithin);
+        await pipeline.WaitUntilStoredAsync(TakeOverWithin);
         one.Signal(HostProcess.SigCont);
         await pipeline.Topic.PublishAsync(Load.Records(events, 1, pipeline.Topic.Partitions, random));
         await new Expected(events, (long)events.Count * (Copies + 1)).AssertStoredAsync(pipeline);

@@ -30,7 +30,10 @@ public sealed partial class DashboardTests
         var generated = Directory.CreateTempSubdirectory("dashboards");
         try
         {
-            using var node = Process.Start("node", [Path.Combine(Boards.Folder, "tools", "build.js"), generated.FullName]);
+            using var node = Process.Start(
+                "node",
+                [Path.Combine(Boards.Folder, "tools", "build.js"), generated.FullName]
+            );
             await node.WaitForExitAsync(TestContext.Current.CancellationToken);
             Assert.Equal(0, node.ExitCode);
             Assert.Equal(Files(Path.Combine(Boards.Folder, "dashboards")), Files(generated.FullName));

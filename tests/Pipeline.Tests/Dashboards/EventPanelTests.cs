@@ -52,7 +52,7 @@ public sealed class EventPanelTests(LoadedQuarter quarter)
         string statistic
     )
     {
-        var response = await StatisticsApiTests.AskAsync(
+        var response = await StatisticsApiTests.QueryAsync(
             quarter.Ingest,
             $"stats/events/series?from=2026-07-01&to=2026-09-30&bucket=day&tz={quarter.Viewer.Zone}"
                 + $"&name={Uri.EscapeDataString(name)}&value={Uri.EscapeDataString(field)}"

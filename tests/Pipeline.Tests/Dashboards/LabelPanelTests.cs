@@ -63,7 +63,7 @@ public sealed class LabelPanelTests(LoadedQuarter quarter)
     public async Task The_label_panels_have_the_values_of_the_API(string project)
     {
         var page = await quarter.Viewer.OpenAsync("pipeline-labels", ("project", project));
-        var question = (await StatisticsApiTests.AskAsync(quarter.Ingest, $"stats/projects/{project}/agreement"))
+        var question = (await StatisticsApiTests.QueryAsync(quarter.Ingest, $"stats/projects/{project}/agreement"))
             .GetProperty("questions")
             .EnumerateArray()
             .Single(q => Boards.Text(q, "question") == Question);

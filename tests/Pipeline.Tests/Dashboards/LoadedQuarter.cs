@@ -59,7 +59,7 @@ public sealed class LoadedQuarter : IAsyncLifetime
     {
         Pipeline = await PipelineUnderTest.CreateAsync(partitions: 1, withInflux: TestServers.HasInflux);
         var events = TeamQuarter
-            .Of(Seeds.Next().Next())
+            .Of(CurrentTest.NewRandom().Next())
             .Concat(Tools())
             .Concat(AwkwardIdTests.Events())
             .Concat(HeadlineTests.Events())
@@ -68,8 +68,8 @@ public sealed class LoadedQuarter : IAsyncLifetime
         await Pipeline.Topic.PublishAsync(events.Concat(withoutPoints).Select(StatisticsApiTests.Record));
         await Pipeline.StartProcessorsAsync(("Pipeline__Processors__DaysInterval", "00:00:01"));
         Ingest = await Pipeline.StartIngestAsync();
-        await Pipeline.StoredToTheEndAsync();
-        await Pipeline.TasksFollowedAsync();
+        await Pipeline.WaitUntilStoredAsync();
+        await Pipeline.WaitForTaskStatesAsync();
         await Pipeline.Database.RowsAsync(ExtraRows, _ => 0);
         await LabelPanelTests.AnalyzeAsync(Pipeline.Database);
         if (Pipeline.Influx is not null)

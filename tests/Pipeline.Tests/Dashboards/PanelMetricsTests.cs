@@ -10,7 +10,7 @@ namespace Pipeline.Pipeline.Tests.Dashboards;
 /// </summary>
 [Collection(nameof(LoadedQuarter))]
 [Slow]
-public sealed class PanelFiguresTests(LoadedQuarter quarter)
+public sealed class PanelMetricsTests(LoadedQuarter quarter)
 {
     /// <summary>
     /// Exact values must be equal up to rounding. Percentiles may differ by 1%, because they can come from a histogram.
@@ -43,14 +43,14 @@ public sealed class PanelFiguresTests(LoadedQuarter quarter)
             "hour" => ("2026-09-01", "2026-09-30"),
             _ => ("2026-07-01", "2026-09-30"),
         };
-        var response = await StatisticsApiTests.AskAsync(
+        var response = await StatisticsApiTests.QueryAsync(
             quarter.Ingest,
             $"stats/projects/{LoadedQuarter.Project}?from={from}&to={to}&bucket={bucket}&tz={zone}"
         );
         var buckets = response.GetProperty("series").EnumerateArray().ToDictionary(b => Start(b));
         foreach (var function in Functions)
             AssertSame(buckets, await RowsAsync(function, (from, to, bucket, zone), "", "starts"), function);
-        var throughput = await StatisticsApiTests.AskAsync(
+        var throughput = await StatisticsApiTests.QueryAsync(
             quarter.Ingest,
             $"stats/projects/{LoadedQuarter.Project}/throughput?from={from}&to={to}&bucket={bucket}&tz={zone}"
         );
@@ -67,7 +67,7 @@ public sealed class PanelFiguresTests(LoadedQuarter quarter)
     public async Task Data_quality_series_match_the_API(string project, string bucket, string zone)
     {
         var (from, to) = ("2026-07-06", "2026-09-27");
-        var response = await StatisticsApiTests.AskAsync(
+        var response = await StatisticsApiTests.QueryAsync(
             quarter.Ingest,
             $"stats/quality?from={from}&to={to}&bucket={bucket}&tz={zone}{(project.Length > 0 ? $"&project_id={project}" : "")}"
         );
@@ -80,12 +80,12 @@ public sealed class PanelFiguresTests(LoadedQuarter quarter)
     public async Task Per_person_rows_match_the_API_before_and_after_the_daily_rollup()
     {
         await CompareAsync();
-        await quarter.Pipeline.DaysAddedUpAsync();
+        await quarter.Pipeline.WaitForDailyRollupAsync();
         await CompareAsync();
 
         async Task CompareAsync()
         {
-            var response = await StatisticsApiTests.AskAsync(
+            var response = await StatisticsApiTests.QueryAsync(
                 quarter.Ingest,
                 $"stats/people?project_id={LoadedQuarter.Project}&from=2026-07-10&to=2026-09-20&tz=Europe/Berlin"
             );

@@ -14,7 +14,10 @@ public sealed class PanelQueryTests(LoadedQuarter quarter)
     [Theory]
     [InlineData(LoadedQuarter.Project, "day")]
     [InlineData(Boards.AllValue, "week")]
-    public async Task Every_SQL_query_returns_values_in_the_shape_of_its_panel_for_the_Grafana_role(string project, string bucket)
+    public async Task Every_SQL_query_returns_values_in_the_shape_of_its_panel_for_the_Grafana_role(
+        string project,
+        string bucket
+    )
     {
         var pages = new List<Page>();
         foreach (var uid in Boards.All.Keys)

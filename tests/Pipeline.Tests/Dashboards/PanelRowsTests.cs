@@ -151,9 +151,11 @@ public sealed class PanelRowsTests(LoadedQuarter quarter)
 
     async Task<DateTime[]> EdgesAsync(string zone) =>
         (DateTime[])
-            (await QueryAsync($"SELECT pipeline.panel_edges('2026-07-01 12:00Z', '2026-07-03 12:00Z', 'day', '{zone}')"))[
-                0
-            ][0]!;
+            (
+                await QueryAsync(
+                    $"SELECT pipeline.panel_edges('2026-07-01 12:00Z', '2026-07-03 12:00Z', 'day', '{zone}')"
+                )
+            )[0][0]!;
 
     async Task<List<object?[]>> QueryAsync(string sql, NpgsqlDataSource? grafana = null)
     {

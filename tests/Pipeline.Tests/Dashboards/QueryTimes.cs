@@ -8,9 +8,9 @@ static class QueryTimes
     /// <param name="what">Describes the data that was queried.</param>
     public static void Say(IEnumerable<Page> pages, string what)
     {
-        Seeds.Say($"slowest panels about {what}:");
+        CurrentTest.Log($"slowest panels about {what}:");
         var panels = pages.SelectMany(page => page.Panels.Select(p => (page.Uid, p.Title, p.DurationMs)));
         foreach (var (uid, title, ms) in panels.OrderByDescending(p => p.DurationMs).Take(Shown))
-            Seeds.Say($"{ms, 6:F0} ms  {uid}: {title}");
+            CurrentTest.Log($"{ms, 6:F0} ms  {uid}: {title}");
     }
 }

@@ -105,7 +105,10 @@ public sealed class TenantRoleTests(LoadedQuarter quarter)
         await using var session = await tenantDataSource.OpenConnectionAsync(Cancellation);
         Assert.Equal([EventPanelTests.TheirSensor], await TextsAsync(session, sensors));
         Assert.Equal(["false"], await TextsAsync(session, privileges));
-        await AssertDeniedAsync(tenantDataSource, "SELECT pipeline.internal_event_fields('default', now(), now(), '{}', NULL)");
+        await AssertDeniedAsync(
+            tenantDataSource,
+            "SELECT pipeline.internal_event_fields('default', now(), now(), '{}', NULL)"
+        );
         await AssertDeniedAsync(tenantDataSource, "SELECT * FROM rev_1.named_events");
     }
 

@@ -17,7 +17,7 @@ public sealed class TracePanelTests(LoadedTrace trace)
     public async Task Every_SQL_query_succeeds_on_the_whole_real_trace()
     {
         var (pipeline, _) = await trace.GetAsync();
-        var last = RealEvents.Whole.Max(e => e.Timestamp);
+        var last = RealEvents.All.Max(e => e.Timestamp);
         var viewer = new Viewer(pipeline.Database.Uri) { From = last.AddDays(-Days), To = last };
         foreach (var project in (string[])[Busiest(e => e.ProjectId), Boards.AllValue])
         {
@@ -37,5 +37,5 @@ public sealed class TracePanelTests(LoadedTrace trace)
         }
     }
 
-    static string Busiest(Func<RawEvent, string> of) => RealEvents.Whole.CountBy(of).MaxBy(c => c.Value).Key;
+    static string Busiest(Func<RawEvent, string> of) => RealEvents.All.CountBy(of).MaxBy(c => c.Value).Key;
 }

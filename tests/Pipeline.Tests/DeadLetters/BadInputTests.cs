@@ -26,7 +26,7 @@ public sealed class BadInputTests
     [Fact]
     public async Task Bad_records_are_dead_lettered_intact_with_a_reason_and_the_valid_ones_between_them_are_stored()
     {
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         await using var pipeline = await PipelineUnderTest.CreateAsync(Partitions, withInflux: true);
         var bad = BadRecords.All(random).ToList();
         var valid = RealEvents.Sample(bad.Count);

@@ -23,7 +23,7 @@ public sealed class FailingProcessorTests
     {
         await using var queues = RabbitQueues.Create();
         await using var pipeline = await PipelineUnderTest.CreateAsync(2);
-        await pipeline.LaunchFailing(queues).ListeningAsync();
+        await pipeline.LaunchFailing(queues).WaitUntilListeningAsync();
         string[] records =
         [
             "{}",
@@ -38,8 +38,8 @@ public sealed class FailingProcessorTests
         ];
         await pipeline.Topic.PublishAsync(records.Select(w => Record(w)));
 
-        await pipeline.FailingDoneAsync("all records have finished", n => n == records.Length);
-        await queues.EmptyAsync();
+        await pipeline.WaitForFailingFinishedAsync("all records have finished", n => n == records.Length);
+        await queues.WaitUntilEmptyAsync();
         Assert.Equal(
             [(0, 1), (1, 4), (2, 5), (3, 5), (4, 3), (5, 5), (6, 1), (7, 1), (8, 2)],
             await pipeline.Database.RowsAsync(
@@ -97,17 +97,17 @@ public sealed class FailingProcessorTests
                 ("Pipeline__Processors__ProcessingDeadline", "00:00:05")
             );
         var host = Launch();
-        await pipeline.FailingDoneAsync(
+        await pipeline.WaitForFailingFinishedAsync(
             "all records have finished",
             n => n == 40,
             async () =>
             {
                 if (host.HasExited && ++crashes > 0)
                     host = Launch();
-                return await pipeline.FailingEndedAsync();
+                return await pipeline.CountFailingFinishedAsync();
             }
         );
-        Seeds.Say($"{crashes} processes crashed");
+        CurrentTest.Log($"{crashes} processes crashed");
         Assert.InRange(crashes, 3, 6);
         Assert.Equal(
             ["10|0|killed_processor|fatal|2"],
@@ -117,7 +117,7 @@ public sealed class FailingProcessorTests
             )
         );
         // A process that died before it acknowledged the message leaves a second copy, which may crash another process.
-        await queues.EmptyAsync(() => host = host.HasExited ? Launch() : host);
+        await queues.WaitUntilEmptyAsync(() => host = host.HasExited ? Launch() : host);
     }
 
     [Theory]
@@ -128,7 +128,7 @@ public sealed class FailingProcessorTests
         await using var rabbit = await OwnRabbit.StartAsync();
         await using var queues = RabbitQueues.Create(rabbit);
         await using var pipeline = await PipelineUnderTest.CreateAsync(2);
-        await pipeline.LaunchFailing(queues).ListeningAsync();
+        await pipeline.LaunchFailing(queues).WaitUntilListeningAsync();
         const int count = 3000;
         var loading = pipeline.Topic.PublishOverAsync(
             [
@@ -138,21 +138,21 @@ public sealed class FailingProcessorTests
             ],
             TimeSpan.FromSeconds(15)
         );
-        await pipeline.FailingDoneAsync("some retries are done", n => n > 300);
+        await pipeline.WaitForFailingFinishedAsync("some retries are done", n => n > 300);
         await (kill ? rabbit.KillAsync() : rabbit.StopAsync());
         await Until.DoneAsync(
             "the partitions wait",
             async () => (await pipeline.Failing.PartitionsAsync("failing")).Select(p => p.State).ToList(),
             states => states.Contains("waiting"),
-            pipeline.FailingMovesAsync
+            pipeline.FailingProgressAsync
         );
-        await rabbit.StartAgainAsync();
+        await rabbit.EnsureRunningAsync();
         await loading;
-        await pipeline.FailingDoneAsync("all records have finished", n => n == count);
-        await queues.EmptyAsync();
+        await pipeline.WaitForFailingFinishedAsync("all records have finished", n => n == count);
+        await queues.WaitUntilEmptyAsync();
         Assert.Equal(count, await pipeline.Database.ValueAsync<long>("SELECT count(*) FROM failing.successes"));
         Assert.Equal(0, await pipeline.Database.ValueAsync<long>("SELECT count(*) FROM pipeline.dead_letters"));
-        Seeds.Say(
+        CurrentTest.Log(
             $"executed more than once: {await pipeline.Database.ValueAsync<long>("SELECT count(*) FROM failing.successes WHERE executions > 1")}"
         );
     }
@@ -162,14 +162,14 @@ public sealed class FailingProcessorTests
     {
         await using var queues = RabbitQueues.Create();
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
-        await queues.DoAsync(c =>
+        await queues.WithChannelAsync(c =>
             c.QueueDeclareAsync(queues.DeadLetters, durable: true, exclusive: false, autoDelete: false)
         );
         var host = pipeline.LaunchFailing(queues);
-        Assert.Equal(1, await host.EndedAsync());
+        Assert.Equal(1, await host.WaitForCompletionAsync());
         Assert.Contains($"queue {queues.DeadLetters} already exists", host.Output, StringComparison.Ordinal);
         Assert.Contains("x-queue-type=quorum", host.Output, StringComparison.Ordinal);
-        await queues.DoAsync(c =>
+        await queues.WithChannelAsync(c =>
             c.QueueDeclareAsync(queues.DeadLetters, durable: true, exclusive: false, autoDelete: false)
         );
     }

@@ -28,17 +28,17 @@ public sealed class FloodTests
         await Until.TrueAsync("health reports the flood", TimeSpan.FromSeconds(60), async () =>
         {
             using var health = JsonDocument.Parse(
-                await PipelineUnderTest.Http.GetStringAnyAsync(new Uri(ingest.Url, "health"))
+                await PipelineUnderTest.Http.GetStringIgnoringStatusAsync(new Uri(ingest.Url, "health"))
             );
             return health.RootElement.GetProperty("floods").GetArrayLength() == 1;
         });
         Assert.Equal(HttpStatusCode.OK, (await PostAsync(ingest, Batches)).StatusCode);
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         Assert.Equal(
             new Outcomes(Stored: 1, DeadLettered: ((Batches + 1) * BatchEvents) - 1),
             await pipeline.Database.OutcomesAsync()
         );
-        await pipeline.Watch.AssertAlwaysZeroAsync();
+        await pipeline.Conservation.AssertAlwaysZeroAsync();
     }
 
     static async Task<HttpResponseMessage> PostAsync(HostProcess ingest, int batch)

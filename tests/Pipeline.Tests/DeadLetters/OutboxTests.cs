@@ -14,7 +14,9 @@ public sealed class OutboxTests
     [Theory]
     [InlineData("BeforeConfirm")]
     [InlineData("AfterConfirm")]
-    public async Task The_next_processor_publishes_every_dead_letter_in_order_after_a_kill_around_the_confirm(string point)
+    public async Task The_next_processor_publishes_every_dead_letter_in_order_after_a_kill_around_the_confirm(
+        string point
+    )
     {
         await using var queues = RabbitQueues.Create();
         await using var pipeline = await PipelineUnderTest.CreateAsync(3);
@@ -22,20 +24,21 @@ public sealed class OutboxTests
             Enumerable.Range(0, DeadLetters).Select(i => new TopicRecord(null, "not json"u8.ToArray(), i % 3))
         );
         await pipeline.StartProcessorsAsync();
-        await pipeline.StoredToTheEndAsync();
-        var observerQueue = await queues.WatchAsync();
+        await pipeline.WaitUntilStoredAsync();
+        var observerQueue = await queues.SubscribeToDeadLettersAsync();
         (string, string)[] settings = [.. queues.Settings, ("Pipeline__Processors__Roles", "failures")];
 
         var killed = pipeline.LaunchProcessors([.. settings, ("PIPELINE_ARMED", $"{point}:KILL:2")]);
-        Assert.Equal(128 + HostProcess.SigKill, await killed.EndedAsync());
+        Assert.Equal(128 + HostProcess.SigKill, await killed.WaitForCompletionAsync());
         Assert.Equal(DeadLetters - 500, await UnpublishedAsync(pipeline));
         pipeline.LaunchProcessors(settings);
         await Until.DoneAsync("all dead letters are published", () => UnpublishedAsync(pipeline), n => n == 0);
 
         var published = await queues.TakeAllAsync(observerQueue);
-        Seeds.Say($"{published.Count} messages for {DeadLetters} dead letters");
+        CurrentTest.Log($"{published.Count} messages for {DeadLetters} dead letters");
         Assert.InRange(published.Count, DeadLetters, DeadLetters + 500);
-        var positions = published.Distinct()
+        var positions = published
+            .Distinct()
             .Select(id => id.Split('/'))
             .Select(p => (p[1], int.Parse(p[^2], null), long.Parse(p[^1], null)))
             .ToList();
@@ -60,15 +63,15 @@ public sealed class OutboxTests
         await pipeline.Topic.PublishAsync(
             Enumerable.Range(0, DeadLetters).Select(i => new TopicRecord(null, "not json"u8.ToArray(), i % 3))
         );
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         Assert.Equal(DeadLetters, await UnpublishedAsync(pipeline));
         await Until.TrueAsync("health reports that RabbitMQ is unreachable", Within, async () =>
-            (await PipelineUnderTest.Http.GetStringAnyAsync(new Uri(host.Url, "health"))).Contains(
+            (await PipelineUnderTest.Http.GetStringIgnoringStatusAsync(new Uri(host.Url, "health"))).Contains(
                 "RabbitMQ cannot be reached",
                 StringComparison.Ordinal
             )
         );
-        await rabbit.StartAgainAsync();
+        await rabbit.EnsureRunningAsync();
         await Until.DoneAsync("all dead letters are published", () => UnpublishedAsync(pipeline), n => n == 0);
         await Until.TrueAsync("the host is ready", Within, async () =>
             (await PipelineUnderTest.Http.GetAsync(new Uri(host.Url, "health/ready"))).IsSuccessStatusCode

@@ -80,7 +80,7 @@ public sealed class RedriveTests
         await pipeline.StartProcessorsAsync();
         var ingest = await pipeline.StartIngestAsync(("Pipeline__Ingest__Operations", "true"));
         await pipeline.Topic.PublishAsync([Broken("ann", "1;1714521600000;team;b;4;;;"), Broken("bob")]);
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         string[] failed = ["ann 1 missing_field open", "bob 1 missing_field open"];
         Assert.Equal(failed, await DeadLettersAsync(pipeline));
         var bob = Assert.Single(
@@ -95,18 +95,18 @@ public sealed class RedriveTests
         );
 
         // 1. A dry run predicts the outcomes and changes nothing.
-        var before = await pipeline.Topic.EndsAsync();
+        var before = await pipeline.Topic.EndOffsetsAsync();
         var predicted = (await PostAsync(ingest, "redrive", """{"dry_run":true}"""))["outcomes"]!.AsArray();
         Assert.All(predicted, o => Assert.Contains("missing_field", (string)o!["detail"]!, StringComparison.Ordinal));
         Assert.All(predicted, o => Assert.Equal("would_fail", (string?)o!["outcome"]));
         Assert.Equal("2 ready", await OutcomesAsync(ingest, "redrive", AddProjectPatch.Insert(1, "\"dry_run\":true,")));
         Assert.Equal("2 ready", await OutcomesAsync(ingest, "discard", """{"dry_run":true}"""));
-        Assert.Equal(before, await pipeline.Topic.EndsAsync());
+        Assert.Equal(before, await pipeline.Topic.EndOffsetsAsync());
         Assert.Equal(failed, await DeadLettersAsync(pipeline));
 
         // 2. Without a patch, the events fail again, and each still has only one dead letter.
         Assert.Equal("2 produced", await OutcomesAsync(ingest, "redrive?reason=missing_field", "{}"));
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         Assert.Equal(["ann 2 missing_field open", "bob 2 missing_field open"], await DeadLettersAsync(pipeline));
 
         // 3. With the patch, each event is stored once, however often it is redriven.
@@ -114,7 +114,7 @@ public sealed class RedriveTests
             "2 produced",
             await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => OutcomesAsync(ingest, "redrive", AddProjectPatch)))
         );
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         Assert.Equal(["ann 2 missing_field closed", "bob 2 missing_field closed"], await DeadLettersAsync(pipeline));
         Assert.Equal("2 refused", await OutcomesAsync(ingest, "redrive?state=all", AddProjectPatch));
         Assert.Equal(
@@ -132,7 +132,7 @@ public sealed class RedriveTests
             )
         );
         Assert.Equal("", await OutcomesAsync(ingest, "redrive", "{}"));
-        await pipeline.Watch.AssertAlwaysZeroAsync();
+        await pipeline.Conservation.AssertAlwaysZeroAsync();
     }
 
     [Fact]
@@ -143,7 +143,7 @@ public sealed class RedriveTests
         await pipeline.StartProcessorsAsync();
         var ingest = await pipeline.StartIngestAsync(("Pipeline__Ingest__Operations", "true"));
         await pipeline.Topic.PublishAsync(Enumerable.Range(0, count).Select(i => Broken($"u{i:d4}")));
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         var (parts, produced, cursor) = (0, 0, "");
         do
         {
@@ -151,7 +151,7 @@ public sealed class RedriveTests
             produced += part["outcomes"]!.AsArray().Count;
             cursor = (string?)part["next_cursor"] is { } next ? $"&cursor={next}" : "";
             await pipeline.Topic.PublishAsync([Broken($"later{parts++}")]);
-            await pipeline.StoredToTheEndAsync();
+            await pipeline.WaitUntilStoredAsync();
         } while (cursor.Length > 0);
         Assert.Equal((3, count), (parts, produced));
         Assert.Equal(count, (await EventsAsync(pipeline)).Count);
@@ -159,7 +159,7 @@ public sealed class RedriveTests
             ["later0 1 missing_field open", "later1 1 missing_field open", "later2 1 missing_field open"],
             (await DeadLettersAsync(pipeline)).Where(l => l.EndsWith("open", StringComparison.Ordinal))
         );
-        await pipeline.Watch.AssertAlwaysZeroAsync();
+        await pipeline.Conservation.AssertAlwaysZeroAsync();
     }
 
     [Fact]
@@ -169,13 +169,13 @@ public sealed class RedriveTests
         await pipeline.StartProcessorsAsync();
         var ingest = await pipeline.StartIngestAsync(("Pipeline__Ingest__Operations", "true"));
         await pipeline.Topic.PublishAsync([Broken("ann"), new("bob"u8.ToArray(), "{"u8.ToArray())]);
-        await pipeline.StoredToTheEndAsync();
-        var before = await pipeline.Topic.EndsAsync();
+        await pipeline.WaitUntilStoredAsync();
+        var before = await pipeline.Topic.EndOffsetsAsync();
         Assert.Equal("1 discarded", await OutcomesAsync(ingest, "discard?reason=malformed_json", "{}"));
         Assert.Equal("1 refused", await OutcomesAsync(ingest, "discard?state=closed", "{}"));
         Assert.Equal(["ann 1 missing_field open", "bob 1 malformed_json discarded"], await DeadLettersAsync(pipeline));
-        Assert.Equal(before, await pipeline.Topic.EndsAsync());
-        await pipeline.Watch.AssertAlwaysZeroAsync();
+        Assert.Equal(before, await pipeline.Topic.EndOffsetsAsync());
+        await pipeline.Conservation.AssertAlwaysZeroAsync();
     }
 
     /// <summary>
@@ -206,7 +206,7 @@ public sealed class RedriveTests
         );
         var stored = Assert.Single(await EventsAsync(pipeline));
         Assert.Equal(("ann", "theirs"), (stored.User, stored.Tenant));
-        await pipeline.Watch.AssertAlwaysZeroAsync();
+        await pipeline.Conservation.AssertAlwaysZeroAsync();
     }
 
     [Fact]
@@ -222,7 +222,7 @@ public sealed class RedriveTests
         await pipeline.Topic.PublishAsync([Computation("ann", """{"duration":1}"""), Computation("bob", "{}")]);
         await Until.DoneAsync("one event is dead-lettered", () => DeadLettersAsync(pipeline), l => l.Count == 1);
         await Until.DoneAsync("the other event is in InfluxDB", pipeline.Influx.PointsAsync, points => points == 2);
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         // Simulate an event that InfluxDB rejected for a cause that has since been fixed.
         await pipeline.Database.RowsAsync(
             """
@@ -241,6 +241,6 @@ public sealed class RedriveTests
         );
         Assert.Equal(2, await pipeline.Influx.PointsAsync());
         Assert.Equal(["ann", "bob"], (await EventsAsync(pipeline)).Select(e => e.User));
-        await pipeline.Watch.AssertAlwaysZeroAsync();
+        await pipeline.Conservation.AssertAlwaysZeroAsync();
     }
 }

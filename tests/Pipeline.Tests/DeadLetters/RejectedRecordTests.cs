@@ -35,7 +35,7 @@ public sealed class RejectedRecordTests
         await pipeline.Topic.PublishAsync(all.Select(e => new TopicRecord(e.Key, e.Bytes, 0)));
         await pipeline.StartProcessorsAsync();
 
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         await new Expected([.. all.Where((_, i) => !rejected.Contains(i))], Events)
         {
             DeadLetters = rejected.Length,

@@ -30,8 +30,8 @@ public sealed class CommandErrorTests : IDisposable
     public async Task A_broker_that_is_down_gives_exit_code_3()
     {
         await using var store = await Store.MigratedAsync();
-        await store.OwnerAsync();
-        string[] args = ["process", "--accept", "loss", Store.Log().Topic];
+        await store.AcquireWriterAsync();
+        string[] args = ["process", "--accept", "loss", Store.PartitionOf().Topic];
         await AssertFailsAsync(args, 3, ["Pipeline:Kafka:BootstrapServers"], HostSettings(store.Database.Uri));
     }
 

@@ -56,7 +56,7 @@ public sealed class DeadProcessorTests
                 () => CommandLineTests.RunAsync(ingest.Url, "doctor", "--processors-url", url, "--json"),
                 result =>
                     result.Code == 1
-                    && JsonNode.Parse(result.Said) is JsonArray and [{ } only]
+                    && JsonNode.Parse(result.Output) is JsonArray and [{ } only]
                     && $"{only["host"]} {only["processor"]}: {only["finding"]}" == expected
             );
     }

@@ -36,7 +36,7 @@ public sealed class HostStartTests
             Settings,
             [.. words, $"{option}={scheme}{other.LocalEndpoint}"]
         );
-        Assert.Equal(1, await process.EndedAsync());
+        Assert.Equal(1, await process.WaitForCompletionAsync());
         var lines = process.Output.Split('\n');
         var error = Assert.Single(lines, l => l.Contains($"{other.LocalEndpoint}", StringComparison.Ordinal));
         Assert.Contains(option.TrimStart('-'), error, StringComparison.Ordinal);
@@ -61,7 +61,7 @@ public sealed class HostStartTests
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1, isEmpty: true);
         await using var all = pipeline.LaunchAll(("Pipeline__Analysis__Python", "off"));
-        await all.LoggedAsync("events-postgres: consuming", TimeSpan.FromMinutes(2));
+        await all.WaitForLogAsync("events-postgres: consuming", TimeSpan.FromMinutes(2));
         Assert.DoesNotContain("does not exist", all.Output, StringComparison.Ordinal);
     }
 }

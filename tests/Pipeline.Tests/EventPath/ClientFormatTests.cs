@@ -43,7 +43,7 @@ public sealed class ClientFormatTests
         Assert.Contains("word_form data.type \"created\" → create × 1", warnings);
         Assert.Contains("unknown_word data.type ended → ended × 1", warnings);
         Assert.Contains("time_form timestamp 1704067200000 → 2024-01-01T00:00:00.000000Z × 3", warnings);
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         Assert.Equal(new Outcomes(Stored: 3), await pipeline.Database.OutcomesAsync());
 
         // The event with the unknown type counts as an annotation, but not as a completed one.
@@ -109,7 +109,7 @@ public sealed class ClientFormatTests
                 (await PostAsync(ingest, Click, "application/x-ndjson")).GetProperty("message").GetString(),
                 StringComparison.Ordinal
             );
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         Assert.Equal(new Outcomes(Stored: 2, Duplicate: 3), await pipeline.Database.OutcomesAsync());
     }
 
@@ -155,7 +155,7 @@ public sealed class ClientFormatTests
             )
         );
         await pipeline.Topic.PublishAsync([new TopicRecord("u"u8.ToArray(), Encoding.UTF8.GetBytes("\ufeff" + Click))]);
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         Assert.Equal(new Outcomes(Stored: 9), await pipeline.Database.OutcomesAsync());
         Assert.Equal(9, (await GetAsync(ingest, "events/raw-stats/u")).GetProperty("events").GetInt32());
     }
@@ -168,7 +168,10 @@ public sealed class ClientFormatTests
         var ingest = await pipeline.StartIngestAsync();
         using var content = new ByteArrayContent("{}"u8.ToArray());
         content.Headers.ContentType = new MediaTypeHeaderValue("application/x-www-form-urlencoded");
-        using var response = await PipelineUnderTest.Http.PostAsync(new Uri(ingest.Url, "api/v1/events/batch"), content);
+        using var response = await PipelineUnderTest.Http.PostAsync(
+            new Uri(ingest.Url, "api/v1/events/batch"),
+            content
+        );
         Assert.Equal(415, (int)response.StatusCode);
         using var problem = JsonDocument.Parse(await response.Content.ReadAsStringAsync());
         Assert.Contains(
@@ -198,7 +201,10 @@ public sealed class ClientFormatTests
     {
         using var content = new ByteArrayContent(body);
         content.Headers.ContentType = new MediaTypeHeaderValue(type);
-        using var response = await PipelineUnderTest.Http.PostAsync(new Uri(ingest.Url, "api/v1/events/batch"), content);
+        using var response = await PipelineUnderTest.Http.PostAsync(
+            new Uri(ingest.Url, "api/v1/events/batch"),
+            content
+        );
         var text = await response.Content.ReadAsStringAsync();
         Assert.True(response.IsSuccessStatusCode, text);
         return JsonDocument.Parse(text).RootElement;

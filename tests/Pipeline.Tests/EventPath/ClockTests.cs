@@ -45,7 +45,7 @@ public sealed class ClockTests
             inQuery: true
         );
         await SendAsync(ingest, "right", Now.AddHours(-5), sentAt: Now.AddHours(3), attempt: Now);
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         Assert.Equal(new Outcomes(Stored: 6, Duplicate: 1), await pipeline.Database.OutcomesAsync());
 
         var stored = (
@@ -105,7 +105,7 @@ public sealed class ClockTests
         await pipeline.StartProcessorsAsync();
         await WaitForPointAsync(pipeline, "last");
         Assert.Equal(1, (await pipeline.Influx!.CountsAsync("user_id"))["u"]);
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         Assert.Equal(
             received.AddSeconds(-10),
             await pipeline.Database.ValueAsync<DateTime>("SELECT occurred_at FROM pipeline.events WHERE user_id = 'u'")

@@ -22,15 +22,15 @@ public sealed class ConflictTests
     public async Task The_lowest_offset_wins_within_a_batch_and_the_stored_event_wins_afterwards()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         await pipeline.Topic.PublishAsync([
             Record(1, 10),
             Record(1, 11),
-            new(null, Respelling.Of(Event(1, 10).Bytes, random), 0),
+            new(null, EquivalentJson.Of(Event(1, 10).Bytes, random), 0),
             Record(2, 20),
         ]);
         await pipeline.StartProcessorsAsync();
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         await pipeline.Topic.PublishAsync([Record(2, 21), Record(2, 20), Record(1, 11)]);
         await new Expected([Event(1, 10), Event(2, 20)], 7) { DeadLetters = 3 }.AssertStoredAsync(pipeline);
         var deadLetters = await pipeline.Database.RowsAsync(
@@ -51,7 +51,7 @@ public sealed class ConflictTests
     public async Task Across_random_partitions_and_batches_one_version_is_stored_and_conflicts_are_dead_lettered()
     {
         const int ids = 400;
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         await using var pipeline = await PipelineUnderTest.CreateAsync(Partitions);
         List<(int Id, int Content, TopicRecord Record)> sent = [];
         for (var id = 1; id <= ids; id++)
@@ -64,7 +64,7 @@ public sealed class ConflictTests
                         content,
                         new TopicRecord(
                             e.Key,
-                            random.Next(2) == 0 ? Respelling.Of(e.Bytes, random) : e.Bytes,
+                            random.Next(2) == 0 ? EquivalentJson.Of(e.Bytes, random) : e.Bytes,
                             random.Next(Partitions)
                         )
                     )
@@ -74,7 +74,7 @@ public sealed class ConflictTests
         random.Shuffle(shuffled);
         await pipeline.Topic.PublishAsync(shuffled.Select(s => s.Record));
         await pipeline.StartProcessorsAsync(("Pipeline__Processors__BatchEventsMax", "50"));
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
 
         var stored = (
             await pipeline.Database.RowsAsync("SELECT value FROM rev_1.unpacked_events", r =>

@@ -18,7 +18,7 @@ public sealed class EnvelopeTests
 {
     const string Id = "0190a2c4-5b1e-7c3d-8a5f-0123456789ab";
 
-    static CancellationToken Token => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task An_event_counts_once_in_both_stores_in_any_envelope_even_after_a_replay_and_an_erasure()
@@ -54,13 +54,13 @@ public sealed class EnvelopeTests
                 r.GetGuid(0)
             )
         );
-        var statistics = await StatisticsApiTests.AskAsync(ingest, "events/stats/cloud");
+        var statistics = await StatisticsApiTests.QueryAsync(ingest, "events/stats/cloud");
         Assert.Equal(5000, statistics.GetProperty("total_time").GetDouble());
 
         var replays = new ReplayCalls(ingest);
         await replays.StartAsync("name=again");
         await replays.CaughtUpAsync("again");
-        await replays.AssertAlikeAsync("again");
+        await replays.AssertMatchesLiveAsync("again");
         await replays.PromoteAsync("again");
         await replays.PointsWrittenAsync("again");
         await ReplayRulesTests.EraseAsync(ingest, "cloud");
@@ -69,7 +69,7 @@ public sealed class EnvelopeTests
             CloudRecord(ContentMode.Binary, "4", Partial("later")),
         ]);
         await AssertStoredAsync(pipeline, "complete", "connect", "framed", "later", "own");
-        await pipeline.Watch.AssertAlwaysZeroAsync();
+        await pipeline.Conservation.AssertAlwaysZeroAsync();
     }
 
     [Fact]
@@ -97,7 +97,7 @@ public sealed class EnvelopeTests
         ]);
         await pipeline.StartProcessorsAsync(("Pipeline__Influx__Timeout", "00:00:03"));
         var ingest = await pipeline.StartIngestAsync(ReplayCalls.Operations);
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         Assert.Equal(
             rejected.Select(r => $"{r.Fingerprint} {Convert.ToHexStringLower(r.Record.Value ?? [])}"),
             await DeadLettersAsync(pipeline)
@@ -115,10 +115,10 @@ public sealed class EnvelopeTests
         );
         // The producer sends the corrected event too.
         await pipeline.Topic.PublishAsync([CloudRecord(ContentMode.Structured, "2", Partial("binary"))]);
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         Assert.Equal(["binary", "bytes", "first", "framed", "row", "whole"], await UsersAsync(pipeline));
         Assert.Equal(5, (await DeadLettersAsync(pipeline)).Count);
-        await pipeline.Watch.AssertAlwaysZeroAsync();
+        await pipeline.Conservation.AssertAlwaysZeroAsync();
     }
 
     static string Partial(string user, string more = "") =>
@@ -145,7 +145,7 @@ public sealed class EnvelopeTests
 
     static async Task AssertStoredAsync(PipelineUnderTest pipeline, params string[] users)
     {
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         Assert.Equal(users, await UsersAsync(pipeline));
         await Until.DoneAsync(
             "InfluxDB has one point for each event",
@@ -176,9 +176,9 @@ public sealed class EnvelopeTests
         using var response = await PipelineUnderTest.Http.PostAsync(
             new Uri(ingest.Url, $"api/v1/ops/dead-letters/redrive?reason={reason}"),
             new StringContent(request.ToJsonString(), Encoding.UTF8, "application/json"),
-            Token
+            Cancellation
         );
-        var body = await response.Content.ReadAsStringAsync(Token);
+        var body = await response.Content.ReadAsStringAsync(Cancellation);
         Assert.True(response.IsSuccessStatusCode, body);
         return [.. JsonNode.Parse(body)!["outcomes"]!.AsArray().Select(o => (string)o!["outcome"]!)];
     }

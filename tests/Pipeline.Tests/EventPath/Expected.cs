@@ -23,9 +23,9 @@ public sealed record Expected(IReadOnlyCollection<RawEvent> Events, long Records
     /// </summary>
     public async Task AssertStoredAsync(PipelineUnderTest pipeline, TimeSpan? within = null)
     {
-        await pipeline.StoredToTheEndAsync(within);
+        await pipeline.WaitUntilStoredAsync(within);
         await AssertEqualAsync(pipeline.Database);
-        await pipeline.Watch.AssertAlwaysZeroAsync();
+        await pipeline.Conservation.AssertAlwaysZeroAsync();
     }
 
     async Task AssertEqualAsync(TestDatabase database)

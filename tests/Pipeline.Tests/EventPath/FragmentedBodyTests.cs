@@ -30,12 +30,15 @@ public sealed class FragmentedBodyTests
         Assert.True(body.Length > Cuts, $"{body.Length} bytes");
 
         var responses = new string[Cuts];
-        await Parallel.ForAsync(0, Cuts, new ParallelOptions { MaxDegreeOfParallelism = Clients }, async (cut, cancellationToken) =>
-            responses[cut] = await PostAsync(ingest, body, cut + 1, cancellationToken)
+        await Parallel.ForAsync(
+            0,
+            Cuts,
+            new ParallelOptions { MaxDegreeOfParallelism = Clients },
+            async (cut, cancellationToken) => responses[cut] = await PostAsync(ingest, body, cut + 1, cancellationToken)
         );
         Assert.Single(responses.Distinct());
         Assert.Equal($"success {Events}/{Events} cut", responses[0]);
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         Assert.Equal(
             new Outcomes(Stored: Events, Duplicate: Events * (Cuts - 1)),
             await pipeline.Database.OutcomesAsync()

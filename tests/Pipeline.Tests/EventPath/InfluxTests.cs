@@ -15,7 +15,7 @@ public sealed class InfluxTests
     [Fact]
     public async Task Events_reach_PostgreSQL_while_InfluxDB_is_down_and_InfluxDB_catches_up_afterwards()
     {
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         await using var influx = await OwnInflux.StartAsync();
         await using var pipeline = await PipelineUnderTest.CreateAsync(influx: await influx.NewStoreAsync());
         var processor = await pipeline.StartProcessorsAsync();
@@ -23,7 +23,7 @@ public sealed class InfluxTests
         var records = Load.Records(events, 1, pipeline.Topic.Partitions, random);
         var third = records.Length / 3;
         await pipeline.Topic.PublishAsync(records.Take(third));
-        await pipeline.PassedAtLeastAsync(1);
+        await pipeline.WaitForStoredOffsetsAsync(1);
         await influx.KillAsync();
         await pipeline.Topic.PublishAsync(records.Skip(third));
         await new Expected(events, events.Count).AssertStoredAsync(pipeline, TimeSpan.FromSeconds(30));
@@ -41,7 +41,7 @@ public sealed class InfluxTests
             );
         });
 
-        await influx.StartAgainAsync();
+        await influx.EnsureRunningAsync();
         await Until.DoneAsync("InfluxDB has caught up", pipeline.Influx!.PointsAsync, points =>
             points == Points.Of(events)
         );
@@ -51,7 +51,7 @@ public sealed class InfluxTests
     /// <summary>The partitions of events-influx that have a lag in the Prometheus metrics.</summary>
     static async Task<HashSet<string>> LaggingPartitionsAsync(HostProcess processor) =>
         [
-            .. Exposition
+            .. PrometheusMetrics
                 .Read(await PipelineUnderTest.Http.GetStringAsync(new Uri(processor.Url, "metrics")))
                 .Samples.Where(s =>
                     s.Name == "pipeline_process_lag_records" && s.Labels["road"] == "events-influx" && s.Value > 0
@@ -85,8 +85,11 @@ public sealed class InfluxTests
             )
             .ToList();
         await pipeline.Topic.PublishAsync(events.Select(Record));
-        await Until.TrueAsync("every event has a point", TimeSpan.FromSeconds(60), pipeline.Influx.PointsAsync, points =>
-            points == 61
+        await Until.TrueAsync(
+            "every event has a point",
+            TimeSpan.FromSeconds(60),
+            pipeline.Influx.PointsAsync,
+            points => points == 61
         );
         Assert.Empty(await DeadLettersAsync(pipeline));
         await new Expected(events, 60).AssertStoredAsync(pipeline);
@@ -134,7 +137,7 @@ public sealed class InfluxTests
             Record(Computation(1, "{}")),
         ]);
         await pipeline.StartProcessorsAsync();
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
 
         Assert.Equal(
             1,

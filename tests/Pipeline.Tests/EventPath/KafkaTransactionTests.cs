@@ -18,7 +18,7 @@ public sealed class KafkaTransactionTests
     public async Task Aborted_records_are_never_stored_and_markers_count_as_absent_even_at_the_partition_end()
     {
         TestServers.NeedsRealKafka("transactions");
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         await using var pipeline = await PipelineUnderTest.CreateAsync(Partitions);
         await pipeline.StartProcessorsAsync();
         using var producer = Transactional(pipeline.Topic.Name);
@@ -66,7 +66,7 @@ public sealed class KafkaTransactionTests
             events.Skip(100).Select((e, i) => new TopicRecord(e.Key, e.Bytes, i % Partitions))
         );
         var elsewhere = events.Skip(100).Where((_, i) => i % Partitions > 0).Count();
-        await pipeline.PassedAtLeastAsync(elsewhere);
+        await pipeline.WaitForStoredOffsetsAsync(elsewhere);
         Assert.Equal(0, (await pipeline.Database.NextOffsetsAsync())[0]);
         producer.CommitTransaction(TimeSpan.FromSeconds(30));
         await AssertAsync(pipeline, events);
@@ -74,8 +74,8 @@ public sealed class KafkaTransactionTests
 
     static async Task AssertAsync(PipelineUnderTest pipeline, IReadOnlyCollection<RawEvent> committed)
     {
-        await pipeline.Topic.TransactionsEndedAsync();
-        var offsets = (await pipeline.Topic.EndsAsync()).Values.Sum();
+        await pipeline.Topic.WaitForTransactionMarkersAsync();
+        var offsets = (await pipeline.Topic.EndOffsetsAsync()).Values.Sum();
         await new Expected(committed, committed.Count) { Absent = offsets - committed.Count }.AssertStoredAsync(
             pipeline
         );

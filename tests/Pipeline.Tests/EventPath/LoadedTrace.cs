@@ -25,11 +25,11 @@ public sealed class LoadedTrace : IAsyncDisposable
         _pipeline = await PipelineUnderTest.CreateAsync(withInflux: TestServers.HasInflux);
         await _pipeline.StartProcessorsAsync(("Pipeline__Processors__DaysInterval", "00:00:20"));
         await _pipeline.Topic.PublishAsync(
-            Load.Records(RealEvents.Whole, Copies, _pipeline.Topic.Partitions, Seeds.Next())
+            Load.Records(RealEvents.All, Copies, _pipeline.Topic.Partitions, CurrentTest.NewRandom())
         );
-        await _pipeline.StoredToTheEndAsync();
-        await _pipeline.TasksFollowedAsync();
-        await _pipeline.DaysAddedUpAsync();
+        await _pipeline.WaitUntilStoredAsync();
+        await _pipeline.WaitForTaskStatesAsync();
+        await _pipeline.WaitForDailyRollupAsync();
         return (_pipeline, await _pipeline.StartIngestAsync());
     }
 

@@ -15,7 +15,7 @@ namespace Pipeline.Pipeline.Tests.EventPath;
 [Slow]
 public sealed class TrafficRuleTests
 {
-    static CancellationToken Token => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     static TopicRecord Event(string user, string project = "p", string type = "error") =>
         new(
@@ -61,7 +61,7 @@ public sealed class TrafficRuleTests
                 Event("cid", "q"),
                 .. Enumerable.Range(0, 200).Select(_ => Event("dan", type: "performance")),
             ]);
-            await pipeline.StoredToTheEndAsync();
+            await pipeline.WaitUntilStoredAsync();
         }
         await SendAsync();
         Assert.Equal(["ann p 1", "bob p 1", "cid q 1", "dan p 200"], await StoredAsync(pipeline));
@@ -102,7 +102,7 @@ public sealed class TrafficRuleTests
             "--yes"
         );
         Assert.True(code == 0, output);
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         Assert.Equal("cid q 3", (await StoredAsync(pipeline))[2]);
 
         await AssertReplayedAsync(pipeline, ingest);
@@ -130,7 +130,7 @@ public sealed class TrafficRuleTests
         }
         async Task AssertStoredAsync(string[] rows, string points)
         {
-            await pipeline.StoredToTheEndAsync();
+            await pipeline.WaitUntilStoredAsync();
             Assert.Equal(rows, await StoredAsync(pipeline));
             await Until.DoneAsync(
                 "InfluxDB has one point for each stored event",
@@ -165,7 +165,7 @@ public sealed class TrafficRuleTests
         var replays = new ReplayCalls(ingest);
         await replays.StartAsync("name=again");
         await replays.CaughtUpAsync("again");
-        await replays.AssertAlikeAsync("again");
+        await replays.AssertMatchesLiveAsync("again");
         Assert.Equal(
             await pipeline.Database.RowsAsync("SELECT event_id FROM rev_1.events ORDER BY 1", r => r.GetGuid(0)),
             await pipeline.Database.RowsAsync("SELECT event_id FROM rev_2.events ORDER BY 1", r => r.GetGuid(0))
@@ -196,10 +196,10 @@ public sealed class TrafficRuleTests
         var ingest = await pipeline.StartIngestAsync(ReplayCalls.Operations);
         async Task<string> StatesAsync()
         {
-            using var health = await PipelineUnderTest.Http.GetAsync(new Uri(processors.Url, "health"), Token);
+            using var health = await PipelineUnderTest.Http.GetAsync(new Uri(processors.Url, "health"), Cancellation);
             return string.Join(
                 ',',
-                JsonNode.Parse(await health.Content.ReadAsStringAsync(Token))!["roads"]!["events-postgres"]!
+                JsonNode.Parse(await health.Content.ReadAsStringAsync(Cancellation))!["roads"]!["events-postgres"]!
                     .AsArray()
                     .Select(p => (string)p!["state"]!)
             );
@@ -217,7 +217,7 @@ public sealed class TrafficRuleTests
         await Until.DoneAsync("one partition is paused", StatesAsync, s => s == "running,paused");
         var records = Enumerable.Range(0, 50).Select(i => Event($"u{i}")).ToList();
         await pipeline.Topic.PublishAsync(records);
-        var ends = await pipeline.Topic.EndsAsync();
+        var ends = await pipeline.Topic.EndOffsetsAsync();
         await Until.DoneAsync("the other partition is stored", () => ConsumedCountAsync(0), n => n == ends[0]);
 
         // A new process loads the rule before it consumes anything.
@@ -227,7 +227,7 @@ public sealed class TrafficRuleTests
         Assert.Equal(0, await ConsumedCountAsync(1));
 
         await RunRuleCommandAsync(ingest, "end", $"{pause["id"]}");
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         Assert.Equal(50, await pipeline.Database.ValueAsync<long>("SELECT count(*) FROM pipeline.events"));
 
         Task<long> ConsumedCountAsync(int partition) =>
@@ -259,7 +259,11 @@ public sealed class TrafficRuleTests
                     ("kind=drop&user=a", "user is not a parameter"),
                 ]
         )
-            Assert.Contains(expected, await AssertRejectedAsync(HttpStatusCode.BadRequest, query), StringComparison.Ordinal);
+            Assert.Contains(
+                expected,
+                await AssertRejectedAsync(HttpStatusCode.BadRequest, query),
+                StringComparison.Ordinal
+            );
         // A page from another site sends the request through an operator's browser.
         Assert.Contains(
             "foreign_page",
@@ -276,9 +280,9 @@ public sealed class TrafficRuleTests
             );
             if (origin is not null)
                 request.Headers.Add("Origin", origin);
-            using var response = await PipelineUnderTest.Http.SendAsync(request, Token);
+            using var response = await PipelineUnderTest.Http.SendAsync(request, Cancellation);
             Assert.Equal(status, response.StatusCode);
-            return await response.Content.ReadAsStringAsync(Token);
+            return await response.Content.ReadAsStringAsync(Cancellation);
         }
     }
 }

@@ -24,20 +24,20 @@ public sealed class WholeTraceTests(LoadedTrace trace)
     {
         Assert.SkipUnless(TestServers.HasInflux, "This test needs InfluxDB: apt-get install influxdb");
         var (pipeline, ingest) = await trace.GetAsync();
-        var events = RealEvents.Whole;
+        var events = RealEvents.All;
         await new Expected(events, (long)events.Count * Copies).AssertStoredAsync(pipeline);
         await AssertPointsAsync(pipeline, Points.Of(events));
-        await AssertStatisticsAsync(ingest, events, Seeds.Next());
+        await AssertStatisticsAsync(ingest, events, CurrentTest.NewRandom());
     }
 
     [Fact]
     public async Task A_trace_sent_over_HTTP_is_stored_exactly_once_and_matches_the_oracle()
     {
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         await using var pipeline = await PipelineUnderTest.CreateAsync(withInflux: true);
         var processors = await pipeline.StartProcessorsAsync();
         var ingest = await pipeline.StartIngestAsync();
-        var events = RealEvents.Whole;
+        var events = RealEvents.All;
         var withoutId = EventsWithoutId();
         var batches = Load.Copies(events, Copies, random)
             .Chunk(BatchEvents)

@@ -52,7 +52,7 @@ public sealed class ImportCommandTests(SmokePipeline pipeline) : IClassFixture<S
         );
         Assert.True(code == exitCode && asks == output.Contains(Question, StringComparison.Ordinal), output);
         Assert.Contains("Note", output, StringComparison.Ordinal);
-        await pipeline.Stores.StoredToTheEndAsync();
+        await pipeline.Stores.WaitUntilStoredAsync();
         Assert.Equal(stored, Number(await PostAsync("sources?dry_run=true", Table(person)), "already_known"));
     }
 
@@ -83,7 +83,7 @@ public sealed class ImportCommandTests(SmokePipeline pipeline) : IClassFixture<S
             [{"id":1,"project":1,"data":{},"annotations":[{"id":1,"completed_by":5,"updated_by":5,"result":[],"created_at":"2026-12-01T10:01:00Z","lead_time":36}]}]
             """;
         await PostAsync("sources/label-studio", Export);
-        await pipeline.Stores.StoredToTheEndAsync();
+        await pipeline.Stores.WaitUntilStoredAsync();
         var report = await PostAsync(route, Export);
         Assert.Equal(("Label Studio JSON export", 0), (Text(report, "format"), Number(report, "accepted")));
         var total = report.GetProperty("totals")[0];
@@ -96,7 +96,7 @@ public sealed class ImportCommandTests(SmokePipeline pipeline) : IClassFixture<S
     {
         const string AsTable = "?default_project_id=old&duration_unit=s";
         Assert.Equal(1, Number(await PostAsync("sources/table" + AsTable, FlatExport(11)), "accepted"));
-        await pipeline.Stores.StoredToTheEndAsync();
+        await pipeline.Stores.WaitUntilStoredAsync();
         var again = await PostAsync("sources" + AsTable, FlatExport(11));
         Assert.Equal(("table", 0), (Text(again, "source"), Number(again, "accepted")));
         foreach (var route in (string[])["sources", "sources/label-studio"])
@@ -143,7 +143,7 @@ public sealed class ImportCommandTests(SmokePipeline pipeline) : IClassFixture<S
             + $"draw:object,2026-12-01 10:00:00.250,,client,1,{duration},3,4,5,{user}\n";
         Assert.Equal("cvat", Text(await PostAsync("sources?dry_run=true", csv), "source"));
         Assert.Equal("table", Text(await PostAsync("sources/table" + query, csv), "source"));
-        await pipeline.Stores.StoredToTheEndAsync();
+        await pipeline.Stores.WaitUntilStoredAsync();
         var again = await PostAsync("sources", csv);
         Assert.Equal(("table", 0), (Text(again, "source"), Number(again, "accepted")));
     }
@@ -152,7 +152,7 @@ public sealed class ImportCommandTests(SmokePipeline pipeline) : IClassFixture<S
     public async Task An_exported_workbook_can_be_imported()
     {
         await PostAsync("sources", Table("exported").Replace("streets", "exports", StringComparison.Ordinal));
-        await pipeline.Stores.StoredToTheEndAsync();
+        await pipeline.Stores.WaitUntilStoredAsync();
         var export = $"{pipeline.Ingest.Url}api/v1/stats/timesheet?project_id=exports&from=2026-12-01&to=2026-12-01";
         await File.WriteAllBytesAsync(
             Path.Combine(_folder, "timesheet.xlsx"),

@@ -23,7 +23,7 @@ public sealed class KilledUndoTests : IDisposable
 
     static readonly string[] People = ["ann", "张伟", Erased];
 
-    readonly Random _random = Seeds.Next();
+    readonly Random _random = CurrentTest.NewRandom();
     readonly string _folder = Directory.CreateTempSubdirectory("pipeline-undo-").FullName;
     readonly Dictionary<Guid, Row[]> _uploads = [];
     readonly HashSet<Row> _erased = [];
@@ -31,7 +31,7 @@ public sealed class KilledUndoTests : IDisposable
     HostProcess _ingest = null!;
     int _liveObjects;
 
-    static CancellationToken Token => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
@@ -48,7 +48,7 @@ public sealed class KilledUndoTests : IDisposable
         await UploadAsync(_month);
         await AssertTimesheetAsync();
         var undo = UndoAsync();
-        Assert.Equal(128 + HostProcess.SigKill, await processors.EndedAsync());
+        Assert.Equal(128 + HostProcess.SigKill, await processors.WaitForCompletionAsync());
         processors = await pipeline.StartProcessorsAsync(ShortWrites);
         await undo;
 
@@ -106,7 +106,7 @@ public sealed class KilledUndoTests : IDisposable
         Assert.Contains("undo_in_progress", reasons.Select(reason => reason.GetProperty("code").GetString()));
 
         // No server can listen on port 0.
-        await using var relay = new Relay(pipeline.Influx!.Url.Host, 0);
+        await using var relay = new TcpProxy(pipeline.Influx!.Url.Host, 0);
         processors = pipeline.LaunchProcessors(
             ShortWrites,
             ("Pipeline__Influx__Url", $"http://127.0.0.1:{relay.Port}")
@@ -114,8 +114,8 @@ public sealed class KilledUndoTests : IDisposable
         _uploads.Clear();
         await UploadAsync(corrected, replace);
         await AssertTimesheetAsync();
-        await processors.LoggedAsync("The point rewriter failed", TimeSpan.FromSeconds(30));
-        relay.LeadTo(pipeline.Influx.Url.Port);
+        await processors.WaitForLogAsync("The point rewriter failed", TimeSpan.FromSeconds(30));
+        relay.RedirectTo(pipeline.Influx.Url.Port);
         await AssertPointsAsync(pipeline);
     }
 
@@ -257,12 +257,12 @@ public sealed class KilledUndoTests : IDisposable
             new PostgresOptions { ConnectionString = database.Uri }.Build("pipeline-backup");
         var file = Path.Combine(_folder, "a.dump");
         await using var source = TestDatabase.CreateDataSource(Settings(from));
-        await new Backup(source, Settings(from), AllFeatures.Catalog, _ => { }).WriteAsync(file, Token);
-        await ErasureList.WriteAsync(source, _folder, Token);
+        await new Backup(source, Settings(from), AllFeatures.Catalog, _ => { }).WriteAsync(file, Cancellation);
+        await ErasureList.WriteAsync(source, _folder, Cancellation);
         await new BackupRestorer(to.Sessions, Settings(to.Database), AllFeatures.Catalog).RunAsync(
             file,
             Path.Combine(_folder, ErasureList.FileName),
-            Token
+            Cancellation
         );
     }
 
@@ -272,8 +272,8 @@ public sealed class KilledUndoTests : IDisposable
         {
             Content = content,
         };
-        using var response = await PipelineUnderTest.Http.SendAsync(request, Token);
-        var body = await response.Content.ReadFromJsonAsync<JsonElement>(Token);
+        using var response = await PipelineUnderTest.Http.SendAsync(request, Cancellation);
+        var body = await response.Content.ReadFromJsonAsync<JsonElement>(Cancellation);
         Assert.True(response.IsSuccessStatusCode || IsUndoPending(body), $"{method} {path}: {body}");
         return body;
     }

@@ -211,7 +211,7 @@ public sealed class LabelStudioRecordingTests(SmokePipeline pipeline) : IClassFi
 
     async Task AssertAsync(string source, int project, JsonNode expected)
     {
-        await pipeline.Stores.StoredToTheEndAsync();
+        await pipeline.Stores.WaitUntilStoredAsync();
         await Until.DoneAsync(
             $"{source} has the expected statistics",
             () => DifferencesAsync(source, $"{source}:{project}", expected),

@@ -14,7 +14,7 @@ public sealed partial class SourcesTests
     /// <summary>A tool that doesn't retry times out after one second.</summary>
     static readonly TimeSpan WebhookTimeout = TimeSpan.FromSeconds(1);
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task Work_received_by_webhook_and_again_in_an_export_counts_once()
@@ -26,12 +26,12 @@ public sealed partial class SourcesTests
         var created = await PostAsync(api, "label-studio", Webhook("ANNOTATION_CREATED", "09:00:00", 60));
         Assert.Equal(("success", 2), (Text(created, "status"), created.GetProperty("accepted").GetInt32()));
         await PostAsync(api, "label-studio", Webhook("ANNOTATION_UPDATED", "10:00:00", 90));
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         await AssertStatisticsAsync();
 
         var again = await PostAsync(api, "label-studio", Export("10:00:00", 90));
         Assert.True(again.GetProperty("already_known").GetInt32() > 0, again.GetRawText());
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         await AssertStatisticsAsync();
         Assert.Equal(0, await pipeline.Database.ValueAsync<long>("SELECT count(*) FROM pipeline.dead_letters"));
 
@@ -55,8 +55,8 @@ public sealed partial class SourcesTests
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         var broker = TestServers.Kafka.Split(',')[0].Split(':');
-        await using var relay = new Relay(broker[0], int.Parse(broker[1], CultureInfo.InvariantCulture));
-        relay.Hold();
+        await using var relay = new TcpProxy(broker[0], int.Parse(broker[1], CultureInfo.InvariantCulture));
+        relay.Pause();
         await pipeline.StartProcessorsAsync(("Pipeline__Processors__Roles", "events-postgres"));
         var api = (
             await pipeline.LaunchIngestAsync(
@@ -69,7 +69,7 @@ public sealed partial class SourcesTests
         using var first = await PipelineUnderTest.Http.PostAsync(
             new Uri(api, "api/v1/sources/label-studio"),
             new StringContent(ForAnotherUser(Webhook("ANNOTATION_CREATED", "08:30:00", 60))),
-            Stop
+            Cancellation
         );
         await Until.TrueAsync(
             "the first batch waits in PostgreSQL",
@@ -80,7 +80,7 @@ public sealed partial class SourcesTests
 
         var sent = Stopwatch.GetTimestamp();
         var response = await PostAsync(api, "label-studio", Webhook("ANNOTATION_CREATED", "09:00:00", 60));
-        Seeds.Say(
+        CurrentTest.Log(
             $"responded after {Stopwatch.GetElapsedTime(sent).TotalSeconds:F2} s of {WebhookTimeout.TotalSeconds} s"
         );
         Assert.Equal(2, response.GetProperty("accepted").GetInt32());
@@ -93,7 +93,7 @@ public sealed partial class SourcesTests
         );
 
         // An event that also arrives through Kafka in the meantime is a duplicate.
-        relay.Release();
+        relay.Resume();
         await Until.TrueAsync(
             "the events are stored",
             TimeSpan.FromSeconds(60),
@@ -106,7 +106,7 @@ public sealed partial class SourcesTests
             () => pipeline.Database.ValueAsync<long>("SELECT count(*) FROM control.waiting_batches"),
             n => n == 0
         );
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         Assert.Equal(4, await pipeline.Database.ValueAsync<long>("SELECT count(*) FROM pipeline.events"));
         Assert.Equal(2, (await GetAsync(api, "events/stats/label-studio:5")).GetProperty("events").GetInt32());
     }
@@ -117,8 +117,8 @@ public sealed partial class SourcesTests
         const int Tasks = 3500;
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         var broker = TestServers.Kafka.Split(',')[0].Split(':');
-        await using var relay = new Relay(broker[0], int.Parse(broker[1], CultureInfo.InvariantCulture));
-        relay.Hold();
+        await using var relay = new TcpProxy(broker[0], int.Parse(broker[1], CultureInfo.InvariantCulture));
+        relay.Pause();
         await pipeline.StartProcessorsAsync(("Pipeline__Processors__Roles", "events-postgres"));
         var api = (
             await pipeline.LaunchIngestAsync(("Pipeline__Kafka__BootstrapServers", $"127.0.0.1:{relay.Port}"))
@@ -130,7 +130,7 @@ public sealed partial class SourcesTests
             .Range(1, Tasks)
             .Select(id => $$"""{"id":{{id}},"project":7,"data":{},"created_at":"2026-12-10T08:00:00Z"}""");
         var body = $$"""{"action":"TASKS_CREATED","project":{"id":7},"tasks":[{{string.Join(',', tasks)}}]}""";
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(Stop);
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
         timeout.CancelAfter(WebhookTimeout);
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
             PipelineUnderTest.Http.PostAsync(
@@ -145,7 +145,7 @@ public sealed partial class SourcesTests
             () => pipeline.Database.ValueAsync<long>("SELECT count(*) FROM control.waiting_batches"),
             n => n == 4
         );
-        relay.Release();
+        relay.Resume();
         await Until.TrueAsync(
             "the events are stored",
             TimeSpan.FromSeconds(60),
@@ -164,7 +164,7 @@ public sealed partial class SourcesTests
         var response = await PostAsync(api, "label-studio?dry_run=true&source=berlin", Export("10:00:00", 90));
         Assert.Equal(("dry_run", "berlin"), (Text(response, "status"), Text(response, "source")));
         Assert.True(response.GetProperty("accepted").GetInt32() > 0);
-        Assert.Equal(0, (await pipeline.Topic.EndsAsync()).Values.Sum());
+        Assert.Equal(0, (await pipeline.Topic.EndOffsetsAsync()).Values.Sum());
         Assert.Equal(0, await pipeline.Database.ValueAsync<long>("SELECT count(*) FROM control.names"));
     }
 
@@ -177,10 +177,14 @@ public sealed partial class SourcesTests
         const string Table = "user,project,date,count,comment\nMüller,streets,2026-12-10,2,zu groß\u0085";
         var first = await PostAsync(api, "table", Table.Replace('ü', '\uFFFD'));
         Assert.Equal(2, first.GetProperty("accepted").GetInt32());
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         using var content = new ByteArrayContent(Encoding.Latin1.GetBytes(Table));
-        using var response = await PipelineUnderTest.Http.PostAsync(new Uri(api, "api/v1/sources/table"), content, Stop);
-        var again = JsonSerializer.Deserialize<JsonElement>(await response.Content.ReadAsStringAsync(Stop));
+        using var response = await PipelineUnderTest.Http.PostAsync(
+            new Uri(api, "api/v1/sources/table"),
+            content,
+            Cancellation
+        );
+        var again = JsonSerializer.Deserialize<JsonElement>(await response.Content.ReadAsStringAsync(Cancellation));
         Assert.Equal((0, 2), (again.GetProperty("accepted").GetInt32(), again.GetProperty("already_known").GetInt32()));
     }
 
@@ -188,7 +192,10 @@ public sealed partial class SourcesTests
     [Fact]
     public async Task The_documented_spreadsheet_commands_succeed_and_give_the_documented_hours()
     {
-        var page = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs/import/spreadsheets.md"), Stop);
+        var page = await File.ReadAllTextAsync(
+            Path.Combine(Repository.Root, "docs/import/spreadsheets.md"),
+            Cancellation
+        );
         var commands = CodeBlock()
             .Matches(page[page.IndexOf("## Spreadsheets", StringComparison.Ordinal)..])
             .Select(m => m.Groups[1].Value)
@@ -208,7 +215,7 @@ public sealed partial class SourcesTests
             Assert.Matches("\"status\":\"(success|dry_run)\"", output);
         }
         Directory.Delete(folder, recursive: true);
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         var ada = await GetAsync(api, "events/stats/ada?from=2026-12-01&to=2026-12-01");
         Assert.Equal(36, ada.GetProperty("annotations_completed").GetInt32() + ada.GetProperty("items").GetInt32());
         Assert.InRange(ada.GetProperty("active_time_s").GetInt32(), 5_400, 7_000);
@@ -229,9 +236,9 @@ public sealed partial class SourcesTests
         using var response = await PipelineUnderTest.Http.PostAsync(
             new Uri(api, "api/v1/sources/" + route),
             new StringContent(body),
-            Stop
+            Cancellation
         );
-        using var problem = JsonDocument.Parse(await response.Content.ReadAsStringAsync(Stop));
+        using var problem = JsonDocument.Parse(await response.Content.ReadAsStringAsync(Cancellation));
         Assert.Equal((400, code), ((int)response.StatusCode, Text(problem.RootElement, "code")));
     }
 
@@ -258,16 +265,16 @@ public sealed partial class SourcesTests
         using var response = await PipelineUnderTest.Http.PostAsync(
             new Uri(api, "api/v1/sources/" + route),
             new StringContent(body, Encoding.UTF8, "application/json"),
-            Stop
+            Cancellation
         );
-        var text = await response.Content.ReadAsStringAsync(Stop);
+        var text = await response.Content.ReadAsStringAsync(Cancellation);
         Assert.True(response.IsSuccessStatusCode, text);
         return JsonSerializer.Deserialize<JsonElement>(text);
     }
 
     static async Task<JsonElement> GetAsync(Uri api, string route) =>
         JsonSerializer.Deserialize<JsonElement>(
-            await PipelineUnderTest.Http.GetStringAsync(new Uri(api, "api/v1/" + route), Stop)
+            await PipelineUnderTest.Http.GetStringAsync(new Uri(api, "api/v1/" + route), Cancellation)
         );
 
     static string? Text(JsonElement json, string name) => json.GetProperty(name).GetString();

@@ -21,13 +21,13 @@ public sealed class TableImportTests
         Assert.Empty(await ImportAsync(Hours + "ada,streets,2025-12-01,3\n007,streets,2025-12-01,2"));
         Assert.Empty(await ImportAsync(Hours + "ada,parks,2025-12-01,4"));
         Assert.Empty(await ImportAsync(Original + "eve,streets,2025-12-13 10:00:12.345,cat,10"));
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         Assert.Equal((7 * 3600) + 10, await ActiveSecondsAsync());
 
         // Earlier releases stored the same events, but no reservations.
         await pipeline.Database.RowsAsync("DELETE FROM control.imported_rows", _ => 0);
         Assert.Empty(await ImportAsync(Hours + "ada,lanes,2025-12-01,1\nada,streets,2025-12-01,3"));
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         Assert.Equal((8 * 3600) + 10, await ActiveSecondsAsync());
 
         const string WithoutSeconds =

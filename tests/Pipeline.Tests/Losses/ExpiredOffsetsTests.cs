@@ -31,7 +31,7 @@ public sealed class ExpiredOffsetsTests
 
         await ExpireOffsetsAsync(pipeline);
         await PublishAsync(pipeline, 7, 4);
-        await pipeline.Topic.RemoveBeforeAsync([new(0, 10)]);
+        await pipeline.Topic.DeleteRecordsBeforeAsync([new(0, 10)]);
         // events-postgres stops at this loss until an operator accepts it.
         var third = await pipeline.StartProcessorsAsync();
         await PointsAsync(third, 1);

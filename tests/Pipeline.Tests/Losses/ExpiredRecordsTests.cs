@@ -22,25 +22,25 @@ public sealed class ExpiredRecordsTests
         var events = RealEvents.Sample(Partitions * PerPartition);
         await pipeline.Topic.PublishAsync(Spread(events.Take(Partitions * Stored)));
         var first = await pipeline.StartProcessorsAsync();
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         Assert.Equal(0, await first.StopAsync(TimeSpan.FromSeconds(30)));
 
         await pipeline.Topic.PublishAsync(Spread(events.Skip(Partitions * Stored)));
         Dictionary<int, long> starts = new() { [1] = Stored + 30, [2] = PerPartition };
-        await pipeline.Topic.RemoveBeforeAsync(starts);
+        await pipeline.Topic.DeleteRecordsBeforeAsync(starts);
         var second = await pipeline.StartProcessorsAsync();
-        await second.StoppedAsync(starts.Keys, "were removed from the log");
+        await second.WaitForStoppedPartitionsAsync(starts.Keys, "were removed from the log");
         // Logging is asynchronous, so /health may report the loss before the log does.
         foreach (
             var loss in new[] { $"[1]: 30 offsets starting at {Stored}", $"[2]: 100 offsets starting at {Stored}" }
         )
             Assert.Contains(
                 "records_expired",
-                await second.LoggedAsync(pipeline.Topic.Name + loss, TimeSpan.FromSeconds(30)),
+                await second.WaitForLogAsync(pipeline.Topic.Name + loss, TimeSpan.FromSeconds(30)),
                 StringComparison.Ordinal
             );
         // pipeline doctor looks for this code.
-        await second.StoppedAsync(starts.Keys, "(records_expired)");
+        await second.WaitForStoppedPartitionsAsync(starts.Keys, "(records_expired)");
 
         Assert.Equal(
             0,
@@ -68,14 +68,14 @@ public sealed class ExpiredRecordsTests
             ("Pipeline__Processors__BatchEventsMax", "5"),
             ("Pipeline__Processors__QueueRecordsMax", "10")
         );
-        await pipeline.PassedAtLeastAsync(20);
+        await pipeline.WaitForStoredOffsetsAsync(20);
         var start = events.Count - 100;
-        await pipeline.Topic.RemoveBeforeAsync([new(0, start)]);
+        await pipeline.Topic.DeleteRecordsBeforeAsync([new(0, start)]);
         // The records that the client had prefetched are still stored. The rest of the range is reported as lost.
-        await processor.StoppedAsync([0], "were removed from the log");
-        var stored = await pipeline.PassedAsync();
-        Seeds.Say($"stored up to {stored} of {start} removed");
-        await processor.LoggedAsync($"{start - stored} offsets starting at {stored}", TimeSpan.FromSeconds(30));
+        await processor.WaitForStoppedPartitionsAsync([0], "were removed from the log");
+        var stored = await pipeline.CountStoredOffsetsAsync();
+        CurrentTest.Log($"stored up to {stored} of {start} removed");
+        await processor.WaitForLogAsync($"{start - stored} offsets starting at {stored}", TimeSpan.FromSeconds(30));
 
         Assert.Equal(
             0,
@@ -93,20 +93,20 @@ public sealed class ExpiredRecordsTests
         var events = RealEvents.Sample(Partitions * PerPartition);
         var processor = await pipeline.StartProcessorsAsync();
         await pipeline.Topic.PublishAsync(Spread(events.Take(Partitions * Stored)));
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         // Nothing is lost yet, but an operator tries to accept a loss for the whole topic.
         Assert.Equal(
             1,
             (await pipeline.CommandAsync("Processors", ["--accept", "loss", pipeline.Topic.Name])).ExitCode
         );
         await pipeline.Topic.PublishAsync(Spread(events.Skip(Partitions * Stored).Take(Partitions * 50)));
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         Assert.Equal(0, await processor.StopAsync(TimeSpan.FromSeconds(30)));
         await pipeline.Topic.PublishAsync(Spread(events.Skip(Partitions * (Stored + 50))));
-        await pipeline.Topic.RemoveBeforeAsync([new(3, PerPartition)]);
+        await pipeline.Topic.DeleteRecordsBeforeAsync([new(3, PerPartition)]);
 
         var next = await pipeline.StartProcessorsAsync();
-        await next.StoppedAsync([3], "were removed from the log");
+        await next.WaitForStoppedPartitionsAsync([3], "were removed from the log");
         Assert.Equal(0, (await pipeline.Database.OutcomesAsync()).Expired);
     }
 

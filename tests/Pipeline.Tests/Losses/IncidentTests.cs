@@ -16,7 +16,7 @@ public sealed class IncidentTests
             ('jobs', 'b', 0, 1, false, 0, 4, NULL, '2024-03-01 12:00Z', false)
         """;
 
-    static CancellationToken Token => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task An_incident_is_reported_everywhere_until_it_is_acknowledged()
@@ -92,14 +92,15 @@ public sealed class IncidentTests
             return error;
         }
 
-        Task<string> GetAsync(string path) => PipelineUnderTest.Http.GetStringAsync(new Uri(ingest.Url, path), Token);
+        Task<string> GetAsync(string path) =>
+            PipelineUnderTest.Http.GetStringAsync(new Uri(ingest.Url, path), Cancellation);
 
         async Task<HttpStatusCode> PostAsync(string id)
         {
             using var response = await PipelineUnderTest.Http.PostAsync(
                 new Uri(ingest.Url, $"api/v1/ops/incidents/{id}/acknowledge"),
                 null,
-                Token
+                Cancellation
             );
             return response.StatusCode;
         }
@@ -107,7 +108,7 @@ public sealed class IncidentTests
         Task WaitForGaugeAsync(int count) =>
             Until.DoneAsync(
                 $"the gauge is {count}",
-                async () => Exposition.Read(await GetAsync("metrics")).Samples,
+                async () => PrometheusMetrics.Read(await GetAsync("metrics")).Samples,
                 samples => samples.Any(s => s.Name == "pipeline_unacknowledged_incidents" && s.Value == count)
             );
     }

@@ -69,7 +69,7 @@ public sealed class MissingPointTests
     {
         await pipeline.Topic.PublishAsync(records);
         var processors = await pipeline.StartProcessorsAsync();
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         await Until.TrueAsync("the points are written", Within, pipeline.Influx!.PointsAsync, n => n == points);
         Assert.Equal(0, await processors.StopAsync(Within));
     }

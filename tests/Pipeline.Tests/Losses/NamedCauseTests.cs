@@ -43,13 +43,13 @@ public sealed class NamedCauseTests
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         var processors = await pipeline.StartProcessorsAsync();
         await pipeline.Topic.PublishAsync(NumberedEvents.Of("before", 1));
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
 
         // Unlike dropping the schema, renaming it can't deadlock with the running workers.
         await pipeline.Database.RowsAsync("ALTER SCHEMA control RENAME TO gone", _ => 0);
         await pipeline.Topic.PublishAsync(NumberedEvents.Of("after", 1));
 
-        Assert.Equal(1, await processors.EndedAsync());
+        Assert.Equal(1, await processors.WaitForCompletionAsync());
         Assert.Contains("docs/operate/backup.md", processors.Output, StringComparison.Ordinal);
     }
 }

@@ -56,16 +56,19 @@ public sealed class PartitionCapacityTests
         string[] target = ["--to", "topic", "--kafka", pipeline.Topic.Servers, "--topic", pipeline.Topic.Name];
         await using var simulator = new HostProcess("DevTool", [], ["simulate", .. work, .. target]);
 
-        Assert.True(await simulator.EndedAsync(async () => $"{await pipeline.PassedAsync()}") == 0, simulator.Output);
-        await pipeline.StoredToTheEndAsync();
-        var sent = (await pipeline.Topic.EndsAsync()).Values.Sum();
+        Assert.True(
+            await simulator.WaitForCompletionAsync(async () => $"{await pipeline.CountStoredOffsetsAsync()}") == 0,
+            simulator.Output
+        );
+        await pipeline.WaitUntilStoredAsync();
+        var sent = (await pipeline.Topic.EndOffsetsAsync()).Values.Sum();
         Assert.InRange(sent, 80_000, 100_000);
         Assert.Equal(new Outcomes(Stored: sent), await pipeline.Database.OutcomesAsync());
         Assert.True(
-            (await pipeline.Topic.StartsAsync())[0] > 0,
+            (await pipeline.Topic.StartOffsetsAsync())[0] > 0,
             "The partition never exceeded its capacity, so the test proved nothing."
         );
-        await pipeline.Watch.AssertAlwaysZeroAsync();
+        await pipeline.Conservation.AssertAlwaysZeroAsync();
     }
 
     [Fact]
@@ -82,32 +85,32 @@ public sealed class PartitionCapacityTests
         );
         await FloodAsync(pipeline, ingests: 1, users: 60);
         await Until.TrueAsync("Kafka has deleted old segments", Within, async () =>
-            (await pipeline.Topic.StartsAsync()).Values.Any(start => start > 0)
+            (await pipeline.Topic.StartOffsetsAsync()).Values.Any(start => start > 0)
         );
     }
 
     static async Task FloodAsync(PipelineUnderTest pipeline, int ingests, int users)
     {
-        var random = Seeds.Next();
-        var events = ManySenders.Events(Events, users, random);
-        var (relay, uri) = Relay.Before(pipeline.Database.Uri);
+        var random = CurrentTest.NewRandom();
+        var events = ConcurrentSenders.Events(Events, users, random);
+        var (relay, uri) = TcpProxy.InFrontOf(pipeline.Database.Uri);
         await using var _ = relay;
         (string, string)[] settings =
         [
             ("Pipeline__Postgres__ConnectionString", uri),
-            PipelineUnderTest.UsualConnectTimeout,
+            PipelineUnderTest.DefaultConnectTimeout,
         ];
         await pipeline.StartProcessorsAsync(settings);
         var hosts = new List<HostProcess>();
         for (var i = 0; i < ingests; i++)
             hosts.Add(await pipeline.StartIngestAsync(settings));
-        var flood = new ManySenders(events, random);
+        var flood = new ConcurrentSenders(events, random);
         var next = 0;
         var sending = flood.SendAsync(() => hosts[Interlocked.Increment(ref next) % hosts.Count].Url);
 
         // 1. Some events are stored, and then PostgreSQL stops responding.
-        await pipeline.PassedAtLeastAsync(1_000);
-        relay.Hold();
+        await pipeline.WaitForStoredOffsetsAsync(1_000);
+        relay.Pause();
         // 2. The partitions that get events fill up, and Ingest closes them. An Ingest that starts now doesn't know the
         // stored offsets.
         await WaitForClosedPartitionsAsync(hosts[0], Math.Min(users, Partitions));
@@ -116,11 +119,11 @@ public sealed class PartitionCapacityTests
         await WaitForClosedPartitionsAsync(hosts[0], Math.Min(users, Partitions));
         Assert.False(sending.IsCompleted);
         // 3. PostgreSQL responds again. All events are accepted, and none is missing.
-        relay.Release();
+        relay.Resume();
         await sending.WaitAsync(Within * 2);
-        Seeds.Say($"rejections: {string.Join(", ", flood.Refusals)}");
-        Assert.True(flood.Refusals.ContainsKey("backlog_full"));
-        await new Expected(events, (await pipeline.Topic.EndsAsync()).Values.Sum()).AssertStoredAsync(pipeline);
+        CurrentTest.Log($"rejections: {string.Join(", ", flood.Rejections)}");
+        Assert.True(flood.Rejections.ContainsKey("backlog_full"));
+        await new Expected(events, (await pipeline.Topic.EndOffsetsAsync()).Values.Sum()).AssertStoredAsync(pipeline);
     }
 
     static Task WaitForClosedPartitionsAsync(HostProcess ingest, int partitions) =>
@@ -129,7 +132,7 @@ public sealed class PartitionCapacityTests
             Within,
             async () =>
                 JsonDocument
-                    .Parse(await PipelineUnderTest.Http.GetStringAnyAsync(new Uri(ingest.Url, "health")))
+                    .Parse(await PipelineUnderTest.Http.GetStringIgnoringStatusAsync(new Uri(ingest.Url, "health")))
                     .RootElement.GetProperty("backlog"),
             backlog =>
                 backlog.ValueKind == JsonValueKind.Object

@@ -25,16 +25,16 @@ public sealed class RecreatedTopicTests
         var (old, fresh) = newTopicIsLonger ? (shorter, longer) : (longer, shorter);
         await pipeline.Topic.PublishAsync(Spread(old));
         var processor = await pipeline.StartProcessorsAsync();
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
 
-        await pipeline.Topic.MakeAnewAsync();
+        await pipeline.Topic.RecreateAsync();
         await pipeline.Topic.PublishAsync(Spread(fresh));
-        await processor.StoppedAsync([.. Enumerable.Range(0, Partitions)], "was recreated");
-        await processor.LoggedAsync("topic_changed", TimeSpan.FromSeconds(30));
-        Assert.Equal(old.Count, await pipeline.PassedAsync());
+        await processor.WaitForStoppedPartitionsAsync([.. Enumerable.Range(0, Partitions)], "was recreated");
+        await processor.WaitForLogAsync("topic_changed", TimeSpan.FromSeconds(30));
+        Assert.Equal(old.Count, await pipeline.CountStoredOffsetsAsync());
         Assert.Equal(old.Count, await pipeline.Database.ValueAsync<long>("SELECT count(*) FROM rev_1.event_ledger"));
         // pipeline doctor looks for this code.
-        await processor.StoppedAsync([.. Enumerable.Range(0, Partitions)], "(topic_changed)");
+        await processor.WaitForStoppedPartitionsAsync([.. Enumerable.Range(0, Partitions)], "(topic_changed)");
 
         Assert.Equal(
             0,
@@ -50,7 +50,7 @@ public sealed class RecreatedTopicTests
     public async Task Recreating_a_topic_during_writes_attributes_no_new_event_to_the_old_topic()
     {
         TestServers.NeedsRealKafka("deleting topics");
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         await using var pipeline = await PipelineUnderTest.CreateAsync(Partitions);
         var events = RealEvents.Sample(12_000);
         var (old, fresh) = (events.Take(events.Count / 2).ToList(), events.Skip(events.Count / 2).ToList());
@@ -59,17 +59,17 @@ public sealed class RecreatedTopicTests
             ("Pipeline__Processors__BatchEventsMax", "50"),
             ("Pipeline__Processors__QueueRecordsMax", "100")
         );
-        await pipeline.PassedAtLeastAsync(random.Next(old.Count / 20, old.Count / 3));
-        await pipeline.Topic.MakeAnewAsync();
+        await pipeline.WaitForStoredOffsetsAsync(random.Next(old.Count / 20, old.Count / 3));
+        await pipeline.Topic.RecreateAsync();
         await pipeline.Topic.PublishAsync(Spread(fresh));
-        await processor.StoppedAsync([.. Enumerable.Range(0, Partitions)], "was recreated");
+        await processor.WaitForStoppedPartitionsAsync([.. Enumerable.Range(0, Partitions)], "was recreated");
 
         // Records that were already in memory may have been stored. Those that the broker deleted can't be.
         var stored = (
             await pipeline.Database.RowsAsync("SELECT event_id FROM rev_1.events", r => r.GetGuid(0))
         ).ToHashSet();
-        Seeds.Say($"{stored.Count} of {old.Count} events of the old topic were stored when it was deleted");
-        Assert.Equal(stored.Count, await pipeline.PassedAsync());
+        CurrentTest.Log($"{stored.Count} of {old.Count} events of the old topic were stored when it was deleted");
+        Assert.Equal(stored.Count, await pipeline.CountStoredOffsetsAsync());
         Assert.DoesNotContain(fresh, e => stored.Contains(Guid.Parse(e.Id!)));
 
         Assert.Equal(

@@ -17,18 +17,18 @@ public sealed class UnreadPartitionTests
         TestServers.NeedsRealKafka("removing records");
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         await pipeline.Topic.PublishAsync(NumberedEvents.Of("adopted", 10));
-        await pipeline.Topic.RemoveBeforeAsync([new(0, 4)]);
+        await pipeline.Topic.DeleteRecordsBeforeAsync([new(0, 4)]);
         var processors = await pipeline.StartProcessorsAsync();
         var ingest = await pipeline.StartIngestAsync(Status.Operations);
         await Steps.DoctorNotesAsync(ingest, processors, "the first 4 offsets");
         await Status.IncompleteBecauseAsync(ingest);
         await processors.StopAsync(Within);
 
-        await pipeline.Topic.GrowAsync(2);
+        await pipeline.Topic.IncreasePartitionsAsync(2);
         await pipeline.Topic.PublishAsync(NumberedEvents.Of("lost", 25, partition: 1));
-        await pipeline.Topic.RemoveBeforeAsync([new(1, 25)]);
+        await pipeline.Topic.DeleteRecordsBeforeAsync([new(1, 25)]);
         processors = await pipeline.StartProcessorsAsync();
-        await processors.StoppedAsync([1], "(records_expired)");
+        await processors.WaitForStoppedPartitionsAsync([1], "(records_expired)");
         var accepted = await pipeline.CommandAsync("Processors", ["--accept", "loss", pipeline.Topic.Name]);
         Assert.True(accepted.ExitCode == 0, accepted.Output);
 
@@ -46,7 +46,7 @@ public sealed class UnreadPartitionTests
         var ingest = await pipeline.StartIngestAsync(Status.Operations);
         Assert.Equal(200, (await Steps.SendAsync(ingest, Enumerable.Range(0, 100).Select(_ => Steps.Event()))).Status);
         await pipeline.WaitForCountAsync(1, "control.partition_bounds WHERE accepted_until = 100");
-        await pipeline.Topic.RemoveBeforeAsync([new(0, 100)]);
+        await pipeline.Topic.DeleteRecordsBeforeAsync([new(0, 100)]);
         await Status.IncompleteBecauseAsync(ingest, "events_waiting");
 
         var processors = await pipeline.StartProcessorsAsync();

@@ -24,7 +24,7 @@ public sealed class CustomEventPropertyTests
         "event_type",
     ];
 
-    readonly Random _random = Seeds.Next();
+    readonly Random _random = CurrentTest.NewRandom();
     readonly List<PipelineEvent> _counted = [];
     Uri _url = null!;
     int _otherRows;
@@ -55,7 +55,7 @@ public sealed class CustomEventPropertyTests
         await CompareAsync();
         Assert.NotEqual(0, _otherRows);
         Assert.Equal(0, await pipeline.Database.ValueAsync<long>("SELECT count(*) FROM pipeline.dead_letters"));
-        await pipeline.Watch.AssertAlwaysZeroAsync();
+        await pipeline.Conservation.AssertAlwaysZeroAsync();
 
         // Every round adds to days that were already queried, and repeats earlier events, including erased ones.
         async Task SendMoreAsync()
@@ -66,7 +66,7 @@ public sealed class CustomEventPropertyTests
             _counted.AddRange(events);
             await producer.SendAsync([.. events[..300], .. _random.GetItems(sent.ToArray(), 200)]);
             await pipeline.Topic.PublishAsync(events[300..].Select(e => new TopicRecord(null, Serialize(e))));
-            await pipeline.StoredToTheEndAsync();
+            await pipeline.WaitUntilStoredAsync();
         }
     }
 

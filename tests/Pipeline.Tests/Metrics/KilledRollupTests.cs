@@ -5,7 +5,7 @@ namespace Pipeline.Pipeline.Tests.Metrics;
 
 /// <summary>The processor is killed during the daily rollup and then restarted.</summary>
 [Slow]
-public sealed class KilledDaysTests
+public sealed class KilledRollupTests
 {
     static readonly (string, string) FrequentRollups = ("Pipeline__Processors__DaysInterval", "00:00:01");
 
@@ -13,14 +13,14 @@ public sealed class KilledDaysTests
     [ChildProcess("Processors")]
     public async Task A_kill_at_any_step_of_the_daily_rollup_changes_no_metric_and_a_restart_completes_it()
     {
-        var trace = Traces.Of(Seeds.Next().Next());
+        var trace = Traces.Of(CurrentTest.NewRandom().Next());
         var (early, late) = (trace.Take(trace.Count / 2).ToList(), trace.Skip(trace.Count / 2).ToList());
         await using var pipeline = await PipelineUnderTest.CreateAsync(partitions: 1);
         var ingest = await pipeline.StartIngestAsync();
         await pipeline.Topic.PublishAsync(early.Select(StatisticsApiTests.Record));
         var processors = await pipeline.StartProcessorsAsync(FrequentRollups);
-        await pipeline.StoredToTheEndAsync();
-        await pipeline.TasksFollowedAsync();
+        await pipeline.WaitUntilStoredAsync();
+        await pipeline.WaitForTaskStatesAsync();
         await processors.KillAsync();
         // Simulates a database from before daily rollups existed.
         await pipeline.Database.RowsAsync(
@@ -36,23 +36,23 @@ public sealed class KilledDaysTests
             {
                 // Finish the first rollup, so that the kill hits a day that is rolled up again.
                 processors = await pipeline.StartProcessorsAsync(FrequentRollups);
-                await pipeline.DaysAddedUpAsync();
+                await pipeline.WaitForDailyRollupAsync();
                 await processors.KillAsync();
             }
             processors = await pipeline.StartProcessorsAsync(FrequentRollups, ("PIPELINE_ARMED", $"{point}:KILL:1"));
             if (point == "InsideChanged")
                 await pipeline.Topic.PublishAsync(late.Select(StatisticsApiTests.Record));
-            Assert.Equal(128 + HostProcess.SigKill, await processors.EndedAsync());
+            Assert.Equal(128 + HostProcess.SigKill, await processors.WaitForCompletionAsync());
             if (point != "InsideChanged")
                 await CompareAsync(ingest, MetricsOracle.Of(early));
         }
         await pipeline.StartProcessorsAsync(FrequentRollups);
-        await pipeline.StoredToTheEndAsync();
-        await pipeline.TasksFollowedAsync();
+        await pipeline.WaitUntilStoredAsync();
+        await pipeline.WaitForTaskStatesAsync();
         await CompareAsync(ingest, MetricsOracle.Of(trace));
-        await pipeline.DaysAddedUpAsync();
+        await pipeline.WaitForDailyRollupAsync();
         await CompareAsync(ingest, MetricsOracle.Of(trace));
-        await pipeline.Watch.AssertAlwaysZeroAsync();
+        await pipeline.Conservation.AssertAlwaysZeroAsync();
     }
 
     static async Task CompareAsync(HostProcess ingest, MetricsOracle oracle)
@@ -62,16 +62,16 @@ public sealed class KilledDaysTests
                 oracle
                     .User(user)
                     .ForOlderClients()
-                    .DifferencesTo(
-                        await StatisticsApiTests.AskAsync(ingest, $"events/stats/{Uri.EscapeDataString(user)}")
+                    .DifferencesFrom(
+                        await StatisticsApiTests.QueryAsync(ingest, $"events/stats/{Uri.EscapeDataString(user)}")
                     )
             );
         foreach (var project in oracle.Projects)
             Assert.Empty(
                 oracle
                     .Project(project)
-                    .DifferencesTo(
-                        await StatisticsApiTests.AskAsync(ingest, $"stats/projects/{Uri.EscapeDataString(project)}")
+                    .DifferencesFrom(
+                        await StatisticsApiTests.QueryAsync(ingest, $"stats/projects/{Uri.EscapeDataString(project)}")
                     )
             );
     }

@@ -26,7 +26,7 @@ public sealed class PerformanceTests
     [Fact]
     public async Task Events_sent_by_HTTP_appear_in_the_series_of_their_project_and_a_resend_changes_nothing()
     {
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         await using var pipeline = await PipelineUnderTest.CreateAsync(3, withInflux: true);
         await pipeline.StartProcessorsAsync();
         var ingest = await pipeline.StartIngestAsync();
@@ -35,7 +35,7 @@ public sealed class PerformanceTests
         foreach (var project in (string[])["p", "q"])
             await WaitForSeriesAsync(ingest, project, samples);
         await SendAsync(ingest, samples);
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         Assert.Equal(new Outcomes(Stored: 1_000, Duplicate: 1_000), await pipeline.Database.OutcomesAsync());
         // events-influx is a separate consumer. Records with one key are written in order, so these markers show that
         // it has passed the duplicates.
@@ -83,7 +83,10 @@ public sealed class PerformanceTests
             Encoding.UTF8,
             "application/json"
         );
-        using var response = await PipelineUnderTest.Http.PostAsync(new Uri(ingest.Url, "api/v1/events/batch"), content);
+        using var response = await PipelineUnderTest.Http.PostAsync(
+            new Uri(ingest.Url, "api/v1/events/batch"),
+            content
+        );
         Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
     }
 

@@ -35,12 +35,12 @@ public sealed class RealTraceTests(LoadedTrace trace)
     [Fact]
     public async Task Every_metric_of_every_user_and_project_in_the_real_trace_matches_the_oracle()
     {
-        if (Repository.WholeTrace is null || TestServers.IsEmbedded)
+        if (Repository.FullTrace is null || TestServers.IsEmbedded)
             TestContext.Current.TestOutputHelper!.WriteLine(
-                $"PIPELINE_TRACE is not set or the embedded broker is too small, so an excerpt of {RealEvents.Whole.Count} events is used."
+                $"PIPELINE_TRACE is not set or the embedded broker is too small, so an excerpt of {RealEvents.All.Count} events is used."
             );
         var (_, ingest) = await trace.GetAsync();
-        var oracle = MetricsOracle.Of(RealEvents.Whole.Select(e => new TraceEvent(e.Bytes, DateTimeOffset.UtcNow)));
+        var oracle = MetricsOracle.Of(RealEvents.All.Select(e => new TraceEvent(e.Bytes, DateTimeOffset.UtcNow)));
         var queries = CreateQueries();
         var (users, projects) = (oracle.Users, oracle.Projects);
         await Parallel.ForEachAsync(users, new ParallelOptions { MaxDegreeOfParallelism = Clients }, async (user, _) =>
@@ -74,7 +74,7 @@ public sealed class RealTraceTests(LoadedTrace trace)
         var queries = new List<WindowQuery>();
         foreach (var zone in (TimeZoneInfo[])[TimeZoneInfo.Utc, TimeZoneInfo.FindSystemTimeZoneById("Asia/Kathmandu")])
         {
-            var days = RealEvents.Whole.Select(e => TimeZoneInfo.ConvertTimeFromUtc(e.Timestamp, zone).Date).ToList();
+            var days = RealEvents.All.Select(e => TimeZoneInfo.ConvertTimeFromUtc(e.Timestamp, zone).Date).ToList();
             var year = new DateTime(days.GroupBy(d => d.Year).MaxBy(g => g.Count())!.Key, 1, 1);
             var month = new DateTime(
                 year.Year,
@@ -93,7 +93,7 @@ public sealed class RealTraceTests(LoadedTrace trace)
 
     async Task CompareUserAsync(HostProcess ingest, MetricsOracle oracle, string user, List<WindowQuery> queries)
     {
-        var reckoning = oracle.Reckon(new Question { User = user });
+        var reckoning = oracle.CreateCalculator(new OracleQuery { User = user });
         foreach (var query in queries)
         {
             var response = await QueryAsync(ingest, $"events/stats/{Uri.EscapeDataString(user)}?{query.Text}");
@@ -123,7 +123,7 @@ public sealed class RealTraceTests(LoadedTrace trace)
 
     async Task CompareProjectAsync(HostProcess ingest, MetricsOracle oracle, string project, List<WindowQuery> queries)
     {
-        var reckoning = oracle.Reckon(new Question { Projects = [project] });
+        var reckoning = oracle.CreateCalculator(new OracleQuery { Projects = [project] });
         foreach (var query in queries)
         {
             var response = await QueryAsync(
@@ -144,7 +144,7 @@ public sealed class RealTraceTests(LoadedTrace trace)
             )
                 _differences.Add($"project {project} {query}: the buckets differ");
             foreach (var (bucket, actual) in expected.Zip(series))
-                Compare($"project {project} {bucket.Window}", bucket.Figures, actual);
+                Compare($"project {project} {bucket.Window}", bucket.Metrics, actual);
         }
     }
 
@@ -153,7 +153,9 @@ public sealed class RealTraceTests(LoadedTrace trace)
     {
         var members = oracle
             .MembersOf(project)
-            .Select(u => (User: u, Reckoning: oracle.Reckon(new Question { User = u, Projects = [project] })))
+            .Select(u =>
+                (User: u, Reckoning: oracle.CreateCalculator(new OracleQuery { User = u, Projects = [project] }))
+            )
             .ToList();
         foreach (var query in queries)
         {
@@ -183,24 +185,24 @@ public sealed class RealTraceTests(LoadedTrace trace)
         }
     }
 
-    static IEnumerable<(Window Window, Figures Figures)> RowsOf(Reckoning member, WindowQuery query)
+    static IEnumerable<(Window Window, ExpectedMetrics Figures)> RowsOf(MetricsCalculator member, WindowQuery query)
     {
-        IEnumerable<(Window Window, Figures Figures)> whole = [(query.Window, member.In(query.Window))];
+        IEnumerable<(Window Window, ExpectedMetrics Figures)> whole = [(query.Window, member.In(query.Window))];
         // A window without activity has no bucket with activity, so its series is skipped.
         var rows =
             query.Size is { } size && whole.Any(HasActivity)
-                ? member.Series(query.Window, size, query.Zone).Select(b => (b.Window, b.Figures))
+                ? member.Series(query.Window, size, query.Zone).Select(b => (b.Window, b.Metrics))
                 : whole;
         return rows.Where(HasActivity);
     }
 
-    static bool HasActivity((Window Window, Figures Figures) row) =>
+    static bool HasActivity((Window Window, ExpectedMetrics Figures) row) =>
         row.Figures.Events > 0 || row.Figures.SessionTimeS > 0;
 
-    void Compare(string description, Figures expected, JsonElement actual)
+    void Compare(string description, ExpectedMetrics expected, JsonElement actual)
     {
         Interlocked.Increment(ref _compared);
-        foreach (var difference in expected.DifferencesTo(actual))
+        foreach (var difference in expected.DifferencesFrom(actual))
             _differences.Add($"{description}: {difference}");
         if (actual.GetProperty("idle_time_s").GetInt64() < 0)
             _differences.Add($"{description}: idle_time_s is {actual.GetProperty("idle_time_s")}");

@@ -17,14 +17,14 @@ public sealed class StatisticsApiTests
     [Fact]
     public async Task Teams_leaderboards_exports_and_quality_match_the_oracle()
     {
-        var trace = Traces.Of(Seeds.Next().Next());
+        var trace = Traces.Of(CurrentTest.NewRandom().Next());
         var oracle = MetricsOracle.Of(trace);
         await using var pipeline = await PipelineUnderTest.CreateAsync(partitions: 1);
         await pipeline.Topic.PublishAsync(trace.Select(Record));
         await pipeline.StartProcessorsAsync();
         var ingest = await pipeline.StartIngestAsync();
-        await pipeline.StoredToTheEndAsync();
-        await pipeline.TasksFollowedAsync();
+        await pipeline.WaitUntilStoredAsync();
+        await pipeline.WaitForTaskStatesAsync();
         var times = oracle.Users.SelectMany(u => oracle.ProjectsOf(u)).Select(p => p.LastActivity).Order().ToList();
         var middle = times[times.Count / 2];
         var window = new Window(FloorTo15Minutes(middle.AddDays(-20)), FloorTo15Minutes(middle.AddDays(20)));
@@ -35,15 +35,15 @@ public sealed class StatisticsApiTests
             Assert.Empty(
                 oracle
                     .Quality(project, window)
-                    .DifferencesTo(
-                        await AskAsync(
+                    .DifferencesFrom(
+                        await QueryAsync(
                             ingest,
                             $"stats/quality?{Text(window)}&project_id={Uri.EscapeDataString(project)}"
                         )
                     )
             );
         }
-        Assert.Empty(oracle.Quality().DifferencesTo(await AskAsync(ingest, "stats/quality")));
+        Assert.Empty(oracle.Quality().DifferencesFrom(await QueryAsync(ingest, "stats/quality")));
         await CompareExportAsync(ingest, oracle, window);
     }
 
@@ -52,7 +52,7 @@ public sealed class StatisticsApiTests
         var users = new List<JsonElement>();
         for (string? cursor = ""; cursor is not null; )
         {
-            var page = await AskAsync(
+            var page = await QueryAsync(
                 ingest,
                 $"stats/projects/{Uri.EscapeDataString(project)}/users?limit=2&{Text(window)}{(cursor.Length == 0 ? "" : "&cursor=" + cursor)}"
             );
@@ -66,21 +66,21 @@ public sealed class StatisticsApiTests
         foreach (var user in users)
             Assert.Empty(
                 oracle
-                    .Ask(
-                        new Question
+                    .Query(
+                        new OracleQuery
                         {
                             User = user.GetProperty("user_id").GetString(),
                             Projects = [project],
                             Window = window,
                         }
                     )
-                    .DifferencesTo(user)
+                    .DifferencesFrom(user)
             );
     }
 
     static async Task CompareLeadersAsync(HostProcess ingest, MetricsOracle oracle, string project, Window window)
     {
-        var response = await AskAsync(
+        var response = await QueryAsync(
             ingest,
             $"stats/projects/{Uri.EscapeDataString(project)}/leaderboard?metric=active_time_s&order=asc&{Text(window)}"
         );
@@ -88,8 +88,8 @@ public sealed class StatisticsApiTests
             .UsersOf(project)
             .Select(u =>
                 oracle
-                    .Ask(
-                        new Question
+                    .Query(
+                        new OracleQuery
                         {
                             User = u.User,
                             Projects = [project],
@@ -111,14 +111,14 @@ public sealed class StatisticsApiTests
 
     static async Task CompareExportAsync(HostProcess ingest, MetricsOracle oracle, Window window)
     {
-        var rows = (await AskAsync(ingest, $"stats/export?format=json&bucket=day&tz={Zone}&{Text(window)}"))
+        var rows = (await QueryAsync(ingest, $"stats/export?format=json&bucket=day&tz={Zone}&{Text(window)}"))
             .EnumerateArray()
             .ToList();
         var expected = (
             from project in oracle.Projects
             from user in oracle.UsersOf(project).Select(u => u.User)
             from bucket in oracle.Series(
-                new Question
+                new OracleQuery
                 {
                     User = user,
                     Projects = [project],
@@ -127,7 +127,7 @@ public sealed class StatisticsApiTests
                 BucketSize.Day,
                 TimeZoneInfo.FindSystemTimeZoneById(Zone)
             )
-            where bucket.Figures.Events > 0 || bucket.Figures.SessionTimeS > 0
+            where bucket.Metrics.Events > 0 || bucket.Metrics.SessionTimeS > 0
             select (project, user, bucket)
         ).ToList();
         Assert.NotEmpty(expected);
@@ -142,10 +142,10 @@ public sealed class StatisticsApiTests
             )
         );
         foreach (var (row, (_, _, bucket)) in rows.Zip(expected))
-            Assert.Empty(bucket.Figures.DifferencesTo(row));
+            Assert.Empty(bucket.Metrics.DifferencesFrom(row));
     }
 
-    internal static async Task<JsonElement> AskAsync(HostProcess ingest, string path)
+    internal static async Task<JsonElement> QueryAsync(HostProcess ingest, string path)
     {
         using var response = await PipelineUnderTest.Http.GetAsync(new Uri(ingest.Url, "api/v1/" + path));
         var text = await response.Content.ReadAsStringAsync();

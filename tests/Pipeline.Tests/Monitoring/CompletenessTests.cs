@@ -37,7 +37,7 @@ public sealed class CompletenessTests : IAsyncLifetime
         _processor = null!;
     NpgsqlDataSource _database = null!;
 
-    static CancellationToken Token => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     public async ValueTask InitializeAsync()
     {
@@ -62,12 +62,12 @@ public sealed class CompletenessTests : IAsyncLifetime
         await ExpectAsync("");
         Assert.Equal("stuck_tasks", (string?)Assert.Single((await GetAsync(Attention))["items"]!.AsArray())!["kind"]);
 
-        await using (var session = await _database.OpenConnectionAsync(Token))
-        await using (await session.BeginTransactionAsync(Token))
+        await using (var session = await _database.OpenConnectionAsync(Cancellation))
+        await using (await session.BeginTransactionAsync(Cancellation))
         {
             // This blocks the task follower, but not the storing of events.
             await using var block = new NpgsqlCommand("LOCK rev_1.followed_logs IN SHARE MODE", session);
-            await block.ExecuteNonQueryAsync(Token);
+            await block.ExecuteNonQueryAsync(Cancellation);
             await SendAsync("create", daysAgo: 0, prefix: "current");
             await ExpectAsync("");
 
@@ -83,12 +83,7 @@ public sealed class CompletenessTests : IAsyncLifetime
     [Fact]
     public async Task A_forecast_waits_for_events_in_flight_and_includes_them()
     {
-        await Until.TrueAsync(
-            "the consumer runs",
-            Within,
-            () => GetAsync(Status),
-            status => status["cause"] is null
-        );
+        await Until.TrueAsync("the consumer runs", Within, () => GetAsync(Status), status => status["cause"] is null);
         var (sent, completeInARow) = (0, 0);
         await Until.DoneAsync(
             "three forecasts in a row are complete right after an import",
@@ -152,7 +147,7 @@ public sealed class CompletenessTests : IAsyncLifetime
         string[] roles = ["events-postgres"];
         var stopped = new PartitionProgress(roles[0], _pipeline.Topic.Name, 0, "stopped", null, null);
         var heartbeat = new Heartbeat("host:1", "1", DateTimeOffset.UtcNow, roles, roles, [stopped], [], []);
-        await new InstanceStore(_database).SaveAsync(Guid.NewGuid(), heartbeat, Token);
+        await new InstanceStore(_database).SaveAsync(Guid.NewGuid(), heartbeat, Cancellation);
         await RunAsync("UPDATE control.instances SET seen_at = now() + interval '1 hour'");
         Assert.Empty((await ExpectAsync("partition_stopped"))[Attention]["items"]!.AsArray());
         await RunAsync("DELETE FROM control.instances");
@@ -213,7 +208,7 @@ public sealed class CompletenessTests : IAsyncLifetime
         }
         await SendAsync("start", daysAgo: 10);
         await _pipeline.Topic.PublishAsync([Label(""), Label(new string('a', EventLimits.EventBytesMax))]);
-        await _pipeline.StoredToTheEndAsync();
+        await _pipeline.WaitUntilStoredAsync();
         await ExpectAsync("", Reports);
         await StopProcessorAsync();
 
@@ -229,10 +224,10 @@ public sealed class CompletenessTests : IAsyncLifetime
         await ExpectAsync("", routes);
 
         Task<JsonNode[]> responses;
-        await using (var session = await _database.OpenConnectionAsync(Token))
-        await using (await session.BeginTransactionAsync(Token))
+        await using (var session = await _database.OpenConnectionAsync(Cancellation))
+        await using (await session.BeginTransactionAsync(Cancellation))
         {
-            await session.Command("LOCK control.waiting_batches").RunAsync(Token);
+            await session.Command("LOCK control.waiting_batches").RunAsync(Cancellation);
             responses = Task.WhenAll(routes.Select(GetAsync));
             const string blocked = """
                 SELECT count(*) FROM pg_stat_activity
@@ -240,7 +235,7 @@ public sealed class CompletenessTests : IAsyncLifetime
                 """;
             await Until.DoneAsync(
                 "both checks wait for the queue of batches",
-                () => _database.Command(blocked).SingleAsync<long>(Token),
+                () => _database.Command(blocked).SingleAsync<long>(Cancellation),
                 count => count == routes.Length
             );
             await SendAsync("submit", daysAgo: 9);
@@ -259,7 +254,7 @@ public sealed class CompletenessTests : IAsyncLifetime
             user_id = "ada",
         };
         await _pipeline.Topic.PublishAsync([new TopicRecord(null, JsonSerializer.SerializeToUtf8Bytes(invalid))]);
-        await _pipeline.StoredToTheEndAsync();
+        await _pipeline.WaitUntilStoredAsync();
 
         await ExpectAsync("open_dead_letters", [Status, .. Reports[..3]]);
         await ExpectAsync("", Reports[3..]);
@@ -286,7 +281,7 @@ public sealed class CompletenessTests : IAsyncLifetime
     async Task StopProcessorAsync()
     {
         _processor.Signal(HostProcess.SigTerm);
-        await _processor.EndedAsync();
+        await _processor.WaitForCompletionAsync();
     }
 
     async Task RunAsync(string sql) => await _pipeline.Database.RowsAsync(sql, _ => 0);
@@ -305,7 +300,11 @@ public sealed class CompletenessTests : IAsyncLifetime
     async Task<int> SendAsync(string type, int daysAgo, string prefix = "task")
     {
         var events = Enumerable.Range(0, 5).Select(n => Event(type, daysAgo, $"{prefix}-{n}")).ToList();
-        using var response = await PipelineUnderTest.Http.PostAsJsonAsync(UrlOf("events/batch"), new { events }, Token);
+        using var response = await PipelineUnderTest.Http.PostAsJsonAsync(
+            UrlOf("events/batch"),
+            new { events },
+            Cancellation
+        );
         response.EnsureSuccessStatusCode();
         return events.Count;
     }
@@ -362,9 +361,11 @@ public sealed class CompletenessTests : IAsyncLifetime
     /// <summary>Returns a file's headers in the form of a JSON response.</summary>
     async Task<JsonNode> GetAsync(string route)
     {
-        using var response = (await PipelineUnderTest.Http.GetAsync(UrlOf(route), Token)).EnsureSuccessStatusCode();
+        using var response = (
+            await PipelineUnderTest.Http.GetAsync(UrlOf(route), Cancellation)
+        ).EnsureSuccessStatusCode();
         if (!route.Contains("format=", StringComparison.Ordinal))
-            return (await response.Content.ReadFromJsonAsync<JsonNode>(Token))!;
+            return (await response.Content.ReadFromJsonAsync<JsonNode>(Cancellation))!;
         var codes = response.Headers.TryGetValues("X-Incomplete-Reasons", out var values) ? values : [];
         return new JsonObject
         {

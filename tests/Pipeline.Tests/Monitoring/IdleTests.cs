@@ -36,9 +36,9 @@ public sealed class IdleTests
             new TopicRecord([1], System.Text.Encoding.UTF8.GetBytes(annotation)),
             new TopicRecord([2], "a dead letter"u8.ToArray()),
         ]);
-        await pipeline.StoredToTheEndAsync();
-        await pipeline.DaysAddedUpAsync();
-        await pipeline.Watch.AssertAlwaysZeroAsync();
+        await pipeline.WaitUntilStoredAsync();
+        await pipeline.WaitForDailyRollupAsync();
+        await pipeline.Conservation.AssertAlwaysZeroAsync();
 
         // The first windows may still include work from the start.
         await Until.TrueAsync("a window is quiet", 6 * Window, MeasureAsync, cost => cost is (<= 10, 0));

@@ -8,7 +8,7 @@ namespace Pipeline.Pipeline.Tests.Monitoring;
 /// <param name="Name">The service name and the span name.</param>
 /// <param name="Chain">The span names from the root of the trace to this span.</param>
 /// <param name="Id">The span's id in <c>traceparent</c> format.</param>
-sealed record SeenSpan(string Name, string Chain, string Id, IReadOnlyDictionary<string, string> Tags)
+sealed record JaegerSpan(string Name, string Chain, string Id, IReadOnlyDictionary<string, string> Tags)
 {
     public string TraceId => Id.Split('-')[1];
 }
@@ -24,7 +24,7 @@ sealed class JaegerServer : IAsyncDisposable
 
     JaegerServer(string script) => _script = script;
 
-    static CancellationToken Token => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     public static async Task<JaegerServer> StartAsync()
     {
@@ -48,18 +48,18 @@ sealed class JaegerServer : IAsyncDisposable
         ];
 
     /// <summary>Returns all spans of the traces that include the processors.</summary>
-    public async Task<IReadOnlyList<SeenSpan>> SpansAsync()
+    public async Task<IReadOnlyList<JaegerSpan>> SpansAsync()
     {
         using var traces = JsonDocument.Parse(
             await PipelineUnderTest.Http.GetStringAsync(
                 new Uri($"http://127.0.0.1:{_port}/api/traces?service=pipeline-processors&limit=1000"),
-                Token
+                Cancellation
             )
         );
         return [.. traces.RootElement.GetProperty("data").EnumerateArray().SelectMany(Spans)];
     }
 
-    static IEnumerable<SeenSpan> Spans(JsonElement trace)
+    static IEnumerable<JaegerSpan> Spans(JsonElement trace)
     {
         var spans = trace.GetProperty("spans").EnumerateArray().ToDictionary(s => s.GetProperty("spanID").GetString()!);
         foreach (var (id, span) in spans)
@@ -67,7 +67,7 @@ sealed class JaegerServer : IAsyncDisposable
             var chain = new List<string>();
             for (JsonElement? at = span; at is { } s; at = Parent(s))
                 chain.Insert(0, Name(s));
-            yield return new SeenSpan(
+            yield return new JaegerSpan(
                 Name(span),
                 string.Join(" > ", chain),
                 $"00-{span.GetProperty("traceID").GetString()}-{id}-01",

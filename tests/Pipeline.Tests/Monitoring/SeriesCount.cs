@@ -32,7 +32,9 @@ static partial class SeriesCount
             .Where(l => l.Key != "le")
             .ToDictionary(l => l.Key, l => l.Distinct().Count());
         var most = values.MaxBy(v => v.Value);
-        Seeds.Say($"{host.Name}: {series.Count} series; the label with most values is {most.Key} with {most.Value}");
+        CurrentTest.Log(
+            $"{host.Name}: {series.Count} series; the label with most values is {most.Key} with {most.Value}"
+        );
         Assert.InRange(series.Count, 20, SeriesMax);
         Assert.All(values, v => Assert.InRange(v.Value, 1, ValuesMax));
     }

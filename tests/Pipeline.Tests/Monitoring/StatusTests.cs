@@ -15,7 +15,7 @@ public sealed class StatusTests
 {
     static readonly (string, string) Operations = ("Pipeline__Ingest__Operations", "true");
 
-    static CancellationToken Token => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
     [ChildProcess("Processors")]
@@ -31,7 +31,7 @@ public sealed class StatusTests
         Assert.Equal($"{Environment.MachineName}:{processor.Id}", Assert.Single(status.Processors).Name);
 
         processor.Signal(HostProcess.SigTerm);
-        Assert.Equal(0, await processor.EndedAsync());
+        Assert.Equal(0, await processor.WaitForCompletionAsync());
         var before = DateTimeOffset.UtcNow;
         await PublishAsync(pipeline, 30);
         var after = DateTimeOffset.UtcNow;
@@ -67,13 +67,16 @@ public sealed class StatusTests
             "the first retention pass has finished",
             async () =>
             {
-                using var health = await PipelineUnderTest.Http.GetAsync(new Uri(processor.Url, "health"), Token);
-                return (await health.Content.ReadFromJsonAsync<JsonObject>(Token))!["retention"]!;
+                using var health = await PipelineUnderTest.Http.GetAsync(
+                    new Uri(processor.Url, "health"),
+                    Cancellation
+                );
+                return (await health.Content.ReadFromJsonAsync<JsonObject>(Cancellation))!["retention"]!;
             },
             retention => retention["last_pass_at"] is not null && retention["ledger_held_by"] is null
         );
         await pipeline.Topic.PublishAsync([new TopicRecord(null, "not an event"u8.ToArray())]);
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         Assert.Equal(0, (await CommandLineTests.RunAsync(ingest.Url, "switch", "pause", "events-postgres")).Code);
         await StatusAsync(ingest, s => s is { State: "stored", Cause: "paused" });
 
@@ -140,7 +143,7 @@ public sealed class StatusTests
         await StatusAsync(ingest, s => s.Cause == "paused");
         await PublishAsync(pipeline, 1);
         processor.Signal(HostProcess.SigTerm);
-        await processor.EndedAsync();
+        await processor.WaitForCompletionAsync();
 
         await pipeline.StartProcessorsAsync();
         await Until.DoneAsync("retention has a finding", () => FindingsAsync(ingest), HasFinding);
@@ -155,7 +158,7 @@ public sealed class StatusTests
     public async Task The_state_is_unknown_while_PostgreSQL_or_Kafka_hangs()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
-        var (postgres, uri) = Relay.Before(pipeline.Database.Uri);
+        var (postgres, uri) = TcpProxy.InFrontOf(pipeline.Database.Uri);
         await using var _ = postgres;
         await using var kafka = RelayToKafka();
         await pipeline.StartProcessorsAsync();
@@ -168,7 +171,7 @@ public sealed class StatusTests
         foreach (var (relay, server) in new[] { (postgres, "postgres"), (kafka, "kafka") })
         {
             await StatusAsync(ingest, s => s is { State: "stored", Cause: null });
-            relay.Hold();
+            relay.Pause();
             // The first request comes before any probe has failed.
             var first = await GetAsync<PipelineStatus>(ingest, "status");
             Assert.Equal(("unknown", null, false), (first.State, first.EventsBehind, first.IsComplete));
@@ -184,20 +187,20 @@ public sealed class StatusTests
                         f.Finding.StartsWith($"{server} is unavailable", StringComparison.Ordinal)
                     )
             );
-            relay.Release();
+            relay.Resume();
         }
         await StatusAsync(ingest, s => s is { State: "stored", Cause: null });
     }
 
     /// <summary>Replaces the broker's port in its responses, or clients would connect to it directly.</summary>
-    static Relay RelayToKafka()
+    static TcpProxy RelayToKafka()
     {
         var broker = TestServers.Kafka.Split(',')[0].Split(':');
         var port = int.Parse(broker[1], CultureInfo.InvariantCulture);
         var (brokerPort, relayPort) = (new byte[sizeof(int)], new byte[sizeof(int)]);
-        var relay = new Relay(broker[0], port)
+        var relay = new TcpProxy(broker[0], port)
         {
-            Answers = response =>
+            OnResponse = response =>
             {
                 for (var rest = response.Span; rest.IndexOf(brokerPort) is >= 0 and var at; rest = rest[at..])
                     relayPort.CopyTo(rest[at..]);
@@ -209,7 +212,7 @@ public sealed class StatusTests
     }
 
     static Task PublishAsync(PipelineUnderTest pipeline, int events) =>
-        pipeline.Topic.PublishAsync(Load.Records(RealEvents.Sample(events), 1, 1, Seeds.Next()));
+        pipeline.Topic.PublishAsync(Load.Records(RealEvents.Sample(events), 1, 1, CurrentTest.NewRandom()));
 
     static Task<PipelineStatus> StatusAsync(HostProcess ingest, Func<PipelineStatus, bool> isExpected) =>
         Until.DoneAsync("the status is as expected", () => GetAsync<PipelineStatus>(ingest, "status"), isExpected);
@@ -226,7 +229,7 @@ public sealed class StatusTests
             await PipelineUnderTest.Http.GetFromJsonAsync<T>(
                 new Uri(ingest.Url, $"api/v1/ops/{route}"),
                 ApiJson.Options,
-                Token
+                Cancellation
             )
         )!;
 

@@ -97,11 +97,11 @@ public sealed class TracedPipeline : IAsyncDisposable
     /// <summary>
     /// Returns the spans that Jaeger has so far, with generic names in place of this test's topics and queues.
     /// </summary>
-    internal async Task<List<SeenSpan>> SpansAsync() =>
+    internal async Task<List<JaegerSpan>> SpansAsync() =>
         [.. (await _jaeger!.SpansAsync()).Select(s => s with { Name = Normalize(s.Name), Chain = Normalize(s.Chain) })];
 
     /// <summary>Waits for a span whose chain of span names has this suffix.</summary>
-    internal async Task<SeenSpan> SpanAsync(string suffix)
+    internal async Task<JaegerSpan> SpanAsync(string suffix)
     {
         var spans = await Until.DoneAsync($"a trace has … {suffix}", SpansAsync, spans =>
             spans.Exists(s => s.Chain.EndsWith(suffix, StringComparison.Ordinal))

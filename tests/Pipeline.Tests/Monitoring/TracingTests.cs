@@ -109,7 +109,7 @@ public sealed class TracingTests(TracedPipeline pipeline) : IClassFixture<Traced
         await pipeline.ReadyAsync();
         var trace = $"{ActivityTraceId.CreateRandom()}";
         await pipeline.PostAsync("events/batch", Event, $"00-{trace}-{ActivitySpanId.CreateRandom()}-01");
-        var line = await pipeline.Ingest.LoggedAsync(trace, TimeSpan.FromSeconds(30));
+        var line = await pipeline.Ingest.WaitForLogAsync(trace, TimeSpan.FromSeconds(30));
         using var json = JsonDocument.Parse(line[line.IndexOf('{', StringComparison.Ordinal)..]);
         var scope = json
             .RootElement.GetProperty("Scopes")

@@ -19,7 +19,9 @@ public sealed class HandlerTests
             // Libraries map the other endpoints, such as those of gRPC and OpenAPI.
             var endpoints = app
                 .Services.GetRequiredService<EndpointDataSource>()
-                .Endpoints.Where(e => ProductAssemblies.All.Contains(e.Metadata.GetMetadata<MethodInfo>()?.Module.Assembly))
+                .Endpoints.Where(e =>
+                    ProductAssemblies.All.Contains(e.Metadata.GetMetadata<MethodInfo>()?.Module.Assembly)
+                )
                 .ToList();
 
             Assert.NotEmpty(endpoints);

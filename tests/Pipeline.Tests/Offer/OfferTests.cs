@@ -121,7 +121,7 @@ public sealed class OfferTests
             Cancellation
         );
         Assert.True(sent.IsSuccessStatusCode, await sent.Content.ReadAsStringAsync(Cancellation));
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
 
         var before = await File.ReadAllLinesAsync(Repository.Fixture("offer/running-hosts.txt"), Cancellation);
         var now = new SortedSet<string>(StringComparer.Ordinal);
@@ -182,7 +182,7 @@ public sealed class OfferTests
     {
         // /health responds with 503 until every dependency has been probed.
         async Task<JsonElement> JsonAsync(HostProcess host, string path) =>
-            JsonElement.Parse(await PipelineUnderTest.Http.GetStringAnyAsync(new Uri(host.Url, path)));
+            JsonElement.Parse(await PipelineUnderTest.Http.GetStringIgnoringStatusAsync(new Uri(host.Url, path)));
         Task<string> TextAsync(HostProcess host) =>
             PipelineUnderTest.Http.GetStringAsync(new Uri(host.Url, "metrics"), Cancellation);
         return

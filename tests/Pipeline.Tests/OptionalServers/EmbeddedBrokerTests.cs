@@ -43,7 +43,7 @@ public sealed class EmbeddedBrokerTests
         await using (var hosts = pipeline.LaunchAll(Settings))
         {
             var ingest = await AddressAsync(hosts, "ingest");
-            await pipeline.StoredToTheEndAsync();
+            await pipeline.WaitUntilStoredAsync();
             await JobCalls.EndedAsync(pipeline, 7);
             await AssertDoctorFindsNothingAsync(ingest, await AddressAsync(hosts, "process"));
 
@@ -84,7 +84,7 @@ public sealed class EmbeddedBrokerTests
         await using var broker = await EmbeddedBroker.StartAsync("unused:1");
         await using var pipeline = await CreatePipelineAsync(broker);
         var beforePublishing = DateTime.UtcNow.AddMilliseconds(-1);
-        await pipeline.Topic.PublishAsync(Load.Records(RealEvents.Sample(10), 1, Partitions, Seeds.Next()));
+        await pipeline.Topic.PublishAsync(Load.Records(RealEvents.Sample(10), 1, Partitions, CurrentTest.NewRandom()));
         var ingest = await pipeline.StartIngestAsync();
 
         var line = await Until.DoneAsync(
@@ -126,7 +126,7 @@ public sealed class EmbeddedBrokerTests
     }
 
     static async Task<Uri> AddressAsync(HostProcess hosts, string host) =>
-        CommandLineTests.Address(await hosts.LoggedAsync($"pipeline {host}: ", TimeSpan.FromMinutes(2)));
+        CommandLineTests.Address(await hosts.WaitForLogAsync($"pipeline {host}: ", TimeSpan.FromMinutes(2)));
 
     static async Task AssertDoctorFindsNothingAsync(Uri ingest, Uri processors)
     {

@@ -143,7 +143,7 @@ public sealed class MissingServersTests
     static async Task AssertDeadLetterIsKeptAsync(PipelineUnderTest pipeline)
     {
         await pipeline.Topic.PublishAsync([new TopicRecord(null, "not json"u8.ToArray())]);
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         Assert.Equal(
             ["events-postgres|f"],
             await pipeline.Database.RowsAsync(
@@ -175,7 +175,10 @@ public sealed class MissingServersTests
         await CrashProcessorAsync(pipeline, "RequestsAdmitted");
         await CrashProcessorAsync(pipeline, "SuspectClaimed");
         pipeline.LaunchProcessors(Settings());
-        await AssertFinalStatesAsync(pipeline, [.. FinalStates.Select(e => e == "fine|7" ? "fine|8|killed_processor" : e)]);
+        await AssertFinalStatesAsync(
+            pipeline,
+            [.. FinalStates.Select(e => e == "fine|7" ? "fine|8|killed_processor" : e)]
+        );
     }
 
     /// <param name="storesResults">Whether results are stored before the last process runs. A result that is only in the
@@ -205,7 +208,7 @@ public sealed class MissingServersTests
                 128 + HostProcess.SigKill,
                 await pipeline
                     .LaunchProcessors(Settings([.. settings, ("Pipeline__Processors__Roles", roles)]))
-                    .ExitAsync(Within)
+                    .WaitForExitAsync(Within)
             );
         pipeline.LaunchProcessors(Settings(settings));
         await AssertFinalStatesAsync(
@@ -229,9 +232,9 @@ public sealed class MissingServersTests
         ]);
         var before = await pipeline.StartProcessorsAsync(Settings());
         await AssertFinalStatesAsync(pipeline, FinalStates);
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         await before.StopAsync(Within);
-        var resultCount = (await pipeline.Results.EndsAsync()).Values.Sum();
+        var resultCount = (await pipeline.Results.EndOffsetsAsync()).Values.Sum();
 
         var after = await pipeline.StartProcessorsAsync(
             Settings([.. queues.Settings, .. influx.Settings.Select(s => (s.Key, s.Value))])
@@ -245,9 +248,9 @@ public sealed class MissingServersTests
                 ),
             n => n == 0
         );
-        await queues.EmptyAsync();
+        await queues.WaitUntilEmptyAsync();
         await Until.TrueAsync("the point is written", Within, influx.PointsAsync, n => n == 1);
-        Assert.Equal(resultCount, (await pipeline.Results.EndsAsync()).Values.Sum());
+        Assert.Equal(resultCount, (await pipeline.Results.EndOffsetsAsync()).Values.Sum());
         Assert.Equal(0, (await HealthAsync(after)).GetArrayLength());
     }
 
@@ -301,7 +304,7 @@ public sealed class MissingServersTests
                 .LaunchProcessors(
                     Settings(("PIPELINE_ARMED", $"{point}:KILL:1"), ("PIPELINE_STOPPED_ANALYSIS_CLOCK", "1"))
                 )
-                .ExitAsync(Within)
+                .WaitForExitAsync(Within)
         );
 
     /// <summary>
@@ -364,7 +367,7 @@ public sealed class MissingServersTests
             Within,
             async () =>
                 JsonDocument
-                    .Parse(await PipelineUnderTest.Http.GetStringAnyAsync(new Uri(host.Url, "health")))
+                    .Parse(await PipelineUnderTest.Http.GetStringIgnoringStatusAsync(new Uri(host.Url, "health")))
                     .RootElement,
             health => health.GetProperty("status").GetString() == "healthy"
         );

@@ -24,7 +24,7 @@ public sealed class ErasureTests
             await SendAsync(ingest, $"before-{batch}", batch);
         // One dead letter belongs to the user, and one to another user.
         await pipeline.Topic.PublishAsync([Invalid(User), Invalid(Other)]);
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         await Until.DoneAsync("InfluxDB has their points", pipeline.Influx!.PointsAsync, points =>
             points == 2 * 20 * 50
         );
@@ -37,7 +37,7 @@ public sealed class ErasureTests
         var erasure = await EraseAsync(ingest, User);
         Assert.Equal("pending", erasure.GetProperty("status").GetString());
         var second = await pipeline.StartProcessorsAsync(quick);
-        await pipeline.PassedAtLeastAsync(2 * 21 * 50);
+        await pipeline.WaitForStoredOffsetsAsync(2 * 21 * 50);
         second.Signal(HostProcess.SigKill);
         await pipeline.StartProcessorsAsync(quick);
         var receipt = await DoneAsync(ingest, erasure);
@@ -57,19 +57,19 @@ public sealed class ErasureTests
         // A client resends everything.
         for (var batch = 0; batch < 30; batch++)
             await SendAsync(ingest, $"before-{batch}", batch);
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         await AssertErasedAsync(pipeline, ingest);
 
         // The user returns.
         await SendAsync(ingest, "after", 99);
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         Assert.Equal(50, (await StatisticsAsync(ingest, User)).GetProperty("events").GetInt64());
         await Until.DoneAsync(
             "InfluxDB has the user's new points",
             async () => (await pipeline.Influx!.CountsAsync("user_id")).Values.Order().ToList(),
             counts => counts.SequenceEqual([50, 31 * 50])
         );
-        await pipeline.Watch.AssertAlwaysZeroAsync();
+        await pipeline.Conservation.AssertAlwaysZeroAsync();
         // Last, because it skips the test on the embedded broker.
         await AssertExpiriesAsync(pipeline, receipt);
     }

@@ -37,8 +37,7 @@ public sealed class KilledErasureTests
         EraseAsync([point]);
 
     [Fact]
-    public Task An_erasure_completes_after_a_kill_at_each_of_its_steps() =>
-        EraseAsync([.. Points.Select(p => p.Data)]);
+    public Task An_erasure_completes_after_a_kill_at_each_of_its_steps() => EraseAsync([.. Points.Select(p => p.Data)]);
 
     static async Task EraseAsync(string[] points)
     {
@@ -48,8 +47,8 @@ public sealed class KilledErasureTests
         var clients = new Clients(ingest);
         for (var batch = 0; batch < 10; batch++)
             await clients.SendNewAsync("before");
-        await pipeline.StoredToTheEndAsync();
-        await pipeline.TasksFollowedAsync();
+        await pipeline.WaitUntilStoredAsync();
+        await pipeline.WaitForTaskStatesAsync();
         await Until.DoneAsync("InfluxDB has the points", pipeline.Influx!.PointsAsync, n => n == 10 * 2 * EventsEach);
         var erasure = await clients.EraseAsync();
         using var stopWorking = new CancellationTokenSource();
@@ -58,13 +57,13 @@ public sealed class KilledErasureTests
         {
             Assert.Equal(
                 128 + HostProcess.SigKill,
-                await processors.EndedAsync(() =>
+                await processors.WaitForCompletionAsync(() =>
                     pipeline.Database.ValueAsync<string>(
                         "SELECT coalesce(string_agg(e::text, ';'), '') FROM control.erasures e"
                     )
                 )
             );
-            Seeds.Say($"The processor was killed. The next one is armed at {next ?? "no point"}");
+            CurrentTest.Log($"The processor was killed. The next one is armed at {next ?? "no point"}");
             // After six kills in a row, the event that the processors were storing could be taken for a poison record.
             await pipeline.Database.RowsAsync("UPDATE rev_1.offsets SET tries = 0", _ => 0);
             await clients.ResendErasedAsync();
@@ -84,8 +83,8 @@ public sealed class KilledErasureTests
         await working;
         await clients.ResendErasedAsync();
         await clients.SendNewAsync("afterwards");
-        await pipeline.StoredToTheEndAsync();
-        await pipeline.TasksFollowedAsync();
+        await pipeline.WaitUntilStoredAsync();
+        await pipeline.WaitForTaskStatesAsync();
         Assert.Empty(
             await pipeline.Database.RowsAsync("SELECT reason FROM pipeline.dead_letters", r => r.GetString(0))
         );
@@ -112,11 +111,13 @@ public sealed class KilledErasureTests
                 oracle
                     .User(user)
                     .ForOlderClients()
-                    .DifferencesTo(await clients.QueryAsync($"events/stats/{Uri.EscapeDataString(user)}"))
+                    .DifferencesFrom(await clients.QueryAsync($"events/stats/{Uri.EscapeDataString(user)}"))
             );
         // In the project "before", one user created objects that the other user changed.
         foreach (var project in oracle.Projects)
-            Assert.Empty(oracle.Project(project).DifferencesTo(await clients.QueryAsync($"stats/projects/{project}")));
+            Assert.Empty(
+                oracle.Project(project).DifferencesFrom(await clients.QueryAsync($"stats/projects/{project}"))
+            );
         // InfluxDB may lack points that the user sent during the erasure. It must have none of the erased points, and
         // all points of other users.
         await Until.DoneAsync(
@@ -131,14 +132,14 @@ public sealed class KilledErasureTests
                 counts.GetValueOrDefault("before") == 10 * EventsEach
                 && counts.GetValueOrDefault("afterwards") == 2 * EventsEach
         );
-        await pipeline.Watch.AssertAlwaysZeroAsync();
+        await pipeline.Conservation.AssertAlwaysZeroAsync();
     }
 
     /// <summary>Sends batches for both users. A resent batch is identical to the original.</summary>
     sealed class Clients(HostProcess ingest)
     {
         readonly List<(string Project, JsonElement[] Events)> _batches = [];
-        readonly Random _random = Seeds.Next();
+        readonly Random _random = CurrentTest.NewRandom();
         int _erased,
             _resends;
 

@@ -17,7 +17,7 @@ public sealed class PrivacyTests
         Broken =
             """{"event_type":"error","timestamp":"2024-05-01T00:02:00Z","user_id":"ada","data":{"type":"t","message":"m"}}""";
 
-    static CancellationToken Token => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task A_pseudonymized_user_is_queried_redriven_and_erased_by_their_real_id()
@@ -41,7 +41,7 @@ public sealed class PrivacyTests
         await pipeline.Topic.PublishAsync([
             .. new[] { Before, Broken }.Select(e => new TopicRecord("ada"u8.ToArray(), Encoding.UTF8.GetBytes(e))),
         ]);
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         Assert.Equal(
             ["dead_lettered 1", "duplicate 1", "stored 2"],
             await pipeline.Database.RowsAsync("SELECT outcome || ' ' || n FROM pipeline.outcomes ORDER BY 1", r =>
@@ -62,14 +62,14 @@ public sealed class PrivacyTests
             """{"patch":[{"op":"add","path":"/project_id","value":"p"}]}"""
         );
         Assert.Equal("produced", (string?)redriven["outcomes"]![0]!["outcome"]);
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         Assert.Equal(3, await EventsAsync(ingest));
 
         await pipeline.Topic.PublishAsync([new TopicRecord("ada"u8.ToArray(), Encoding.UTF8.GetBytes(Broken))]);
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         using var accepted = await PipelineUnderTest.Http.DeleteAsync(
             new Uri(ingest.Url, "api/v1/events/events/ada"),
-            Token
+            Cancellation
         );
         await Until.DoneAsync(
             "the erasure is done",
@@ -79,23 +79,23 @@ public sealed class PrivacyTests
         Assert.Equal(0, await EventsAsync(ingest));
         foreach (var table in (string[])["events", "dead_letters"])
             Assert.Equal(0, await pipeline.Database.ValueAsync<long>($"SELECT count(*) FROM pipeline.{table}"));
-        await pipeline.Watch.AssertAlwaysZeroAsync();
+        await pipeline.Conservation.AssertAlwaysZeroAsync();
     }
 
     static async Task<int> EventsAsync(HostProcess ingest) =>
         (int)(await GetAsync(ingest, "events/stats/ada"))["events"]!;
 
     static async Task<JsonNode> GetAsync(HostProcess ingest, string path) =>
-        (await PipelineUnderTest.Http.GetFromJsonAsync<JsonNode>(new Uri(ingest.Url, $"api/v1/{path}"), Token))!;
+        (await PipelineUnderTest.Http.GetFromJsonAsync<JsonNode>(new Uri(ingest.Url, $"api/v1/{path}"), Cancellation))!;
 
     static async Task<JsonNode> PostAsync(HostProcess ingest, string path, string body)
     {
         using var response = await PipelineUnderTest.Http.PostAsync(
             new Uri(ingest.Url, $"api/v1/{path}"),
             new StringContent(body, Encoding.UTF8, "application/json"),
-            Token
+            Cancellation
         );
-        var text = await response.Content.ReadAsStringAsync(Token);
+        var text = await response.Content.ReadAsStringAsync(Cancellation);
         Assert.True(response.IsSuccessStatusCode, text);
         return JsonNode.Parse(text)!;
     }

@@ -15,7 +15,7 @@ public sealed class RedriveErasureTests
 {
     static readonly IngestHeader Received = new(1_714_521_600_000, Topics.DefaultTenant, "b", 0, null, null, null);
 
-    static CancellationToken Token => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     static byte[] Value(string project) =>
         Encoding.UTF8.GetBytes(
@@ -37,7 +37,7 @@ public sealed class RedriveErasureTests
         await pipeline.StartProcessorsAsync();
         var ingest = await pipeline.StartIngestAsync(("Pipeline__Ingest__Operations", "true"));
         await pipeline.Topic.PublishAsync([Record(Value(""))]);
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         var redrive = Assert.Single(
             await pipeline.Database.RowsAsync("SELECT topic_id, value FROM pipeline.dead_letters", r =>
                 RedriveHeader.Of(r.GetString(0), 0, 0, r.GetFieldValue<byte[]>(1), Received)
@@ -46,7 +46,7 @@ public sealed class RedriveErasureTests
 
         using var accepted = await PipelineUnderTest.Http.DeleteAsync(
             new Uri(ingest.Url, "api/v1/events/events/ann"),
-            Token
+            Cancellation
         );
         var receipt = accepted.Headers.Location!;
         await Until.DoneAsync(
@@ -54,7 +54,10 @@ public sealed class RedriveErasureTests
             async () =>
                 (string?)
                     JsonNode.Parse(
-                        await PipelineUnderTest.Http.GetStringAsync(new Uri(ingest.Url, receipt.OriginalString), Token)
+                        await PipelineUnderTest.Http.GetStringAsync(
+                            new Uri(ingest.Url, receipt.OriginalString),
+                            Cancellation
+                        )
                     )!["status"],
             status => status == "done"
         );
@@ -62,7 +65,7 @@ public sealed class RedriveErasureTests
 
         var header = (Topics.RedriveHeaderName, redrive.Encode());
         await pipeline.Topic.PublishAsync([Record(Value(""), header), Record(Value(",\"project_id\":\"p\""), header)]);
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         Assert.Equal(
             ["dead_lettered 1", "dropped 2"],
             await pipeline.Database.RowsAsync("SELECT outcome || ' ' || n FROM pipeline.outcomes ORDER BY 1", r =>
@@ -75,6 +78,6 @@ public sealed class RedriveErasureTests
                 "SELECT (SELECT count(*) FROM pipeline.events) + (SELECT count(*) FROM pipeline.dead_letters)"
             )
         );
-        await pipeline.Watch.AssertAlwaysZeroAsync();
+        await pipeline.Conservation.AssertAlwaysZeroAsync();
     }
 }

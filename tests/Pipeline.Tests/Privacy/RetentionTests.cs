@@ -18,7 +18,7 @@ public sealed class RetentionTests
         var events = RealEvents.Sample(2_000);
         await pipeline.Topic.PublishAsync(Records(events));
         var first = await pipeline.StartProcessorsAsync();
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         // By default, rows are kept forever, and ids for the topic's seven days of retention plus seven more.
         using (var health = await HealthAsync(first))
             Assert.Equal(
@@ -46,8 +46,8 @@ public sealed class RetentionTests
             counts => counts == (stored - old, stored - old)
         );
         Assert.Equal(before, await TotalsAsync(pipeline));
-        await second.LoggedAsync("Retention dropped rev_", Within);
-        await second.LoggedAsync($"Retention removed {old} ids from before", Within);
+        await second.WaitForLogAsync("Retention dropped rev_", Within);
+        await second.WaitForLogAsync($"Retention removed {old} ids from before", Within);
         Assert.Equal(
             ["user-10"],
             await pipeline.Database.RowsAsync("SELECT user_id FROM control.imported_rows", r => r.GetString(0))
@@ -64,7 +64,7 @@ public sealed class RetentionTests
 
         // Resend everything. Events that are still in the ledger are duplicates, and the older ones count as new.
         await pipeline.Topic.PublishAsync(Records(events));
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         Assert.Equal((stored, stored), await CountsAsync(pipeline));
         Assert.Equal(
             new Outcomes(Stored: stored + old, Duplicate: (2L * events.Count) - stored - old),
@@ -113,12 +113,14 @@ public sealed class RetentionTests
     static async Task<JsonDocument> HealthAsync(HostProcess processor)
     {
         await Until.TrueAsync("/health reports the ledger's retention time", Within, async () =>
-            (await PipelineUnderTest.Http.GetStringAnyAsync(new Uri(processor.Url, "health"))).Contains(
+            (await PipelineUnderTest.Http.GetStringIgnoringStatusAsync(new Uri(processor.Url, "health"))).Contains(
                 "\"ledger_s\":1209600",
                 StringComparison.Ordinal
             )
         );
-        return JsonDocument.Parse(await PipelineUnderTest.Http.GetStringAnyAsync(new Uri(processor.Url, "health")));
+        return JsonDocument.Parse(
+            await PipelineUnderTest.Http.GetStringIgnoringStatusAsync(new Uri(processor.Url, "health"))
+        );
     }
 
     static IEnumerable<TopicRecord> Records(IEnumerable<RawEvent> events) =>

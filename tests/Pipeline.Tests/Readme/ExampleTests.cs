@@ -68,7 +68,7 @@ public sealed partial class ExampleTests
             // The tutorial has the reader send this batch twice.
             if (code.Contains("older-client-batch.json", StringComparison.Ordinal))
                 await RunAsync(pipeline, url, code, block.Groups["shown"].Value);
-            await pipeline.StoredToTheEndAsync();
+            await pipeline.WaitUntilStoredAsync();
         }
         return (output, await pipeline.Database.OutcomesAsync());
     }

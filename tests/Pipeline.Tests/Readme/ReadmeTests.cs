@@ -20,7 +20,7 @@ public sealed class ReadmeTests
 
     [Fact]
     public void The_README_starts_with_the_two_commands_that_are_tested() =>
-        Assert.Equal("./dev demo\n./dev test\n", Manual.Commands("README.md", "Pipeline"));
+        Assert.Equal("./dev demo\n./dev test\n", Documentation.Commands("README.md", "Pipeline"));
 
     /// <summary>Runs with the installed servers, and as if the machine had none.</summary>
     [Theory]
@@ -60,7 +60,7 @@ public sealed class ReadmeTests
         Assert.True(exitCode == 0, output);
         var sent = Regex.Match(output, @"(?m)^(\d+) sent, (\d+) accepted, 0 rejected");
         Assert.True(sent.Success, output);
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         var stored = await pipeline.Database.OutcomesAsync();
         Assert.Equal(new Outcomes(Stored: long.Parse(sent.Groups[1].Value, CultureInfo.InvariantCulture)), stored);
         Assert.InRange(stored.Stored, 10_000, 1_000_000);
@@ -68,6 +68,6 @@ public sealed class ReadmeTests
             7,
             await pipeline.Database.ValueAsync<long>("SELECT count(DISTINCT event_type) FROM rev_1.events")
         );
-        await pipeline.Watch.AssertAlwaysZeroAsync();
+        await pipeline.Conservation.AssertAlwaysZeroAsync();
     }
 }

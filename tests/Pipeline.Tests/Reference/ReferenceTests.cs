@@ -77,7 +77,7 @@ public sealed partial class ReferenceTests
     static void AssertAllExist(Regex pattern, Func<string[], bool> exists)
     {
         var uses = (
-            from page in Manual.Pages()
+            from page in Documentation.Pages()
             where page != "CHANGELOG.md"
             let text = File.ReadAllText(Repository.PathOf(page)).Replace("\\\n", " ", StringComparison.Ordinal)
             from match in pattern.Matches(text)

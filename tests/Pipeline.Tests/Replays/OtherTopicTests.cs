@@ -36,7 +36,7 @@ public sealed class OtherTopicTests
                 Headers: new Headers { { "ingest", "1;1772445600000;evil;b;0;1772445600000;;"u8.ToArray() } }
             ),
         ]);
-        await pipeline.PassedAtLeastAsync(Own + Others);
+        await pipeline.WaitForStoredOffsetsAsync(Own + Others);
         var before = await StoredAsync(pipeline, "rev_1");
         Assert.Equal(["acme 199", "acme dead letters 1", "default 300"], before);
         async Task<JsonNode> RunAsync(params string[] arguments)
@@ -73,7 +73,7 @@ public sealed class OtherTopicTests
 
         await RunAsync("discard", "part", "--wait");
         await AssertGoneAfterAWeekAsync(pipeline, live);
-        await pipeline.Watch.AssertAlwaysZeroAsync();
+        await pipeline.Conservation.AssertAlwaysZeroAsync();
     }
 
     /// <summary>After a week, the replaced revision is no longer kept for a rollback.</summary>

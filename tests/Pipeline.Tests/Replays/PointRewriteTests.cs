@@ -112,7 +112,7 @@ public sealed class PointRewriteTests
                 ),
             isReported => isReported
         );
-        await influx.StartAgainAsync();
+        await influx.EnsureRunningAsync();
         await replays.PointsWrittenAsync("again");
         await WaitForMatchingPointsAsync(pipeline);
     }
@@ -120,9 +120,12 @@ public sealed class PointRewriteTests
     [Theory]
     [InlineData("3.4.1", "InfluxDB 3 can't delete points")]
     [InlineData("v2.7.12", "InfluxDB rejected the request to delete points: 404 not found")]
-    public async Task Points_are_kept_and_the_reason_is_reported_if_InfluxDB_cannot_delete_them(string version, string reason)
+    public async Task Points_are_kept_and_the_reason_is_reported_if_InfluxDB_cannot_delete_them(
+        string version,
+        string reason
+    )
     {
-        await using var influx = await DescribedInflux.StartAsync(version);
+        await using var influx = await FakeInflux.StartAsync(version);
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         await pipeline.StartProcessorsAsync(
             ("Pipeline__Processors__Roles", "events-postgres,events-influx"),
@@ -130,7 +133,7 @@ public sealed class PointRewriteTests
         );
         var replays = new ReplayCalls(await pipeline.StartIngestAsync(ReplayCalls.Operations));
         await pipeline.Topic.PublishAsync(Enumerable.Range(0, 100).Select(Record));
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         await Until.DoneAsync(
             "the idle rewriter holds no database session",
             () =>
@@ -163,7 +166,7 @@ public sealed class PointRewriteTests
             r => r.GetProperty("points").GetString() == "kept"
         );
         Assert.StartsWith(reason, live.GetProperty("error").GetString(), StringComparison.Ordinal);
-        Assert.Equal(version[0] != '3', influx.Asked.Any(a => a.Contains("delete", StringComparison.Ordinal)));
+        Assert.Equal(version[0] != '3', influx.Requests.Any(a => a.Contains("delete", StringComparison.Ordinal)));
     }
 
     /// <summary>Waits until the rewrite, which works backwards in time, has passed the given time.</summary>
@@ -182,7 +185,7 @@ public sealed class PointRewriteTests
     /// </summary>
     static async Task WaitForMatchingPointsAsync(PipelineUnderTest pipeline)
     {
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         await Until.DoneAsync(
             "the points match the rows",
             async () =>
@@ -191,7 +194,7 @@ public sealed class PointRewriteTests
                 List<string> points =
                 [
                     .. await pipeline.Influx!.EventsAsync(),
-                    .. (await pipeline.Influx.Of(Other).EventsAsync()).Select(p => p + Other),
+                    .. (await pipeline.Influx.ForTenant(Other).EventsAsync()).Select(p => p + Other),
                 ];
                 return (
                     Rows: rows.Count,

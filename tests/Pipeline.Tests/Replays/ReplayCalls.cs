@@ -40,7 +40,7 @@ sealed class ReplayCalls(HostProcess ingest)
         return diff;
     }
 
-    public async Task AssertAlikeAsync(string name)
+    public async Task AssertMatchesLiveAsync(string name)
     {
         // While events arrive, the diff needs both revisions to be at the same offsets. That takes several attempts on
         // a busy machine.

@@ -13,10 +13,10 @@ public sealed class ReplayCommandTests
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         await using var all = pipeline.LaunchAll(ReplayCalls.Operations, ("Pipeline__Analysis__Python", "off"));
-        var ingest = CommandLineTests.Address(await all.LoggedAsync("pipeline ingest: ", TimeSpan.FromMinutes(2)));
-        var events = Load.Records(Support.Oracle.RealEvents.Sample(500), 1, 1, Seeds.Next());
+        var ingest = CommandLineTests.Address(await all.WaitForLogAsync("pipeline ingest: ", TimeSpan.FromMinutes(2)));
+        var events = Load.Records(Support.Oracle.RealEvents.Sample(500), 1, 1, CurrentTest.NewRandom());
         await pipeline.Topic.PublishAsync(events);
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         Task<(int Code, string Output)> RunAsync(params string[] args) =>
             CommandLineTests.RunAsync(ingest, ["replay", .. args]);
 
@@ -47,8 +47,10 @@ public sealed class ReplayCommandTests
         // are more of them than a promotion may store at once.
         Assert.Equal(0, (await RunAsync("start", "--name", "slow", "--rate", "1")).Code);
         await Until.DoneAsync("the replay has started", () => SlowAsync("passed"), passed => passed > 0);
-        await pipeline.Topic.PublishAsync(Load.Records(Support.Oracle.RealEvents.Sample(2000), 3, 1, Seeds.Next()));
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.Topic.PublishAsync(
+            Load.Records(Support.Oracle.RealEvents.Sample(2000), 3, 1, CurrentTest.NewRandom())
+        );
+        await pipeline.WaitUntilStoredAsync();
         Assert.Equal((1, true), ((await RunAsync("promote", "slow")).Code, await SlowAsync("left") >= 6000));
         Assert.Equal("rev_1", await pipeline.Database.ValueAsync<string>("SELECT revision FROM control.live"));
         Assert.Equal(0, (await RunAsync("discard", "slow", "--wait")).Code);

@@ -10,11 +10,11 @@ namespace Pipeline.Pipeline.Tests.Replays;
 /// How <c>pipeline replay</c> handles responses that are hard to provoke. A fake Ingest returns them.
 /// </summary>
 [Slow]
-public sealed class ReplayAnswersTests
+public sealed class ReplayResponseTests
 {
     const string Path = "/api/v1/ops/replays";
 
-    static CancellationToken Token => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task With_an_older_Ingest_a_single_topic_replay_fails_and_is_discarded_but_diff_works()
@@ -32,7 +32,7 @@ public sealed class ReplayAnswersTests
                 """{"replay":"rev_2","at_one_moment":true,"apart":0,"compared":7,"only_live":0,"only_replay":0,"differing":0,"metrics":[],"largest":[]}"""
             )
         );
-        await ingest.StartAsync(Token);
+        await ingest.StartAsync(Cancellation);
         Assert.Equal(1, (await RunAsync(ingest, "start", "--topic", "other")).Code);
         Assert.Equal(["rev_2"], discarded);
         var (code, output) = await RunAsync(ingest, "diff", "rev_2");
@@ -46,7 +46,7 @@ public sealed class ReplayAnswersTests
         await using var ingest = CreateFakeIngest();
         ingest.MapPost($"{Path}/a/promotion", () => JsonResponse("""{"name":"a","state":"live","points":"waiting"}"""));
         ingest.MapGet($"{Path}/a", () => JsonResponse("""{"name":"a","state":"running","points":null}"""));
-        await ingest.StartAsync(Token);
+        await ingest.StartAsync(Cancellation);
         Assert.Equal((1, ""), await RunAsync(ingest, "promote", "a", "--wait"));
     }
 
@@ -67,7 +67,7 @@ public sealed class ReplayAnswersTests
         ingest.MapGet(Path, () =>
             JsonResponse("""{"replays":[{"name":"a","state":"discarding","error":"somebody owns a table"}]}""")
         );
-        await ingest.StartAsync(Token);
+        await ingest.StartAsync(Cancellation);
         Assert.Equal((1, ""), await RunAsync(ingest, "start", "--name", "a", "--wait"));
         Assert.Equal((1, ""), await RunAsync(ingest, "promote", "a", "--wait"));
         Assert.Equal(1, (await RunAsync(ingest, "discard", "a", "--wait")).Code);

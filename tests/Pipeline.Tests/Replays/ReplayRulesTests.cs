@@ -23,7 +23,7 @@ public sealed class ReplayRulesTests
         var replays = new ReplayCalls(ingest);
         // One user's annotation takes an hour, which the default limit of 30 minutes excludes as an outlier.
         await SendAsync(ingest, "all", Enumerable.Range(0, Users).Select(u => Event(u, u == 7 ? 3_600_000 : 60_000)));
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
 
         await replays.StartAsync("name=longer&longest_duration_s=7200");
         await replays.CaughtUpAsync("longer");
@@ -65,16 +65,16 @@ public sealed class ReplayRulesTests
         Assert.Equal(3_600_000, await TimeOfAsync(ingest, "u7"));
         // New events are counted with the new limit too.
         await SendAsync(ingest, "more", [Event(7, 3_600_000)]);
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         Assert.Equal(7_200_000, await TimeOfAsync(ingest, "u7"));
 
         await replays.CaughtUpAsync("rev_1");
         await replays.PromoteAsync("rev_1", force: true);
         Assert.Equal(0, await TimeOfAsync(ingest, "u7"));
         await SendAsync(ingest, "last", [Event(7, 3_600_000)]);
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         Assert.Equal(0, await TimeOfAsync(ingest, "u7"));
-        await pipeline.Watch.AssertAlwaysZeroAsync();
+        await pipeline.Conservation.AssertAlwaysZeroAsync();
     }
 
     [Fact]
@@ -88,7 +88,7 @@ public sealed class ReplayRulesTests
         await SendAsync(ingest, "first", all);
         // This record can't be parsed, so its user is unknown.
         await pipeline.Topic.PublishAsync([new TopicRecord(null, "{\"user_id\":\"u3\""u8.ToArray())]);
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         await EraseAsync(ingest, "u3");
         Assert.Equal(0, await pipeline.Database.ValueAsync<long>("SELECT count(*) FROM pipeline.dead_letters"));
 
@@ -97,9 +97,9 @@ public sealed class ReplayRulesTests
         await EraseAsync(ingest, "u4");
         // The client resends everything after the erasure request.
         await SendAsync(ingest, "again", all);
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         await replays.CaughtUpAsync("after");
-        await replays.AssertAlikeAsync("after");
+        await replays.AssertMatchesLiveAsync("after");
         foreach (var revision in (string[])["rev_1", "rev_2"])
             Assert.Equal(
                 (Users - 2, 0),
@@ -111,7 +111,7 @@ public sealed class ReplayRulesTests
 
         var between = DateTime.UtcNow;
         await SendAsync(ingest, "second", [Event(50, 60_000), Event(51, 60_000)]);
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         await replays.StartAsync($"name=part&from={between.ToString("O", CultureInfo.InvariantCulture)}");
         await replays.CaughtUpAsync("part");
         var part = await replays.DiffAsync("part");
@@ -134,7 +134,7 @@ public sealed class ReplayRulesTests
                 ),
             left => left == 1
         );
-        await pipeline.Watch.AssertAlwaysZeroAsync();
+        await pipeline.Conservation.AssertAlwaysZeroAsync();
     }
 
     [Fact]
@@ -145,7 +145,7 @@ public sealed class ReplayRulesTests
         var ingest = await pipeline.StartIngestAsync(ReplayCalls.Operations);
         var replays = new ReplayCalls(ingest);
         await SendAsync(ingest, "first", [Event(1, 60_000)]);
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         await pipeline.Database.RowsAsync(
             "INSERT INTO control.retention AS r (revision, rows_from) VALUES ('rev_1', '2024-01-01Z') ON CONFLICT (revision) DO UPDATE SET rows_from = excluded.rows_from",
             _ => 0
@@ -164,7 +164,7 @@ public sealed class ReplayRulesTests
         );
         await replays.StartAsync("name=more");
         await replays.CaughtUpAsync("more");
-        await replays.AssertAlikeAsync("more");
+        await replays.AssertMatchesLiveAsync("more");
         await replays.PromoteAsync("more");
         foreach (var (name, from) in ((string, string?)[])[("more", "2024-01-03T00:00:00Z"), ("all", null)])
             Assert.Equal(
@@ -240,7 +240,10 @@ public sealed class ReplayRulesTests
             Encoding.UTF8,
             "application/json"
         );
-        using var response = await PipelineUnderTest.Http.PostAsync(new Uri(ingest.Url, "api/v1/events/batch"), content);
+        using var response = await PipelineUnderTest.Http.PostAsync(
+            new Uri(ingest.Url, "api/v1/events/batch"),
+            content
+        );
         Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
     }
 
@@ -252,11 +255,11 @@ public sealed class ReplayRulesTests
         var erasure = await response.Content.ReadFromJsonAsync<JsonElement>();
         await Until.DoneAsync(
             $"{user} is erased",
-            () => StatisticsApiTests.AskAsync(ingest, $"erasures/{erasure.GetProperty("erasure_id").GetString()}"),
+            () => StatisticsApiTests.QueryAsync(ingest, $"erasures/{erasure.GetProperty("erasure_id").GetString()}"),
             e => e.GetProperty("status").GetString() == "done"
         );
     }
 
     static async Task<double> TimeOfAsync(HostProcess ingest, string user) =>
-        (await StatisticsApiTests.AskAsync(ingest, $"events/stats/{user}")).GetProperty("total_time").GetDouble();
+        (await StatisticsApiTests.QueryAsync(ingest, $"events/stats/{user}")).GetProperty("total_time").GetDouble();
 }

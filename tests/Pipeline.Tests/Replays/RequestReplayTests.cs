@@ -56,7 +56,7 @@ public sealed class RequestReplayTests
             Record("sum", Sum("sum", 1)),
         ]);
         await EndedAsync(pipeline, Count + 1);
-        var (jobRows, resultOffsets) = (await JobRowsAsync(pipeline), await pipeline.Results.EndsAsync());
+        var (jobRows, resultOffsets) = (await JobRowsAsync(pipeline), await pipeline.Results.EndOffsetsAsync());
         Task<(int Code, string Output)> RunAsync(params string[] args) =>
             CommandLineTests.RunAsync(api, ["replay", "requests", .. args]);
 
@@ -85,7 +85,7 @@ public sealed class RequestReplayTests
             diff["requests"]!.AsArray().Select(Line)
         );
         Assert.Equal(jobRows, await JobRowsAsync(pipeline));
-        Assert.Equal(resultOffsets, await pipeline.Results.EndsAsync());
+        Assert.Equal(resultOffsets, await pipeline.Results.EndOffsetsAsync());
 
         Assert.Equal(0, (await RunAsync("discard", "two")).Code);
         await Until.DoneAsync(
@@ -128,7 +128,7 @@ public sealed class RequestReplayTests
     {
         await Until.DoneAsync("some jobs are replayed", () => ExecutedAsync(pipeline), n => n > 5);
         host.Signal(HostProcess.SigKill);
-        await host.ExitAsync(TimeSpan.FromSeconds(10));
+        await host.WaitForExitAsync(TimeSpan.FromSeconds(10));
         Assert.InRange(await ExecutedAsync(pipeline), 6, Count - 1);
         await pipeline.StartProcessorsAsync(Settings(folder));
         await Until.DoneAsync(
@@ -202,12 +202,12 @@ public sealed class RequestReplayTests
         Assert.Equal(["1", "sum", "answered", "0.5", "/value"], lines[2].Split('\t')[..5]);
         Assert.StartsWith("next page: --cursor ", lines[^1], StringComparison.Ordinal);
 
-        var removed = await pipeline.Requests.EndsAsync();
+        var removed = await pipeline.Requests.EndOffsetsAsync();
         await Task.Delay(TimeSpan.FromMilliseconds(20), TestContext.Current.CancellationToken);
         var before = DateTime.UtcNow.ToString("yyyy-MM-ddTHH:mm:ss.fffZ", null);
         await pipeline.Requests.PublishAsync([Record("later", Sum("later", 1))]);
         await EndedAsync(pipeline, 21);
-        await pipeline.Requests.RemoveBeforeAsync(removed);
+        await pipeline.Requests.DeleteRecordsBeforeAsync(removed);
         (code, note) = await StartedAsync("--to", before);
         Assert.Equal(1, code);
         Assert.StartsWith(
@@ -235,7 +235,7 @@ public sealed class RequestReplayTests
         );
         await EndedAsync(pipeline, 10);
         host.Signal(HostProcess.SigTerm);
-        await host.ExitAsync(TimeSpan.FromSeconds(30));
+        await host.WaitForExitAsync(TimeSpan.FromSeconds(30));
 
         settings = [.. settings, ("PIPELINE_ARMED_RECORD", "KILL:[666]")];
         host = pipeline.LaunchProcessors(settings);
@@ -249,7 +249,7 @@ public sealed class RequestReplayTests
                 {
                     // Check that the record killed the host. Otherwise, a host that can't start would be restarted
                     // forever.
-                    Assert.Equal(128 + HostProcess.SigKill, await host.EndedAsync());
+                    Assert.Equal(128 + HostProcess.SigKill, await host.WaitForCompletionAsync());
                     crashes++;
                     host = pipeline.LaunchProcessors(settings);
                 }

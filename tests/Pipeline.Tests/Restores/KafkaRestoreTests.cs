@@ -17,9 +17,9 @@ public sealed class KafkaRestoreTests
     [Fact]
     public async Task Every_consumer_continues_where_a_restored_partition_diverges()
     {
-        await using var relay = new Relay("127.0.0.1", 0);
+        await using var relay = new TcpProxy("127.0.0.1", 0);
         await using var kafka = await OwnKafka.StartBehindProxyAsync(relay.Port);
-        relay.LeadTo(new Uri($"tcp://{kafka.ProxyTarget}").Port);
+        relay.RedirectTo(new Uri($"tcp://{kafka.ProxyTarget}").Port);
         Task<TestTopic> NewTopicAsync(string name) => TestTopic.CreateAsync(name, 2, kafka.Servers);
         await using var running = await PipelineUnderTest.CreateAsync(withInflux: true, newTopic: NewTopicAsync);
         await using var upgraded = await PipelineUnderTest.CreateAsync(newTopic: NewTopicAsync);
@@ -35,7 +35,7 @@ public sealed class KafkaRestoreTests
         await PublishAsync([.. Events("early", 5, 5), new TopicRecord(null, "{"u8.ToArray(), 0)], 1);
         await kafka.StopAsync(1);
         await kafka.CopyDataAsync(1);
-        await kafka.StartAgainAsync(1);
+        await kafka.EnsureRunningAsync(1);
         await PublishAsync(Events("lost", 10, 10), 2);
         await running.StartProcessorsAsync(
             ("Pipeline__Kafka__BootstrapServers", $"127.0.0.1:{relay.Port}"),
@@ -52,12 +52,12 @@ public sealed class KafkaRestoreTests
         await JobCalls.EndedAsync(running, 2);
 
         // Partition 0 grows past the consumers' position before they reach the broker again. Partition 1 stays short.
-        relay.Hold();
+        relay.Pause();
         await kafka.KillAsync(1);
         await kafka.RestoreDataAsync(1);
-        await kafka.StartAgainAsync(1);
+        await kafka.EnsureRunningAsync(1);
         await PublishAsync(Events("new", 15, 3), 3, 4);
-        relay.Release();
+        relay.Resume();
 
         await AssertUpgradedRecoversAsync(upgraded);
         await AssertRunningRecoversAsync(running, replays);
@@ -76,7 +76,7 @@ public sealed class KafkaRestoreTests
         );
 
         await replays.CaughtUpAsync("before");
-        await replays.AssertAlikeAsync("before");
+        await replays.AssertMatchesLiveAsync("before");
         await replays.StartAsync("name=part&from=2020-01-01T00:00:00Z");
         await replays.CaughtUpAsync("part");
         Assert.Equal(49, (await replays.SendAsync(HttpMethod.Get, "/part")).Body.GetProperty("passed").GetInt32());
@@ -108,7 +108,7 @@ public sealed class KafkaRestoreTests
     static async Task AssertUpgradedRecoversAsync(PipelineUnderTest pipeline)
     {
         var processors = await pipeline.StartProcessorsAsync();
-        await processors.LoggedAsync("ledger_expired", TimeSpan.FromSeconds(30));
+        await processors.WaitForLogAsync("ledger_expired", TimeSpan.FromSeconds(30));
         await StoredAsync(pipeline, "early 5/5, lost 10/10, new 15/15");
         Assert.Equal("0:6-16 1:0-15", await pipeline.Database.ValueAsync<string>(IncidentsSql));
         await ExecuteAsync(pipeline, "UPDATE control.incidents SET acknowledged_at = now()");

@@ -12,15 +12,15 @@ public sealed class MirroredTopicTests
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         await pipeline.Topic.PublishAsync(NumberedEvents.Of("mirrored", 5));
         var processors = await pipeline.StartProcessorsAsync();
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         Assert.Equal(0, await processors.StopAsync(TimeSpan.FromMinutes(1)));
 
-        await pipeline.Topic.MakeAnewAsync();
+        await pipeline.Topic.RecreateAsync();
         await pipeline.Topic.PublishAsync(NumberedEvents.Of("mirrored", 5));
         processors = await pipeline.StartProcessorsAsync();
-        await processors.StoppedAsync([0], "has 5 records");
-        await pipeline.Topic.RemoveBeforeAsync([new(0, 5)]);
-        await processors.StoppedAsync([0], "has 0 records");
+        await processors.WaitForStoppedPartitionsAsync([0], "has 5 records");
+        await pipeline.Topic.DeleteRecordsBeforeAsync([new(0, 5)]);
+        await processors.WaitForStoppedPartitionsAsync([0], "has 0 records");
         var (exitCode, output) = await pipeline.CommandAsync(
             "Processors",
             ["--accept", "new_log", pipeline.Topic.Name]
@@ -29,7 +29,7 @@ public sealed class MirroredTopicTests
         Assert.Contains("from offset 5", output, StringComparison.Ordinal);
 
         await pipeline.Topic.PublishAsync(NumberedEvents.Of("new", 2));
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         Assert.Equal("mirrored 5/5, new 2/2", await pipeline.Database.ValueAsync<string>(NumberedEvents.CountsSql));
     }
 }

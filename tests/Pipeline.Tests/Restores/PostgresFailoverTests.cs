@@ -13,8 +13,8 @@ public sealed class PostgresFailoverTests
     public async Task Idle_consumers_store_the_records_again_that_a_promoted_replica_is_missing()
     {
         await using var primary = await OwnPostgres.StartAsync();
-        await using var replica = await primary.FollowAsync();
-        await using var relay = new Relay("127.0.0.1", primary.Port);
+        await using var replica = await primary.StartStandbyAsync();
+        await using var relay = new TcpProxy("127.0.0.1", primary.Port);
         await using var pipeline = await (await PipelineUnderTest.CreateAsync(1)).WithAnalysisAsync(1);
         Task StartAsync(string roles) =>
             pipeline.StartProcessorsAsync(
@@ -36,10 +36,10 @@ public sealed class PostgresFailoverTests
         await ReturnsAsync(primary, JobsSql, "job 7");
 
         await primary.StopAsync();
-        await replica.StartAgainAsync();
+        await replica.EnsureRunningAsync();
         await replica.ExecuteAsync("SELECT pg_promote()");
         await ReturnsAsync(replica, NumberedEvents.CountsSql, "early 5/5");
-        relay.LeadTo(replica.Port);
+        relay.RedirectTo(replica.Port);
 
         await ReturnsAsync(replica, NumberedEvents.CountsSql, "early 5/5, late 10/10");
         await ReturnsAsync(replica, JobsSql, "job 7");

@@ -14,21 +14,21 @@ public sealed class AddedPartitionsTests
         await pipeline.StartProcessorsAsync();
         var ingest = await pipeline.StartIngestAsync();
         await using var sender = new SteadySender(ingest.Url);
-        await pipeline.PassedAtLeastAsync(100);
+        await pipeline.WaitForStoredOffsetsAsync(100);
 
-        await pipeline.Topic.GrowAsync(5);
+        await pipeline.Topic.IncreasePartitionsAsync(5);
         await Until.DoneAsync("every partition has stored events", pipeline.Database.NextOffsetsAsync, next =>
             next.Count(p => p.Value > 0) == 5
         );
-        var accepted = await sender.EndAsync();
+        var accepted = await sender.StopAsync();
 
         // A second sender repeats the first events, most of which now go to other partitions.
         await using var repeater = new SteadySender(ingest.Url);
         await Until.DoneAsync("events are repeated", () => Task.FromResult(repeater.Accepted), count => count >= 100);
-        var repeated = await repeater.EndAsync();
-        await pipeline.Topic.MadeAsync(5);
+        var repeated = await repeater.StopAsync();
+        await pipeline.Topic.WaitUntilCreatedAsync(5);
         await pipeline.Topic.RefreshAsync();
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         var outcomes = await pipeline.Database.OutcomesAsync();
         Assert.InRange(outcomes.Duplicate, 100, long.MaxValue);
         Assert.Equal(new Outcomes(Stored: Math.Max(accepted, repeated)), outcomes with { Duplicate = 0 });

@@ -13,7 +13,7 @@ public sealed class AutoTuningTests
         const int Events = 2000,
             Copies = 25;
         await using var pipeline = await PipelineUnderTest.CreateAsync(4);
-        await pipeline.Topic.PublishAsync(Load.Records(RealEvents.Sample(Events), Copies, 4, Seeds.Next()));
+        await pipeline.Topic.PublishAsync(Load.Records(RealEvents.Sample(Events), Copies, 4, CurrentTest.NewRandom()));
         var tuned = await pipeline.StartProcessorsAsync(
             ("Pipeline__Advisor__AutoTune", "true"),
             ("Pipeline__Advisor__SnapshotInterval", "1s"),
@@ -32,11 +32,11 @@ public sealed class AutoTuningTests
         await tuned.KillAsync();
         await pipeline.StartProcessorsAsync();
 
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         Assert.Equal(
             new Outcomes(Stored: Events, Duplicate: Events * (Copies - 1)),
             await pipeline.Database.OutcomesAsync()
         );
-        await pipeline.Watch.AssertAlwaysZeroAsync();
+        await pipeline.Conservation.AssertAlwaysZeroAsync();
     }
 }

@@ -14,7 +14,7 @@ public sealed class EngineDiscoveryTests
 {
     static readonly (string, string) Operations = ("Pipeline__Ingest__Operations", "true");
 
-    static CancellationToken Token => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
     [ChildProcess("Processors")]
@@ -40,7 +40,7 @@ public sealed class EngineDiscoveryTests
         await ContinuesAsync("three engines joined");
 
         leaving.Signal(HostProcess.SigTerm);
-        Assert.Equal(0, await leaving.EndedAsync());
+        Assert.Equal(0, await leaving.WaitForCompletionAsync());
         await EngineAsync(ingest, leaving, e => e is null);
         await ContinuesAsync("one left");
 
@@ -61,7 +61,7 @@ public sealed class EngineDiscoveryTests
         await EngineAsync(ingest, crashing, e => e is null);
         await enough.CancelAsync();
         await Task.WhenAll(clients);
-        Seeds.Say($"{completed} of {sent} JSON requests and 4 of 4 float64 requests had the right result");
+        CurrentTest.Log($"{completed} of {sent} JSON requests and 4 of 4 float64 requests had the right result");
         Assert.Equal(sent, completed);
 
         async Task SendUntilEnoughAsync()
@@ -80,7 +80,7 @@ public sealed class EngineDiscoveryTests
                 Volatile.Read(ref completed) >= target || clients.Exists(c => c.IsFaulted)
             );
             await Task.WhenAll(clients.Where(c => c.IsFaulted));
-            Seeds.Say($"{change}: {completed} requests so far");
+            CurrentTest.Log($"{change}: {completed} requests so far");
         }
     }
 
@@ -134,7 +134,7 @@ public sealed class EngineDiscoveryTests
             Until.DoneAsync(
                 $"doctor reports {finding}",
                 () => CommandLineTests.RunAsync(ingest.Url, "doctor", "--processors-url", $"{engines[0].Url}"),
-                result => result.Code == 1 && result.Said.Contains(finding, StringComparison.Ordinal)
+                result => result.Code == 1 && result.Output.Contains(finding, StringComparison.Ordinal)
             );
     }
 
@@ -155,7 +155,7 @@ public sealed class EngineDiscoveryTests
             {
                 var list = await PipelineUnderTest.Http.GetFromJsonAsync<JsonNode>(
                     new Uri(ingest.Url, "api/v1/ops/instances"),
-                    Token
+                    Cancellation
                 );
                 return list!["engines"]!.AsArray().SingleOrDefault(e => (string?)e!["address"] == $"{engine.Url}");
             },
@@ -182,9 +182,9 @@ public sealed class EngineDiscoveryTests
             using var response = await PipelineUnderTest.Http.PostAsync(
                 new Uri(ingest.Url, $"api/v1/analyze{query}"),
                 body,
-                Token
+                Cancellation
             );
-            var text = await response.Content.ReadAsStringAsync(Token);
+            var text = await response.Content.ReadAsStringAsync(Cancellation);
             Assert.True(response.StatusCode == HttpStatusCode.OK, text);
             return (double)JsonNode.Parse(text)!["result"]!["value"]!;
         }

@@ -114,7 +114,7 @@ public sealed class ReadReplicaTests
         Assert.Equal(expected, await GetAsync(ingest, Export));
         await ReportsAsync(ingest, "");
         await GetAsync(ingest, "health/ready");
-        await setup.Standby.StartAgainAsync();
+        await setup.Standby.EnsureRunningAsync();
         Assert.Equal(expected, await setup.ReadOnStandbyAsync(ingest, Export));
 
         // A standby that has stopped replaying is detected even if no event arrives.
@@ -133,7 +133,7 @@ public sealed class ReadReplicaTests
         await using var setup = new ReplicatedPipeline();
         await setup.StartAsync();
         await setup.Processors.AbortAsync();
-        var (relay, uri) = Relay.Before(setup.StandbyUri);
+        var (relay, uri) = TcpProxy.InFrontOf(setup.StandbyUri);
         await using var _ = relay;
         var ingest = await setup.StartIngestAsync(uri.Replace("postgres@", "reader@"));
         await setup.Primary.ExecuteAsync("CREATE ROLE reader LOGIN");
@@ -153,10 +153,10 @@ public sealed class ReadReplicaTests
         await setup.Primary.ExecuteAsync("GRANT pg_read_all_data TO reader");
         Assert.Equal(expected, await setup.ReadOnStandbyAsync(ingest, Export));
 
-        relay.Hold();
+        relay.Pause();
         Assert.Equal(expected, await GetAsync(ingest, Export));
         await ReportsAsync(ingest, "");
-        relay.Release();
+        relay.Resume();
         await ReportsAsync(ingest, null);
 
         await setup.Primary.ExecuteAsync("INSERT INTO control.panel_roles VALUES ('reader', 'acme')", "work");
@@ -173,7 +173,10 @@ public sealed class ReadReplicaTests
         "ReplicaConnectionString.*several hosts"
     )]
     [InlineData("Host=127.0.0.1;Password=the-password;Colour", "ReplicaConnectionString is not valid")]
-    public async Task Both_hosts_validate_the_replica_connection_string_without_printing_its_password(string replica, string expected)
+    public async Task Both_hosts_validate_the_replica_connection_string_without_printing_its_password(
+        string replica,
+        string expected
+    )
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         foreach (var host in (string[])["Ingest", "Processors"])

@@ -33,7 +33,7 @@ sealed class ReplicatedPipeline : IAsyncDisposable
                 "log_parameter_max_length=0"
             )
         );
-        Standby = Own(await Primary.FollowAsync());
+        Standby = Own(await Primary.StartStandbyAsync());
         Database = Own(await TestDatabase.CreateAsync("work", Primary.Uri()));
         Pipeline = Own(await PipelineUnderTest.CreateAsync(2));
         Processors = await Pipeline.StartProcessorsAsync(PrimarySetting);

@@ -46,7 +46,7 @@ public sealed class CustomEventScheduleTests : IDisposable
         );
         var api = ingest.Url;
         await SendEventsAsync(api);
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         WriteSchedules();
         await AssertRequestsAsync(api);
         await AssertPreviewsAsync(api);

@@ -50,10 +50,9 @@ public sealed class ScheduleGuideTests : IDisposable
 
         Write("algorithms/sudden_drop.py", Example("sudden_drop.py"));
         await Until.TrueAsync("the algorithm is listed", Within, async () =>
-            (await PipelineUnderTest.Http.GetStringAnyAsync(new Uri(ingest.Url, "api/v1/algorithms"))).Contains(
-                "sudden_drop",
-                StringComparison.Ordinal
-            )
+            (
+                await PipelineUnderTest.Http.GetStringIgnoringStatusAsync(new Uri(ingest.Url, "api/v1/algorithms"))
+            ).Contains("sudden_drop", StringComparison.Ordinal)
         );
         var schedules = $"{Example("schedules.yaml")}  time_zone: {Zone}\n";
         Write("schedules.yaml", schedules);
@@ -63,7 +62,9 @@ public sealed class ScheduleGuideTests : IDisposable
         Assert.Equal("[27]", record["result"]!["anomalies"]!.ToJsonString());
         Assert.Equal("sudden-drop annotations_completed true", Names(record));
 
-        var alerts = await alertmanager.UntilAsync("the alert fires", all => all.Exists(a => a.Name == "AnalysisAnomaly"));
+        var alerts = await alertmanager.UntilAsync("the alert fires", all =>
+            all.Exists(a => a.Name == "AnalysisAnomaly")
+        );
         var alert = Assert.Single(alerts, a => a.Name == "AnalysisAnomaly").Annotations;
         var yesterday = $"{_now.AddDays(-1):yyyy-MM-dd}";
         Assert.Contains($"\"streets\" was 3 on {yesterday}", alert["description"], StringComparison.Ordinal);
@@ -132,7 +133,7 @@ public sealed class ScheduleGuideTests : IDisposable
         await using var pipeline = await (await PipelineUnderTest.CreateAsync(2)).WithAnalysisAsync(1);
         await pipeline.Topic.PublishAsync(History("steady"));
         var storing = await pipeline.StartProcessorsAsync();
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         await storing.StopAsync(Within);
         await pipeline.Topic.PublishAsync(Day("steady", 1, 10));
         string Schedule(string name, string metric, string parameters = "min: 1") =>

@@ -48,15 +48,19 @@ public sealed class ScheduledAnalysesTests
         var health = await Until.TrueAsync(
             "Python has started",
             Within,
-            () => PipelineUnderTest.Http.GetFromJsonAsync<JsonElement>(new Uri(store.Url, "analysis/workers"), Cancellation),
+            () =>
+                PipelineUnderTest.Http.GetFromJsonAsync<JsonElement>(
+                    new Uri(store.Url, "analysis/workers"),
+                    Cancellation
+                ),
             a => a.GetProperty("python").GetProperty("status").GetString() != "starting"
         );
         if (health.GetProperty("python").GetProperty("status").GetString() != "ready")
             Assert.Skip(health.GetProperty("python").GetProperty("reason").GetString()!);
         var today = DateTime.UtcNow.Date;
         await pipeline.Topic.PublishAsync(Work(today));
-        await pipeline.StoredToTheEndAsync();
-        await pipeline.DaysAddedUpAsync();
+        await pipeline.WaitUntilStoredAsync();
+        await pipeline.WaitForDailyRollupAsync();
 
         // Two processes run the scheduler concurrently.
         await Task.WhenAll(
@@ -96,7 +100,10 @@ public sealed class ScheduledAnalysesTests
         await File.WriteAllTextAsync(
             file,
             System.Text.RegularExpressions.Regex.Replace(
-                await File.ReadAllTextAsync(Path.Combine(Repository.Root, "src", "Processors", "schedules.yaml"), Cancellation),
+                await File.ReadAllTextAsync(
+                    Path.Combine(Repository.Root, "src", "Processors", "schedules.yaml"),
+                    Cancellation
+                ),
                 "cron: .*",
                 "cron: \"* * * * *\""
             ),

@@ -12,11 +12,11 @@ public sealed class EncryptedServers : IAsyncDisposable
     const string User = "pipeline",
         InfluxDatabase = "points";
 
-    readonly TestAuthority _authority = new(),
+    readonly TestCertificateAuthority _authority = new(),
         _otherAuthority = new();
     readonly string _folder = Directory.CreateTempSubdirectory("pipeline-encrypted-").FullName;
     Task<OwnPostgres>? _postgres;
-    Task<OwnInfluxOne>? _influx;
+    Task<OwnInfluxV1>? _influx;
     Task<OwnRabbit>? _rabbit;
     Task<OwnKafka>? _kafka;
 
@@ -39,7 +39,7 @@ public sealed class EncryptedServers : IAsyncDisposable
     async Task StartAllAsync()
     {
         _postgres = StartPostgresAsync();
-        _influx = OwnInfluxOne.StartEncryptedAsync(_authority, $"{User}:{Password}");
+        _influx = OwnInfluxV1.StartEncryptedAsync(_authority, $"{User}:{Password}");
         _rabbit = OwnRabbit.StartAsync(authority: _authority);
         _kafka = OwnKafka.StartAsync(_authority);
         await Task.WhenAll(_postgres, _influx, _rabbit, _kafka);
@@ -47,7 +47,7 @@ public sealed class EncryptedServers : IAsyncDisposable
         await (await _kafka).AddUserAsync(User, Password);
         await File.WriteAllTextAsync(Authority, _authority.Pem);
         await File.WriteAllTextAsync(OtherAuthority, _otherAuthority.Pem);
-        var (certificate, key) = _authority.Sign();
+        var (certificate, key) = _authority.IssueCertificate();
         await File.WriteAllTextAsync(Path.Combine(_folder, "host.pem"), certificate);
         await File.WriteAllTextAsync(Path.Combine(_folder, "host.key"), key);
     }
@@ -55,7 +55,7 @@ public sealed class EncryptedServers : IAsyncDisposable
     async Task<OwnPostgres> StartPostgresAsync()
     {
         var server = await OwnPostgres.StartAsync();
-        var (certificate, key) = _authority.Sign();
+        var (certificate, key) = _authority.IssueCertificate();
         await server.SetAsync(
             ("ssl_cert_file", await server.WriteFileAsync("server.pem", certificate)),
             ("ssl_key_file", await server.WriteFileAsync("server.key", key)),

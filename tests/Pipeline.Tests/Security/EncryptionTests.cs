@@ -15,7 +15,7 @@ public sealed class EncryptionTests
         {"batch_id":"b","events":[{"event_type":"performance","timestamp":"2026-03-02T10:00:00Z","user_id":"ann","project_id":"streets","data":{"fps":60}}]}
         """;
 
-    static CancellationToken Token => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task An_event_is_encrypted_on_every_hop_and_a_wrong_CA_or_password_is_reported()
@@ -52,11 +52,11 @@ public sealed class EncryptionTests
         ];
         using var client = servers.NewClient();
         await using var processors = Launch("Processors", settings);
-        await processors.ListeningAsync();
+        await processors.WaitUntilListeningAsync();
         await ReadyAsync(client, processors);
         client.DefaultRequestHeaders.Add("X-API-Key", await FirstKeyAsync(settings));
         await using var ingest = Launch("Ingest", settings);
-        await ingest.ListeningAsync();
+        await ingest.WaitUntilListeningAsync();
         await ReadyAsync(client, ingest);
 
         await Until.DoneAsync(
@@ -64,7 +64,11 @@ public sealed class EncryptionTests
             async () =>
             {
                 using var events = new StringContent(Events, Encoding.UTF8, "application/json");
-                using var response = await client.PostAsync(new Uri(ingest.Url, "api/v1/events/batch"), events, Token);
+                using var response = await client.PostAsync(
+                    new Uri(ingest.Url, "api/v1/events/batch"),
+                    events,
+                    Cancellation
+                );
                 return response.StatusCode;
             },
             status => status == HttpStatusCode.OK
@@ -96,14 +100,14 @@ public sealed class EncryptionTests
     static async Task<string> FirstKeyAsync((string, string)[] settings)
     {
         await using var keys = Launch("Cli", settings, "keys", "init");
-        Assert.Equal(0, await keys.EndedAsync());
+        Assert.Equal(0, await keys.WaitForCompletionAsync());
         return Regex.Match(keys.Output, "plk_[0-9a-f]{12}_[0-9A-Za-z_-]{43}").Value;
     }
 
     /// <summary>Waits until both the log and /health report the cause for each of these servers.</summary>
     static async Task WaitForCauseAsync(HttpClient client, HostProcess host, string cause, params string[] dependencies)
     {
-        await host.ListeningAsync();
+        await host.WaitUntilListeningAsync();
         await Until.DoneAsync(
             $"{host.Name} reports for each server: {cause}",
             async () =>
@@ -120,7 +124,7 @@ public sealed class EncryptionTests
                     .Select(d => d.ToString())
                     .ToList(),
             unreported => unreported.Count == 0,
-            host.MovesAsync
+            host.ProgressAsync
         );
     }
 
@@ -130,14 +134,14 @@ public sealed class EncryptionTests
     static Task ReadyAsync(HttpClient client, HostProcess host) =>
         Until.DoneAsync(
             $"{host.Name} is ready",
-            async () => (await client.GetAsync(new Uri(host.Url, "health/ready"), Token)).StatusCode,
+            async () => (await client.GetAsync(new Uri(host.Url, "health/ready"), Cancellation)).StatusCode,
             status => status == HttpStatusCode.OK,
-            host.MovesAsync
+            host.ProgressAsync
         );
 
     static async Task<JsonElement> HealthAsync(HttpClient client, HostProcess host)
     {
-        using var response = await client.GetAsync(new Uri(host.Url, "health"), Token);
-        return await response.Content.ReadFromJsonAsync<JsonElement>(Token);
+        using var response = await client.GetAsync(new Uri(host.Url, "health"), Cancellation);
+        return await response.Content.ReadFromJsonAsync<JsonElement>(Cancellation);
     }
 }

@@ -66,9 +66,11 @@ public sealed class HostileIdTests
             JsonSerializer.SerializeToUtf8Bytes(new { batch_id = "hostile", events = Ids.SelectMany(EventsOf) })
         );
         content.Headers.ContentType = new("application/json");
-        using (var response = await PipelineUnderTest.Http.PostAsync(new Uri(ingest.Url, "api/v1/events/batch"), content))
+        using (
+            var response = await PipelineUnderTest.Http.PostAsync(new Uri(ingest.Url, "api/v1/events/batch"), content)
+        )
             Assert.Contains("\"success\"", await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         await Until.TrueAsync("InfluxDB has the points", Within, pipeline.Influx!.PointsAsync, n =>
             n == Ids.Length * 2
         );
@@ -103,7 +105,7 @@ public sealed class HostileIdTests
             2 * (Ids.Length - erased.Count),
             await pipeline.Database.ValueAsync<long>("SELECT count(*) FROM rev_1.events")
         );
-        await pipeline.Watch.AssertAlwaysZeroAsync();
+        await pipeline.Conservation.AssertAlwaysZeroAsync();
     }
 
     /// <summary>

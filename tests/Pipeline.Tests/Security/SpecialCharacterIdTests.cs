@@ -60,7 +60,10 @@ public sealed class SpecialCharacterIdTests
             .. "]}"u8,
         ]);
         content.Headers.ContentType = new("application/json");
-        using var response = await PipelineUnderTest.Http.PostAsync(new Uri(ingest.Url, "api/v1/events/batch"), content);
+        using var response = await PipelineUnderTest.Http.PostAsync(
+            new Uri(ingest.Url, "api/v1/events/batch"),
+            content
+        );
         Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
         await pipeline.Topic.PublishAsync(
             events.Where((_, i) => i % 2 == 1).Select(e => new TopicRecord(e.Key, e.Bytes))

@@ -28,7 +28,7 @@ public sealed class UntrustedHeadersTests
             ("Pipeline__Kafka__EventTopics__0__TrustHeaders", "false"),
             ("Pipeline__Kafka__EventTopics__0__Tenant", "theirs")
         );
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
         Assert.Equal(
             [
                 ("theirs", "claims another tenant"),
@@ -75,7 +75,7 @@ public sealed class UntrustedHeadersTests
     static async Task<(long InHealth, long InMetrics)> CountsAsync(HostProcess processors, string consumer)
     {
         using var health = JsonDocument.Parse(
-            await PipelineUnderTest.Http.GetStringAnyAsync(new Uri(processors.Url, "health"))
+            await PipelineUnderTest.Http.GetStringIgnoringStatusAsync(new Uri(processors.Url, "health"))
         );
         var shown = health.RootElement.GetProperty("roads").TryGetProperty(consumer, out var partitions)
             ? partitions.EnumerateArray().Sum(p => p.GetProperty("counts").GetProperty("untrusted_headers").GetInt64())

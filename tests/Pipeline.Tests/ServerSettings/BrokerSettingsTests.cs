@@ -65,7 +65,7 @@ public sealed class BrokerSettingsTests(StrictBroker broker) : IClassFixture<Str
 
         var processors = await pipeline.StartProcessorsAsync(("Pipeline__Kafka__SessionTimeout", "00:00:30"));
         var ingest = await pipeline.StartIngestAsync(("Pipeline__Ingest__Operations", "true"));
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
 
         Assert.Equal(
             "compaction 0 99",
@@ -80,7 +80,7 @@ public sealed class BrokerSettingsTests(StrictBroker broker) : IClassFixture<Str
         Assert.Contains("events_compacted", status, StringComparison.Ordinal);
         var problem = $"{pipeline.Topic.Name} has cleanup.policy=compact";
         await DoctorReportsAsync(ingest, processors, problem);
-        await processors.LoggedAsync(problem, TimeSpan.FromSeconds(30));
+        await processors.WaitForLogAsync(problem, TimeSpan.FromSeconds(30));
     }
 
     [Fact]
@@ -102,7 +102,7 @@ public sealed class BrokerSettingsTests(StrictBroker broker) : IClassFixture<Str
         );
         var processors = await pipeline.StartProcessorsAsync();
 
-        await processors.LoggedAsync("offsets.topic.replication.factor is 3", TimeSpan.FromSeconds(30));
+        await processors.WaitForLogAsync("offsets.topic.replication.factor is 3", TimeSpan.FromSeconds(30));
     }
 
     [Fact]

@@ -64,7 +64,7 @@ public sealed class PostgresSettingsTests
 
         var processors = await pipeline.StartProcessorsAsync([.. AllConsumers, .. queues?.Settings ?? []]);
         var ingest = await pipeline.StartIngestAsync();
-        await pipeline.StoredToTheEndAsync(TimeSpan.FromSeconds(15));
+        await pipeline.WaitUntilStoredAsync(TimeSpan.FromSeconds(15));
         await pipeline.WaitForCountAsync(3, "control.tasks WHERE state >= 7");
         await pipeline.WaitForCountAsync(4, "pipeline.dead_letters WHERE consumer = 'analysis'");
         await pipeline.WaitForCountAsync(3, "pipeline.dead_letters WHERE consumer = 'results-postgres'");
@@ -89,7 +89,7 @@ public sealed class PostgresSettingsTests
 
         Assert.Equal(422, (await PostAsync(ingest, "compute", JobCalls.Sum("ł", 1))).Status);
         await DoctorReportsAsync(ingest, processors, "server_encoding is LATIN1");
-        await processors.LoggedAsync("server_encoding is LATIN1", TimeSpan.FromSeconds(30));
+        await processors.WaitForLogAsync("server_encoding is LATIN1", TimeSpan.FromSeconds(30));
     }
 
     [Fact]

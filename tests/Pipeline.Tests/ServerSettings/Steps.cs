@@ -47,11 +47,7 @@ static class Steps
 
     public static async Task<(int Status, JsonElement Body)> PostAsync(HostProcess ingest, string path, string json)
     {
-        var (status, body) = await JobCalls.SendAsync(
-            HttpMethod.Post,
-            new Uri(ingest.Url, $"api/v1/{path}"),
-            json
-        );
+        var (status, body) = await JobCalls.SendAsync(HttpMethod.Post, new Uri(ingest.Url, $"api/v1/{path}"), json);
         return ((int)status, body);
     }
 
@@ -95,7 +91,7 @@ static class Steps
             $"doctor reports {string.Join(" and ", texts)}",
             TimeSpan.FromSeconds(15),
             () => CommandLineTests.RunAsync(ingest.Url, "doctor", "--processors-url", $"{processors.Url}"),
-            result => result.Code == 1 && texts.All(text => result.Said.Contains(text, StringComparison.Ordinal))
+            result => result.Code == 1 && texts.All(text => result.Output.Contains(text, StringComparison.Ordinal))
         );
         return output;
     }

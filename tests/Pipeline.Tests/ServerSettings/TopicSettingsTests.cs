@@ -63,7 +63,7 @@ public sealed class TopicSettingsTests
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
         await pipeline.WithAnalysisAsync(TopicWith("max.message.bytes", "262144"));
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         string Ewma(string id, int count) =>
             Job(id, "ewma", Enumerable.Range(0, count).Select(_ => (double)random.Next(100)), new { alpha = 0.3 });
         var ingest = await pipeline.StartIngestAsync();
@@ -110,7 +110,7 @@ public sealed class TopicSettingsTests
             );
 
         await pipeline.StartProcessorsAsync();
-        await pipeline.StoredToTheEndAsync();
+        await pipeline.WaitUntilStoredAsync();
 
         Assert.Equal(2, await pipeline.CountAsync("pipeline.events WHERE received_at = occurred_at"));
         Assert.Equal(
@@ -181,7 +181,7 @@ public sealed class TopicSettingsTests
             "the advisor names the topic",
             TimeSpan.FromSeconds(10),
             () => CommandLineTests.RunAsync(ingest.Url, "advise"),
-            result => result.Said.Contains(typo, StringComparison.Ordinal)
+            result => result.Output.Contains(typo, StringComparison.Ordinal)
         );
     }
 }

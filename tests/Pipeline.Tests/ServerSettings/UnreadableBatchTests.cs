@@ -27,14 +27,14 @@ public sealed class UnreadableBatchTests
             ("Pipeline__Kafka__Client__receive.message.max.bytes", "6000000"),
             ("Pipeline__Kafka__Client__fetch.max.bytes", "5000000")
         );
-        await processors.StoppedAsync([0, 1], "(unreadable_batch)");
-        await processors.StoppedAsync([0, 1], "at offset 1:");
+        await processors.WaitForStoppedPartitionsAsync([0, 1], "(unreadable_batch)");
+        await processors.WaitForStoppedPartitionsAsync([0, 1], "at offset 1:");
         Assert.Equal(2, await pipeline.CountAsync("pipeline.events WHERE user_id = 'before'"));
         Assert.Equal(2, await pipeline.CountAsync("pipeline.offsets WHERE next_offset = 1"));
         Assert.Equal(0, await processors.StopAsync(TimeSpan.FromMinutes(1)));
 
         // Partition 0 skips its batch, and partition 1 reads it with a higher limit.
-        await pipeline.Topic.RemoveBeforeAsync([new(0, 2)]);
+        await pipeline.Topic.DeleteRecordsBeforeAsync([new(0, 2)]);
         var (_, output) = await pipeline.CommandAsync("Processors", ["--accept", "loss", pipeline.Topic.Name, "0"]);
         Assert.Contains("[0]: 1 expired", output, StringComparison.Ordinal);
         await pipeline.StartProcessorsAsync();

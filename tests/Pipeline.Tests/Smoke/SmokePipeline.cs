@@ -69,7 +69,7 @@ public sealed class SmokePipeline : IAsyncDisposable
             ("Pipeline__Ingest__Demo", "true"),
             ("Pipeline__Analysis__Engines__0", Processors.Url.ToString()),
         ]);
-        await Stores.StoredToTheEndAsync();
+        await Stores.WaitUntilStoredAsync();
     }
 
     public Task<JsonElement> GetAsync(string path) =>
@@ -77,11 +77,7 @@ public sealed class SmokePipeline : IAsyncDisposable
 
     public async Task<(int Status, JsonElement Body)> PostAsync(string path, string json)
     {
-        var (status, body) = await JobCalls.SendAsync(
-            HttpMethod.Post,
-            new Uri(Ingest.Url, $"api/v1/{path}"),
-            json
-        );
+        var (status, body) = await JobCalls.SendAsync(HttpMethod.Post, new Uri(Ingest.Url, $"api/v1/{path}"), json);
         return ((int)status, body);
     }
 
@@ -90,7 +86,7 @@ public sealed class SmokePipeline : IAsyncDisposable
     {
         var (status, body) = await PostAsync("events/batch", JsonSerializer.Serialize(new { events }));
         Assert.True(status == 200 && body.GetProperty("status").GetString() == "success", body.ToString());
-        await Stores.StoredToTheEndAsync();
+        await Stores.WaitUntilStoredAsync();
     }
 
     /// <summary>Produces an event to the topic and waits until it is processed.</summary>
@@ -99,7 +95,7 @@ public sealed class SmokePipeline : IAsyncDisposable
         await Stores.Topic.PublishAsync([
             new TopicRecord(Encoding.UTF8.GetBytes($"{value["user_id"]}"), JsonSerializer.SerializeToUtf8Bytes(value)),
         ]);
-        await Stores.StoredToTheEndAsync();
+        await Stores.WaitUntilStoredAsync();
     }
 
     /// <summary>Runs the command <c>pipeline</c>, expects exit code 0 and returns its output.</summary>
@@ -118,6 +114,6 @@ public sealed class SmokePipeline : IAsyncDisposable
         await using var queues = Queues;
         await using var stores = Stores;
         if (_started is { IsCompletedSuccessfully: true })
-            await stores.Watch.AssertAlwaysZeroAsync();
+            await stores.Conservation.AssertAlwaysZeroAsync();
     }
 }

@@ -131,7 +131,7 @@ public sealed class AllServersSmokeTests(SmokePipeline pipeline) : SmokeTests(pi
         );
         var dryRun = await CommandLineTests.RunAsync(Shared.Ingest.Url, "dlq", "redrive", "--user", "ned", "--dry-run");
         Assert.Equal(0, dryRun.Code);
-        Assert.Contains("would_fail", dryRun.Said, StringComparison.Ordinal);
+        Assert.Contains("would_fail", dryRun.Output, StringComparison.Ordinal);
         Assert.Equal(["ready", "ready"], await PredictAsync(Fix));
         var rule = await AddRuleAsync("redirect", "--user", "ned");
         Assert.Equal(
@@ -249,9 +249,13 @@ public sealed class AllServersSmokeTests(SmokePipeline pipeline) : SmokeTests(pi
     public async Task A_dead_letter_is_announced_in_RabbitMQ()
     {
         _ = TestServers.RabbitMq;
-        var watch = await Shared.Queues!.WatchAsync();
+        var watch = await Shared.Queues!.SubscribeToDeadLettersAsync();
         await Shared.Stores.Topic.PublishAsync([new TopicRecord("gus"u8.ToArray(), "not JSON"u8.ToArray())]);
-        await Until.DoneAsync("the dead letter is announced", () => Shared.Queues.CountAsync(watch), count => count > 0);
+        await Until.DoneAsync(
+            "the dead letter is announced",
+            () => Shared.Queues.CountAsync(watch),
+            count => count > 0
+        );
         await Shared.CommandAsync("dlq", "discard", "--user", "gus", "--yes");
     }
 }
@@ -292,7 +296,7 @@ public abstract class SmokeTests(SmokePipeline pipeline, bool bare, bool unusual
     {
         GC.SuppressFinalize(this);
         if (pipeline.Ingest is not null)
-            Seeds.Say($"--- Ingest\n{pipeline.Ingest.Tail(30)}\n--- Processors\n{pipeline.Processors.Tail(30)}");
+            CurrentTest.Log($"--- Ingest\n{pipeline.Ingest.Tail(30)}\n--- Processors\n{pipeline.Processors.Tail(30)}");
         return default;
     }
 
@@ -368,7 +372,7 @@ public abstract class SmokeTests(SmokePipeline pipeline, bool bare, bool unusual
             """{"patch":[{"op":"add","path":"/project_id","value":"streets"}]}"""
         );
         Assert.True(status == 200, body.ToString());
-        await pipeline.Stores.StoredToTheEndAsync();
+        await pipeline.Stores.WaitUntilStoredAsync();
         Assert.Equal(1, await MetricAsync("bob"));
     }
 
@@ -383,7 +387,7 @@ public abstract class SmokeTests(SmokePipeline pipeline, bool bare, bool unusual
         );
         await pipeline.CommandAsync("import", file);
         File.Delete(file);
-        await pipeline.Stores.StoredToTheEndAsync();
+        await pipeline.Stores.WaitUntilStoredAsync();
         var csv = await pipeline.CommandAsync([
             "export",
             "metrics",
@@ -406,7 +410,11 @@ public abstract class SmokeTests(SmokePipeline pipeline, bool bare, bool unusual
         );
         Assert.True(status == 200, body.ToString());
         // A webhook may be acknowledged from PostgreSQL before it reaches the topic.
-        await Until.DoneAsync("the webhook is counted", () => MetricAsync("label-studio:5", "total_time"), ms => ms == 60_000);
+        await Until.DoneAsync(
+            "the webhook is counted",
+            () => MetricAsync("label-studio:5", "total_time"),
+            ms => ms == 60_000
+        );
     }
 
     [Fact]
@@ -468,7 +476,7 @@ public abstract class SmokeTests(SmokePipeline pipeline, bool bare, bool unusual
         var replays = new ReplayCalls(pipeline.Ingest);
         await replays.StartAsync($"name=smoke&topic={pipeline.Stores.Topic.Name}");
         await replays.CaughtUpAsync("smoke");
-        await replays.AssertAlikeAsync("smoke");
+        await replays.AssertMatchesLiveAsync("smoke");
         await replays.PromoteAsync("smoke");
         await pipeline.SendAsync(Annotation("hal", "replay"));
         Assert.Equal(2, await MetricAsync("hal"));
@@ -551,7 +559,7 @@ public abstract class SmokeTests(SmokePipeline pipeline, bool bare, bool unusual
         await pipeline.PostAsync("events/batch", JsonSerializer.Serialize(new { events }));
         var trail = await TrailAsync("liv");
         await pipeline.CommandAsync("switch", "end", pause);
-        await pipeline.Stores.StoredToTheEndAsync();
+        await pipeline.Stores.WaitUntilStoredAsync();
 
         Assert.Equal(
             ["stored 1 user", "stored 1 user", "waiting 2 user", "dropped 0 user", "dead_lettered 1 user"],

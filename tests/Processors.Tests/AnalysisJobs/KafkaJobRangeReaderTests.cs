@@ -10,7 +10,7 @@ public sealed class KafkaJobRangeReaderTests
 {
     static readonly TimeSpan Within = TimeSpan.FromSeconds(30);
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task The_reader_waits_for_an_open_transaction_but_not_for_an_aborted_one_at_the_end()
@@ -23,13 +23,13 @@ public sealed class KafkaJobRangeReaderTests
         using var aborted = Begin(topic, "3");
         using var topics = new KafkaJobRangeReader(
             new KafkaOptions { BootstrapServers = topic.Servers },
-            [new JobReplayRange(topic.Name, "id", 0, 0, (await topic.EndsAsync())[0])]
+            [new JobReplayRange(topic.Name, "id", 0, 0, (await topic.EndOffsetsAsync())[0])]
         );
         Assert.Equal("0", await ReadAsync(topics));
 
         var next = ReadAsync(topics);
         // The consumer reaches the open transaction, which looks like the end of the partition.
-        await Task.WhenAny(next, Task.Delay(TimeSpan.FromMilliseconds(500), Stop));
+        await Task.WhenAny(next, Task.Delay(TimeSpan.FromMilliseconds(500), Cancellation));
         Assert.False(next.IsCompleted);
         committed.CommitTransaction(Within);
         Assert.Equal("1", await next);
@@ -52,12 +52,18 @@ public sealed class KafkaJobRangeReaderTests
             Histories = { [new(topic.Name, 0)] = new(topic.Name, "id", 0, [new(1, 5, false)]) },
         };
 
-        Assert.Equal($"{EventIdentity.FromLog("id", 0, 0)}", (await reader.ReadAsync(Stop))!.Job!.Key.RequestId);
-        Assert.Equal($"{EventIdentity.FromLog("id~1", 0, 1)}", (await reader.ReadAsync(Stop))!.Job!.Key.RequestId);
+        Assert.Equal(
+            $"{EventIdentity.FromLog("id", 0, 0)}",
+            (await reader.ReadAsync(Cancellation))!.Job!.Key.RequestId
+        );
+        Assert.Equal(
+            $"{EventIdentity.FromLog("id~1", 0, 1)}",
+            (await reader.ReadAsync(Cancellation))!.Job!.Key.RequestId
+        );
     }
 
     static async Task<string?> ReadAsync(KafkaJobRangeReader topics) =>
-        await topics.ReadAsync(Stop).WaitAsync(Within, Stop) is { } record
+        await topics.ReadAsync(Cancellation).WaitAsync(Within, Cancellation) is { } record
             ? System.Text.Encoding.UTF8.GetString(record.Value)
             : null;
 

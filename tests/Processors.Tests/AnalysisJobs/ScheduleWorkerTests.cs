@@ -17,7 +17,7 @@ public sealed class ScheduleWorkerTests
 {
     static readonly TimeSpan Within = TimeSpan.FromSeconds(30);
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     /// <summary>
     /// A clock that is ahead would take the ids of runs whose data doesn't exist yet. One that is behind would repeat
@@ -32,14 +32,14 @@ public sealed class ScheduleWorkerTests
     {
         await using var store = await Store.MigratedAsync();
         await using var topic = await TestTopic.CreateAsync($"schedules-{Guid.NewGuid():N}", 1);
-        var now = await new ScheduledRuns(store.Pool).GetDatabaseTimeAsync(Stop);
+        var now = await new ScheduledRuns(store.Pool).GetDatabaseTimeAsync(Cancellation);
         // Due daily, an hour ago. By the wrong clock, that is the same hour of another day.
         var due = new DateTime(now.Ticks - (now.Ticks % TimeSpan.TicksPerMinute), DateTimeKind.Utc).AddHours(-1);
         var settings = new AnalysisSettings { SchedulesFile = Path.GetTempFileName() };
         await File.WriteAllTextAsync(
             settings.SchedulesFile,
             $$"""- { name: daily, algorithm: sum, cron: "{{due.Minute}} {{due.Hour}} * * *", input: { metric: items, window: 7d, project_id: p } }""",
-            Stop
+            Cancellation
         );
         var kafka = new KafkaOptions
         {
@@ -77,11 +77,11 @@ public sealed class ScheduleWorkerTests
             NullLogger<ScheduleWorker>.Instance
         );
 
-        await analyses.StartAsync(Stop);
+        await analyses.StartAsync(Cancellation);
         await Until.TrueAsync("a run is in the topic", Within, async () =>
             await store.CountAsync("control.scheduled_runs WHERE produced_at IS NOT NULL") > 0
         );
-        await analyses.StopAsync(Stop);
+        await analyses.StopAsync(Cancellation);
         File.Delete(settings.SchedulesFile);
 
         var (dueAt, id, state) = Assert.Single(

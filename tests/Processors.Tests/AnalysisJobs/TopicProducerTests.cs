@@ -12,7 +12,7 @@ public sealed class TopicProducerTests
 {
     static readonly TimeSpan Within = TimeSpan.FromSeconds(30);
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task A_fatal_error_fails_waiting_calls_at_once_and_a_new_producer_takes_the_retries()
@@ -36,7 +36,7 @@ public sealed class TopicProducerTests
                         Value = System.Text.Encoding.UTF8.GetBytes(v),
                     }),
                 ],
-                Stop
+                Cancellation
             );
 
         // 1. Two calls wait for a broker that doesn't respond.
@@ -56,9 +56,9 @@ public sealed class TopicProducerTests
 
         // 3. The retries go through a new client.
         await Until.TrueAsync("the failed client is discarded", Within, () => producer.CurrentClient is null);
-        relay.GoOn();
+        relay.Resume();
         await ProduceAsync("a", "b").WaitAsync(Within);
         await ProduceAsync("c").WaitAsync(Within);
-        Assert.Equal(3, (await topic.EndsAsync()).Values.Sum());
+        Assert.Equal(3, (await topic.EndOffsetsAsync()).Values.Sum());
     }
 }

@@ -21,9 +21,9 @@ public sealed class KafkaTopicMetadataTests
     {
         await using var topic = await TestTopic.CreateAsync($"logs-share-{Environment.ProcessId}", 1);
         // The relay holds the broker's response until all calls have started.
-        var (relay, address) = Relay.Before($"kafka://{TestServers.Kafka.Split(',')[0]}");
+        var (relay, address) = TcpProxy.InFrontOf($"kafka://{TestServers.Kafka.Split(',')[0]}");
         await using var _ = relay;
-        relay.Hold();
+        relay.Pause();
         var servers = new Uri(address).Authority;
         using var admin = Admin(servers);
         using var describer = new TopicDescriber(new KafkaOptions { BootstrapServers = servers }.CreateAdminConfig());
@@ -39,7 +39,7 @@ public sealed class KafkaTopicMetadataTests
         // request.
         Assert.All(others, o => Assert.NotSame(first, o));
         Assert.All(others, o => Assert.Same(others[0], o));
-        relay.Release();
+        relay.Resume();
         Assert.Single((await Task.WhenAll([first, .. others])).Distinct());
         var later = metadata.ReadIdAsync(topic.Name);
         Assert.NotSame(others[0], later);
@@ -50,7 +50,7 @@ public sealed class KafkaTopicMetadataTests
     public async Task Concurrent_requests_survive_the_replacement_of_a_client_that_finds_no_broker()
     {
         await using var topic = await TestTopic.CreateAsync($"logs-again-{Environment.ProcessId}", 1);
-        await using var relay = new Relay("127.0.0.1", 1);
+        await using var relay = new TcpProxy("127.0.0.1", 1);
         using var describer = new TopicDescriber(
             new KafkaOptions { BootstrapServers = $"127.0.0.1:{relay.Port}" }.CreateAdminConfig()
         );
@@ -60,7 +60,7 @@ public sealed class KafkaTopicMetadataTests
         await Task.WhenAll(
             Enumerable.Range(0, 24).Select(_ => Assert.ThrowsAsync<KafkaException>(() => ReadAsync(100)))
         );
-        relay.LeadTo(new Uri($"kafka://{TestServers.Kafka.Split(',')[0]}").Port);
+        relay.RedirectTo(new Uri($"kafka://{TestServers.Kafka.Split(',')[0]}").Port);
 
         Assert.Equal([topic.Name], (await ReadAsync(60_000)).Keys);
     }
@@ -81,7 +81,7 @@ public sealed class KafkaTopicMetadataTests
             TimeProvider.System
         );
         var before = await metadata.ReadIdAsync(topic.Name);
-        await topic.MakeAnewAsync();
+        await topic.RecreateAsync();
         Assert.NotEqual(before, await metadata.ReadIdAsync(topic.Name));
     }
 
@@ -104,7 +104,7 @@ public sealed class KafkaTopicMetadataTests
         Assert.Equal(new PartitionExtent(0, 0), await metadata.ReadExtentAsync(partition));
         await topic.PublishAsync(Enumerable.Range(0, 5).Select(i => new TopicRecord([1], [(byte)i], 1)));
         Assert.Equal(new PartitionExtent(0, 5), await metadata.ReadExtentAsync(partition));
-        await topic.RemoveBeforeAsync([new(1, 3)]);
+        await topic.DeleteRecordsBeforeAsync([new(1, 3)]);
         Assert.Equal(new PartitionExtent(3, 5), await metadata.ReadExtentAsync(partition));
     }
 

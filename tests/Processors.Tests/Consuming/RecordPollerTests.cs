@@ -169,7 +169,7 @@ public sealed class RecordPollerTests
             Polling = Task.Run(() => _poller.Run(_stop.Token));
         }
 
-        public CollectingLog<RecordPoller> Log { get; } = new();
+        public CollectingLogger<RecordPoller> Log { get; } = new();
 
         public Task Polling { get; }
 

@@ -18,12 +18,12 @@ public sealed class StuckClientTests : IAsyncLifetime
 {
     static readonly TimeSpan Within = TimeSpan.FromSeconds(30);
 
-    readonly Relay _silent = new("127.0.0.1", Ports.Free());
+    readonly TcpProxy _silent = new("127.0.0.1", Ports.Free());
     readonly AdminClientConfig _admin = new() { AllowAutoCreateTopics = false };
     TestTopic _topic = null!;
     ServiceProvider _services = null!;
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     string SilentServer => $"127.0.0.1:{_silent.Port}";
 
@@ -31,7 +31,7 @@ public sealed class StuckClientTests : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        _silent.Hold();
+        _silent.Pause();
         _topic = await TestTopic.CreateAsync($"stuck-{Guid.NewGuid():N}", 1);
         await _topic.PublishAsync([new TopicRecord(null, "first"u8.ToArray())]);
         _admin.BootstrapServers = _topic.Servers;
@@ -57,17 +57,18 @@ public sealed class StuckClientTests : IAsyncLifetime
         var deliveries = new List<Task>();
         using (var first = producer.Rent())
         {
-            void Produce() => deliveries.Add(first.Client.ProduceAsync(_topic.Name, new() { Value = "old" }, Stop));
+            void Produce() =>
+                deliveries.Add(first.Client.ProduceAsync(_topic.Name, new() { Value = "old" }, Cancellation));
             await CheckUntilStuckAsync("producer", Produce);
             Produce();
         }
 
         (config.BootstrapServers, config.MessageTimeoutMs) = (_topic.Servers, 60_000);
-        var delivered = await producer.Client.ProduceAsync(_topic.Name, new() { Value = "new" }, Stop);
+        var delivered = await producer.Client.ProduceAsync(_topic.Name, new() { Value = "new" }, Cancellation);
 
         Assert.Equal(1, delivered.Offset.Value);
         foreach (var delivery in deliveries)
-            await Assert.ThrowsAnyAsync<KafkaException>(() => delivery.WaitAsync(Within, Stop));
+            await Assert.ThrowsAnyAsync<KafkaException>(() => delivery.WaitAsync(Within, Cancellation));
         await CheckAsync(StallCounter.RecoveryChecks);
         Assert.Empty(Watchdog.Stuck);
     }
@@ -82,7 +83,7 @@ public sealed class StuckClientTests : IAsyncLifetime
             .SetLogHandler((_, _) => { })
             .Build();
         producer.Produce(_topic.Name, new() { Value = "acknowledged" });
-        producer.Flush(Stop);
+        producer.Flush(Cancellation);
 
         await Until.TrueAsync("lingering records wait after an acknowledged one", Within, () =>
         {
@@ -97,11 +98,11 @@ public sealed class StuckClientTests : IAsyncLifetime
         var kafka = new KafkaOptions { BootstrapServers = SilentServer };
         using var reader = new KafkaJobRangeReader(kafka, [new JobReplayRange(_topic.Name, "id", 0, 0, 1)], Watchdog);
         kafka.BootstrapServers = _topic.Servers;
-        var reading = reader.ReadAsync(Stop);
+        var reading = reader.ReadAsync(Cancellation);
 
         await CheckUntilStuckAsync("request-replays");
 
-        Assert.Equal("first"u8.ToArray(), (await reading.WaitAsync(Within, Stop))!.Value);
+        Assert.Equal("first"u8.ToArray(), (await reading.WaitAsync(Within, Cancellation))!.Value);
     }
 
     [Fact]
@@ -150,7 +151,7 @@ public sealed class StuckClientTests : IAsyncLifetime
         using var producer = new ProducerBuilder<Null, string>(config).SetLogHandler((_, _) => { }).Build();
         producer.InitTransactions(Within);
         producer.BeginTransaction();
-        await producer.ProduceAsync(_topic.Name, new() { Value = "open" }, Stop);
+        await producer.ProduceAsync(_topic.Name, new() { Value = "open" }, Cancellation);
         void Watch(string name, int partition, long position) =>
             Watchdog.Watch(name, () => [ClientWait.ForRecords(new(_topic.Name, partition), position, 0)], () => { });
         Watch("before the transaction", 0, 1);
@@ -189,7 +190,7 @@ public sealed class StuckClientTests : IAsyncLifetime
     async Task CheckAsync(int times)
     {
         for (var i = 0; i < times; i++)
-            await Watchdog.CheckAsync(Stop);
+            await Watchdog.CheckAsync(Cancellation);
     }
 
     async Task CheckUntilStuckAsync(string client, Action? beforeCheck = null)

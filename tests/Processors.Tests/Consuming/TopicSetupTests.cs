@@ -8,7 +8,7 @@ namespace Pipeline.Processors.Tests.Consuming;
 public sealed class TopicSetupTests : IDisposable
 {
     readonly KafkaOptions _options = new() { BootstrapServers = TestServers.Kafka, Partitions = 3 };
-    readonly CollectingLog<TopicSetup> _log = new();
+    readonly CollectingLogger<TopicSetup> _log = new();
     readonly IAdminClient _admin;
     readonly TopicDescriber _describer;
 
@@ -18,7 +18,7 @@ public sealed class TopicSetupTests : IDisposable
         _describer = new TopicDescriber(_options.CreateAdminConfig());
     }
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task With_one_broker_topics_get_one_replica_without_a_warning()
@@ -27,8 +27,8 @@ public sealed class TopicSetupTests : IDisposable
         var name = $"setup-one-{Environment.ProcessId}";
         try
         {
-            await EnsureAsync(name, Stop);
-            await EnsureAsync(name, Stop);
+            await EnsureAsync(name, Cancellation);
+            await EnsureAsync(name, Cancellation);
             await Until.TrueAsync("the broker knows the topic", TimeSpan.FromSeconds(20), () =>
                 _admin.GetMetadata(name, TimeSpan.FromSeconds(10)).Topics[0].Partitions.Count == 3
             );
@@ -49,7 +49,7 @@ public sealed class TopicSetupTests : IDisposable
     {
         await using var topic = await TestTopic.CreateAsync($"setup-few-{Environment.ProcessId}", 3);
         _options.ReplicationFactor = 2;
-        await EnsureAsync(topic.Name, Stop);
+        await EnsureAsync(topic.Name, Cancellation);
         Assert.Contains(_log.Lines, l =>
             l.StartsWith($"{topic.Name} has 1 replicas but needs 2", StringComparison.Ordinal)
         );
@@ -61,7 +61,7 @@ public sealed class TopicSetupTests : IDisposable
         TestServers.NeedsRealKafka("creating topics");
         var name = $"setup-more-{Environment.ProcessId}";
         _options.ReplicationFactor = 2;
-        using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(Stop);
+        using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
         var ensuring = EnsureAsync(name, cancellation.Token);
         await Until.TrueAsync("the reason for waiting is logged", TimeSpan.FromSeconds(30), () =>
             _log.Lines.Any(l => l.Contains("replication factor", StringComparison.OrdinalIgnoreCase))

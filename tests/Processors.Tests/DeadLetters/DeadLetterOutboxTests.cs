@@ -18,7 +18,7 @@ public sealed class DeadLetterOutboxTests
         await failures.WriteDeadLettersAsync(3, "log-c", "control.dead_letters");
         await failures.StartOutboxAsync();
         await failures.DeadLettersAsync(0, Unpublished);
-        await failures.Rabbit.HoldsAsync(failures.Rabbit.Names.DeadLetters, 1403);
+        await failures.Rabbit.WaitForCountAsync(failures.Rabbit.Names.DeadLetters, 1403);
         var positions = new List<(string, int, long)>();
         for (var i = 0; i < 1403; i++)
         {
@@ -44,7 +44,7 @@ public sealed class DeadLetterOutboxTests
         Assert.Equal(1403, positions.Distinct().Count());
         // A dead letter that is committed late can have a lower offset than those already published.
         await failures.WriteDeadLettersAsync(1, "log-a", from: -1);
-        await failures.Rabbit.HoldsAsync(failures.Rabbit.Names.DeadLetters, 1);
+        await failures.Rabbit.WaitForCountAsync(failures.Rabbit.Names.DeadLetters, 1);
     }
 
     [Fact]
@@ -56,7 +56,7 @@ public sealed class DeadLetterOutboxTests
         await failures.WriteDeadLettersAsync(1, "log-z", valueBytes: 9_000_000);
         await failures.StartOutboxAsync();
         await failures.DeadLettersAsync(0, Unpublished);
-        await failures.Rabbit.HoldsAsync(failures.Rabbit.Names.DeadLetters, 12);
+        await failures.Rabbit.WaitForCountAsync(failures.Rabbit.Names.DeadLetters, 12);
         // All rows of a chunk have the same published_at.
         var chunks = await failures.Database.RowsAsync(
             "SELECT count(*)::int, sum(octet_length(value))::bigint FROM pipeline.dead_letters GROUP BY published_at ORDER BY published_at",
@@ -85,10 +85,10 @@ public sealed class DeadLetterOutboxTests
         await failures.StopAsync(first);
         await failures.WriteDeadLettersAsync(50, "log-b");
         await failures.DeadLettersAsync(0, Unpublished);
-        await failures.Database.CutSessionsAsync();
+        await failures.Database.TerminateSessionsAsync();
         await failures.WriteDeadLettersAsync(50, "log-c");
         await failures.DeadLettersAsync(0, Unpublished);
-        await failures.Rabbit.HoldsAsync(failures.Rabbit.Names.DeadLetters, 150);
+        await failures.Rabbit.WaitForCountAsync(failures.Rabbit.Names.DeadLetters, 150);
     }
 
     [Fact]
@@ -128,12 +128,14 @@ public sealed class DeadLetterOutboxTests
         relay.Hold();
         await failures.StartOutboxAsync(failures.Rabbit.Publisher(new RabbitMqConnector(slow, TimeProvider.System)));
         await failures.WriteDeadLettersAsync(30);
-        await Until.TrueAsync("the outbox has timed out and reconnected", TimeSpan.FromSeconds(20), () => relay.Connections > 1);
+        await Until.TrueAsync("the outbox has timed out and reconnected", TimeSpan.FromSeconds(20), () =>
+            relay.Connections > 1
+        );
         Assert.Equal(30, await failures.CountAsync(Unpublished));
         slow.PublishTimeout = failures.Rabbit.Options.PublishTimeout;
-        relay.GoOn();
+        relay.Resume();
         await failures.DeadLettersAsync(0, Unpublished);
-        await failures.Rabbit.HoldsAsync(failures.Rabbit.Names.DeadLetters, 30);
+        await failures.Rabbit.WaitForCountAsync(failures.Rabbit.Names.DeadLetters, 30);
     }
 
     [Fact]
@@ -149,10 +151,10 @@ public sealed class DeadLetterOutboxTests
         await failures.WriteDeadLettersAsync(20);
         await failures.StartOutboxAsync(publisher);
         await failures.DeadLettersAsync(0, Unpublished);
-        await failures.Rabbit.HoldsAsync(failures.Rabbit.Names.DeadLetters, 60);
+        await failures.Rabbit.WaitForCountAsync(failures.Rabbit.Names.DeadLetters, 60);
         // The receiver recognizes duplicates by their topic, partition and offset.
         await failures.StartReceiverAsync();
-        await failures.Rabbit.HoldsAsync(failures.Rabbit.Names.DeadLetters, 0);
+        await failures.Rabbit.WaitForCountAsync(failures.Rabbit.Names.DeadLetters, 0);
         Assert.Equal(20, await failures.CountAsync("pipeline.dead_letters"));
     }
 }

@@ -34,9 +34,9 @@ public sealed class DeadLetterReceiverTests
         };
         listener.SetMeasurementEventCallback<long>((_, count, _, _) => Interlocked.Add(ref counted, count));
         listener.Start();
-        await failures.Publisher.PublishAsync([deadLetter, deadLetter, deadLetter], Rabbit.Stop);
+        await failures.Publisher.PublishAsync([deadLetter, deadLetter, deadLetter], Rabbit.Cancellation);
         await failures.StartReceiverAsync();
-        await failures.Rabbit.HoldsAsync(failures.Rabbit.Names.DeadLetters, 0);
+        await failures.Rabbit.WaitForCountAsync(failures.Rabbit.Names.DeadLetters, 0);
         await failures.DeadLettersAsync(1);
         var rows = await failures.Database.RowsAsync(
             """
@@ -54,7 +54,9 @@ public sealed class DeadLetterReceiverTests
             ],
             rows
         );
-        await Until.TrueAsync("the dead letter is counted once", TimeSpan.FromSeconds(60), () => Interlocked.Read(ref counted) == 1);
+        await Until.TrueAsync("the dead letter is counted once", TimeSpan.FromSeconds(60), () =>
+            Interlocked.Read(ref counted) == 1
+        );
     }
 
     [Fact]
@@ -65,7 +67,10 @@ public sealed class DeadLetterReceiverTests
         await server.ControlAsync("set_policy", "general", ".*", """{"delivery-limit":2}""", "--apply-to", "queues");
         await using var failures = await FailuresUnderTest.StartAsync(await Rabbit.StartOnAsync(server.Uri));
         var queue = failures.Rabbit.Names.DeadLetters;
-        await failures.Publisher.PublishAsync([FailureMessage.Write(Record(), queue, isDeadLetter: true)], Rabbit.Stop);
+        await failures.Publisher.PublishAsync(
+            [FailureMessage.Write(Record(), queue, isDeadLetter: true)],
+            Rabbit.Cancellation
+        );
         for (var stops = 0; stops < 6; stops++)
         {
             // PostgreSQL is unavailable, so the receiver holds the dead letter until it stops, and then requeues it.
@@ -75,11 +80,11 @@ public sealed class DeadLetterReceiverTests
                 failures.Work.States.TryGetValue(queue, out var state) && state.Restarts > restarts
             );
             await failures.StopAsync(receiver);
-            await failures.Rabbit.HoldsAsync(queue, 1);
+            await failures.Rabbit.WaitForCountAsync(queue, 1);
         }
         await failures.StartReceiverAsync();
         await failures.DeadLettersAsync(1);
-        await failures.Rabbit.HoldsAsync(queue, 0);
+        await failures.Rabbit.WaitForCountAsync(queue, 0);
     }
 
     /// <summary>The RabbitMQ user has no permission to write to the default exchange.</summary>
@@ -90,7 +95,10 @@ public sealed class DeadLetterReceiverTests
         await using var server = await OwnRabbit.StartAsync();
         await using var failures = await FailuresUnderTest.StartAsync(await Rabbit.StartOnAsync(server.Uri));
         var queue = failures.Rabbit.Names.DeadLetters;
-        await failures.Publisher.PublishAsync([FailureMessage.Write(Record(), queue, isDeadLetter: true)], Rabbit.Stop);
+        await failures.Publisher.PublishAsync(
+            [FailureMessage.Write(Record(), queue, isDeadLetter: true)],
+            Rabbit.Cancellation
+        );
         var receiver = await failures.StartReceiverAsync("postgres://nobody@127.0.0.1:1/none");
         await Until.DoneAsync(
             "the receiver holds the dead letter",
@@ -98,11 +106,11 @@ public sealed class DeadLetterReceiverTests
             holds => holds
         );
         await failures.StopAsync(receiver);
-        await failures.Rabbit.HoldsAsync(queue, 1);
+        await failures.Rabbit.WaitForCountAsync(queue, 1);
         await server.ControlAsync("set_permissions", "pipeline", ".*", @"^(?!amq\.default$).*", ".*");
         await failures.StartReceiverAsync();
         await failures.DeadLettersAsync(1);
-        await failures.Rabbit.HoldsAsync(queue, 0);
+        await failures.Rabbit.WaitForCountAsync(queue, 0);
     }
 
     [Fact]
@@ -113,7 +121,7 @@ public sealed class DeadLetterReceiverTests
         await failures.StartOutboxAsync();
         await failures.StartReceiverAsync();
         await failures.DeadLettersAsync(0, "pipeline.dead_letters WHERE published_at IS NULL");
-        await failures.Rabbit.HoldsAsync(failures.Rabbit.Names.DeadLetters, 0);
+        await failures.Rabbit.WaitForCountAsync(failures.Rabbit.Names.DeadLetters, 0);
         Assert.Equal(0, await failures.CountAsync("control.dead_letters"));
     }
 
@@ -124,15 +132,15 @@ public sealed class DeadLetterReceiverTests
         var names = failures.Rabbit.Names;
         await failures.Rabbit.DoAsync(async c =>
         {
-            await c.BasicPublishAsync("", names.DeadLetters, "garbage"u8.ToArray(), Rabbit.Stop);
-            await c.BasicPublishAsync("", names.DeadLetters, "garbage"u8.ToArray(), Rabbit.Stop);
-            await c.BasicPublishAsync(names.DeadLetters, "any.key", Array.Empty<byte>(), Rabbit.Stop);
+            await c.BasicPublishAsync("", names.DeadLetters, "garbage"u8.ToArray(), Rabbit.Cancellation);
+            await c.BasicPublishAsync("", names.DeadLetters, "garbage"u8.ToArray(), Rabbit.Cancellation);
+            await c.BasicPublishAsync(names.DeadLetters, "any.key", Array.Empty<byte>(), Rabbit.Cancellation);
             // This message passes through the retry queue, but has no work queue to go to.
             await c.BasicPublishAsync(
                 "",
                 names.RetryQueue(failures.Rabbit.Options.Delays[0]),
                 "astray"u8.ToArray(),
-                Rabbit.Stop
+                Rabbit.Cancellation
             );
         });
         // The first message has our format, but contains text that PostgreSQL can't store.
@@ -141,7 +149,7 @@ public sealed class DeadLetterReceiverTests
                 FailureMessage.Write(Record(8) with { Tenant = "nul \0" }, names.DeadLetters, isDeadLetter: true),
                 FailureMessage.Write(Record(9), names.DeadLetters, isDeadLetter: true),
             ],
-            Rabbit.Stop
+            Rabbit.Cancellation
         );
         await failures.StartReceiverAsync();
         await failures.DeadLettersAsync(5);
@@ -171,13 +179,15 @@ public sealed class DeadLetterReceiverTests
                         FailureMessage.Write(Record(i), failures.Rabbit.Names.DeadLetters, isDeadLetter: true)
                     ),
             ],
-            Rabbit.Stop
+            Rabbit.Cancellation
         );
-        await Until.TrueAsync("several connection attempts have failed", TimeSpan.FromSeconds(30), () => relay.Connections > 2);
+        await Until.TrueAsync("several connection attempts have failed", TimeSpan.FromSeconds(30), () =>
+            relay.Connections > 2
+        );
         Assert.Equal(0, await failures.CountAsync("control.dead_letters"));
-        relay.GoOn();
+        relay.Resume();
         await failures.DeadLettersAsync(100);
-        await failures.Rabbit.HoldsAsync(failures.Rabbit.Names.DeadLetters, 0);
+        await failures.Rabbit.WaitForCountAsync(failures.Rabbit.Names.DeadLetters, 0);
     }
 
     [Fact]
@@ -185,9 +195,9 @@ public sealed class DeadLetterReceiverTests
     {
         await using var failures = await FailuresUnderTest.StartAsync("failing");
         // Connect first, because a connected publisher doesn't declare the queues again.
-        await failures.Publisher.PingAsync(Rabbit.Stop);
+        await failures.Publisher.PingAsync(Rabbit.Cancellation);
         await failures.Rabbit.DoAsync(c =>
-            c.QueueDeleteAsync(failures.Rabbit.Names.WorkQueue("failing"), cancellationToken: Rabbit.Stop)
+            c.QueueDeleteAsync(failures.Rabbit.Names.WorkQueue("failing"), cancellationToken: Rabbit.Cancellation)
         );
         await failures.Publisher.PublishAsync(
             [
@@ -197,9 +207,9 @@ public sealed class DeadLetterReceiverTests
                     isDeadLetter: false
                 ),
             ],
-            Rabbit.Stop
+            Rabbit.Cancellation
         );
-        await failures.Rabbit.HoldsAsync(failures.Rabbit.Names.DeadLetters, 1);
+        await failures.Rabbit.WaitForCountAsync(failures.Rabbit.Names.DeadLetters, 1);
         var message = await failures.Rabbit.TakeAsync(failures.Rabbit.Names.DeadLetters);
         var deadLetter = DeadLetterMessageReader.Read(
             "dead-letters",

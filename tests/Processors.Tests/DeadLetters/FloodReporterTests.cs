@@ -11,7 +11,7 @@ namespace Pipeline.Processors.Tests.DeadLetters;
 
 public sealed class FloodReporterTests
 {
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Theory]
     [InlineData(-1)]
@@ -25,7 +25,7 @@ public sealed class FloodReporterTests
                 "pipeline-under-test"
             )
         );
-        await new Migrations(pool).ApplyAsync(Stop);
+        await new Migrations(pool).ApplyAsync(Cancellation);
         var clock = new ManualClock(DateTimeOffset.UtcNow.AddHours(hours));
         var quota = new DeadLetterQuota(new DeadLetterQuotaOptions(), clock);
         await using var services = new ServiceCollection().AddMetrics().BuildServiceProvider();
@@ -36,17 +36,17 @@ public sealed class FloodReporterTests
             clock,
             NullLogger<FloodReporter>.Instance
         );
-        await reporter.StartAsync(Stop);
-        await Until.TrueAsync("the first run is over", TimeSpan.FromSeconds(10), () => clock.Waiting == 1);
+        await reporter.StartAsync(Cancellation);
+        await Until.TrueAsync("the first run is over", TimeSpan.FromSeconds(10), () => clock.PendingTimers == 1);
         quota.RecordBatch("t", 1000, 1000);
         clock.Advance(TimeSpan.FromSeconds(2));
         var floods = await Until.TrueAsync(
             "the flood is recorded",
             TimeSpan.FromSeconds(10),
-            () => new FloodReader(pool).ReadAsync(Stop),
+            () => new FloodReader(pool).ReadAsync(Cancellation),
             f => f.Count == 1
         );
         Assert.InRange(floods[0].Remaining, TimeSpan.FromSeconds(40), TimeSpan.FromSeconds(58));
-        await reporter.StopAsync(Stop);
+        await reporter.StopAsync(Cancellation);
     }
 }

@@ -13,7 +13,7 @@ namespace Pipeline.Processors.Tests.Events;
 
 public sealed class CompactionGapsTests
 {
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task After_the_policy_is_corrected_only_gaps_among_older_records_open_an_incident()
@@ -35,7 +35,11 @@ public sealed class CompactionGapsTests
             Breaker.NeverOpen("postgres"),
             NullLogger<CompactionGaps>.Instance
         );
-        await Until.DoneAsync("the policy is known", () => configs.ReadAsync(topic.Name, Stop), c => c.IsCompacted);
+        await Until.DoneAsync(
+            "the policy is known",
+            () => configs.ReadAsync(topic.Name, Cancellation),
+            c => c.IsCompacted
+        );
         RecordBatch GapBefore(long offset)
         {
             clock.Advance(TimeSpan.FromMinutes(1));
@@ -67,11 +71,11 @@ public sealed class CompactionGapsTests
         var observer = new TopicConfigReader(admin, clock);
         await Until.DoneAsync(
             "the policy has changed",
-            () => observer.ReadAsync(topic.Name, Stop),
+            () => observer.ReadAsync(topic.Name, Cancellation),
             c => !c.IsCompacted
         );
-        await gaps.RecordAsync(new("events-postgres", topic.Name, "id", 0), older, Stop);
-        await gaps.RecordAsync(new("events-postgres", topic.Name, "id", 0), GapBefore(11), Stop);
+        await gaps.RecordAsync(new("events-postgres", topic.Name, "id", 0), older, Cancellation);
+        await gaps.RecordAsync(new("events-postgres", topic.Name, "id", 0), GapBefore(11), Cancellation);
 
         Assert.Equal(
             "0 5",

@@ -6,11 +6,11 @@ using Pipeline.Support;
 
 namespace Pipeline.Processors.Tests.Events;
 
-public sealed class KilledRecordsTests
+public sealed class PoisonRecordsTests
 {
     static readonly ConsumerPartition Partition = new("events-influx", "t", "id", 0);
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task The_wait_for_events_postgres_continues_only_while_it_makes_progress()
@@ -24,13 +24,13 @@ public sealed class KilledRecordsTests
         var poisonRecords = new PoisonRecords(pool);
         var clock = new ManualClock(DateTimeOffset.UnixEpoch);
         Task WaitUntilPassed(int seconds = 30) =>
-            poisonRecords.WaitUntilPassedAsync(Partition, 100, TimeSpan.FromSeconds(seconds), clock, Stop);
+            poisonRecords.WaitUntilPassedAsync(Partition, 100, TimeSpan.FromSeconds(seconds), clock, Cancellation);
 
         // The timeout is zero if this process doesn't run events-postgres. The wait also times out if the schema or the
         // partition's offset is missing.
         await WaitUntilPassed(seconds: 0);
         await AssertTimesOutAsync(WaitUntilPassed());
-        await new Migrations(pool).ApplyAsync(Stop);
+        await new Migrations(pool).ApplyAsync(Cancellation);
         await AssertTimesOutAsync(WaitUntilPassed());
 
         await database.RowsAsync(
@@ -48,10 +48,10 @@ public sealed class KilledRecordsTests
         Assert.False(waiting.IsCompleted);
         await database.RowsAsync("UPDATE rev_1.offsets SET next_offset = 100", _ => 0);
         await AdvanceClockAsync(TimeSpan.FromSeconds(1));
-        await waiting.WaitAsync(TimeSpan.FromSeconds(10), Stop);
+        await waiting.WaitAsync(TimeSpan.FromSeconds(10), Cancellation);
 
         Task WaitUntilIdleAsync() =>
-            Until.TrueAsync("the next poll is scheduled", TimeSpan.FromSeconds(10), () => clock.Waiting > 0);
+            Until.TrueAsync("the next poll is scheduled", TimeSpan.FromSeconds(10), () => clock.PendingTimers > 0);
 
         async Task AdvanceClockAsync(TimeSpan by)
         {
@@ -64,7 +64,7 @@ public sealed class KilledRecordsTests
             await AdvanceClockAsync(TimeSpan.FromSeconds(29));
             Assert.False(waiting.IsCompleted);
             await AdvanceClockAsync(TimeSpan.FromSeconds(2));
-            await waiting.WaitAsync(TimeSpan.FromSeconds(10), Stop);
+            await waiting.WaitAsync(TimeSpan.FromSeconds(10), Cancellation);
         }
     }
 }

@@ -22,17 +22,17 @@ public sealed class SlowOwnerTests
 {
     static readonly TopicPartition EventsPartition = new("efficiency.events", 0);
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task An_owner_with_the_id_of_a_deleted_topic_does_not_close_the_new_partition()
     {
         await using var store = await Store.MigratedAsync();
-        await store.Writer().AcquireAsync(Store.Log(topicId: "new"), new PartitionExtent(0, 10), Stop);
+        await store.Writer().AcquireAsync(Store.PartitionOf(topicId: "new"), new PartitionExtent(0, 10), Cancellation);
         await using var slow = Consumer(store, "old", "old", "new");
         Assert.Contains(
             "was just recreated",
-            (await Assert.ThrowsAsync<TopicUnavailableException>(() => slow.AcquireAsync(Stop))).Message,
+            (await Assert.ThrowsAsync<TopicUnavailableException>(() => slow.AcquireAsync(Cancellation))).Message,
             StringComparison.Ordinal
         );
         Assert.Equal(["new open"], await PartitionStatesAsync(store));
@@ -42,9 +42,9 @@ public sealed class SlowOwnerTests
     public async Task Acquiring_a_recreated_topic_closes_the_partition_of_the_old_one()
     {
         await using var store = await Store.MigratedAsync();
-        await store.Writer().AcquireAsync(Store.Log(topicId: "old"), new PartitionExtent(0, 10), Stop);
+        await store.Writer().AcquireAsync(Store.PartitionOf(topicId: "old"), new PartitionExtent(0, 10), Cancellation);
         await using var consumer = Consumer(store, "new", "new", "new");
-        Assert.Equal(0, await consumer.AcquireAsync(Stop));
+        Assert.Equal(0, await consumer.AcquireAsync(Cancellation));
         Assert.Equal(["new open", "old closed"], await PartitionStatesAsync(store));
     }
 
@@ -69,7 +69,7 @@ public sealed class SlowOwnerTests
                 new PartitionOwnership(new OwnershipRules("slow", AcceptRecreatedTopics: true, "tenant"))
             ),
             TestBreaker.New(Dependencies.Postgres, new BreakerOptions(), FailureClassifier.IsDependencyFailure),
-            Records.Reading(),
+            Records.NewParseGuard(),
             options,
             TimeProvider.System,
             NullLogger<EventsPostgresProcessor>.Instance,

@@ -14,7 +14,7 @@ namespace Pipeline.Processors.Tests.Events;
 /// </summary>
 public sealed class TenantPointWriterTests : IAsyncLifetime
 {
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     Store _postgres = null!;
     InfluxStore _influx = null!;
@@ -76,8 +76,8 @@ public sealed class TenantPointWriterTests : IAsyncLifetime
         foreach (var range in ranges)
             Assert.Equal(new PointWriteResult(0), await WriteAsync(points, range.Tenant, batch.GetLines(range)));
         Assert.Equal(["u1", "u4"], await UsersAsync(_influx));
-        Assert.Equal(["u0", "u3", "u5"], await UsersAsync(_influx.Of("acme")));
-        Assert.Equal(["u2"], await UsersAsync(_influx.Of("other")));
+        Assert.Equal(["u0", "u3", "u5"], await UsersAsync(_influx.ForTenant("acme")));
+        Assert.Equal(["u2"], await UsersAsync(_influx.ForTenant("other")));
         Assert.Empty(_bucketFailures.All);
     }
 
@@ -88,7 +88,7 @@ public sealed class TenantPointWriterTests : IAsyncLifetime
         {
             try
             {
-                return await points.WriteAsync(tenant, lines, Stop);
+                return await points.WriteAsync(tenant, lines, Cancellation);
             }
             catch (InfluxUnavailableException e) when (e.Message.Contains("was just created", StringComparison.Ordinal))
             { }
@@ -103,7 +103,7 @@ public sealed class TenantPointWriterTests : IAsyncLifetime
     {
         if (_influx.IsV1)
             Assert.Skip("This test needs InfluxDB 2. Set INFLUXD to its binary.");
-        using var writer = Writer(await _influx.TokenOfAsync());
+        using var writer = Writer(await _influx.CreateBucketTokenAsync());
         var points = Points(writer);
         var rejected = await WriteAsync(points, "acme", Line("a"));
         Assert.Contains("rejected the request to create it", rejected.SkipReason, StringComparison.Ordinal);
@@ -111,13 +111,13 @@ public sealed class TenantPointWriterTests : IAsyncLifetime
         var failure = Assert.Single(_bucketFailures.All);
         Assert.Equal(("acme", true), (failure.Tenant, failure.Refused));
         Assert.Equal(["d"], await UsersAsync(_influx));
-        Assert.Empty(await UsersAsync(_influx.Of("acme")));
+        Assert.Empty(await UsersAsync(_influx.ForTenant("acme")));
 
         // If no tenant can write, the write is retried instead of skipped, because a token can be briefly invalid
         // during rotation.
         using var unauthorized = Writer("wrong");
         await Assert.ThrowsAsync<InfluxUnavailableException>(() =>
-            Points(unauthorized).WriteAsync("other", Line("o"), Stop)
+            Points(unauthorized).WriteAsync("other", Line("o"), Cancellation)
         );
         Assert.Single(_bucketFailures.All);
     }

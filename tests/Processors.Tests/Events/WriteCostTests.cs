@@ -29,7 +29,7 @@ public sealed class WriteCostTests
         );
         await using var store = await MetricsStore.CreateAsync(server.Uri());
         await store.Database.RowsAsync("CREATE EXTENSION pg_stat_statements", _ => 0);
-        var writer = await store.OwnerAsync(partition: 0);
+        var writer = await store.AcquireWriterAsync(partition: 0);
         var trace = TeamQuarter.Of(seed: 1).DistinctBy(e => Convert.ToHexString(e.Bytes)).ToList();
         var events = trace[BatchEvents..];
         await MetricsStore.WriteAsync(writer, 0, trace[..BatchEvents], () => BatchEvents);
@@ -74,7 +74,7 @@ public sealed class WriteCostTests
             FROM pg_stat_user_tables WHERE schemaname = 'rev_1' AND relname IN ('activity', 'objects', 'tasks', 'event_ledger')
             """;
         await using var store = await MetricsStore.CreateAsync();
-        var writer = await store.OwnerAsync(partition: 0);
+        var writer = await store.AcquireWriterAsync(partition: 0);
         var events = TeamQuarter.Of(seed: 1).DistinctBy(e => Convert.ToHexString(e.Bytes)).Take(3000).ToList();
         await MetricsStore.WriteAsync(writer, 0, events[..2], () => 1);
         await store.Database.RowsAsync("ANALYZE rev_1.activity, rev_1.objects, rev_1.tasks, rev_1.event_ledger", _ =>

@@ -20,7 +20,7 @@ public sealed class StoredLabelTests : IAsyncLifetime
     AgedStore _store = null!;
     DateTime _receivedAt = July.AddDays(2);
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     public async ValueTask InitializeAsync() => _store = await AgedStore.CreateAsync();
 
@@ -51,8 +51,10 @@ public sealed class StoredLabelTests : IAsyncLifetime
             await ListAsync("outcome || sum(n) FROM rev_1.outcomes WHERE n > 0 GROUP BY outcome")
         );
         Assert.Equal("data.answers must be a list.", await ListAsync("message FROM pipeline.dead_letters"));
-        await using (var session = await _store.Pool.OpenConnectionAsync(Stop))
-            Assert.Empty(await new TimedRows(session, "rev_1").ReadAsync(July, WeekEnd, Stop).ToListAsync(Stop));
+        await using (var session = await _store.Pool.OpenConnectionAsync(Cancellation))
+            Assert.Empty(
+                await new TimedRows(session, "rev_1").ReadAsync(July, WeekEnd, Cancellation).ToListAsync(Cancellation)
+            );
 
         await _store.DropWeeksAsync(WeekEnd);
         await _store.Database.RowsAsync("DELETE FROM rev_1.event_ledger", _ => 0);
@@ -84,7 +86,7 @@ public sealed class StoredLabelTests : IAsyncLifetime
         Assert.Equal(new UndoStatus("done", 1, 3, null), await _store.UndoAsync(upload));
         await ExpectAsync("cy1 di1 di2");
         await _store.RunAsync(
-            await _store.Undos().UndoUnlistedAsync(Tenant, Source, ["cy", "di"], (July, July.AddDays(1)), Stop)
+            await _store.Undos().UndoUnlistedAsync(Tenant, Source, ["cy", "di"], (July, July.AddDays(1)), Cancellation)
         );
         await ExpectAsync("cy1 di2");
         await _store.UndoAsync(other);
@@ -204,8 +206,8 @@ public sealed class StoredLabelTests : IAsyncLifetime
             await ListAsync("user_id || count(*) FROM pipeline.labels GROUP BY user_id"),
             await ListAsync("user_id || sum(added) FROM pipeline.label_members GROUP BY user_id")
         );
-        await using var session = await _store.Pool.OpenConnectionAsync(Stop);
-        var fingerprint = (await LabelGroup.ReadAsync(session, Tenant, "p", Stop)).Fingerprint;
+        await using var session = await _store.Pool.OpenConnectionAsync(Cancellation);
+        var fingerprint = (await LabelGroup.ReadAsync(session, Tenant, "p", Cancellation)).Fingerprint;
         Assert.Equal(labels.Length == 0, fingerprint is null);
         if (fingerprint is not null && !_labelsByFingerprint.TryAdd(fingerprint, labels))
             Assert.Equal(_labelsByFingerprint[fingerprint], labels);

@@ -47,7 +47,7 @@ public sealed class AgreementTests
             .GroupBy(_ => random.Next(Partitions))
             .Select(p => (p.Key, Events: p.ToList(), Random: new Random(random.Next())))
             .ToList();
-        var writers = await Task.WhenAll(parts.Select(p => store.OwnerAsync(p.Key)));
+        var writers = await Task.WhenAll(parts.Select(p => store.AcquireWriterAsync(p.Key)));
         await Task.WhenAll(
             parts.Select((p, i) => MetricsStore.WriteAsync(writers[i], p.Key, p.Events, () => p.Random.Next(1, 25)))
         );
@@ -114,15 +114,21 @@ public sealed class AgreementTests
             foreach (var tool in oracle.Tools)
                 Assert.Empty(
                     oracle
-                        .User(user, new Question { Tool = tool })
-                        .DifferencesTo(JsonSerializer.SerializeToElement(tools.ValuesAt(tool, 0), Json))
+                        .User(user, new OracleQuery { Tool = tool })
+                        .DifferencesFrom(JsonSerializer.SerializeToElement(tools.ValuesAt(tool, 0), Json))
                 );
-            var types = await store.Reader.ReadAsync(query with { Split = MetricsSplit.AnnotationType }, cancellationToken);
+            var types = await store.Reader.ReadAsync(
+                query with
+                {
+                    Split = MetricsSplit.AnnotationType,
+                },
+                cancellationToken
+            );
             foreach (var type in oracle.AnnotationTypes)
                 Assert.Empty(
                     oracle
-                        .User(user, new Question { AnnotationType = type })
-                        .DifferencesTo(JsonSerializer.SerializeToElement(types.ValuesAt(type, 0), Json))
+                        .User(user, new OracleQuery { AnnotationType = type })
+                        .DifferencesFrom(JsonSerializer.SerializeToElement(types.ValuesAt(type, 0), Json))
                 );
             foreach (var zone in Oracle.Traces.Zones.Select(TimeZoneInfo.FindSystemTimeZoneById))
                 await CompareWorkPatternAsync(store, oracle, query, zone);
@@ -150,8 +156,8 @@ public sealed class AgreementTests
             TestContext.Current.CancellationToken
         );
         var hours = oracle
-            .Series(new Question { User = query.UserId }, BucketSize.Hour, zone)
-            .Select(b => (Local: TimeZoneInfo.ConvertTime(b.Window.From!.Value, zone), b.Figures))
+            .Series(new OracleQuery { User = query.UserId }, BucketSize.Hour, zone)
+            .Select(b => (Local: TimeZoneInfo.ConvertTime(b.Window.From!.Value, zone), b.Metrics))
             .ToList();
         foreach (var (hour, sums) in pattern.Hours.Index())
         {
@@ -184,7 +190,7 @@ public sealed class AgreementTests
         };
         var sums = (await reader.ReadAsync(query, TestContext.Current.CancellationToken)).Single();
         var differences = expected
-            .DifferencesTo(
+            .DifferencesFrom(
                 JsonSerializer.SerializeToElement(new QualityMetrics(sums, (project is not null, false)), Json)
             )
             .ToList();
@@ -199,13 +205,13 @@ public sealed class AgreementTests
         foreach (var window in windows)
         {
             foreach (var project in oracle.Projects)
-                await CompareAsync(reader, oracle, new Question { Projects = [project], Window = window });
+                await CompareAsync(reader, oracle, new OracleQuery { Projects = [project], Window = window });
             foreach (var user in oracle.Users)
             {
                 await CompareAsync(
                     reader,
                     oracle,
-                    new Question
+                    new OracleQuery
                     {
                         User = user,
                         Window = window,
@@ -215,7 +221,7 @@ public sealed class AgreementTests
                 await CompareAsync(
                     reader,
                     oracle,
-                    new Question
+                    new OracleQuery
                     {
                         User = user,
                         Projects = [oracle.Projects[random.Next(oracle.Projects.Count)]],
@@ -227,7 +233,7 @@ public sealed class AgreementTests
                 await CompareAsync(
                     reader,
                     oracle,
-                    new Question
+                    new OracleQuery
                     {
                         Projects = [oracle.Projects[0]],
                         Tool = tool,
@@ -238,7 +244,7 @@ public sealed class AgreementTests
                 await CompareAsync(
                     reader,
                     oracle,
-                    new Question
+                    new OracleQuery
                     {
                         User = oracle.Users[0],
                         AnnotationType = type,
@@ -257,7 +263,7 @@ public sealed class AgreementTests
         );
     }
 
-    internal static async Task CompareAsync(MetricsReader reader, MetricsOracle oracle, Question oracleQuery)
+    internal static async Task CompareAsync(MetricsReader reader, MetricsOracle oracle, OracleQuery oracleQuery)
     {
         var query = new MetricsQuery(Topics.DefaultTenant, oracleQuery.User, oracleQuery.Projects?.Single())
         {
@@ -273,8 +279,8 @@ public sealed class AgreementTests
         var result = await reader.ReadAsync(query, TestContext.Current.CancellationToken);
         Assert.True(result.Known);
         var differences = oracle
-            .Ask(oracleQuery)
-            .DifferencesTo(JsonSerializer.SerializeToElement(result.Values(), Json))
+            .Query(oracleQuery)
+            .DifferencesFrom(JsonSerializer.SerializeToElement(result.Values(), Json))
             .ToList();
         Assert.True(differences.Count == 0, $"{oracleQuery}\n{string.Join('\n', differences)}");
         if (oracleQuery.User is null && oracleQuery.Projects is not null && query.IncludesTime)
@@ -285,7 +291,7 @@ public sealed class AgreementTests
     static async Task CompareUsersAsync(
         MetricsReader reader,
         MetricsOracle oracle,
-        Question oracleQuery,
+        OracleQuery oracleQuery,
         MetricsQuery query
     )
     {
@@ -302,7 +308,7 @@ public sealed class AgreementTests
             result.Parts.Order(StringComparer.Ordinal)
         );
         foreach (var (user, expectedMetrics) in users)
-            Assert.Empty(expectedMetrics.DifferencesTo(JsonSerializer.SerializeToElement(result.Values(user), Json)));
+            Assert.Empty(expectedMetrics.DifferencesFrom(JsonSerializer.SerializeToElement(result.Values(user), Json)));
     }
 
     static DateTimeOffset BucketStart(DateTimeOffset time) =>

@@ -34,11 +34,11 @@ public sealed class DailyRollupTests
             var oracle = MetricsOracle.Of(sent.Take(written));
             Assert.Empty(await store.WrongDaysAsync());
             await AgreementTests.AssertAgreesAsync(store.Reader, oracle, random);
-            await store.AddUpAsync(days[random.Next(days.Count)].AddHours(random.Next(48)));
+            await store.RollUpAsync(days[random.Next(days.Count)].AddHours(random.Next(48)));
             Assert.Empty(await store.WrongDaysAsync());
             await AgreementTests.AssertAgreesAsync(store.Reader, oracle, random);
         }
-        await store.AddUpAsync(DateTime.UtcNow);
+        await store.RollUpAsync(DateTime.UtcNow);
         Assert.Equal(0, await store.Database.ValueAsync<long>("SELECT count(*) FROM pipeline.changed_days"));
         Assert.Equal(
             await store.Database.ValueAsync<long>(
@@ -62,7 +62,7 @@ public sealed class DailyRollupTests
         var oracle = MetricsOracle.Of(trace);
         await using var store = await MetricsStore.CreateAsync();
         await store.WriteAsync(trace, _ => random.Next(Partitions), () => random.Next(1, 60));
-        await store.AddUpAsync(DateTime.UtcNow);
+        await store.RollUpAsync(DateTime.UtcNow);
         var days = DaysOf(trace);
         foreach (var zone in Traces.Zones.Select(TimeZoneInfo.FindSystemTimeZoneById))
         foreach (var size in Enum.GetValues<BucketSize>())
@@ -75,14 +75,14 @@ public sealed class DailyRollupTests
                 await CompareSeriesAsync(
                     store.Reader,
                     oracle,
-                    new Question { Projects = [project], Window = window },
+                    new OracleQuery { Projects = [project], Window = window },
                     size,
                     zone
                 );
             await CompareSeriesAsync(
                 store.Reader,
                 oracle,
-                new Question { User = oracle.Users[random.Next(oracle.Users.Count)], Window = window },
+                new OracleQuery { User = oracle.Users[random.Next(oracle.Users.Count)], Window = window },
                 size,
                 zone
             );
@@ -107,7 +107,7 @@ public sealed class DailyRollupTests
             .GroupBy(_ => random.Next(Partitions))
             .Select(p => (p.Key, Events: p.ToList(), Random: new Random(random.Next())))
             .ToList();
-        var writers = await Task.WhenAll(parts.Select(p => store.OwnerAsync(p.Key)));
+        var writers = await Task.WhenAll(parts.Select(p => store.AcquireWriterAsync(p.Key)));
         var writing = Task.WhenAll(
             parts.Select((p, i) => MetricsStore.WriteAsync(writers[i], p.Key, p.Events, () => p.Random.Next(1, 25)))
         );
@@ -120,7 +120,9 @@ public sealed class DailyRollupTests
                 var left = passes % 2 == 0 ? 1 : crashRandom.Next(1, 40);
                 try
                 {
-                    await store.AddUpAsync(days[Math.Min(passes / 2, days.Count - 1)].AddHours(30), _ => CrashIfZero(--left));
+                    await store.RollUpAsync(days[Math.Min(passes / 2, days.Count - 1)].AddHours(30), _ =>
+                        CrashIfZero(--left)
+                    );
                 }
                 catch (CrashException)
                 {
@@ -138,7 +140,7 @@ public sealed class DailyRollupTests
         await store.FollowAsync();
         var oracle = MetricsOracle.Of(trace.Where(e => ErasureTests.UserOf(e) != erased));
         await AgreementTests.AssertAgreesAsync(store.Reader, oracle, random);
-        await store.AddUpAsync(DateTime.UtcNow);
+        await store.RollUpAsync(DateTime.UtcNow);
         Assert.True(await store.Database.ValueAsync<long>("SELECT count(*) FROM pipeline.activity_days") > 0);
         Assert.Empty(await store.WrongDaysAsync());
         await AgreementTests.AssertAgreesAsync(store.Reader, oracle, random);
@@ -162,7 +164,7 @@ public sealed class DailyRollupTests
         await using var store = await MetricsStore.CreateAsync();
         await store.WriteAsync([.. trace.Take(half)], _ => random.Next(Partitions), () => random.Next(1, 60));
         if (point == RollupFailpoint.InsideChanged)
-            await store.AddUpAsync(DateTime.UtcNow);
+            await store.RollUpAsync(DateTime.UtcNow);
         else
             await CrashAsync(store, point, time);
         // These events are late for days that are partly rolled up.
@@ -171,7 +173,7 @@ public sealed class DailyRollupTests
             await CrashAsync(store, point, time);
         Assert.Empty(await store.WrongDaysAsync());
         await AgreementTests.AssertAgreesAsync(store.Reader, MetricsOracle.Of(trace), random);
-        await store.AddUpAsync(DateTime.UtcNow);
+        await store.RollUpAsync(DateTime.UtcNow);
         Assert.Equal(0, await store.Database.ValueAsync<long>("SELECT count(*) FROM pipeline.changed_days"));
         Assert.Empty(await store.WrongDaysAsync());
         await AgreementTests.AssertAgreesAsync(store.Reader, MetricsOracle.Of(trace), random);
@@ -182,7 +184,7 @@ public sealed class DailyRollupTests
     {
         var trace = Traces.Of(AgreementTests.Seed);
         await using var store = await MetricsStore.CreateAsync();
-        await store.AddUpAsync(DaysOf(trace)[0]);
+        await store.RollUpAsync(DaysOf(trace)[0]);
         await store.WriteAsync(trace, _ => 0, () => 60);
         Assert.Equal(0, await store.Database.ValueAsync<long>("SELECT count(*) FROM pipeline.changed_days"));
         Assert.Equal(0, await store.Database.ValueAsync<long>("SELECT count(*) FROM pipeline.activity_days"));
@@ -192,7 +194,7 @@ public sealed class DailyRollupTests
     {
         var left = time;
         await Assert.ThrowsAsync<CrashException>(() =>
-            store.AddUpAsync(DateTime.UtcNow, p => CrashIfZero(p == point ? --left : 1))
+            store.RollUpAsync(DateTime.UtcNow, p => CrashIfZero(p == point ? --left : 1))
         );
     }
 
@@ -226,7 +228,7 @@ public sealed class DailyRollupTests
     static async Task CompareSeriesAsync(
         MetricsReader reader,
         MetricsOracle oracle,
-        Question oracleQuery,
+        OracleQuery oracleQuery,
         BucketSize size,
         TimeZoneInfo zone
     )
@@ -240,7 +242,7 @@ public sealed class DailyRollupTests
         foreach (var (i, bucket) in series.Index())
         {
             var differences = bucket
-                .Figures.DifferencesTo(JsonSerializer.SerializeToElement(result.Values(i), Json))
+                .Metrics.DifferencesFrom(JsonSerializer.SerializeToElement(result.Values(i), Json))
                 .ToList();
             Assert.True(
                 differences.Count == 0,

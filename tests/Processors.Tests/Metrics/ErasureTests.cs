@@ -7,7 +7,7 @@ public sealed class ErasureTests
 {
     const int Partitions = 3;
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     public static TheoryData<int> Seeds => [.. Enumerable.Range(AgreementTests.Seed, 3)];
 
@@ -19,7 +19,7 @@ public sealed class ErasureTests
         var trace = Oracle.Traces.Of(seed);
         await using var store = await MetricsStore.CreateAsync();
         await store.WriteAsync(trace, _ => random.Next(Partitions), () => random.Next(1, 60));
-        await store.AddUpAsync(DateTime.UtcNow);
+        await store.RollUpAsync(DateTime.UtcNow);
         var user = Pick(MetricsOracle.Of(trace).Users, random);
         await store.EraseAsync(user);
         await store.FollowAsync();
@@ -27,7 +27,7 @@ public sealed class ErasureTests
         await AgreementTests.AssertAgreesAsync(store.Reader, left, random);
         await AssertUserIdIsAbsentAsync(store, user);
         Assert.Empty(await store.WrongDaysAsync());
-        await store.AddUpAsync(DateTime.UtcNow);
+        await store.RollUpAsync(DateTime.UtcNow);
         Assert.Empty(await store.WrongDaysAsync());
         await AgreementTests.AssertAgreesAsync(store.Reader, left, random);
         await AssertUserIdIsAbsentAsync(store, user);
@@ -53,14 +53,17 @@ public sealed class ErasureTests
         var oracle = MetricsOracle.Of(trace);
         await using var store = await MetricsStore.CreateAsync();
         await store.WriteAsync(trace, _ => random.Next(Partitions), () => random.Next(1, 60));
-        await store.AddUpAsync(DateTime.UtcNow);
+        await store.RollUpAsync(DateTime.UtcNow);
         var user = oracle.Users.MaxBy(u => oracle.User(u).Events)!;
         var middle = oracle.ProjectsOf(user)[0].LastActivity;
         var bucketStart = middle.UtcDateTime.AddTicks(-(middle.UtcTicks % TimeSpan.FromMinutes(15).Ticks));
-        var (from, to) = (bucketStart.AddMinutes(-15 * random.Next(0, 12)), bucketStart.AddMinutes(15 * random.Next(1, 8)));
+        var (from, to) = (
+            bucketStart.AddMinutes(-15 * random.Next(0, 12)),
+            bucketStart.AddMinutes(15 * random.Next(1, 8))
+        );
         await store.EraseAsync(user, from, to);
         var window = new Window(from, to);
-        var gone = oracle.User(user, new Question { Window = window }).Events;
+        var gone = oracle.User(user, new OracleQuery { Window = window }).Events;
         await store.FollowAsync();
         var isErased = trace.ToLookup(e => UserOf(e) == user && Occurred(e, window));
         var left = MetricsOracle.Of(isErased[false], erasures: isErased[true]);
@@ -68,7 +71,7 @@ public sealed class ErasureTests
         Assert.Equal(oracle.User(user).Events - gone, left.User(user).Events);
         await AgreementTests.AssertAgreesAsync(store.Reader, left, random);
         Assert.Empty(await store.WrongDaysAsync());
-        await store.AddUpAsync(DateTime.UtcNow);
+        await store.RollUpAsync(DateTime.UtcNow);
         Assert.Empty(await store.WrongDaysAsync());
         await AgreementTests.AssertAgreesAsync(store.Reader, left, random);
     }
@@ -97,7 +100,7 @@ public sealed class ErasureTests
                     r => r.GetString(0),
                     user
                 );
-            await store.AddUpAsync(DateTime.UtcNow);
+            await store.RollUpAsync(DateTime.UtcNow);
             await store.Database.RowsAsync($"DELETE FROM rev_1.events WHERE {gone}", _ => 0);
             var others = await OthersAsync();
             await store.EraseAsync(user);
@@ -170,7 +173,7 @@ public sealed class ErasureTests
         $"coalesce(sum(completed), 0), coalesce(sum(net), 0) + {DeletedOfErased}, coalesce(sum(sourced), 0), coalesce(sum(from_model), 0), coalesce(sum(from_model_changed), 0), coalesce(sum(objects_saved), 0), coalesce(sum(objects_reworked), 0), coalesce(sum(tasks_submitted), 0), coalesce(sum(tasks_first_pass), 0), coalesce(sum(items), 0)";
 
     internal static bool Occurred(TraceEvent e, Window window) =>
-        MetricsOracle.Of([e], e.Tenant).Ask(new Question { Window = window }).Events == 1;
+        MetricsOracle.Of([e], e.Tenant).Query(new OracleQuery { Window = window }).Events == 1;
 
     internal static string UserOf(TraceEvent e)
     {

@@ -19,7 +19,7 @@ public sealed class LongDurationsTests
         TimeSpan.FromHours(3),
     ];
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     public static TheoryData<int> Seeds => [.. Enumerable.Range(AgreementTests.Seed, 4)];
 
@@ -35,10 +35,10 @@ public sealed class LongDurationsTests
         )
         {
             await using var store = await MetricsStore.CreateAsync();
-            await new MaxDurationStore(store.Pool).SetAsync(longest, Stop);
+            await new MaxDurationStore(store.Pool).SetAsync(longest, Cancellation);
             var mask = Annotation(at, ms) with { DurationMsMax = longest.TotalMilliseconds };
             await store.WriteAsync([mask], _ => 0, () => 1);
-            var metrics = (await store.Reader.ReadAsync(new MetricsQuery("default", "u", null), Stop)).Values();
+            var metrics = (await store.Reader.ReadAsync(new MetricsQuery("default", "u", null), Cancellation)).Values();
             Assert.Equal(
                 counts ? (ms, ms, (ms / 1000) + 10, 0) : (0, null, 10, 1),
                 (
@@ -64,7 +64,7 @@ public sealed class LongDurationsTests
                 await AgreementTests.CompareAsync(
                     store.Reader,
                     MetricsOracle.Of([mask]),
-                    new Question { User = "u", Window = window }
+                    new OracleQuery { User = "u", Window = window }
                 );
         }
     }
@@ -83,12 +83,12 @@ public sealed class LongDurationsTests
         foreach (var part in sent.Chunk((sent.Length / 6) + 1))
         {
             var longest = Limits[random.Next(Limits.Length)];
-            await new MaxDurationStore(store.Pool).SetAsync(longest, Stop);
+            await new MaxDurationStore(store.Pool).SetAsync(longest, Cancellation);
             var events = part.Select(e => e with { DurationMsMax = longest.TotalMilliseconds }).ToList();
             await store.WriteAsync(events, _ => random.Next(Partitions), () => random.Next(1, 60));
             trace.AddRange(events);
             if (random.Next(2) == 0)
-                await store.AddUpAsync(DateTime.UtcNow);
+                await store.RollUpAsync(DateTime.UtcNow);
         }
         var erasures = new List<IEnumerable<TraceEvent>>();
         await AssertAsync(store, trace, erasures, random);
@@ -108,7 +108,7 @@ public sealed class LongDurationsTests
             (trace, erasures) = ([.. isErased[false]], [.. erasures, isErased[true]]);
             await AssertAsync(store, trace, erasures, random);
         }
-        await store.AddUpAsync(DateTime.UtcNow);
+        await store.RollUpAsync(DateTime.UtcNow);
         await AssertAsync(store, trace, erasures, random);
     }
 

@@ -50,26 +50,26 @@ sealed class MetricsStore : IAsyncDisposable
     public async Task<ErasureRequest> EraseAsync(string user, DateTime? from = null, DateTime? to = null)
     {
         var requests = new ErasureRequests(Pool);
-        await requests.CreateAsync(Topics.DefaultTenant, user, from, to, Stop);
-        var request = (await requests.PendingAsync(ErasureRequests.Postgres, Stop))[^1];
-        await new PostgresErasure(_store.Sessions, AllFeatures.Catalog).EraseAsync(request, Stop);
-        Assert.Empty(await new PostgresErasure(_store.Sessions, AllFeatures.Catalog).FindAsync(request, Stop));
+        await requests.CreateAsync(Topics.DefaultTenant, user, from, to, Cancellation);
+        var request = (await requests.PendingAsync(ErasureRequests.Postgres, Cancellation))[^1];
+        await new PostgresErasure(_store.Sessions, AllFeatures.Catalog).EraseAsync(request, Cancellation);
+        Assert.Empty(await new PostgresErasure(_store.Sessions, AllFeatures.Catalog).FindAsync(request, Cancellation));
         return request;
     }
 
     /// <summary>Runs the daily rollup as if it were the given time.</summary>
-    public async Task<RollupPass> AddUpAsync(DateTime now, Action<RollupFailpoint>? failpoint = null)
+    public async Task<RollupPass> RollUpAsync(DateTime now, Action<RollupFailpoint>? failpoint = null)
     {
-        await using var session = (await DailyRollup.TryOpenSessionAsync(_store.Work, Stop))!;
-        await session.Command(AllowPauses).RunAsync(Stop);
+        await using var session = (await DailyRollup.TryOpenSessionAsync(_store.Work, Cancellation))!;
+        await session.Command(AllowPauses).RunAsync(Cancellation);
         try
         {
-            return await new DailyRollup(session, failpoint, keysPerTransaction: 2).RunPassAsync(now, Stop);
+            return await new DailyRollup(session, failpoint, keysPerTransaction: 2).RunPassAsync(now, Cancellation);
         }
         finally
         {
             // Closing the session releases its locks too, but the next pass could start before that.
-            await session.Command("SELECT pg_advisory_unlock_all()").RunAsync(Stop);
+            await session.Command("SELECT pg_advisory_unlock_all()").RunAsync(Cancellation);
         }
     }
 
@@ -103,7 +103,7 @@ sealed class MetricsStore : IAsyncDisposable
             r => r.GetString(0)
         );
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     public static async Task<MetricsStore> CreateAsync(string? server = null) => new(await Store.MigratedAsync(server));
 
@@ -127,7 +127,7 @@ sealed class MetricsStore : IAsyncDisposable
                 .OrderBy(p => p.Key)
         )
         {
-            var writer = await OwnerAsync(partition.Key);
+            var writer = await AcquireWriterAsync(partition.Key);
             await WriteAsync(writer, partition.Key, [.. partition], batchEvents);
         }
         if (follows)
@@ -137,28 +137,28 @@ sealed class MetricsStore : IAsyncDisposable
     /// <summary>Drops the weeks that ended by the given time, as retention does.</summary>
     public async Task DropWeeksAsync(DateTime until)
     {
-        await using var session = await _store.Sessions.OpenConnectionAsync(Stop);
+        await using var session = await _store.Sessions.OpenConnectionAsync(Cancellation);
         var weeks = new WeekRetention(session);
-        foreach (var week in await weeks.EndedByAsync("rev_1", until, Stop))
-            Assert.Equal(WeekDrop.Dropped, await weeks.TryDropAsync("rev_1", week, Stop));
+        foreach (var week in await weeks.EndedByAsync("rev_1", until, Cancellation))
+            Assert.Equal(WeekDrop.Dropped, await weeks.TryDropAsync("rev_1", week, Cancellation));
     }
 
     /// <summary>Updates task states, verdicts and times from the stored events, as a processor does.</summary>
     public async Task<FollowerPass> FollowAsync(Action<FollowerFailpoint>? failpoint = null, int rangeOffsets = 5000)
     {
-        await using var session = await TaskFollower.TryOpenSessionAsync(_store.Work, Stop);
-        await session!.Command(AllowPauses).RunAsync(Stop);
-        return await new TaskFollower(session!, failpoint, rangeOffsets).RunPassAsync(TimeSpan.Zero, Stop);
+        await using var session = await TaskFollower.TryOpenSessionAsync(_store.Work, Cancellation);
+        await session!.Command(AllowPauses).RunAsync(Cancellation);
+        return await new TaskFollower(session!, failpoint, rangeOffsets).RunPassAsync(TimeSpan.Zero, Cancellation);
     }
 
-    public async Task<EventWriter> OwnerAsync(int partition)
+    public async Task<EventWriter> AcquireWriterAsync(int partition)
     {
         var writer = _store.Writer();
         _writers.Add(writer);
         await writer.AcquireAsync(
             new ConsumerPartition(Roles.EventsPostgres, Topic.Name, TopicId, partition),
             new PartitionExtent(0, long.MaxValue),
-            Stop
+            Cancellation
         );
         return writer;
     }
@@ -170,7 +170,7 @@ sealed class MetricsStore : IAsyncDisposable
         Func<int> batchEvents
     )
     {
-        var builder = new PostgresBatchBuilder(Topic, TopicId, Records.Reading(), TimeProvider.System);
+        var builder = new PostgresBatchBuilder(Topic, TopicId, Records.NewParseGuard(), TimeProvider.System);
         for (var first = 0; first < events.Count; )
         {
             var start = writer.NextOffset;
@@ -186,7 +186,7 @@ sealed class MetricsStore : IAsyncDisposable
             {
                 try
                 {
-                    await writer.WriteAsync(batch, Stop);
+                    await writer.WriteAsync(batch, Cancellation);
                     break;
                 }
                 catch (Exception e)
@@ -196,7 +196,7 @@ sealed class MetricsStore : IAsyncDisposable
                     await writer.AcquireAsync(
                         new ConsumerPartition(Roles.EventsPostgres, Topic.Name, TopicId, partition),
                         new PartitionExtent(0, long.MaxValue),
-                        Stop
+                        Cancellation
                     );
                 }
             }

@@ -39,13 +39,13 @@ public sealed class ObjectRecounterTests
         await store.WriteAsync([.. trace.Take(half)], _ => random.Next(Partitions), () => random.Next(1, 60));
         Assert.True(await store.Database.ValueAsync<long>(ApplyOldRules) > 0);
         await Assert.ThrowsAsync<CrashException>(() =>
-            store.AddUpAsync(DateTime.UtcNow, point => CrashIf(point == RollupFailpoint.InsideRecount))
+            store.RollUpAsync(DateTime.UtcNow, point => CrashIf(point == RollupFailpoint.InsideRecount))
         );
         // Batches change some of them before a pass does.
         await store.WriteAsync([.. trace.Skip(half)], _ => random.Next(Partitions), () => random.Next(1, 60));
         for (var pass = 0; pass < 2; pass++)
         {
-            await store.AddUpAsync(DateTime.UtcNow);
+            await store.RollUpAsync(DateTime.UtcNow);
             Assert.Empty(await store.WrongDaysAsync());
             await AgreementTests.AssertAgreesAsync(store.Reader, MetricsOracle.Of(trace), random);
         }

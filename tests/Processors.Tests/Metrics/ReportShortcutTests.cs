@@ -60,10 +60,10 @@ public sealed class ReportShortcutTests
         );
         await AssertSameAsync();
 
-        await store.AddUpAsync(buckets[buckets.Count / 2].AddDays(1));
+        await store.RollUpAsync(buckets[buckets.Count / 2].AddDays(1));
         await AssertSameAsync();
 
-        await store.AddUpAsync(DateTime.UtcNow);
+        await store.RollUpAsync(DateTime.UtcNow);
         Assert.True(
             await store.Database.ValueAsync<bool>(
                 "SELECT every((tool_sums, efficiency_sums) IS NOT NULL) FROM rev_1.activity_days"
@@ -75,7 +75,7 @@ public sealed class ReportShortcutTests
         await AssertSameAsync();
 
         // As if an earlier release had rolled up the days.
-        await store.AddUpAsync(DateTime.UtcNow);
+        await store.RollUpAsync(DateTime.UtcNow);
         await store.Database.RowsAsync("UPDATE rev_1.activity_days SET tool_sums = NULL, efficiency_sums = NULL", _ =>
             0
         );

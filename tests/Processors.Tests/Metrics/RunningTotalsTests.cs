@@ -15,7 +15,7 @@ public sealed class RunningTotalsTests
 
     static readonly DateTimeOffset Morning = DateTimeOffset.Parse("2026-12-10T08:00:00Z", CultureInfo.InvariantCulture);
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     public static TheoryData<int> Seeds => [.. Enumerable.Range(AgreementTests.Seed, 3)];
 
@@ -86,7 +86,7 @@ public sealed class RunningTotalsTests
             {
                 Split = Pipeline.Sinks.Queries.MetricsSplit.User,
             },
-            Stop
+            Cancellation
         );
         Assert.Equal(["ada"], result.Parts);
         var metrics = result.Values();
@@ -101,7 +101,7 @@ public sealed class RunningTotalsTests
             null,
             null,
             10,
-            Stop
+            Cancellation
         );
         Assert.Equal("ada", Assert.Single(people).Id);
     }

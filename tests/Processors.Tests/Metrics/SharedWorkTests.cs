@@ -22,10 +22,10 @@ public sealed class SharedWorkTests
         FROM rev_1.offsets o LEFT JOIN rev_1.followed_logs f USING (log_id)
         """;
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     readonly Random _random = new(AgreementTests.Seed);
-    readonly CollectingLog<TaskFollowerWorker> _log = new();
+    readonly CollectingLogger<TaskFollowerWorker> _log = new();
 
     [Fact]
     public async Task Followers_and_rollups_that_race_and_crash_agree_with_the_oracle()
@@ -36,7 +36,9 @@ public sealed class SharedWorkTests
         var parts = trace.GroupBy(_ => _random.Next(4)).ToList();
         var writers = new List<Task>();
         foreach (var part in parts)
-            writers.Add(MetricsStore.WriteAsync(await store.OwnerAsync(part.Key), part.Key, [.. part], () => 10));
+            writers.Add(
+                MetricsStore.WriteAsync(await store.AcquireWriterAsync(part.Key), part.Key, [.. part], () => 10)
+            );
         var writing = Task.WhenAll(writers);
         async Task WorkAsync(Random random)
         {
@@ -44,7 +46,7 @@ public sealed class SharedWorkTests
                 try
                 {
                     await store.FollowAsync(_ => CrashIf(random.Next(20) == 0), rangeOffsets: 100);
-                    await store.AddUpAsync(DateTime.UtcNow, _ => CrashIf(random.Next(20) == 0));
+                    await store.RollUpAsync(DateTime.UtcNow, _ => CrashIf(random.Next(20) == 0));
                 }
                 catch (CrashException)
                 {
@@ -54,7 +56,7 @@ public sealed class SharedWorkTests
         await Task.WhenAll([writing, .. Enumerable.Range(0, 3).Select(_ => WorkAsync(new Random(_random.Next())))]);
 
         await store.FollowAsync();
-        await store.AddUpAsync(DateTime.UtcNow);
+        await store.RollUpAsync(DateTime.UtcNow);
         Assert.Empty(await store.WrongDaysAsync());
         await AssertFinalAsync(store, trace);
     }
@@ -102,16 +104,16 @@ public sealed class SharedWorkTests
         await using var store = await StoreAsync(Projects(days: 30, "a", "b", "c"));
         RollupPass other = default;
         await Assert.ThrowsAsync<CrashException>(() =>
-            store.AddUpAsync(DateTime.UtcNow, point =>
+            store.RollUpAsync(DateTime.UtcNow, point =>
                 CrashIf(point == RollupFailpoint.InsideChanged, async () =>
-                    other = await store.AddUpAsync(DateTime.UtcNow)
+                    other = await store.RollUpAsync(DateTime.UtcNow)
                 )
             )
         );
 
         Assert.True(other is { ClosedBefore: null, Days: > 0 });
         Assert.Equal(other.Days, await CountAsync(store, "activity_days"));
-        Assert.True((await store.AddUpAsync(DateTime.UtcNow)).Days > other.Days);
+        Assert.True((await store.RollUpAsync(DateTime.UtcNow)).Days > other.Days);
         Assert.Equal(0, await CountAsync(store, "changed_days"));
         Assert.Empty(await store.WrongDaysAsync());
     }
@@ -138,10 +140,10 @@ public sealed class SharedWorkTests
         var trace = Projects(days: 2, "a");
         await using var store = await StoreAsync(trace);
         await CrashAsync(store, FollowerFailpoint.InsideTasks);
-        await using var session = await store.Work.OpenAsync(Stop);
+        await using var session = await store.Work.OpenAsync(Cancellation);
         await using (var use = new Npgsql.NpgsqlCommand("SET search_path = rev_1", session))
-            await use.ExecuteNonQueryAsync(Stop);
-        await new FollowerProgress(session).PublishOffsetsAsync(Stop);
+            await use.ExecuteNonQueryAsync(Cancellation);
+        await new FollowerProgress(session).PublishOffsetsAsync(Cancellation);
 
         Assert.Equal(trace.Count, await store.Database.ValueAsync<long>(Unpublished));
         Assert.True(await store.FollowAsync() is { Offsets: 0, Tasks: > 0 });
@@ -168,11 +170,11 @@ public sealed class SharedWorkTests
     {
         var trace = Projects(days: 2, "a");
         await using var store = await StoreAsync(trace);
-        await using var session = await TaskFollower.TryOpenSessionAsync(store.Work, Stop);
+        await using var session = await TaskFollower.TryOpenSessionAsync(store.Work, Cancellation);
         var follower = new TaskFollower(session!);
 
-        Assert.True(await follower.RunPassAsync(TimeSpan.FromHours(1), Stop) is { Tasks: > 0, Days: 0 });
-        Assert.True(await follower.RunPassAsync(TimeSpan.FromHours(1), Stop) is { Tasks: 0, Days: > 0 });
+        Assert.True(await follower.RunPassAsync(TimeSpan.FromHours(1), Cancellation) is { Tasks: > 0, Days: 0 });
+        Assert.True(await follower.RunPassAsync(TimeSpan.FromHours(1), Cancellation) is { Tasks: 0, Days: > 0 });
         await AssertFinalAsync(store, trace);
     }
 
@@ -185,7 +187,7 @@ public sealed class SharedWorkTests
         // This clock stands still, so the worker gets no further than its first pause.
         using var worker = await StartWorkerAsync(store.Work, new ManualClock(DateTimeOffset.UnixEpoch));
         await Until.DoneAsync("no day is queued", () => QueuedDaysAsync(store, "rev_1"), days => days == 0);
-        await worker.StopAsync(Stop);
+        await worker.StopAsync(Cancellation);
         await AssertFinalAsync(store, trace);
     }
 
@@ -210,7 +212,7 @@ public sealed class SharedWorkTests
         await QueueDaysAsync(store, "rev_2", 1);
         await DrainAsync(store, "rev_2", clock);
         await DrainAsync(store, "rev_1", clock);
-        await worker.StopAsync(Stop);
+        await worker.StopAsync(Cancellation);
         await AssertFinalAsync(store, trace);
     }
 
@@ -235,17 +237,17 @@ public sealed class SharedWorkTests
         Assert.Contains(_log.Lines, line => line.Contains("rev_2"));
         await locked.DisposeAsync();
         await DrainAsync(store, "rev_2", clock);
-        await worker.StopAsync(Stop);
+        await worker.StopAsync(Cancellation);
     }
 
     [Fact]
     public async Task Processes_of_earlier_releases_never_work_at_the_same_time()
     {
         await using var store = await MetricsStore.CreateAsync();
-        await using var earlierRollup = await store.Work.TryLockExclusiveAsync("closed_days", "", Stop);
-        Assert.Null(await DailyRollup.TryOpenSessionAsync(store.Work, Stop));
-        await using var follower = await TaskFollower.TryOpenSessionAsync(store.Work, Stop);
-        Assert.Null(await store.Work.TryLockExclusiveAsync("followed_tasks", "", Stop));
+        await using var earlierRollup = await store.Work.TryLockExclusiveAsync("closed_days", "", Cancellation);
+        Assert.Null(await DailyRollup.TryOpenSessionAsync(store.Work, Cancellation));
+        await using var follower = await TaskFollower.TryOpenSessionAsync(store.Work, Cancellation);
+        Assert.Null(await store.Work.TryLockExclusiveAsync("followed_tasks", "", Cancellation));
     }
 
     [Fact]
@@ -260,7 +262,7 @@ public sealed class SharedWorkTests
             Edges = [.. Enumerable.Range(0, 500).Select(i => start.AddMinutes(45 * i))],
         };
         var (reader, users) = (new TimesheetReader(store.Pool), MetricsOracle.Of(trace).Users.ToArray());
-        var stored = await reader.ReadReviewSecondsAsync(query, users, Stop);
+        var stored = await reader.ReadReviewSecondsAsync(query, users, Cancellation);
 
         Assert.Equal(0, await CountAsync(store, "task_times WHERE reviewed_s > 0 AND reviewed_buckets IS NULL"));
         Assert.Equal(
@@ -272,7 +274,7 @@ public sealed class SharedWorkTests
             "UPDATE rev_1.task_times SET reviewed_buckets = NULL WHERE hashtext(task_id) > 0",
             _ => 0
         );
-        Assert.Equal(stored, await reader.ReadReviewSecondsAsync(query, users, Stop));
+        Assert.Equal(stored, await reader.ReadReviewSecondsAsync(query, users, Cancellation));
     }
 
     static List<TraceEvent> Projects(int days, params string[] projects) =>
@@ -313,14 +315,14 @@ public sealed class SharedWorkTests
             clock,
             _log
         );
-        await worker.StartAsync(Stop);
+        await worker.StartAsync(Cancellation);
         return worker;
     }
 
     static async Task AddRevisionAsync(MetricsStore store, string revision)
     {
-        await using var session = await store.Work.OpenAsync(Stop);
-        await Migrations.AddRevisionAsync(session, revision, Stop);
+        await using var session = await store.Work.OpenAsync(Cancellation);
+        await Migrations.AddRevisionAsync(session, revision, Cancellation);
     }
 
     static async Task QueueDaysAsync(MetricsStore store, string revision, int count) =>
@@ -357,7 +359,11 @@ public sealed class SharedWorkTests
         var oracle = MetricsOracle.Of(trace);
         foreach (var project in oracle.Projects)
         foreach (var user in oracle.Users.Append(null))
-            await AgreementTests.CompareAsync(store.Reader, oracle, new Question { User = user, Projects = [project] });
+            await AgreementTests.CompareAsync(
+                store.Reader,
+                oracle,
+                new OracleQuery { User = user, Projects = [project] }
+            );
     }
 
     /// <summary>Runs a pass up to the point, where it keeps its claims until <paramref name="meanwhile"/> is done.</summary>

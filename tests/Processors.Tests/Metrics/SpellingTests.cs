@@ -13,7 +13,7 @@ public sealed class SpellingTests
         Decomposed = "Zoe\u0308 Mu\u0308ller",
         NonBreaking = "Zoë\u00A0Müller";
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Theory]
     [InlineData(Composed)]
@@ -72,18 +72,25 @@ public sealed class SpellingTests
                 (project, 6),
                 (
                     project,
-                    (await store.Reader.ReadAsync(MetricsQuery.For(Topics.DefaultTenant, spelling, project), Stop))
+                    (
+                        await store.Reader.ReadAsync(
+                            MetricsQuery.For(Topics.DefaultTenant, spelling, project),
+                            Cancellation
+                        )
+                    )
                         .Values()
                         .Events
                 )
             );
         Assert.Equal(
             1,
-            (await store.Reader.ReadAsync(MetricsQuery.For(Topics.DefaultTenant, Composed, null), Stop)).Values().Events
+            (await store.Reader.ReadAsync(MetricsQuery.For(Topics.DefaultTenant, Composed, null), Cancellation))
+                .Values()
+                .Events
         );
         Assert.Equal(
             1,
-            (await store.Reader.ReadAsync(MetricsQuery.For(Topics.DefaultTenant, spelling, null), Stop))
+            (await store.Reader.ReadAsync(MetricsQuery.For(Topics.DefaultTenant, spelling, null), Cancellation))
                 .Values()
                 .ActiveUsers
         );

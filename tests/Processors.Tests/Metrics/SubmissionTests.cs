@@ -17,7 +17,7 @@ public sealed class SubmissionTests
         Edges = [Morning.UtcDateTime, Morning.UtcDateTime.AddHours(12)],
     };
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task Three_annotators_get_their_own_verdicts_and_the_project_counts_the_task_once()
@@ -136,7 +136,7 @@ public sealed class SubmissionTests
         Assert.Null(await TaskAsync(store));
         Assert.Equal(0, await store.Database.ValueAsync<long>("SELECT count(*) FROM pipeline.annotation_tasks"));
         Assert.Equal(new TasksLeft(0, 0, 0, 0, 0, 0), (await ThroughputAsync(store)).Left);
-        Assert.Equal(2, (await store.Reader.ReadAsync(Day, Stop)).Values().TasksTimed);
+        Assert.Equal(2, (await store.Reader.ReadAsync(Day, Cancellation)).Values().TasksTimed);
     }
 
     /// <summary>An erasure deletes the task times of whole UTC days, so it must recompute whole days.</summary>
@@ -212,7 +212,7 @@ public sealed class SubmissionTests
         await WriteAsync(store, Step(20, "cy", "submit", "c"));
         day = await ThroughputAsync(store);
         Assert.Equal((1, 2, new TasksLeft(0, 0, 1, 0, 0, 0)), (day.Items, day.Submitted, day.Left));
-        Assert.Equal(20, (await store.Reader.ReadAsync(Day, Stop)).Values().ActiveTimeS);
+        Assert.Equal(20, (await store.Reader.ReadAsync(Day, Cancellation)).Values().ActiveTimeS);
     }
 
     [Theory]
@@ -266,13 +266,13 @@ public sealed class SubmissionTests
     )
     {
         var query = new MetricsQuery(Topics.DefaultTenant, user, "p");
-        var values = (await store.Reader.ReadAsync(query, Stop)).Values();
+        var values = (await store.Reader.ReadAsync(query, Cancellation)).Values();
         return (values.Items, values.FirstPassRate ?? double.NaN, values.TasksAccepted, values.TasksReturned);
     }
 
     static async Task<ThroughputBucket> ThroughputAsync(MetricsStore store) =>
-        Assert.Single(await new ThroughputReader(store.Pool).ReadAsync(Day, Stop));
+        Assert.Single(await new ThroughputReader(store.Pool).ReadAsync(Day, Cancellation));
 
     static Task<TaskDetailRows?> TaskAsync(MetricsStore store) =>
-        new AnnotationTaskReader(store.Pool).ReadAsync(Topics.DefaultTenant, "p", "t", Stop);
+        new AnnotationTaskReader(store.Pool).ReadAsync(Topics.DefaultTenant, "p", "t", Cancellation);
 }

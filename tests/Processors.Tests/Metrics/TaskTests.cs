@@ -13,7 +13,7 @@ public sealed class TaskTests
 
     const int Partitions = 3;
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task Three_months_of_a_team_with_reviewers_agree_with_the_oracle()
@@ -26,7 +26,7 @@ public sealed class TaskTests
         foreach (var part in trace.Chunk((trace.Count / 2) + 1))
         {
             await store.WriteAsync(part, _ => random.Next(Partitions), () => random.Next(1, 400));
-            await store.AddUpAsync(DateTime.UtcNow);
+            await store.RollUpAsync(DateTime.UtcNow);
         }
         var all = oracle.Project(Project);
         Assert.True(all is { TasksFixed: > 20, TasksReturned: > 50, TasksSkipped: > 20, TasksTimed: > 200 });
@@ -40,7 +40,7 @@ public sealed class TaskTests
                 await AgreementTests.CompareAsync(
                     store.Reader,
                     oracle,
-                    new Question
+                    new OracleQuery
                     {
                         User = user,
                         Projects = [Project],
@@ -62,7 +62,11 @@ public sealed class TaskTests
         foreach (var part in trace.Chunk((trace.Count / 3) + 1))
             await store.WriteAsync(part, _ => random.Next(Partitions), () => random.Next(1, 400));
         foreach (var user in oracle.Users.Append(null))
-            await AgreementTests.CompareAsync(store.Reader, oracle, new Question { User = user, Projects = [Project] });
+            await AgreementTests.CompareAsync(
+                store.Reader,
+                oracle,
+                new OracleQuery { User = user, Projects = [Project] }
+            );
         await CompareThroughputAsync(store, oracle);
     }
 
@@ -74,7 +78,7 @@ public sealed class TaskTests
             .ToList();
         var buckets = await new ThroughputReader(store.Pool).ReadAsync(
             new MetricsQuery(Topics.DefaultTenant, null, Project) { Edges = edges },
-            Stop
+            Cancellation
         );
         foreach (var (i, bucket) in buckets.Index())
         {
@@ -113,13 +117,13 @@ public sealed class TaskTests
                     Edges = [window.From!.Value.UtcDateTime, window.To!.Value.UtcDateTime],
                     GapSeconds = gap,
                 },
-                Stop
+                Cancellation
             );
             Assert.Equal(
                 oracle
                     .User(
                         user,
-                        new Question
+                        new OracleQuery
                         {
                             Projects = [Project],
                             Window = window,
@@ -159,7 +163,11 @@ public sealed class TaskTests
         Assert.Equal(0, (await store.FollowAsync()).Offsets);
         var oracle = MetricsOracle.Of(trace);
         foreach (var user in oracle.Users.Append(null))
-            await AgreementTests.CompareAsync(store.Reader, oracle, new Question { User = user, Projects = [Project] });
+            await AgreementTests.CompareAsync(
+                store.Reader,
+                oracle,
+                new OracleQuery { User = user, Projects = [Project] }
+            );
     }
 
     sealed class CrashException : Exception;
@@ -174,14 +182,14 @@ public sealed class TaskTests
         await using var store = await MetricsStore.CreateAsync();
         await store.WriteAsync(TeamQuarter.Of(1, days: 3), _ => 0, () => 100, follows: false);
         var query = new MetricsQuery(Topics.DefaultTenant, null, Project);
-        Assert.NotNull((await store.Reader.ReadAsync(query, Stop)).Tasks.To);
+        Assert.NotNull((await store.Reader.ReadAsync(query, Cancellation)).Tasks.To);
         var weeks = await store.Database.RowsAsync(
             "SELECT relname::text FROM pg_class WHERE relname ~ '^events_\\d+$' AND relkind = 'r' ORDER BY 1",
             r => r.GetString(0)
         );
         await store.DropWeeksAsync(DateTime.UtcNow);
         await store.FollowAsync();
-        var (from, to) = (await store.Reader.ReadAsync(query, Stop)).Tasks;
+        var (from, to) = (await store.Reader.ReadAsync(query, Cancellation)).Tasks;
         Assert.Null(to);
         var monday = DateTime.ParseExact(
             weeks[^1][^8..],

@@ -24,7 +24,7 @@ public sealed class AbandonedTopicTests
 {
     static readonly TopicPartition Quiet = new("quiet", 0);
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task Rows_that_are_stored_later_are_read_while_the_other_topic_is_idle()
@@ -92,7 +92,7 @@ public sealed class AbandonedTopicTests
         var replay = await BeginAsync(store);
         var kafka = new EmptyTopic();
         await using var partition = Open(store, replay, TimeProvider.System, kafka);
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(Stop);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
         var waiting = partition.AcquireAsync(end.Token);
         await Until.DoneAsync(
             "the replay has the partition",
@@ -150,9 +150,9 @@ public sealed class AbandonedTopicTests
     static async Task<Replay> BeginAsync(Store store)
     {
         var replays = new ReplayStore(store.Pool);
-        var replay = (await replays.RequestAsync(new ReplayRequest("again"), Stop))!;
-        await using (var session = await store.Sessions.OpenConnectionAsync(Stop))
-            await Migrations.AddRevisionAsync(session, replay.Revision, Stop);
+        var replay = (await replays.RequestAsync(new ReplayRequest("again"), Cancellation))!;
+        await using (var session = await store.Sessions.OpenConnectionAsync(Cancellation))
+            await Migrations.AddRevisionAsync(session, replay.Revision, Cancellation);
         await store.ExecuteAsync(
             """
             UPDATE control.replays SET state = 'running';
@@ -160,7 +160,7 @@ public sealed class AbandonedTopicTests
             VALUES ('events-postgres', 'quiet-id', 0, 'quiet', 0, 0), ('events-postgres', 'old-id', 0, 'old', 0, 0)
             """
         );
-        return (await replays.FindAsync("again", Stop))!;
+        return (await replays.FindAsync("again", Cancellation))!;
     }
 
     /// <summary>Stores offsets [from, next) in the live revision.</summary>
@@ -182,7 +182,7 @@ public sealed class AbandonedTopicTests
     {
         var clock = new ManualClock(DateTimeOffset.UtcNow);
         await using var partition = Open(store, replay, clock, new EmptyTopic());
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(Stop);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
         var reading = partition.AcquireAsync(end.Token);
         await steps(rows =>
             Until.DoneAsync(
@@ -213,7 +213,7 @@ public sealed class AbandonedTopicTests
                 new PartitionOwnership(new OwnershipRules("one", true, topic.Tenant) { Replay = replay.Revision })
             ),
             TestBreaker.New(Dependencies.Postgres, new BreakerOptions(), FailureClassifier.IsDependencyFailure),
-            Records.Reading(),
+            Records.NewParseGuard(),
             new ProcessorsOptions(),
             TimeProvider.System,
             NullLogger<EventsPostgresProcessor>.Instance

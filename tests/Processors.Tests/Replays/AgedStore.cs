@@ -45,7 +45,7 @@ sealed class AgedStore : IAsyncDisposable
 
     AgedStore(Store store) => _store = store;
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     public TestDatabase Database => _store.Database;
 
@@ -66,7 +66,7 @@ sealed class AgedStore : IAsyncDisposable
     public static async Task<AgedStore> CreateAsync() => new(await Store.MigratedAsync());
 
     /// <summary>Appends each event to its partition, with its time of receipt as the timestamp.</summary>
-    public void Log(IEnumerable<TraceEvent> events, Func<TraceEvent, int> partitionOf)
+    public void Append(IEnumerable<TraceEvent> events, Func<TraceEvent, int> partitionOf)
     {
         foreach (var e in events)
         {
@@ -84,7 +84,11 @@ sealed class AgedStore : IAsyncDisposable
             .Add(
                 new ConsumeResult<byte[], byte[]>
                 {
-                    TopicPartitionOffset = new TopicPartitionOffset(Topic.Name, partition, _partitions[partition].Count),
+                    TopicPartitionOffset = new TopicPartitionOffset(
+                        Topic.Name,
+                        partition,
+                        _partitions[partition].Count
+                    ),
                     Message = new Message<byte[], byte[]>
                     {
                         Key = original.Key,
@@ -136,7 +140,7 @@ sealed class AgedStore : IAsyncDisposable
             await using var writer = new EventWriter(
                 new PostgresEventStore(_store.Sessions, new PartitionOwnership(rules), failpoint)
             );
-            await writer.AcquireAsync(source, new PartitionExtent(0, long.MaxValue), Stop);
+            await writer.AcquireAsync(source, new PartitionExtent(0, long.MaxValue), Cancellation);
             var partitionRecords = _partitions[partition];
             var (end, kafka) = ((long)(partitionRecords.Count * share), (long)(partitionRecords.Count * lost));
             while (writer.NextOffset < end)
@@ -152,14 +156,14 @@ sealed class AgedStore : IAsyncDisposable
                         );
                 await WriteAsync(writer, source, records, replay is not null);
             }
-            await writer.ReleaseAsync(Stop);
+            await writer.ReleaseAsync(Cancellation);
         }
     }
 
     async Task<RecordBatch> RowsAsync(int partition, long from, long to)
     {
-        var stored = (await Rows.PartitionsByIdAsync(TopicId, Stop)).Single(l => l.Partition == partition);
-        var (records, next) = await Rows.ReadAsync(stored, from, to, Stop);
+        var stored = (await Rows.PartitionsByIdAsync(TopicId, Cancellation)).Single(l => l.Partition == partition);
+        var (records, next) = await Rows.ReadAsync(stored, from, to, Cancellation);
         return new RecordBatch(
             [.. records.Select(r => StoredConsumeResult.Create(new TopicPartition(Topic.Name, partition), r))],
             from,
@@ -169,7 +173,7 @@ sealed class AgedStore : IAsyncDisposable
 
     async Task WriteAsync(EventWriter writer, ConsumerPartition source, RecordBatch records, bool isReplay)
     {
-        var builder = new PostgresBatchBuilder(Topic, TopicId, Records.Reading(), TimeProvider.System);
+        var builder = new PostgresBatchBuilder(Topic, TopicId, Records.NewParseGuard(), TimeProvider.System);
         var batch = builder.Build(records);
         foreach (var row in batch.Events.FindAll(e => RejectsEnvelopes && e.WrappedValue is not null))
         {
@@ -184,48 +188,48 @@ sealed class AgedStore : IAsyncDisposable
                 new TrafficRuleReader(Pool),
                 new LiveCopies(Pool)
             );
-            TrafficRuleFilter.Apply(batch, await live.ReadTrafficRulesAsync(source, batch, Stop));
-            await live.ApplyAsync(source, batch, Stop);
+            TrafficRuleFilter.Apply(batch, await live.ReadTrafficRulesAsync(source, batch, Cancellation));
+            await live.ApplyAsync(source, batch, Cancellation);
         }
         else
             TrafficRuleFilter.Apply(
                 batch,
                 [.. Rules.Select(rule => new TrafficRuleRange(rule, batch.FirstOffset, batch.NextOffset))]
             );
-        await writer.WriteAsync(batch, Stop);
+        await writer.WriteAsync(batch, Cancellation);
     }
 
     /// <summary>Drops the weeks that had ended by then, as retention does.</summary>
     public async Task DropWeeksAsync(DateTime until)
     {
-        await using var session = await _store.Sessions.OpenConnectionAsync(Stop);
+        await using var session = await _store.Sessions.OpenConnectionAsync(Cancellation);
         var weeks = new WeekRetention(session);
-        foreach (var week in await weeks.EndedByAsync("rev_1", until, Stop))
-            Assert.Equal(WeekDrop.Dropped, await weeks.TryDropAsync("rev_1", week, Stop));
+        foreach (var week in await weeks.EndedByAsync("rev_1", until, Cancellation))
+            Assert.Equal(WeekDrop.Dropped, await weeks.TryDropAsync("rev_1", week, Cancellation));
     }
 
     /// <summary>Requests a replay and prepares it, as the replay worker does.</summary>
     public async Task<Replay> BeginAsync(ReplayRequest request, DateTime? rowsFrom = null)
     {
-        var replay = (await Replays.RequestAsync(request, Stop))!;
-        await using var session = await _store.Sessions.OpenConnectionAsync(Stop);
+        var replay = (await Replays.RequestAsync(request, Cancellation))!;
+        await using var session = await _store.Sessions.OpenConnectionAsync(Cancellation);
         var scope = new ReplayScope(null, rowsFrom, rowsFrom is { } from ? EarlierDays.RestatedFrom(from) : null);
-        Assert.True(await new ReplayRevisions(session).PrepareAsync(replay, [Topic.Name], scope, Stop));
-        return (await Replays.FindAsync(replay.Name, Stop))!;
+        Assert.True(await new ReplayRevisions(session).PrepareAsync(replay, [Topic.Name], scope, Cancellation));
+        return (await Replays.FindAsync(replay.Name, Cancellation))!;
     }
 
     public async Task<bool> TryCopyEarlierDaysAsync(Replay replay, Action? beforeCommit = null)
     {
-        await using var session = await _store.Sessions.OpenConnectionAsync(Stop);
+        await using var session = await _store.Sessions.OpenConnectionAsync(Cancellation);
         return await new EarlierDays(session, _store.Pool, AllFeatures.Catalog, replay, beforeCommit).TryCopyAsync(
-            Stop
+            Cancellation
         );
     }
 
-    public Task PromoteAsync(Replay replay) => new Promotion(_store.Pool).RunAsync(replay, Stop);
+    public Task PromoteAsync(Replay replay) => new Promotion(_store.Pool).RunAsync(replay, Cancellation);
 
     public Task<RevisionDiff> DiffAsync(Replay replay) =>
-        new RevisionDiffReader(_store.Pool).ReadAsync(replay, 0, Stop);
+        new RevisionDiffReader(_store.Pool).ReadAsync(replay, 0, Cancellation);
 
     /// <param name="receivedUntil">The time of the request, on the records' timeline; null for now.</param>
     /// <returns>PostgreSQL's part of the receipt.</returns>
@@ -237,7 +241,7 @@ sealed class AgedStore : IAsyncDisposable
     )
     {
         var requests = new ErasureRequests(_store.Pool);
-        var id = await requests.CreateAsync(Topics.DefaultTenant, user, from, to, Stop);
+        var id = await requests.CreateAsync(Topics.DefaultTenant, user, from, to, Cancellation);
         if (receivedUntil is { } until)
             await Database.RowsAsync(
                 "WITH t AS (UPDATE control.tombstones SET received_until = $2 WHERE erasure_id = $1) UPDATE control.erasures SET requested_at = $2 WHERE erasure_id = $1",
@@ -245,28 +249,28 @@ sealed class AgedStore : IAsyncDisposable
                 id,
                 until
             );
-        var request = (await requests.PendingAsync(ErasureRequests.Postgres, Stop))[^1];
+        var request = (await requests.PendingAsync(ErasureRequests.Postgres, Cancellation))[^1];
         var erasure = new PostgresErasure(_store.Sessions, AllFeatures.Catalog);
-        await erasure.EraseAsync(request, Stop);
-        Assert.Empty(await erasure.FindAsync(request, Stop));
+        await erasure.EraseAsync(request, Cancellation);
+        Assert.Empty(await erasure.FindAsync(request, Cancellation));
         await requests.RecordAttemptAsync(
             request.Id,
             ErasureRequests.Postgres,
             new Dictionary<string, long>(),
             null,
             true,
-            Stop
+            Cancellation
         );
-        return (await requests.ReadAsync(id, Stop))!.Stores.Single();
+        return (await requests.ReadAsync(id, Cancellation))!.Stores.Single();
     }
 
     /// <summary>Runs the task follower in these revisions (null is the live one) until it has caught up.</summary>
     public async Task FollowAsync(params string?[] revisions)
     {
-        await using var session = await _store.Sessions.OpenConnectionAsync(Stop);
+        await using var session = await _store.Sessions.OpenConnectionAsync(Cancellation);
         foreach (var revision in revisions)
             while (
-                await new TaskFollower(session).RunPassAsync(TimeSpan.Zero, Stop, revision)
+                await new TaskFollower(session).RunPassAsync(TimeSpan.Zero, Cancellation, revision)
                     is not { Offsets: 0, Days: 0 }
             )
             {
@@ -277,8 +281,8 @@ sealed class AgedStore : IAsyncDisposable
     /// <summary>Rolls up the days that are over, in live (null) or a replay.</summary>
     public async Task RollUpAsync(string? revision)
     {
-        await using var session = await _store.Sessions.OpenConnectionAsync(Stop);
-        await new DailyRollup(session).RunPassAsync(DateTime.UtcNow, Stop, revision);
+        await using var session = await _store.Sessions.OpenConnectionAsync(Cancellation);
+        await new DailyRollup(session).RunPassAsync(DateTime.UtcNow, Cancellation, revision);
     }
 
     public ValueTask DisposeAsync() => _store.DisposeAsync();

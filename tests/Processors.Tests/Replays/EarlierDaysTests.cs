@@ -39,7 +39,7 @@ public sealed class EarlierDaysTests
         "SELECT bucket, project_id, sum(events), sum(late), sum(outliers) FROM {0}.quality WHERE outcome = 'stored' AND bucket < '2026-07-22Z' GROUP BY 1, 2",
     ];
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task With_unchanged_definitions_all_metrics_equal_the_live_ones_through_promotion_and_new_events_and_erasures()
@@ -63,14 +63,14 @@ public sealed class EarlierDaysTests
         Assert.InRange(await AssertRevisionsEqualAsync(store, replay, "rev_1", replay.Revision), 301, long.MaxValue);
 
         // Work on old objects and tasks continues, and late events arrive.
-        store.Log(events[^800..^400], PartitionOf);
+        store.Append(events[^800..^400], PartitionOf);
         await store.StoreAsync();
         await store.StoreAsync(replay.Revision);
         await AssertRevisionsEqualAsync(store, replay, "rev_1", replay.Revision);
 
         await store.PromoteAsync(replay);
-        var replaced = (await store.Replays.FindAsync("rev_1", Stop))!;
-        store.Log(events[^400..], PartitionOf);
+        var replaced = (await store.Replays.FindAsync("rev_1", Cancellation))!;
+        store.Append(events[^400..], PartitionOf);
         await store.StoreAsync();
         await store.StoreAsync("rev_1");
         await store.EraseAsync("7");
@@ -123,7 +123,7 @@ public sealed class EarlierDaysTests
     public async Task A_week_that_was_emptied_by_hand_keeps_its_metrics_and_earlier_weeks_keep_their_rows()
     {
         await using var store = await AgedStore.CreateAsync();
-        store.Log(Weeks(new Random(AgreementTests.Seed)), PartitionOf);
+        store.Append(Weeks(new Random(AgreementTests.Seed)), PartitionOf);
         await store.StoreAsync();
         await store.FollowAsync([null]);
         var surprised = await store.BeginAsync(new ReplayRequest("surprised"));
@@ -148,7 +148,7 @@ public sealed class EarlierDaysTests
 
     static async Task BeginAsync(AgedStore store, List<TraceEvent> events)
     {
-        store.Log(events, PartitionOf);
+        store.Append(events, PartitionOf);
         await store.StoreAsync();
         await store.FollowAsync([null]);
         Assert.Equal(

@@ -13,7 +13,7 @@ public sealed class EnvelopeReplayTests
 {
     static readonly DateTimeOffset Monday = new(2026, 7, 6, 9, 0, 0, TimeSpan.Zero);
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Theory]
     [InlineData(0)]
@@ -104,7 +104,7 @@ public sealed class EnvelopeReplayTests
 
     static async Task StoreAsync(AgedStore store, string[] values)
     {
-        store.Log(values.Select(json => new TraceEvent(json, Monday)), _ => 0);
+        store.Append(values.Select(json => new TraceEvent(json, Monday)), _ => 0);
         await store.StoreAsync();
         await store.FollowAsync([null]);
     }
@@ -124,7 +124,7 @@ public sealed class EnvelopeReplayTests
             .StreamAsync(
                 store.Pool.Command($"SELECT {DeadLetterRow.Columns} FROM pipeline.dead_letters ORDER BY \"offset\""),
                 null,
-                Stop
+                Cancellation
             )
-            .ToListAsync(Stop);
+            .ToListAsync(Cancellation);
 }

@@ -12,7 +12,7 @@ public sealed class ErasureReplayTests
 {
     static readonly DateTimeOffset Monday = new(2026, 7, 6, 9, 0, 0, TimeSpan.Zero);
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task The_diff_reports_a_lost_verdict_under_the_names_of_the_API_and_a_promotion_restores_it()
@@ -41,7 +41,7 @@ public sealed class ErasureReplayTests
         );
 
         await store.PromoteAsync(replay);
-        var bob = await new MetricsReader(store.Pool).ReadAsync(new MetricsQuery("default", "bob", null), Stop);
+        var bob = await new MetricsReader(store.Pool).ReadAsync(new MetricsQuery("default", "bob", null), Cancellation);
         Assert.Equal(1, bob.Values().TasksAccepted);
     }
 
@@ -84,7 +84,7 @@ public sealed class ErasureReplayTests
         await StoreAsync(store, TaskEvent(1, "bob", "submit"));
         var replay = await store.BeginAsync(new ReplayRequest("again"));
         await store.StoreAsync(replay.Revision);
-        await new ErasureRequests(store.Pool).CreateAsync("default", "bob", null, null, Stop);
+        await new ErasureRequests(store.Pool).CreateAsync("default", "bob", null, null, Cancellation);
         Assert.True(
             (await Assert.ThrowsAsync<PromotionRejectedException>(() => store.PromoteAsync(replay))).IsTransient
         );
@@ -110,7 +110,7 @@ public sealed class ErasureReplayTests
         Assert.Equal([new("events", 1)], receipt.Kept);
         // The fourth was in Kafka during the erasure. A day later the client sends the valid ones again.
         await StoreAsync(store, sent[3]);
-        store.Log(sent.Where(e => e != sent[1]).Select(e => e with { ReceivedAt = Monday.AddDays(1) }), _ => 0);
+        store.Append(sent.Where(e => e != sent[1]).Select(e => e with { ReceivedAt = Monday.AddDays(1) }), _ => 0);
         await store.StoreAsync();
         await AssertRedactedAsync();
 
@@ -119,7 +119,7 @@ public sealed class ErasureReplayTests
         var replay = await store.BeginAsync(new ReplayRequest("again"));
         await store.StoreAsync(replay.Revision, lost: lostByKafka);
         await store.PromoteAsync(replay);
-        store.Log([sent[0] with { ReceivedAt = Monday.AddDays(2) }], _ => 0);
+        store.Append([sent[0] with { ReceivedAt = Monday.AddDays(2) }], _ => 0);
         await store.StoreAsync();
         await AssertRedactedAsync();
 
@@ -195,7 +195,7 @@ public sealed class ErasureReplayTests
 
     static async Task StoreAsync(AgedStore store, params TraceEvent[] events)
     {
-        store.Log(events, _ => 1);
+        store.Append(events, _ => 1);
         await store.StoreAsync();
         await store.FollowAsync([null]);
     }

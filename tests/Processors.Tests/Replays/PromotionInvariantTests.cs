@@ -25,7 +25,7 @@ public sealed class PromotionInvariantTests
     static readonly DateTime July = new(2026, 7, 1, 0, 0, 0, DateTimeKind.Utc),
         RowsFrom = July.AddDays(5);
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     /// <summary>PIPELINE_TEST_SEED sets the first seed, and PIPELINE_TEST_HISTORIES how many follow.</summary>
     public static TheoryData<int> Seeds =>
@@ -49,7 +49,7 @@ public sealed class PromotionInvariantTests
         foreach (var (step, part) in events.Chunk((events.Count / Steps) + 1).Index())
         {
             await ChangeRulesAsync(store, random);
-            store.Log(part, e => PartitionOf(e, random));
+            store.Append(part, e => PartitionOf(e, random));
             if (random.Next(2) == 0)
                 await RedriveAsync(store, random);
             // Some records are still in Kafka when the person is erased.
@@ -160,14 +160,19 @@ public sealed class PromotionInvariantTests
             Filter = filter,
             Keep = kind == TrafficRuleKind.Sample ? 0.5 : null,
         };
-        var stored = await new TrafficRuleStore(store.Pool).AddAsync(rule, Stop);
+        var stored = await new TrafficRuleStore(store.Pool).AddAsync(rule, Cancellation);
         store.Rules.Add(new EventRule(stored!.Id, kind, filter, rule.Keep ?? 0));
     }
 
     /// <summary>Some are patched and succeed, and others fail again.</summary>
     static async Task RedriveAsync(AgedStore store, Random random)
     {
-        var (open, _) = await new DeadLetterReader(store.Pool).ListAsync(new DeadLetterFilter(), 500, null, Stop);
+        var (open, _) = await new DeadLetterReader(store.Pool).ListAsync(
+            new DeadLetterFilter(),
+            500,
+            null,
+            Cancellation
+        );
         foreach (var deadLetter in open.OrderBy(d => (d.Partition, d.Offset)).Where(_ => random.Next(3) > 0))
             store.Redrive(
                 deadLetter,

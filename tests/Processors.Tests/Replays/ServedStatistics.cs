@@ -24,7 +24,7 @@ static class ServedStatistics
         .. Enumerable.Range(0, 10).Select(w => new DateTime(2026, 6, 29, 0, 0, 0, DateTimeKind.Utc).AddDays(7 * w)),
     ];
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     public static async Task<List<string>> ReadAsync(NpgsqlDataSource database, string[] projects, string[] users)
     {
@@ -40,44 +40,54 @@ static class ServedStatistics
             var query = new MetricsQuery(Tenant, null, project) { Edges = Weeks };
             foreach (var split in (MetricsSplit[])[MetricsSplit.User, MetricsSplit.Tool, MetricsSplit.AnnotationType])
             {
-                var metricsResult = await metrics.ReadAsync(query with { Split = split }, Stop);
+                var metricsResult = await metrics.ReadAsync(query with { Split = split }, Cancellation);
                 foreach (var part in metricsResult.Parts.Order())
                     for (var week = 0; week < Weeks.Length - 1; week++)
                         Add($"metrics of {project}, {split} {part}, week {week}", metricsResult.ValuesAt(part, week));
             }
-            foreach (var (week, sums) in (await quality.ReadAsync(query, Stop)).Index())
+            foreach (var (week, sums) in (await quality.ReadAsync(query, Cancellation)).Index())
                 Add($"quality of {project}, week {week}", new QualityMetrics(sums, (project is not null, false)));
-            Add($"unknown words of {project}", await quality.ReadWordsAsync(query, Stop));
+            Add($"unknown words of {project}", await quality.ReadWordsAsync(query, Cancellation));
         }
         foreach (var project in projects)
         {
             var query = new MetricsQuery(Tenant, null, project) { Edges = Weeks };
-            var throughput = await new ThroughputReader(database).ReadAsync(query, Stop);
+            var throughput = await new ThroughputReader(database).ReadAsync(query, Cancellation);
             Add($"throughput of {project}", throughput.Select(bucket => new { bucket, bucket.Waits }));
             foreach (
-                var task in await tasks.ReadAsync(Tenant, project, new TaskFilter(null, null, null), null, 1000, Stop)
+                var task in await tasks.ReadAsync(
+                    Tenant,
+                    project,
+                    new TaskFilter(null, null, null),
+                    null,
+                    1000,
+                    Cancellation
+                )
             )
-                Add($"task {task.TaskId}", await tasks.ReadAsync(Tenant, project, task.TaskId, Stop));
+                Add($"task {task.TaskId}", await tasks.ReadAsync(Tenant, project, task.TaskId, Cancellation));
         }
         foreach (var user in users)
         {
             var query = new MetricsQuery(Tenant, user, null) { Edges = Weeks };
-            Add($"counts of {user}", await new RawCountsReader(database).ReadAsync(query, Stop));
-            Add($"pay of {user}", await new PayableTimeReader(database).ReadAsync(query, Stop));
-            Add($"rhythm of {user}", await new WorkPatternReader(database).ReadAsync(query, TimeZoneInfo.Utc, Stop));
-            var times = await tasks.ReadActiveTimesAsync(query with { ProjectId = projects[0] }, Stop);
+            Add($"counts of {user}", await new RawCountsReader(database).ReadAsync(query, Cancellation));
+            Add($"pay of {user}", await new PayableTimeReader(database).ReadAsync(query, Cancellation));
+            Add(
+                $"rhythm of {user}",
+                await new WorkPatternReader(database).ReadAsync(query, TimeZoneInfo.Utc, Cancellation)
+            );
+            var times = await tasks.ReadActiveTimesAsync(query with { ProjectId = projects[0] }, Cancellation);
             Add($"task times of {user}", times.Select(t => t.ToString()));
         }
         foreach (var kind in Enum.GetValues<NamedKind>())
             Add(
                 $"{kind} list",
-                await new DirectoryReader(database).ReadAsync(Tenant, kind, null, null, null, 100, Stop)
+                await new DirectoryReader(database).ReadAsync(Tenant, kind, null, null, null, 100, Cancellation)
             );
         var (deadLetters, _) = await new DeadLetterReader(database).ListAsync(
             new DeadLetterFilter(State: DeadLetterState.All),
             500,
             null,
-            Stop
+            Cancellation
         );
         foreach (var d in deadLetters.OrderBy(d => (d.Partition, d.Offset)))
             Add(

@@ -23,10 +23,10 @@ public sealed class RetryQueuesTests
             attempts.Enqueue(record);
             return record.Attempt < 4 ? throw new IOException("not yet") : Task.CompletedTask;
         });
-        var step = await failures.Retries.RetryOrDeadLetterAsync(Record(), Rabbit.Stop);
+        var step = await failures.Retries.RetryOrDeadLetterAsync(Record(), Rabbit.Cancellation);
         Assert.Equal(RetryStep.RetryAfter(failures.Rabbit.Options.Delays[0]), step);
         await Until.TrueAsync("the record was tried four times", TimeSpan.FromSeconds(30), () => attempts.Count == 4);
-        await failures.Rabbit.HoldsAsync(failures.Rabbit.Names.WorkQueue(Consumer), 0);
+        await failures.Rabbit.WaitForCountAsync(failures.Rabbit.Names.WorkQueue(Consumer), 0);
         Assert.Equal([1, 2, 3, 4], attempts.Select(r => r.Attempt));
         var last = attempts.Last();
         Assert.Equal(
@@ -38,7 +38,7 @@ public sealed class RetryQueuesTests
             ("not yet", "failing:IOException", FaultReason.ProcessorFailed),
             (last.Cause.Message, last.Cause.Fingerprint, last.Cause.Reason)
         );
-        await failures.Rabbit.HoldsAsync(failures.Rabbit.Names.DeadLetters, 0);
+        await failures.Rabbit.WaitForCountAsync(failures.Rabbit.Names.DeadLetters, 0);
     }
 
     [Fact]
@@ -50,7 +50,7 @@ public sealed class RetryQueuesTests
             throw new IOException($"attempt {Interlocked.Increment(ref tried) + 1}")
         );
         await failures.StartReceiverAsync();
-        await failures.Retries.RetryOrDeadLetterAsync(Record(), Rabbit.Stop);
+        await failures.Retries.RetryOrDeadLetterAsync(Record(), Rabbit.Cancellation);
         await failures.DeadLettersAsync(1);
         Assert.Equal(
             ["retries_exhausted|transient|5|attempt 5|failing:IOException|00ff0102|7"],
@@ -74,9 +74,9 @@ public sealed class RetryQueuesTests
         await failures.StartReceiverAsync();
         Assert.Equal(
             RetryStep.GiveUp(FaultReason.ProcessorFailed),
-            await failures.Retries.RetryOrDeadLetterAsync(Record(1, kind: FailureCause.Invalid), Rabbit.Stop)
+            await failures.Retries.RetryOrDeadLetterAsync(Record(1, kind: FailureCause.Invalid), Rabbit.Cancellation)
         );
-        await failures.Retries.RetryOrDeadLetterAsync(Record(2), Rabbit.Stop);
+        await failures.Retries.RetryOrDeadLetterAsync(Record(2), Rabbit.Cancellation);
         await failures.DeadLettersAsync(2);
         Assert.Equal(
             ["1|processor_failed|1", "2|invalid_value|2"],
@@ -99,10 +99,10 @@ public sealed class RetryQueuesTests
                     failures.Rabbit.Names.WorkExchange,
                     Consumer,
                     BitConverter.GetBytes(i),
-                    Rabbit.Stop
+                    Rabbit.Cancellation
                 );
         });
-        await failures.Retries.RetryOrDeadLetterAsync(Record(), Rabbit.Stop);
+        await failures.Retries.RetryOrDeadLetterAsync(Record(), Rabbit.Cancellation);
         await failures.StartRetriesAsync(Consumer, (_, _) => Task.FromResult(Interlocked.Increment(ref tried)));
         await failures.StartReceiverAsync();
         await failures.DeadLettersAsync(50);
@@ -113,7 +113,7 @@ public sealed class RetryQueuesTests
     public async Task A_message_whose_receivers_keep_crashing_becomes_a_dead_letter_with_that_reason()
     {
         await using var failures = await FailuresUnderTest.StartAsync(Consumer);
-        await failures.Retries.RetryOrDeadLetterAsync(Record(), Rabbit.Stop);
+        await failures.Retries.RetryOrDeadLetterAsync(Record(), Rabbit.Cancellation);
         for (var death = 0; death <= failures.Rabbit.Options.DeliveryLimit; death++)
             await CrashHoldingMessagesAsync(failures.Rabbit, failures.Rabbit.Names.WorkQueue(Consumer));
         await failures.StartReceiverAsync();
@@ -131,7 +131,10 @@ public sealed class RetryQueuesTests
     public async Task Messages_of_a_crashed_process_are_retried_one_at_a_time()
     {
         await using var failures = await FailuresUnderTest.StartAsync(Consumer);
-        await failures.Retries.RetryOrDeadLetterAsync([.. Enumerable.Range(0, 12).Select(i => Record(i))], Rabbit.Stop);
+        await failures.Retries.RetryOrDeadLetterAsync(
+            [.. Enumerable.Range(0, 12).Select(i => Record(i))],
+            Rabbit.Cancellation
+        );
         await CrashHoldingMessagesAsync(failures.Rabbit, failures.Rabbit.Names.WorkQueue(Consumer), messages: 12);
         var (concurrent, maxConcurrent) = (0, 0);
         var done = new ConcurrentBag<long>();
@@ -144,15 +147,18 @@ public sealed class RetryQueuesTests
         });
         await Until.TrueAsync("all were tried", TimeSpan.FromSeconds(20), () => done.Count == 12);
         Assert.Equal(1, maxConcurrent);
-        await failures.Rabbit.HoldsAsync(failures.Rabbit.Names.IsolationQueue(Consumer), 0);
-        await failures.Rabbit.HoldsAsync(failures.Rabbit.Names.DeadLetters, 0);
+        await failures.Rabbit.WaitForCountAsync(failures.Rabbit.Names.IsolationQueue(Consumer), 0);
+        await failures.Rabbit.WaitForCountAsync(failures.Rabbit.Names.DeadLetters, 0);
     }
 
     [Fact]
     public async Task No_isolated_record_runs_until_all_redelivered_messages_have_moved()
     {
         await using var failures = await FailuresUnderTest.StartAsync(Consumer);
-        await failures.Retries.RetryOrDeadLetterAsync([.. Enumerable.Range(0, 12).Select(i => Record(i))], Rabbit.Stop);
+        await failures.Retries.RetryOrDeadLetterAsync(
+            [.. Enumerable.Range(0, 12).Select(i => Record(i))],
+            Rabbit.Cancellation
+        );
         await CrashHoldingMessagesAsync(failures.Rabbit, failures.Rabbit.Names.WorkQueue(Consumer), messages: 12);
         var clock = new FakeTimeProvider();
         var done = new ConcurrentBag<long>();
@@ -167,7 +173,7 @@ public sealed class RetryQueuesTests
         );
 
         // The receiver holds the twelfth message, which the count omits.
-        await failures.Rabbit.HoldsAsync(failures.Rabbit.Names.IsolationQueue(Consumer), 11);
+        await failures.Rabbit.WaitForCountAsync(failures.Rabbit.Names.IsolationQueue(Consumer), 11);
         Assert.Empty(done);
 
         await Until.TrueAsync("all were tried", TimeSpan.FromSeconds(20), () =>
@@ -183,17 +189,17 @@ public sealed class RetryQueuesTests
     {
         await using var failures = await FailuresUnderTest.StartAsync(Consumer);
         var queue = failures.Rabbit.Names.IsolationQueue(Consumer);
-        await failures.Retries.IsolateAsync(Record(), Rabbit.Stop);
-        await failures.Rabbit.HoldsAsync(queue, 1);
+        await failures.Retries.IsolateAsync(Record(), Rabbit.Cancellation);
+        await failures.Rabbit.WaitForCountAsync(queue, 1);
         var runs = 0;
         var receiver = await failures.StartRetriesAsync(
             Consumer,
             (_, _) => Task.FromResult(Interlocked.Increment(ref runs)),
             clock: new FakeTimeProvider()
         );
-        await failures.Rabbit.HoldsAsync(queue, 0);
+        await failures.Rabbit.WaitForCountAsync(queue, 0);
 
-        await receiver.StopAsync(Rabbit.Stop);
+        await receiver.StopAsync(Rabbit.Cancellation);
 
         Assert.Equal(0, runs);
         var message = await failures.Rabbit.TakeAsync(queue);
@@ -237,13 +243,13 @@ public sealed class RetryQueuesTests
                     mandatory: false,
                     forged.Properties,
                     forged.Body,
-                    Rabbit.Stop
+                    Rabbit.Cancellation
                 );
             }
         });
         await failures.StartRetriesAsync(Consumer, (_, _) => throw new IOException("fails"));
         await failures.StartReceiverAsync();
-        await failures.Retries.RetryOrDeadLetterAsync(Record(9), Rabbit.Stop);
+        await failures.Retries.RetryOrDeadLetterAsync(Record(9), Rabbit.Cancellation);
         await failures.DeadLettersAsync(4);
         Assert.Equal(3, await failures.CountAsync("control.dead_letters WHERE reason = 'unreadable_message'"));
     }
@@ -262,7 +268,8 @@ public sealed class RetryQueuesTests
                 begun.Release();
                 if (Interlocked.Increment(ref tried) == 1)
                 {
-                    await Task.Delay(TimeSpan.FromSeconds(60), connectionLost).ContinueWith(_ => { }, TaskScheduler.Default);
+                    await Task.Delay(TimeSpan.FromSeconds(60), connectionLost)
+                        .ContinueWith(_ => { }, TaskScheduler.Default);
                     lost.TrySetResult();
                 }
                 throw new RecordFailedException(
@@ -271,13 +278,13 @@ public sealed class RetryQueuesTests
             },
             relay.Uri
         );
-        await failures.Retries.RetryOrDeadLetterAsync(Record(), Rabbit.Stop);
-        await begun.WaitAsync(TimeSpan.FromSeconds(20), Rabbit.Stop);
+        await failures.Retries.RetryOrDeadLetterAsync(Record(), Rabbit.Cancellation);
+        await begun.WaitAsync(TimeSpan.FromSeconds(20), Rabbit.Cancellation);
         relay.Cut();
-        await begun.WaitAsync(TimeSpan.FromSeconds(60), Rabbit.Stop);
-        await lost.Task.WaitAsync(TimeSpan.FromSeconds(60), Rabbit.Stop);
-        await failures.Rabbit.HoldsAsync(failures.Rabbit.Names.IsolationQueue(Consumer), 0);
-        await failures.Rabbit.HoldsAsync(failures.Rabbit.Names.DeadLetters, 1);
+        await begun.WaitAsync(TimeSpan.FromSeconds(60), Rabbit.Cancellation);
+        await lost.Task.WaitAsync(TimeSpan.FromSeconds(60), Rabbit.Cancellation);
+        await failures.Rabbit.WaitForCountAsync(failures.Rabbit.Names.IsolationQueue(Consumer), 0);
+        await failures.Rabbit.WaitForCountAsync(failures.Rabbit.Names.DeadLetters, 1);
     }
 
     /// <summary>Receives messages and closes the channel without acknowledging them, like a crashed consumer.</summary>
@@ -286,7 +293,7 @@ public sealed class RetryQueuesTests
         {
             for (var taken = 0; taken < messages; taken++)
                 await Until.TrueAsync("a message is delivered", TimeSpan.FromSeconds(20), async () =>
-                    await c.BasicGetAsync(queue, autoAck: false, Rabbit.Stop) is not null
+                    await c.BasicGetAsync(queue, autoAck: false, Rabbit.Cancellation) is not null
                 );
         });
 
@@ -303,14 +310,17 @@ public sealed class RetryQueuesTests
             done.Add(record.Offset);
         }
         var first = await failures.StartRetriesAsync(Consumer, HandleAsync);
-        await failures.Retries.RetryOrDeadLetterAsync([.. Enumerable.Range(0, 40).Select(i => Record(i))], Rabbit.Stop);
-        await begun.Task.WaitAsync(TimeSpan.FromSeconds(20), Rabbit.Stop);
+        await failures.Retries.RetryOrDeadLetterAsync(
+            [.. Enumerable.Range(0, 40).Select(i => Record(i))],
+            Rabbit.Cancellation
+        );
+        await begun.Task.WaitAsync(TimeSpan.FromSeconds(20), Rabbit.Cancellation);
         var stopping = failures.StopAsync(first);
         finish.SetResult();
         await stopping;
         Assert.InRange(done.Count, 1, 40);
         await failures.StartRetriesAsync(Consumer, HandleAsync);
         await Until.TrueAsync("all were tried", TimeSpan.FromSeconds(20), () => done.Distinct().Count() == 40);
-        await failures.Rabbit.HoldsAsync(failures.Rabbit.Names.WorkQueue(Consumer), 0);
+        await failures.Rabbit.WaitForCountAsync(failures.Rabbit.Names.WorkQueue(Consumer), 0);
     }
 }

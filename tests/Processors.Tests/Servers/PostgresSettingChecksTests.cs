@@ -6,7 +6,7 @@ namespace Pipeline.Processors.Tests.Servers;
 
 public sealed class PostgresSettingChecksTests
 {
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
     [Slow]
@@ -14,10 +14,10 @@ public sealed class PostgresSettingChecksTests
     {
         await using var server = await OwnPostgres.StartAsync("synchronous_standby_names=missing");
         await using var connection = server.NewConnection("postgres");
-        await connection.OpenAsync(Stop);
-        var usual = await PostgresSettingChecks.RunAsync(connection, Stop);
+        await connection.OpenAsync(Cancellation);
+        var usual = await PostgresSettingChecks.RunAsync(connection, Cancellation);
         async Task<List<SettingProblem>> CheckAsync() =>
-            [.. (await PostgresSettingChecks.RunAsync(connection, Stop)).Except(usual)];
+            [.. (await PostgresSettingChecks.RunAsync(connection, Cancellation)).Except(usual)];
 
         var commit = server.ExecuteAsync("CREATE ROLE other");
         var problems = await Until.DoneAsync("the commit is reported", CheckAsync, found => found.Count > 0);
@@ -29,7 +29,7 @@ public sealed class PostgresSettingChecksTests
         await server.ExecuteAsync("SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE wait_event = 'SyncRep'");
         await commit;
 
-        await connection.Command("SET enable_nestloop = off; SET ROLE other").RunAsync(Stop);
+        await connection.Command("SET enable_nestloop = off; SET ROLE other").RunAsync(Cancellation);
         Assert.Collection(
             (await CheckAsync()).Where(p => p.IsNote),
             planner => Assert.Contains("enable_nestloop", planner.Fix, StringComparison.Ordinal),

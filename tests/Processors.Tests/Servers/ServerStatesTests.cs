@@ -10,7 +10,7 @@ namespace Pipeline.Processors.Tests.Servers;
 
 public sealed class ServerStatesTests
 {
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task Kafka_reports_the_disk_space_of_each_log_directory_unless_it_requires_SASL()
@@ -18,14 +18,14 @@ public sealed class ServerStatesTests
         TestServers.NeedsRealKafka("log directories");
         var kafka = new KafkaOptions { BootstrapServers = TestServers.Kafka };
         using var admin = new AdminClientBuilder(kafka.CreateAdminConfig()).Build();
-        var states = await new KafkaStateReader(kafka, new(admin)).ReadAsync(Stop);
+        var states = await new KafkaStateReader(kafka, new(admin)).ReadAsync(Cancellation);
         Assert.NotEmpty(states);
         Assert.All(states, s =>
             Assert.True(s is { Problem: null, FreeBytes: > 0 } && s.TotalBytes > s.FreeBytes, s.ToString())
         );
 
         kafka.Client["security.protocol"] = "SASL_SSL";
-        states = await new KafkaStateReader(kafka, new(admin)).ReadAsync(Stop);
+        states = await new KafkaStateReader(kafka, new(admin)).ReadAsync(Cancellation);
         Assert.All(states, s => Assert.Equal((null, true), (s.FreeBytes, s.Problem?.Contains("SASL"))));
     }
 
@@ -40,7 +40,7 @@ public sealed class ServerStatesTests
             new BrokerMetadata(1, $"{address.Address}", address.Port),
             deadline.Token
         );
-        using var _ = await silent.AcceptTcpClientAsync(Stop);
+        using var _ = await silent.AcceptTcpClientAsync(Cancellation);
         await deadline.CancelAsync();
         Assert.Equal(
             (Dependencies.Kafka, $"{address}", "the request timed out"),
@@ -75,6 +75,6 @@ public sealed class ServerStatesTests
     static async Task<IReadOnlyList<ServerState>> ReadAsync(RabbitMqOptions options)
     {
         using var rabbit = new RabbitMqStateReader(options);
-        return await ServerStates.ReadAsync([rabbit], TimeProvider.System, Stop);
+        return await ServerStates.ReadAsync([rabbit], TimeProvider.System, Cancellation);
     }
 }

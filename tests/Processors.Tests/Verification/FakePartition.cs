@@ -9,7 +9,7 @@ namespace Pipeline.Processors.Tests.Verification;
 /// A fake partition, written as text. A letter is a record, a dot is an offset without one, and a dash is an expired
 /// offset.
 /// </summary>
-sealed class Letters(string letters) : IRecordScanner, ITopicMetadata
+sealed class FakePartition(string letters) : IRecordScanner, ITopicMetadata
 {
     public string Text { get; set; } = letters;
 

@@ -31,9 +31,9 @@ public sealed class LossDetectorTests
         foreach (var (partition, (read, now, lostFrom)) in Cases.Index())
         {
             Task<PartitionHistory> OpenAsync() => store.OpenAsync("t", "T", partition, token);
-            Assert.True(await store.TryAppendAsync(await OpenAsync(), Letters.RangeOf(read), token));
+            Assert.True(await store.TryAppendAsync(await OpenAsync(), FakePartition.RangeOf(read), token));
 
-            var kafka = new Letters(now);
+            var kafka = new FakePartition(now);
             var detector = new LossDetector(
                 (_, _) => Task.FromResult<IRecordScanner>(kafka),
                 store,

@@ -10,31 +10,33 @@ namespace Pipeline.Processors.Tests.Verification;
 
 public sealed class PartitionVerifierTests
 {
-    static CancellationToken Token => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task A_consumer_resumes_inside_a_gap_that_another_one_recorded()
     {
         await using var database = await Store.MigratedAsync();
-        var verifier = await OpenAsync(database, "a....f", new Letters("abcdef"));
+        var verifier = await OpenAsync(database, "a....f", new FakePartition("abcdef"));
 
         verifier.InvalidateAnchor();
 
-        Assert.Equal(new Anchor(2, 'c'), await verifier.StartAsync(3, Token));
-        Assert.Empty((await verifier.OpenAsync("T", Token)).History.Losses);
+        Assert.Equal(new Anchor(2, 'c'), await verifier.StartAsync(3, Cancellation));
+        Assert.Empty((await verifier.OpenAsync("T", Cancellation)).History.Losses);
     }
 
     [Fact]
     public async Task A_restore_is_noticed_although_all_records_had_expired()
     {
         await using var database = await Store.MigratedAsync();
-        var kafka = new Letters("----");
+        var kafka = new FakePartition("----");
         var verifier = await OpenAsync(database, "abcd", kafka);
-        Assert.Equal(new Anchor(4, null), await verifier.StartAsync(4, Token));
+        Assert.Equal(new Anchor(4, null), await verifier.StartAsync(4, Cancellation));
 
         kafka.Text = "abXY.";
 
-        await Assert.ThrowsAsync<RecordsChangedException>(() => verifier.VerifyAsync(new RecordBatch([], 4, 5), Token));
+        await Assert.ThrowsAsync<RecordsChangedException>(() =>
+            verifier.VerifyAsync(new RecordBatch([], 4, 5), Cancellation)
+        );
         Assert.Equal(2, await FindLossAsync(verifier, 4));
     }
 
@@ -42,9 +44,9 @@ public sealed class PartitionVerifierTests
     public async Task A_job_consumer_records_the_checksums_before_an_offset_from_an_earlier_release()
     {
         await using var database = await Store.MigratedAsync();
-        var kafka = new Letters("abcd");
+        var kafka = new FakePartition("abcd");
         var verifier = await OpenAsync(database, "", kafka, PastHeadAction.MoveHead);
-        Assert.Equal(new Anchor(3, 'd'), await verifier.StartAsync(4, Token));
+        Assert.Equal(new Anchor(3, 'd'), await verifier.StartAsync(4, Cancellation));
 
         kafka.Text = "abXYZ";
 
@@ -54,20 +56,24 @@ public sealed class PartitionVerifierTests
     static async Task<long> FindLossAsync(PartitionVerifier verifier, long position)
     {
         verifier.InvalidateAnchor();
-        await verifier.OpenAsync("T", Token);
-        await Assert.ThrowsAsync<FencedException>(() => verifier.StartAsync(position, Token));
-        return Assert.Single((await verifier.OpenAsync("T", Token)).History.Losses).FromOffset;
+        await verifier.OpenAsync("T", Cancellation);
+        await Assert.ThrowsAsync<FencedException>(() => verifier.StartAsync(position, Cancellation));
+        return Assert.Single((await verifier.OpenAsync("T", Cancellation)).History.Losses).FromOffset;
     }
 
     static async Task<PartitionVerifier> OpenAsync(
         Store database,
         string recorded,
-        Letters kafka,
+        FakePartition kafka,
         PastHeadAction beyondHead = PastHeadAction.Reacquire
     )
     {
         var store = new PostgresHistoryStore(database.Pool, Breaker.NeverOpen("postgres"));
-        await store.TryAppendAsync(await store.OpenAsync("t", "T", 0, Token), Letters.RangeOf(recorded), Token);
+        await store.TryAppendAsync(
+            await store.OpenAsync("t", "T", 0, Cancellation),
+            FakePartition.RangeOf(recorded),
+            Cancellation
+        );
         var detector = new LossDetector(
             (_, _) => Task.FromResult<IRecordScanner>(kafka),
             store,
@@ -76,7 +82,7 @@ public sealed class PartitionVerifierTests
             NullLogger<LossDetector>.Instance
         );
         var verifier = new PartitionVerifier(new("t", 0), beyondHead, store, kafka, detector);
-        await verifier.OpenAsync("T", Token);
+        await verifier.OpenAsync("T", Cancellation);
         return verifier;
     }
 }

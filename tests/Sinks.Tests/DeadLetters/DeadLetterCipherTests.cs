@@ -176,7 +176,10 @@ public sealed class DeadLetterCipherTests
         );
         Assert.Contains("winter", missing.Message, StringComparison.Ordinal);
         Assert.Equal(2, await store.CountAsync("control.dead_letters"));
-        await new PostgresErasure(store.Sessions, AllFeatures.Catalog, cipher: Winter).EraseAsync(request, Cancellation);
+        await new PostgresErasure(store.Sessions, AllFeatures.Catalog, cipher: Winter).EraseAsync(
+            request,
+            Cancellation
+        );
         Assert.Equal(
             [2L],
             await store.Database.RowsAsync("SELECT \"offset\" FROM control.dead_letters", r => r.GetInt64(0))
@@ -196,9 +199,12 @@ public sealed class DeadLetterCipherTests
         var request = Assert.Single(await requests.PendingAsync(ErasureRequests.Postgres, Cancellation));
         Assert.Equal(
             1,
-            (await new PostgresErasure(store.Sessions, AllFeatures.Catalog, cipher: Spring).EraseAsync(request, Cancellation))[
-                "assignees"
-            ]
+            (
+                await new PostgresErasure(store.Sessions, AllFeatures.Catalog, cipher: Spring).EraseAsync(
+                    request,
+                    Cancellation
+                )
+            )["assignees"]
         );
         var (listed, _) = await new DeadLetterReader(store.Pool, Spring).ListAsync(All, 9, null, Cancellation);
         Assert.Equal(Enumerable.Repeat("""{"user_id":"carla","data":{}}""", 2), listed.Select(l => l.ValueText));
@@ -215,24 +221,28 @@ public sealed class DeadLetterCipherTests
                 cipher: Winter
             )
         );
-        await writer.AcquireAsync(Store.Log(), new PartitionExtent(0, 1000), Cancellation);
+        await writer.AcquireAsync(Store.PartitionOf(), new PartitionExtent(0, 1000), Cancellation);
         var batch = Batch(0, 2, Row(0));
         batch.DeadLetters.Add(DeadLetter(1, "ada"));
         await writer.WriteAsync(batch, Cancellation);
-        var partition = new StoredPartition(Store.Log().TopicId, 0, 0, 2);
+        var partition = new StoredPartition(Store.PartitionOf().TopicId, 0, 0, 2);
         var (records, _) = await new StoredRecords(store.Pool, Winter).ReadAsync(partition, 0, 2, Cancellation);
         Assert.Equal(
             (Value("ada"), "key", "head"),
             (Text(records[1].Value), Text(records[1].Key), Text(records[1].Headers[0].Value))
         );
-        await Assert.ThrowsAsync<DecryptionException>(() => new StoredRecords(store.Pool).ReadAsync(partition, 0, 2, Cancellation));
+        await Assert.ThrowsAsync<DecryptionException>(() =>
+            new StoredRecords(store.Pool).ReadAsync(partition, 0, 2, Cancellation)
+        );
         await using (var outbox = new UnpublishedDeadLetters(store.Work))
         {
             Assert.True(await outbox.TryLockAsync(Cancellation));
             await Assert.ThrowsAsync<DecryptionException>(() => outbox.ReadNextAsync(9, 1 << 20, Cancellation));
         }
         await using var outboxWithKey = new UnpublishedDeadLetters(store.Work, Winter);
-        await Until.TrueAsync("the lock is free", TimeSpan.FromSeconds(30), () => outboxWithKey.TryLockAsync(Cancellation));
+        await Until.TrueAsync("the lock is free", TimeSpan.FromSeconds(30), () =>
+            outboxWithKey.TryLockAsync(Cancellation)
+        );
         Assert.Equal(
             Value("ada"),
             Text(Assert.Single(await outboxWithKey.ReadNextAsync(9, 1 << 20, Cancellation)).DeadLetter.Value)
@@ -255,7 +265,7 @@ public sealed class DeadLetterCipherTests
             }
         );
 
-    static DeadLetterPosition Position(long offset) => new("events-influx", Store.Log().TopicId, 0, offset);
+    static DeadLetterPosition Position(long offset) => new("events-influx", Store.PartitionOf().TopicId, 0, offset);
 
     static string Value(string user) => $$"""{"event_id":"{{Id}}","user_id":"{{user}}"}""";
 
@@ -275,7 +285,7 @@ public sealed class DeadLetterCipherTests
 
     static Task WriteAsync(Store store, DeadLetterCipher cipher, params DeadLetter[] deadLetters) =>
         new DeadLetterWriter(store.Pool, cipher).WriteAsync(
-            Store.Log() with
+            Store.PartitionOf() with
             {
                 Consumer = "events-influx",
             },

@@ -14,12 +14,12 @@ public sealed class DeadLetterWriterTests
         await using var store = await Store.MigratedAsync();
         var cancellationToken = TestContext.Current.CancellationToken;
         var deadLetters = new DeadLetterWriter(store.Pool);
-        var partition = Store.Log() with { Consumer = "events-influx" };
+        var partition = Store.PartitionOf() with { Consumer = "events-influx" };
         await deadLetters.WriteAsync(partition, [], cancellationToken);
         await deadLetters.WriteAsync(partition, [DeadLetter(1), DeadLetter(2)], cancellationToken);
         await deadLetters.WriteAsync(partition, [DeadLetter(2), DeadLetter(3)], cancellationToken);
         Assert.Equal(3, await store.CountAsync("control.dead_letters"));
-        var owner = await store.OwnerAsync();
+        var owner = await store.AcquireWriterAsync();
         var batch = Batch(0, 1);
         batch.DeadLetters.Add(DeadLetter(0));
         await owner.WriteAsync(batch, cancellationToken);
@@ -41,7 +41,7 @@ public sealed class DeadLetterWriterTests
             Message = "half \uD83D and nul \0.",
         };
         await new DeadLetterWriter(store.Pool).WriteAsync(
-            Store.Log() with
+            Store.PartitionOf() with
             {
                 Consumer = "events-influx",
             },

@@ -128,7 +128,7 @@ public sealed class InfluxErasureTests : IAsyncLifetime
     }
 
     static string Line(DateTime time, string user, string project = "p") =>
-        LineAsSpelled(user, project, (u, p) =>
+        LineWithRawIds(user, project, (u, p) =>
             LineOf(
                 Event("""{"fps":60}""", u, p, timestamp: time.ToString("O"), type: "performance"),
                 id: Guid.NewGuid()
@@ -168,7 +168,9 @@ public sealed class InfluxErasureTests : IAsyncLifetime
         );
         using var erasure = new InfluxErasure(Settings(api));
         Assert.Equal(2, await erasure.CountAsync(Topics.DefaultTenant, "u", Noon, Noon.AddMinutes(15), Cancellation));
-        await RetryDeleteAsync(() => erasure.DeleteAsync(Topics.DefaultTenant, "u", Noon, Noon.AddMinutes(15), Cancellation));
+        await RetryDeleteAsync(() =>
+            erasure.DeleteAsync(Topics.DefaultTenant, "u", Noon, Noon.AddMinutes(15), Cancellation)
+        );
         await RetryDeleteAsync(() => erasure.DeleteAsync(Topics.DefaultTenant, "nobody", First, Last, Cancellation));
         Assert.Equal(
             (2, 0),
@@ -194,7 +196,9 @@ public sealed class InfluxErasureTests : IAsyncLifetime
             $"scheduled_analyses,user_id=first count=1i {from}"
         );
         using var influx = new InfluxErasure(Settings(api));
-        await RetryDeleteAsync(() => influx.DeleteAllAsync(Topics.DefaultTenant, Noon, Noon.AddMinutes(1), Cancellation));
+        await RetryDeleteAsync(() =>
+            influx.DeleteAllAsync(Topics.DefaultTenant, Noon, Noon.AddMinutes(1), Cancellation)
+        );
         Assert.Equal(new Dictionary<string, long> { ["before"] = 1, ["after"] = 1 }, await CountsAsync());
         Assert.Equal(1, await influx.CountAsync(Topics.DefaultTenant, "first", First, Last, Cancellation));
 

@@ -49,7 +49,10 @@ public sealed class InfluxRetentionTests
         );
         Assert.Equal(
             0,
-            await writer.WriteAsync(Encoding.UTF8.GetBytes($"efficiency_events,user_id=u count=1i {now + 1}"), Cancellation)
+            await writer.WriteAsync(
+                Encoding.UTF8.GetBytes($"efficiency_events,user_id=u count=1i {now + 1}"),
+                Cancellation
+            )
         );
         Assert.Equal(2, await store.PointsAsync());
         // Invalid data is still rejected when the write also has expired points.
@@ -86,7 +89,10 @@ public sealed class InfluxRetentionTests
             await writer.WriteAsync(Encoding.UTF8.GetBytes($"efficiency_events,user_id=u {name}=1 {now}"), Cancellation)
         );
         await Assert.ThrowsAsync<InfluxRejectedException>(() =>
-            writer.WriteAsync(Encoding.UTF8.GetBytes($"efficiency_events,user_id=u {name}=true {now + 1}"), Cancellation)
+            writer.WriteAsync(
+                Encoding.UTF8.GetBytes($"efficiency_events,user_id=u {name}=true {now + 1}"),
+                Cancellation
+            )
         );
     }
 
@@ -119,7 +125,9 @@ public sealed class InfluxRetentionTests
             StringComparison.Ordinal
         );
         using var unreachable = new InfluxRetention(new InfluxOptions { Url = new Uri("http://127.0.0.1:1") });
-        await Assert.ThrowsAsync<InfluxUnavailableException>(() => unreachable.EnsureAsync(TimeSpan.FromDays(30), Cancellation));
+        await Assert.ThrowsAsync<InfluxUnavailableException>(() =>
+            unreachable.EnsureAsync(TimeSpan.FromDays(30), Cancellation)
+        );
     }
 
     /// <summary>

@@ -17,14 +17,14 @@ public sealed class InfluxV2ApiTests : IAsyncLifetime
     static readonly DateTime Noon = new(2024, 5, 1, 12, 0, 0, DateTimeKind.Utc);
     static readonly BucketPolicy Policy = new("1", TimeSpan.FromDays(1), TimeSpan.FromHours(1)) { OrgId = "2" };
 
-    DescribedInflux _server = null!;
+    FakeInflux _server = null!;
     InfluxConnection _connection = null!;
 
     static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     public async ValueTask InitializeAsync()
     {
-        _server = await DescribedInflux.StartAsync("v2.7.12");
+        _server = await FakeInflux.StartAsync("v2.7.12");
         _connection = Connect(_server.Url, TimeSpan.FromMinutes(1));
     }
 
@@ -108,7 +108,9 @@ public sealed class InfluxV2ApiTests : IAsyncLifetime
     {
         Respond(200, csv);
         if (count is null)
-            await Assert.ThrowsAsync<InfluxUnavailableException>(() => _connection.V2.CountAsync("script", [], Cancellation));
+            await Assert.ThrowsAsync<InfluxUnavailableException>(() =>
+                _connection.V2.CountAsync("script", [], Cancellation)
+            );
         else
             Assert.Equal((long)count, await _connection.V2.CountAsync("script", [], Cancellation));
     }
@@ -130,7 +132,7 @@ public sealed class InfluxV2ApiTests : IAsyncLifetime
     [Fact]
     public async Task The_token_is_not_sent_to_the_target_of_a_redirect()
     {
-        await using var target = await DescribedInflux.StartAsync("v2.7.12");
+        await using var target = await FakeInflux.StartAsync("v2.7.12");
         var tokens = new List<string>();
         target.Respond = http =>
         {

@@ -7,7 +7,7 @@ using Pipeline.Support;
 namespace Pipeline.Sinks.Tests.Influx;
 
 /// <summary>Tests the responses and behavior of InfluxDB releases other than the one that this test run uses.</summary>
-public sealed class OtherVersionsTests
+public sealed class InfluxVersionsTests
 {
     const string Points = "efficiency_events,user_id=u count=1i 1\nefficiency_events,user_id=v count=1i 2\n";
 
@@ -16,9 +16,12 @@ public sealed class OtherVersionsTests
     [Theory]
     [InlineData("max-values-per-tag = 3", "values-per-tag")]
     [InlineData("max-series-per-database = 3", "series-per-database")]
-    public async Task Exceeding_a_cardinality_limit_of_InfluxDB_1_counts_as_an_outage_and_not_as_invalid_data(string limit, string named)
+    public async Task Exceeding_a_cardinality_limit_of_InfluxDB_1_counts_as_an_outage_and_not_as_invalid_data(
+        string limit,
+        string named
+    )
     {
-        await using var influx = await OwnInfluxOne.StartAsync(limit, "index-version = \"inmem\"");
+        await using var influx = await OwnInfluxV1.StartAsync(limit, "index-version = \"inmem\"");
         await using var store = await influx.NewStoreAsync();
         using var writer = new InfluxWriter(
             new InfluxOptions
@@ -31,7 +34,10 @@ public sealed class OtherVersionsTests
         for (var user = 0; user < 3; user++)
             Assert.Equal(
                 0,
-                await writer.WriteAsync(Encoding.UTF8.GetBytes($"efficiency_events,user_id=u{user} count=1i 1"), Cancellation)
+                await writer.WriteAsync(
+                    Encoding.UTF8.GetBytes($"efficiency_events,user_id=u{user} count=1i 1"),
+                    Cancellation
+                )
             );
         var full = await Assert.ThrowsAsync<InfluxUnavailableException>(() =>
             writer.WriteAsync("efficiency_events,user_id=new count=1i 1"u8.ToArray(), Cancellation)
@@ -45,9 +51,9 @@ public sealed class OtherVersionsTests
     [Fact]
     public async Task Writes_work_with_a_private_CA_and_the_error_identifies_a_wrong_CA_or_password()
     {
-        using var authority = new TestAuthority();
-        using var otherAuthority = new TestAuthority();
-        await using var influx = await OwnInfluxOne.StartEncryptedAsync(authority, "pipeline:secret-of-influxdb");
+        using var authority = new TestCertificateAuthority();
+        using var otherAuthority = new TestCertificateAuthority();
+        await using var influx = await OwnInfluxV1.StartEncryptedAsync(authority, "pipeline:secret-of-influxdb");
         await influx.QueryAsync("CREATE DATABASE points");
         async Task<int> WriteAsync(string pem, string password)
         {
@@ -122,7 +128,7 @@ public sealed class OtherVersionsTests
         string message
     )
     {
-        await using var influx = await DescribedInflux.StartAsync(version);
+        await using var influx = await FakeInflux.StartAsync(version);
         influx.Write = (
             status,
             JsonSerializer.Serialize(
@@ -138,7 +144,7 @@ public sealed class OtherVersionsTests
     [Fact]
     public async Task InfluxDB_3_accepts_points_and_returns_series_through_its_own_query_API()
     {
-        await using var influx = await DescribedInflux.StartAsync("3.4.1");
+        await using var influx = await FakeInflux.StartAsync("3.4.1");
         var settings = new InfluxOptions { Url = influx.Url, Bucket = "events" };
         using var writer = new InfluxWriter(settings);
         Assert.Equal(0, await writer.WriteAsync(Encoding.UTF8.GetBytes(Points), Cancellation));
@@ -158,7 +164,7 @@ public sealed class OtherVersionsTests
         );
         Assert.Equal([new(noon, 60), new(noon.AddMinutes(5), 30.5)], series.Fps);
         Assert.Empty(series.LoadTime);
-        var request = Uri.UnescapeDataString(influx.Asked.Last());
+        var request = Uri.UnescapeDataString(influx.Requests.Last());
         Assert.StartsWith("GET /api/v3/query_influxql?db=events&", request, StringComparison.Ordinal);
         // The caller's input is sent as a parameter in this API too.
         Assert.DoesNotContain(
@@ -175,7 +181,7 @@ public sealed class OtherVersionsTests
     [Fact]
     public async Task Retention_changes_and_point_deletion_are_reported_as_unsupported_on_InfluxDB_3()
     {
-        await using var influx = await DescribedInflux.StartAsync("3.4.1");
+        await using var influx = await FakeInflux.StartAsync("3.4.1");
         var settings = new InfluxOptions { Url = influx.Url, Bucket = "events" };
         using var retention = new InfluxRetention(settings);
         var result = await retention.EnsureAsync(TimeSpan.FromDays(30), Cancellation);

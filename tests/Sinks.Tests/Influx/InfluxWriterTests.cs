@@ -71,7 +71,10 @@ public sealed class InfluxWriterTests
         var project = "p-" + Guid.NewGuid();
         for (var i = 0; i < 3; i++)
         {
-            await writer.WriteAsync(Encoding.UTF8.GetBytes(LineOf(Event("""{"type":"t"}""", project: project))), Cancellation);
+            await writer.WriteAsync(
+                Encoding.UTF8.GetBytes(LineOf(Event("""{"type":"t"}""", project: project))),
+                Cancellation
+            );
             await writer.WriteAsync(
                 Encoding.UTF8.GetBytes(
                     LineOf(
@@ -104,7 +107,9 @@ public sealed class InfluxWriterTests
         var settings = Settings();
         settings.Bucket = "missing-" + Guid.NewGuid().ToString("N");
         using var writer = new InfluxWriter(settings);
-        await Assert.ThrowsAsync<InfluxUnavailableException>(() => writer.WriteAsync("m f=1"u8.ToArray(), Cancellation));
+        await Assert.ThrowsAsync<InfluxUnavailableException>(() =>
+            writer.WriteAsync("m f=1"u8.ToArray(), Cancellation)
+        );
     }
 
     [Fact]
@@ -130,12 +135,16 @@ public sealed class InfluxWriterTests
         var url = new Uri($"http://{silent.LocalEndpoint}/");
         using (var writer = new InfluxWriter(new InfluxOptions { Url = url, Timeout = TimeSpan.FromMilliseconds(300) }))
         {
-            await Assert.ThrowsAsync<InfluxUnavailableException>(() => writer.WriteAsync("m f=1"u8.ToArray(), Cancellation));
+            await Assert.ThrowsAsync<InfluxUnavailableException>(() =>
+                writer.WriteAsync("m f=1"u8.ToArray(), Cancellation)
+            );
             await Assert.ThrowsAsync<InfluxUnavailableException>(() => writer.PingAsync(Cancellation));
         }
         silent.Stop();
         using var closed = new InfluxWriter(new InfluxOptions { Url = url });
-        await Assert.ThrowsAsync<InfluxUnavailableException>(() => closed.WriteAsync("m f=1"u8.ToArray(), Cancellation));
+        await Assert.ThrowsAsync<InfluxUnavailableException>(() =>
+            closed.WriteAsync("m f=1"u8.ToArray(), Cancellation)
+        );
         await Assert.ThrowsAsync<InfluxUnavailableException>(() => closed.PingAsync(Cancellation));
     }
 
@@ -160,7 +169,10 @@ public sealed class InfluxWriterTests
         if (settings.Token.Length > 0)
             http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Token", settings.Token);
         var query = $"SELECT \"type\", \"user_id\" FROM efficiency_events WHERE project_id = '{project}'";
-        var response = await http.GetStringAsync($"query?db={settings.Bucket}&q={Uri.EscapeDataString(query)}", Cancellation);
+        var response = await http.GetStringAsync(
+            $"query?db={settings.Bucket}&q={Uri.EscapeDataString(query)}",
+            Cancellation
+        );
         using var json = JsonDocument.Parse(response);
         Assert.True(json.RootElement.GetProperty("results")[0].TryGetProperty("series", out var series), response);
         return

@@ -43,7 +43,11 @@ public sealed class TenantBucketTests
     [InlineData("a", "taken", "already belongs to another tenant")]
     [InlineData("a", "events_b", "is reserved")]
     [InlineData("a", "", "is empty")]
-    public void A_setting_that_would_make_two_tenants_share_a_bucket_is_rejected(string tenant, string bucket, string expectedError)
+    public void A_setting_that_would_make_two_tenants_share_a_bucket_is_rejected(
+        string tenant,
+        string bucket,
+        string expectedError
+    )
     {
         var options = Options(("b", "taken"), (tenant, bucket));
         Assert.Contains(options.Validate(new ValidationContext(options)), r =>
@@ -70,7 +74,7 @@ public sealed class TenantBucketTests
     [Fact]
     public async Task A_tenant_database_on_InfluxDB_1_is_created_with_the_retention_of_the_default_database()
     {
-        await using var influx = await OwnInfluxOne.StartAsync();
+        await using var influx = await OwnInfluxV1.StartAsync();
         await using var store = await influx.NewStoreAsync();
         await AssertBucketIsCreatedAsync(store);
     }
@@ -96,7 +100,7 @@ public sealed class TenantBucketTests
         Assert.True(await erasure.HasBucketAsync("acme", Cancellation));
         Assert.Equal(0, await writer.WriteAsync("acme", Point(DateTime.UtcNow), Cancellation));
         Assert.Equal(1, await writer.WriteAsync("acme", Point(DateTime.UtcNow.AddDays(-40)), Cancellation));
-        Assert.Equal((0, 1), (await store.PointsAsync(), await store.Of("acme").PointsAsync()));
+        Assert.Equal((0, 1), (await store.PointsAsync(), await store.ForTenant("acme").PointsAsync()));
 
         Task<string?> CreateBucketAsync() => writer.EnsureBucketAsync("acme", Cancellation);
     }

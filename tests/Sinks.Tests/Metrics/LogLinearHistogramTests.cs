@@ -13,7 +13,7 @@ public sealed class LogLinearHistogramTests
     [Fact]
     public void Every_value_is_within_one_percent_of_its_bin_and_bins_ascend()
     {
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         for (var value = 0L; value < 128; value++)
             Assert.Equal(value, LogLinearHistogram.ValueOf(LogLinearHistogram.BinOf(value)));
         for (var i = 0; i < 100_000; i++)
@@ -29,7 +29,7 @@ public sealed class LogLinearHistogramTests
     [Fact]
     public void Percentiles_are_within_one_percent_of_the_exact_ones_however_the_values_were_merged()
     {
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         for (var round = 0; round < 300; round++)
         {
             var values = Values(random);
@@ -56,7 +56,7 @@ public sealed class LogLinearHistogramTests
     public async Task The_SQL_functions_give_the_same_percentiles()
     {
         await using var store = await Store.MigratedAsync();
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         for (var round = 0; round < 60; round++)
         {
             var values = Values(random);

@@ -7,7 +7,7 @@ namespace Pipeline.Sinks.Tests.Offsets;
 
 public sealed class PartitionHistoryTests
 {
-    static CancellationToken Token => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Theory]
     [InlineData("T", 9, "T", 9)]
@@ -39,17 +39,17 @@ public sealed class PartitionHistoryTests
     {
         await using var store = await Store.MigratedAsync();
         var (histories, old) = await FillAsync(store);
-        Assert.False(await histories.TryAppendAsync(old with { Head = 3 }, new(3, 4, [3], [1]), Token));
-        var last = await histories.FindLastAsync(old, 8, Token);
+        Assert.False(await histories.TryAppendAsync(old with { Head = 3 }, new(3, 4, [3], [1]), Cancellation));
+        var last = await histories.FindLastAsync(old, 8, Cancellation);
         Assert.Equal([3, 5], last!.Offsets);
 
-        Assert.True(await histories.TryRecordLossAsync(old, new(2, null, null), true, Token));
-        Assert.False(await histories.TryRecordLossAsync(old, new(2, null, null), true, Token));
-        Assert.False(await histories.TryAppendAsync(old with { Head = 2 }, new(2, 3, [2], [1]), Token));
+        Assert.True(await histories.TryRecordLossAsync(old, new(2, null, null), true, Cancellation));
+        Assert.False(await histories.TryRecordLossAsync(old, new(2, null, null), true, Cancellation));
+        Assert.False(await histories.TryAppendAsync(old with { Head = 2 }, new(2, 3, [2], [1]), Cancellation));
 
-        var history = await histories.OpenAsync("t", "T", 0, Token);
+        var history = await histories.OpenAsync("t", "T", 0, Cancellation);
         Assert.Equal((2, new LostTail(2, 8, false)), (history.Head, Assert.Single(history.Losses)));
-        var recorded = await histories.ReadAsync(history, 1, 9, Token);
+        var recorded = await histories.ReadAsync(history, 1, 9, Cancellation);
         Assert.Equal([10, 11], Assert.Single(recorded!.Ranges).Checksums);
     }
 
@@ -62,7 +62,10 @@ public sealed class PartitionHistoryTests
         Assert.Equal(3, await store.CountAsync("control.record_checksums"));
         await store.ExecuteAsync("UPDATE control.record_checksums SET read_at = now() - interval '15 days'");
         await store.ExecuteAsync(ChecksumCleanupWorker.DeleteSql);
-        Assert.Equal([3, 6], (await histories.ReadAsync(history, 0, 8, Token))!.Ranges.Select(range => range.From));
+        Assert.Equal(
+            [3, 6],
+            (await histories.ReadAsync(history, 0, 8, Cancellation))!.Ranges.Select(range => range.From)
+        );
     }
 
     [Fact]
@@ -71,9 +74,9 @@ public sealed class PartitionHistoryTests
         await using var store = await Store.MigratedAsync();
         await FillAsync(store);
         var (offsets, group) = (new GroupOffsetStore(store.Pool), new ConsumerPartition("g", "t", "T", 0));
-        await offsets.SaveAsync(group, 0, 8, Token);
-        await offsets.SaveAsync(group, 0, 9, Token);
-        Assert.Equal(8, (await offsets.ReadAsync(group, Token))!.NextOffset);
+        await offsets.SaveAsync(group, 0, 8, Cancellation);
+        await offsets.SaveAsync(group, 0, 9, Cancellation);
+        Assert.Equal(8, (await offsets.ReadAsync(group, Cancellation))!.NextOffset);
     }
 
     [Fact]
@@ -89,10 +92,10 @@ public sealed class PartitionHistoryTests
     static async Task<(PostgresHistoryStore, PartitionHistory)> FillAsync(Store store)
     {
         var histories = new PostgresHistoryStore(store.Pool, Breaker.NeverOpen("postgres"));
-        var history = await histories.OpenAsync("t", "T", 0, Token);
+        var history = await histories.OpenAsync("t", "T", 0, Cancellation);
         ChecksumRange[] ranges = [new(0, 3, [0, 1, 2], [10, 11, 12]), new(3, 6, [3, 5], [13, 15]), new(6, 8, [], [])];
         foreach (var range in ranges)
-            Assert.True(await histories.TryAppendAsync(history with { Head = range.From }, range, Token));
+            Assert.True(await histories.TryAppendAsync(history with { Head = range.From }, range, Cancellation));
         return (histories, history with { Head = 8 });
     }
 

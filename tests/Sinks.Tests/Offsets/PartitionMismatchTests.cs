@@ -7,7 +7,7 @@ using static Pipeline.Helpers.Samples.Rows;
 namespace Pipeline.Sinks.Tests.Offsets;
 
 /// <summary>A partition that doesn't continue the stored offsets stops until an operator accepts it.</summary>
-public sealed class LogMismatchTests
+public sealed class PartitionMismatchTests
 {
     static readonly CancellationToken Cancellation = TestContext.Current.CancellationToken;
 
@@ -15,15 +15,15 @@ public sealed class LogMismatchTests
     public async Task A_recreated_topic_stops_the_partition_until_it_is_accepted()
     {
         await using var store = await Store.MigratedAsync();
-        var writer = await store.OwnerAsync();
+        var writer = await store.AcquireWriterAsync();
         await writer.WriteAsync(Batch(0, 2, Row(0), Row(1)), Cancellation);
-        var recreated = Store.Log(topicId: "another-id");
+        var recreated = Store.PartitionOf(topicId: "another-id");
         await AssertStopsAsync(
             store,
             "topic_changed",
             recreated with
             {
-                ReplacesTopicId = Store.Log().TopicId,
+                ReplacesTopicId = Store.PartitionOf().TopicId,
             },
             new PartitionExtent(0, 10)
         );
@@ -40,7 +40,7 @@ public sealed class LogMismatchTests
             new PartitionExtent(0, 10)
         );
         Assert.Equal(1, await store.CountAsync("control.acceptances WHERE used_at IS NULL"));
-        recreated = recreated with { ReplacesTopicId = Store.Log().TopicId };
+        recreated = recreated with { ReplacesTopicId = Store.PartitionOf().TopicId };
         Assert.Equal(
             3,
             (await store.Writer("two").AcquireAsync(recreated, new PartitionExtent(3, 10), Cancellation)).NextOffset
@@ -56,7 +56,7 @@ public sealed class LogMismatchTests
         // The old owner is fenced, and the old topic id can't be reopened.
         await Assert.ThrowsAsync<PostgresException>(() => writer.WriteAsync(Batch(2, 3, Row(2)), Cancellation));
         await AcceptAsync(store, "new_log");
-        await AssertStopsAsync(store, "topic_changed", Store.Log(), new PartitionExtent(0, 10));
+        await AssertStopsAsync(store, "topic_changed", Store.PartitionOf(), new PartitionExtent(0, 10));
         Assert.Equal(1, await store.CountAsync("control.acceptances WHERE used_at IS NULL"));
     }
 
@@ -64,16 +64,16 @@ public sealed class LogMismatchTests
     public async Task A_recreated_topic_on_the_embedded_broker_is_accepted_automatically()
     {
         await using var store = await Store.MigratedAsync();
-        await store.OwnerAsync();
+        await store.AcquireWriterAsync();
         Assert.Equal(
             0,
             (
                 await store
                     .Writer("two", acceptNewLogs: true)
                     .AcquireAsync(
-                        Store.Log(topicId: "another-id") with
+                        Store.PartitionOf(topicId: "another-id") with
                         {
-                            ReplacesTopicId = Store.Log().TopicId,
+                            ReplacesTopicId = Store.PartitionOf().TopicId,
                         },
                         new PartitionExtent(0, 0),
                         Cancellation
@@ -86,15 +86,17 @@ public sealed class LogMismatchTests
     public async Task Expired_unread_records_stop_the_partition_until_the_loss_is_accepted()
     {
         await using var store = await Store.MigratedAsync();
-        var writer = await store.OwnerAsync();
+        var writer = await store.AcquireWriterAsync();
         await writer.WriteAsync(Batch(0, 2, Row(0), Row(1)), Cancellation);
-        await AssertStopsAsync(store, "records_expired", Store.Log(), new PartitionExtent(7, 10));
+        await AssertStopsAsync(store, "records_expired", Store.PartitionOf(), new PartitionExtent(7, 10));
         await AcceptAsync(store, "loss", partition: 1);
-        await AssertStopsAsync(store, "records_expired", Store.Log(), new PartitionExtent(7, 10));
+        await AssertStopsAsync(store, "records_expired", Store.PartitionOf(), new PartitionExtent(7, 10));
         await AcceptAsync(store, "loss");
         Assert.Equal(
             7,
-            (await store.Writer("two").AcquireAsync(Store.Log(), new PartitionExtent(7, 10), Cancellation)).NextOffset
+            (
+                await store.Writer("two").AcquireAsync(Store.PartitionOf(), new PartitionExtent(7, 10), Cancellation)
+            ).NextOffset
         );
         Assert.Equal(
             ["topic-tenant 5"],
@@ -102,11 +104,13 @@ public sealed class LogMismatchTests
         );
         await store.AssertConservedAsync();
         // An acceptance covers only one loss.
-        await AssertStopsAsync(store, "records_expired", Store.Log(), new PartitionExtent(8, 10));
+        await AssertStopsAsync(store, "records_expired", Store.PartitionOf(), new PartitionExtent(8, 10));
         await AcceptAsync(store, "loss");
         Assert.Equal(
             9,
-            (await store.Writer("three").AcquireAsync(Store.Log(), new PartitionExtent(9, 10), Cancellation)).NextOffset
+            (
+                await store.Writer("three").AcquireAsync(Store.PartitionOf(), new PartitionExtent(9, 10), Cancellation)
+            ).NextOffset
         );
         Assert.Equal(
             ["topic-tenant 7"],
@@ -119,12 +123,14 @@ public sealed class LogMismatchTests
     public async Task A_partition_that_ends_before_the_stored_offset_stops()
     {
         await using var store = await Store.MigratedAsync();
-        var writer = await store.OwnerAsync();
+        var writer = await store.AcquireWriterAsync();
         await writer.WriteAsync(Batch(0, 2, Row(0), Row(1)), Cancellation);
-        await AssertStopsAsync(store, "offset_beyond_end", Store.Log(), new PartitionExtent(0, 1));
+        await AssertStopsAsync(store, "offset_beyond_end", Store.PartitionOf(), new PartitionExtent(0, 1));
         Assert.Equal(
             2,
-            (await store.Writer("two").AcquireAsync(Store.Log(), new PartitionExtent(0, 2), Cancellation)).NextOffset
+            (
+                await store.Writer("two").AcquireAsync(Store.PartitionOf(), new PartitionExtent(0, 2), Cancellation)
+            ).NextOffset
         );
     }
 
@@ -132,9 +138,12 @@ public sealed class LogMismatchTests
     public async Task An_accepted_loss_that_reaches_into_the_next_generation_continues_in_that_one()
     {
         await using var store = await Store.MigratedAsync();
-        await (await store.OwnerAsync()).WriteAsync(Batch(0, 2, Row(0), Row(1)), Cancellation);
-        var source = Store.Log();
-        source = source with { History = new(source.Topic, source.TopicId, source.Partition, [new LostTail(5, 9, false)]) };
+        await (await store.AcquireWriterAsync()).WriteAsync(Batch(0, 2, Row(0), Row(1)), Cancellation);
+        var source = Store.PartitionOf();
+        source = source with
+        {
+            History = new(source.Topic, source.TopicId, source.Partition, [new LostTail(5, 9, false)]),
+        };
         await AcceptAsync(store, "loss");
         var fence = await store.Writer("two").AcquireAsync(source, new PartitionExtent(7, 10), Cancellation);
         Assert.Equal(($"{source.TopicId}~1", 7), (fence.Source.TopicId, fence.NextOffset));

@@ -18,7 +18,7 @@ public sealed class PartitionOwnershipTests
         async Task<(int, long?)> CrashAsync(string owner, long? trying)
         {
             await using var writer = store.Writer(owner);
-            var fence = await writer.AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Cancellation);
+            var fence = await writer.AcquireAsync(Store.PartitionOf(), new PartitionExtent(0, 10), Cancellation);
             if (trying is { } offset)
                 await writer.MarkRecordAttemptAsync(offset, Cancellation);
             return (fence.CrashCount, fence.MarkedOffset);
@@ -44,7 +44,7 @@ public sealed class PartitionOwnershipTests
         async Task<(int, long)> CrashAsync(string owner, long before = 0, int tries = 0)
         {
             await using var writer = store.Writer(owner);
-            var fence = await writer.AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Cancellation);
+            var fence = await writer.AcquireAsync(Store.PartitionOf(), new PartitionExtent(0, 10), Cancellation);
             if (tries > 0)
                 await writer.MarkRangeAttemptAsync(before, tries, Cancellation);
             return (fence.CrashCount, fence.MarkedRangeEnd);
@@ -58,7 +58,7 @@ public sealed class PartitionOwnershipTests
         Assert.Equal((3, 3), await CrashAsync("f"));
         // Storing the marked records resets the count.
         await using var writer = store.Writer("g");
-        await writer.AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Cancellation);
+        await writer.AcquireAsync(Store.PartitionOf(), new PartitionExtent(0, 10), Cancellation);
         await writer.WriteAsync(Batch(0, 3, Row(0)), Cancellation);
         Assert.Equal((1, 3), await CrashAsync("h"));
         Assert.Equal((2, 3), await CrashAsync("i"));
@@ -68,7 +68,7 @@ public sealed class PartitionOwnershipTests
     public async Task A_stale_mark_does_not_hide_a_crash()
     {
         await using var store = await Store.MigratedAsync();
-        await store.OwnerAsync();
+        await store.AcquireWriterAsync();
         // The previous release leaves this state when it releases a partition, because it doesn't know the column.
         await store.ExecuteAsync(
             "UPDATE rev_1.offsets SET owner = NULL, tries = 0, trying = NULL, trying_before = 8, trying_epoch = 0"
@@ -76,7 +76,11 @@ public sealed class PartitionOwnershipTests
         foreach (var (owner, tries) in ((string, int)[])[("a", 0), ("b", 1)])
             Assert.Equal(
                 tries,
-                (await store.Writer(owner).AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Cancellation)).CrashCount
+                (
+                    await store
+                        .Writer(owner)
+                        .AcquireAsync(Store.PartitionOf(), new PartitionExtent(0, 10), Cancellation)
+                ).CrashCount
             );
     }
 
@@ -90,7 +94,7 @@ public sealed class PartitionOwnershipTests
         for (var i = 0; i < 12; i++)
         {
             await using var newer = store.Writer($"newer-{i}");
-            var fence = await newer.AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Cancellation);
+            var fence = await newer.AcquireAsync(Store.PartitionOf(), new PartitionExtent(0, 10), Cancellation);
             await newer.MarkRangeAttemptAsync(8, (i % 2) + 1, Cancellation);
             // The statement with which the previous release acquires a partition.
             var (tries, trying) = (
@@ -112,19 +116,24 @@ public sealed class PartitionOwnershipTests
     public async Task Progress_a_release_and_reacquiring_do_not_count_as_crashes()
     {
         await using var store = await Store.MigratedAsync();
-        var one = await store.OwnerAsync();
-        Assert.Equal(0, (await one.AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Cancellation)).CrashCount);
-        var two = await store.OwnerAsync(owner: "two");
+        var one = await store.AcquireWriterAsync();
+        Assert.Equal(
+            0,
+            (await one.AcquireAsync(Store.PartitionOf(), new PartitionExtent(0, 10), Cancellation)).CrashCount
+        );
+        var two = await store.AcquireWriterAsync(owner: "two");
         await two.MarkRecordAttemptAsync(0, Cancellation);
         await two.WriteAsync(Batch(0, 1, Row(0)), Cancellation);
         Assert.Equal((1, null), await TriesAsync("three"));
-        var four = await store.OwnerAsync(owner: "four");
+        var four = await store.AcquireWriterAsync(owner: "four");
         await four.ReleaseAsync(Cancellation);
         Assert.Equal((0, null), await TriesAsync("five"));
 
         async Task<(int, long?)> TriesAsync(string owner)
         {
-            var fence = await store.Writer(owner).AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Cancellation);
+            var fence = await store
+                .Writer(owner)
+                .AcquireAsync(Store.PartitionOf(), new PartitionExtent(0, 10), Cancellation);
             return (fence.CrashCount, fence.MarkedOffset);
         }
     }
@@ -136,7 +145,9 @@ public sealed class PartitionOwnershipTests
         foreach (var owner in (string[])["a", "b", "c"])
             Assert.Equal(
                 0,
-                (await store.Writer(owner).AcquireAsync(Store.Log(), new PartitionExtent(0, 0), Cancellation)).CrashCount
+                (
+                    await store.Writer(owner).AcquireAsync(Store.PartitionOf(), new PartitionExtent(0, 0), Cancellation)
+                ).CrashCount
             );
     }
 
@@ -144,8 +155,8 @@ public sealed class PartitionOwnershipTests
     public async Task A_fenced_owner_cannot_mark_a_record()
     {
         await using var store = await Store.MigratedAsync();
-        var zombie = await store.OwnerAsync();
-        await store.OwnerAsync(owner: "two");
+        var zombie = await store.AcquireWriterAsync();
+        await store.AcquireWriterAsync(owner: "two");
         await Assert.ThrowsAsync<FencedException>(() => zombie.MarkRecordAttemptAsync(0, Cancellation));
         Assert.Equal(0, await store.CountAsync("rev_1.offsets WHERE trying IS NOT NULL"));
     }
@@ -155,7 +166,10 @@ public sealed class PartitionOwnershipTests
     {
         await using var store = await Store.MigratedAsync();
         var writer = store.Writer();
-        Assert.Equal(40, (await writer.AcquireAsync(Store.Log(), new PartitionExtent(40, 90), Cancellation)).NextOffset);
+        Assert.Equal(
+            40,
+            (await writer.AcquireAsync(Store.PartitionOf(), new PartitionExtent(40, 90), Cancellation)).NextOffset
+        );
         Assert.Equal(
             ["40 40 1"],
             await Rows(store, "SELECT first_offset || ' ' || next_offset || ' ' || epoch FROM rev_1.offsets")
@@ -167,10 +181,13 @@ public sealed class PartitionOwnershipTests
     public async Task Each_acquisition_raises_the_epoch_and_resumes_at_the_stored_offset()
     {
         await using var store = await Store.MigratedAsync();
-        var first = await store.OwnerAsync();
+        var first = await store.AcquireWriterAsync();
         await first.WriteAsync(Batch(0, 3, Row(0), Row(1)), Cancellation);
         var second = store.Writer("two");
-        Assert.Equal(3, (await second.AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Cancellation)).NextOffset);
+        Assert.Equal(
+            3,
+            (await second.AcquireAsync(Store.PartitionOf(), new PartitionExtent(0, 10), Cancellation)).NextOffset
+        );
         await second.WriteAsync(Batch(3, 4, Row(3)), Cancellation);
         Assert.Equal(2, await store.Database.ValueAsync<long>("SELECT epoch FROM rev_1.offsets"));
         // Only the fence stops the first owner, which still has its session and the right offset.
@@ -187,7 +204,9 @@ public sealed class PartitionOwnershipTests
     {
         await using var store = await Store.MigratedAsync();
         var writers = Enumerable.Range(0, 8).Select(i => store.Writer($"owner-{i}")).ToList();
-        await Task.WhenAll(writers.Select(w => w.AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Cancellation)));
+        await Task.WhenAll(
+            writers.Select(w => w.AcquireAsync(Store.PartitionOf(), new PartitionExtent(0, 10), Cancellation))
+        );
         Assert.Equal(8, await store.Database.ValueAsync<long>("SELECT epoch FROM rev_1.offsets"));
         var written = await Task.WhenAll(
             writers.Select(async w =>
@@ -213,7 +232,7 @@ public sealed class PartitionOwnershipTests
         await using var store = await Store.MigratedAsync();
         using var inside = new SemaphoreSlim(0);
         using var resume = new SemaphoreSlim(0);
-        var zombie = await store.OwnerAsync(armed: p =>
+        var zombie = await store.AcquireWriterAsync(armed: p =>
         {
             if (p == Sinks.Postgres.Events.WriteFailpoint.BeforeCommit)
             {
@@ -223,7 +242,7 @@ public sealed class PartitionOwnershipTests
         });
         var writing = Task.Run(() => zombie.WriteAsync(Batch(0, 1, Row(0)), Cancellation), Cancellation);
         await inside.WaitAsync(Cancellation);
-        var next = store.Writer("two").AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Cancellation);
+        var next = store.Writer("two").AcquireAsync(Store.PartitionOf(), new PartitionExtent(0, 10), Cancellation);
         await Until.TrueAsync("the next owner waits for the lock", TimeSpan.FromSeconds(10), async () =>
             await store.CountAsync("pg_stat_activity WHERE datname = current_database() AND wait_event_type = 'Lock'")
             > 0
@@ -241,7 +260,7 @@ public sealed class PartitionOwnershipTests
         await using var store = await Store.MigratedAsync();
         using var inside = new SemaphoreSlim(0);
         using var resume = new SemaphoreSlim(0);
-        var zombie = await store.OwnerAsync(armed: p =>
+        var zombie = await store.AcquireWriterAsync(armed: p =>
         {
             if (p == Sinks.Postgres.Events.WriteFailpoint.InsideCopy)
             {
@@ -255,7 +274,7 @@ public sealed class PartitionOwnershipTests
         Assert.Equal(
             0,
             (
-                await next.AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Cancellation)
+                await next.AcquireAsync(Store.PartitionOf(), new PartitionExtent(0, 10), Cancellation)
                     .WaitAsync(TimeSpan.FromSeconds(30), Cancellation)
             ).NextOffset
         );
@@ -272,7 +291,7 @@ public sealed class PartitionOwnershipTests
         await using var store = await Store.MigratedAsync();
         using var inside = new SemaphoreSlim(0);
         using var resume = new SemaphoreSlim(0);
-        var zombie = await store.OwnerAsync(armed: p =>
+        var zombie = await store.AcquireWriterAsync(armed: p =>
         {
             if (p == Sinks.Postgres.Events.WriteFailpoint.BeforeCommit)
             {
@@ -287,7 +306,7 @@ public sealed class PartitionOwnershipTests
             (
                 await store
                     .Writer("two")
-                    .AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Cancellation)
+                    .AcquireAsync(Store.PartitionOf(), new PartitionExtent(0, 10), Cancellation)
                     .WaitAsync(TimeSpan.FromSeconds(30), Cancellation)
             ).NextOffset
         );
@@ -301,26 +320,26 @@ public sealed class PartitionOwnershipTests
     {
         await using var store = await Store.MigratedAsync();
         Task<int> Tries() => store.Database.ValueAsync<int>("SELECT tries FROM rev_1.offsets");
-        await using var one = await store.OwnerAsync(owner: "one");
+        await using var one = await store.AcquireWriterAsync(owner: "one");
         Assert.Equal(0, await Tries());
         // The same process reacquires the partition, as it does after being fenced or after a store outage.
-        await one.AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Cancellation);
+        await one.AcquireAsync(Store.PartitionOf(), new PartitionExtent(0, 10), Cancellation);
         Assert.Equal(0, await Tries());
         // Other processes take over without a release.
-        var two = await store.OwnerAsync(owner: "two");
+        var two = await store.AcquireWriterAsync(owner: "two");
         Assert.Equal(1, await Tries());
-        var three = await store.OwnerAsync(owner: "three");
+        var three = await store.AcquireWriterAsync(owner: "three");
         Assert.Equal(2, await Tries());
         // Progress resets the count.
         await three.WriteAsync(Batch(0, 1, Row(0)), Cancellation);
         Assert.Equal(0, await Tries());
         // A release by a former owner changes nothing. A release by the current owner resets the count.
         await two.ReleaseAsync(Cancellation);
-        var four = await store.OwnerAsync(owner: "four");
+        var four = await store.AcquireWriterAsync(owner: "four");
         Assert.Equal(1, await Tries());
         await four.ReleaseAsync(Cancellation);
         Assert.Equal(0, await Tries());
-        await store.OwnerAsync(owner: "five");
+        await store.AcquireWriterAsync(owner: "five");
         Assert.Equal(0, await Tries());
     }
 
@@ -328,12 +347,15 @@ public sealed class PartitionOwnershipTests
     public async Task The_next_owner_writes_to_the_promoted_revision()
     {
         await using var store = await Store.MigratedAsync();
-        var writer = await store.OwnerAsync();
+        var writer = await store.AcquireWriterAsync();
         await writer.WriteAsync(Batch(0, 1, Row(0)), Cancellation);
         await store.ExecuteAsync("CREATE SCHEMA rev_2");
         await new Migrations(store.Pool).ApplyAsync(Cancellation);
         await store.ExecuteAsync("UPDATE control.live SET revision = 'rev_2'");
-        Assert.Equal(0, (await writer.AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Cancellation)).NextOffset);
+        Assert.Equal(
+            0,
+            (await writer.AcquireAsync(Store.PartitionOf(), new PartitionExtent(0, 10), Cancellation)).NextOffset
+        );
         await writer.WriteAsync(Batch(0, 1, Row(0)), Cancellation);
         Assert.Equal((1, 1), (await store.CountAsync("rev_1.events"), await store.CountAsync("rev_2.events")));
     }

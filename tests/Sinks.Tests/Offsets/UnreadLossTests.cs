@@ -67,12 +67,12 @@ public sealed class UnreadLossTests
     )
     {
         await using var store = await Store.MigratedAsync();
-        await (await store.OwnerAsync()).WriteAsync(Batch(0, 2, Row(0), Row(1)), Cancellation);
+        await (await store.AcquireWriterAsync()).WriteAsync(Batch(0, 2, Row(0), Row(1)), Cancellation);
         await RecordAsync(store, new AcceptedRange(0, 0, acceptedUntil));
         if (!isAutomatic)
             await AcceptAsync(store, "new_log", partition: 0);
 
-        var recreated = Store.Log(topicId: "new-id") with { ReplacesTopicId = "topic-id", PartitionCount = 1 };
+        var recreated = Store.PartitionOf(topicId: "new-id") with { ReplacesTopicId = "topic-id", PartitionCount = 1 };
         await store.Writer("two", acceptNewLogs: isAutomatic).AcquireAsync(recreated, new(0, 0), Cancellation);
 
         Assert.Equal(incident, (await IncidentsAsync(store)).SingleOrDefault());
@@ -86,7 +86,7 @@ public sealed class UnreadLossTests
 
         foreach (var (topicId, replaced) in new[] { ("second-id", null), ("third-id", "second-id") })
         {
-            var source = Store.Log(topicId: topicId) with { ReplacesTopicId = replaced, PartitionCount = 1 };
+            var source = Store.PartitionOf(topicId: topicId) with { ReplacesTopicId = replaced, PartitionCount = 1 };
             await store.Writer(acceptNewLogs: true).AcquireAsync(source, new(0, 0), Cancellation);
         }
 
@@ -101,7 +101,7 @@ public sealed class UnreadLossTests
             await AcquireAsync(store, partition, of: 3, start: 0);
         await RecordAsync(store, new AcceptedRange(2, 0, 9));
 
-        var recreated = Store.Log(topicId: "new-id") with { ReplacesTopicId = "topic-id", PartitionCount = 1 };
+        var recreated = Store.PartitionOf(topicId: "new-id") with { ReplacesTopicId = "topic-id", PartitionCount = 1 };
         await store.Writer(acceptNewLogs: true).AcquireAsync(recreated, new(0, 0), Cancellation);
 
         Assert.Equal(["recreation topic-id 2 0 9"], await IncidentsAsync(store));
@@ -109,17 +109,23 @@ public sealed class UnreadLossTests
 
     static async Task<long> AcquireAsync(Store store, int partition, int of, long start)
     {
-        var source = Store.Log(partition) with { PartitionCount = of };
+        var source = Store.PartitionOf(partition) with { PartitionCount = of };
         return (await store.Writer().AcquireAsync(source, new PartitionExtent(start, 100), Cancellation)).NextOffset;
     }
 
     static Task RecordAsync(Store store, params AcceptedRange[] ranges) =>
-        PartitionBounds.RecordAcceptedAsync(store.Pool, Store.Log().Topic, Store.Log().TopicId, ranges, Cancellation);
+        PartitionBounds.RecordAcceptedAsync(
+            store.Pool,
+            Store.PartitionOf().Topic,
+            Store.PartitionOf().TopicId,
+            ranges,
+            Cancellation
+        );
 
     static Task AcceptAsync(Store store, string kind, int partition) =>
         store.ExecuteAsync(
             "INSERT INTO control.acceptances (consumer, topic, partition, kind) VALUES ('events-postgres', $1, $2, $3)",
-            Store.Log().Topic,
+            Store.PartitionOf().Topic,
             partition,
             kind
         );

@@ -14,9 +14,9 @@ public sealed class ClockSkewTests
     public async Task After_a_failover_the_probe_discards_pooled_connections_to_the_standby()
     {
         await using var primary = await OwnPostgres.StartAsync();
-        await using var standby = await primary.FollowAsync();
+        await using var standby = await primary.StartStandbyAsync();
         // The host name still points to the old primary, which is now a standby.
-        await using var relay = new Relay("127.0.0.1", standby.Port);
+        await using var relay = new TcpProxy("127.0.0.1", standby.Port);
         await using var services = new ServiceCollection().AddMetrics().BuildServiceProvider();
         await using var database = Pool($"postgres://postgres@127.0.0.1:{relay.Port}/postgres");
         var health = new ClockSkew(database, TimeProvider.System, services.GetRequiredService<IMeterFactory>());
@@ -26,7 +26,7 @@ public sealed class ClockSkewTests
             "PostgreSQL does not accept writes because it is a standby.",
             (await Assert.ThrowsAsync<InvalidOperationException>(() => health.ProbeAsync(Cancellation))).Message
         );
-        relay.LeadTo(primary.Port);
+        relay.RedirectTo(primary.Port);
         await health.ProbeAsync(Cancellation);
         await using var write = database.CreateCommand("CREATE TABLE written ()");
         await write.ExecuteNonQueryAsync(Cancellation);

@@ -74,9 +74,9 @@ public sealed class ConnectionUriTests
     public async Task The_SSL_mode_decides_how_strictly_the_server_certificate_is_verified()
     {
         await using var server = await OwnPostgres.StartAsync();
-        using var trusted = new TestAuthority();
-        using var untrusted = new TestAuthority();
-        var (certificate, key) = trusted.Sign("localhost");
+        using var trusted = new TestCertificateAuthority();
+        using var untrusted = new TestCertificateAuthority();
+        var (certificate, key) = trusted.IssueCertificate("localhost");
         await server.SetAsync(
             ("ssl_cert_file", await server.WriteFileAsync("server.pem", certificate)),
             ("ssl_key_file", await server.WriteFileAsync("server.key", key)),
@@ -106,7 +106,7 @@ public sealed class ConnectionUriTests
     public async Task A_URI_with_several_hosts_connects_to_the_primary()
     {
         await using var primary = await OwnPostgres.StartAsync();
-        await using var standby = await primary.FollowAsync();
+        await using var standby = await primary.StartStandbyAsync();
         var settings = Parse($"postgres://postgres@127.0.0.1:{standby.Port},127.0.0.1:{primary.Port}/postgres");
         foreach (var pooling in (bool[])[true, false])
         {

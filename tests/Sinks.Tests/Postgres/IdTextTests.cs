@@ -32,7 +32,7 @@ public sealed class IdTextTests
     [Fact]
     public async Task Normalization_matches_PostgreSQL_for_random_text()
     {
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         var texts = Enumerable.Range(0, Texts).Select(_ => TextOf(random)).ToArray();
         await using var store = await Store.EmptyAsync();
         await using var command = store.Pool.CreateCommand(
@@ -51,7 +51,8 @@ public sealed class IdTextTests
     /// U+11A7 is a separate vowel, but PostgreSQL 15 treats it as an empty trailing consonant and drops it.
     /// </summary>
     [Fact]
-    public void Normalization_keeps_a_vowel_after_a_Hangul_syllable() => Assert.Equal("\uAC1C\u11A7", IdText.Normal("\uAC1C\u11A7"));
+    public void Normalization_keeps_a_vowel_after_a_Hangul_syllable() =>
+        Assert.Equal("\uAC1C\u11A7", IdText.Normal("\uAC1C\u11A7"));
 
     static string TextOf(Random random)
     {

@@ -66,7 +66,9 @@ public sealed class PostgresFaultsTests
         var cancellationToken = TestContext.Current.CancellationToken;
         await using (await pool.OpenConnectionAsync(cancellationToken))
         {
-            var error = await Assert.ThrowsAnyAsync<Exception>(async () => await pool.OpenConnectionAsync(cancellationToken));
+            var error = await Assert.ThrowsAnyAsync<Exception>(async () =>
+                await pool.OpenConnectionAsync(cancellationToken)
+            );
             Assert.Contains("pool", error.Message, StringComparison.Ordinal);
             Assert.Equal(StoreFault.Transient, PostgresFaults.Classify(error));
         }

@@ -93,7 +93,7 @@ public sealed class ReplicationTests
     public async Task Every_table_has_a_replica_identity_including_weekly_tables_from_before_that_migration()
     {
         await using var store = await Store.MigratedAsync();
-        await store.RevisionBeforeAsync("rev_2", "0011");
+        await store.CreateRevisionBeforeAsync("rev_2", "0011");
         foreach (var schema in (string[])["rev_2", "rev_1"])
         {
             await store.ExecuteAsync(
@@ -118,7 +118,7 @@ public sealed class ReplicationTests
     /// </summary>
     static async Task WriteOfEveryKindAsync(Store store)
     {
-        var writer = await store.OwnerAsync();
+        var writer = await store.AcquireWriterAsync();
         for (var batch = 0; batch < 3; batch++)
         {
             await writer.WriteAsync(
@@ -150,7 +150,9 @@ public sealed class ReplicationTests
         );
         await store.ExecuteAsync("UPDATE control.acceptances SET used_at = now()");
         await new ErasureRequests(store.Pool).CreateAsync("default", "u0", null, null, Cancellation);
-        var request = Assert.Single(await new ErasureRequests(store.Pool).PendingAsync(ErasureRequests.Postgres, Cancellation));
+        var request = Assert.Single(
+            await new ErasureRequests(store.Pool).PendingAsync(ErasureRequests.Postgres, Cancellation)
+        );
         var deleted = await new PostgresErasure(store.Sessions, AllFeatures.Catalog).EraseAsync(request, Cancellation);
         Assert.Equal(12, deleted["events"]);
     }

@@ -28,7 +28,7 @@ public sealed class WorkPollerTests
         var limited = poller.WaitAsync("false", TimeSpan.FromMilliseconds(1), Cancellation);
         await poller.StartAsync(Cancellation);
         await ready.WaitAsync(Timeout, Cancellation);
-        await Until.TrueAsync("the poller pauses", Timeout, () => clock.Waiting == 2);
+        await Until.TrueAsync("the poller pauses", Timeout, () => clock.PendingTimers == 2);
         Assert.False(waiting.IsCompleted || limited.IsCompleted);
 
         await store.ExecuteAsync("INSERT INTO control.label_sources VALUES ('acme', 'studio')");

@@ -57,9 +57,9 @@ public sealed class HostProcess : IAsyncDisposable
     public bool HasExited => _run.HasExited;
 
     /// <summary>Whether the process is suspended by a signal, according to the kernel.</summary>
-    public bool IsStopped => File.ReadAllText($"/proc/{_run.Id}/stat").Split(") ")[^1][0] == 'T';
+    public bool IsSuspended => File.ReadAllText($"/proc/{_run.Id}/stat").Split(") ")[^1][0] == 'T';
 
-    public async Task ListeningAsync()
+    public async Task WaitUntilListeningAsync()
     {
         var line = await WaitForStartupLineAsync(Listening);
         Url = Address(line);
@@ -68,7 +68,7 @@ public sealed class HostProcess : IAsyncDisposable
     /// <summary>
     /// Returns the gRPC address of a processor with the role <c>engine</c>, which logs it after <see cref="Url"/>.
     /// </summary>
-    public async Task<Uri> GrpcAsync()
+    public async Task<Uri> WaitForGrpcAddressAsync()
     {
         await WaitForStartupLineAsync("Application started");
         lock (_sync)
@@ -89,20 +89,20 @@ public sealed class HostProcess : IAsyncDisposable
             $"{Name} prints \"{text}\"",
             () => Task.FromResult(Find(text)),
             found => found is not null || HasExited,
-            MovesAsync
+            ProgressAsync
         );
-        return await LoggedAsync(text, TimeSpan.Zero);
+        return await WaitForLogAsync(text, TimeSpan.Zero);
     }
 
     /// <summary>A progress marker for <see cref="Until"/> that changes with each line printed.</summary>
-    public Task<string> MovesAsync()
+    public Task<string> ProgressAsync()
     {
         lock (_sync)
             return Task.FromResult($"{Name}: {_lines.Count} lines");
     }
 
     /// <summary>Waits for the first line that contains the text. The line may have been printed already.</summary>
-    public async Task<string> LoggedAsync(string text, TimeSpan usualTime)
+    public async Task<string> WaitForLogAsync(string text, TimeSpan usualTime)
     {
         var line = await Until.TrueAsync(
             $"{Name} prints \"{text}\"",
@@ -113,7 +113,7 @@ public sealed class HostProcess : IAsyncDisposable
         if (line is not null)
             return line;
         // The last output can arrive after the exit is detected.
-        var code = await ExitAsync(Patience.OfWork.Still);
+        var code = await WaitForExitAsync(WaitLimits.Default.WithoutProgress);
         return Find(text)
             ?? throw new InvalidOperationException(
                 $"{Name} exited with code {code} without printing \"{text}\":\n{Tail(30)}"
@@ -129,7 +129,7 @@ public sealed class HostProcess : IAsyncDisposable
     public void Signal(int signal) => _run.Signal(signal);
 
     /// <summary>Waits for the exit code, which is 128 + n if signal n killed the process.</summary>
-    public async Task<int> ExitAsync(TimeSpan timeout)
+    public async Task<int> WaitForExitAsync(TimeSpan timeout)
     {
         try
         {
@@ -145,34 +145,34 @@ public sealed class HostProcess : IAsyncDisposable
     /// Waits for the exit code of a process that still has work to do. The wait lasts as long as the process prints or
     /// <paramref name="progress"/> changes.
     /// </summary>
-    public async Task<int> EndedAsync(Func<Task<string>>? progress = null)
+    public async Task<int> WaitForCompletionAsync(Func<Task<string>>? progress = null)
     {
         await Until.DoneAsync(
             $"{Name} exits",
             () => Task.FromResult(HasExited),
             exited => exited,
-            async () => await MovesAsync() + (progress is null ? "" : await progress())
+            async () => await ProgressAsync() + (progress is null ? "" : await progress())
         );
-        return await ExitAsync(Patience.OfWork.Still);
+        return await WaitForExitAsync(WaitLimits.Default.WithoutProgress);
     }
 
     public async Task<int> StopAsync(TimeSpan timeout)
     {
         Signal(SigTerm);
-        return await ExitAsync(timeout);
+        return await WaitForExitAsync(timeout);
     }
 
     public async Task KillAsync()
     {
         Signal(SigKill);
-        await ExitAsync(Patience.OfWork.Still);
+        await WaitForExitAsync(WaitLimits.Default.WithoutProgress);
     }
 
     /// <summary>Stops the run quickly, for tests that only need it to be gone. A child process is killed.</summary>
     public async Task AbortAsync()
     {
         _run.Abort();
-        await ExitAsync(Patience.OfWork.Still);
+        await WaitForExitAsync(WaitLimits.Default.WithoutProgress);
     }
 
     public string Output
@@ -196,7 +196,7 @@ public sealed class HostProcess : IAsyncDisposable
         await AbortAsync();
         _run.Dispose();
         if (!PrintsKeys)
-            Assert.Empty(LoggedSecrets.In(Output, _secrets));
+            Assert.Empty(LoggedSecrets.FindIn(Output, _secrets));
     }
 
     void Add(string? line)

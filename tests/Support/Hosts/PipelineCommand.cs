@@ -11,6 +11,6 @@ public static class PipelineCommand
         using StringWriter output = new(),
             error = new();
         using var run = new InProcessRun("Cli", variables.ToDictionary(), arguments, output, error);
-        return (await run.Exited.WaitAsync(Patience.OfWork.InAll), output.ToString(), error.ToString());
+        return (await run.Exited.WaitAsync(WaitLimits.Default.Total), output.ToString(), error.ToString());
     }
 }

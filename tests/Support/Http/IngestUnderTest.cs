@@ -40,7 +40,7 @@ sealed class IngestUnderTest : IAsyncDisposable
         foreach (var (key, value) in settings ?? [])
             all[key] = value;
         var process = new HostProcess("Ingest", all);
-        await process.ListeningAsync();
+        await process.WaitUntilListeningAsync();
         var host = new IngestUnderTest(process, topic, store);
         if (kafka is null)
         {
@@ -67,7 +67,7 @@ sealed class IngestUnderTest : IAsyncDisposable
         catch (HttpRequestException e) when (Process.HasExited)
         {
             throw new InvalidOperationException(
-                $"{Process.Name} exited with code {await Process.ExitAsync(TimeSpan.FromSeconds(10))}:\n{Process.Tail(30)}",
+                $"{Process.Name} exited with code {await Process.WaitForExitAsync(TimeSpan.FromSeconds(10))}:\n{Process.Tail(30)}",
                 e
             );
         }
@@ -82,14 +82,14 @@ sealed class IngestUnderTest : IAsyncDisposable
             ["Logging__LogLevel__Default"] = "Information",
         };
 
-    public Task<Answer> PostAsync(
+    public Task<TestResponse> PostAsync(
         string body,
         string type = "application/json",
         string? encoding = null,
         string query = ""
     ) => PostAsync(Encoding.UTF8.GetBytes(body), type, encoding, query);
 
-    public async Task<Answer> PostAsync(
+    public async Task<TestResponse> PostAsync(
         byte[] body,
         string? type = "application/json",
         string? encoding = null,
@@ -108,15 +108,16 @@ sealed class IngestUnderTest : IAsyncDisposable
         return await SendAsync(request);
     }
 
-    public Task<Answer> GetAsync(string path) => SendAsync(new HttpRequestMessage(HttpMethod.Get, path));
+    public Task<TestResponse> GetAsync(string path) => SendAsync(new HttpRequestMessage(HttpMethod.Get, path));
 
-    public async Task<Answer> SendAsync(HttpRequestMessage request)
+    public async Task<TestResponse> SendAsync(HttpRequestMessage request)
     {
         using var response = await Http.SendAsync(request);
-        return await Answer.OfAsync(response);
+        return await TestResponse.ReadAsync(response);
     }
 
-    public async Task<Exposition> MetricsAsync() => Exposition.Read(await Http.GetStringAsync("/metrics"));
+    public async Task<PrometheusMetrics> MetricsAsync() =>
+        PrometheusMetrics.Read(await Http.GetStringAsync("/metrics"));
 
     /// <summary>Reads all records of the topic, up to its current end offsets.</summary>
     public Task<List<Message<byte[], byte[]>>> RecordsAsync() => TopicRecords.ReadAsync(_topic!);
@@ -133,7 +134,7 @@ sealed class IngestUnderTest : IAsyncDisposable
 }
 
 /// <summary>An HTTP response with its body, which can be parsed as JSON.</summary>
-sealed record Answer(
+sealed record TestResponse(
     int Status,
     string? Type,
     string Text,
@@ -141,7 +142,7 @@ sealed record Answer(
     HttpContentHeaders ContentHeaders
 )
 {
-    public static async Task<Answer> OfAsync(HttpResponseMessage response) =>
+    public static async Task<TestResponse> ReadAsync(HttpResponseMessage response) =>
         new(
             (int)response.StatusCode,
             response.Content.Headers.ContentType?.MediaType,
@@ -167,7 +168,7 @@ sealed record Answer(
         ];
 
     /// <summary>Asserts that the response is a complete problem details document with this status and code.</summary>
-    public void IsProblem(int status, string code)
+    public void AssertProblem(int status, string code)
     {
         Assert.Equal((status, code, "application/problem+json", Text), (Status, Code, Type, Text));
         Assert.Equal(status, Json.GetProperty("status").GetInt32());

@@ -22,7 +22,7 @@ public sealed class SharedHost : IAsyncLifetime
             "the schema exists",
             host.Database!.HasSchemaAsync,
             exists => exists,
-            host.Process.MovesAsync
+            host.Process.ProgressAsync
         );
         return host;
     }

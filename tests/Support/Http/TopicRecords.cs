@@ -7,7 +7,7 @@ static class TopicRecords
     /// <summary>Reads all records of the topic, up to its current end offsets.</summary>
     public static async Task<List<Message<byte[], byte[]>>> ReadAsync(TestTopic topic)
     {
-        var ends = (await topic.EndsAsync()).Where(e => e.Value > 0).ToDictionary();
+        var ends = (await topic.EndOffsetsAsync()).Where(e => e.Value > 0).ToDictionary();
         using var consumer = new ConsumerBuilder<byte[], byte[]>(
             new ConsumerConfig
             {

@@ -8,7 +8,7 @@ namespace Pipeline.Support.Oracle;
 /// Serializes the same JSON value differently, as another client library would: with a different key order, white
 /// space, escapes and number formats.
 /// </summary>
-public static class Respelling
+public static class EquivalentJson
 {
     public static byte[] Of(byte[] json, Random random)
     {

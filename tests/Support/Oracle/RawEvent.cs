@@ -68,13 +68,13 @@ public static class RealEvents
     /// <summary>
     /// All 94,979 events, or an excerpt of 2,000 if the full trace is missing or the broker is too small for it.
     /// </summary>
-    public static IReadOnlyList<RawEvent> Whole => Events.Value;
+    public static IReadOnlyList<RawEvent> All => Events.Value;
 
     /// <summary>Returns about this many events, spread evenly over the trace.</summary>
     public static IReadOnlyList<RawEvent> Sample(int count)
     {
-        var step = Math.Max(1, Whole.Count / count);
-        return [.. Whole.Where((_, i) => i % step == 0).Take(count)];
+        var step = Math.Max(1, All.Count / count);
+        return [.. All.Where((_, i) => i % step == 0).Take(count)];
     }
 
     static List<RawEvent> ReadAll()
@@ -88,7 +88,7 @@ public static class RealEvents
     }
 
     static Stream Open() =>
-        Repository.WholeTrace is { } path && !TestServers.IsEmbedded
+        Repository.FullTrace is { } path && !TestServers.IsEmbedded
             ? new GZipStream(File.OpenRead(path), CompressionMode.Decompress)
             : File.OpenRead(Repository.Fixture("activity-2000.ndjson"));
 }

@@ -10,14 +10,14 @@ namespace Pipeline.Support;
 /// <summary>
 /// HTTP clients that send events as fast as Ingest accepts them, and resend those that must be retried.
 /// </summary>
-public sealed class ManySenders(IReadOnlyList<RawEvent> events, Random random)
+public sealed class ConcurrentSenders(IReadOnlyList<RawEvent> events, Random random)
 {
     const int Clients = 16,
         BatchEvents = 200,
         NoiseBytes = 750;
 
     /// <summary>The number of rejections by reason (for an event) or by error code (for a whole batch).</summary>
-    public ConcurrentDictionary<string, int> Refusals { get; } = new();
+    public ConcurrentDictionary<string, int> Rejections { get; } = new();
 
     /// <summary>Generates incompressible events of about one kilobyte each.</summary>
     /// <param name="users">The number of distinct users.</param>
@@ -78,7 +78,7 @@ public sealed class ManySenders(IReadOnlyList<RawEvent> events, Random random)
             using var json = JsonDocument.Parse(await response.Content.ReadAsStringAsync());
             if (response.StatusCode == HttpStatusCode.ServiceUnavailable)
             {
-                Refusals.AddOrUpdate(json.RootElement.GetProperty("code").GetString()!, 1, (_, n) => n + 1);
+                Rejections.AddOrUpdate(json.RootElement.GetProperty("code").GetString()!, 1, (_, n) => n + 1);
                 Assert.True(
                     int.Parse(response.Headers.GetValues("Retry-After").Single(), CultureInfo.InvariantCulture) >= 1
                 );
@@ -90,7 +90,7 @@ public sealed class ManySenders(IReadOnlyList<RawEvent> events, Random random)
             foreach (var result in toRetry)
             {
                 Assert.Equal("retry", result.GetProperty("verdict").GetString());
-                Refusals.AddOrUpdate(result.GetProperty("reason").GetString()!, 1, (_, n) => n + 1);
+                Rejections.AddOrUpdate(result.GetProperty("reason").GetString()!, 1, (_, n) => n + 1);
             }
             if (toRetry.Count > 0)
                 await PauseAsync();

@@ -18,7 +18,7 @@ public static class Load
         for (var i = 0; i < bodies.Length; i++)
             bodies[i] =
                 i >= events.Count && random.Next(3) == 0
-                    ? Respelling.Of(events[i % events.Count].Bytes, random)
+                    ? EquivalentJson.Of(events[i % events.Count].Bytes, random)
                     : events[i % events.Count].Bytes;
         random.Shuffle(bodies);
         return bodies;
@@ -37,7 +37,7 @@ public static class Load
             var isReformatted = i >= events.Count && random.Next(3) == 0;
             records[i] = new TopicRecord(
                 e.Key,
-                isReformatted ? Respelling.Of(e.Bytes, random) : e.Bytes,
+                isReformatted ? EquivalentJson.Of(e.Bytes, random) : e.Bytes,
                 random.Next(4) == 0 ? random.Next(partitions) : null
             );
         }

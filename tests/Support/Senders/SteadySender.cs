@@ -48,7 +48,7 @@ public sealed class SteadySender : IAsyncDisposable
 
     /// <summary>Stops after the batch that is in flight.</summary>
     /// <returns>The number of accepted events.</returns>
-    public async Task<int> EndAsync()
+    public async Task<int> StopAsync()
     {
         await _stopping.CancelAsync();
         return await _sending;

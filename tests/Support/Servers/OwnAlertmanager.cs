@@ -62,7 +62,7 @@ public sealed class OwnAlertmanager(OwnProcess process) : IAsyncDisposable
         return alertmanager;
     }
 
-    public Task StopAsync() => process.EndAsync(OwnProcess.SigTerm);
+    public Task StopAsync() => process.StopAsync(OwnProcess.SigTerm);
 
     public Task ResumeAsync()
     {
@@ -75,7 +75,7 @@ public sealed class OwnAlertmanager(OwnProcess process) : IAsyncDisposable
             "--web.route-prefix=/prefix",
             "--cluster.listen-address="
         );
-        return process.AnswersAsync("Alertmanager", IsReadyAsync);
+        return process.WaitUntilReadyAsync("Alertmanager", IsReadyAsync);
     }
 
     /// <summary>Waits until the alerts that are firing meet the condition.</summary>
@@ -83,7 +83,12 @@ public sealed class OwnAlertmanager(OwnProcess process) : IAsyncDisposable
         Until.TrueAsync(what, UsualTime, () => GetAsync<ReceivedAlert>("api/v2/alerts"), condition);
 
     public Task<List<AlertGroup>> GroupsAsync(int count) =>
-        Until.TrueAsync("grouped", UsualTime, () => GetAsync<AlertGroup>("api/v2/alerts/groups"), g => g.Count == count);
+        Until.TrueAsync(
+            "grouped",
+            UsualTime,
+            () => GetAsync<AlertGroup>("api/v2/alerts/groups"),
+            g => g.Count == count
+        );
 
     public ValueTask DisposeAsync()
     {

@@ -13,8 +13,7 @@ public sealed class OwnInflux : IAsyncDisposable
         Org = "pipeline",
         Secret = "secret-of-influxdb";
 
-    static readonly string Program = Environment.GetEnvironmentVariable("PIPELINE_TEST_INFLUXD")
-        ?? OwnInfluxOne.Program;
+    static readonly string Program = Environment.GetEnvironmentVariable("PIPELINE_TEST_INFLUXD") ?? OwnInfluxV1.Program;
     static readonly Lazy<Task<bool>> ProgramIsV1 = new(async () =>
         Regex.Match(await OwnProcess.RunAsync(Program, "version"), @"(\d+)\.\d+").Groups[1].Value == "1"
     );
@@ -44,12 +43,12 @@ public sealed class OwnInflux : IAsyncDisposable
         var isV1 = await ProgramIsV1.Value;
         var server = OwnProcess.AsCurrentUser();
         var arguments = isV1
-            ? await OwnInfluxOne.ConfigureAsync(server, [], ["auth-enabled = true"])
+            ? await OwnInfluxV1.ConfigureAsync(server, [], ["auth-enabled = true"])
             : V2Arguments(server);
         var influx = new OwnInflux(server, [Program, .. arguments], isV1);
         try
         {
-            await influx.StartAgainAsync();
+            await influx.EnsureRunningAsync();
             await influx.CreateAdminAsync();
             return influx;
         }
@@ -63,10 +62,10 @@ public sealed class OwnInflux : IAsyncDisposable
     public Task<InfluxStore> NewStoreAsync() =>
         InfluxStore.CreateAsync($"b{Guid.NewGuid():N}", Url, _isV1 ? $"{User}:{Secret}" : Secret, Org, _isV1);
 
-    public Task KillAsync() => _server.EndAsync(OwnProcess.SigKill);
+    public Task KillAsync() => _server.StopAsync(OwnProcess.SigKill);
 
     /// <summary>Starts the server with its data, unless it is running.</summary>
-    public Task StartAgainAsync() =>
+    public Task EnsureRunningAsync() =>
         _server.EnsureRunningAsync("InfluxDB", _command, () => RespondsAsync(_http, _isV1 ? "ping" : "health"));
 
     public ValueTask DisposeAsync()

@@ -4,19 +4,19 @@ using System.Text;
 namespace Pipeline.Support;
 
 /// <summary>An InfluxDB 1.x server that a test owns, with custom limits. It requires Debian's package.</summary>
-public sealed class OwnInfluxOne : IAsyncDisposable
+public sealed class OwnInfluxV1 : IAsyncDisposable
 {
     internal const string Program = "/usr/bin/influxd";
 
     readonly OwnProcess _server;
     readonly HttpClient _http;
 
-    OwnInfluxOne(OwnProcess server, HttpClient http) => (_server, _http) = (server, http);
+    OwnInfluxV1(OwnProcess server, HttpClient http) => (_server, _http) = (server, http);
 
     public Uri Url => _http.BaseAddress!;
 
     /// <param name="data">Settings for the section <c>[data]</c>.</param>
-    public static async Task<OwnInfluxOne> StartAsync(params string[] data)
+    public static async Task<OwnInfluxV1> StartAsync(params string[] data)
     {
         var server = await NewAsync();
         return await StartAsync(server, new HttpClient(), "http", data, []);
@@ -24,10 +24,10 @@ public sealed class OwnInfluxOne : IAsyncDisposable
 
     /// <summary>Starts a server that accepts only HTTPS, and only this user.</summary>
     /// <param name="user">In the form <c>name:password</c>.</param>
-    public static async Task<OwnInfluxOne> StartEncryptedAsync(TestAuthority authority, string user)
+    public static async Task<OwnInfluxV1> StartEncryptedAsync(TestCertificateAuthority authority, string user)
     {
         var server = await NewAsync();
-        var (certificate, key) = authority.Sign();
+        var (certificate, key) = authority.IssueCertificate();
         var influx = await StartAsync(
             server,
             authority.NewClient(),
@@ -56,7 +56,7 @@ public sealed class OwnInfluxOne : IAsyncDisposable
         return OwnProcess.NewAsync();
     }
 
-    static async Task<OwnInfluxOne> StartAsync(
+    static async Task<OwnInfluxV1> StartAsync(
         OwnProcess server,
         HttpClient http,
         string scheme,
@@ -69,7 +69,7 @@ public sealed class OwnInfluxOne : IAsyncDisposable
         await server.EnsureRunningAsync("InfluxDB 1", [Program, .. arguments], () =>
             OwnInflux.RespondsAsync(http, "ping")
         );
-        return new OwnInfluxOne(server, http);
+        return new OwnInfluxV1(server, http);
     }
 
     /// <summary>Writes the configuration file, and returns the arguments for influxd.</summary>

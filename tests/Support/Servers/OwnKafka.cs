@@ -59,12 +59,12 @@ public sealed class OwnKafka : IAsyncDisposable
 
     /// <summary>Starts one broker that applies retention twice a second instead of every five minutes.</summary>
     /// <param name="authority">Signs the certificate for <see cref="EncryptedServers"/>.</param>
-    public static async Task<OwnKafka> StartAsync(TestAuthority? authority = null)
+    public static async Task<OwnKafka> StartAsync(TestCertificateAuthority? authority = null)
     {
         var kafka = new OwnKafka(brokers: 1);
         if (authority is null)
             return await kafka.LaunchAsync(FastRetention);
-        var (certificate, key) = authority.Sign();
+        var (certificate, key) = authority.IssueCertificate();
         var keystore = await kafka._brokers[0].Process.WriteAsync("server.pem", $"{key}\n{certificate}");
         return await kafka.LaunchAsync(
             $"""
@@ -119,13 +119,13 @@ public sealed class OwnKafka : IAsyncDisposable
     /// <summary>Counts the brokers that the cluster considers alive.</summary>
     public int CountBrokers() => _admin.Value.GetMetadata(MetadataTimeout).Brokers.Count;
 
-    public Task KillAsync(int broker) => _brokers[broker - 1].Process.EndAsync(OwnProcess.SigKill);
+    public Task KillAsync(int broker) => _brokers[broker - 1].Process.StopAsync(OwnProcess.SigKill);
 
     /// <summary>A controlled shutdown, in which the broker first hands over its partitions.</summary>
-    public Task StopAsync(int broker) => _brokers[broker - 1].Process.EndAsync(OwnProcess.SigTerm);
+    public Task StopAsync(int broker) => _brokers[broker - 1].Process.StopAsync(OwnProcess.SigTerm);
 
     /// <summary>Starts a broker with its data, unless it is running.</summary>
-    public Task StartAgainAsync(int broker) => _brokers[broker - 1].EnsureRunningAsync();
+    public Task EnsureRunningAsync(int broker) => _brokers[broker - 1].EnsureRunningAsync();
 
     /// <summary>Copies the data of a stopped broker, as a snapshot of its disk would.</summary>
     public Task CopyDataAsync(int broker) =>

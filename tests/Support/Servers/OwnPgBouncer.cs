@@ -36,7 +36,7 @@ public sealed class OwnPgBouncer : IAsyncDisposable
                 """
             )
         );
-        await pooler.AnswersAsync("PgBouncer", pooler.IsListeningAsync);
+        await pooler.WaitUntilReadyAsync("PgBouncer", pooler.IsListeningAsync);
         return new OwnPgBouncer(pooler);
     }
 

@@ -58,7 +58,7 @@ public sealed class OwnPostgres : IAsyncDisposable
             "--locale=C",
             "--no-sync"
         );
-        await postgres.StartAgainAsync();
+        await postgres.EnsureRunningAsync();
         return postgres;
     }
 
@@ -66,18 +66,18 @@ public sealed class OwnPostgres : IAsyncDisposable
     /// Starts a standby of this server. It stops the server and copies its files, because a PostgreSQL bundle may not
     /// include pg_basebackup.
     /// </summary>
-    public async Task<OwnPostgres> FollowAsync()
+    public async Task<OwnPostgres> StartStandbyAsync()
     {
         var standby = new OwnPostgres(
             await OwnProcess.NewAsync(OwnProcess.SigQuit),
             Bin,
             [.. _settings, $"primary_conninfo=host=127.0.0.1 port={Port} user=postgres"]
         );
-        await _server.EndAsync(OwnProcess.SigInt);
+        await _server.StopAsync(OwnProcess.SigInt);
         await OwnProcess.RunAsUserAsync("cp", "-a", Cluster, standby.Cluster);
         await OwnProcess.RunAsUserAsync("touch", Path.Combine(standby.Cluster, "standby.signal"));
-        await StartAgainAsync();
-        await standby.StartAgainAsync();
+        await EnsureRunningAsync();
+        await standby.EnsureRunningAsync();
         return standby;
     }
 
@@ -116,14 +116,14 @@ public sealed class OwnPostgres : IAsyncDisposable
     }
 
     /// <summary>SIGINT is a fast shutdown, SIGQUIT an immediate one, and SIGKILL a crash of the postmaster.</summary>
-    public Task StopAsync(int signal = OwnProcess.SigQuit) => _server.EndAsync(signal);
+    public Task StopAsync(int signal = OwnProcess.SigQuit) => _server.StopAsync(signal);
 
     public ValueTask DisposeAsync() => _server.DisposeAsync();
 
     string Cluster => Path.Combine(_server.Folder, "cluster");
 
     /// <summary>Starts the server with its data, unless it is running.</summary>
-    public async Task StartAgainAsync()
+    public async Task EnsureRunningAsync()
     {
         string[] command =
         [

@@ -46,7 +46,7 @@ public sealed class OwnProcess : IAsyncDisposable
 
     public string Address => $"127.0.0.1:{Port}";
 
-    public bool HasEnded => _process is null or { HasExited: true };
+    public bool HasExited => _process is null or { HasExited: true };
 
     string Log => Folder + ".log";
 
@@ -95,14 +95,14 @@ public sealed class OwnProcess : IAsyncDisposable
         if (_process is null)
         {
             Start(command);
-            await AnswersAsync(name, isReady);
+            await WaitUntilReadyAsync(name, isReady);
             return;
         }
         // A restart can fail at first. For example, the backends of a killed PostgreSQL still hold its shared memory.
         var started = Stopwatch.GetTimestamp();
         while (true)
         {
-            if (HasEnded)
+            if (HasExited)
                 Start(command);
             if (await BecomesReadyAsync(name, isReady))
                 return;
@@ -125,7 +125,7 @@ public sealed class OwnProcess : IAsyncDisposable
     }
 
     /// <summary>Waits until the server is ready, and disposes it if that fails.</summary>
-    public async Task AnswersAsync(string name, Func<Task<bool>> isReady)
+    public async Task WaitUntilReadyAsync(string name, Func<Task<bool>> isReady)
     {
         try
         {
@@ -162,14 +162,14 @@ public sealed class OwnProcess : IAsyncDisposable
 
     public void Signal(int signal)
     {
-        if (!HasEnded)
+        if (!HasExited)
             Signal(_process!.Id, signal);
     }
 
     public static void Signal(int processId, int signal) => _ = Kill(processId, signal);
 
     /// <summary>Sends the signal and waits for the exit. Like a service manager, it kills a server that hangs.</summary>
-    public async Task EndAsync(int signal)
+    public async Task StopAsync(int signal)
     {
         if (_process is not { HasExited: false } process)
             return;
@@ -181,14 +181,14 @@ public sealed class OwnProcess : IAsyncDisposable
         }
         catch (TimeoutException) when (signal != SigKill)
         {
-            Seeds.Say($"The server at {Address} didn't exit after signal {signal}, so it is killed.");
-            await EndAsync(SigKill);
+            CurrentTest.Log($"The server at {Address} didn't exit after signal {signal}, so it is killed.");
+            await StopAsync(SigKill);
         }
     }
 
     public async ValueTask DisposeAsync()
     {
-        await EndAsync(_stopSignal);
+        await StopAsync(_stopSignal);
         await Until.TrueAsync($"{Folder} is deleted", StopTimeout, () =>
         {
             try
@@ -209,12 +209,12 @@ public sealed class OwnProcess : IAsyncDisposable
     {
         await Until.DoneAsync(
             $"{name} is ready at {Address}",
-            async () => HasEnded || await isReady(),
+            async () => HasExited || await isReady(),
             done => done,
             // Kafka and RabbitMQ use several seconds of CPU time without logging anything.
-            () => Task.FromResult($"{Until.Grown(Log)}, {CpuSeconds()} s of CPU time")
+            () => Task.FromResult($"{Until.LogSize(Log)}, {CpuSeconds()} s of CPU time")
         );
-        return !HasEnded;
+        return !HasExited;
     }
 
     int CpuSeconds()

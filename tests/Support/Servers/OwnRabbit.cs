@@ -45,7 +45,7 @@ public sealed class OwnRabbit : IAsyncDisposable
     /// <param name="authority">Signs the certificate for <see cref="EncryptedUri"/>.</param>
     public static async Task<OwnRabbit> StartAsync(
         bool withManagement = false,
-        TestAuthority? authority = null,
+        TestCertificateAuthority? authority = null,
         string settings = ""
     )
     {
@@ -54,7 +54,7 @@ public sealed class OwnRabbit : IAsyncDisposable
         try
         {
             await rabbit.ConfigureAsync(withManagement, authority, settings);
-            await rabbit.StartAgainAsync();
+            await rabbit.EnsureRunningAsync();
             return rabbit;
         }
         catch
@@ -65,7 +65,7 @@ public sealed class OwnRabbit : IAsyncDisposable
     }
 
     /// <summary>Starts the node with its data, unless it is running, and waits until a client can connect.</summary>
-    public async Task StartAgainAsync()
+    public async Task EnsureRunningAsync()
     {
         // If epmd isn't listening yet, Erlang starts one that outlives the test.
         await _epmd.EnsureRunningAsync(
@@ -96,7 +96,7 @@ public sealed class OwnRabbit : IAsyncDisposable
 
     public Task KillAsync() => StopAsync(OwnProcess.SigKill);
 
-    public Task StopAsync(int signal = OwnProcess.SigTerm) => _server.EndAsync(signal);
+    public Task StopAsync(int signal = OwnProcess.SigTerm) => _server.StopAsync(signal);
 
     /// <summary>SIGSTOP and SIGCONT.</summary>
     public void Signal(int signal) => _server.Signal(signal);
@@ -107,7 +107,7 @@ public sealed class OwnRabbit : IAsyncDisposable
         await _epmd.DisposeAsync();
     }
 
-    async Task ConfigureAsync(bool withManagement, TestAuthority? authority, string extraSettings)
+    async Task ConfigureAsync(bool withManagement, TestCertificateAuthority? authority, string extraSettings)
     {
         var settings = await File.ReadAllTextAsync($"{SharedSettings}/rabbitmq.conf");
         settings += $"\ndefault_user = pipeline\ndefault_pass = {Password}\n{extraSettings}\n";
@@ -115,7 +115,7 @@ public sealed class OwnRabbit : IAsyncDisposable
             settings += $"management.tcp.ip = 127.0.0.1\nmanagement.tcp.port = {_management}\n";
         if (authority is not null)
         {
-            var (certificate, key) = authority.Sign();
+            var (certificate, key) = authority.IssueCertificate();
             settings += $"""
                 listeners.ssl.1 = 127.0.0.1:{_encrypted}
                 ssl_options.certfile = {await _server.WriteAsync("server.pem", certificate)}

@@ -7,7 +7,7 @@ namespace Pipeline.Support;
 /// A TCP proxy between a host and a server. While it is paused, it accepts connections but forwards nothing, which
 /// simulates a server that hangs.
 /// </summary>
-public sealed class Relay : IAsyncDisposable
+public sealed class TcpProxy : IAsyncDisposable
 {
     readonly TcpListener _listener = new(IPAddress.Loopback, 0);
     readonly CancellationTokenSource _stopping = new();
@@ -17,7 +17,7 @@ public sealed class Relay : IAsyncDisposable
     volatile TaskCompletionSource _open = new(TaskCreationOptions.RunContinuationsAsynchronously),
         _responsesOpen = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    public Relay(string host, int port)
+    public TcpProxy(string host, int port)
     {
         (_host, _port) = (host, port);
         _open.SetResult();
@@ -29,33 +29,33 @@ public sealed class Relay : IAsyncDisposable
     public int Port => ((IPEndPoint)_listener.LocalEndpoint).Port;
 
     /// <summary>Starts a proxy in front of the server, and returns it with its URI.</summary>
-    public static (Relay Relay, string Uri) Before(string uri)
+    public static (TcpProxy Relay, string Uri) InFrontOf(string uri)
     {
         var given = new Uri(uri);
-        var relay = new Relay(given.Host, given.Port > 0 ? given.Port : 5432);
+        var relay = new TcpProxy(given.Host, given.Port > 0 ? given.Port : 5432);
         return (relay, $"{given.Scheme}://{given.UserInfo}@127.0.0.1:{relay.Port}{given.PathAndQuery}");
     }
 
     /// <summary>Inspects the bytes that the client sends, and can change them.</summary>
-    public Action<Memory<byte>>? Requests { get; init; }
+    public Action<Memory<byte>>? OnRequest { get; init; }
 
     /// <summary>Inspects the bytes that the server sends, and can change them.</summary>
-    public Action<Memory<byte>>? Answers { get; init; }
+    public Action<Memory<byte>>? OnResponse { get; init; }
 
     /// <summary>Sends new connections to another port, as after a failover. Open connections are unaffected.</summary>
-    public void LeadTo(int port) => _port = port;
+    public void RedirectTo(int port) => _port = port;
 
     /// <summary>Resumes forwarding, starting with the data that was held back.</summary>
-    public void Release()
+    public void Resume()
     {
         _open.TrySetResult();
         _responsesOpen.TrySetResult();
     }
 
-    public void Hold() => _open = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+    public void Pause() => _open = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Holds back responses. Requests still reach the server.</summary>
-    public void HoldAnswers() =>
+    public void PauseResponses() =>
         _responsesOpen = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
 
     async Task AcceptAsync()
@@ -73,7 +73,10 @@ public sealed class Relay : IAsyncDisposable
             await _open.Task.WaitAsync(_stopping.Token);
             await to.ConnectAsync(_host, _port, _stopping.Token);
             var (client, server) = (from.GetStream(), to.GetStream());
-            await Task.WhenAny(CopyAsync(client, server, Requests), CopyAsync(server, client, Answers, isResponse: true));
+            await Task.WhenAny(
+                CopyAsync(client, server, OnRequest),
+                CopyAsync(server, client, OnResponse, isResponse: true)
+            );
         }
         catch (Exception e) when (e is IOException or SocketException or OperationCanceledException)
         {

@@ -48,7 +48,7 @@ public static class TestServers
     /// <summary>The reason is the same for all tests, so the summary has one line for them.</summary>
     public static void SkipForEmbeddedBroker(string feature)
     {
-        Seeds.Say($"The embedded broker doesn't support: {feature}.");
+        CurrentTest.Log($"The embedded broker doesn't support: {feature}.");
         Assert.Skip("These tests need Apache Kafka. Install Java 17 or Docker, or set KAFKA_HOME or PIPELINE_KAFKA.");
     }
 

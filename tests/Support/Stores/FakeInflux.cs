@@ -10,16 +10,16 @@ namespace Pipeline.Support;
 /// Imitates InfluxDB releases that can't be started here, based on their documentation and source code. Other requests
 /// get 404, as they would from the real server.
 /// </summary>
-public sealed class DescribedInflux : IAsyncDisposable
+public sealed class FakeInflux : IAsyncDisposable
 {
     readonly WebApplication _server;
 
-    DescribedInflux(WebApplication server) => _server = server;
+    FakeInflux(WebApplication server) => _server = server;
 
     public Uri Url => new(_server.Urls.Single() + "/");
 
     /// <summary>The method, path and query of each request, in order.</summary>
-    public ConcurrentQueue<string> Asked { get; } = [];
+    public ConcurrentQueue<string> Requests { get; } = [];
 
     /// <summary>The response of the write API. The default reports success.</summary>
     public (int Status, string Body) Write { get; set; } = (204, "");
@@ -34,16 +34,16 @@ public sealed class DescribedInflux : IAsyncDisposable
     public RequestDelegate? Respond { get; set; }
 
     /// <param name="version">As in the response header of <c>/ping</c>: 3.4.1, v2.7.12 or 1.12.2.</param>
-    public static async Task<DescribedInflux> StartAsync(string version)
+    public static async Task<FakeInflux> StartAsync(string version)
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         builder.Logging.ClearProviders();
-        var influx = new DescribedInflux(builder.Build());
+        var influx = new FakeInflux(builder.Build());
         influx._server.Run(async context =>
         {
             var request = context.Request;
-            influx.Asked.Enqueue($"{request.Method} {request.Path}{request.QueryString}");
+            influx.Requests.Enqueue($"{request.Method} {request.Path}{request.QueryString}");
             if (influx.Respond is { } respond)
             {
                 await respond(context);

@@ -82,11 +82,11 @@ public sealed class InfluxStore : IAsyncDisposable
     }
 
     /// <summary>Returns a tenant's bucket. The product creates it, and it is deleted together with this one.</summary>
-    public InfluxStore Of(string tenant) =>
+    public InfluxStore ForTenant(string tenant) =>
         new(new InfluxOptions { Bucket = Bucket }.GetBucket(tenant), Url, Token, _org, IsV1) { _mayBeMissing = true };
 
     /// <summary>Creates a v2 token that can only read and write this bucket.</summary>
-    public async Task<string> TokenOfAsync()
+    public async Task<string> CreateBucketTokenAsync()
     {
         using var found = JsonDocument.Parse(await ReadBodyAsync(await _http.GetAsync($"/api/v2/buckets/{_bucketId}")));
         var org = found.RootElement.GetProperty("orgID").GetString();

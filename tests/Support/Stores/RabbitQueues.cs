@@ -49,7 +49,7 @@ public sealed class RabbitQueues : IAsyncDisposable
         };
 
     /// <summary>Runs the action on a new channel, because the server may close it.</summary>
-    public async Task DoAsync(Func<IChannel, Task> action)
+    public async Task WithChannelAsync(Func<IChannel, Task> action)
     {
         if (_connection is not { IsOpen: true })
             _connection = await new ConnectionFactory
@@ -64,7 +64,7 @@ public sealed class RabbitQueues : IAsyncDisposable
     public async Task<long> CountAsync(string queue)
     {
         var count = 0L;
-        await DoAsync(async c => count = (await c.QueueDeclarePassiveAsync(queue)).MessageCount);
+        await WithChannelAsync(async c => count = (await c.QueueDeclarePassiveAsync(queue)).MessageCount);
         return count;
     }
 
@@ -73,7 +73,7 @@ public sealed class RabbitQueues : IAsyncDisposable
     /// delay.
     /// </summary>
     /// <param name="onPoll">Called on each poll, for example to restart a process that has exited.</param>
-    public async Task EmptyAsync(Action? onPoll = null)
+    public async Task WaitUntilEmptyAsync(Action? onPoll = null)
     {
         string[] queues =
         [
@@ -101,10 +101,10 @@ public sealed class RabbitQueues : IAsyncDisposable
     }
 
     /// <summary>Binds a queue that receives every dead letter from now on, as an external system would.</summary>
-    public async Task<string> WatchAsync()
+    public async Task<string> SubscribeToDeadLettersAsync()
     {
         var name = _prefix + "watch";
-        await DoAsync(async c =>
+        await WithChannelAsync(async c =>
         {
             await c.ExchangeDeclareAsync(DeadLetters, ExchangeType.Topic, durable: true);
             await c.QueueDeclareAsync(name, durable: true, exclusive: false, autoDelete: false);
@@ -118,7 +118,7 @@ public sealed class RabbitQueues : IAsyncDisposable
     public async Task<List<string>> TakeAllAsync(string queue)
     {
         var ids = new List<string>();
-        await DoAsync(async c =>
+        await WithChannelAsync(async c =>
         {
             while (await c.BasicGetAsync(queue, autoAck: true) is { } message)
                 ids.Add(message.BasicProperties.MessageId ?? "");
@@ -128,7 +128,7 @@ public sealed class RabbitQueues : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await DoAsync(async c =>
+        await WithChannelAsync(async c =>
         {
             string[] queues =
             [

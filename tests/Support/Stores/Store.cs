@@ -60,7 +60,7 @@ public sealed class Store : IAsyncDisposable
     /// <summary>
     /// Creates a revision as an older version would have, with only the migrations before <paramref name="file"/>.
     /// </summary>
-    public async Task RevisionBeforeAsync(string revision, string file)
+    public async Task CreateRevisionBeforeAsync(string revision, string file)
     {
         const string folder = "Pipeline.Sinks.Postgres.Schema.Revision.";
         await ExecuteAsync($"CREATE SCHEMA {revision}");
@@ -84,7 +84,7 @@ public sealed class Store : IAsyncDisposable
         }
     }
 
-    internal static ConsumerPartition Log(int partition = 0, string topicId = "topic-id") =>
+    internal static ConsumerPartition PartitionOf(int partition = 0, string topicId = "topic-id") =>
         new("events-postgres", "efficiency.events", topicId, partition);
 
     internal EventWriter Writer(string owner = "one", Action<WriteFailpoint>? armed = null, bool acceptNewLogs = false)
@@ -100,7 +100,7 @@ public sealed class Store : IAsyncDisposable
         return writer;
     }
 
-    internal async Task<EventWriter> OwnerAsync(
+    internal async Task<EventWriter> AcquireWriterAsync(
         int partition = 0,
         string owner = "one",
         long start = 0,
@@ -110,7 +110,7 @@ public sealed class Store : IAsyncDisposable
     {
         var writer = Writer(owner, armed);
         await writer.AcquireAsync(
-            Log(partition),
+            PartitionOf(partition),
             new PartitionExtent(start, end),
             TestContext.Current.CancellationToken
         );

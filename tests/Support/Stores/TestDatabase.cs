@@ -87,14 +87,14 @@ public sealed class TestDatabase : IAsyncDisposable
 
     /// <summary>Terminates all sessions of the hosts, as a server or network failure would.</summary>
     /// <returns>The number of terminated sessions.</returns>
-    public async Task<long> CutSessionsAsync()
+    public async Task<long> TerminateSessionsAsync()
     {
         await using var connection = await _source.OpenConnectionAsync();
-        return await CutSessionsAsync(connection);
+        return await TerminateSessionsAsync(connection);
     }
 
     /// <summary>Uses an open connection to the same server, for when the server accepts no more.</summary>
-    public async Task<long> CutSessionsAsync(NpgsqlConnection connection)
+    public async Task<long> TerminateSessionsAsync(NpgsqlConnection connection)
     {
         await using var command = new NpgsqlCommand(
             "SELECT count(*) FILTER (WHERE pg_terminate_backend(pid)) FROM pg_stat_activity WHERE datname = $1 AND application_name <> 'pipeline-tests'",

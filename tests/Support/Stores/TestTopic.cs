@@ -85,9 +85,9 @@ public sealed class TestTopic : IAsyncDisposable
     }
 
     /// <summary>Refers to a topic that the product is expected to create.</summary>
-    public static TestTopic Awaited(string name, string servers) => new(name, servers);
+    public static TestTopic Expect(string name, string servers) => new(name, servers);
 
-    public async Task MadeAsync(int partitions)
+    public async Task WaitUntilCreatedAsync(int partitions)
     {
         using var adminWithoutAutoCreate = new AdminClientBuilder(
             new AdminClientConfig { BootstrapServers = _servers, AllowAutoCreateTopics = false }
@@ -169,7 +169,7 @@ public sealed class TestTopic : IAsyncDisposable
         {
             try
             {
-                await EndsAsync();
+                await EndOffsetsAsync();
                 return true;
             }
             catch (KafkaException)
@@ -181,7 +181,7 @@ public sealed class TestTopic : IAsyncDisposable
     }
 
     /// <summary>Deletes the topic and recreates it with the same name, which gives it a new topic id.</summary>
-    public async Task MakeAnewAsync()
+    public async Task RecreateAsync()
     {
         SkipOnEmbeddedBroker("deleting topics");
         _producer?.Dispose();
@@ -197,7 +197,7 @@ public sealed class TestTopic : IAsyncDisposable
         });
     }
 
-    public async Task GrowAsync(int partitions)
+    public async Task IncreasePartitionsAsync(int partitions)
     {
         SkipOnEmbeddedBroker("adding partitions");
         CloseProducer();
@@ -233,26 +233,28 @@ public sealed class TestTopic : IAsyncDisposable
     }
 
     /// <summary>Deletes the records before these offsets, as retention would.</summary>
-    public Task RemoveBeforeAsync(IEnumerable<KeyValuePair<int, long>> starts)
+    public Task DeleteRecordsBeforeAsync(IEnumerable<KeyValuePair<int, long>> starts)
     {
         SkipOnEmbeddedBroker("deleting records");
         return _admin.DeleteRecordsAsync(starts.Select(s => new TopicPartitionOffset(Name, s.Key, s.Value)));
     }
 
     /// <summary>Returns the end offset of each partition. Transaction markers count too.</summary>
-    public Task<Dictionary<int, long>> EndsAsync() => OffsetsAsync(OffsetSpec.Latest(), IsolationLevel.ReadUncommitted);
+    public Task<Dictionary<int, long>> EndOffsetsAsync() =>
+        OffsetsAsync(OffsetSpec.Latest(), IsolationLevel.ReadUncommitted);
 
     /// <summary>Returns the earliest offset of each partition.</summary>
-    public Task<Dictionary<int, long>> StartsAsync() =>
+    public Task<Dictionary<int, long>> StartOffsetsAsync() =>
         OffsetsAsync(OffsetSpec.Earliest(), IsolationLevel.ReadUncommitted);
 
     /// <summary>
     /// Waits for the transaction markers. A producer's commit or abort returns before every partition has its marker.
     /// </summary>
-    public Task TransactionsEndedAsync() => Until.TrueAsync("every transaction has its markers", Deadline, async () =>
+    public Task WaitForTransactionMarkersAsync() =>
+        Until.TrueAsync("every transaction has its markers", Deadline, async () =>
         {
             var committed = await OffsetsAsync(OffsetSpec.Latest(), IsolationLevel.ReadCommitted);
-            return (await EndsAsync()).All(e => committed[e.Key] == e.Value);
+            return (await EndOffsetsAsync()).All(e => committed[e.Key] == e.Value);
         });
 
     async Task<Dictionary<int, long>> OffsetsAsync(OffsetSpec offset, IsolationLevel isolation)

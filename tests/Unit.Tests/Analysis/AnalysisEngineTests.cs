@@ -14,9 +14,10 @@ public sealed class AnalysisEngineTests
 {
     readonly AnalysisSettings _settings = new() { CacheFrom = TimeSpan.Zero };
 
-    static CancellationToken Token => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
-    Task<AnalysisOutcome> RunAsync(string json) => NativeEngine.New(_settings, out _).ExecuteAsync(Request(json), Token);
+    Task<AnalysisOutcome> RunAsync(string json) =>
+        NativeEngine.New(_settings, out _).ExecuteAsync(Request(json), Cancellation);
 
     [Theory]
     [InlineData("sum", "{}", "[1,2,3,4]", """{"value":10,"n":4}""")]
@@ -61,7 +62,12 @@ public sealed class AnalysisEngineTests
     [InlineData("threshold", """{"max":0}""", "[-1,0,1]", """{"anomalies":[2],"low":null,"high":0,"n":3}""")]
     [InlineData("threshold", """{"min":2}""", "[null,null]", """{"anomalies":[],"low":2,"high":null,"n":0}""")]
     [InlineData("threshold", """{"min":2}""", "[]", """{"anomalies":[],"low":2,"high":null,"n":0}""")]
-    public async Task A_native_algorithm_returns_the_expected_result(string algorithm, string parameters, string values, string result)
+    public async Task A_native_algorithm_returns_the_expected_result(
+        string algorithm,
+        string parameters,
+        string values,
+        string result
+    )
     {
         var outcome = await RunAsync(
             $$$"""{"algorithm":"{{{algorithm}}}","parameters":{{{parameters}}},"input":{"values":{{{values}}}}}"""
@@ -137,15 +143,15 @@ public sealed class AnalysisEngineTests
         var engine = NativeEngine.New(_settings, out var cache);
         var first = await engine.ExecuteAsync(
             Request("""{"algorithm":"std","parameters":{"ddof":0,"nan":"omit"},"input":{"values":[1,2]}}"""),
-            Token
+            Cancellation
         );
         var again = await engine.ExecuteAsync(
             Request("""{"algorithm":"std","parameters":{"nan":"omit", "ddof":0},"input":{"values":[1,2]}}"""),
-            Token
+            Cancellation
         );
         var other = await engine.ExecuteAsync(
             Request("""{"algorithm":"std","parameters":{"nan":"omit","ddof":0},"input":{"values":[1,3]}}"""),
-            Token
+            Cancellation
         );
         Assert.Equal(
             (false, true, false),
@@ -160,7 +166,7 @@ public sealed class AnalysisEngineTests
             (
                 await engine.ExecuteAsync(
                     Request("""{"algorithm":"std","parameters":{"ddof":0,"nan":"omit"},"input":{"values":[1,2]}}"""),
-                    Token
+                    Cancellation
                 )
             )
                 .Metadata!
@@ -172,9 +178,14 @@ public sealed class AnalysisEngineTests
     public async Task Values_and_a_column_named_values_have_separate_cache_entries()
     {
         var engine = NativeEngine.New(_settings, out var cache);
-        await engine.ExecuteAsync(Request("""{"algorithm":"mean","input":{"values":[1,2]}}"""), Token);
+        await engine.ExecuteAsync(Request("""{"algorithm":"mean","input":{"values":[1,2]}}"""), Cancellation);
         Assert.False(
-            (await engine.ExecuteAsync(Request("""{"algorithm":"mean","input":{"columns":{"values":[1,2]}}}"""), Token))
+            (
+                await engine.ExecuteAsync(
+                    Request("""{"algorithm":"mean","input":{"columns":{"values":[1,2]}}}"""),
+                    Cancellation
+                )
+            )
                 .Metadata!
                 .IsCached
         );
@@ -198,7 +209,7 @@ public sealed class AnalysisEngineTests
         _settings.CacheBytesMax = 1500;
         var engine = NativeEngine.New(_settings, out var cache, clock);
         Task<AnalysisOutcome> RunAsync(int value) =>
-            engine.ExecuteAsync(Request($$$"""{"algorithm":"mean","input":{"values":[{{{value}}}]}}"""), Token);
+            engine.ExecuteAsync(Request($$$"""{"algorithm":"mean","input":{"values":[{{{value}}}]}}"""), Cancellation);
         for (var i = 0; i < 20; i++)
         {
             await RunAsync(i);
@@ -214,7 +225,7 @@ public sealed class AnalysisEngineTests
     public async Task An_error_is_not_cached()
     {
         var engine = NativeEngine.New(_settings, out var cache);
-        await engine.ExecuteAsync(Request("""{"algorithm":"mean","input":{"values":[]}}"""), Token);
+        await engine.ExecuteAsync(Request("""{"algorithm":"mean","input":{"values":[]}}"""), Cancellation);
         Assert.Equal(0, cache.Statistics.Entries);
     }
 
@@ -235,11 +246,14 @@ public sealed class AnalysisEngineTests
             new ValuesInput(values),
             new AnalysisOptions(TimeoutMs: 50)
         );
-        Assert.Equal("timeout", (await engine.ExecuteAsync(slow, Token)).Fault!.Code);
+        Assert.Equal("timeout", (await engine.ExecuteAsync(slow, Cancellation)).Fault!.Code);
         // The kernel checks its cancellation token only between chunks, and keeps its slot until then.
         await Until.TrueAsync("the kernel has finished", TimeSpan.FromSeconds(60), async () =>
         {
-            var next = await engine.ExecuteAsync(Request("""{"algorithm":"mean","input":{"values":[1]}}"""), Token);
+            var next = await engine.ExecuteAsync(
+                Request("""{"algorithm":"mean","input":{"values":[1]}}"""),
+                Cancellation
+            );
             Assert.True(next.Fault is null or { Code: "overloaded" });
             return next.Fault is null;
         });

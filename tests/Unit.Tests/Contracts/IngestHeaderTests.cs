@@ -36,7 +36,7 @@ public sealed class IngestHeaderTests
     [Fact]
     public void An_encoded_header_round_trips()
     {
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         var runes = "ab;%é漢😀 \"'\\=,&+/?#~".EnumerateRunes().ToArray();
         string Text() =>
             string.Concat(
@@ -114,7 +114,7 @@ public sealed class IngestHeaderTests
     [Fact]
     public void The_caching_parser_agrees_with_the_stateless_parser()
     {
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         var parser = new IngestHeader.Parser();
         string[] before = ["1;1;t;b", "1;1;t;", "1;2;t;b", "1;1;%zz;b", "2;1;t;b"],
             positions = ["0", "7", "999", "", "-1", "+1", " 1", "x", "1;2", "2147483648", "007"],
@@ -146,7 +146,7 @@ public sealed class IngestHeaderTests
     [Fact]
     public void A_corrupted_header_is_rejected_or_round_trips()
     {
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         var valid = Full.Encode();
         for (var round = 0; round < 20_000; round++)
         {

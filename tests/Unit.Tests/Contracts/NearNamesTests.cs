@@ -21,11 +21,7 @@ public sealed class NearNamesTests
     [InlineData(64, "b", 64)]
     [InlineData(63, "😀", 63)]
     [InlineData(62, "😀b", 64)]
-    public void A_long_name_is_truncated_without_splitting_a_character(
-        int letters,
-        string rest,
-        int shown
-    )
+    public void A_long_name_is_truncated_without_splitting_a_character(int letters, string rest, int shown)
     {
         var name = new string('a', letters) + rest;
         Assert.Equal(name.Length <= 64 ? name : name[..shown] + "…", NearNames.Shown(name));

@@ -4,7 +4,7 @@ namespace Pipeline.Unit.Tests.Harness;
 public sealed class UntilTests
 {
     /// <summary>Requires progress between any two polls.</summary>
-    static readonly Patience NoStallAllowed = new(TimeSpan.Zero, TimeSpan.FromMinutes(1));
+    static readonly WaitLimits NoStallAllowed = new(TimeSpan.Zero, TimeSpan.FromMinutes(1));
 
     [Fact]
     public async Task The_wait_continues_while_the_polled_value_changes()
@@ -33,7 +33,12 @@ public sealed class UntilTests
     {
         var n = 0;
         var error = await Assert.ThrowsAsync<TimeoutException>(() =>
-            Until.DoneAsync("five", NoStallAllowed, () => Task.FromResult<int[]>([n = Math.Min(n + 1, 3)]), seen => seen[0] == 5)
+            Until.DoneAsync(
+                "five",
+                NoStallAllowed,
+                () => Task.FromResult<int[]>([n = Math.Min(n + 1, 3)]),
+                seen => seen[0] == 5
+            )
         );
         Assert.Equal("nothing has moved for 0 s: five; seen last: [3]", error.Message);
     }
@@ -45,7 +50,7 @@ public sealed class UntilTests
         var error = await Assert.ThrowsAsync<TimeoutException>(() =>
             Until.DoneAsync(
                 "never",
-                new Patience(TimeSpan.FromMinutes(1), TimeSpan.Zero),
+                new WaitLimits(TimeSpan.FromMinutes(1), TimeSpan.Zero),
                 () => Task.FromResult(++n),
                 _ => false
             )

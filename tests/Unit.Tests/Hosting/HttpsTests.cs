@@ -17,7 +17,7 @@ public sealed class HttpsTests : IDisposable
 {
     static readonly CancellationToken Token = TestContext.Current.CancellationToken;
 
-    readonly TestAuthority _authority = new();
+    readonly TestCertificateAuthority _authority = new();
     readonly FakeTimeProvider _clock = new();
     readonly string _folder = Directory.CreateTempSubdirectory("pipeline-https-").FullName;
 
@@ -28,7 +28,7 @@ public sealed class HttpsTests : IDisposable
     [Fact]
     public async Task The_server_accepts_TLS_1_2_and_1_3_and_can_be_restricted_to_1_3()
     {
-        Write(_authority.Sign());
+        Write(_authority.IssueCertificate());
         await using var usual = await StartAsync();
         Assert.NotNull(await CertificateAsync(usual, SslProtocols.Tls12));
         Assert.NotNull(await CertificateAsync(usual, SslProtocols.Tls13));
@@ -40,7 +40,7 @@ public sealed class HttpsTests : IDisposable
     [Fact]
     public async Task A_replaced_certificate_is_used_without_a_restart_and_open_connections_stay()
     {
-        var (first, second) = (_authority.Sign(), _authority.Sign());
+        var (first, second) = (_authority.IssueCertificate(), _authority.IssueCertificate());
         Write(first);
         await using var app = await StartAsync();
         using var client = _authority.NewClient();
@@ -65,7 +65,7 @@ public sealed class HttpsTests : IDisposable
     [InlineData("127.0.0.1", false)]
     public async Task HSTS_is_sent_only_for_a_non_loopback_host_on_the_default_port(string host, bool hasHsts)
     {
-        Write(_authority.Sign());
+        Write(_authority.IssueCertificate());
         await using var app = await StartAsync();
         // The client would validate the certificate against the Host header, so validation is turned off.
         using var client = new HttpClient(
@@ -79,7 +79,7 @@ public sealed class HttpsTests : IDisposable
     [Fact]
     public void A_certificate_that_cannot_be_read_is_an_error_that_names_its_setting()
     {
-        var (mine, other) = (_authority.Sign(), _authority.Sign());
+        var (mine, other) = (_authority.IssueCertificate(), _authority.IssueCertificate());
         Write(mine with { Key = other.Key });
         Assert.Contains("Kestrel:Endpoints:Https:Certificate", Assert.Single(Errors()), StringComparison.Ordinal);
         File.Delete(CertificatePath);

@@ -21,7 +21,8 @@ public sealed class LoggedSecretsTests
     [InlineData("Authorization: Bearer abcdef")]
     [InlineData("\"Authorization\": [\"Basic dXNlcg==\"]")]
     [InlineData("cannot reach http://somebody:else@example.org/")]
-    public void A_secret_is_found(string line) => Assert.Equal([line], LoggedSecrets.In($"fine\n{line}\nfine", Given));
+    public void A_secret_is_found(string line) =>
+        Assert.Equal([line], LoggedSecrets.FindIn($"fine\n{line}\nfine", Given));
 
     [Theory]
     [InlineData("Now listening on: http://127.0.0.1:8080")]
@@ -30,5 +31,5 @@ public sealed class LoggedSecretsTests
     [InlineData("Uri must look like amqp://user:password@127.0.0.1:5672/vhost.")]
     [InlineData("""{"url":"http://localhost:80","owner":"ann@example.org"}""")]
     [InlineData("Failed to connect to 127.0.0.1:5432 at 10:20, see user@example.org")]
-    public void A_line_without_a_secret_is_not_reported(string line) => Assert.Empty(LoggedSecrets.In(line, Given));
+    public void A_line_without_a_secret_is_not_reported(string line) => Assert.Empty(LoggedSecrets.FindIn(line, Given));
 }

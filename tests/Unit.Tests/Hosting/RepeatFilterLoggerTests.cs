@@ -18,7 +18,7 @@ public sealed class RepeatFilterLoggerTests
     [Fact]
     public void A_warning_is_repeated_only_after_a_minute_or_a_recovery()
     {
-        var (written, clock) = (new CollectingLog<Factory>(), new FakeTimeProvider());
+        var (written, clock) = (new CollectingLogger<Factory>(), new FakeTimeProvider());
         var log = new RepeatFilterLogger<Factory>(new Factory(written), clock);
         for (var i = 0; i < 100; i++)
         {

@@ -28,7 +28,8 @@ public sealed class TelemetryTests : IAsyncLifetime
         );
     }
 
-    async Task<Exposition> ScrapeAsync(string path = "metrics") => Exposition.Read(await _client.GetStringAsync(path));
+    async Task<PrometheusMetrics> ScrapeAsync(string path = "metrics") =>
+        PrometheusMetrics.Read(await _client.GetStringAsync(path));
 
     [Fact]
     public async Task Every_kind_of_instrument_is_exported_in_valid_Prometheus_format()

@@ -7,11 +7,11 @@ namespace Pipeline.Unit.Tests.MetricOracle;
 public sealed class HandMadeDayTests
 {
     static readonly MetricsOracle Oracle = MetricsOracle.Of(HandMadeDay.Events);
-    static readonly Question Day = new() { Window = HandMadeDay.Day };
+    static readonly OracleQuery Day = new() { Window = HandMadeDay.Day };
 
     public static TheoryData<string> Levels => [.. Cases.Keys];
 
-    static Dictionary<string, (Figures ByHand, Question Question)> Cases =>
+    static Dictionary<string, (ExpectedMetrics ByHand, OracleQuery Question)> Cases =>
         new()
         {
             ["anna"] = (HandMadeDay.Anna, Day with { User = "anna" }),
@@ -36,7 +36,7 @@ public sealed class HandMadeDayTests
     public void The_oracle_matches_the_metrics_calculated_by_hand(string level)
     {
         var (byHand, query) = Cases[level];
-        SameMetrics.Assert(byHand, Oracle.Ask(query));
+        SameMetrics.Assert(byHand, Oracle.Query(query));
     }
 
     [Fact]
@@ -44,15 +44,15 @@ public sealed class HandMadeDayTests
         Assert.Equal(
             HandMadeDay.HoursOfAlpha,
             Oracle
-                .Series(new Question { Projects = ["alpha"] }, BucketSize.Hour, TimeZoneInfo.Utc)
+                .Series(new OracleQuery { Projects = ["alpha"] }, BucketSize.Hour, TimeZoneInfo.Utc)
                 .Select(b =>
                     (
                         b.Start.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'"),
-                        b.Figures.ActiveTimeS!.Value,
-                        b.Figures.SessionTimeS!.Value,
-                        b.Figures.Sessions!.Value,
-                        b.Figures.AnnotationsCompleted,
-                        b.Figures.Events
+                        b.Metrics.ActiveTimeS!.Value,
+                        b.Metrics.SessionTimeS!.Value,
+                        b.Metrics.Sessions!.Value,
+                        b.Metrics.AnnotationsCompleted,
+                        b.Metrics.Events
                     )
                 )
         );
@@ -90,7 +90,7 @@ public sealed class DifferenceTests
                 "errors: 2 expected, 3 given",
                 "events: 7 expected, not there",
             ],
-            (HandMadeDay.Beta with { Errors = 2 }).DifferencesTo(
+            (HandMadeDay.Beta with { Errors = 2 }).DifferencesFrom(
                 Response(
                     HandMadeDay.Beta,
                     ("undo_rate", null),
@@ -100,30 +100,30 @@ public sealed class DifferenceTests
                 )
             )
         );
-        Assert.Empty(HandMadeDay.Beta.DifferencesTo(Response(HandMadeDay.Beta)));
+        Assert.Empty(HandMadeDay.Beta.DifferencesFrom(Response(HandMadeDay.Beta)));
     }
 
     [Fact]
     public void Percentiles_may_differ_by_one_percent_and_other_metrics_must_be_exact()
     {
         Assert.Empty(
-            HandMadeDay.Beta.DifferencesTo(
+            HandMadeDay.Beta.DifferencesFrom(
                 Response(HandMadeDay.Beta, ("time_per_object_p50_ms", 6060), ("fps_p5", 29.7m))
             )
         );
         Assert.Equal(
             ["time_per_object_p50_ms: 6000 expected, 6061 given"],
-            HandMadeDay.Beta.DifferencesTo(Response(HandMadeDay.Beta, ("time_per_object_p50_ms", 6061)))
+            HandMadeDay.Beta.DifferencesFrom(Response(HandMadeDay.Beta, ("time_per_object_p50_ms", 6061)))
         );
         Assert.Equal(
             ["total_time: 18000 expected, 18001 given"],
-            HandMadeDay.Beta.DifferencesTo(Response(HandMadeDay.Beta, ("total_time", 18_001)))
+            HandMadeDay.Beta.DifferencesFrom(Response(HandMadeDay.Beta, ("total_time", 18_001)))
         );
     }
 
     const decimal Missing = decimal.MinValue;
 
-    static JsonElement Response(Figures figures, params (string Name, decimal? Value)[] changed)
+    static JsonElement Response(ExpectedMetrics figures, params (string Name, decimal? Value)[] changed)
     {
         var response = figures.ByJsonName().ToDictionary();
         foreach (var (name, value) in changed)
@@ -138,7 +138,7 @@ static class SameMetrics
     /// Fails with a list of the metrics that differ. Fractions may differ in their last digits, which a decimal can't
     /// represent exactly.
     /// </summary>
-    public static void Assert(Figures expected, Figures actual)
+    public static void Assert(ExpectedMetrics expected, ExpectedMetrics actual)
     {
         var found = actual.ByJsonName();
         var different = expected

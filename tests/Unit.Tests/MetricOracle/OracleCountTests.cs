@@ -45,8 +45,8 @@ public sealed partial class OracleCountTests
         Assert.Equal(
             (0, 1),
             (
-                oracle.Ask(new Question { AnnotationType = "box" }).AnnotationsCompleted,
-                oracle.Ask(new Question { AnnotationType = "line" }).AnnotationsCompleted
+                oracle.Query(new OracleQuery { AnnotationType = "box" }).AnnotationsCompleted,
+                oracle.Query(new OracleQuery { AnnotationType = "line" }).AnnotationsCompleted
             )
         );
     }
@@ -63,7 +63,7 @@ public sealed partial class OracleCountTests
         static decimal? ReworkOf(TraceEvent change) =>
             MetricsOracle
                 .Of([Raw.Annotation(Noon, "save", "o", success: "true"), change])
-                .User("u", new Question { Window = Window.Of("2024-05-06T12:00:00Z", "2024-05-06T12:15:00Z") })
+                .User("u", new OracleQuery { Window = Window.Of("2024-05-06T12:00:00Z", "2024-05-06T12:15:00Z") })
                 .ReworkRate;
     }
 
@@ -162,10 +162,7 @@ public sealed partial class OracleCountTests
     [InlineData("2024-05-06T13:00:00Z", "2024-05-06T11:01:00Z")]
     [InlineData("2024-05-06T11:59:00Z", Noon)]
     [InlineData("2024-04-06T11:59:00Z", Noon)]
-    public void A_clock_more_than_five_seconds_ahead_is_corrected_but_a_delay_is_not(
-        string? sentAt,
-        string occurredAt
-    )
+    public void A_clock_more_than_five_seconds_ahead_is_corrected_but_a_delay_is_not(string? sentAt, string occurredAt)
     {
         DateTimeOffset Time(string text) => DateTimeOffset.Parse(text, CultureInfo.InvariantCulture);
         var e = Raw.Annotation(Noon, "save") with
@@ -228,7 +225,7 @@ public sealed partial class OracleCountTests
             1,
             MetricsOracle
                 .Of([Raw.Annotation("2024-05-06T17:29:59.9999999+05:45", "create")])
-                .Ask(new Question { Window = Window.Of("2024-05-06T11:30:00Z", "2024-05-06T11:45:00Z") })
+                .Query(new OracleQuery { Window = Window.Of("2024-05-06T11:30:00Z", "2024-05-06T11:45:00Z") })
                 .Events
         );
 
@@ -255,14 +252,7 @@ public sealed partial class OracleCountTests
     [Fact]
     public void The_oracle_computes_every_documented_metric()
     {
-        string[] pipelineOnlyMetrics =
-        [
-            "duplicates",
-            "dead_letters",
-            "rejected",
-            "refused_batches",
-            "client_dropped",
-        ];
+        string[] pipelineOnlyMetrics = ["duplicates", "dead_letters", "rejected", "refused_batches", "client_dropped"];
         var names = new List<string>();
         foreach (
             var row in File.ReadLines(Path.Combine(Repository.Root, "docs/reference/work-metrics.md"))
@@ -272,7 +262,7 @@ public sealed partial class OracleCountTests
             names.Add(name.Groups[1].Value);
         Assert.Equal(
             names.Except(pipelineOnlyMetrics).Order(),
-            new Figures().ByJsonName().Keys.Concat(new Quality().ByJsonName().Keys).Order()
+            new ExpectedMetrics().ByJsonName().Keys.Concat(new Quality().ByJsonName().Keys).Order()
         );
     }
 

@@ -19,7 +19,7 @@ public sealed class OracleTimeTests
         Assert.Equal(20, ActiveS(100, "12:00:09.999999", "12:01:50"));
 
         static long ActiveS(int gapS, params string[] times) =>
-            Of(times).User("u", new Question { GapS = gapS }).ActiveTimeS!.Value;
+            Of(times).User("u", new OracleQuery { GapS = gapS }).ActiveTimeS!.Value;
     }
 
     [Fact]
@@ -80,11 +80,11 @@ public sealed class OracleTimeTests
         var oracle = Of("11:59:30", "12:01:00");
         var before = oracle.User(
             "u",
-            new Question { Window = Window.Of("2024-05-06T11:45:00Z", "2024-05-06T12:00:00Z") }
+            new OracleQuery { Window = Window.Of("2024-05-06T11:45:00Z", "2024-05-06T12:00:00Z") }
         );
         var after = oracle.User(
             "u",
-            new Question { Window = Window.Of("2024-05-06T12:00:00Z", "2024-05-06T12:15:00Z") }
+            new OracleQuery { Window = Window.Of("2024-05-06T12:00:00Z", "2024-05-06T12:15:00Z") }
         );
         Assert.Equal((1, 30, 30, 1), (before.Sessions, before.SessionTimeS, before.ActiveTimeS, before.Events));
         Assert.Equal((0, 70, 70, 1), (after.Sessions, after.SessionTimeS, after.ActiveTimeS, after.Events));
@@ -94,7 +94,7 @@ public sealed class OracleTimeTests
     public void A_window_between_two_events_has_session_time_but_no_events()
     {
         var metrics = Of("11:40:00", "12:09:00")
-            .User("u", new Question { Window = Window.Of("2024-05-06T11:45:00Z", "2024-05-06T12:00:00Z") });
+            .User("u", new OracleQuery { Window = Window.Of("2024-05-06T11:45:00Z", "2024-05-06T12:00:00Z") });
         Assert.Equal(
             (0, 0, 900, 0, 1m),
             (metrics.Events, metrics.ActiveTimeS, metrics.SessionTimeS, metrics.ActiveUsers, metrics.IdleRatio)
@@ -111,10 +111,10 @@ public sealed class OracleTimeTests
             Raw.Click("2024-05-06T12:00:00Z", user: "v", project: "p"),
         ]);
         Assert.Equal(190, oracle.User("u").ActiveTimeS);
-        Assert.Equal(20, oracle.User("u", new Question { Projects = ["p"] }).ActiveTimeS);
+        Assert.Equal(20, oracle.User("u", new OracleQuery { Projects = ["p"] }).ActiveTimeS);
         Assert.Equal(30, oracle.Project("p").ActiveTimeS);
         Assert.Equal(10, oracle.Project("q").ActiveTimeS);
-        Assert.Equal(200, oracle.Ask(new Question { Projects = ["p", "q"] }).ActiveTimeS);
+        Assert.Equal(200, oracle.Query(new OracleQuery { Projects = ["p", "q"] }).ActiveTimeS);
     }
 
     [Theory]
@@ -134,8 +134,8 @@ public sealed class OracleTimeTests
         var noon = DateTimeOffset.Parse(at, CultureInfo.InvariantCulture);
         var window = new Window(noon.AddDays(-2), noon.AddDays(2));
         var day = Of(at)
-            .Series(new Question { Window = window }, BucketSize.Day, Zone(zone))
-            .Single(b => b.Figures.Events == 1);
+            .Series(new OracleQuery { Window = window }, BucketSize.Day, Zone(zone))
+            .Single(b => b.Metrics.Events == 1);
         Assert.Equal(DateTimeOffset.Parse(start, CultureInfo.InvariantCulture), day.Start);
         Assert.Equal(hours, (day.Window.To! - day.Window.From!).Value.TotalHours);
     }
@@ -162,7 +162,7 @@ public sealed class OracleTimeTests
     {
         var weeks = Of("12:00:00")
             .Series(
-                new Question { Window = Window.Of("2024-03-28T00:00:00Z", "2024-04-09T00:00:00Z") },
+                new OracleQuery { Window = Window.Of("2024-03-28T00:00:00Z", "2024-04-09T00:00:00Z") },
                 BucketSize.Week,
                 Zone("Europe/Berlin")
             );
@@ -183,26 +183,26 @@ public sealed class OracleTimeTests
     {
         var series = MetricsOracle
             .Of([Raw.Load("2024-05-06T12:00:05Z", "10000")])
-            .Series(new Question(), BucketSize.Hour, TimeZoneInfo.Utc);
+            .Series(new OracleQuery(), BucketSize.Hour, TimeZoneInfo.Utc);
         Assert.Equal(
             [(11, 10L, 0L), (12, 10L, 1L)],
-            series.Select(b => (b.Start.Hour, b.Figures.ActiveTimeS!.Value, b.Figures.Events))
+            series.Select(b => (b.Start.Hour, b.Metrics.ActiveTimeS!.Value, b.Metrics.Events))
         );
-        Assert.Empty(MetricsOracle.Of([]).Series(new Question(), BucketSize.Hour, TimeZoneInfo.Utc));
+        Assert.Empty(MetricsOracle.Of([]).Series(new OracleQuery(), BucketSize.Hour, TimeZoneInfo.Utc));
     }
 
     [Fact]
     public void Windows_not_aligned_to_15_minutes_and_gaps_out_of_range_are_rejected()
     {
         Assert.Throws<ArgumentException>(() => Window.Of("2024-05-06T12:01:00Z", "2024-05-06T13:00:00Z"));
-        Assert.Throws<ArgumentOutOfRangeException>(() => Of("12:00:00").User("u", new Question { GapS = 29 }));
-        Assert.Throws<ArgumentOutOfRangeException>(() => Of("12:00:00").User("u", new Question { GapS = 601 }));
+        Assert.Throws<ArgumentOutOfRangeException>(() => Of("12:00:00").User("u", new OracleQuery { GapS = 29 }));
+        Assert.Throws<ArgumentOutOfRangeException>(() => Of("12:00:00").User("u", new OracleQuery { GapS = 601 }));
     }
 
     static List<string> Starts(BucketSize size, string zone, string from, string to) =>
         [
             .. Of(from)
-                .Series(new Question { Window = Window.Of(from, to) }, size, Zone(zone))
+                .Series(new OracleQuery { Window = Window.Of(from, to) }, size, Zone(zone))
                 .Select(b => b.Start.ToString("HH:mm", CultureInfo.InvariantCulture)),
         ];
 

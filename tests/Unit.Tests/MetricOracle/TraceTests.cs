@@ -28,7 +28,7 @@ public sealed class TraceTests
     [Fact]
     public void The_order_of_events_does_not_change_the_metrics()
     {
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         for (var round = 0; round < Rounds; round++)
         {
             var trace = Traces.Of(random.Next()).ToArray();
@@ -36,27 +36,27 @@ public sealed class TraceTests
             random.Shuffle(trace);
             var after = MetricsOracle.Of(trace);
             foreach (var query in Queries(before))
-                SameMetrics.Assert(before.Ask(query), after.Ask(query));
+                SameMetrics.Assert(before.Query(query), after.Query(query));
         }
     }
 
     [Fact]
     public void Users_sum_to_their_project_and_buckets_sum_to_their_window()
     {
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         for (var round = 0; round < Rounds; round++)
         {
             var oracle = MetricsOracle.Of(Traces.Of(random.Next()));
             foreach (var query in Queries(oracle))
             {
-                var whole = Sums(oracle.Ask(query));
+                var whole = Sums(oracle.Query(query));
                 foreach (var zone in Traces.Zones)
                     Assert.Equal(
                         whole,
                         Sums([
                             .. oracle
                                 .Series(query, BucketSize.Day, TimeZoneInfo.FindSystemTimeZoneById(zone))
-                                .Select(b => b.Figures),
+                                .Select(b => b.Metrics),
                         ])
                     );
                 if (query.User is null)
@@ -71,7 +71,7 @@ public sealed class TraceTests
     [Fact]
     public void Time_grows_with_the_gap_and_the_projects_and_active_time_never_exceeds_session_time()
     {
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         for (var round = 0; round < Rounds; round++)
         {
             var trace = Traces.Of(random.Next());
@@ -80,11 +80,11 @@ public sealed class TraceTests
             {
                 var metrics = oracle.User(user);
                 Assert.True(metrics.ActiveTimeS <= metrics.SessionTimeS);
-                Assert.True(metrics.ActiveTimeS <= oracle.User(user, new Question { GapS = 600 }).ActiveTimeS);
-                Assert.True(metrics.ActiveTimeS >= oracle.User(user, new Question { GapS = 30 }).ActiveTimeS);
+                Assert.True(metrics.ActiveTimeS <= oracle.User(user, new OracleQuery { GapS = 600 }).ActiveTimeS);
+                Assert.True(metrics.ActiveTimeS >= oracle.User(user, new OracleQuery { GapS = 30 }).ActiveTimeS);
                 Assert.True(
                     metrics.SessionTimeS
-                        >= oracle.Projects.Max(p => oracle.User(user, new Question { Projects = [p] }).SessionTimeS)
+                        >= oracle.Projects.Max(p => oracle.User(user, new OracleQuery { Projects = [p] }).SessionTimeS)
                 );
             }
         }
@@ -97,9 +97,11 @@ public sealed class TraceTests
         var events = all.SelectMany(t => t).Where(e => e.Tenant == "default").ToList();
         var metrics = all.Select(t => MetricsOracle.Of(t))
             .SelectMany(o =>
-                o.Projects.SelectMany(p => o.Series(new Question { Projects = [p] }, BucketSize.Day, TimeZoneInfo.Utc))
+                o.Projects.SelectMany(p =>
+                    o.Series(new OracleQuery { Projects = [p] }, BucketSize.Day, TimeZoneInfo.Utc)
+                )
             )
-            .Select(b => b.Figures)
+            .Select(b => b.Metrics)
             .ToList();
         var quality = all.Select(t => MetricsOracle.Of(t).Quality()).ToList();
         Assert.Contains(all, t => t.Select(e => Convert.ToHexString(e.Bytes)).Distinct().Count() < t.Count);
@@ -139,19 +141,25 @@ public sealed class TraceTests
     }
 
     /// <summary>Every user, every project, and each project by a tool and by an annotation type.</summary>
-    static IEnumerable<Question> Queries(MetricsOracle oracle) =>
+    static IEnumerable<OracleQuery> Queries(MetricsOracle oracle) =>
         [
-            .. oracle.Users.Select(u => new Question { User = u }),
-            .. oracle.Projects.Select(p => new Question { Projects = [p] }),
-            .. oracle.Projects.Select(p => new Question { Projects = [p], Tool = oracle.Tools[0] }),
-            .. oracle.Projects.Select(p => new Question { Projects = [p], AnnotationType = oracle.AnnotationTypes[0] }),
+            .. oracle.Users.Select(u => new OracleQuery { User = u }),
+            .. oracle.Projects.Select(p => new OracleQuery { Projects = [p] }),
+            .. oracle.Projects.Select(p => new OracleQuery { Projects = [p], Tool = oracle.Tools[0] }),
+            .. oracle.Projects.Select(p => new OracleQuery
+            {
+                Projects = [p],
+                AnnotationType = oracle.AnnotationTypes[0],
+            }),
         ];
 
     /// <summary>
     /// Sums the additive metrics, which are counts and times. User counts aren't additive, because a user may be active
     /// in two buckets. A null time counts as zero.
     /// </summary>
-    static (long?, long?, long?, long, decimal, long, long, long, long, long, long) Sums(params Figures[] all) =>
+    static (long?, long?, long?, long, decimal, long, long, long, long, long, long) Sums(
+        params ExpectedMetrics[] all
+    ) =>
         (
             all.Sum(f => f.ActiveTimeS),
             all.Sum(f => f.SessionTimeS),

@@ -24,7 +24,7 @@ public sealed class ActiveTimeTests
     [Fact]
     public void Runs_of_the_bits_equal_runs_of_the_listed_slots()
     {
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         var start = new DateTime(2024, 3, 1, 20, 0, 0, DateTimeKind.Utc);
         var (union, row) = (new SlotUnion(), new byte[SlotBits.Bytes]);
         for (var round = 0; round < 500; round++)
@@ -46,7 +46,7 @@ public sealed class ActiveTimeTests
     [Fact]
     public void Counting_matches_a_naive_fill_for_any_slots_gaps_and_buckets()
     {
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         for (var round = 0; round < 500; round++)
         {
             var slots = Enumerable
@@ -97,7 +97,7 @@ public sealed class ActiveTimeTests
     [InlineData("America/New_York")]
     public void A_work_pattern_has_each_active_slot_in_its_local_hour_and_on_its_local_weekday(string zone)
     {
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         var timeZone = TimeZoneInfo.FindSystemTimeZoneById(zone);
         // The range is in March 2024, when daylight saving time changes.
         var (from, to) = (Monday + (70 * 8640), Monday + (100 * 8640));
@@ -132,7 +132,7 @@ public sealed class ActiveTimeTests
     [Fact]
     public void Bits_of_a_bucket_are_in_the_order_of_its_slots()
     {
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         for (var round = 0; round < 200; round++)
         {
             var bits = new SlotBits();

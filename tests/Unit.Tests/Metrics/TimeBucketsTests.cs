@@ -43,7 +43,7 @@ public sealed class TimeBucketsTests
             var end = start.AddDays(days);
             var expected = Oracle
                 .MetricsOracle.Of([])
-                .Series(new Oracle.Question { Window = new(start, end) }, size, zone)
+                .Series(new Oracle.OracleQuery { Window = new(start, end) }, size, zone)
                 .Select(b => b.Window.From!.Value.UtcDateTime)
                 .Append(end.UtcDateTime);
             Assert.Equal(expected, TimeBuckets.Edges(start.UtcDateTime, end.UtcDateTime, unit, zone));

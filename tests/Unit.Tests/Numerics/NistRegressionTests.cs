@@ -61,7 +61,11 @@ public sealed class NistRegressionTests(ITestOutputHelper output)
     }
 
     [Theory, MemberData(nameof(Sets))]
-    public void The_certified_coefficients_match_the_exact_solution_for_the_fixture(string name, double digits, double othersDigits)
+    public void The_certified_coefficients_match_the_exact_solution_for_the_fixture(
+        string name,
+        double digits,
+        double othersDigits
+    )
     {
         Assert.InRange(digits, 0, othersDigits + 5);
         var set = NistSet.Read(name);

@@ -39,7 +39,10 @@ public sealed class NistUnivariateTests(ITestOutputHelper output)
     {
         var (set, values) = Load(name);
         var ceiling = Exact([.. values.Select(Rational.Of)]);
-        var (sdCeiling, r1Ceiling) = (ceiling.Deviation.Digits(set.Certified("sd")), ceiling.R1.Digits(set.Certified("r1")));
+        var (sdCeiling, r1Ceiling) = (
+            ceiling.Deviation.Digits(set.Certified("sd")),
+            ceiling.R1.Digits(set.Certified("r1"))
+        );
         var sd = Rational.Of(Variance.Deviation(values, 1, NanPolicy.Raise).Value).Digits(set.Certified("sd"));
         var summary = Rational
             .Of(Summary.Of(values, 1, true, NanPolicy.Raise).Value.Deviation)

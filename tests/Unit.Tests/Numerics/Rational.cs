@@ -34,16 +34,25 @@ readonly record struct Rational(BigInteger Numerator, BigInteger Denominator)
     }
 
     public static Rational operator +(Rational a, Rational b) =>
-        new Rational((a.Numerator * b.Denominator) + (b.Numerator * a.Denominator), a.Denominator * b.Denominator).Reduced();
+        new Rational(
+            (a.Numerator * b.Denominator) + (b.Numerator * a.Denominator),
+            a.Denominator * b.Denominator
+        ).Reduced();
 
     public static Rational operator -(Rational a, Rational b) =>
-        new Rational((a.Numerator * b.Denominator) - (b.Numerator * a.Denominator), a.Denominator * b.Denominator).Reduced();
+        new Rational(
+            (a.Numerator * b.Denominator) - (b.Numerator * a.Denominator),
+            a.Denominator * b.Denominator
+        ).Reduced();
 
     public static Rational operator *(Rational a, Rational b) =>
         new Rational(a.Numerator * b.Numerator, a.Denominator * b.Denominator).Reduced();
 
     public static Rational operator /(Rational a, Rational b) =>
-        new Rational(a.Numerator * b.Denominator * b.Denominator.Sign * b.Numerator.Sign, a.Denominator * BigInteger.Abs(b.Numerator)).Reduced();
+        new Rational(
+            a.Numerator * b.Denominator * b.Denominator.Sign * b.Numerator.Sign,
+            a.Denominator * BigInteger.Abs(b.Numerator)
+        ).Reduced();
 
     public static Rational Sum(IEnumerable<Rational> terms) => terms.Aggregate(Zero, (a, b) => a + b);
 
@@ -89,7 +98,11 @@ readonly record struct Rational(BigInteger Numerator, BigInteger Denominator)
         if (error.Numerator.IsZero)
             return 15;
         var relative = certified.Numerator.IsZero ? error : error / certified;
-        return Math.Clamp(BigInteger.Log10(relative.Denominator) - BigInteger.Log10(BigInteger.Abs(relative.Numerator)), 0, 15);
+        return Math.Clamp(
+            BigInteger.Log10(relative.Denominator) - BigInteger.Log10(BigInteger.Abs(relative.Numerator)),
+            0,
+            15
+        );
     }
 
     Rational Reduced()

@@ -26,7 +26,7 @@ public sealed class PreviewTests : IAsyncLifetime
     [Fact]
     public async Task The_preview_of_a_table_equals_the_timesheet()
     {
-        var sheet = new RandomTimesheet(Seeds.Next(), "preview", 120);
+        var sheet = new RandomTimesheet(CurrentTest.NewRandom(), "preview", 120);
         var result = await CheckAsync(sheet.Text, RandomTimesheet.Query, "preview-");
         Assert.Equal(sheet.PaidMinutes / 60.0, result.Counted.Hours, 1e-6);
     }
@@ -119,7 +119,7 @@ public sealed class PreviewTests : IAsyncLifetime
     [Fact]
     public async Task The_preview_of_CVAT_events_equals_the_timesheet()
     {
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         var gestures = Enumerable
             .Range(0, 200)
             .Select(_ =>
@@ -170,7 +170,11 @@ public sealed class PreviewTests : IAsyncLifetime
     [InlineData("gb18030", "张三", "李四,道路标注")]
     [InlineData("shift_jis", "田中", "佐藤,アノテーション")]
     [InlineData("windows-1251", "Иван", "Мария,Дороги")]
-    public async Task Rows_that_were_stored_with_garbled_names_are_not_imported_again(string encoding, string first, string second)
+    public async Task Rows_that_were_stored_with_garbled_names_are_not_imported_again(
+        string encoding,
+        string first,
+        string second
+    )
     {
         var query = $"default_project_id=街道-{encoding}";
         var table = $"Name,Project,Date,Boxes,Hours\r\n{first},,2026/11/16,12,6\r\n{second},2026/11/16,9,5\r\n";
@@ -190,8 +194,8 @@ public sealed class PreviewTests : IAsyncLifetime
     {
         foreach (var path in ImporterCatalog.All.Select(i => $"sources/{i.Name}").Append("sources"))
         {
-            (await PostAsync($"{path}?dry_run&encoding=klingon", [65, 0xFF])).IsProblem(400, "invalid_parameter");
-            (await PostAsync($"{path}?dry_run&encoding=utf8", [65, 0xFF])).IsProblem(400, "invalid_encoding");
+            (await PostAsync($"{path}?dry_run&encoding=klingon", [65, 0xFF])).AssertProblem(400, "invalid_parameter");
+            (await PostAsync($"{path}?dry_run&encoding=utf8", [65, 0xFF])).AssertProblem(400, "invalid_encoding");
         }
     }
 
@@ -224,17 +228,17 @@ public sealed class PreviewTests : IAsyncLifetime
         var report = response.Json.Deserialize<ImportReport>(ApiJson.Options)!;
         ReconciliationCheck.Balanced(report.Reconciliation);
         if (report is { Accepted: > 0, Status: not "dry_run" })
-            await _pipeline.Stores.StoredToTheEndAsync();
+            await _pipeline.Stores.WaitUntilStoredAsync();
         return report;
     }
 
-    async Task<Answer> PostAsync(string path, byte[] body)
+    async Task<TestResponse> PostAsync(string path, byte[] body)
     {
         using var content = new ByteArrayContent(body);
         using var response = await PipelineUnderTest.Http.PostAsync(
             new Uri(_pipeline.Ingest.Url, $"api/v1/{path}"),
             content
         );
-        return await Answer.OfAsync(response);
+        return await TestResponse.ReadAsync(response);
     }
 }

@@ -52,8 +52,8 @@ public sealed class CvatStoredTests
             await PostAsync(api, "", Lines(e));
         await PostAsync(api, "", Export(",", events));
         await pipeline.StartProcessorsAsync();
-        await pipeline.StoredToTheEndAsync();
-        await pipeline.TasksFollowedAsync();
+        await pipeline.WaitUntilStoredAsync();
+        await pipeline.WaitForTaskStatesAsync();
 
         Assert.Equal(0, (await PostAsync(api, "", Export(",", events))).GetProperty("accepted").GetInt32());
         var ada = new Pseudonyms(new PrivacyOptions { PseudonymKey = pseudonymKey }).Pseudonymize("default", "cvat:7");

@@ -33,7 +33,7 @@ public sealed class FileSizeTests
         bool isLabelsOnly = false
     )
     {
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         var query = QueryHelpers.ParseQuery($"default_project_id=p&labels_only={(isLabelsOnly ? "true" : "false")}");
         Assert.Null(new TableImporter().Configure(query, out var importer));
         foreach (var count in Sizes(random))
@@ -61,7 +61,7 @@ public sealed class FileSizeTests
     [InlineData(false)]
     public async Task A_Label_Studio_export_gives_the_same_result_at_any_size_and_buffer_size(bool hasLabels)
     {
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         foreach (var count in Sizes(random))
         {
             var studio = new LabelStudioInMemory();
@@ -85,7 +85,7 @@ public sealed class FileSizeTests
     [InlineData("json array")]
     public async Task CVAT_events_give_the_same_result_at_any_size_and_buffer_size(string format)
     {
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         foreach (var count in Sizes(random))
         {
             var events = Enumerable.Range(1, count * 2).Select(i => CvatBody.Save(random.Next(1, 5), i)).ToArray();
@@ -107,7 +107,7 @@ public sealed class FileSizeTests
     [InlineData(1_200_000)]
     public async Task Each_stream_of_a_file_has_its_own_position(int length)
     {
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         var text = Encoding.UTF8.GetBytes(random.GetString("abc,é猫\n", length));
         foreach (var body in Encode(text, isText: true).Append(text))
         {

@@ -25,7 +25,7 @@ public sealed class EntryTests
         await team.ImportAsync(Sheet);
         var correction = Entry(hours, await ReplacesAsync(team), ("objects", objects));
         await team.OkAsync("POST", Entries, correction);
-        (await team.SendAsync("POST", Entries, correction)).IsProblem(409, "already_corrected");
+        (await team.SendAsync("POST", Entries, correction)).AssertProblem(409, "already_corrected");
         Assert.Equal("corrected_by_hand", Warnings(await team.OkAsync("POST", "sources", Sheet)));
         await team.OkAsync("POST", Entries, Entry(0.5));
         Assert.Equal(2.5 + hours, await team.HoursAsync(Day), 0.000001);

@@ -223,7 +223,7 @@ public sealed class ErasureDumpTests
         await team.CloseAsync(11);
         var own = team with { Key = (string?)redeemed["key"] };
         await own.OkAsync("GET", "pay/me/2025-11");
-        (await own.SendAsync("PUT", "pay/currency", new { currency = "USD" })).IsProblem(403, "scope_missing");
+        (await own.SendAsync("PUT", "pay/currency", new { currency = "USD" })).AssertProblem(403, "scope_missing");
     }
 
     static async Task AnalyzeAsync(Team team)

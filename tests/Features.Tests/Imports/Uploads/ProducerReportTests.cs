@@ -151,7 +151,7 @@ public sealed class ProducerReportTests
         var item = Assert.Single(await team.ListAsync($"imports/uncounted?{November}"));
         Assert.Equal("ben 2025-11-03 possible_correction null", Fields(item, "user_id date reason hours"));
         var entry = Entry(1, ("resolves", (string?)item["id"]));
-        (await team.SendAsync("POST", "imports/entries", entry)).IsProblem(409, "already_corrected");
+        (await team.SendAsync("POST", "imports/entries", entry)).AssertProblem(409, "already_corrected");
         await team.ImportAsync(
             table.Replace("{0}", after),
             $"replace={first["import_id"]},{second["import_id"]},{later}"

@@ -54,8 +54,8 @@ public sealed class ReplaceTests
         );
         Assert.Equal(("3 10.5", ""), (Fields(preview["reconciliation"]!["counted"], "rows hours"), Warnings(preview)));
 
-        (await team.SendAsync("POST", $"sources?replace={second}", Corrected)).IsProblem(409, "held_elsewhere");
-        (await team.SendAsync("POST", $"sources?{replace}", Hours + "ada,streets,2025-11-03,99")).IsProblem(
+        (await team.SendAsync("POST", $"sources?replace={second}", Corrected)).AssertProblem(409, "held_elsewhere");
+        (await team.SendAsync("POST", $"sources?{replace}", Hours + "ada,streets,2025-11-03,99")).AssertProblem(
             400,
             "nothing_to_import"
         );
@@ -131,7 +131,7 @@ public sealed class ReplaceTests
         foreach (var changed in (string[])["6,5", "9,5", "8,4", "8,6"])
             Assert.Equal("changed_rows", Warnings(await team.PreviewAsync(Ada + changed)));
         var resent = await team.ImportAsync(Ada + "8,5");
-        (await team.SendAsync("POST", $"sources?replace={resent}", Ada + "6,5")).IsProblem(409, "held_elsewhere");
+        (await team.SendAsync("POST", $"sources?replace={resent}", Ada + "6,5")).AssertProblem(409, "held_elsewhere");
 
         Assert.Equal(
             ["table ada 2025-11-03 8 5", "table bob 2025-11-04 2 40"],
@@ -157,8 +157,8 @@ public sealed class ReplaceTests
         // Retention deletes the events but keeps the ledger and the aggregates.
         await team.Stores.Database.RowsAsync("DELETE FROM rev_1.events WHERE tenant = $1", _ => 0, team.Tenant);
 
-        (await team.SendAsync("DELETE", $"imports/{id}")).IsProblem(409, "rows_expired");
-        (await team.SendAsync("POST", $"sources?replace={id}", Hours + Bob)).IsProblem(409, "rows_expired");
+        (await team.SendAsync("DELETE", $"imports/{id}")).AssertProblem(409, "rows_expired");
+        (await team.SendAsync("POST", $"sources?replace={id}", Hours + Bob)).AssertProblem(409, "rows_expired");
 
         var upload = await team.OkAsync("GET", $"imports/{id}");
         Assert.NotNull(upload["undo_error"]);
@@ -178,7 +178,7 @@ public sealed class ReplaceTests
                 $$"""{"id":{{id}},"project":1,"data":{},"annotations":[],"created_at":"2025-11-01T10:00:00Z"}"""
             );
         Assert.Equal(400, (await team.SendAsync("POST", "sources", $"[{string.Join(',', tasks)}, oops")).Status);
-        await team.Stores.StoredToTheEndAsync();
+        await team.Stores.WaitUntilStoredAsync();
         var upload = Assert.Single(await team.ListAsync("imports"));
         Assert.Equal("unfinished", Fields(upload, "state"));
         Assert.True(await team.HasUnfinishedAsync());
@@ -254,7 +254,7 @@ public sealed class ReplaceTests
         Task AlterAsync(string change) =>
             team.Stores.Database.RowsAsync($"ALTER TABLE control.upload_rows {change}", _ => 0);
         await AlterAsync($"ADD CONSTRAINT fails CHECK (tenant <> '{team.Tenant}') NOT VALID");
-        (await team.SendAsync("POST", $"sources?replace={id}", Hours + Eight)).IsProblem(503, "not_taken");
+        (await team.SendAsync("POST", $"sources?replace={id}", Hours + Eight)).AssertProblem(503, "not_taken");
         await AlterAsync("DROP CONSTRAINT fails");
         Assert.Equal((0, true), (await team.HoursAsync(), await team.HasUnfinishedAsync()));
         await team.ImportAsync(Hours + Eight, $"replace={id}");

@@ -59,7 +59,7 @@ sealed record Team(PipelineUnderTest Stores, Uri Url, string Tenant, string Role
     }
 
     /// <param name="body">Text, bytes, or an object to serialize.</param>
-    public async Task<Answer> SendAsync(string method, string path, object? body = null)
+    public async Task<TestResponse> SendAsync(string method, string path, object? body = null)
     {
         using var request = new HttpRequestMessage(new(method), new Uri(Url, $"api/v1/{path}"));
         request.Headers.Add("X-API-Key", Key ?? TeamHosts.Keys[Role].Text);
@@ -73,7 +73,7 @@ sealed record Team(PipelineUnderTest Stores, Uri Url, string Tenant, string Role
                 "application/json"
             );
         using var response = await PipelineUnderTest.Http.SendAsync(request);
-        return await Answer.OfAsync(response);
+        return await TestResponse.ReadAsync(response);
     }
 
     /// <summary>Sends a request that must succeed, and waits until its events are stored.</summary>
@@ -92,7 +92,7 @@ sealed record Team(PipelineUnderTest Stores, Uri Url, string Tenant, string Role
         );
         Assert.True(response.Status < 300, $"{method} {path}: {response.Status} {response.Text}");
         if (method == "POST" && !path.Contains("dry_run", StringComparison.Ordinal))
-            await Stores.StoredToTheEndAsync();
+            await Stores.WaitUntilStoredAsync();
         return JsonNode.Parse(response.Text)!;
     }
 

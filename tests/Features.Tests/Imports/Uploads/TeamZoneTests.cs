@@ -21,7 +21,11 @@ public sealed class TeamZoneTests
     [InlineData("user,project,from (UTC + 8),to (UTC＋8),objects\n" + LateShift, "start=3&timestamp=4", 8)]
     [InlineData("user,project,date,hours,exported_at_utc\nada,p,2025-11-30,10,2025-12-01 03:00", "", 10)]
     [InlineData(Shifts + "ben,p,2025-11-30 06:00 PST,2025-11-30 14:00 PST,0", "", 2)]
-    public async Task A_table_uses_the_teams_time_zone_unless_it_specifies_its_own(string table, string query, double hours)
+    public async Task A_table_uses_the_teams_time_zone_unless_it_specifies_its_own(
+        string table,
+        string query,
+        double hours
+    )
     {
         var team = await CreateAsync();
         await team.SetZoneAsync(Shanghai);
@@ -102,7 +106,10 @@ public sealed class TeamZoneTests
     // In Berlin, this night is one hour longer because clocks go back.
     [InlineData(Shifts + "ada,p,2025-10-25 22:00,2025-10-26 06:00,0", false)]
     [InlineData("id," + Shifts + "a1,ada,p,2025-10-25 22:00,2025-10-26 06:00,0", true)]
-    public async Task A_file_that_was_imported_in_UTC_adds_nothing_after_the_time_zone_changes(string table, bool isUnlisted)
+    public async Task A_file_that_was_imported_in_UTC_adds_nothing_after_the_time_zone_changes(
+        string table,
+        bool isUnlisted
+    )
     {
         var team = await CreateAsync();
         await (isUnlisted ? team.ImportUnlistedAsync(table) : team.ImportAsync(table));
@@ -155,7 +162,7 @@ public sealed class TeamZoneTests
     {
         var team = await CreateAsync();
         await team.SetZoneAsync(Shanghai);
-        var (relay, address) = Relay.Before(team.Stores.Database.Uri);
+        var (relay, address) = TcpProxy.InFrontOf(team.Stores.Database.Uri);
         await using var ingest = await team.Stores.StartIngestAsync(
             ("Pipeline__Auth__Mode", "Keys"),
             ("Pipeline__Postgres__ConnectionString", address)
@@ -164,7 +171,7 @@ public sealed class TeamZoneTests
         await using (relay)
             await cutOff.PreviewAsync(Shifts + LateShift);
 
-        (await cutOff.SendAsync("POST", "sources", Shifts + LateShift)).IsProblem(503, "not_taken");
+        (await cutOff.SendAsync("POST", "sources", Shifts + LateShift)).AssertProblem(503, "not_taken");
         Assert.Equal(503, (await cutOff.SendAsync("POST", "imports/entries", Entry(4))).Status);
         await cutOff.OkAsync("POST", $"sources?time_zone={Shanghai}", Hours + "ada,p,2025-11-03,1");
         await cutOff.OkAsync("POST", "sources", Shifts + "cy,p,2025-11-03T09:00+08:00,2025-11-03T11:00+08:00,0");

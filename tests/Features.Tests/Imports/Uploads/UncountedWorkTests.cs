@@ -60,7 +60,7 @@ public sealed class UncountedWorkTests
 
         var entry = Entry(8, ("resolves", item["id"]));
         await team.OkAsync("POST", "imports/entries", entry);
-        (await team.SendAsync("POST", "imports/entries", entry)).IsProblem(409, "already_corrected");
+        (await team.SendAsync("POST", "imports/entries", entry)).AssertProblem(409, "already_corrected");
         await team.ImportAsync(Good + rejected);
         Assert.Empty(await OpenAsync(team));
         Assert.Equal("adds_to_earlier_rows", Warnings(await team.PreviewAsync(Good + "ada,streets,2025-11-03,8")));
@@ -114,7 +114,7 @@ public sealed class UncountedWorkTests
         await team.ImportAsync(WithHours("8", objects));
         Assert.Equal((hours, open), (await team.HoursAsync(), (await OpenAsync(team)).Length));
         Assert.Equal(status, (await team.SendAsync("POST", "imports/entries", entry)).Status);
-        await team.Stores.StoredToTheEndAsync();
+        await team.Stores.WaitUntilStoredAsync();
         Assert.Equal(9, await team.HoursAsync());
     }
 
@@ -127,7 +127,7 @@ public sealed class UncountedWorkTests
         await team.ImportAsync(WithHours("", 30, colleague));
         await team.ImportAsync(WithHours("8", objects, colleague));
         var entry = Entry(8, ("resolves", Assert.Single(await OpenAsync(team))["id"]));
-        (await team.SendAsync("POST", "imports/entries", entry)).IsProblem(409, "already_corrected");
+        (await team.SendAsync("POST", "imports/entries", entry)).AssertProblem(409, "already_corrected");
         var row = (await team.ListAsync($"imports/entries?{November}")).Single(r => Fields(r, "where") == "row 2");
         await team.OkAsync("POST", "imports/entries", Entry(8, ("replaces", row["id"])));
         Assert.Equal((9, 0), (await team.HoursAsync(), (await OpenAsync(team)).Length));
@@ -156,7 +156,7 @@ public sealed class UncountedWorkTests
             status => status == 200
         );
         var paid = Entry(1, ("resolves", items[0]["id"]));
-        (await team.SendAsync("POST", "imports/entries", paid)).IsProblem(409, "already_corrected");
+        (await team.SendAsync("POST", "imports/entries", paid)).AssertProblem(409, "already_corrected");
         await team.OkAsync("POST", "imports/entries", Entry(2.5, ("resolves", items[1]["id"])));
         Assert.Equal(3.5, await team.HoursAsync(), 0.01);
     }

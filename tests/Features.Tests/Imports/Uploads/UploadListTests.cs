@@ -94,8 +94,8 @@ public sealed class UploadListTests
         Assert.Equal(("not_compared", "null null"), (Warnings(preview), Fields(preview, "changes already_known")));
         foreach (var path in (string[])[$"sources?replace={id}", $"sources/table?REPLACE={id}&dry_run=true"])
         {
-            (await producer.SendAsync("POST", path, Changed)).IsProblem(403, "scope_missing");
-            (await other.SendAsync("POST", path, Changed)).IsProblem(404, "no_such_import");
+            (await producer.SendAsync("POST", path, Changed)).AssertProblem(403, "scope_missing");
+            (await other.SendAsync("POST", path, Changed)).AssertProblem(404, "no_such_import");
         }
         var (row, item) = (
             (await team.ListAsync("imports/entries"))[0]["id"],
@@ -121,8 +121,8 @@ public sealed class UploadListTests
         var team = await CreateAsync();
         team = team with { Url = (await team.Stores.StartIngestAsync(("Pipeline__Ingest__Operations", "false"))).Url };
         var id = await team.ImportAsync(Hours + Ada);
-        (await team.SendAsync("DELETE", $"imports/{id}")).IsProblem(404, "not_found");
-        (await team.SendAsync("POST", $"sources?replace={id}", Hours + Bob)).IsProblem(403, "operations_disabled");
+        (await team.SendAsync("DELETE", $"imports/{id}")).AssertProblem(404, "not_found");
+        (await team.SendAsync("POST", $"sources?replace={id}", Hours + Bob)).AssertProblem(403, "operations_disabled");
         Assert.Empty(Proposed(await team.PreviewAsync(Hours + "ada,streets,2025-11-03,1")));
     }
 
@@ -234,7 +234,7 @@ public sealed class UploadListTests
                 [new("INGEST_URL", $"{team.Url}"), new("PIPELINE_API_KEY", TeamHosts.Keys["admin"].Text)],
                 arguments
             );
-            Assert.True(await command.EndedAsync() == exitCode, command.Output);
+            Assert.True(await command.WaitForCompletionAsync() == exitCode, command.Output);
             return command.Output;
         }
     }

@@ -19,7 +19,7 @@ public sealed class ClosingWarningTests
     static async Task<JsonNode> WarningAsync(Team team)
     {
         var response = await team.SendAsync("POST", Close);
-        response.IsProblem(409, "confirmation_required");
+        response.AssertProblem(409, "confirmation_required");
         return JsonNode.Parse(response.Text)!;
     }
 

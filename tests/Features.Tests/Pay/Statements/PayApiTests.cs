@@ -39,7 +39,7 @@ public sealed class PayApiTests
     )
     {
         var team = await CreateTeamAsync();
-        (await team.SendAsync(method, $"pay/{path}", body)).IsProblem(status, code);
+        (await team.SendAsync(method, $"pay/{path}", body)).AssertProblem(status, code);
         Assert.Equal(
             "EUR false []",
             Team.Fields(await team.OkAsync("GET", "pay/rates"), "currency is_currency_fixed rates")
@@ -59,8 +59,8 @@ public sealed class PayApiTests
         );
         Assert.Equal([200, 409, 409, 409], responses.Select(response => response.Status).Order());
         Assert.Equal("2025-11 123.45", Team.Fields(Assert.Single(await team.ListAsync("pay/months")), "month total"));
-        (await team.SendAsync("POST", "pay/months/2026-01/close")).IsProblem(409, "not_next_month");
-        (await team.SendAsync("POST", "pay/months/2025-10/close")).IsProblem(409, "not_next_month");
+        (await team.SendAsync("POST", "pay/months/2026-01/close")).AssertProblem(409, "not_next_month");
+        (await team.SendAsync("POST", "pay/months/2025-10/close")).AssertProblem(409, "not_next_month");
 
         await team.WorkAsync("11-03 09:00", 1);
         await team.MergeAsync("ada", "quentin");
@@ -128,7 +128,7 @@ public sealed class PayApiTests
         await team.TrackAsync(
             Event("ada", "a", At("11-03 09:59:59"), "user_interaction", new { action = "paint", duration = 3_599_000 })
         );
-        await stores.DaysAddedUpAsync();
+        await stores.WaitForDailyRollupAsync();
         await team.CloseAsync(11);
         await team.ChangeAsync("POST", "ops/replays?name=longer&longest_duration_s=7200");
         await Until.DoneAsync(

@@ -58,7 +58,7 @@ public sealed class PayErasureTests
             new PostgresErasure(sessions, AllFeatures.Catalog, FailAfterDeleting).EraseAsync(request, default)
         );
         Assert.Equal(1, await team.HoursAsync());
-        (await team.SendAsync("POST", "pay/months/2025-12/close?confirm=true")).IsProblem(409, "erasure_pending");
+        (await team.SendAsync("POST", "pay/months/2025-12/close?confirm=true")).AssertProblem(409, "erasure_pending");
 
         await new PostgresErasure(sessions, AllFeatures.Catalog).EraseAsync(request, default);
         await team.ExpectAsync(12, 0);

@@ -57,7 +57,7 @@ public sealed class PayExampleTests
         await team.ImportAsync(Team.WithIds + "r1,ada,a,2025-11-03,1,333");
         await team.CloseAsync(11);
         await team.ExpectAsync(11, total, $"ada a 333 × {rate} = {total}");
-        (await team.SendAsync("PUT", "pay/currency", new { currency = "EUR" })).IsProblem(409, "currency_fixed");
+        (await team.SendAsync("PUT", "pay/currency", new { currency = "EUR" })).AssertProblem(409, "currency_fixed");
     }
 
     [Fact]
@@ -67,7 +67,7 @@ public sealed class PayExampleTests
         await team.WorkAsync("11-03 09:00", 120);
         Assert.Equal(["ada a 7200 × none = 0"], Lines((await team.ExpectAsync(11, 0))["unpriced"]));
         var warning = await team.SendAsync("POST", "pay/months/2025-11/close");
-        warning.IsProblem(409, "confirmation_required");
+        warning.AssertProblem(409, "confirmation_required");
         Assert.Equal(["ada a 7200 × none = 0"], Lines(JsonNode.Parse(warning.Text)!["unpriced"]));
 
         await team.SetRateAsync(20);
@@ -128,7 +128,7 @@ public sealed class PayExampleTests
         await team.CloseAsync(12);
 
         var unconfirmed = await team.SendAsync("PUT", "pay/rates?start_date=2025-11-01", new { amount = 22 });
-        unconfirmed.IsProblem(409, "confirmation_required");
+        unconfirmed.AssertProblem(409, "confirmation_required");
         Assert.Equal(22, unconfirmed.Json.GetProperty("effect").GetProperty("total").GetDecimal());
         await team.ExpectAsync(13, 0);
         await team.SetRateAsync(22, "confirm=true", "11-01");
@@ -146,7 +146,7 @@ public sealed class PayExampleTests
         await team.TrackAsync(Step("ada", "a", At("11-28 09:00"), "submit", "t"));
         await team.TasksCountedAsync();
         var warning = await team.SendAsync("POST", "pay/months/2025-11/close");
-        warning.IsProblem(409, "confirmation_required");
+        warning.AssertProblem(409, "confirmation_required");
         Assert.Contains("\"awaiting_review\"", warning.Text, StringComparison.Ordinal);
         await team.CloseAsync(11);
         await team.TrackAsync(Step("bo", "a", At("12-03 09:00"), "mark_valid", "t"));
@@ -184,7 +184,7 @@ public sealed class PayExampleTests
         var withoutPay = team with { Role = "events,team" };
         Assert.Equal(403, (await withoutPay.SendAsync("PUT", "team/merges/bo", new { into = "ada" })).Status);
         await team.MergeAsync("bo", "ada");
-        (await team.SendAsync("PUT", "pay/rates?user_id=bo&start_date=2025-12-01", new { amount = 1 })).IsProblem(
+        (await team.SendAsync("PUT", "pay/rates?user_id=bo&start_date=2025-12-01", new { amount = 1 })).AssertProblem(
             409,
             "already_merged"
         );

@@ -16,7 +16,7 @@ public sealed class PayInvariantTests
         Units = ["hour", "hour", "hour", "hour", "annotation", "submission", "accepted_task", "review"],
         Days = ["09-15", "10-01", "10-26", "11-01", "12-01"];
 
-    readonly Random _random = Seeds.Next();
+    readonly Random _random = CurrentTest.NewRandom();
     readonly PayModel _model = new();
     readonly List<(DateTime Start, DateTime End, TimeZoneInfo Zone, JsonNode Statement)> _closed = [];
     readonly Queue<(string Task, PayModel.Work Submission)> _unreviewed = [];

@@ -91,7 +91,7 @@ public sealed class CalendarEndpointTests(CalendarHost host) : IClassFixture<Cal
         foreach (
             var body in (string[])["{}", Body(days: "{'from':'2027-01-05'}"), Body(days: $@"{{{day},'name':'\ud800'}}")]
         )
-            (await PutAsync(body)).IsProblem(400, "malformed_json");
+            (await PutAsync(body)).AssertProblem(400, "malformed_json");
         Assert.Equal(Body(Shanghai), (await GetAsync("team/calendar")).Text);
     }
 
@@ -101,20 +101,20 @@ public sealed class CalendarEndpointTests(CalendarHost host) : IClassFixture<Cal
     async Task AssertInvalidAsync(string parameter, string body)
     {
         var response = await PutAsync(body);
-        response.IsProblem(400, "invalid_parameter");
+        response.AssertProblem(400, "invalid_parameter");
         Assert.Equal(parameter, response.Json.GetProperty("parameter").GetString());
     }
 
     async Task<string?> ZoneAsync() => (await GetAsync("me")).Json.GetProperty("time_zone").GetString();
 
-    async Task<Answer> GetAsync(string path)
+    async Task<TestResponse> GetAsync(string path)
     {
         var response = await host.Ingest.GetAsync($"/api/v1/{path}");
         Assert.True(response.Status == 200, response.Text);
         return response;
     }
 
-    async Task<Answer> PutAsync(string body)
+    async Task<TestResponse> PutAsync(string body)
     {
         using var request = new HttpRequestMessage(HttpMethod.Put, "/api/v1/team/calendar");
         request.Content = new StringContent(body, Encoding.UTF8, "application/json");

@@ -102,7 +102,7 @@ public sealed class NameTests
     {
         await using var host = await StatisticsHost.StartAsync(new() { ["Pipeline__Ingest__Operations"] = "true" });
         await StatisticsHost.StoreAsync(host, "5", "12", "2026-12-01T08:00Z", 3, activeSlots: 30);
-        async Task<Answer> PutAsync(string table, string type = "text/csv") =>
+        async Task<TestResponse> PutAsync(string table, string type = "text/csv") =>
             await host.SendAsync(
                 new HttpRequestMessage(HttpMethod.Put, "/api/v1/names")
                 {

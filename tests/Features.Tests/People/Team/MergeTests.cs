@@ -42,9 +42,9 @@ public sealed class MergeTests(TeamHost host)
             ("c", null, 400, "malformed_json"),
         ];
         foreach (var (id, into, status, code) in cases)
-            (await team.SendAsync("PUT", $"team/merges/{id}", new { into })).IsProblem(status, code);
+            (await team.SendAsync("PUT", $"team/merges/{id}", new { into })).AssertProblem(status, code);
         var reader = await team.AsReaderAsync("");
-        (await reader.SendAsync("DELETE", "team/merges/a")).IsProblem(403, "scope_missing");
+        (await reader.SendAsync("DELETE", "team/merges/a")).AssertProblem(403, "scope_missing");
     }
 
     [Fact]
@@ -54,10 +54,10 @@ public sealed class MergeTests(TeamHost host)
         var own = await team.AsReaderAsync("user_id=a");
         await team.MergeAsync("a", "b");
         Assert.Equal(200, (await own.SendAsync("GET", "stats/timesheet?user_id=b")).Status);
-        (await own.SendAsync("GET", "stats/timesheet?user_id=c")).IsProblem(403, "outside_of_key");
-        (await own.SendAsync("GET", "stats/timesheet")).IsProblem(403, "outside_of_key");
+        (await own.SendAsync("GET", "stats/timesheet?user_id=c")).AssertProblem(403, "outside_of_key");
+        (await own.SendAsync("GET", "stats/timesheet")).AssertProblem(403, "outside_of_key");
         await team.SendAsync("DELETE", "team/merges/a");
-        (await own.SendAsync("GET", "stats/timesheet?user_id=b")).IsProblem(403, "outside_of_key");
+        (await own.SendAsync("GET", "stats/timesheet?user_id=b")).AssertProblem(403, "outside_of_key");
     }
 
     [Fact]

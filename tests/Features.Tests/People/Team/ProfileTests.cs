@@ -33,8 +33,8 @@ public sealed class ProfileTests(TeamHost host)
         Assert.Equal("", await all.ListAsync($"stats/timesheet/summary?{Window}&team=South", "people"));
         Assert.Equal("""{"teams":["North"]}""", $"{await all.GetAsync("team/teams?project_id=fields")}");
         Assert.Equal("""{"teams":[]}""", $"{await all.GetAsync("team/teams?project_id=streets")}");
-        (await all.SendAsync("GET", "stats/timesheet?team=North&user_id=a")).IsProblem(400, "invalid_parameter");
-        (await all.SendAsync("GET", "stats/timesheet?team=%00")).IsProblem(400, "invalid_parameter");
+        (await all.SendAsync("GET", "stats/timesheet?team=North&user_id=a")).AssertProblem(400, "invalid_parameter");
+        (await all.SendAsync("GET", "stats/timesheet?team=%00")).AssertProblem(400, "invalid_parameter");
     }
 
     [Fact]
@@ -45,7 +45,7 @@ public sealed class ProfileTests(TeamHost host)
         await team.SucceedAsync("PUT", "team/people/zoe", new { user_name = "Zoe", team = "Zoe's" });
         await team.SucceedAsync("PUT", "team/people/zoe", new { archived = true });
         foreach (var invalid in (object[])[new { user_name = new string('x', 201) }, new { team = "a\nb" }])
-            (await team.SendAsync("PUT", "team/people/zoe", invalid)).IsProblem(400, "invalid_parameter");
+            (await team.SendAsync("PUT", "team/people/zoe", invalid)).AssertProblem(400, "invalid_parameter");
 
         var person = (await team.SucceedAsync("PUT", "team/people/zoe", new { team = "" })).Text;
         Assert.Contains("\"user_name\":\"Zoe\",\"team\":null,\"archived\":true", person);
@@ -75,6 +75,6 @@ public sealed class ProfileTests(TeamHost host)
         await team.SucceedAsync("DELETE", "team/archived-projects/streets");
         Assert.Equal("streets", await team.ListAsync("stats/projects", "projects", "project_id"));
         Assert.Equal("", await team.ListAsync(attention, "items", "kind"));
-        (await team.SendAsync("PUT", "team/archived-projects/none")).IsProblem(404, "unknown_project");
+        (await team.SendAsync("PUT", "team/archived-projects/none")).AssertProblem(404, "unknown_project");
     }
 }

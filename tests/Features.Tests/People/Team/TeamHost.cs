@@ -80,7 +80,7 @@ public sealed class TeamHost : IAsyncLifetime, ICollectionFixture<TeamHost>
 
 sealed record TeamClient(IngestUnderTest Ingest, string Tenant, string Key)
 {
-    public Task<Answer> SendAsync(string method, string path, object? body = null) =>
+    public Task<TestResponse> SendAsync(string method, string path, object? body = null) =>
         Ingest.SendAsync(
             new HttpRequestMessage(new HttpMethod(method), $"/api/v1/{path}")
             {
@@ -89,7 +89,7 @@ sealed record TeamClient(IngestUnderTest Ingest, string Tenant, string Key)
             }
         );
 
-    public async Task<Answer> SucceedAsync(string method, string path, object? body = null)
+    public async Task<TestResponse> SucceedAsync(string method, string path, object? body = null)
     {
         var response = await SendAsync(method, path, body);
         Assert.True(response.Status < 300, $"{method} {path}: {response.Text}");

@@ -79,8 +79,8 @@ public sealed class AnnotationTaskEndpointsTests
             (await host.GetAsync("/api/v1/projects/listed/tasks?format=csv")).Text,
             StringComparison.Ordinal
         );
-        (await host.GetAsync("/api/v1/projects/listed/tasks?state=done")).IsProblem(400, "invalid_parameter");
-        (await host.GetAsync("/api/v1/projects/listed/tasks?cursor=x")).IsProblem(400, "invalid_parameter");
+        (await host.GetAsync("/api/v1/projects/listed/tasks?state=done")).AssertProblem(400, "invalid_parameter");
+        (await host.GetAsync("/api/v1/projects/listed/tasks?cursor=x")).AssertProblem(400, "invalid_parameter");
     }
 
     [Fact]
@@ -96,7 +96,7 @@ public sealed class AnnotationTaskEndpointsTests
                 .Select(h => $"{h.GetProperty("state")} {h.GetProperty("user_id")}")
         );
         Assert.Equal(120, details.GetProperty("task").GetProperty("annotating_s").GetInt32());
-        (await host.GetAsync("/api/v1/projects/listed/tasks/none")).IsProblem(404, "unknown_task");
+        (await host.GetAsync("/api/v1/projects/listed/tasks/none")).AssertProblem(404, "unknown_task");
         var today = (
             await host.GetAsync("/api/v1/stats/projects/listed/throughput?from=2026-12-01&to=2026-12-01")
         ).Json.GetProperty("series")[0];

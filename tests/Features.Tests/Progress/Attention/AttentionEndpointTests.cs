@@ -33,5 +33,5 @@ public sealed class AttentionEndpointTests
     [InlineData("to=2025-03-26T10:07:00Z", "unaligned_time")]
     [InlineData("project_id=a%00b", "invalid_id")]
     public async Task An_invalid_request_is_rejected(string query, string code) =>
-        (await (await StatisticsHost.GetAsync()).GetAsync($"/api/v1/stats/attention?{query}")).IsProblem(400, code);
+        (await (await StatisticsHost.GetAsync()).GetAsync($"/api/v1/stats/attention?{query}")).AssertProblem(400, code);
 }

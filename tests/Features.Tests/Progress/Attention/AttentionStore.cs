@@ -58,7 +58,7 @@ public sealed class AttentionStore : IAsyncDisposable
     internal async Task<string> AddTeamAsync(IEnumerable<PlainEvent> events)
     {
         _store ??= await Store.MigratedAsync();
-        _writer ??= await _store.OwnerAsync(end: long.MaxValue);
+        _writer ??= await _store.AcquireWriterAsync(end: long.MaxValue);
         var tenant = $"team-{_writer.NextOffset}";
         foreach (var chunk in events.OrderBy(e => e.Timestamp).Chunk(5000))
         {

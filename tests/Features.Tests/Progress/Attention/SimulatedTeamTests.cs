@@ -44,15 +44,15 @@ public sealed class SimulatedTeamTests(AttentionStore store) : IClassFixture<Att
                 alarms += falseAlarms.Count > 0 ? 1 : 0;
                 incidents += falseAlarms.Count < items.Count ? 1 : 0;
                 foreach (var item in falseAlarms)
-                    Seeds.Say($"seed {seed}, {now:ddd d MMM HH:mm}: {item.Text}");
+                    CurrentTest.Log($"seed {seed}, {now:ddd d MMM HH:mm}: {item.Text}");
             }
             foreach (var (kind, projectId) in planted)
                 if ((await store.FindAsync(team, until, projectId)).Items.All(item => item.Kind != kind))
                     missed.Add($"seed {seed}: {kind}");
         }
 
-        Seeds.Say($"Of {checks} checks, {incidents} found an incident and {alarms} raised a false alarm.");
-        Seeds.Say($"Missed: {string.Join(", ", missed)}");
+        CurrentTest.Log($"Of {checks} checks, {incidents} found an incident and {alarms} raised a false alarm.");
+        CurrentTest.Log($"Missed: {string.Join(", ", missed)}");
         Assert.InRange(incidents, 1, checks / 8);
         Assert.InRange(alarms, 0, checks / 50);
         // One day of a small project can have too few events to distinguish a problem from chance.

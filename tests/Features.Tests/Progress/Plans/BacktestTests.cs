@@ -75,7 +75,11 @@ public sealed class BacktestTests(ITestOutputHelper output)
     [InlineData(28, 2, 0.93)]
     [InlineData(28, 4, 0.89)]
     [InlineData(28, 8, 0.87)]
-    public void The_range_contains_over_80_percent_of_the_actual_finish_dates_if_days_are_independent(int historyDays, int weeks, double share)
+    public void The_range_contains_over_80_percent_of_the_actual_finish_dates_if_days_are_independent(
+        int historyDays,
+        int weeks,
+        double share
+    )
     {
         var random = new Random(Seed);
         long Tasks(int day) => day % 7 < 5 ? (long)(40 * LogNormal.Sample(random, 0, 0.3)) : 0;

@@ -83,7 +83,9 @@ public sealed class ObjectPlanTests(AttentionStore store) : IClassFixture<Attent
         var team = await store.AddTeamAsync(Boxes);
         await store.PlanAsync(team, "streets", new(TotalObjects: 400));
         Assert.Empty((await store.FindAsync(team, March(19))).Items);
-        await store.Database.Command("UPDATE control.plans SET total_tasks = 7 WHERE tenant = $1", team).RunAsync(Cancellation);
+        await store
+            .Database.Command("UPDATE control.plans SET total_tasks = 7 WHERE tenant = $1", team)
+            .RunAsync(Cancellation);
 
         Assert.Equal(new Plan(7), await new PlanStore(store.Database).ReadAsync(team, "streets", Cancellation));
         Assert.True((await OutlookAsync(team)).Progress() is { Unit: "tasks", Left: 7 });

@@ -7,7 +7,7 @@ public sealed class PlanTests
 {
     const string NoPlan = """{"total_tasks":null,"due_date":null,"done_when":null,"total_objects":null}""";
 
-    internal static async Task<Answer> SendAsync(HttpMethod method, string project, string? body = null)
+    internal static async Task<TestResponse> SendAsync(HttpMethod method, string project, string? body = null)
     {
         using var request = new HttpRequestMessage(method, $"/api/v1/projects/{Uri.EscapeDataString(project)}/plan");
         request.Content = body is null ? null : new StringContent(body, Encoding.UTF8, "application/json");
@@ -81,7 +81,7 @@ public sealed class PlanTests
     {
         var old = await SendAsync(HttpMethod.Put, "kept", """{"total_tasks":5,"due_date":"2027-01-31"}""");
         var response = await SendAsync(HttpMethod.Put, "kept", body);
-        response.IsProblem(400, code);
+        response.AssertProblem(400, code);
         Assert.Equal(field, response.Json.TryGetProperty("parameter", out var name) ? name.GetString() : null);
         Assert.Equal(old.Text, (await SendAsync(HttpMethod.Get, "kept")).Text);
     }
@@ -89,7 +89,10 @@ public sealed class PlanTests
     [Fact]
     public async Task A_long_body_or_id_is_rejected()
     {
-        (await SendAsync(HttpMethod.Put, "large", new string(' ', 5000))).IsProblem(413, "body_too_large");
-        (await SendAsync(HttpMethod.Put, new string('p', 129), """{"total_tasks":5}""")).IsProblem(400, "invalid_id");
+        (await SendAsync(HttpMethod.Put, "large", new string(' ', 5000))).AssertProblem(413, "body_too_large");
+        (await SendAsync(HttpMethod.Put, new string('p', 129), """{"total_tasks":5}""")).AssertProblem(
+            400,
+            "invalid_id"
+        );
     }
 }

@@ -142,7 +142,7 @@ public sealed class EventApiTests
         await other.OkAsync("PUT", "ops/interaction-texts");
         await AssertHiddenAsync();
 
-        (await (team with { Role = "events,team" }).SendAsync("PUT", "ops/interaction-texts")).IsProblem(
+        (await (team with { Role = "events,team" }).SendAsync("PUT", "ops/interaction-texts")).AssertProblem(
             403,
             "scope_missing"
         );
@@ -202,7 +202,7 @@ public sealed class EventApiTests
     {
         var response = await (await Team.CreateAsync()).SendAsync("GET", $"stats/events/series?{query}");
 
-        response.IsProblem(400, "invalid_parameter");
+        response.AssertProblem(400, "invalid_parameter");
         Assert.Equal(parameter, response.Json.GetProperty("parameter").GetString());
     }
 
@@ -246,13 +246,13 @@ public sealed class EventApiTests
                 curl() { command curl -H 'X-API-Key: {{TeamHosts.Keys[
                     "admin"
                 ].Text}}' -H 'X-Tenant: {{team.Tenant}}' "$@"; }
-                {{Manual.Commands("docs/send/custom-events.md", heading)}}
+                {{Documentation.Commands("docs/send/custom-events.md", heading)}}
                 """;
             return (await Bash.RunAsync(script, TimeSpan.FromMinutes(1))).Output;
         }
 
         await RunGuideSectionAsync("Send an event");
-        await team.Stores.StoredToTheEndAsync();
+        await team.Stores.WaitUntilStoredAsync();
 
         Assert.Matches("\"data.sensor\":\"front\".*\"p95\":120000", await RunGuideSectionAsync("Query it"));
         Assert.Equal("""{"is_readable":true}""", await RunGuideSectionAsync("Query interactions"));

@@ -180,7 +180,7 @@ public sealed class EfficiencyTests(TeamHost host)
         AssertValues([10, count], report, "current", "active_time_s annotations_completed");
         Assert.Equal([type], Names(report));
         Assert.Equal(March(day), At(report, "earlier_work_at").GetDateTime());
-        (await reader.SendAsync("GET", Report)).IsProblem(403, "outside_of_key");
+        (await reader.SendAsync("GET", Report)).AssertProblem(403, "outside_of_key");
     }
 
     [Fact]
@@ -194,8 +194,8 @@ public sealed class EfficiencyTests(TeamHost host)
         Assert.All(["previous", "groups.0.previous", "earlier_work_at"], path =>
             Assert.Equal(JsonValueKind.Null, At(report, path).ValueKind)
         );
-        (await team.SendAsync("GET", $"{centuries}&bucket=day")).IsProblem(400, "too_many_buckets");
-        (await team.SendAsync("GET", $"{Report}&group_by=user")).IsProblem(400, "invalid_parameter");
+        (await team.SendAsync("GET", $"{centuries}&bucket=day")).AssertProblem(400, "too_many_buckets");
+        (await team.SendAsync("GET", $"{Report}&group_by=user")).AssertProblem(400, "invalid_parameter");
     }
 
     static PlainEvent Work(

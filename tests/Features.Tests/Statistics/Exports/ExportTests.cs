@@ -120,14 +120,18 @@ public sealed class ExportTests
         );
         const string exportPath =
             "/api/v1/stats/export?project_id=columns&columns=success_rate,user_id,avg_annotation_time,annotations_per_hour,%20net_annotations,fps_p5";
-        const string header = "success_rate,user_id,avg_annotation_time,annotations_per_hour,net_annotations,fps_p5\r\n";
+        const string header =
+            "success_rate,user_id,avg_annotation_time,annotations_per_hour,net_annotations,fps_p5\r\n";
         const string table = $"\uFEFF{header}0.2857,'@José García,1428.6,29.19,0,\r\n";
         var exact = string.Create(
             CultureInfo.InvariantCulture,
             $"{header}{2 / 7.0},@José García,{10_000 / 7.0},{3 * 3600 / 370.0},0,\r\n"
         );
         Assert.Equal(exact, await BytesAsync(exportPath, "*/*"));
-        Assert.Equal(table, await BytesAsync(exportPath, "text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8"));
+        Assert.Equal(
+            table,
+            await BytesAsync(exportPath, "text/html,application/xhtml+xml,application/xml;q=0.9,*/*;q=0.8")
+        );
         Assert.Equal(table, await BytesAsync(exportPath + "&bom=true", "*/*"));
         Assert.Equal(exact, await BytesAsync(exportPath + "&bom=false", "text/html"));
         Assert.Equal(
@@ -158,10 +162,14 @@ public sealed class ExportTests
     [InlineData("tz=../etc/passwd", "tz", "invalid_parameter")]
     [InlineData("from=2024-01-01T00:01:00Z", "from", "unaligned_time")]
     [InlineData("bucket=hour&from=2000-01-01T00:00:00Z&to=2024-01-01T00:00:00Z", "bucket", "too_many_buckets")]
-    public async Task An_invalid_parameter_is_rejected_and_named_in_the_error(string query, string parameter, string code)
+    public async Task An_invalid_parameter_is_rejected_and_named_in_the_error(
+        string query,
+        string parameter,
+        string code
+    )
     {
         var response = await (await StatisticsHost.GetAsync()).GetAsync($"/api/v1/stats/export?{query}");
-        response.IsProblem(400, code);
+        response.AssertProblem(400, code);
         Assert.Equal(parameter, response.Json.GetProperty("parameter").GetString());
     }
 
@@ -182,9 +190,9 @@ public sealed class ExportTests
         // The first bytes have arrived. Ingest doesn't query the remaining pages until the client continues reading.
         await host.Database!.RowsAsync("ALTER VIEW pipeline.members RENAME TO members_gone", _ => 0);
         await Assert.ThrowsAnyAsync<IOException>(() => stream.CopyToAsync(Stream.Null));
-        await host.Process.LoggedAsync("An export failed", TimeSpan.FromSeconds(10));
+        await host.Process.WaitForLogAsync("An export failed", TimeSpan.FromSeconds(10));
         // A failure before the first byte is a normal error response.
-        (await host.GetAsync(path)).IsProblem(503, "store_unavailable");
+        (await host.GetAsync(path)).AssertProblem(503, "store_unavailable");
     }
 
     /// <summary>Reads the response without keeping it.</summary>
@@ -197,7 +205,7 @@ public sealed class ExportTests
         var (bytes, rows) = (0L, 0);
         for (int read; (read = await stream.ReadAsync(buffer)) > 0; bytes += read)
             rows += buffer.AsSpan(0, read).Count((byte)'{');
-        Seeds.Say($"Exported {bytes} bytes and {rows} rows with a heap limit of {HeapBytesMax}.");
+        CurrentTest.Log($"Exported {bytes} bytes and {rows} rows with a heap limit of {HeapBytesMax}.");
         return (bytes > Convert.ToInt64(HeapBytesMax, 16), rows);
     }
 

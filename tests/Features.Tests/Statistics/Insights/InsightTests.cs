@@ -148,7 +148,10 @@ public sealed class InsightTests
         var withEndOnly = await GetAsync(host, "efficiency-trends/trend?to=2024-01-08T00:00:00Z");
         Assert.Equal(
             (30, "2023-12-09T00:00:00Z"),
-            (withEndOnly.GetProperty("series").GetArrayLength(), withEndOnly.GetProperty("window").GetProperty("from").GetString())
+            (
+                withEndOnly.GetProperty("series").GetArrayLength(),
+                withEndOnly.GetProperty("window").GetProperty("from").GetString()
+            )
         );
     }
 
@@ -313,10 +316,14 @@ public sealed class InsightTests
     [InlineData("operation-patterns/u?from=x", "from", "invalid_time")]
     [InlineData("efficiency-trends/u?bucket=hour&" + Week, "bucket", "invalid_parameter")]
     [InlineData("comparison/u?to=2024-01-01T00:01:00Z", "to", "unaligned_time")]
-    public async Task An_invalid_parameter_is_rejected_and_named_in_the_error(string path, string parameter, string code)
+    public async Task An_invalid_parameter_is_rejected_and_named_in_the_error(
+        string path,
+        string parameter,
+        string code
+    )
     {
         var response = await (await StatisticsHost.GetAsync()).GetAsync($"/api/v1/events/analysis/{path}");
-        response.IsProblem(400, code);
+        response.AssertProblem(400, code);
         Assert.Equal(parameter, response.Json.GetProperty("parameter").GetString());
     }
 

@@ -55,7 +55,7 @@ public sealed class PerformanceReaderTests : IAsyncLifetime
         string? tool = null,
         string type = "performance"
     ) =>
-        LineAsSpelled(user, project, (u, p) =>
+        LineWithRawIds(user, project, (u, p) =>
             LineOf(Event(contents, u, p, tool, time.ToString("O"), type), id: Guid.NewGuid())
         );
 

@@ -30,19 +30,25 @@ public sealed class PerformanceTests
     [InlineData("user_id=", "invalid_id")]
     [InlineData("tool=%0A", "invalid_id")]
     public async Task An_invalid_query_is_rejected(string query, string code) =>
-        (await (await SharedHost.GetAsync()).GetAsync($"/api/v1/events/performance/p?{query}")).IsProblem(400, code);
+        (await (await SharedHost.GetAsync()).GetAsync($"/api/v1/events/performance/p?{query}")).AssertProblem(
+            400,
+            code
+        );
 
     [Theory]
     [InlineData("a%0Ab")]
     [InlineData("a%7Fb")]
     public async Task An_invalid_id_is_rejected(string id) =>
-        (await (await SharedHost.GetAsync()).GetAsync($"/api/v1/events/performance/{id}")).IsProblem(400, "invalid_id");
+        (await (await SharedHost.GetAsync()).GetAsync($"/api/v1/events/performance/{id}")).AssertProblem(
+            400,
+            "invalid_id"
+        );
 
     [Fact]
     public async Task Without_InfluxDB_configured_the_endpoint_returns_501_and_health_omits_InfluxDB()
     {
         var host = await SharedHost.GetAsync();
-        (await host.GetAsync("/api/v1/events/performance/p")).IsProblem(501, "influx_not_configured");
+        (await host.GetAsync("/api/v1/events/performance/p")).AssertProblem(501, "influx_not_configured");
         Assert.False(
             (await host.GetAsync("/health")).Json.GetProperty("dependencies").TryGetProperty("influxdb", out _)
         );
@@ -51,13 +57,13 @@ public sealed class PerformanceTests
     [Fact]
     public async Task A_range_beyond_the_file_limit_of_InfluxDB_3_Core_is_not_reported_as_an_outage()
     {
-        await using var influx = await DescribedInflux.StartAsync("3.4.1");
+        await using var influx = await FakeInflux.StartAsync("3.4.1");
         influx.QueryStatus = 500;
         influx.Rows = "Query would scan 432 Parquet files, exceeding the file limit. See --query-file-limit";
         await using var host = await IngestUnderTest.StartAsync(new() { ["Pipeline__Influx__Url"] = $"{influx.Url}" });
-        (await host.GetAsync("/api/v1/events/performance/p?range=7d")).IsProblem(400, "invalid_range");
+        (await host.GetAsync("/api/v1/events/performance/p?range=7d")).AssertProblem(400, "invalid_range");
         influx.Rows = "internal error";
-        (await host.GetAsync("/api/v1/events/performance/p?range=7d")).IsProblem(503, "store_unavailable");
+        (await host.GetAsync("/api/v1/events/performance/p?range=7d")).AssertProblem(503, "store_unavailable");
     }
 
     [Fact]
@@ -67,7 +73,7 @@ public sealed class PerformanceTests
             new() { ["Pipeline__Influx__Url"] = "http://127.0.0.1:1" }
         );
         var response = await host.GetAsync("/api/v1/events/performance/p");
-        response.IsProblem(503, "store_unavailable");
+        response.AssertProblem(503, "store_unavailable");
         Assert.Equal("2", response.Header("Retry-After"));
         await Until.TrueAsync("health lists InfluxDB", TimeSpan.FromSeconds(20), async () =>
             (await host.GetAsync("/health")).Json.GetProperty("dependencies").TryGetProperty("influxdb", out var state)
@@ -96,8 +102,11 @@ public sealed class PerformanceTests
             kafka: NoKafka
         );
         var started = TimeProvider.System.GetTimestamp();
-        (await host.GetAsync("/api/v1/events/performance/p")).IsProblem(503, "store_unavailable");
-        Assert.True(TimeProvider.System.GetElapsedTime(started).TotalSeconds >= 0.4, "The query failed before its timeout.");
+        (await host.GetAsync("/api/v1/events/performance/p")).AssertProblem(503, "store_unavailable");
+        Assert.True(
+            TimeProvider.System.GetElapsedTime(started).TotalSeconds >= 0.4,
+            "The query failed before its timeout."
+        );
     }
 
     [Fact]

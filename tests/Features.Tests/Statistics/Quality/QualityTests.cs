@@ -105,7 +105,7 @@ public sealed class QualityTests
     public async Task An_invalid_parameter_is_rejected_and_named_in_the_error(string query, string parameter)
     {
         var response = await (await StatisticsHost.GetAsync()).GetAsync($"/api/v1/stats/quality?{query}");
-        response.IsProblem(400, "invalid_parameter");
+        response.AssertProblem(400, "invalid_parameter");
         Assert.Equal(parameter, response.Json.GetProperty("parameter").GetString());
     }
 

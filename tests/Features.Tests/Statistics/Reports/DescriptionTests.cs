@@ -40,7 +40,8 @@ public sealed class DescriptionTests
             var operation = path.Value.GetProperty("get");
             Assert.NotEmpty(operation.GetProperty("summary").GetString()!);
             Assert.True(
-                operation.GetProperty("responses")
+                operation
+                    .GetProperty("responses")
                     .GetProperty("200")
                     .GetProperty("content")
                     .EnumerateObject()
@@ -50,7 +51,8 @@ public sealed class DescriptionTests
             );
             Assert.True(operation.GetProperty("responses").TryGetProperty("400", out _), path.Name);
             foreach (
-                var parameter in operation.GetProperty("parameters")
+                var parameter in operation
+                    .GetProperty("parameters")
                     .EnumerateArray()
                     .Where(p => p.GetProperty("in").GetString() == "query")
             )

@@ -25,7 +25,7 @@ public sealed class ErasureRangeTests
             var rejected = await host.SendAsync(
                 new HttpRequestMessage(HttpMethod.Delete, $"/api/v1/events/events/u{range}")
             );
-            rejected.IsProblem(409, "rows_expired");
+            rejected.AssertProblem(409, "rows_expired");
             Assert.Contains(
                 "2024-01-09T01:00:00Z",
                 rejected.Json.GetProperty("detail").GetString(),

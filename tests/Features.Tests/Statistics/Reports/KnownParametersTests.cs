@@ -19,7 +19,7 @@ public sealed class KnownParametersTests
     public async Task An_unknown_parameter_is_rejected_with_a_suggestion(string path, string name, string? suggestion)
     {
         var response = await (await StatisticsHost.GetAsync()).GetAsync($"/api/v1/{path}");
-        response.IsProblem(400, "invalid_parameter");
+        response.AssertProblem(400, "invalid_parameter");
         Assert.Equal(name, response.Json.GetProperty("parameter").GetString());
         var detail = response.Json.GetProperty("detail").GetString()!;
         Assert.StartsWith(
@@ -47,7 +47,7 @@ public sealed class KnownParametersTests
         var response = await host.GetAsync(
             $"/api/v1/stats/quality?{Uri.EscapeDataString(new string('a', 63) + "😀" + new string('b', 500))}=1"
         );
-        response.IsProblem(400, "invalid_parameter");
+        response.AssertProblem(400, "invalid_parameter");
         Assert.Equal(new string('a', 63), response.Json.GetProperty("parameter").GetString());
     }
 

@@ -56,7 +56,7 @@ public sealed class PeriodTests
     {
         var response = await (await StatisticsHost.GetAsync()).GetAsync($"/api/v1/stats/people?{query}");
 
-        response.IsProblem(400, "invalid_parameter");
+        response.AssertProblem(400, "invalid_parameter");
         Assert.Equal("period", response.Json.GetProperty("parameter").GetString());
     }
 

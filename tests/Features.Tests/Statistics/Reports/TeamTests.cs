@@ -157,7 +157,7 @@ public sealed class TeamTests
         var response = await (await StatisticsHost.GetAsync()).GetAsync(
             "/api/v1/stats/projects/p/leaderboard?metric=anotations_complete"
         );
-        response.IsProblem(400, "unknown_metric");
+        response.AssertProblem(400, "unknown_metric");
         Assert.Equal("metric", response.Json.GetProperty("parameter").GetString());
         Assert.Contains(
             "Did you mean annotations_completed, ",
@@ -182,7 +182,7 @@ public sealed class TeamTests
     public async Task An_invalid_parameter_is_rejected_and_named_in_the_error(string path, string parameter)
     {
         var response = await (await StatisticsHost.GetAsync()).GetAsync($"/api/v1/stats/projects/p/{path}");
-        response.IsProblem(400, "invalid_parameter");
+        response.AssertProblem(400, "invalid_parameter");
         Assert.Equal(parameter, response.Json.GetProperty("parameter").GetString());
     }
 

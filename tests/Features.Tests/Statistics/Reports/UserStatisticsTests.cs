@@ -107,7 +107,7 @@ public sealed class UserStatisticsTests
     [InlineData("u?project_id=")]
     [InlineData("u?project_id=%0A")]
     public async Task An_invalid_id_is_rejected(string path) =>
-        (await (await SharedHost.GetAsync()).GetAsync($"/api/v1/events/stats/{path}")).IsProblem(400, "invalid_id");
+        (await (await SharedHost.GetAsync()).GetAsync($"/api/v1/events/stats/{path}")).AssertProblem(400, "invalid_id");
 
     [Fact]
     public async Task A_NUL_character_in_the_path_is_rejected_by_the_web_server() =>
@@ -115,7 +115,7 @@ public sealed class UserStatisticsTests
 
     [Fact]
     public async Task An_id_that_is_too_long_is_rejected() =>
-        (await (await SharedHost.GetAsync()).GetAsync($"/api/v1/events/stats/{new string('x', 129)}")).IsProblem(
+        (await (await SharedHost.GetAsync()).GetAsync($"/api/v1/events/stats/{new string('x', 129)}")).AssertProblem(
             400,
             "invalid_id"
         );
@@ -131,7 +131,7 @@ public sealed class UserStatisticsTests
     public async Task An_unaligned_time_is_rejected_with_the_nearest_valid_time(string query, string nearest)
     {
         var response = await (await SharedHost.GetAsync()).GetAsync($"/api/v1/events/stats/u?{query}");
-        response.IsProblem(400, "unaligned_time");
+        response.AssertProblem(400, "unaligned_time");
         Assert.Contains(
             $"the nearest is {nearest}.",
             response.Json.GetProperty("detail").GetString(),
@@ -147,7 +147,7 @@ public sealed class UserStatisticsTests
     [InlineData("from=0001-01-01T00:00:00%2B00:15")]
     [InlineData("to=9999-12-31T23:45:00-00:15")]
     public async Task A_malformed_or_out_of_range_time_is_rejected(string query) =>
-        (await (await SharedHost.GetAsync()).GetAsync($"/api/v1/events/stats/u?{query}")).IsProblem(
+        (await (await SharedHost.GetAsync()).GetAsync($"/api/v1/events/stats/u?{query}")).AssertProblem(
             400,
             "invalid_time"
         );
@@ -164,7 +164,7 @@ public sealed class UserStatisticsTests
     {
         await using var host = await IngestUnderTest.StartAsync();
         var response = await host.GetAsync("/api/v1/events/stats/u");
-        response.IsProblem(503, "store_unavailable");
+        response.AssertProblem(503, "store_unavailable");
         Assert.NotNull(response.Header("Retry-After"));
     }
 

@@ -32,7 +32,7 @@ public sealed class WindowTests
         var response = await (await StatisticsHost.GetAsync()).GetAsync(
             $"/api/v1/{path}?from=2026-12-02T00:00:00Z&to=2026-12-01T00:00:00Z"
         );
-        response.IsProblem(400, "invalid_range");
+        response.AssertProblem(400, "invalid_range");
         Assert.Equal(
             "from must be earlier than to, but from is 2026-12-02T00:00:00Z and to is 2026-12-01T00:00:00Z.",
             response.Json.GetProperty("detail").GetString()
@@ -51,7 +51,7 @@ public sealed class WindowTests
         var response = await (await StatisticsHost.GetAsync()).GetAsync(
             $"/api/v1/stats/projects/p/leaderboard?{query}"
         );
-        response.IsProblem(400, "invalid_range");
+        response.AssertProblem(400, "invalid_range");
         Assert.Equal(
             $"from must be earlier than to, but from is {from} and to is {to}.",
             response.Json.GetProperty("detail").GetString()
@@ -155,7 +155,10 @@ public sealed class WindowTests
                 .GetInt32()
         );
         // The window is valid. Only InfluxDB is missing.
-        (await host.GetAsync("/api/v1/events/performance/lately?days=30&_t=1")).IsProblem(501, "influx_not_configured");
+        (await host.GetAsync("/api/v1/events/performance/lately?days=30&_t=1")).AssertProblem(
+            501,
+            "influx_not_configured"
+        );
     }
 
     [Theory]
@@ -169,7 +172,7 @@ public sealed class WindowTests
     public async Task An_error_names_the_parameter_that_was_sent(string path, string parameter)
     {
         var response = await (await StatisticsHost.GetAsync()).GetAsync($"/api/v1/{path}");
-        response.IsProblem(400, "invalid_parameter");
+        response.AssertProblem(400, "invalid_parameter");
         Assert.Equal(parameter, response.Json.GetProperty("parameter").GetString());
     }
 
@@ -188,7 +191,7 @@ public sealed class WindowTests
         )
             (
                 await host.SendAsync(new HttpRequestMessage(HttpMethod.Delete, $"/api/v1/events/events/u?{query}"))
-            ).IsProblem(400, code);
+            ).AssertProblem(400, code);
         Assert.Equal(0, await host.Database!.ValueAsync<long>("SELECT count(*) FROM control.tombstones"));
     }
 

@@ -57,8 +57,8 @@ public sealed class TimelineTests
             "",
             Describe(await ReadAsync(host, "unheard-of", "from=2021-10-01&to=2021-10-31&tz=Europe/Berlin"))
         );
-        (await host.GetAsync("/api/v1/stats/users/u/timeline?days=32")).IsProblem(400, "invalid_range");
-        (await host.GetAsync("/api/v1/stats/users/u/timeline?from=2001-01-01")).IsProblem(400, "invalid_range");
+        (await host.GetAsync("/api/v1/stats/users/u/timeline?days=32")).AssertProblem(400, "invalid_range");
+        (await host.GetAsync("/api/v1/stats/users/u/timeline?from=2001-01-01")).AssertProblem(400, "invalid_range");
     }
 
     /// <summary>Also checks that the totals match the intervals and the user's statistics.</summary>

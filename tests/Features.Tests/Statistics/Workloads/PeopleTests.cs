@@ -60,7 +60,7 @@ public sealed class PeopleTests
         Assert.Equal("=cy ann ben", await SortedAsync("sort=user_id"));
         Assert.Equal("ann", await SortedAsync("limit=1&offset=1"));
         Assert.Equal("ann", await SortedAsync("project_id=sheet-2"));
-        (await host.GetAsync("/api/v1/stats/people?sort=speed")).IsProblem(400, "invalid_parameter");
+        (await host.GetAsync("/api/v1/stats/people?sort=speed")).AssertProblem(400, "invalid_parameter");
     }
 
     [Fact]
@@ -89,7 +89,7 @@ public sealed class PeopleTests
         Assert.Single(
             Csv.Read((await host.GetAsync($"/api/v1/stats/timesheet?{Week}&project_id=typo")).Text.TrimEnd())
         );
-        (await host.GetAsync("/api/v1/stats/timesheet?bucket=year")).IsProblem(400, "invalid_parameter");
+        (await host.GetAsync("/api/v1/stats/timesheet?bucket=year")).AssertProblem(400, "invalid_parameter");
     }
 
     [Theory]

@@ -47,11 +47,11 @@ public sealed class SummaryTests
         return host;
     }
 
-    static async Task<Answer> GetAsync(string path) => await (await Host.Value).GetAsync($"/api/v1/stats/{path}");
+    static async Task<TestResponse> GetAsync(string path) => await (await Host.Value).GetAsync($"/api/v1/stats/{path}");
 
     static string Values(JsonElement json) => string.Join(' ', json.EnumerateObject().Select(p => p.Value));
 
-    static string[] People(Answer response, Func<JsonElement, object> read) =>
+    static string[] People(TestResponse response, Func<JsonElement, object> read) =>
         [.. response.Json.GetProperty("people").EnumerateArray().Select(p => $"{p.GetProperty("user_id")}: {read(p)}")];
 
     [Fact]
@@ -158,7 +158,7 @@ public sealed class SummaryTests
     [InlineData("people/summary?compare=next")]
     [InlineData("people/summary?compare=previous&from=2000-01-01&to=9998-12-31")]
     public async Task Invalid_parameters_are_rejected(string path) =>
-        (await GetAsync(path)).IsProblem(400, "invalid_parameter");
+        (await GetAsync(path)).AssertProblem(400, "invalid_parameter");
 
     [Fact, Slow]
     public async Task A_timesheet_is_complete_only_while_no_work_can_be_missing()

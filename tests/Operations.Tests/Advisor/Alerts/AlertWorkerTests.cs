@@ -59,7 +59,9 @@ public sealed class AlertWorkerTests
         await using var sender = await Sender.StartAsync(store, alertmanager.Url, intervalS: 900);
 
         // The anomaly is the last alert of the request.
-        var alerts = await alertmanager.UntilAsync("the anomaly alert is sent", all => all.Exists(a => a.Name == "AnalysisAnomaly"));
+        var alerts = await alertmanager.UntilAsync("the anomaly alert is sent", all =>
+            all.Exists(a => a.Name == "AnalysisAnomaly")
+        );
         Assert.DoesNotContain(alerts, a => a.Name == "Bottleneck");
         Assert.All(alerts, a => Assert.Equal(TimeSpan.FromMinutes(75), a.EndsAt - a.StartsAt));
     }
@@ -85,13 +87,13 @@ public sealed class AlertWorkerTests
     {
         await using var store = await Store.MigratedAsync();
         await using var alertmanager = await OwnAlertmanager.StartAsync();
-        await using var relay = new Relay("127.0.0.1", alertmanager.Port);
-        relay.Hold();
+        await using var relay = new TcpProxy("127.0.0.1", alertmanager.Port);
+        relay.Pause();
         await using var sender = await Sender.StartAsync(store, OwnAlertmanager.UrlAt(relay.Port));
 
         await sender.LoggedAsync("Timeout");
         await store.Database.AddRunAsync("streets", [9]);
-        relay.Release();
+        relay.Resume();
         await alertmanager.UntilAsync("the alert fires", a => a.Count == 1);
     }
 
@@ -171,7 +173,7 @@ public sealed class AlertWorkerTests
                 .Order()
         );
 
-    sealed class Sender(AlertWorker worker, CollectingLog<AlertWorker> log) : IAsyncDisposable
+    sealed class Sender(AlertWorker worker, CollectingLogger<AlertWorker> log) : IAsyncDisposable
     {
         public static async Task<Sender> StartAsync(Store store, string url, int intervalS = 1)
         {
@@ -180,7 +182,7 @@ public sealed class AlertWorkerTests
                 AlertmanagerUrl = url,
                 SnapshotInterval = TimeSpan.FromSeconds(intervalS),
             };
-            var log = new CollectingLog<AlertWorker>();
+            var log = new CollectingLogger<AlertWorker>();
             var worker = new AlertWorker(store.Pool, options, SchemaReady.Completed, TimeProvider.System, log);
             await worker.StartAsync(default);
             return new Sender(worker, log);

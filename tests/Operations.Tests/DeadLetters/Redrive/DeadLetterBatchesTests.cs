@@ -29,7 +29,7 @@ public sealed class DeadLetterBatchesTests
     {
         await using var store = await Store.MigratedAsync();
         using var writer = new DeadLetterWriter(store.Pool);
-        var partition = Store.Log() with { Consumer = "c" };
+        var partition = Store.PartitionOf() with { Consumer = "c" };
         // The third exceeds the byte limit, and the fourth and fifth don't fit into one batch.
         int[] sizes = [10, 10, 200_000, 60_000, 60_000, 10];
         await writer.WriteAsync(partition, [.. sizes.Select((bytes, i) => DeadLetter(i, bytes))], Cancellation);

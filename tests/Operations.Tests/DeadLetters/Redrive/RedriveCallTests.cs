@@ -11,7 +11,7 @@ public sealed class RedriveCallTests
 {
     const string Path = "/api/v1/ops/dead-letters/";
 
-    static async Task<Answer> PostAsync(IngestUnderTest host, string call, string body, string type)
+    static async Task<TestResponse> PostAsync(IngestUnderTest host, string call, string body, string type)
     {
         using var request = new HttpRequestMessage(HttpMethod.Post, Path + call)
         {
@@ -34,7 +34,7 @@ public sealed class RedriveCallTests
     [InlineData("discard?limit=501", "{}", "application/json", 400, "invalid_parameter")]
     [InlineData("discard?cursor=nonsense!", "{}", "application/json", 400, "invalid_parameter")]
     public async Task An_invalid_request_is_rejected(string call, string body, string type, int status, string code) =>
-        (await PostAsync(await SharedHost.GetAsync(), call, body, type)).IsProblem(status, code);
+        (await PostAsync(await SharedHost.GetAsync(), call, body, type)).AssertProblem(status, code);
 
     /// <summary>Otherwise Kafka would delete accepted, unstored events to make room for the redriven ones.</summary>
     [Fact]
@@ -82,7 +82,10 @@ public sealed class RedriveCallTests
         // Three quarters of the topic's retention size.
         Assert.Equal(RetentionLimits.Embedded.Bytes / 4 * 3 / valueBytes, produced.Count);
         var cursor = second.Json.GetProperty("next_cursor").GetString();
-        (await PostAsync(host, $"redrive?cursor={cursor}", "{}", "application/json")).IsProblem(503, "backlog_full");
+        (await PostAsync(host, $"redrive?cursor={cursor}", "{}", "application/json")).AssertProblem(
+            503,
+            "backlog_full"
+        );
         var rest = await PostAsync(host, $"redrive?cursor={cursor}", """{"dry_run":true}""", "application/json");
         Assert.Equal(count - produced.Count, rest.Json.GetProperty("outcomes").GetArrayLength());
     }

@@ -25,7 +25,7 @@ public sealed class DeclaredErasureTests
         };
         var name = table.NameIn("rev_1");
         await using var store = await Store.MigratedAsync();
-        await store.OwnerAsync();
+        await store.AcquireWriterAsync();
         await store.ExecuteAsync(
             $"""
             CREATE TABLE {name} (n int, tenant text, user_id text, reviewers text[], at timestamptz);
@@ -63,7 +63,7 @@ public sealed class DeclaredErasureTests
             Erasure = ErasureRule.Delete with { Range = range },
         };
         await using var store = await Store.MigratedAsync();
-        await store.OwnerAsync();
+        await store.AcquireWriterAsync();
         await store.ExecuteAsync(
             """
             CREATE TABLE control.examples (tenant text, user_id text, at timestamptz, received_at timestamptz);
@@ -91,7 +91,7 @@ public sealed class DeclaredErasureTests
     )
     {
         await using var store = await Store.MigratedAsync();
-        await store.OwnerAsync();
+        await store.AcquireWriterAsync();
         await store.Database.RowsAsync(
             """
             INSERT INTO control.uncounted_work (uncounted_id, import_id, from_at, until_at, received_at, tenant,
@@ -128,7 +128,7 @@ public sealed class DeclaredErasureTests
     public async Task A_date_or_a_real_project_that_looks_like_the_id_stays_in_other_peoples_rows(string id)
     {
         await using var store = await Store.MigratedAsync();
-        await store.OwnerAsync();
+        await store.AcquireWriterAsync();
         await store.ExecuteAsync(
             """
             INSERT INTO control.uncounted_work (uncounted_id, import_id, from_at, until_at, received_at, tenant,
@@ -156,7 +156,7 @@ public sealed class DeclaredErasureTests
     public async Task Names_keys_and_traffic_rules_are_erased_and_verified_only_with_the_whole_user()
     {
         await using var store = await Store.MigratedAsync();
-        await store.OwnerAsync();
+        await store.AcquireWriterAsync();
         await store.ExecuteAsync(
             """
             INSERT INTO control.names VALUES ('t', 'user', 'ann', 'Ann'), ('t', 'project', 'ann', 'A project');

@@ -38,7 +38,13 @@ public sealed class DroppedRowsTests
         );
         Assert.Equal(
             ("v", "v", null, null, null),
-            (remaining.Created?.UserId, remaining.Completed?.UserId, remaining.Saved?.UserId, remaining.Deleted?.UserId, remaining.ChangedUs)
+            (
+                remaining.Created?.UserId,
+                remaining.Completed?.UserId,
+                remaining.Saved?.UserId,
+                remaining.Deleted?.UserId,
+                remaining.ChangedUs
+            )
         );
     }
 
@@ -46,8 +52,9 @@ public sealed class DroppedRowsTests
     public void The_next_retained_event_becomes_the_first_and_an_object_with_no_other_user_is_deleted()
     {
         var (u, v) = (Of("u"), Of("v"));
-        var remaining = Keep([u(1, EventAction.Create), v(2, EventAction.Complete), v(3, EventAction.Complete)], dropped: r =>
-            r.OccurredAtUs < At(3)
+        var remaining = Keep(
+            [u(1, EventAction.Create), v(2, EventAction.Complete), v(3, EventAction.Complete)],
+            dropped: r => r.OccurredAtUs < At(3)
         );
         Assert.Equal((null, At(3)), (remaining.Created, remaining.Completed?.OccurredAtUs));
         Assert.True(Keep([u(1, EventAction.Create), u(2, EventAction.Modify)], dropped: _ => true).IsEmpty);
@@ -57,7 +64,7 @@ public sealed class DroppedRowsTests
     [Fact]
     public void With_all_rows_retained_the_result_is_as_if_the_user_had_never_existed()
     {
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         EventAction[] actions =
         [
             EventAction.Create,
@@ -116,7 +123,7 @@ public sealed class DroppedRowsTests
     public async Task A_user_is_erased_entirely_although_rows_were_dropped_and_others_keep_their_metrics()
     {
         await using var store = await Store.MigratedAsync();
-        var writer = await store.OwnerAsync();
+        var writer = await store.AcquireWriterAsync();
         const long weekUs = 7 * 24 * HourUs;
         await writer.WriteAsync(
             Batch(
@@ -188,9 +195,12 @@ public sealed class DroppedRowsTests
     public async Task A_range_with_dropped_rows_is_rejected_and_retention_waits_for_a_pending_erasure()
     {
         await using var store = await Store.MigratedAsync();
-        var writer = await store.OwnerAsync();
+        var writer = await store.AcquireWriterAsync();
         const long weekUs = 7 * 24 * HourUs;
-        await writer.WriteAsync(Batch(0, 2, Work(0, "u", "a"), Work(1, "u", "b", at: Monday + (2 * weekUs))), Cancellation);
+        await writer.WriteAsync(
+            Batch(0, 2, Work(0, "u", "a"), Work(1, "u", "b", at: Monday + (2 * weekUs))),
+            Cancellation
+        );
         var requests = new ErasureRequests(store.Pool);
         var (monday, third) = (EventStatements.ToDateTime(Monday), EventStatements.ToDateTime(Monday + (2 * weekUs)));
         var id = await requests.CreateAsync("default", "u", monday.AddHours(5), monday.AddHours(6), Cancellation);
@@ -236,7 +246,7 @@ public sealed class DroppedRowsTests
     public async Task A_copy_of_an_event_whose_row_was_dropped_does_not_count_as_a_new_event_of_a_returning_user()
     {
         await using var store = await Store.MigratedAsync();
-        var writer = await store.OwnerAsync();
+        var writer = await store.AcquireWriterAsync();
         const long weekUs = 7 * 24 * HourUs;
         await writer.WriteAsync(Batch(0, 2, Work(0, "u", "a"), Work(1, "u", "b", at: Monday + weekUs)), Cancellation);
         var reader = new TombstoneReader(store.Pool);

@@ -39,8 +39,14 @@ public sealed class ErasureTests
     {
         await using var store = await Store.MigratedAsync();
         var requests = new ErasureRequests(store.Pool);
-        var writer = await store.OwnerAsync();
-        await requests.CreateAsync("default", "ué", null, new DateTime(2024, 5, 1, 0, 15, 0, DateTimeKind.Utc), Cancellation);
+        var writer = await store.AcquireWriterAsync();
+        await requests.CreateAsync(
+            "default",
+            "ué",
+            null,
+            new DateTime(2024, 5, 1, 0, 15, 0, DateTimeKind.Utc),
+            Cancellation
+        );
         var batch = new EventBatch(0, "default") { NextOffset = 3 };
         batch.DeadLetters.Add(DeadLetter(0, Event, "key"));
         batch.DeadLetters.Add(DeadLetter(1, "{"u8.ToArray(), "ué"));
@@ -60,7 +66,7 @@ public sealed class ErasureTests
         var batch = new EventBatch(0, "default") { NextOffset = 2 };
         batch.DeadLetters.Add(DeadLetter(0, """{"who":"7"}"""u8.ToArray(), ""));
         batch.DeadLetters.Add(DeadLetter(1, """{"who":"77"}"""u8.ToArray(), ""));
-        await (await store.OwnerAsync()).WriteAsync(batch, Cancellation);
+        await (await store.AcquireWriterAsync()).WriteAsync(batch, Cancellation);
         var requests = new ErasureRequests(store.Pool);
         await requests.CreateAsync("default", "7", null, null, Cancellation);
         await new PostgresErasure(store.Sessions, AllFeatures.Catalog).EraseAsync(

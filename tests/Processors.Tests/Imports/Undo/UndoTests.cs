@@ -15,7 +15,7 @@ public sealed class UndoTests : IAsyncLifetime
 
     AgedStore _store = null!;
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     public async ValueTask InitializeAsync() => _store = await AgedStore.CreateAsync();
 
@@ -37,7 +37,7 @@ public sealed class UndoTests : IAsyncLifetime
         var running = await _store.BeginUploadAsync(await _store.NowAsync());
         await _store.UndoAsync(undone);
         Task<bool> AddAsync(Guid upload, SourceEvent e) =>
-            UploadContents.TryAddAsync(_store.Pool, Tenant, upload, [e.Id], [e.At], Stop);
+            UploadContents.TryAddAsync(_store.Pool, Tenant, upload, [e.Id], [e.At], Cancellation);
         Assert.False(await AddAsync(running, Box("ann", 1)));
         Assert.True(await AddAsync(running, Box("ann", 2)));
         Assert.False(await AddAsync(undone, Box("ann", 4)));
@@ -48,10 +48,10 @@ public sealed class UndoTests : IAsyncLifetime
     {
         var upload = await _store.BeginUploadAsync(await _store.NowAsync());
         Task<bool> AddAsync(SourceEvent e) =>
-            UploadContents.TryAddAsync(_store.Pool, Tenant, upload, [e.Id], [e.At], Stop);
-        await _store.Undos().UndoEventsAsync(Tenant, Source, [Box("ann", 1).Id], Stop);
+            UploadContents.TryAddAsync(_store.Pool, Tenant, upload, [e.Id], [e.At], Cancellation);
+        await _store.Undos().UndoEventsAsync(Tenant, Source, [Box("ann", 1).Id], Cancellation);
         Assert.Equal((false, true), (await AddAsync(Box("ann", 1)), await AddAsync(Box("ann", 2))));
-        await _store.Undos().UndoUnlistedAsync(Tenant, Source, null, (July, July.AddDays(1)), Stop);
+        await _store.Undos().UndoUnlistedAsync(Tenant, Source, null, (July, July.AddDays(1)), Cancellation);
         Assert.False(await AddAsync(Box("ann", 4)));
     }
 
@@ -69,7 +69,10 @@ public sealed class UndoTests : IAsyncLifetime
     {
         var now = await _store.NowAsync();
         await _store.UndoAsync(await _store.UploadAsync([Box("ann", 1), Box("ann", 2)], now.AddHours(1)));
-        await StoreAsync([Box("ann", 2)], await UndoneEvents.NextReceivedAtAsync(_store.Pool, now.AddHours(-1), Stop));
+        await StoreAsync(
+            [Box("ann", 2)],
+            await UndoneEvents.NextReceivedAtAsync(_store.Pool, now.AddHours(-1), Cancellation)
+        );
         Assert.Equal("ann 2", await SecondsAsync());
     }
 
@@ -90,13 +93,15 @@ public sealed class UndoTests : IAsyncLifetime
     public async Task An_undo_waits_for_an_erasure_and_retention_waits_for_the_undo()
     {
         var upload = await StoreAsync([Box("ann", 1)], July.AddDays(1));
-        await _store.Undos().UndoUploadAsync(Tenant, upload, Stop);
-        await using var session = await _store.Sessions.OpenConnectionAsync(Stop);
+        await _store.Undos().UndoUploadAsync(Tenant, upload, Cancellation);
+        await using var session = await _store.Sessions.OpenConnectionAsync(Cancellation);
         var weeks = new WeekRetention(session);
-        var week = Assert.Single(await weeks.EndedByAsync("rev_1", July.AddDays(7), Stop));
-        Assert.Equal(WeekDrop.HeldByErasure, await weeks.TryDropAsync("rev_1", week, Stop));
+        var week = Assert.Single(await weeks.EndedByAsync("rev_1", July.AddDays(7), Cancellation));
+        Assert.Equal(WeekDrop.HeldByErasure, await weeks.TryDropAsync("rev_1", week, Cancellation));
 
-        var erase = AfterScan(() => new ErasureRequests(_store.Pool).CreateAsync(Tenant, "ann", null, null, Stop));
+        var erase = AfterScan(() =>
+            new ErasureRequests(_store.Pool).CreateAsync(Tenant, "ann", null, null, Cancellation)
+        );
         Assert.Equal(new UndoStatus("pending", 0, 0, null), await _store.UndoAsync(upload, erase));
         Assert.Equal(new UndoStatus("pending", 0, 0, null), await _store.UndoAsync(upload));
     }
@@ -121,7 +126,7 @@ public sealed class UndoTests : IAsyncLifetime
                 "data":{"type":"create","annotationType":"box","duration":1,{{{o.Fields}}}}}
                 """
         );
-        _store.Log(later.Select(json => new Oracle.TraceEvent(json, July.AddDays(9))), _ => 0);
+        _store.Append(later.Select(json => new Oracle.TraceEvent(json, July.AddDays(9))), _ => 0);
         await _store.UndoAsync(
             await StoreAsync([.. objects.Select(o => Event("ann", 0, $"\"duration\":1,\"objectId\":\"{o.Id}\""))])
         );
@@ -171,7 +176,7 @@ public sealed class UndoTests : IAsyncLifetime
     public async Task An_upload_no_longer_holds_an_event_that_was_taken_out_of_it()
     {
         await StoreAsync([Box("ann", 1), Box("ann", 2)]);
-        await _store.RunAsync(await _store.Undos().UndoEventsAsync(Tenant, Source, [Box("ann", 1).Id], Stop));
+        await _store.RunAsync(await _store.Undos().UndoEventsAsync(Tenant, Source, [Box("ann", 1).Id], Cancellation));
         var again = await StoreAsync([Box("ann", 1), Box("ann", 2)]);
         Assert.Equal("ann 3", await SecondsAsync());
         await _store.UndoAsync(again);
@@ -210,7 +215,7 @@ public sealed class UndoTests : IAsyncLifetime
 
     async Task<UndoStatus> UndoDayAsync(string user) =>
         await _store.RunAsync(
-            await _store.Undos().UndoUnlistedAsync(Tenant, Source, [user], (July, July.AddDays(1)), Stop)
+            await _store.Undos().UndoUnlistedAsync(Tenant, Source, [user], (July, July.AddDays(1)), Cancellation)
         );
 
     Task<string> SecondsAsync() =>

@@ -32,7 +32,7 @@ static class UploadedStore
     public const string Source = "sheets",
         Tenant = Topics.DefaultTenant;
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     public static UndoRequests Undos(this AgedStore store) => new(store.Pool, TimeProvider.System);
 
@@ -49,7 +49,7 @@ static class UploadedStore
         DateTimeOffset at,
         string tool = Source
     ) =>
-        store.Log(events.Select(e => new TraceEvent(e.Bytes, at) { BatchTool = tool }), e =>
+        store.Append(events.Select(e => new TraceEvent(e.Bytes, at) { BatchTool = tool }), e =>
             e.Bytes.AsSpan().IndexOf("totalMs"u8) >= 0 ? 0 : e.Bytes.Sum(b => b) % AgedStore.Partitions
         );
 
@@ -58,7 +58,9 @@ static class UploadedStore
     {
         var receivedAt = at ?? await store.NowAsync();
         var (id, ids) = (await store.BeginUploadAsync(receivedAt), events.Select(e => e.Id).ToArray());
-        Assert.True(await UploadContents.TryAddAsync(store.Pool, Tenant, id, ids, events.Select(e => e.At), Stop));
+        Assert.True(
+            await UploadContents.TryAddAsync(store.Pool, Tenant, id, ids, events.Select(e => e.At), Cancellation)
+        );
         var known = await store.Database.RowsAsync(
             "SELECT event_id FROM pipeline.event_ledger WHERE event_id = ANY ($1)",
             row => row.GetGuid(0),
@@ -84,12 +86,12 @@ static class UploadedStore
         this AgedStore store,
         Guid upload,
         Action<UndoPoint>? failpoint = null
-    ) => await store.RunAsync((await store.Undos().UndoUploadAsync(Tenant, upload, Stop))!.Value, failpoint);
+    ) => await store.RunAsync((await store.Undos().UndoUploadAsync(Tenant, upload, Cancellation))!.Value, failpoint);
 
     public static async Task<UndoStatus> RunAsync(this AgedStore store, Guid undo, Action<UndoPoint>? failpoint = null)
     {
-        await using (var session = await store.Sessions.OpenConnectionAsync(Stop))
-            await new UndoRunner(session, AllFeatures.Catalog, failpoint) { SliceEvents = 100 }.RunAsync(Stop);
-        return await store.Undos().WaitAsync(undo, TimeSpan.Zero, Stop);
+        await using (var session = await store.Sessions.OpenConnectionAsync(Cancellation))
+            await new UndoRunner(session, AllFeatures.Catalog, failpoint) { SliceEvents = 100 }.RunAsync(Cancellation);
+        return await store.Undos().WaitAsync(undo, TimeSpan.Zero, Cancellation);
     }
 }

@@ -95,7 +95,7 @@ public sealed class FailureMessageTests
                         (r, i) => FailureMessage.Write(r, rabbit.Names.DeadLetters, isDeadLetter: i % 2 == 0)
                     ),
                 ],
-                Rabbit.Stop
+                Rabbit.Cancellation
             );
         for (var i = 0; i < records.Length; i++)
         {
@@ -144,19 +144,19 @@ public sealed class FailureMessageTests
             frameBytes
         );
 
-        await rabbit.Publisher().PublishAsync([sent], Rabbit.Stop);
+        await rabbit.Publisher().PublishAsync([sent], Rabbit.Cancellation);
         await rabbit.DoAsync(async channel =>
         {
             var due = await Until.TrueAsync(
                 "the retry is due",
                 TimeSpan.FromSeconds(30),
-                () => channel.BasicGetAsync(rabbit.Names.WorkQueue("failing"), autoAck: false, Rabbit.Stop),
+                () => channel.BasicGetAsync(rabbit.Names.WorkQueue("failing"), autoAck: false, Rabbit.Cancellation),
                 m => m is not null
             );
-            await channel.BasicRejectAsync(due!.DeliveryTag, requeue: false, Rabbit.Stop);
+            await channel.BasicRejectAsync(due!.DeliveryTag, requeue: false, Rabbit.Cancellation);
             // Closing the channel any earlier could lose the rejection.
             await Until.TrueAsync("the message is dead-lettered", TimeSpan.FromSeconds(30), async () =>
-                await channel.MessageCountAsync(rabbit.Names.DeadLetters, Rabbit.Stop) > 0
+                await channel.MessageCountAsync(rabbit.Names.DeadLetters, Rabbit.Cancellation) > 0
             );
         });
         var message = await rabbit.TakeAsync(rabbit.Names.DeadLetters);

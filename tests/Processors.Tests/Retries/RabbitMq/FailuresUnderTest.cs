@@ -48,7 +48,7 @@ sealed class FailuresUnderTest : IAsyncDisposable
     public RetryQueues Retries { get; }
     public FailureWorkerSupervisor Work { get; }
 
-    static CancellationToken Stop => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     public static async Task<FailuresUnderTest> StartAsync(params string[] consumers) =>
         await StartAsync(await Rabbit.StartAsync(consumers));
@@ -59,7 +59,7 @@ sealed class FailuresUnderTest : IAsyncDisposable
             $"failures_{Environment.ProcessId}_{Interlocked.Increment(ref _databaseCount)}"
         );
         var failures = new FailuresUnderTest(rabbit, database);
-        await new Migrations(failures.Pool).ApplyAsync(Stop);
+        await new Migrations(failures.Pool).ApplyAsync(Cancellation);
         await failures.Rabbit.DeclareAsync();
         return failures;
     }
@@ -187,7 +187,7 @@ sealed class FailuresUnderTest : IAsyncDisposable
 
     async Task<IHostedService> StartAsync(IHostedService service)
     {
-        await service.StartAsync(Stop);
+        await service.StartAsync(Cancellation);
         _running.Add(service);
         return service;
     }

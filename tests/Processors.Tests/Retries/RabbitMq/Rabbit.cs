@@ -34,7 +34,7 @@ sealed class Rabbit : IAsyncDisposable
     public RabbitMqNames Names => Topology.Names;
     public RetryMetrics Metrics { get; } = new(Services.GetRequiredService<IMeterFactory>());
 
-    public static CancellationToken Stop => TestContext.Current.CancellationToken;
+    public static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     public static Task<Rabbit> StartAsync(params string[] consumers) => StartOnAsync(TestServers.RabbitMq, consumers);
 
@@ -48,7 +48,7 @@ sealed class Rabbit : IAsyncDisposable
             RetryDelays = [TimeSpan.FromMilliseconds(100), TimeSpan.FromMilliseconds(300)],
             PublishTimeout = TimeSpan.FromSeconds(30),
         };
-        var connection = await new ConnectionFactory { Uri = new Uri(options.Uri) }.CreateConnectionAsync(Stop);
+        var connection = await new ConnectionFactory { Uri = new Uri(options.Uri) }.CreateConnectionAsync(Cancellation);
         return new Rabbit(options, connection, consumers);
     }
 
@@ -59,13 +59,13 @@ sealed class Rabbit : IAsyncDisposable
             Topology,
             TestBreaker.New(Dependencies.RabbitMq),
             Metrics,
-            new PassedPoints<PublishFailpoint>(armed)
+            new CallbackFailpoints<PublishFailpoint>(armed)
         );
         _publishers.Add(publisher);
         return publisher;
     }
 
-    public async Task DeclareAsync() => await Topology.DeclareAsync(_connection, Stop);
+    public async Task DeclareAsync() => await Topology.DeclareAsync(_connection, Cancellation);
 
     /// <summary>
     /// Runs the action on its own channel, which the server may close. Publishes wait for confirmation, because a
@@ -75,31 +75,31 @@ sealed class Rabbit : IAsyncDisposable
     {
         await using var channel = await _connection.CreateChannelAsync(
             new CreateChannelOptions(publisherConfirmationsEnabled: true, publisherConfirmationTrackingEnabled: true),
-            Stop
+            Cancellation
         );
         await act(channel);
     }
 
     public async Task<BasicGetResult?> GetAsync(string queue)
     {
-        await using var channel = await _connection.CreateChannelAsync(cancellationToken: Stop);
-        return await channel.BasicGetAsync(queue, autoAck: true, Stop);
+        await using var channel = await _connection.CreateChannelAsync(cancellationToken: Cancellation);
+        return await channel.BasicGetAsync(queue, autoAck: true, Cancellation);
     }
 
     public async Task<uint> CountAsync(string queue)
     {
-        await using var channel = await _connection.CreateChannelAsync(cancellationToken: Stop);
-        return (await channel.QueueDeclarePassiveAsync(queue, Stop)).MessageCount;
+        await using var channel = await _connection.CreateChannelAsync(cancellationToken: Cancellation);
+        return (await channel.QueueDeclarePassiveAsync(queue, Cancellation)).MessageCount;
     }
 
     public async Task<uint> ConsumersAsync(string queue)
     {
-        await using var channel = await _connection.CreateChannelAsync(cancellationToken: Stop);
-        return (await channel.QueueDeclarePassiveAsync(queue, Stop)).ConsumerCount;
+        await using var channel = await _connection.CreateChannelAsync(cancellationToken: Cancellation);
+        return (await channel.QueueDeclarePassiveAsync(queue, Cancellation)).ConsumerCount;
     }
 
     /// <summary>Waits for the message count, which lags slightly in quorum queues.</summary>
-    public Task HoldsAsync(string queue, uint messages) =>
+    public Task WaitForCountAsync(string queue, uint messages) =>
         Until.TrueAsync(
             $"{queue} holds {messages}",
             TimeSpan.FromSeconds(30),

@@ -19,9 +19,9 @@ public sealed class RabbitMqPublisherTests
                     .Range(0, count)
                     .Select(i => FailureMessage.Write(Record(i), rabbit.Names.DeadLetters, isDeadLetter: true)),
             ],
-            Rabbit.Stop
+            Rabbit.Cancellation
         );
-        await rabbit.HoldsAsync(rabbit.Names.DeadLetters, count);
+        await rabbit.WaitForCountAsync(rabbit.Names.DeadLetters, count);
         for (var i = 0; i < 20; i++)
             Assert.EndsWith(
                 $"/{i}",
@@ -36,16 +36,22 @@ public sealed class RabbitMqPublisherTests
         await using var rabbit = await Rabbit.StartAsync();
         var publisher = rabbit.Publisher();
         var deadLetter = FailureMessage.Write(Record(), rabbit.Names.DeadLetters, isDeadLetter: true);
-        await publisher.PublishAsync([deadLetter], Rabbit.Stop);
-        await rabbit.DoAsync(c => c.QueueDeleteAsync(rabbit.Names.DeadLetters, cancellationToken: Rabbit.Stop));
-        await Assert.ThrowsAsync<MessageReturnedException>(() => publisher.PublishAsync([deadLetter], Rabbit.Stop));
-        await publisher.PublishAsync([deadLetter], Rabbit.Stop);
-        await rabbit.HoldsAsync(rabbit.Names.DeadLetters, 1);
+        await publisher.PublishAsync([deadLetter], Rabbit.Cancellation);
+        await rabbit.DoAsync(c => c.QueueDeleteAsync(rabbit.Names.DeadLetters, cancellationToken: Rabbit.Cancellation));
+        await Assert.ThrowsAsync<MessageReturnedException>(() =>
+            publisher.PublishAsync([deadLetter], Rabbit.Cancellation)
+        );
+        await publisher.PublishAsync([deadLetter], Rabbit.Cancellation);
+        await rabbit.WaitForCountAsync(rabbit.Names.DeadLetters, 1);
 
-        await rabbit.DoAsync(c => c.ExchangeDeleteAsync(rabbit.Names.DeadLetters, cancellationToken: Rabbit.Stop));
-        await Assert.ThrowsAsync<RabbitMqUnavailableException>(() => publisher.PublishAsync([deadLetter], Rabbit.Stop));
-        await publisher.PublishAsync([deadLetter], Rabbit.Stop);
-        await rabbit.HoldsAsync(rabbit.Names.DeadLetters, 2);
+        await rabbit.DoAsync(c =>
+            c.ExchangeDeleteAsync(rabbit.Names.DeadLetters, cancellationToken: Rabbit.Cancellation)
+        );
+        await Assert.ThrowsAsync<RabbitMqUnavailableException>(() =>
+            publisher.PublishAsync([deadLetter], Rabbit.Cancellation)
+        );
+        await publisher.PublishAsync([deadLetter], Rabbit.Cancellation);
+        await rabbit.WaitForCountAsync(rabbit.Names.DeadLetters, 2);
     }
 
     [Fact]
@@ -62,24 +68,24 @@ public sealed class RabbitMqPublisherTests
         };
         var publisher = rabbit.Publisher(new RabbitMqConnector(options, TimeProvider.System));
         var deadLetter = FailureMessage.Write(Record(), rabbit.Names.DeadLetters, isDeadLetter: true);
-        await publisher.PublishAsync([deadLetter], Rabbit.Stop);
+        await publisher.PublishAsync([deadLetter], Rabbit.Cancellation);
         var usual = options.PublishTimeout;
         options.PublishTimeout = TimeSpan.FromSeconds(1);
         relay.Hold();
         var clock = Stopwatch.StartNew();
         var timeout = await Assert.ThrowsAsync<RabbitMqUnavailableException>(() =>
-            publisher.PublishAsync([deadLetter, deadLetter], Rabbit.Stop)
+            publisher.PublishAsync([deadLetter, deadLetter], Rabbit.Cancellation)
         );
         Assert.True(clock.Elapsed.TotalSeconds >= 0.9, "failed before the timeout");
         Assert.IsType<TimeoutException>(timeout.InnerException);
         Assert.Contains(" 1 s", timeout.Message, StringComparison.Ordinal);
-        relay.GoOn();
+        relay.Resume();
         options.PublishTimeout = usual;
         // The server responds again, but a ping still fails because of the recent publish timeout. A successful publish
         // clears that.
-        await Assert.ThrowsAsync<RabbitMqUnavailableException>(() => publisher.PingAsync(Rabbit.Stop));
-        await publisher.PublishAsync([deadLetter], Rabbit.Stop);
-        await publisher.PingAsync(Rabbit.Stop);
+        await Assert.ThrowsAsync<RabbitMqUnavailableException>(() => publisher.PingAsync(Rabbit.Cancellation));
+        await publisher.PublishAsync([deadLetter], Rabbit.Cancellation);
+        await publisher.PingAsync(Rabbit.Cancellation);
     }
 
     [Fact]
@@ -95,19 +101,19 @@ public sealed class RabbitMqPublisherTests
             PublishTimeout = TimeSpan.FromSeconds(30),
         };
         var publisher = rabbit.Publisher(new RabbitMqConnector(options, TimeProvider.System));
-        await publisher.PingAsync(Rabbit.Stop);
+        await publisher.PingAsync(Rabbit.Cancellation);
         var usual = options.PublishTimeout;
         options.PublishTimeout = TimeSpan.FromSeconds(1);
         relay.Hold();
-        await Assert.ThrowsAsync<RabbitMqUnavailableException>(() => publisher.PingAsync(Rabbit.Stop));
-        relay.GoOn();
+        await Assert.ThrowsAsync<RabbitMqUnavailableException>(() => publisher.PingAsync(Rabbit.Cancellation));
+        relay.Resume();
         options.PublishTimeout = usual;
         relay.Cut();
         await Until.TrueAsync("RabbitMQ responds again", TimeSpan.FromSeconds(20), async () =>
         {
             try
             {
-                await publisher.PingAsync(Rabbit.Stop);
+                await publisher.PingAsync(Rabbit.Cancellation);
                 return true;
             }
             catch (RabbitMqUnavailableException)
@@ -132,20 +138,23 @@ public sealed class RabbitMqPublisherTests
         };
         var connector = new RabbitMqConnector(options, TimeProvider.System);
         var connections = await Task.WhenAll(
-            Enumerable.Range(0, 8).Select(i => connector.OpenAsync($"silent {i}", Rabbit.Stop))
+            Enumerable.Range(0, 8).Select(i => connector.OpenAsync($"silent {i}", Rabbit.Cancellation))
         );
         foreach (var connection in connections)
-            _ = await connection.CreateChannelAsync(cancellationToken: Rabbit.Stop);
+            _ = await connection.CreateChannelAsync(cancellationToken: Rabbit.Cancellation);
         relay.Hold();
         // The connections are idle, so only missed heartbeats can close them.
         await Until.TrueAsync("every connection is closed", TimeSpan.FromSeconds(90), () =>
             connections.All(c => !c.IsOpen)
         );
-        relay.GoOn();
+        relay.Resume();
         await rabbit
             .Publisher(connector)
-            .PublishAsync([FailureMessage.Write(Record(), rabbit.Names.DeadLetters, isDeadLetter: true)], Rabbit.Stop);
-        await rabbit.HoldsAsync(rabbit.Names.DeadLetters, 1);
+            .PublishAsync(
+                [FailureMessage.Write(Record(), rabbit.Names.DeadLetters, isDeadLetter: true)],
+                Rabbit.Cancellation
+            );
+        await rabbit.WaitForCountAsync(rabbit.Names.DeadLetters, 1);
         foreach (var connection in connections)
             connector.Drop(connection);
     }
@@ -157,8 +166,8 @@ public sealed class RabbitMqPublisherTests
         var unreachable = new RabbitMqOptions { Uri = "amqp://127.0.0.1:1", PublishTimeout = TimeSpan.FromSeconds(1) };
         var publisher = rabbit.Publisher(new RabbitMqConnector(unreachable, TimeProvider.System));
         await Assert.ThrowsAsync<RabbitMqUnavailableException>(() =>
-            publisher.PublishAsync([FailureMessage.Write(Record(), "", isDeadLetter: true)], Rabbit.Stop)
+            publisher.PublishAsync([FailureMessage.Write(Record(), "", isDeadLetter: true)], Rabbit.Cancellation)
         );
-        await Assert.ThrowsAsync<RabbitMqUnavailableException>(() => publisher.PingAsync(Rabbit.Stop));
+        await Assert.ThrowsAsync<RabbitMqUnavailableException>(() => publisher.PingAsync(Rabbit.Cancellation));
     }
 }

@@ -36,7 +36,9 @@ public sealed class RabbitMqReceiverTests
         }
 
         // A second consumer would be harmful on the isolation queue, because two records would run at once.
-        await Task.WhenAll(Enumerable.Range(0, 40).Select(i => failures.Retries.IsolateAsync(Record(i), Rabbit.Stop)));
+        await Task.WhenAll(
+            Enumerable.Range(0, 40).Select(i => failures.Retries.IsolateAsync(Record(i), Rabbit.Cancellation))
+        );
         await Until.TrueAsync("all were tried", TimeSpan.FromSeconds(60), () => done == 40);
         Assert.Equal(1, maxConcurrent);
         foreach (var queue in queues)

@@ -13,7 +13,7 @@ public sealed class RabbitMqTopologyTests
         await rabbit.DeclareAsync();
         rabbit.Options.RetryDelays = [.. rabbit.Options.RetryDelays, TimeSpan.FromSeconds(2)];
         await rabbit.DeclareAsync();
-        await rabbit.HoldsAsync(rabbit.Names.RetryQueue(TimeSpan.FromSeconds(2)), 0);
+        await rabbit.WaitForCountAsync(rabbit.Names.RetryQueue(TimeSpan.FromSeconds(2)), 0);
         Assert.EndsWith(
             "pipeline.retry.2000",
             rabbit.Names.RetryQueue(TimeSpan.FromSeconds(2)),
@@ -69,10 +69,10 @@ public sealed class RabbitMqTopologyTests
                 exclusive: false,
                 autoDelete: false,
                 arguments,
-                cancellationToken: Rabbit.Stop
+                cancellationToken: Rabbit.Cancellation
             )
         );
-        await rabbit.DoAsync(c => c.BasicPublishAsync("", name, new byte[1], Rabbit.Stop).AsTask());
+        await rabbit.DoAsync(c => c.BasicPublishAsync("", name, new byte[1], Rabbit.Cancellation).AsTask());
 
         var mismatch = await Assert.ThrowsAsync<TopologyMismatchException>(rabbit.DeclareAsync);
         foreach (
@@ -81,9 +81,9 @@ public sealed class RabbitMqTopologyTests
         )
             Assert.Contains(word, mismatch.Message, StringComparison.Ordinal);
         TestContext.Current.TestOutputHelper?.WriteLine(mismatch.Message);
-        await Assert.ThrowsAsync<TopologyMismatchException>(() => rabbit.Publisher().PingAsync(Rabbit.Stop));
+        await Assert.ThrowsAsync<TopologyMismatchException>(() => rabbit.Publisher().PingAsync(Rabbit.Cancellation));
         if (difference == "classic")
-            await rabbit.HoldsAsync(name, 1);
+            await rabbit.WaitForCountAsync(name, 1);
     }
 
     [Fact]
@@ -95,7 +95,7 @@ public sealed class RabbitMqTopologyTests
                 rabbit.Names.DeadLetters,
                 ExchangeType.Fanout,
                 durable: true,
-                cancellationToken: Rabbit.Stop
+                cancellationToken: Rabbit.Cancellation
             )
         );
         var mismatch = await Assert.ThrowsAsync<TopologyMismatchException>(rabbit.DeclareAsync);

@@ -34,7 +34,7 @@ sealed class RabbitRelay : IAsyncDisposable
     public void Hold() => _held = true;
 
     /// <summary>Forwards bytes again. Discarded bytes stay lost.</summary>
-    public void GoOn() => _held = false;
+    public void Resume() => _held = false;
 
     /// <summary>Closes all open connections. New ones are still accepted.</summary>
     public void Cut()

@@ -17,14 +17,14 @@ public sealed class ActivityRowsTests
     public async Task A_session_updates_its_own_row_and_the_next_session_inserts_a_new_one()
     {
         await using var store = await Store.MigratedAsync();
-        var writer = await store.OwnerAsync();
+        var writer = await store.AcquireWriterAsync();
         await writer.WriteAsync(Batch(0, 1, Row(0)), Cancellation);
         await writer.WriteAsync(
             Batch(1, 3, Row(1, success: false), Row(2, durationMs: double.NaN, occurredAtUs: Monday + 20_000_000)),
             Cancellation
         );
         Assert.Equal(["0 3 2 2 2000000 3"], await RowsAsync(store));
-        await writer.AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Cancellation);
+        await writer.AcquireAsync(Store.PartitionOf(), new PartitionExtent(0, 10), Cancellation);
         await writer.WriteAsync(Batch(3, 4, Row(3)), Cancellation);
         await writer.WriteAsync(Batch(4, 5, Row(4)), Cancellation);
         Assert.Equal(["0 3 2 2 2000000 3", "3 2 2 2 2000000 2"], await RowsAsync(store));
@@ -35,7 +35,7 @@ public sealed class ActivityRowsTests
     public async Task Later_batches_update_only_the_newest_rows_of_a_user()
     {
         await using var store = await Store.MigratedAsync();
-        var writer = await store.OwnerAsync();
+        var writer = await store.AcquireWriterAsync();
         const long earlier = Monday - (2 * 3600 * 1_000_000L);
         for (var first = 0; first < 6; first += 3)
             await writer.WriteAsync(
@@ -62,7 +62,7 @@ public sealed class ActivityRowsTests
     {
         await using var store = await Store.MigratedAsync();
         var fails = true;
-        var writer = await store.OwnerAsync(armed: point =>
+        var writer = await store.AcquireWriterAsync(armed: point =>
         {
             if (point == WriteFailpoint.BeforeCommit && fails)
                 throw new NotSupportedException();
@@ -78,12 +78,12 @@ public sealed class ActivityRowsTests
     public async Task A_batch_whose_activity_row_was_deleted_stores_nothing_and_its_retry_inserts_a_new_row()
     {
         await using var store = await Store.MigratedAsync();
-        var writer = await store.OwnerAsync();
+        var writer = await store.AcquireWriterAsync();
         await writer.WriteAsync(Batch(0, 1, Row(0)), Cancellation);
         await store.ExecuteAsync("DELETE FROM rev_1.activity");
         await Assert.ThrowsAsync<FencedException>(() => writer.WriteAsync(Batch(1, 2, Row(1)), Cancellation));
         Assert.Equal(1, await store.CountAsync("pipeline.events"));
-        await writer.AcquireAsync(Store.Log(), new PartitionExtent(0, 10), Cancellation);
+        await writer.AcquireAsync(Store.PartitionOf(), new PartitionExtent(0, 10), Cancellation);
         await writer.WriteAsync(Batch(1, 2, Row(1)), Cancellation);
         Assert.Equal(["1 1 1 1 1000000 2"], await RowsAsync(store));
     }

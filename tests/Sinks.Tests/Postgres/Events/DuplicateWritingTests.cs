@@ -13,7 +13,7 @@ public sealed class DuplicateWritingTests
     public async Task A_repeat_is_a_duplicate_within_a_batch_across_batches_and_across_partitions()
     {
         await using var store = await Store.MigratedAsync();
-        var writer = await store.OwnerAsync(0);
+        var writer = await store.AcquireWriterAsync(0);
         Assert.Equal(
             new BatchOutcome(1, 1, 0, 0, 0),
             await writer.WriteAsync(Batch(0, 2, Row(0, Id(1)), Row(1, Id(1))), Cancellation)
@@ -22,7 +22,7 @@ public sealed class DuplicateWritingTests
             new BatchOutcome(1, 1, 0, 0, 0),
             await writer.WriteAsync(Batch(2, 4, Row(2, Id(1)), Row(3, Id(2))), Cancellation)
         );
-        var other = await store.OwnerAsync(1);
+        var other = await store.AcquireWriterAsync(1);
         Assert.Equal(
             new BatchOutcome(0, 2, 0, 0, 0),
             await other.WriteAsync(Batch(0, 2, Row(0, Id(2)), Row(1, Id(1))), Cancellation)
@@ -35,7 +35,7 @@ public sealed class DuplicateWritingTests
     public async Task The_same_id_in_two_tenants_is_two_events()
     {
         await using var store = await Store.MigratedAsync();
-        var writer = await store.OwnerAsync();
+        var writer = await store.AcquireWriterAsync();
         Assert.Equal(
             new BatchOutcome(2, 0, 0, 0, 0),
             await writer.WriteAsync(Batch(0, 2, Row(0, Id(1), "a"), Row(1, Id(1), "b", tenant: "other")), Cancellation)
@@ -47,12 +47,15 @@ public sealed class DuplicateWritingTests
     public async Task The_same_content_in_different_bytes_is_a_duplicate()
     {
         await using var store = await Store.MigratedAsync();
-        var writer = await store.OwnerAsync();
+        var writer = await store.AcquireWriterAsync();
         await writer.WriteAsync(Batch(0, 1, Row(0, Id(1), "é")), Cancellation);
         var spaced = $$""" { "content" : "\u00e9" , "id" : "{{Id(1)}}" } """;
         Assert.Equal(
             new BatchOutcome(0, 2, 0, 0, 0),
-            await writer.WriteAsync(Batch(1, 3, Row(1, Id(1), value: spaced), Row(2, Id(1), value: spaced)), Cancellation)
+            await writer.WriteAsync(
+                Batch(1, 3, Row(1, Id(1), value: spaced), Row(2, Id(1), value: spaced)),
+                Cancellation
+            )
         );
         await store.AssertConservedAsync();
     }
@@ -61,7 +64,7 @@ public sealed class DuplicateWritingTests
     public async Task Different_content_under_a_known_id_is_dead_lettered_and_the_first_event_is_kept()
     {
         await using var store = await Store.MigratedAsync();
-        var writer = await store.OwnerAsync();
+        var writer = await store.AcquireWriterAsync();
         await writer.WriteAsync(Batch(0, 2, Row(0, Id(1), "first"), Row(1, Id(1), "within the batch")), Cancellation);
         Assert.Equal(
             new BatchOutcome(1, 1, 2, 0, 0),
@@ -96,7 +99,7 @@ public sealed class DuplicateWritingTests
     public async Task An_id_whose_row_was_deleted_is_still_a_duplicate()
     {
         await using var store = await Store.MigratedAsync();
-        var writer = await store.OwnerAsync();
+        var writer = await store.AcquireWriterAsync();
         await writer.WriteAsync(Batch(0, 2, Row(0, Id(1), "first"), Row(1, Id(2), "first")), Cancellation);
         // Simulate retention for the first event and erasure for the second.
         await store.ExecuteAsync("DELETE FROM rev_1.events");
@@ -112,7 +115,7 @@ public sealed class DuplicateWritingTests
     public async Task An_extreme_number_under_a_known_id_does_not_stop_the_writer()
     {
         await using var store = await Store.MigratedAsync();
-        var writer = await store.OwnerAsync();
+        var writer = await store.AcquireWriterAsync();
         await writer.WriteAsync(Batch(0, 1, Row(0, Id(1), value: """{"x":1e-99999999999}""")), Cancellation);
         Assert.Equal(
             new BatchOutcome(0, 0, 1, 0, 0),
@@ -130,7 +133,7 @@ public sealed class DuplicateWritingTests
         const int rounds = 15,
             size = 200;
         await using var store = await Store.MigratedAsync();
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         var ids = Enumerable
             .Range(0, rounds)
             .Select(_ => Enumerable.Range(0, size).Select(_ => Guid.NewGuid()).ToArray())
@@ -150,7 +153,7 @@ public sealed class DuplicateWritingTests
                     .ToList()
             )
             .ToList();
-        var writers = await Task.WhenAll(Enumerable.Range(0, 3).Select(p => store.OwnerAsync(p)));
+        var writers = await Task.WhenAll(Enumerable.Range(0, 3).Select(p => store.AcquireWriterAsync(p)));
         var outcomes = await Task.WhenAll(
             writers.Select(
                 (writer, p) =>
@@ -187,8 +190,8 @@ public sealed class DuplicateWritingTests
     public async Task Random_batches_store_every_id_once()
     {
         await using var store = await Store.MigratedAsync();
-        var random = Seeds.Next();
-        var writer = await store.OwnerAsync();
+        var random = CurrentTest.NewRandom();
+        var writer = await store.AcquireWriterAsync();
         var firsts = new Dictionary<Guid, string>();
         int stored = 0,
             repeated = 0,

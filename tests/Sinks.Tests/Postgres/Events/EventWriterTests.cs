@@ -16,7 +16,7 @@ public sealed class EventWriterTests
     public async Task A_batch_stores_rows_dead_letters_and_outcomes_and_counts_offsets_without_a_record()
     {
         await using var store = await Store.MigratedAsync();
-        var writer = await store.OwnerAsync(start: 10);
+        var writer = await store.AcquireWriterAsync(start: 10);
         var batch = Batch(10, 20, Row(11), Row(13));
         batch.DeadLetters.Add(DeadLetter(12));
         Assert.Equal(new BatchOutcome(2, 0, 1, 0, 7), await writer.WriteAsync(batch, Cancellation));
@@ -40,9 +40,12 @@ public sealed class EventWriterTests
     public async Task An_empty_range_advances_the_offset()
     {
         await using var store = await Store.MigratedAsync();
-        var writer = await store.OwnerAsync();
+        var writer = await store.AcquireWriterAsync();
         Assert.Equal(new BatchOutcome(0, 0, 0, 0, 5), await writer.WriteAsync(Batch(0, 5), Cancellation));
-        Assert.Equal(5, (await writer.AcquireAsync(Store.Log(), new PartitionExtent(0, 5), Cancellation)).NextOffset);
+        Assert.Equal(
+            5,
+            (await writer.AcquireAsync(Store.PartitionOf(), new PartitionExtent(0, 5), Cancellation)).NextOffset
+        );
         await store.AssertConservedAsync();
     }
 
@@ -50,7 +53,7 @@ public sealed class EventWriterTests
     public async Task A_row_holds_the_fields_the_bytes_and_the_position_of_its_event()
     {
         await using var store = await Store.MigratedAsync();
-        var writer = await store.OwnerAsync();
+        var writer = await store.AcquireWriterAsync();
         var row = Row(0, user: "u;%'\"é😀", project: "p");
         await writer.WriteAsync(Batch(0, 1, row), Cancellation);
         var stored = Assert.Single(
@@ -99,7 +102,7 @@ public sealed class EventWriterTests
     {
         const string older = "pg_class WHERE relpersistence = 't' AND relkind IN ('r', 't') AND age(relfrozenxid) > ";
         await using var store = await Store.MigratedAsync();
-        var writer = await store.OwnerAsync();
+        var writer = await store.AcquireWriterAsync();
         await writer.WriteAsync(Batch(0, 2, Row(0, objectId: "o"), Row(1, taskId: "t")), Cancellation);
         var now = await store.Database.ValueAsync<string>("SELECT pg_current_xact_id()::text");
         Assert.Equal(8, await store.CountAsync($"{older} age('{now}'::xid)"));
@@ -115,8 +118,8 @@ public sealed class EventWriterTests
         await using var store = await Store.MigratedAsync();
         for (var round = 0; round < 5; round++)
         {
-            var first = await store.OwnerAsync(owner: "one");
-            var second = await store.OwnerAsync(owner: "two");
+            var first = await store.AcquireWriterAsync(owner: "one");
+            var second = await store.AcquireWriterAsync(owner: "two");
             var from = second.NextOffset;
             var outcomes = await Task.WhenAll(
                 Attempt(first, Batch(from, from + 1, Row(from))),
@@ -132,11 +135,15 @@ public sealed class EventWriterTests
     public async Task A_batch_that_does_not_start_at_the_stored_offset_is_rejected_without_side_effects()
     {
         await using var store = await Store.MigratedAsync();
-        var writer = await store.OwnerAsync();
+        var writer = await store.AcquireWriterAsync();
         await writer.WriteAsync(Batch(0, 2, Row(0), Row(1)), Cancellation);
         foreach (var from in (long[])[0, 1, 3])
-            await Assert.ThrowsAsync<FencedException>(() => writer.WriteAsync(Batch(from, from + 1, Row(from)), Cancellation));
-        await Assert.ThrowsAsync<InvalidOperationException>(() => store.Writer().WriteAsync(Batch(2, 3, Row(2)), Cancellation));
+            await Assert.ThrowsAsync<FencedException>(() =>
+                writer.WriteAsync(Batch(from, from + 1, Row(from)), Cancellation)
+            );
+        await Assert.ThrowsAsync<InvalidOperationException>(() =>
+            store.Writer().WriteAsync(Batch(2, 3, Row(2)), Cancellation)
+        );
         await store.AssertConservedAsync();
     }
 
@@ -144,7 +151,7 @@ public sealed class EventWriterTests
     public async Task A_batch_that_PostgreSQL_rejects_is_rolled_back_and_can_be_split_to_isolate_the_record()
     {
         await using var store = await Store.MigratedAsync();
-        var writer = await store.OwnerAsync();
+        var writer = await store.AcquireWriterAsync();
         var batch = Batch(0, 3, Row(0), Row(1, user: "nul\0"), Row(2));
         for (var i = 0; i < 2; i++)
         {
@@ -161,7 +168,10 @@ public sealed class EventWriterTests
         await writer.WriteAsync(first, Cancellation);
         Assert.True(second.TrySplit(out var one, out var rest));
         Assert.False(one.TrySplit(out _, out _));
-        await writer.WriteAsync(one.WithEventDeadLettered(new EventFault(FaultReason.StoreRefused), "why"), Cancellation);
+        await writer.WriteAsync(
+            one.WithEventDeadLettered(new EventFault(FaultReason.StoreRefused), "why"),
+            Cancellation
+        );
         await writer.WriteAsync(rest, Cancellation);
         Assert.Equal(
             ["store_refused why {ingest,empty}"],
@@ -178,7 +188,7 @@ public sealed class EventWriterTests
     public async Task A_key_too_long_for_an_index_is_rejected_as_invalid_data()
     {
         await using var store = await Store.MigratedAsync();
-        var writer = await store.OwnerAsync();
+        var writer = await store.AcquireWriterAsync();
         var random = new Random(1);
         string Long() => string.Concat(Enumerable.Range(0, 3000).Select(_ => (char)random.Next('a', 'z')));
         var error = await Assert.ThrowsAsync<PostgresException>(() =>
@@ -195,7 +205,7 @@ public sealed class EventWriterTests
     public async Task Keys_of_the_maximum_length_are_stored()
     {
         await using var store = await Store.MigratedAsync();
-        var writer = await store.OwnerAsync();
+        var writer = await store.AcquireWriterAsync();
         var random = new Random(1);
         string Long() =>
             string.Concat(
@@ -225,7 +235,7 @@ public sealed class EventWriterTests
     {
         const long week = 7 * 24 * 3600 * 1_000_000L;
         await using var store = await Store.MigratedAsync();
-        var writer = await store.OwnerAsync();
+        var writer = await store.AcquireWriterAsync();
         await writer.WriteAsync(
             Batch(
                 0,
@@ -251,7 +261,7 @@ public sealed class EventWriterTests
     public async Task Concurrent_owners_can_create_the_same_weekly_table()
     {
         await using var store = await Store.MigratedAsync();
-        var writers = await Task.WhenAll(Enumerable.Range(0, 6).Select(p => store.OwnerAsync(p)));
+        var writers = await Task.WhenAll(Enumerable.Range(0, 6).Select(p => store.AcquireWriterAsync(p)));
         await Task.WhenAll(writers.Select((w, p) => w.WriteAsync(Batch(0, 1, Row(0, Id(p))), Cancellation)));
         Assert.Equal(6, await store.CountAsync("pipeline.events"));
         await store.AssertConservedAsync();
@@ -271,22 +281,24 @@ public sealed class EventWriterTests
         )
         {
             var cut = true;
-            var writer = await store.OwnerAsync(armed: p =>
+            var writer = await store.AcquireWriterAsync(armed: p =>
             {
                 if (p == point && cut)
                 {
                     cut = false;
-                    store.Database.CutSessionsAsync().Wait(Cancellation);
+                    store.Database.TerminateSessionsAsync().Wait(Cancellation);
                 }
             });
             var from = writer.NextOffset;
             if (stored)
                 await writer.WriteAsync(Batch(from, from + 1, Row(from)), Cancellation);
             else
-                await Assert.ThrowsAnyAsync<Exception>(() => writer.WriteAsync(Batch(from, from + 1, Row(from)), Cancellation));
+                await Assert.ThrowsAnyAsync<Exception>(() =>
+                    writer.WriteAsync(Batch(from, from + 1, Row(from)), Cancellation)
+                );
             Assert.Equal(
                 stored ? from + 1 : from,
-                (await writer.AcquireAsync(Store.Log(), new PartitionExtent(0, 100), Cancellation)).NextOffset
+                (await writer.AcquireAsync(Store.PartitionOf(), new PartitionExtent(0, 100), Cancellation)).NextOffset
             );
             await store.AssertConservedAsync();
         }

@@ -15,7 +15,7 @@ public sealed class ParserNoteStatementsTests
     public async Task Parser_notes_are_counted_once_per_event_and_at_most_50_unknown_words_are_kept_per_day()
     {
         await using var store = await Store.MigratedAsync();
-        var writer = await store.OwnerAsync();
+        var writer = await store.AcquireWriterAsync();
         for (var batch = 0; batch < 3; batch++)
             await writer.WriteAsync(
                 Batch(
@@ -27,7 +27,13 @@ public sealed class ParserNoteStatementsTests
             );
         // A known word is still counted, but a duplicate event isn't. Another project has its own word limit.
         await writer.WriteAsync(
-            Batch(90, 93, RowWithNote(90, "word 0"), RowWithNote(91, "word 0", id: Id(0)), RowWithNote(92, "word 99", project: "q")),
+            Batch(
+                90,
+                93,
+                RowWithNote(90, "word 0"),
+                RowWithNote(91, "word 0", id: Id(0)),
+                RowWithNote(92, "word 99", project: "q")
+            ),
             Cancellation
         );
         Assert.Equal(
@@ -49,7 +55,10 @@ public sealed class ParserNoteStatementsTests
             "INSERT INTO rev_1.unknown_words SELECT day, 9, log_id + 1, tenant, project_id, field, word || '!' FROM rev_1.unknown_words",
             _ => 0
         );
-        var words = await new QualityReader(store.Pool).ReadWordsAsync(new MetricsQuery("default", null, "p"), Cancellation);
+        var words = await new QualityReader(store.Pool).ReadWordsAsync(
+            new MetricsQuery("default", null, "p"),
+            Cancellation
+        );
         Assert.Equal((50, 450), (words.Count, words.Sum(w => w.Events)));
         await store.AssertConservedAsync();
     }

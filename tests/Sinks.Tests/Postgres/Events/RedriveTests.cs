@@ -13,7 +13,8 @@ public sealed class RedriveTests
 {
     static readonly CancellationToken Cancellation = TestContext.Current.CancellationToken;
 
-    static RedriveHeader HeaderFor(long offset) => new(Store.Log().TopicId, Store.Log().Partition, offset, Id((int)offset));
+    static RedriveHeader HeaderFor(long offset) =>
+        new(Store.PartitionOf().TopicId, Store.PartitionOf().Partition, offset, Id((int)offset));
 
     static EventRow Stored(long offset, long redrivenFrom, Guid? id = null, string content = "1")
     {
@@ -56,12 +57,15 @@ public sealed class RedriveTests
     public async Task A_stored_redrive_closes_its_dead_letter_and_a_second_copy_changes_nothing()
     {
         await using var store = await Store.MigratedAsync();
-        var writer = await store.OwnerAsync();
+        var writer = await store.AcquireWriterAsync();
         await writer.WriteAsync(DeadLetterBatch(0, Failed(0), Failed(1)), Cancellation);
         await writer.WriteAsync(Batch(2, 3, Stored(2, redrivenFrom: 0)), Cancellation);
         var once = await DeadLettersAsync(store);
         Assert.Equal(["closed", "open"], once.Select(l => l.Split(' ')[2]));
-        Assert.Equal(new BatchOutcome(0, 1, 0, 0, 0), await writer.WriteAsync(Batch(3, 4, Stored(3, redrivenFrom: 0)), Cancellation));
+        Assert.Equal(
+            new BatchOutcome(0, 1, 0, 0, 0),
+            await writer.WriteAsync(Batch(3, 4, Stored(3, redrivenFrom: 0)), Cancellation)
+        );
         Assert.Equal(once, await DeadLettersAsync(store));
         await store.AssertConservedAsync();
     }
@@ -70,9 +74,12 @@ public sealed class RedriveTests
     public async Task A_redrive_that_fails_again_adds_an_attempt_and_no_second_row()
     {
         await using var store = await Store.MigratedAsync();
-        var writer = await store.OwnerAsync();
+        var writer = await store.AcquireWriterAsync();
         await writer.WriteAsync(DeadLetterBatch(0, Failed(0)), Cancellation);
-        Assert.Equal(new BatchOutcome(0, 0, 1, 0, 0), await writer.WriteAsync(DeadLetterBatch(1, Failed(1, redrivenFrom: 0)), Cancellation));
+        Assert.Equal(
+            new BatchOutcome(0, 0, 1, 0, 0),
+            await writer.WriteAsync(DeadLetterBatch(1, Failed(1, redrivenFrom: 0)), Cancellation)
+        );
         Assert.Equal(
             [$"0 2 open malformed_json {Text(FaultReason.MalformedJson)} \\x00"],
             await DeadLettersAsync(store)
@@ -91,7 +98,7 @@ public sealed class RedriveTests
     public async Task A_redrive_in_the_same_batch_as_the_failed_record_finds_its_dead_letter()
     {
         await using var store = await Store.MigratedAsync();
-        var writer = await store.OwnerAsync();
+        var writer = await store.AcquireWriterAsync();
         // The first two records conflict, so the second becomes a dead letter only after the ledger lookup.
         var batch = Batch(0, 5, Row(0), Row(1, Id(0), "other"), Stored(3, redrivenFrom: 1, Id(9)));
         batch.DeadLetters.AddRange([Failed(2, redrivenFrom: 1), Failed(4)]);
@@ -108,7 +115,7 @@ public sealed class RedriveTests
     public async Task A_redrive_that_fails_after_its_dead_letter_was_closed_gets_its_own_row()
     {
         await using var store = await Store.MigratedAsync();
-        var writer = await store.OwnerAsync();
+        var writer = await store.AcquireWriterAsync();
         await writer.WriteAsync(DeadLetterBatch(0, Failed(0)), Cancellation);
         await writer.WriteAsync(Batch(1, 2, Stored(1, redrivenFrom: 0)), Cancellation);
         await writer.WriteAsync(Batch(2, 3, Stored(2, redrivenFrom: 0, content: "other")), Cancellation);
@@ -122,11 +129,16 @@ public sealed class RedriveTests
     public async Task A_discarded_dead_letter_stays_discarded_until_its_event_is_redriven()
     {
         await using var store = await Store.MigratedAsync();
-        var writer = await store.OwnerAsync();
+        var writer = await store.AcquireWriterAsync();
         await writer.WriteAsync(DeadLetterBatch(0, Failed(0), Failed(1), Failed(2)), Cancellation);
         var work = new DeadLetterBatches(store.Pool);
         var positions = new long[] { 0, 1, 2, 99 }
-            .Select(o => new DeadLetterPosition(Store.Log().Consumer, Store.Log().TopicId, Store.Log().Partition, o))
+            .Select(o => new DeadLetterPosition(
+                Store.PartitionOf().Consumer,
+                Store.PartitionOf().TopicId,
+                Store.PartitionOf().Partition,
+                o
+            ))
             .ToList();
         Assert.Equal(positions.Take(3).ToHashSet(), await work.DiscardAsync(positions, Cancellation));
         Assert.Empty(await work.DiscardAsync(positions, Cancellation));
@@ -140,7 +152,7 @@ public sealed class RedriveTests
     public async Task Other_consumers_update_and_close_only_their_own_dead_letters()
     {
         await using var store = await Store.MigratedAsync();
-        var partition = Store.Log() with { Consumer = "events-influx" };
+        var partition = Store.PartitionOf() with { Consumer = "events-influx" };
         using var writer = new DeadLetterWriter(store.Pool);
         await writer.WriteAsync(partition, [Failed(0), Failed(1)], Cancellation);
         await writer.WriteAsync(partition, [Failed(2, redrivenFrom: 0)], Cancellation);

@@ -18,18 +18,33 @@ public sealed class SubjectWriterTests
     public async Task A_large_batch_updates_existing_objects_and_inserts_new_ones()
     {
         await using var store = await Store.MigratedAsync();
-        var writer = await store.OwnerAsync();
-        await writer.WriteAsync(ObjectBatch(0, Enumerable.Range(0, Large), EventAction.Create, ObjectSource.Model), Cancellation);
+        var writer = await store.AcquireWriterAsync();
+        await writer.WriteAsync(
+            ObjectBatch(0, Enumerable.Range(0, Large), EventAction.Create, ObjectSource.Model),
+            Cancellation
+        );
         Assert.Equal("600 600 600 0 0 0", await TotalsAsync(store));
         // Half of these objects exist, so they count as changed after completion.
-        await writer.WriteAsync(ObjectBatch(Large, Enumerable.Range(Large / 2, Large), EventAction.Update), Cancellation);
+        await writer.WriteAsync(
+            ObjectBatch(Large, Enumerable.Range(Large / 2, Large), EventAction.Update),
+            Cancellation
+        );
         Assert.Equal("900 600 600 300 0 0", await TotalsAsync(store));
         await writer.WriteAsync(ObjectBatch(2 * Large, Enumerable.Range(0, Large), EventAction.Save), Cancellation);
         Assert.Equal("900 600 600 300 600 0", await TotalsAsync(store));
         // New objects with a lookup first, then new objects with a direct insert, then existing objects again.
-        await writer.WriteAsync(ObjectBatch(3 * Large, Enumerable.Range(10_000, Large), EventAction.Complete), Cancellation);
-        await writer.WriteAsync(ObjectBatch(4 * Large, Enumerable.Range(20_000, Large), EventAction.Save), Cancellation);
-        await writer.WriteAsync(ObjectBatch(5 * Large, Enumerable.Range(20_000, Large), EventAction.Delete), Cancellation);
+        await writer.WriteAsync(
+            ObjectBatch(3 * Large, Enumerable.Range(10_000, Large), EventAction.Complete),
+            Cancellation
+        );
+        await writer.WriteAsync(
+            ObjectBatch(4 * Large, Enumerable.Range(20_000, Large), EventAction.Save),
+            Cancellation
+        );
+        await writer.WriteAsync(
+            ObjectBatch(5 * Large, Enumerable.Range(20_000, Large), EventAction.Delete),
+            Cancellation
+        );
         Assert.Equal("2100 1200 600 300 1200 600", await TotalsAsync(store));
         Assert.Equal(2100, await store.CountAsync("rev_1.objects"));
         await store.AssertConservedAsync();
@@ -39,7 +54,7 @@ public sealed class SubjectWriterTests
     public async Task A_large_batch_that_loses_the_race_for_an_object_is_not_repeated()
     {
         await using var store = await Store.MigratedAsync();
-        var (first, second) = (await store.OwnerAsync(0), await store.OwnerAsync(1));
+        var (first, second) = (await store.AcquireWriterAsync(0), await store.AcquireWriterAsync(1));
         // Few objects, so that the second writer looks for them first and finds none.
         var objects = Enumerable.Range(0, Large).Select(i => i % 10);
         Task WaitsForAsync(string what) =>
@@ -69,13 +84,16 @@ public sealed class SubjectWriterTests
         await using var store = await Store.MigratedAsync();
         const int partitions = 3,
             rounds = 4;
-        var writers = await Task.WhenAll(Enumerable.Range(0, partitions).Select(p => store.OwnerAsync(p)));
+        var writers = await Task.WhenAll(Enumerable.Range(0, partitions).Select(p => store.AcquireWriterAsync(p)));
         for (var round = 0; round < rounds; round++)
         {
             var objects = Enumerable.Range(round * 1000, Large);
             await Task.WhenAll(
                 writers.Select(
-                    (w, partition) => WriteAsync(w, partition, from => ObjectBatch(from, objects, EventAction.Complete, partition: partition))
+                    (w, partition) =>
+                        WriteAsync(w, partition, from =>
+                            ObjectBatch(from, objects, EventAction.Complete, partition: partition)
+                        )
                 )
             );
         }
@@ -97,7 +115,11 @@ public sealed class SubjectWriterTests
             }
             catch (FencedException) when (attempt < 20)
             {
-                await writer.AcquireAsync(Store.Log(partition), new PartitionExtent(0, 1_000_000), Cancellation);
+                await writer.AcquireAsync(
+                    Store.PartitionOf(partition),
+                    new PartitionExtent(0, 1_000_000),
+                    Cancellation
+                );
             }
     }
 

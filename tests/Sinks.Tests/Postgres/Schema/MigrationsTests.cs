@@ -154,7 +154,7 @@ public sealed class MigrationsTests
     public async Task A_long_report_blocks_only_the_migration()
     {
         await using var store = await Store.MigratedAsync();
-        await store.RevisionBeforeAsync("rev_2", "0011");
+        await store.CreateRevisionBeforeAsync("rev_2", "0011");
         var blocked = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
         await using var report = await store.Sessions.OpenConnectionAsync(Cancellation);
         await using var reading = await report.BeginTransactionAsync(Cancellation);
@@ -210,7 +210,7 @@ public sealed class MigrationsTests
     public async Task People_whose_rolled_up_work_still_counts_become_members_again()
     {
         await using var store = await Store.MigratedAsync();
-        await store.RevisionBeforeAsync("rev_2", "0059");
+        await store.CreateRevisionBeforeAsync("rev_2", "0059");
         var otherSums = string.Join(", ", Enumerable.Repeat(0, 21));
         await store.ExecuteAsync(
             $"""
@@ -232,7 +232,7 @@ public sealed class MigrationsTests
     public async Task Objects_and_tasks_from_before_subject_keys_are_found_by_key()
     {
         await using var store = await Store.MigratedAsync();
-        await store.RevisionBeforeAsync("rev_2", "0006");
+        await store.CreateRevisionBeforeAsync("rev_2", "0006");
         var (subject, id) = (new SubjectKey("tenant", "pé", "😀"), Guid.NewGuid());
         await store.ExecuteAsync(
             """

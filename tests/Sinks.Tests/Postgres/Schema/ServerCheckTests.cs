@@ -24,7 +24,7 @@ public sealed class ServerCheckTests
         await using var pooler = await OwnPgBouncer.StartAsync(server, "session");
         await using var store = await Store.MigratedAsync(pooler.Uri());
         await ServerCheck.AssertStableSessionsAsync(store.Pool, Cancellation);
-        var writer = await store.OwnerAsync();
+        var writer = await store.AcquireWriterAsync();
         for (var i = 0; i < 3; i++)
             await writer.WriteAsync(Batch(i, i + 1, Row(i, objectId: "o")), Cancellation);
         await store.AssertConservedAsync();
@@ -78,9 +78,9 @@ public sealed class ServerCheckTests
     {
         await using var store = await Store.EmptyAsync();
         var (host, port) = (new Uri(store.Database.Uri).Host, new Uri(store.Database.Uri).Port);
-        await using var relay = new Relay(host, port > 0 ? port : 5432)
+        await using var relay = new TcpProxy(host, port > 0 ? port : 5432)
         {
-            Answers = bytes =>
+            OnResponse = bytes =>
             {
                 var at = bytes.Span.IndexOf("server_version\0"u8);
                 if (at >= 0)

@@ -23,7 +23,7 @@ public sealed class WeekBoundsTests
             """
         );
 
-        await (await store.OwnerAsync()).WriteAsync(
+        await (await store.AcquireWriterAsync()).WriteAsync(
             Batch(0, 2, Row(0), Row(1, loggedAtUs: Monday + (168 * HourUs) - 1)),
             Cancellation
         );
@@ -36,11 +36,11 @@ public sealed class WeekBoundsTests
     {
         await using var store = await Store.MigratedAsync();
         int[] hours = [20, 170, 200, 340];
-        await (await store.OwnerAsync()).WriteAsync(
+        await (await store.AcquireWriterAsync()).WriteAsync(
             Batch(0, 4, hours.Select((h, i) => Row(i, loggedAtUs: Monday + (h * HourUs)))),
             Cancellation
         );
-        await store.RevisionBeforeAsync("rev_2", "0054");
+        await store.CreateRevisionBeforeAsync("rev_2", "0054");
         await store.ExecuteAsync(
             """
             BEGIN; SET LOCAL search_path = rev_2;

@@ -9,7 +9,7 @@ namespace Pipeline.Unit.Tests.Analysis.Gateway;
 /// <summary>Which engines get a request after failures. Each engine is a listener that counts its requests.</summary>
 public sealed class EnginePoolTests
 {
-    static CancellationToken Token => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Theory]
     [InlineData("")]
@@ -18,7 +18,7 @@ public sealed class EnginePoolTests
     {
         using var engines = new Listeners(4, response);
         using var pool = engines.Pool();
-        using var last = await pool.SendAsync("analysis/analyze", "{}"u8.ToArray(), "default", Token);
+        using var last = await pool.SendAsync("analysis/analyze", "{}"u8.ToArray(), "default", Cancellation);
         Assert.Equal(response.Length == 0 ? null : HttpStatusCode.ServiceUnavailable, last?.StatusCode);
         Assert.Equal(2, engines.Requests);
         Assert.All(pool.States, s => Assert.Equal(0, s.Pending));
@@ -32,7 +32,7 @@ public sealed class EnginePoolTests
             "HTTP/1.1 429 Too Many Requests\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"
         );
         using var pool = engines.Pool();
-        using var last = await pool.SendAsync("analysis/analyze", "{}"u8.ToArray(), "default", Token);
+        using var last = await pool.SendAsync("analysis/analyze", "{}"u8.ToArray(), "default", Cancellation);
         Assert.Equal((HttpStatusCode.TooManyRequests, 4), (last!.StatusCode, engines.Requests));
     }
 
@@ -44,7 +44,7 @@ public sealed class EnginePoolTests
         unreachable.Close();
         using var pool = Listeners.Pool([.. unreachable.Addresses, .. reachable.Addresses]);
         for (var i = 0; i < 4; i++)
-            using (var response = await pool.SendAsync("analysis/analyze", "{}"u8.ToArray(), "default", Token))
+            using (var response = await pool.SendAsync("analysis/analyze", "{}"u8.ToArray(), "default", Cancellation))
                 Assert.Equal(HttpStatusCode.OK, response!.StatusCode);
         Assert.Equal(4, reachable.Requests);
         Assert.Null(pool.States[^1].LastError);

@@ -21,7 +21,7 @@ public sealed class EngineProbeTests
 
     readonly FakeTimeProvider _clock = new();
 
-    static CancellationToken Token => TestContext.Current.CancellationToken;
+    static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task Every_address_of_a_DNS_name_is_an_engine_and_is_called_by_that_name()
@@ -33,9 +33,9 @@ public sealed class EngineProbeTests
         });
         var host = $"localhost:{new Uri(server.Urls.Single()).Port}";
         var directory = new EngineDirectory([], new() { Dns = $"http://{host}" }, _clock);
-        await EngineLookupWorker.ResolveAsync(directory, Token);
+        await EngineLookupWorker.ResolveAsync(directory, Cancellation);
         Assert.Equal(
-            (await Dns.GetHostAddressesAsync("localhost", Token)).Distinct(),
+            (await Dns.GetHostAddressesAsync("localhost", Cancellation)).Distinct(),
             directory.Engines.Select(e => IPAddress.Parse(e.Address.Host))
         );
 
@@ -43,8 +43,8 @@ public sealed class EngineProbeTests
         await ProbeAsync(directory, engine, Long);
         Assert.Equal((EngineHealth.Ready, 3), (engine.Health, engine.Weight));
         using var pool = Pool(directory);
-        using var response = await pool.SendAsync("analysis/algorithms", null, "default", Token);
-        Assert.Equal(host, await response!.Content.ReadAsStringAsync(Token));
+        using var response = await pool.SendAsync("analysis/algorithms", null, "default", Cancellation);
+        Assert.Equal(host, await response!.Content.ReadAsStringAsync(Cancellation));
     }
 
     [Fact]
@@ -57,7 +57,7 @@ public sealed class EngineProbeTests
         var engine = directory.Engines[0];
         using var pool = Pool(directory);
         var (request, abandoned) = (
-            pool.SendAsync("analysis/analyze", "{}"u8.ToArray(), "default", Token),
+            pool.SendAsync("analysis/analyze", "{}"u8.ToArray(), "default", Cancellation),
             engine.Abandoned
         );
         var timeout = TimeSpan.FromMilliseconds(50);
@@ -68,8 +68,8 @@ public sealed class EngineProbeTests
         await using var other = await StartAsync(http => http.Response.WriteAsync("result"));
         directory.Update(EngineSource.Registered, [new Uri(other.Urls.Single())]);
         await ProbeAsync(directory, engine, timeout);
-        using var response = await request.WaitAsync(Long, Token);
-        Assert.Equal(("result", 0), (await response!.Content.ReadAsStringAsync(Token), engine.Pending));
+        using var response = await request.WaitAsync(Long, Cancellation);
+        Assert.Equal(("result", 0), (await response!.Content.ReadAsStringAsync(Cancellation), engine.Pending));
     }
 
     [Fact]
@@ -86,15 +86,15 @@ public sealed class EngineProbeTests
         var directory = new EngineDirectory([first.Urls.Single(), second.Urls.Single()], new(), _clock);
         using var pool = Pool(directory);
 
-        var request = pool.SendAsync("analysis/analyze", "{}"u8.ToArray(), "default", Token);
+        var request = pool.SendAsync("analysis/analyze", "{}"u8.ToArray(), "default", Cancellation);
         List<int> ports = [];
         while (ports.Count < 3)
         {
-            ports.Add(await received.Reader.ReadAsync(Token).AsTask().WaitAsync(Long, Token));
+            ports.Add(await received.Reader.ReadAsync(Cancellation).AsTask().WaitAsync(Long, Cancellation));
             await directory.Engines.Single(e => e.Address.Port == ports[^1]).AbandonRequestsAsync();
         }
 
-        Assert.Null(await request.WaitAsync(Long, Token));
+        Assert.Null(await request.WaitAsync(Long, Cancellation));
         Assert.Equal((false, true), (ports[0] == ports[1], ports[0] == ports[2]));
     }
 
@@ -113,10 +113,10 @@ public sealed class EngineProbeTests
         var directory = new EngineDirectory([draining.Urls.Single()], new(), _clock);
         var engine = directory.Engines[0];
         using var pool = Pool(directory);
-        var request = pool.SendAsync("analysis/analyze", "{}"u8.ToArray(), "default", Token);
-        await received.Task.WaitAsync(Long, Token);
+        var request = pool.SendAsync("analysis/analyze", "{}"u8.ToArray(), "default", Cancellation);
+        await received.Task.WaitAsync(Long, Cancellation);
         directory.Update(EngineSource.Registered, [new Uri("http://127.0.0.1:1/")]);
-        var stopped = draining.StopAsync(Token);
+        var stopped = draining.StopAsync(Cancellation);
         await Until.TrueAsync("the engine rejects connections", Long, async () =>
         {
             await ProbeAsync(directory, engine, Long);
@@ -127,7 +127,7 @@ public sealed class EngineProbeTests
         Assert.Equal(EngineHealth.Unreachable, engine.Health);
         finish.SetResult();
         using var response = await request;
-        Assert.Equal("result", await response!.Content.ReadAsStringAsync(Token));
+        Assert.Equal("result", await response!.Content.ReadAsStringAsync(Cancellation));
         await stopped;
     }
 
@@ -139,7 +139,7 @@ public sealed class EngineProbeTests
             _clock,
             NullLogger<EngineProbeWorker>.Instance
         );
-        await worker.ProbeAsync(engine, Token);
+        await worker.ProbeAsync(engine, Cancellation);
     }
 
     static EnginePool Pool(EngineDirectory directory) =>
@@ -152,7 +152,7 @@ public sealed class EngineProbeTests
         builder.Logging.ClearProviders();
         var server = builder.Build();
         server.Run(respond);
-        await server.StartAsync(Token);
+        await server.StartAsync(Cancellation);
         return server;
     }
 }

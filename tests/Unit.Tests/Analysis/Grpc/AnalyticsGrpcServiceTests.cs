@@ -145,7 +145,11 @@ public sealed class AnalyticsGrpcServiceTests : IAsyncLifetime
     [InlineData("start", "{}", "array")]
     [InlineData("start", "[1", "array")]
     [InlineData("more", "[]", "object")]
-    public async Task A_parameter_string_of_the_wrong_type_is_an_invalid_parameters_error(string name, string text, string expectedType)
+    public async Task A_parameter_string_of_the_wrong_type_is_an_invalid_parameters_error(
+        string name,
+        string text,
+        string expectedType
+    )
     {
         var response = await AnalyzeAsync(
             new AnalyzeRequest
@@ -325,7 +329,7 @@ public sealed class AnalyticsGrpcServiceTests : IAsyncLifetime
             1000,
             reply.Messages.Select(m => AnalyzeResponse.Parser.ParseFrom(m).RequestId).Distinct().Count()
         );
-        Assert.InRange(_engine.MostAtOnce, 1, Environment.ProcessorCount);
+        Assert.InRange(_engine.PeakConcurrency, 1, Environment.ProcessorCount);
         batch.Requests.Add(new AnalyzeRequest());
         Assert.Equal("3", (await Client.CallAsync(Batch, batch)).Status);
         Assert.Empty((await Client.CallAsync(Batch, new BatchRequest())).Messages);

@@ -170,8 +170,15 @@ public sealed class GrpcMessagesTests : IAsyncLifetime
         Assert.Equal((true, true), (reply.WasCompressed, reply.Read(AnalyzeResponse.Parser).Success));
         var plain = await Client.CallAsync(Analyze, packed, ("grpc-encoding", "gzip"));
         Assert.Equal((false, true), (plain.WasCompressed, plain.Read(AnalyzeResponse.Parser).Success));
-        var uncompressedRequest = await Client.CallAsync(Analyze, Mean(10_000), ("grpc-accept-encoding", "identity, gzip"));
-        Assert.Equal((false, true), (uncompressedRequest.WasCompressed, uncompressedRequest.Read(AnalyzeResponse.Parser).Success));
+        var uncompressedRequest = await Client.CallAsync(
+            Analyze,
+            Mean(10_000),
+            ("grpc-accept-encoding", "identity, gzip")
+        );
+        Assert.Equal(
+            (false, true),
+            (uncompressedRequest.WasCompressed, uncompressedRequest.Read(AnalyzeResponse.Parser).Success)
+        );
     }
 
     [Fact]

@@ -44,7 +44,7 @@ public sealed class LabelScoreTests
     [InlineData(5000, 30, "one_coin")]
     public async Task Dawid_Skene_is_right_more_often_than_the_majority(int classes, int workers, string model)
     {
-        var labels = GeneratedLabels.Of(Seeds.Next(), 30_000, workers, classes, (2, 4));
+        var labels = GeneratedLabels.Of(CurrentTest.NewRandom(), 30_000, workers, classes, (2, 4));
 
         var weighted = await LabelRequests.RunAsync("dawid_skene", labels.Rows);
         var majority = await LabelRequests.RunAsync("majority_vote", labels.Rows);
@@ -52,7 +52,7 @@ public sealed class LabelScoreTests
         var right = Array.ConvertAll([weighted, majority], result =>
             labels.Truth.Where((truth, task) => (string?)result["consensus"]![$"{task}"] == $"{truth}").Count()
         );
-        Seeds.Say($"{right[0]} against {right[1]} of {labels.Truth.Length}");
+        CurrentTest.Log($"{right[0]} against {right[1]} of {labels.Truth.Length}");
         Assert.Equal(model, (string?)weighted["model"]);
         Assert.True(right[0] > right[1]);
     }
@@ -87,7 +87,7 @@ public sealed class LabelScoreTests
                     .Average(result => result.Low <= alpha && alpha <= result.High ? 1 : 0)
             );
 
-        Seeds.Say(
+        CurrentTest.Log(
             $"{tasks} tasks: coverage from {coverages.Min():F3} to {coverages.Max():F3}, mean {coverages.Average():F3}"
         );
         Assert.InRange(coverages.Min(), coverageMin, 0.96);
@@ -115,7 +115,7 @@ public sealed class LabelScoreTests
                 .Average(result => result.Low <= alpha && alpha <= result.High ? 1 : 0),
         ];
 
-        Seeds.Say($"coverage from {coverages.Min():F3} to {coverages.Max():F3}, mean {coverages.Average():F3}");
+        CurrentTest.Log($"coverage from {coverages.Min():F3} to {coverages.Max():F3}, mean {coverages.Average():F3}");
         Assert.InRange(coverages.Min(), 0.92, 0.98);
     }
 

@@ -67,7 +67,7 @@ public sealed class DueTimesTests
     [Fact]
     public void Due_times_agree_with_checking_every_minute()
     {
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         for (var round = 0; round < 200; round++)
         {
             string Field(int min, int max) =>
@@ -108,8 +108,7 @@ public sealed class DueTimesTests
 
     static Func<DateTime, bool> Matcher(string minute, string hour, string day, string month, string weekday)
     {
-        static bool[] Table(string field, int min) =>
-            [.. Enumerable.Range(0, 60).Select(v => Matches(field, v, min))];
+        static bool[] Table(string field, int min) => [.. Enumerable.Range(0, 60).Select(v => Matches(field, v, min))];
         var (minutes, hours, months) = (Table(minute, 0), Table(hour, 0), Table(month, 1));
         var (days, weekdays) = (Table(day, 1), Table(weekday, 0));
         return time =>

@@ -22,7 +22,8 @@ public sealed class EventFaultTests
     [InlineData("/* c */ {}")]
     [InlineData("{\"a\":nan}")]
     [InlineData("\ufeff\ufeff{}")]
-    public void Invalid_JSON_is_rejected_as_malformed(string text) => AssertRejected(FaultReason.MalformedJson, null, text);
+    public void Invalid_JSON_is_rejected_as_malformed(string text) =>
+        AssertRejected(FaultReason.MalformedJson, null, text);
 
     [Theory]
     [InlineData("5")]

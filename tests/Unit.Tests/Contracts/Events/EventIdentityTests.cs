@@ -13,14 +13,22 @@ public sealed class EventIdentityTests
     [InlineData("batch_001", 0, "{\"a\":1}", "5d1e074a-1ae1-8c67-8cb0-51d7aea4d49f")]
     [InlineData("batch_001", 1, "{\"a\":1}", "f7955b04-b0ec-8515-95dc-66c54627fbe4")]
     [InlineData("bé😀", 999, "", "c8f7e237-653b-8955-a592-bfbf8f34ae86")]
-    public void The_id_derived_from_a_batch_position_never_changes(string batchId, int position, string value, string id) =>
-        Assert.Equal(Guid.Parse(id), EventIdentity.FromBatch(batchId, position, Encoding.UTF8.GetBytes(value)));
+    public void The_id_derived_from_a_batch_position_never_changes(
+        string batchId,
+        int position,
+        string value,
+        string id
+    ) => Assert.Equal(Guid.Parse(id), EventIdentity.FromBatch(batchId, position, Encoding.UTF8.GetBytes(value)));
 
     [Theory]
     [InlineData("AAAAAAAAAAAAAAAAAAAAAQ", 0, 0, "698ce69f-5b9e-8c0a-9047-ebb36d9d94ba")]
     [InlineData("kqXh4mWqQ9y0uJ6s3n1k2w", 11, 1L << 40, "9c2bd428-77c4-85bd-94f4-11a3480ac6a1")]
-    public void The_id_derived_from_a_Kafka_offset_never_changes(string topicId, int partition, long offset, string id) =>
-        Assert.Equal(Guid.Parse(id), EventIdentity.FromLog(topicId, partition, offset));
+    public void The_id_derived_from_a_Kafka_offset_never_changes(
+        string topicId,
+        int partition,
+        long offset,
+        string id
+    ) => Assert.Equal(Guid.Parse(id), EventIdentity.FromLog(topicId, partition, offset));
 
     [Theory]
     [InlineData("{\"a\":1}", "015abd7f5cc57a2dd94b7590f04ad808")]

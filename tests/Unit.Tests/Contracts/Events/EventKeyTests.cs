@@ -82,7 +82,8 @@ public sealed class EventKeyTests
     [InlineData("\\\\")]
     [InlineData("\u0085\u2028\u200b")]
     [InlineData(" ")]
-    public void Punctuation_and_Unicode_separators_in_a_key_are_accepted(string text) => AssertAccepted(With("user_id", $"\"{text}\""));
+    public void Punctuation_and_Unicode_separators_in_a_key_are_accepted(string text) =>
+        AssertAccepted(With("user_id", $"\"{text}\""));
 
     [Fact]
     public void A_string_that_is_not_a_key_may_have_control_characters_and_any_length()

@@ -276,7 +276,8 @@ public sealed class EventNormalizerTests
     [InlineData("-1704067200")]
     [InlineData("20240101")]
     [InlineData("NaN")]
-    public void An_ambiguous_or_invalid_time_is_not_parsed(string text) => Assert.False(TimeForms.TryParse(text.Bytes(), out _));
+    public void An_ambiguous_or_invalid_time_is_not_parsed(string text) =>
+        Assert.False(TimeForms.TryParse(text.Bytes(), out _));
 
     [Fact]
     public void A_byte_order_mark_is_skipped_and_positions_stay_correct()
@@ -334,7 +335,11 @@ public sealed class EventNormalizerTests
         "user_id must be a string of 1 to 128 characters without control characters, or an integer; true was sent."
     )]
     [InlineData("user_id", null, "user_id is required: a string of 1 to 128 characters")]
-    public void The_error_names_the_field_the_sent_value_and_the_expected_format(string field, string? sent, string detail) =>
+    public void The_error_names_the_field_the_sent_value_and_the_expected_format(
+        string field,
+        string? sent,
+        string detail
+    ) =>
         Assert.StartsWith(
             detail,
             FaultDetail.Of(Fault(With(field, sent)), With(field, sent).Bytes()),

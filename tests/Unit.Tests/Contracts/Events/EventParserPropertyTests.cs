@@ -11,7 +11,7 @@ public sealed class EventParserPropertyTests
     [Fact]
     public void The_parsed_fields_do_not_depend_on_JSON_formatting()
     {
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         var shapes = new JsonShapes(random);
         for (var round = 0; round < 400; round++)
         {
@@ -115,7 +115,7 @@ public sealed class EventParserPropertyTests
     [Fact]
     public void Random_bytes_are_rejected_without_an_exception()
     {
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         for (var round = 0; round < 20_000; round++)
         {
             var value = new byte[random.Next(200)];
@@ -127,7 +127,7 @@ public sealed class EventParserPropertyTests
     [Fact]
     public void Events_pieced_together_from_fragments_never_throw()
     {
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         string[] fragments =
         [
             "{",

@@ -77,7 +77,12 @@ public sealed class EventRulesTests
         ((IEnumerable<TheoryDataRow<string, string, bool, string>>)Rows).Where(row => row.Data.Item4.Contains(' '));
 
     [Theory, MemberData(nameof(RowsWithWords))]
-    public void Listed_values_are_recognized_and_other_values_get_a_note(string type, string field, bool required, string kind)
+    public void Listed_values_are_recognized_and_other_values_get_a_note(
+        string type,
+        string field,
+        bool required,
+        string kind
+    )
     {
         Assert.Equal(required, kind.Contains("start", StringComparison.Ordinal));
         foreach (var value in kind.Split(' '))

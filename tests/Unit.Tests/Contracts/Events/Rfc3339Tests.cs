@@ -25,7 +25,8 @@ public sealed class Rfc3339Tests
     [InlineData("2016-12-31T23:59:60.5Z", 1_483_228_800_500_000)]
     [InlineData("0001-01-01T00:00:00Z", -62_135_596_800_000_000)]
     [InlineData("9999-12-31T23:59:59.999999Z", 253_402_300_799_999_999)]
-    public void A_valid_time_is_parsed_to_Unix_microseconds(string text, long us) => Assert.Equal((true, us), Read(text));
+    public void A_valid_time_is_parsed_to_Unix_microseconds(string text, long us) =>
+        Assert.Equal((true, us), Read(text));
 
     [Theory]
     [InlineData("")]
@@ -67,7 +68,7 @@ public sealed class Rfc3339Tests
     [Fact]
     public void The_parser_agrees_with_DateTimeOffset_on_random_instants()
     {
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         for (var round = 0; round < 20_000; round++)
         {
             var digits = random.Next(0, 8);

@@ -18,7 +18,7 @@ sealed class TokenHost : IAsyncDisposable
     public static readonly RSA[] Keys = [RSA.Create(2048), RSA.Create(2048)];
 
     readonly HttpClient _http = new();
-    readonly CollectingLog<TokenLog> _log = new();
+    readonly CollectingLogger<TokenLog> _log = new();
     readonly WebApplication _issuer = NewBuilder().Build();
     WebApplication? _host;
 

@@ -122,7 +122,7 @@ public sealed class TokenTests
     [Fact]
     public void Rejections_do_not_flood_the_log()
     {
-        var (lines, clock) = (new CollectingLog<TokenLog>(), new ManualClock(DateTimeOffset.UnixEpoch));
+        var (lines, clock) = (new CollectingLogger<TokenLog>(), new ManualClock(DateTimeOffset.UnixEpoch));
         var log = new TokenLog(lines, clock);
         for (var i = 0; i < 1000; i++)
             log.LogRejection(new("Wrong issuer.", $"{i}\n{new string('x', 10_000)}"));

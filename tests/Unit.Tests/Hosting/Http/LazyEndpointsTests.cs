@@ -50,6 +50,8 @@ public sealed class LazyEndpointsTests
 
         var endpoint = ((IEndpointRouteBuilder)app).DataSources.SelectMany(source => source.Endpoints).Single();
 
-        Assert.Throws<InvalidOperationException>(() => endpoint.Metadata.GetRequiredMetadata<LazyHandler>().Compiled.Value);
+        Assert.Throws<InvalidOperationException>(() =>
+            endpoint.Metadata.GetRequiredMetadata<LazyHandler>().Compiled.Value
+        );
     }
 }

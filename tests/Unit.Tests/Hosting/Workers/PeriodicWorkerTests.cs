@@ -108,7 +108,7 @@ public sealed class PeriodicWorkerTests
     [Fact]
     public async Task A_worker_survives_failures_and_logs_each_error_once_per_outage()
     {
-        var log = new CollectingLog<Scripted>();
+        var log = new CollectingLogger<Scripted>();
         using var worker = new Scripted(log, "down", "down", "denied", null, "denied");
         await worker.StartAsync(default);
         worker.Prepared.SetResult();
@@ -124,7 +124,7 @@ public sealed class PeriodicWorkerTests
     [Fact]
     public async Task A_failed_preparation_faults_the_worker_before_its_first_run()
     {
-        using var worker = new Scripted(new CollectingLog<Scripted>(), [null]);
+        using var worker = new Scripted(new CollectingLogger<Scripted>(), [null]);
         await worker.StartAsync(default);
         worker.Prepared.SetException(new InvalidDataException());
 

@@ -78,15 +78,21 @@ public sealed class PartitionCapacityTests
     [InlineData(1, true)]
     [InlineData(1, false)]
     [InlineData(4, false)]
-    public void No_unread_record_is_dropped_regardless_of_what_is_produced_between_two_probes(int senders, bool withHugeRecords)
+    public void No_unread_record_is_dropped_regardless_of_what_is_produced_between_two_probes(
+        int senders,
+        bool withHugeRecords
+    )
     {
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         for (var run = 0; run < 40; run++)
         {
-            var simulation = new LogCourse(KeptBytes, senders, random, withHugeRecords);
+            var simulation = new PartitionSimulation(KeptBytes, senders, random, withHugeRecords);
             for (var step = 0; step < 20_000; step++)
                 simulation.Step();
-            Assert.True(simulation.Rejected > 0 && simulation.Stored > 0, "The partition was never full or never consumed.");
+            Assert.True(
+                simulation.Rejected > 0 && simulation.Stored > 0,
+                "The partition was never full or never consumed."
+            );
         }
     }
 

@@ -7,7 +7,7 @@ namespace Pipeline.Unit.Tests.Ingest.Backlog;
 /// in random order. The partition appends record batches and drops the oldest ones when it exceeds its retention size.
 /// A record can be read as soon as its batch is appended.
 /// </summary>
-sealed class LogCourse(long keptBytes, int senders, Random random, bool withHugeRecords)
+sealed class PartitionSimulation(long keptBytes, int senders, Random random, bool withHugeRecords)
 {
     const int BatchBytesMax = 256 * 1024,
         BatchHeaderBytes = 61;
@@ -87,7 +87,10 @@ sealed class LogCourse(long keptBytes, int senders, Random random, bool withHuge
             // The loop header drops the oldest batch.
         }
         _start = _batches.Peek().First;
-        Assert.True(_start <= _next, $"{_start - _next} records were dropped unread, {_batches.Count} batches are left");
+        Assert.True(
+            _start <= _next,
+            $"{_start - _next} records were dropped unread, {_batches.Count} batches are left"
+        );
     }
 
     static void Report(Sender sender)

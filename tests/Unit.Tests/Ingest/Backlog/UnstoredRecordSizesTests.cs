@@ -21,7 +21,7 @@ public sealed class UnstoredRecordSizesTests
     [Fact]
     public void A_large_backlog_is_never_underestimated_and_only_slightly_overestimated()
     {
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         var (records, all, next) = (new UnstoredRecordSizes(), new List<(long Offset, int Bytes)>(), 0L);
         for (var round = 0; round < 60; round++)
         {

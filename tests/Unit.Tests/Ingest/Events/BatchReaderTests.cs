@@ -227,7 +227,9 @@ public sealed class BatchReaderTests
                 ]
         )
         {
-            var described = await ReadAsync(new MemoryStream(Marked(Batch(Performance, invalidEvent, Performance), bytes)));
+            var described = await ReadAsync(
+                new MemoryStream(Marked(Batch(Performance, invalidEvent, Performance), bytes))
+            );
             Assert.StartsWith($"b-1||||none: {Performance}|invalid_utf8: ", described, StringComparison.Ordinal);
             Assert.EndsWith($"|none: {Performance}", described, StringComparison.Ordinal);
         }
@@ -272,7 +274,7 @@ public sealed class BatchReaderTests
     [Fact]
     public async Task Changing_any_byte_never_causes_an_exception()
     {
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         var events = Event("\\u0041é😀\\ud83d\\ude00") + "," + Performance;
         var body = (
             "{\"batch_id\":\"b\\u0041\",\"events\":["

@@ -77,8 +77,11 @@ public sealed class NdjsonReaderTests
 
     [Theory]
     [InlineData("batch_id", "a\n", "400 invalid_batch_id")]
-    public async Task An_invalid_batch_id_in_the_query_rejects_the_whole_body(string name, string value, string described) =>
-        Assert.Equal(described, await ReadAsync(Performance, new() { [name] = value }));
+    public async Task An_invalid_batch_id_in_the_query_rejects_the_whole_body(
+        string name,
+        string value,
+        string described
+    ) => Assert.Equal(described, await ReadAsync(Performance, new() { [name] = value }));
 
     [Theory]
     [InlineData("tool", "\0")]

@@ -18,7 +18,7 @@ public sealed class RequestBodyTests
     [InlineData("br")]
     public async Task A_body_is_read_in_any_encoding_and_any_chunk_sizes(string? encoding)
     {
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         foreach (var length in (int[])[0, 1, 100, 16 * 1024 - 1, 16 * 1024, 16 * 1024 + 1, 100_000])
         {
             var bytes = new byte[length];

@@ -85,7 +85,10 @@ public sealed class QueryFuzzTests
             text =>
             {
                 var parameters = CreateContext(text).Request.Query;
-                if (SeriesWindow.Read(parameters["range"], parameters["from"], parameters["to"], Now, out var window) is { } problem)
+                if (
+                    SeriesWindow.Read(parameters["range"], parameters["from"], parameters["to"], Now, out var window) is
+                    { } problem
+                )
                     return IsExplained(problem);
                 Assert.True(window.From < window.To);
                 Assert.InRange((window.To - window.From) / window.Step, 0, SeriesWindow.PointsMax + 1);
@@ -101,7 +104,8 @@ public sealed class QueryFuzzTests
                 "user_id=Annotator&default_project_id=p&duration_unit=min&date_order=dmy&decimal_sign=comma&time_zone=Europe/Berlin",
                 "count=3&default_count=1&dry_run=true",
             ],
-            text => TableMapping.Read(CreateContext(text).Request.Query, out _) is not { } problem || IsExplained(problem)
+            text =>
+                TableMapping.Read(CreateContext(text).Request.Query, out _) is not { } problem || IsExplained(problem)
         );
 
     [Fact]

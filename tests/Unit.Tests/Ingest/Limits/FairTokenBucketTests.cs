@@ -7,7 +7,7 @@ public sealed class FairTokenBucketTests
     [Fact]
     public void A_greedy_user_is_throttled_without_affecting_other_users()
     {
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         var clock = new ManualClock(DateTimeOffset.UnixEpoch);
         // Ten users need 2 tokens per second each and one user takes all it can, out of 100 per second.
         var budget = new FairTokenBucket(100, 1000, clock);

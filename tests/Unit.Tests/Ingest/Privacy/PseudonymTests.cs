@@ -17,8 +17,11 @@ public sealed class PseudonymTests
     [InlineData("default", "Zoe\u0301", "p_5jxmev5mj5mut4sv5zn3benwov")]
     [InlineData("default", "Zo\u00e9", "p_5jxmev5mj5mut4sv5zn3benwov")]
     [InlineData("default", "cvat:nobody", "cvat:nobody")]
-    public void All_spellings_of_an_id_have_the_same_pseudonym_within_a_tenant(string tenant, string id, string pseudonym) =>
-        Assert.Equal(pseudonym, Ours.Pseudonymize(tenant, id));
+    public void All_spellings_of_an_id_have_the_same_pseudonym_within_a_tenant(
+        string tenant,
+        string id,
+        string pseudonym
+    ) => Assert.Equal(pseudonym, Ours.Pseudonymize(tenant, id));
 
     [Fact]
     public void An_id_that_looks_like_a_pseudonym_is_still_pseudonymized()
@@ -72,7 +75,11 @@ public sealed class PseudonymTests
 
     [Fact]
     public void A_missing_key_file_is_rejected() =>
-        Assert.Contains("cannot be read", ValidationErrors(new() { PseudonymKeyFile = "/none/key" }), StringComparison.Ordinal);
+        Assert.Contains(
+            "cannot be read",
+            ValidationErrors(new() { PseudonymKeyFile = "/none/key" }),
+            StringComparison.Ordinal
+        );
 
     [Theory]
     [InlineData(

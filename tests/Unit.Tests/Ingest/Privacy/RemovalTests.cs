@@ -19,7 +19,7 @@ public sealed class RemovalTests
     [Fact]
     public void Redaction_agrees_with_a_reference_implementation_on_random_events()
     {
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         var removals = new RedactionRules(new FieldRedactor(Removed), new PatternRedactor([Mail, Digits]));
         for (var i = 0; i < 2000; i++)
         {
@@ -95,7 +95,11 @@ public sealed class RemovalTests
     [InlineData("metadata..email", "not a valid field name")]
     [InlineData("", "not a valid field name")]
     public void Removing_a_required_or_malformed_field_is_rejected(string field, string why) =>
-        Assert.Contains(why, PseudonymTests.ValidationErrors(new() { RemoveFields = [field] }), StringComparison.Ordinal);
+        Assert.Contains(
+            why,
+            PseudonymTests.ValidationErrors(new() { RemoveFields = [field] }),
+            StringComparison.Ordinal
+        );
 
     [Theory]
     [InlineData("(")]
@@ -111,7 +115,9 @@ public sealed class RemovalTests
     [Fact]
     public void Optional_fields_and_valid_patterns_pass_validation() =>
         Assert.Empty(
-            PseudonymTests.ValidationErrors(new() { RemoveFields = ["metadata.email", "session_id"], RemovePatterns = [Mail] })
+            PseudonymTests.ValidationErrors(
+                new() { RemoveFields = ["metadata.email", "session_id"], RemovePatterns = [Mail] }
+            )
         );
 
     /// <summary>
@@ -137,7 +143,8 @@ public sealed class RemovalTests
                 foreach (var item in list)
                     items.Add(Without(item, path, ref fields, ref patterns));
                 return items;
-            case JsonValue value when value.GetValueKind() == JsonValueKind.String && !MatchesAny(path, ProtectedFields):
+            case JsonValue value
+                when value.GetValueKind() == JsonValueKind.String && !MatchesAny(path, ProtectedFields):
                 var found = 0;
                 var text = Regex.Replace(value.GetValue<string>(), $"{Mail}|{Digits}", _ =>
                 {

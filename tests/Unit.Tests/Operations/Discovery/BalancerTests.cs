@@ -66,7 +66,7 @@ public sealed class BalancerTests
     /// <returns>The port of the chosen engine, for each request.</returns>
     static string Choose(BalancingStrategy strategy, Engine[] engines, int requests, bool withKeys = false)
     {
-        var balancer = new Balancer(strategy, Seeds.Next());
+        var balancer = new Balancer(strategy, CurrentTest.NewRandom());
         return string.Concat(
             Enumerable
                 .Range(0, requests)

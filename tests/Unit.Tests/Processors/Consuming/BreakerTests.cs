@@ -94,7 +94,9 @@ public sealed class BreakerTests
         _clock.Advance(Options.OpenTime);
         var response = new TaskCompletionSource<int>();
         var trialCall = breaker.RunAsync(_ => response.Task, Cancellation);
-        await Assert.ThrowsAsync<DependencyUnavailableException>(() => breaker.RunAsync(_ => Task.FromResult(1), Cancellation));
+        await Assert.ThrowsAsync<DependencyUnavailableException>(() =>
+            breaker.RunAsync(_ => Task.FromResult(1), Cancellation)
+        );
         response.SetResult(5);
         Assert.Equal(5, await trialCall);
     }

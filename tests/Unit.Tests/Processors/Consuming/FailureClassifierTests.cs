@@ -48,7 +48,11 @@ public sealed class FailureClassifierTests
 
     [Theory]
     [MemberData(nameof(Cases))]
-    public void Each_exception_maps_to_a_failure_kind_and_a_dependency(Exception exception, FailureKind kind, string? dependency)
+    public void Each_exception_maps_to_a_failure_kind_and_a_dependency(
+        Exception exception,
+        FailureKind kind,
+        string? dependency
+    )
     {
         var failure = FailureClassifier.Classify(exception);
         Assert.Equal((kind, dependency), (failure.Kind, failure.Dependency));

@@ -152,7 +152,9 @@ public sealed class PartitionQueueTests
         var queue = Queue();
         var filled = queue.WaitForBatchAsync(5, long.MaxValue, Linger, Cancellation);
         queue.Add(Record(0));
-        await Until.TrueAsync("the queue waits for the linger time", TimeSpan.FromSeconds(10), () => _clock.Waiting > 0);
+        await Until.TrueAsync("the queue waits for the linger time", TimeSpan.FromSeconds(10), () =>
+            _clock.PendingTimers > 0
+        );
         queue.Add(Record(1));
         Assert.False(filled.IsCompleted);
         _clock.Advance(Linger - TimeSpan.FromMilliseconds(1));
@@ -247,7 +249,9 @@ public sealed class PartitionQueueTests
             {
                 for (var offset = 0; offset < count; offset++)
                     if (queue.Add(Record(offset)))
-                        await Until.TrueAsync("the queue drains", TimeSpan.FromSeconds(30), () => queue.IsAtMostHalfFull);
+                        await Until.TrueAsync("the queue drains", TimeSpan.FromSeconds(30), () =>
+                            queue.IsAtMostHalfFull
+                        );
             },
             Cancellation
         );
@@ -276,7 +280,9 @@ public sealed class PartitionQueueTests
         var filled = queue.WaitForBatchAsync(records, bytes, Linger, Cancellation);
         if (lingers)
         {
-            await Until.TrueAsync("the queue waits for the linger time", TimeSpan.FromSeconds(10), () => _clock.Waiting > 0);
+            await Until.TrueAsync("the queue waits for the linger time", TimeSpan.FromSeconds(10), () =>
+                _clock.PendingTimers > 0
+            );
             _clock.Advance(Linger + TimeSpan.FromMilliseconds(2));
         }
         await filled.WaitAsync(TimeSpan.FromSeconds(10), Cancellation);

@@ -136,9 +136,13 @@ public sealed class PartitionWorkerTests
         worker.Start();
         for (var hour = 1; hour <= 3; hour++)
         {
-            await Until.TrueAsync("the worker waits for records", TimeSpan.FromSeconds(10), () => clock.Waiting == 1);
+            await Until.TrueAsync("the worker waits for records", TimeSpan.FromSeconds(10), () =>
+                clock.PendingTimers == 1
+            );
             clock.Advance(TimeSpan.FromHours(1));
-            await Until.TrueAsync($"maintenance has run {hour} times", TimeSpan.FromSeconds(10), () => processor.MaintenanceCount == hour);
+            await Until.TrueAsync($"maintenance has run {hour} times", TimeSpan.FromSeconds(10), () =>
+                processor.MaintenanceCount == hour
+            );
         }
         worker.Queue.Restart(5);
         worker.Queue.Add(Record(5));
@@ -151,7 +155,10 @@ public sealed class PartitionWorkerTests
     public async Task A_partition_reports_repeated_failures_until_it_stores_a_batch_even_with_the_longest_linger()
     {
         await using var services = new ServiceCollection().AddMetrics().BuildServiceProvider();
-        var (clock, processor) = (new ManualClock(DateTimeOffset.UnixEpoch), new CountingProcessor { IsUnavailable = true });
+        var (clock, processor) = (
+            new ManualClock(DateTimeOffset.UnixEpoch),
+            new CountingProcessor { IsUnavailable = true }
+        );
         var metrics = ActivatorUtilities.CreateInstance<ProcessorMetrics>(services, TimeProvider.System);
         var options = new ProcessorsOptions { BatchLinger = TimeSpan.FromSeconds(10) };
         var settings = new WorkerSettings(

@@ -103,7 +103,7 @@ public sealed class DeadLetterQuotaTests
     [Fact]
     public void The_quota_matches_a_reference_model_that_keeps_every_batch()
     {
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         var options = new DeadLetterQuotaOptions
         {
             Window = TimeSpan.FromSeconds(12),

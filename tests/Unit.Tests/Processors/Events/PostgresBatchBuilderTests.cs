@@ -13,7 +13,7 @@ public sealed class PostgresBatchBuilderTests
     static readonly PostgresBatchBuilder Builder = new(
         new TopicOptions { Name = "efficiency.events", Tenant = "topic-tenant" },
         "topic-id",
-        Reading(),
+        NewParseGuard(),
         TimeProvider.System
     );
 
@@ -62,10 +62,7 @@ public sealed class PostgresBatchBuilderTests
     [Theory]
     [InlineData(true, 0)]
     [InlineData(false, 3)]
-    public void Records_with_an_untrusted_header_are_counted_whatever_their_outcome(
-        bool trusted,
-        int counted
-    )
+    public void Records_with_an_untrusted_header_are_counted_whatever_their_outcome(bool trusted, int counted)
     {
         var value = Event("performance", "{}").Bytes();
         ConsumeResult<byte[], byte[]>[] records =
@@ -77,7 +74,7 @@ public sealed class PostgresBatchBuilderTests
             Record(5, value, Header("nonsense")),
         ];
         var topic = new TopicOptions { Name = "efficiency.events", TrustHeaders = trusted };
-        var builder = new PostgresBatchBuilder(topic, "topic-id", Reading(), TimeProvider.System);
+        var builder = new PostgresBatchBuilder(topic, "topic-id", NewParseGuard(), TimeProvider.System);
         var batch = builder.Build(new RecordBatch(records, 1, 6));
         Assert.Equal(counted, builder.CountUntrustedHeaders(batch));
         Assert.Equal(

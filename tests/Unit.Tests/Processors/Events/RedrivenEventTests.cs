@@ -29,7 +29,7 @@ public sealed class RedrivenEventTests
             { Topics.RedriveHeaderName, redrive.Bytes() },
         };
         var topic = new TopicOptions { Name = "efficiency.events", TrustHeaders = trust };
-        return new PostgresBatchBuilder(topic, "topic-id", Reading(), TimeProvider.System).Build(
+        return new PostgresBatchBuilder(topic, "topic-id", NewParseGuard(), TimeProvider.System).Build(
             new RecordBatch([Record(100, value.Bytes(), headers, RedrivenAt)], 100, 101)
         );
     }

@@ -51,7 +51,7 @@ public sealed class ReplayThrottleTests
         live.RecordBatch(5000, isFull: true);
         var first = StoreAsync();
         clock.Advance(TimeSpan.FromMilliseconds(100));
-        await Until.TrueAsync("the replay is still paused", TimeSpan.FromSeconds(10), () => clock.Waiting == 1);
+        await Until.TrueAsync("the replay is still paused", TimeSpan.FromSeconds(10), () => clock.PendingTimers == 1);
         Assert.False(first.IsCompleted);
         clock.Advance(TimeSpan.FromMilliseconds(100));
         await first;

@@ -4,7 +4,7 @@ namespace Pipeline.Unit.Tests.Processors.Simulation;
 /// An independent unit of execution: a process, the database server or the broker. A stopped actor keeps its pending
 /// tasks, as with SIGSTOP. An ended actor discards them, even in the middle of an operation.
 /// </summary>
-sealed class Actor(string name, Order scheduler) : TaskScheduler
+sealed class Actor(string name, SimulationScheduler scheduler) : TaskScheduler
 {
     readonly List<Task> _held = [];
 

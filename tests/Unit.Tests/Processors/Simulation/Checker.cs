@@ -31,13 +31,13 @@ sealed class Checker(World world)
 
     public void Violated(Invariant invariant, string text) => Violation ??= (invariant, text);
 
-    public void Wrote(LogRow row, long epoch)
+    public void Wrote(OffsetsRow row, long epoch)
     {
         if (row.Epoch != epoch || row.Closed)
             Violated(Invariant.NoWriteUnderAnOldEpoch, $"{row} is at epoch {row.Epoch}, written under {epoch}");
     }
 
-    public void Stored(LogRow row, List<EventRow> rows)
+    public void Stored(OffsetsRow row, List<EventRow> rows)
     {
         foreach (var stored in rows)
         {
@@ -52,7 +52,7 @@ sealed class Checker(World world)
     public void StoreWentBack() => _stored.IntersectWith(world.Store.Ledger.Keys);
 
     /// <summary>No record gets an outcome in two generations.</summary>
-    public void Read(LogRow row, EventBatch batch)
+    public void Read(OffsetsRow row, EventBatch batch)
     {
         var records = batch
             .Events.Select(e => (e.Offset, e.LoggedAtUs))
@@ -76,7 +76,7 @@ sealed class Checker(World world)
     bool HasOutcome(SimulatedLog log, long offset, Entry entry) =>
         world.Store.Logs.Exists(row => row.Log == log && row.Records.GetValueOrDefault(offset) == entry);
 
-    public void DeadLetterStored(LogRow row, long offset, EventFault fault)
+    public void DeadLetterStored(OffsetsRow row, long offset, EventFault fault)
     {
         if (!row.DeadLetters.TryAdd(offset, fault.Code))
             Violated(Invariant.Conservation, $"{row} offset {offset} is dead-lettered twice");
@@ -103,7 +103,7 @@ sealed class Checker(World world)
             _ => Transition.Invalid,
         };
 
-    public void Counted(LogRow row, EventBatch batch, ResolvedEvents resolved)
+    public void Counted(OffsetsRow row, EventBatch batch, ResolvedEvents resolved)
     {
         if (batch.Absent > 0)
             world.Cover(Transition.GapCounted);
@@ -126,7 +126,7 @@ sealed class Checker(World world)
                 );
     }
 
-    public void MarkedAlone(LogRow row)
+    public void MarkedAlone(OffsetsRow row)
     {
         world.Cover(Transition.ReadAlone);
         Marked(row, row.Trying!.Value + 1, crashes: 2);
@@ -135,7 +135,7 @@ sealed class Checker(World world)
             row.WronglyCounted = 0;
     }
 
-    public void Marked(LogRow row)
+    public void Marked(OffsetsRow row)
     {
         var inParts = row.Tries == CrashMarks.CrashesBeforeSplitting;
         world.Cover(
@@ -151,11 +151,13 @@ sealed class Checker(World world)
     /// them. Crashes with other records don't count. The previous release is exempt, because it suspects and marks
     /// whichever records come next.
     /// </summary>
-    void Marked(LogRow row, long before, int crashes)
+    void Marked(OffsetsRow row, long before, int crashes)
     {
         var (from, end) = (
             row.Next,
-            world.Processes.Exists(p => p.IsPreviousRelease) || row.Log.Losses > 0 ? row.Next : Math.Min(before, row.Log.End)
+            world.Processes.Exists(p => p.IsPreviousRelease) || row.Log.Losses > 0
+                ? row.Next
+                : Math.Min(before, row.Log.End)
         );
         for (var offset = from; offset < end; offset++)
             if (row.Log.Entries[(int)offset].Message is not null && row.Crashes.GetValueOrDefault(offset) < crashes)
@@ -179,7 +181,7 @@ sealed class Checker(World world)
     /// Records that the partition has a new owner. The previous owner's marked range ended with its crash or with a
     /// failure.
     /// </summary>
-    public void Acquired(LogRow row, bool crashed)
+    public void Acquired(OffsetsRow row, bool crashed)
     {
         for (var offset = row.Next; crashed && offset < row.MarkedEnd; offset++)
             row.Crashes[offset] = row.Crashes.GetValueOrDefault(offset) + 1;
@@ -195,11 +197,11 @@ sealed class Checker(World world)
     }
 
     /// <summary>Compares the bytes, because a partition's queue copies its records.</summary>
-    static bool IsAt(LogRow row, long offset, byte[] value) =>
+    static bool IsAt(OffsetsRow row, long offset, byte[] value) =>
         row.Log.Entries.ElementAtOrDefault((int)offset).Message?.Value is { } logged && logged.SequenceEqual(value);
 
     /// <summary>Records that a crash of the owner is being counted.</summary>
-    public void CrashCounted(LogRow row)
+    public void CrashCounted(OffsetsRow row)
     {
         world.Cover(Transition.ProcessVanished);
         if (row.Trying is not { } trying || row.Owner is not { } owner)
@@ -258,7 +260,7 @@ sealed class Checker(World world)
         }
     }
 
-    void VerifyOutcomes(LogRow row, long offset, Entry entry)
+    void VerifyOutcomes(OffsetsRow row, long offset, Entry entry)
     {
         var deadLetter = row.DeadLetters.GetValueOrDefault(offset);
         var isStored = row.Rows.ContainsKey(offset);

@@ -16,7 +16,7 @@ enum StatementFault
 /// </summary>
 sealed class Faults
 {
-    readonly Order _scheduler;
+    readonly SimulationScheduler _scheduler;
     readonly double[] _contents = new double[Enum.GetValues<Content>().Length];
     double _requestLost,
         _responseLost,
@@ -24,7 +24,7 @@ sealed class Faults
         _fails,
         _sessionDies;
 
-    public Faults(Order scheduler)
+    public Faults(SimulationScheduler scheduler)
     {
         _scheduler = scheduler;
         _requestLost = Draw(0.02);

@@ -44,7 +44,7 @@ public sealed class PlantedBugTests
     [InlineData(Bug.TopicNotRecorded, Invariant.NothingMissing)]
     internal void A_planted_bug_violates_the_expected_invariant(Bug bug, params Invariant[] breaks)
     {
-        var failed = new ManySeeds(1, bug).Run(TimeSpan.FromMinutes(1), SeedsMax, _ => false).Failed;
+        var failed = new SeedRunner(1, bug).Run(TimeSpan.FromMinutes(1), SeedsMax, _ => false).Failed;
         Assert.True(failed is not null, $"{bug} was not found");
         var (invariant, text) = failed.Violation!.Value;
         Console.WriteLine(

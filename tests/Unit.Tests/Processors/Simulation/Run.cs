@@ -54,13 +54,13 @@ sealed class Run
             AddPartition,
             world.Faults.KafkaGoesBack ? LoseTail : FailOver,
         ];
-        _weights = [6, .. _actions.Skip(1).Select(_ => Order.Chance(0.4) ? Order.Random.NextDouble() * 2 : 0)];
+        _weights = [6, .. _actions.Skip(1).Select(_ => Scheduler.Chance(0.4) ? Scheduler.Random.NextDouble() * 2 : 0)];
         // Recreate the topic less often, because that deletes unstored records and with them any evidence of a bug.
         _weights[6] *= 0.4;
         _weights[^1] = world.Faults.KafkaGoesBack || world.Faults.StoreGoesBack ? 3 : 0;
     }
 
-    Order Order => _world.Order;
+    SimulationScheduler Scheduler => _world.Scheduler;
 
     public static RunResult Of(int seed, Bug bug = Bug.None) => new Run(new World(seed, bug), seed).ToEnd();
 
@@ -76,7 +76,7 @@ sealed class Run
     {
         try
         {
-            InjectFaults(StepsMin + Order.Random.Next(700));
+            InjectFaults(StepsMin + Scheduler.Random.Next(700));
             if (_world.Checker.Violation is null)
                 Heal();
         }
@@ -86,9 +86,9 @@ sealed class Run
         }
         return new RunResult(
             _seed,
-            Order.Steps,
-            Order.Hash,
-            Order.Clock.Now,
+            Scheduler.Steps,
+            Scheduler.Hash,
+            Scheduler.Clock.Now,
             _world.Coverage,
             _world.Checker.Violation
         );
@@ -97,29 +97,29 @@ sealed class Run
     void InjectFaults(int steps)
     {
         foreach (var log in _world.Broker.Logs)
-            _world.Broker.Append(log, Order.Random.Next(6));
+            _world.Broker.Append(log, Scheduler.Random.Next(6));
         _world.Group.Start();
-        if (Order.Chance(0.7))
+        if (Scheduler.Chance(0.7))
             _world.Group.Start();
-        while (Order.Steps < steps && _world.Checker.Violation is null)
-            if (Order.Chance(_world.Faults.Action) || !Order.Step())
+        while (Scheduler.Steps < steps && _world.Checker.Violation is null)
+            if (Scheduler.Chance(_world.Faults.Action) || !Scheduler.Step())
                 Act();
     }
 
     void Heal()
     {
-        _world.Note("fault injection ends");
+        _world.AddTrace("fault injection ends");
         _world.Faults.End();
         foreach (var process in _world.Processes.Where(p => p.Actor.Stopped).ToList())
-            if (Order.Chance(0.5))
+            if (Scheduler.Chance(0.5))
                 _world.Group.Continue(process);
-        var (until, stepsMax) = (Order.Clock.Now + HealingMax, Order.Steps + HealingStepsMax);
+        var (until, stepsMax) = (Scheduler.Clock.Now + HealingMax, Scheduler.Steps + HealingStepsMax);
         OperateAgain();
         while (_world.Checker.Violation is null && !AllStored())
-            if (Order.Clock.Now > until || Order.Steps > stepsMax || !Order.Step())
+            if (Scheduler.Clock.Now > until || Scheduler.Steps > stepsMax || !Scheduler.Step())
                 _world.Checker.Violated(
                     Invariant.EverythingIsStoredInTime,
-                    $"after {Order.Clock.Now} and {Order.Steps} steps: "
+                    $"after {Scheduler.Clock.Now} and {Scheduler.Steps} steps: "
                         + string.Join("; ", _world.Broker.Logs.Select(DescribeProgress))
                 );
         if (_world.Checker.Violation is null)
@@ -141,20 +141,20 @@ sealed class Run
 
     void Act()
     {
-        var draw = Order.Random.NextDouble() * _weights.Sum();
+        var draw = Scheduler.Random.NextDouble() * _weights.Sum();
         for (var i = 0; i < _actions.Length; i++)
             if ((draw -= _weights[i]) < 0)
             {
-                _world.Note($"! {_actions[i].Method.Name}");
-                Order.Note((ulong)i);
+                _world.AddTrace($"! {_actions[i].Method.Name}");
+                Scheduler.AddToHash((ulong)i);
                 _actions[i]();
                 return;
             }
     }
 
-    void Append() => _world.Broker.Append(AnyLog(), Order.Random.Next(1, 8));
+    void Append() => _world.Broker.Append(AnyLog(), Scheduler.Random.Next(1, 8));
 
-    void MovePartition() => _world.Group.Move(Order.Random.Next(_world.Broker.Logs.Length));
+    void MovePartition() => _world.Group.Move(Scheduler.Random.Next(_world.Broker.Logs.Length));
 
     void MoveAll()
     {
@@ -167,7 +167,7 @@ sealed class Run
     void Stop()
     {
         if (AnyProcess() is { } process)
-            _world.Group.Stop(process, Order.Chance(0.7) ? Order.UpTo(TimeSpan.FromSeconds(30)) : null);
+            _world.Group.Stop(process, Scheduler.Chance(0.7) ? Scheduler.UpTo(TimeSpan.FromSeconds(30)) : null);
     }
 
     void EndInOrder()
@@ -186,7 +186,7 @@ sealed class Run
         if (log.Losses > 0)
             return;
         var stored = _world.Store.OpenLog(log.Partition)?.Next ?? 0;
-        log.RemoveBefore(Order.Chance(0.2) ? stored + Order.Random.Next(4) : stored - Order.Random.Next(4));
+        log.RemoveBefore(Scheduler.Chance(0.2) ? stored + Scheduler.Random.Next(4) : stored - Scheduler.Random.Next(4));
     }
 
     /// <summary>Retention may remove the new partition's first records before any consumer has seen it.</summary>
@@ -195,8 +195,8 @@ sealed class Run
         if (_world.Broker.Logs.Length == SimulatedBroker.PartitionsMax)
             return;
         var log = _world.Broker.AddPartition();
-        _world.Broker.Append(log, Order.Random.Next(8));
-        log.RemoveBefore(Order.Random.Next(4));
+        _world.Broker.Append(log, Scheduler.Random.Next(8));
+        log.RemoveBefore(Scheduler.Random.Next(4));
         _world.Group.Move(log.Partition);
     }
 
@@ -204,11 +204,11 @@ sealed class Run
     void LoseTail()
     {
         var log = AnyLog();
-        log.LoseFrom(Order.Random.NextInt64(log.Start, log.End + 1));
-        log.LeaderEpoch += Order.Random.Next(2);
+        log.LoseFrom(Scheduler.Random.NextInt64(log.Start, log.End + 1));
+        log.LeaderEpoch += Scheduler.Random.Next(2);
         foreach (var process in _world.Processes)
             process.Poller.Reconnect();
-        _world.Broker.Append(log, Order.Random.Next(12));
+        _world.Broker.Append(log, Scheduler.Random.Next(12));
     }
 
     /// <summary>The replica stops following at one call, and takes over at the next.</summary>
@@ -224,14 +224,14 @@ sealed class Run
     void MakeTopicAnew()
     {
         MoveAll();
-        for (var steps = Order.Random.Next(60); steps > 0 && Order.Step(); steps--)
+        for (var steps = Scheduler.Random.Next(60); steps > 0 && Scheduler.Step(); steps--)
         {
             // Let the new owners start to acquire their partitions.
         }
         _world.Broker.CreateTopic();
         MoveAll();
         foreach (var log in _world.Broker.Logs)
-            _world.Broker.Append(log, Order.Random.Next(20));
+            _world.Broker.Append(log, Scheduler.Random.Next(20));
     }
 
     /// <summary>The operator accepts the losses and recreated topics that have stopped partitions.</summary>
@@ -255,14 +255,14 @@ sealed class Run
         foreach (var log in _world.Broker.Logs)
             if (_world.Store.OpenLog(log.Partition) is { } row && row.Log != log && row.Next == log.End)
                 _world.Broker.Append(log, 1);
-        Order.Clock.After(TimeSpan.FromSeconds(5), OperateAgain);
+        Scheduler.Clock.After(TimeSpan.FromSeconds(5), OperateAgain);
     }
 
-    SimulatedLog AnyLog() => _world.Broker.Logs[Order.Random.Next(_world.Broker.Logs.Length)];
+    SimulatedLog AnyLog() => _world.Broker.Logs[Scheduler.Random.Next(_world.Broker.Logs.Length)];
 
     SimulatedProcess? AnyProcess() =>
         _world.Group.Members.Where(m => m is { Actor: { Ended: false, Stopped: false } }).ToList()
             is { Count: > 0 } living
-            ? living[Order.Random.Next(living.Count)]
+            ? living[Scheduler.Random.Next(living.Count)]
             : null;
 }

@@ -5,7 +5,7 @@ namespace Pipeline.Unit.Tests.Processors.Simulation;
 /// <summary>
 /// Runs consecutive seeds on every core, each in its own world, until one fails or the time or seed limit is reached.
 /// </summary>
-sealed class ManySeeds(int first, Bug bug = Bug.None)
+sealed class SeedRunner(int first, Bug bug = Bug.None)
 {
     readonly Lock _sync = new();
     int _taken;
@@ -23,7 +23,7 @@ sealed class ManySeeds(int first, Bug bug = Bug.None)
 
     /// <param name="enough">Checked when the time is up. Until it returns true, the run continues for up to four times
     /// as long, which a busy machine may need.</param>
-    public ManySeeds Run(TimeSpan time, int seedsMax, Func<Coverage, bool>? enough = null)
+    public SeedRunner Run(TimeSpan time, int seedsMax, Func<Coverage, bool>? enough = null)
     {
         var watch = Stopwatch.StartNew();
         var threads = Enumerable

@@ -115,9 +115,11 @@ sealed class SimulatedBroker(World world) : ITopicMetadata
             var content = world.Faults.DrawContent();
             var repeats =
                 content is Content.Respelled or Content.Conflicting
-                || (content == Content.Valid && world.Order.Chance(world.Faults.Repeats));
+                || (content == Content.Valid && world.Scheduler.Chance(world.Faults.Repeats));
             var number =
-                repeats && _nextNumber > 0 ? Math.Max(0, _nextNumber - 1 - world.Order.Random.Next(12)) : _nextNumber++;
+                repeats && _nextNumber > 0
+                    ? Math.Max(0, _nextNumber - 1 - world.Scheduler.Random.Next(12))
+                    : _nextNumber++;
             log.Add(SimulatedEvents.Of(content, number % SimulatedEvents.Count));
         }
         world.WakePollers();
@@ -126,7 +128,9 @@ sealed class SimulatedBroker(World world) : ITopicMetadata
     public Task<string> ReadIdAsync(string topic) => QueryAsync(() => TopicId);
 
     public Task<PartitionExtent> ReadExtentAsync(TopicPartition partition) =>
-        QueryAsync(() => new PartitionExtent(Logs[partition.Partition.Value].Start, Logs[partition.Partition.Value].End));
+        QueryAsync(() =>
+            new PartitionExtent(Logs[partition.Partition.Value].Start, Logs[partition.Partition.Value].End)
+        );
 
     public Task<int> CountPartitionsAsync(string topic) => QueryAsync(() => Logs.Length);
 
@@ -157,14 +161,18 @@ sealed class SimulatedBroker(World world) : ITopicMetadata
     Task<T> QueryAsync<T>(Func<T> read) =>
         _cluster.StartAsync(async () =>
         {
-            if (world.Order.Chance(world.Faults.ClusterUnavailable))
+            if (world.Scheduler.Chance(world.Faults.ClusterUnavailable))
             {
                 world.Cover(Transition.TopicUnavailable);
                 throw new TopicUnavailableException("the cluster does not say");
             }
             var response = read();
-            if (world.Order.Chance(world.Faults.Slow))
-                await Task.Delay(world.Order.UpTo(TimeSpan.FromSeconds(3)), world.Order.Clock, CancellationToken.None);
+            if (world.Scheduler.Chance(world.Faults.Slow))
+                await Task.Delay(
+                    world.Scheduler.UpTo(TimeSpan.FromSeconds(3)),
+                    world.Scheduler.Clock,
+                    CancellationToken.None
+                );
             return response;
         });
 }

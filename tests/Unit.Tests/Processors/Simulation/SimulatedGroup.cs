@@ -30,19 +30,19 @@ sealed class SimulatedGroup(World world)
     public void Move(int partition)
     {
         if (_members.Count > 0)
-            Reassign(partition, _members[world.Order.Random.Next(_members.Count)]);
+            Reassign(partition, _members[world.Scheduler.Random.Next(_members.Count)]);
     }
 
     public void Stop(SimulatedProcess process, TimeSpan? resumeAfter)
     {
         process.Stop();
-        world.Order.Clock.After(SessionTimeout, () =>
+        world.Scheduler.Clock.After(SessionTimeout, () =>
         {
             if (process.Actor.Stopped)
                 Expel(process);
         });
         if (resumeAfter is { } time)
-            world.Order.Clock.After(time, () => Continue(process));
+            world.Scheduler.Clock.After(time, () => Continue(process));
     }
 
     public void Continue(SimulatedProcess process)
@@ -72,8 +72,8 @@ sealed class SimulatedGroup(World world)
         if (leftGroup)
             Expel(process);
         else
-            world.Order.Clock.After(world.Order.UpTo(SessionTimeout), () => Expel(process));
-        world.Order.Clock.After(world.Order.UpTo(RestartMax), Start);
+            world.Scheduler.Clock.After(world.Scheduler.UpTo(SessionTimeout), () => Expel(process));
+        world.Scheduler.Clock.After(world.Scheduler.UpTo(RestartMax), Start);
     }
 
     void Expel(SimulatedProcess process)
@@ -93,7 +93,7 @@ sealed class SimulatedGroup(World world)
             if (
                 _owners[partition] is not { } owner
                 || (!_members.Contains(owner) && !owner.Actor.Stopped && !owner.Actor.Ended)
-                || world.Order.Chance(0.3)
+                || world.Scheduler.Chance(0.3)
             )
                 Move(partition);
     }
@@ -104,7 +104,7 @@ sealed class SimulatedGroup(World world)
         if (from == to)
             return;
         _owners[partition] = to;
-        world.Note($"{partition}: {from?.Actor.Name} -> {to.Actor.Name}");
+        world.AddTrace($"{partition}: {from?.Actor.Name} -> {to.Actor.Name}");
         from?.Poller.Command(() => from.Poller.Revoke(partition));
         to.Poller.Command(() => to.Poller.Assign(partition));
     }

@@ -124,8 +124,12 @@ sealed class SimulatedHistory(World world) : IHistoryStore
     Task<T> RunAsync<T>(Func<T> statement) =>
         world.Store.Server.StartAsync(async () =>
         {
-            if (world.Order.Chance(world.Faults.Slow))
-                await Task.Delay(world.Order.UpTo(TimeSpan.FromSeconds(3)), world.Order.Clock, CancellationToken.None);
+            if (world.Scheduler.Chance(world.Faults.Slow))
+                await Task.Delay(
+                    world.Scheduler.UpTo(TimeSpan.FromSeconds(3)),
+                    world.Scheduler.Clock,
+                    CancellationToken.None
+                );
             var fault = world.Faults.DrawStatement(commit: false);
             var result = fault is StatementFault.None or StatementFault.AnswerLost ? statement() : default;
             return fault == StatementFault.None ? result! : throw new NpgsqlException("the connection was lost");

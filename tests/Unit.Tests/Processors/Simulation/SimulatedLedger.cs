@@ -10,7 +10,7 @@ namespace Pipeline.Unit.Tests.Processors.Simulation;
 sealed partial class SimulatedSession
 {
     /// <summary>Returns false if an id is known. The other ids are then rolled back to the savepoint.</summary>
-    public async Task<bool> InsertAllIdsAsync(LogRow row, List<EventRow> events)
+    public async Task<bool> InsertAllIdsAsync(OffsetsRow row, List<EventRow> events)
     {
         var savepoint = _ids.Count;
         foreach (var first in events)
@@ -26,7 +26,7 @@ sealed partial class SimulatedSession
     }
 
     /// <returns>The number of new ids.</returns>
-    public async Task<int> InsertNewIdsAsync(LogRow row, List<EventRow> events)
+    public async Task<int> InsertNewIdsAsync(OffsetsRow row, List<EventRow> events)
     {
         var fresh = 0;
         foreach (var first in events)
@@ -37,7 +37,7 @@ sealed partial class SimulatedSession
     /// <summary>
     /// Waits for any transaction that has inserted the id but not committed. Returns false if the id already exists.
     /// </summary>
-    async Task<bool> TryInsertIdAsync(LogRow row, EventRow first)
+    async Task<bool> TryInsertIdAsync(OffsetsRow row, EventRow first)
     {
         while (store.Ledger.TryGetValue(first.EventId, out var entry))
         {
@@ -56,7 +56,7 @@ sealed partial class SimulatedSession
     /// <summary>
     /// Reports each id that is stored at another position. Loads its bytes only if the digests differ.
     /// </summary>
-    public void CompareKnown(LogRow row, DuplicateDetector ids)
+    public void CompareKnown(OffsetsRow row, DuplicateDetector ids)
     {
         foreach (var first in ids.FirstOccurrences)
             if (

@@ -69,7 +69,7 @@ sealed partial class SimulatedSession
     /// and inserts a missing row.
     /// </summary>
     /// <returns>Null if the transaction adds a row that must be committed and then acquired.</returns>
-    async Task<LogRow?> FindAsync(ConsumerPartition log, PartitionExtent extent)
+    async Task<OffsetsRow?> FindAsync(ConsumerPartition log, PartitionExtent extent)
     {
         InTransaction = true;
         try
@@ -130,7 +130,7 @@ sealed partial class SimulatedSession
         return log.GetFirstOffset(extent, isKnown ? known : log.PartitionCount);
     }
 
-    void Close(LogRow stored, ConsumerPartition log)
+    void Close(OffsetsRow stored, ConsumerPartition log)
     {
         if (
             log.ReplacesTopicId != stored.TopicId
@@ -147,7 +147,7 @@ sealed partial class SimulatedSession
         });
     }
 
-    void AcceptLoss(LogRow stored, ConsumerPartition log, long start)
+    void AcceptLoss(OffsetsRow stored, ConsumerPartition log, long start)
     {
         if (!store.Acceptances.Contains(("loss", log.Partition)))
             throw new PartitionMismatchException(log, "records_expired", "simulated");
@@ -166,7 +166,7 @@ sealed partial class SimulatedSession
     /// Simulates INSERT … ON CONFLICT DO NOTHING. A row of the same partition, or an open row of another incarnation,
     /// stays unchanged.
     /// </summary>
-    async Task<LogRow> InsertAsync(ConsumerPartition log, long start)
+    async Task<OffsetsRow> InsertAsync(ConsumerPartition log, long start)
     {
         while (true)
         {
@@ -187,7 +187,7 @@ sealed partial class SimulatedSession
         }
     }
 
-    Task<Fence> RaiseEpochAsync(LogRow row, ConsumerPartition log, PartitionExtent extent)
+    Task<Fence> RaiseEpochAsync(OffsetsRow row, ConsumerPartition log, PartitionExtent extent)
     {
         if (
             row.Closed
@@ -366,9 +366,9 @@ sealed partial class SimulatedSession
     public Task CheckAsync(Fence fence, CancellationToken cancellationToken) =>
         ExecuteAsync(() => Task.FromResult(true), cancellationToken);
 
-    public bool IsInserting(LogRow row) => _inserted == row;
+    public bool IsInserting(OffsetsRow row) => _inserted == row;
 
-    public LogRow RowOf(Fence fence) => store.Logs.Find(l => l.LogId == fence.LogId)!;
+    public OffsetsRow RowOf(Fence fence) => store.Logs.Find(l => l.LogId == fence.LogId)!;
 
     /// <summary>The weekly tables of <c>events</c> aren't simulated.</summary>
     public Task EnsureWeeklyTablesAsync(IEnumerable<long> loggedAtUs, CancellationToken cancellationToken) =>

@@ -120,11 +120,11 @@ sealed class SimulatedPoller(SimulatedProcess process, World world) : IRecordSou
             foreach (var started in _readers.Where(r => r?.Worker.IsStarted == true))
                 Rewind(started!);
         _isReconnected = false;
-        var first = world.Order.Random.Next(_readers.Length);
+        var first = world.Scheduler.Random.Next(_readers.Length);
         for (var i = 0; i < _readers.Length; i++)
             if (_readers[(first + i) % _readers.Length] is { Unpaused: true } reader && HasMore(reader))
             {
-                for (var n = world.Order.Random.Next(1, 5); n > 0 && reader.Unpaused && HasMore(reader); n--)
+                for (var n = world.Scheduler.Random.Next(1, 5); n > 0 && reader.Unpaused && HasMore(reader); n--)
                     Deliver(reader);
                 Wake();
                 return;
@@ -178,7 +178,7 @@ sealed class SimulatedPoller(SimulatedProcess process, World world) : IRecordSou
             );
             return;
         }
-        for (var n = world.Order.Random.Next(1, 5); n > 0 && reader.Position < log.End; n--, reader.Position++)
+        for (var n = world.Scheduler.Random.Next(1, 5); n > 0 && reader.Position < log.End; n--, reader.Position++)
             if (log.Entries[(int)reader.Position].Message is { } message)
                 reader.Fetched.Enqueue(
                     new ConsumeResult<byte[], byte[]>
@@ -196,13 +196,13 @@ sealed class SimulatedPoller(SimulatedProcess process, World world) : IRecordSou
     {
         if (Current(worker) is not { } reader || worker.Attempt != attempt)
             return;
-        if (world.Order.Chance(world.Faults.SeekFails))
+        if (world.Scheduler.Chance(world.Faults.SeekFails))
         {
             world.Cover(Transition.SeekLater);
-            if (world.Order.Chance(0.2))
+            if (world.Scheduler.Chance(0.2))
                 worker.Queue.MarkUnreadable();
             else
-                world.Order.Clock.After(TimeSpan.FromMilliseconds(20), () =>
+                world.Scheduler.Clock.After(TimeSpan.FromMilliseconds(20), () =>
                     Command(() => TryStart(worker, offset, attempt))
                 );
             return;
@@ -231,13 +231,13 @@ sealed class SimulatedPoller(SimulatedProcess process, World world) : IRecordSou
             reader.StartedBefore
             || offset >= log.End
             || offset < log.Start
-            || !world.Order.Chance(world.Faults.ClientSkips)
+            || !world.Scheduler.Chance(world.Faults.ClientSkips)
         )
             return 0;
         world.Cover(Transition.GapOfTheClient);
-        var skipped = world.Order.Random.NextInt64(1, log.End - offset + 1);
+        var skipped = world.Scheduler.Random.NextInt64(1, log.End - offset + 1);
         // Retention may then remove them before they are read again.
-        if (!world.Faults.KafkaGoesBack && world.Order.Chance(0.05))
+        if (!world.Faults.KafkaGoesBack && world.Scheduler.Chance(0.05))
             log.RemoveBefore(offset + skipped);
         return skipped;
     }

@@ -37,7 +37,7 @@ sealed class SimulatedProcess
             "events-postgres",
             _options,
             new ConcurrencyLimiter(_options.ConcurrentBatchesMax),
-            world.Order.Clock,
+            world.Scheduler.Clock,
             Metrics,
             NullLogger.Instance,
             _abort.Token,
@@ -45,11 +45,11 @@ sealed class SimulatedProcess
         )
         {
             Scheduler = Actor,
-            Random = world.Order.Random,
+            Random = world.Scheduler.Random,
             // Otherwise idle owners would use up the steps of every run.
             CheckInterval = world.Faults.StoreGoesBack ? TimeSpan.FromSeconds(10) : null,
         };
-        IsPreviousRelease = world.Order.Chance(world.Faults.PreviousRelease);
+        IsPreviousRelease = world.Scheduler.Chance(world.Faults.PreviousRelease);
         _processor = NewProcessor();
         world.Processes.Add(this);
     }
@@ -71,7 +71,7 @@ sealed class SimulatedProcess
 
     IProcessor NewProcessor()
     {
-        var clock = _world.Order.Clock;
+        var clock = _world.Scheduler.Clock;
         var parseGuard = new ParseGuard(
             new ConcurrencyLimiter(int.MaxValue),
             new ProcessingDeadline(_options.ProcessingDeadline, clock),
@@ -139,7 +139,7 @@ sealed class SimulatedProcess
             _world.Cover(Transition.StoppedInBatch);
         for (var partition = 0; partition < _world.Broker.Logs.Length; partition++)
             Poller.Revoke(partition);
-        using var budget = _world.Order.Clock.After(_options.StopBudget, () => Actor.Post(SpendBudget));
+        using var budget = _world.Scheduler.Clock.After(_options.StopBudget, () => Actor.Post(SpendBudget));
         await Poller.EndedAsync();
         Actor.End();
         _world.Store.ClientGone(this);
@@ -179,8 +179,8 @@ sealed class SimulatedProcess
 
         public async Task<string> ReadIdAsync(string topic)
         {
-            if (_cached is not { } cached || world.Order.Clock.Now - cached.At > TimeSpan.FromSeconds(20))
-                _cached = cached = (await world.Broker.ReadIdAsync(topic), world.Order.Clock.Now);
+            if (_cached is not { } cached || world.Scheduler.Clock.Now - cached.At > TimeSpan.FromSeconds(20))
+                _cached = cached = (await world.Broker.ReadIdAsync(topic), world.Scheduler.Clock.Now);
             return cached.Id;
         }
 

@@ -16,7 +16,7 @@ sealed partial class SimulatedSession(SimulatedStore store, SimulatedProcess pro
     readonly List<TaskCompletionSource<WaitEnd>> _awaitingThis = [];
     TaskCompletionSource<WaitEnd>? _wait;
     ITimer? _idle;
-    LogRow? _inserted;
+    OffsetsRow? _inserted;
     long _statement;
     bool _broken,
         _ended;
@@ -88,8 +88,12 @@ sealed partial class SimulatedSession(SimulatedStore store, SimulatedProcess pro
     async Task<T> ServeAsync<T>(Func<Task<T>> work, StatementFault fault, bool commit, bool copying)
     {
         _idle?.Dispose();
-        if (world.Order.Chance(world.Faults.Slow))
-            await Task.Delay(world.Order.UpTo(TimeSpan.FromSeconds(3)), world.Order.Clock, CancellationToken.None);
+        if (world.Scheduler.Chance(world.Faults.Slow))
+            await Task.Delay(
+                world.Scheduler.UpTo(TimeSpan.FromSeconds(3)),
+                world.Scheduler.Clock,
+                CancellationToken.None
+            );
         if (fault == StatementFault.SessionDies)
         {
             world.Cover(commit ? Transition.CommitLostNotApplied : Transition.SessionDied);
@@ -101,7 +105,7 @@ sealed partial class SimulatedSession(SimulatedStore store, SimulatedProcess pro
             world.Cover(Transition.StatementFailed);
             Rollback();
             throw SimulatedStore.Failure(
-                world.Order.Chance(0.5) ? PostgresErrorCodes.DeadlockDetected : PostgresErrorCodes.QueryCanceled
+                world.Scheduler.Chance(0.5) ? PostgresErrorCodes.DeadlockDetected : PostgresErrorCodes.QueryCanceled
             );
         }
         T response;
@@ -116,7 +120,7 @@ sealed partial class SimulatedSession(SimulatedStore store, SimulatedProcess pro
             throw;
         }
         if (InTransaction && !copying && !_ended)
-            _idle = world.Order.Clock.After(IdleInTransactionMax, EndIdle);
+            _idle = world.Scheduler.Clock.After(IdleInTransactionMax, EndIdle);
         if (fault != StatementFault.AnswerLost)
             return response;
         world.Cover(commit ? Transition.CommitLostApplied : Transition.AnswerLost);
@@ -125,7 +129,7 @@ sealed partial class SimulatedSession(SimulatedStore store, SimulatedProcess pro
     }
 
     /// <summary>Locks the row until the transaction ends. Returns true if it had to wait for the lock.</summary>
-    public async Task<bool> LockAsync(LogRow row, TimeSpan? timeout = null)
+    public async Task<bool> LockAsync(OffsetsRow row, TimeSpan? timeout = null)
     {
         ThrowIfEnded();
         if (row.Lock.TryTake(this))
@@ -142,7 +146,7 @@ sealed partial class SimulatedSession(SimulatedStore store, SimulatedProcess pro
     {
         var wait = _wait = new TaskCompletionSource<WaitEnd>();
         using var timer = timeout is { } time
-            ? world.Order.Clock.After(time, () => wait.TrySetResult(WaitEnd.TimedOut))
+            ? world.Scheduler.Clock.After(time, () => wait.TrySetResult(WaitEnd.TimedOut))
             : null;
         enqueue(wait);
         var end = await wait.Task;
@@ -224,7 +228,7 @@ sealed partial class SimulatedSession(SimulatedStore store, SimulatedProcess pro
         if (atOnce)
             store.Server.Post(End);
         else
-            world.Order.Clock.After(world.Order.UpTo(TimeSpan.FromSeconds(10)), () => store.Server.Post(End));
+            world.Scheduler.Clock.After(world.Scheduler.UpTo(TimeSpan.FromSeconds(10)), () => store.Server.Post(End));
     }
 
     void EndIdle()
@@ -239,7 +243,7 @@ sealed partial class SimulatedSession(SimulatedStore store, SimulatedProcess pro
     void Break()
     {
         _broken = true;
-        EndSoon(world.Order.Chance(0.5));
+        EndSoon(world.Scheduler.Chance(0.5));
     }
 
     void ThrowIfEnded()

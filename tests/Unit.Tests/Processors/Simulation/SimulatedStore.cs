@@ -17,7 +17,7 @@ sealed class SimulatedStore(World world)
 
     public SimulatedHistory History { get; } = new(world);
 
-    public List<LogRow> Logs { get; } = [];
+    public List<OffsetsRow> Logs { get; } = [];
 
     public Dictionary<Guid, LedgerEntry> Ledger { get; } = [];
 
@@ -27,11 +27,12 @@ sealed class SimulatedStore(World world)
     /// <summary>The number of partitions that each topic id had at its first acquisition.</summary>
     public Dictionary<string, int> KnownTopics { get; private set; } = [];
 
-    public LogRow? OpenLog(int partition) => Logs.Find(l => l.Log.Partition == partition && !l.Closed && !l.Removed);
+    public OffsetsRow? OpenLog(int partition) =>
+        Logs.Find(l => l.Log.Partition == partition && !l.Closed && !l.Removed);
 
-    public LogRow Insert(string topicId, SimulatedLog log, long start)
+    public OffsetsRow Insert(string topicId, SimulatedLog log, long start)
     {
-        var row = new LogRow(_nextLogId++, topicId, log, start);
+        var row = new OffsetsRow(_nextLogId++, topicId, log, start);
         Logs.Add(row);
         return row;
     }
@@ -44,7 +45,7 @@ sealed class SimulatedStore(World world)
     public void ClientGone(SimulatedProcess process)
     {
         foreach (var session in _sessions.Where(s => s.Process == process).ToList())
-            session.EndSoon(atOnce: world.Order.Chance(0.7));
+            session.EndSoon(atOnce: world.Scheduler.Chance(0.7));
     }
 
     /// <summary>All sessions end, as when the server is restarted.</summary>
@@ -100,10 +101,10 @@ sealed class SimulatedStore(World world)
             cancellationToken.ThrowIfCancellationRequested();
             return await store.Server.StartAsync(() =>
             {
-                if (world.Order.Chance(world.Faults.Unreachable))
+                if (world.Scheduler.Chance(world.Faults.Unreachable))
                 {
                     world.Cover(Transition.AcquireUnavailable);
-                    throw world.Order.Chance(0.5)
+                    throw world.Scheduler.Chance(0.5)
                         ? new NpgsqlException("the store is unreachable")
                         : Failure(PostgresErrorCodes.TooManyConnections);
                 }

@@ -46,7 +46,8 @@ sealed class SimulatedTransaction(SimulatedSession session, SimulatedStore store
         var row = session.RowOf(fence);
         var inKeyOrder = duplicates.FirstOccurrences.OrderBy(f => f.EventId).ToList();
         if (
-            session.ExpectNew && await session.ExecuteAsync(() => session.InsertAllIdsAsync(row, inKeyOrder), cancellationToken)
+            session.ExpectNew
+            && await session.ExecuteAsync(() => session.InsertAllIdsAsync(row, inKeyOrder), cancellationToken)
         )
             return;
         var fresh = await session.ExecuteAsync(() => session.InsertNewIdsAsync(row, inKeyOrder), cancellationToken);
@@ -184,7 +185,7 @@ sealed class SimulatedTransaction(SimulatedSession session, SimulatedStore store
     /// <summary>
     /// Adds a change that the commit applies, after checking that the writer still owns the partition.
     /// </summary>
-    void Change(LogRow row, Fence fence, Action change) =>
+    void Change(OffsetsRow row, Fence fence, Action change) =>
         session.Change(() =>
         {
             world.Checker.Wrote(row, fence.Epoch);

@@ -4,7 +4,7 @@ namespace Pipeline.Unit.Tests.Processors.Simulation;
 /// A deterministic single-threaded scheduler. The seed decides which task runs next, and time advances only when no
 /// task is ready.
 /// </summary>
-sealed class Order(int seed)
+sealed class SimulationScheduler(int seed)
 {
     readonly List<(Actor Actor, Task Task)> _ready = [];
     readonly int _thread = Environment.CurrentManagedThreadId;
@@ -47,14 +47,14 @@ sealed class Order(int seed)
         _ready[index] = _ready[^1];
         _ready.RemoveAt(_ready.Count - 1);
         Steps++;
-        Note(((ulong)index << 32) ^ (ulong)Clock.GetTimestamp());
+        AddToHash(((ulong)index << 32) ^ (ulong)Clock.GetTimestamp());
         Running = actor;
         actor.Run(task);
         Running = null;
         return true;
     }
 
-    public void Note(ulong value) => Hash = (Hash ^ value) * 1099511628211;
+    public void AddToHash(ulong value) => Hash = (Hash ^ value) * 1099511628211;
 
     /// <summary>
     /// Detects work from another thread, which bypasses the scheduler and makes the run unrepeatable.

@@ -29,16 +29,18 @@ public sealed class SimulationTests
 
     [Fact]
     public void A_short_simulation_breaks_no_invariant() =>
-        AssertNoViolation(new ManySeeds(Seeds.Next().Next(1_000_000_000)).Run(TimeSpan.FromMinutes(5), ShortRunSeeds));
+        AssertNoViolation(
+            new SeedRunner(CurrentTest.NewRandom().Next(1_000_000_000)).Run(TimeSpan.FromMinutes(5), ShortRunSeeds)
+        );
 
     [Fact]
     [Slow]
     public void Under_random_faults_every_offset_gets_exactly_one_outcome_and_every_transition_is_covered()
     {
         var given = int.TryParse(Environment.GetEnvironmentVariable("PIPELINE_SIMULATION_SEED"), out var seed);
-        var first = given ? seed : Seeds.Next().Next(1_000_000_000);
+        var first = given ? seed : CurrentTest.NewRandom().Next(1_000_000_000);
         var watch = Stopwatch.StartNew();
-        var seeds = new ManySeeds(first).Run(TimeSpan.FromSeconds(Seconds), given ? 1 : int.MaxValue, coverage =>
+        var seeds = new SeedRunner(first).Run(TimeSpan.FromSeconds(Seconds), given ? 1 : int.MaxValue, coverage =>
             !Uncovered(coverage).Any()
         );
         Console.WriteLine(
@@ -53,7 +55,7 @@ public sealed class SimulationTests
             Assert.Empty(Uncovered(seeds.Coverage));
     }
 
-    static void AssertNoViolation(ManySeeds seeds)
+    static void AssertNoViolation(SeedRunner seeds)
     {
         if (seeds.Failed is { Violation: var (invariant, text) } failed)
             Assert.Fail(
@@ -79,7 +81,7 @@ public sealed class SimulationTests
     [Fact]
     public void Work_from_another_thread_is_detected()
     {
-        var scheduler = new Order(1);
+        var scheduler = new SimulationScheduler(1);
         var actor = new Actor("a", scheduler);
         // Use a dedicated thread, because a pool thread could be the one that runs this test.
         var other = new Thread(() => actor.Post(() => { }));

@@ -15,7 +15,7 @@ enum WaitEnd
 /// A row of the <c>offsets</c> table with its outcomes. It holds only committed state. Uncommitted changes stay in
 /// their transaction.
 /// </summary>
-sealed class LogRow(int logId, string topicId, SimulatedLog log, long first)
+sealed class OffsetsRow(int logId, string topicId, SimulatedLog log, long first)
 {
     public int LogId => logId;
 
@@ -79,9 +79,9 @@ sealed class LogRow(int logId, string topicId, SimulatedLog log, long first)
     /// </summary>
     public (long Events, double DurationMs) Activity { get; set; }
 
-    public LogRow Copy()
+    public OffsetsRow Copy()
     {
-        var copy = (LogRow)MemberwiseClone();
+        var copy = (OffsetsRow)MemberwiseClone();
         (copy.Lock, copy.Backend, copy.ReadsAlone) = (new RowLock(), null, false);
         (copy.Crashes, copy.Losses) = (new(Crashes), [.. Losses]);
         (copy.Rows, copy.Records, copy.DeadLetters) = (new(Rows), new(Records), new(DeadLetters));
@@ -92,9 +92,9 @@ sealed class LogRow(int logId, string topicId, SimulatedLog log, long first)
 }
 
 /// <summary>An id in the ledger. It is uncommitted while it has a writer.</summary>
-sealed class LedgerEntry(LogRow row, EventRow first, SimulatedSession writer)
+sealed class LedgerEntry(OffsetsRow row, EventRow first, SimulatedSession writer)
 {
-    public LogRow Log => row;
+    public OffsetsRow Log => row;
     public EventRow First => first;
     public SimulatedSession? Writer { get; set; } = writer;
 }

@@ -17,18 +17,18 @@ sealed class World
     {
         _current = this;
         Bug = bug;
-        Order = new Order(seed);
+        Scheduler = new SimulationScheduler(seed);
         _trace = traced ? [] : null;
-        Faults = new Faults(Order);
-        AcceptNewLogs = Order.Chance(0.5);
+        Faults = new Faults(Scheduler);
+        AcceptNewLogs = Scheduler.Chance(0.5);
         Options = new ProcessorsOptions
         {
-            BatchEventsMax = Order.Random.Next(1, 11),
-            QueueRecordsMax = Order.Random.Next(2, 13),
-            BatchLinger = Order.Chance(0.5) ? TimeSpan.Zero : TimeSpan.FromMilliseconds(50),
-            ConcurrentBatchesMax = Order.Random.Next(1, 4),
+            BatchEventsMax = Scheduler.Random.Next(1, 11),
+            QueueRecordsMax = Scheduler.Random.Next(2, 13),
+            BatchLinger = Scheduler.Chance(0.5) ? TimeSpan.Zero : TimeSpan.FromMilliseconds(50),
+            ConcurrentBatchesMax = Scheduler.Random.Next(1, 4),
             FaultyRecordsMax = 8,
-            StopBudget = TimeSpan.FromSeconds(Order.Chance(0.5) ? 1 : 15),
+            StopBudget = TimeSpan.FromSeconds(Scheduler.Chance(0.5) ? 1 : 15),
         };
         Checker = new Checker(this);
         Broker = new SimulatedBroker(this);
@@ -38,7 +38,7 @@ sealed class World
     }
 
     public Bug Bug { get; }
-    public Order Order { get; }
+    public SimulationScheduler Scheduler { get; }
     public Faults Faults { get; }
     public Coverage Coverage { get; } = new();
     public Checker Checker { get; }
@@ -53,16 +53,16 @@ sealed class World
 
     public IEnumerable<string> Trace => _trace?.Select(t => $"{t.Step, 7} {t.At.TotalSeconds, 9:F3} s  {t.Text}") ?? [];
 
-    public Actor NewActor(string name) => new(name, Order);
+    public Actor NewActor(string name) => new(name, Scheduler);
 
     public void Cover(Transition transition)
     {
         Coverage.Cover(transition);
-        Order.Note((ulong)transition);
-        _trace?.Add((Order.Steps, Order.Clock.Now, $"{Order.Running?.Name ?? "-"}: {transition}"));
+        Scheduler.AddToHash((ulong)transition);
+        _trace?.Add((Scheduler.Steps, Scheduler.Clock.Now, $"{Scheduler.Running?.Name ?? "-"}: {transition}"));
     }
 
-    public void Note(string text) => _trace?.Add((Order.Steps, Order.Clock.Now, text));
+    public void AddTrace(string text) => _trace?.Add((Scheduler.Steps, Scheduler.Clock.Now, text));
 
     public void WakePollers()
     {
@@ -80,7 +80,7 @@ sealed class World
             throw new InvalidOperationException("a record that throws");
         if (
             SimulatedEvents.IsLethal(value)
-            && Processes.Find(p => p.Actor == Order.Running) is { Actor.Ended: false } process
+            && Processes.Find(p => p.Actor == Scheduler.Running) is { Actor.Ended: false } process
         )
         {
             Checker.Dies(process, value!);

@@ -140,7 +140,10 @@ public sealed class EventPointTests
     [InlineData("1969-12-31T23:59:59.9999Z", "-1")]
     [InlineData("0001-01-01T00:00:00Z", "-62135596800000")]
     [InlineData("9999-12-31T23:59:59.999Z", "253402300799999")]
-    public void The_time_is_truncated_to_milliseconds_and_the_nanoseconds_come_from_the_id(string timestamp, string ms) =>
+    public void The_time_is_truncated_to_milliseconds_and_the_nanoseconds_come_from_the_id(
+        string timestamp,
+        string ms
+    ) =>
         Assert.Equal(
             BigInteger.Parse(ms, CultureInfo.InvariantCulture) * 1_000_000
                 + EventPoint.NanosecondsWithinMillisecond(Id),
@@ -153,7 +156,7 @@ public sealed class EventPointTests
     [Fact]
     public void Nanoseconds_within_a_millisecond_are_evenly_distributed()
     {
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         var tenths = new int[10];
         for (var i = 0; i < 100_000; i++)
         {
@@ -167,7 +170,7 @@ public sealed class EventPointTests
     [Fact]
     public void The_line_of_any_event_can_be_parsed_back()
     {
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         var runes = "abc ,=\\\"';%\t\n\r\u0001é漢😀#{}".EnumerateRunes().ToArray();
         string Text(int maxLength, bool control)
         {

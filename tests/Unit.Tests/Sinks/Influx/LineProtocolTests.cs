@@ -53,7 +53,7 @@ public sealed class LineProtocolTests
     [Fact]
     public void Every_float_is_read_back_exactly()
     {
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         for (var round = 0; round < 100_000; round++)
         {
             var value = BitConverter.Int64BitsToDouble(random.NextInt64(long.MinValue, long.MaxValue));

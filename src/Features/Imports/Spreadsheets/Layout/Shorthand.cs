@@ -46,8 +46,8 @@ sealed class Shorthand(TableColumns columns, TableMapping mapping)
             : mapping.Order == DateOrder.None ? null
             : CompactTimes.ToDate(text),
             _ when Array.Exists(_chosenClocks, clock => clock == index) => CompactTimes.ToClock(text),
-            _ when AcceptsInformalDurations(TableField.Duration, index) || AcceptsInformalDurations(TableField.Break, index) =>
-                InformalDurations.ToStandard(text),
+            _ when AcceptsInformalDurations(TableField.Duration, index)
+                    || AcceptsInformalDurations(TableField.Break, index) => InformalDurations.ToStandard(text),
             _ => null,
         };
 
@@ -64,7 +64,8 @@ sealed class Shorthand(TableColumns columns, TableMapping mapping)
     /// duration is part of a row's key, so reading that column now would give stored rows new keys, and they would
     /// count twice.
     /// </summary>
-    bool AcceptsInformalDurations(TableField field, int index) => index == columns.IndexOf(field) && !columns.IsGuessed(field);
+    bool AcceptsInformalDurations(TableField field, int index) =>
+        index == columns.IndexOf(field) && !columns.IsGuessed(field);
 
     static bool IsAmount(TableField field) =>
         field.IsClock() || field is TableField.Duration or TableField.Count or TableField.Break;

@@ -42,7 +42,8 @@ static class PeopleColumns
                 parts is var (person, question) && isPerson(person) && !NameHints.Of(question).HasFlag(NameHint.Person)
             group (Column: column, parts!.Value.Person) by parts.Value.Question into answers
             where
-                answers.Count() > 1 && answers.Skip(1).All(other => SometimesAgree(answers.First().Column, other.Column))
+                answers.Count() > 1
+                && answers.Skip(1).All(other => SometimesAgree(answers.First().Column, other.Column))
             select answers.ToList()
         ).ToList();
         var all = questions.SelectMany(answers => answers).ToList();

@@ -14,7 +14,7 @@ public sealed class ReconciliationTests
     [Fact]
     public async Task Every_row_hour_and_object_of_a_table_is_counted_or_left_out()
     {
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         for (var i = 0; i < 40; i++)
         {
             var sheet = new RandomTimesheet(random, "streets", i == 0 ? 1100 : random.Next(1, 100));

@@ -181,7 +181,10 @@ public sealed class LabelStudioExportTests
     [InlineData("\"submitted\"", "create 61, submit 61")]
     [InlineData("\"updated\"", "create 61, submit 61, update 61, resubmit 61")]
     [InlineData("null", "create 61, submit 61, update 62, resubmit 62")]
-    public async Task The_last_action_field_distinguishes_a_ground_truth_mark_from_an_edit(string lastAction, string expected)
+    public async Task The_last_action_field_distinguishes_a_ground_truth_mark_from_an_edit(
+        string lastAction,
+        string expected
+    )
     {
         var file = await File.ReadAllTextAsync(Repository.Fixture("imports/06-ground-truth.json"));
         var task = JsonNode.Parse(file.Replace("\"submitted\"", lastAction))![0]!;

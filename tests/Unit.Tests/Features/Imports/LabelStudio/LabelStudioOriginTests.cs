@@ -66,7 +66,11 @@ public sealed class LabelStudioOriginTests
         Edited + ",'parent_prediction':3,'lead_time':20,'draft_created_at':'2026-12-01T09:59:55Z'",
         "create 5, submit 5, update 6, resubmit 6"
     )]
-    public async Task Only_an_annotation_that_a_person_created_or_edited_is_a_submission(string created, string fields, string expected)
+    public async Task Only_an_annotation_that_a_person_created_or_edited_is_a_submission(
+        string created,
+        string fields,
+        string expected
+    )
     {
         var result = await ReadAsync(created, fields);
         Assert.Equal(

@@ -31,7 +31,7 @@ public sealed class TableMetricsTests
         AssertHours(7.5, team.User("bob").ActiveTimeS);
         Assert.Equal(
             90 * 60_000m / 35,
-            team.User("ada", new Question { Projects = ["streets"] }).TimePerObjectMeanMs!.Value,
+            team.User("ada", new OracleQuery { Projects = ["streets"] }).TimePerObjectMeanMs!.Value,
             0
         );
     }

@@ -176,7 +176,11 @@ public sealed class TimesheetTests
     [InlineData("IST", "Asia/Kolkata", "04:30")]
     [InlineData("PST", "Asia/Manila", "02:00")]
     [InlineData("PST", "Europe/Berlin", "18:00")]
-    public async Task The_time_zone_parameter_resolves_an_ambiguous_zone_abbreviation(string name, string zone, string utc)
+    public async Task The_time_zone_parameter_resolves_an_ambiguous_zone_abbreviation(
+        string name,
+        string zone,
+        string utc
+    )
     {
         var result = await ImportAsync($"finished at\n2026-12-01 10:00 {name}", $"{Ada}time_zone={zone}");
         Assert.Equal(utc, Assert.Single(result.Events).At.UtcDateTime.ToString("HH:mm"));

@@ -90,7 +90,7 @@ public sealed class SeriesWindowTests
     [Fact]
     public void The_step_of_any_window_is_as_small_as_500_points_allow()
     {
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         int[] steps = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 10_800, 21_600, 43_200, 86_400];
         for (var round = 0; round < 10_000; round++)
         {

@@ -15,7 +15,7 @@ public sealed class ActivityBucketsTests
     [Fact]
     public void Sums_do_not_depend_on_the_order_or_the_batching_of_events()
     {
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         var rows = Enumerable
             .Range(0, 2000)
             .Select(i =>
@@ -174,7 +174,7 @@ public sealed class ActivityBucketsTests
     [Fact]
     public void Rows_are_sorted_by_the_key_of_the_table()
     {
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         string[] names = ["", "a", "A", "b", "é", "\uE000", "😀", "aa", "~"];
         var buckets = new ActivityBuckets();
         for (var i = 0; i < 500; i++)

@@ -26,7 +26,7 @@ public sealed class SubjectStateTests
     [Fact]
     public void Object_state_does_not_depend_on_event_order()
     {
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         for (var round = 0; round < Rounds; round++)
         {
             var rows = Rows(random, OnObjects, EventType.Annotation).Where(ObjectState.IsAffectedBy).ToArray();
@@ -58,7 +58,7 @@ public sealed class SubjectStateTests
     [Fact]
     public void Task_state_does_not_depend_on_event_order()
     {
-        var random = Seeds.Next();
+        var random = CurrentTest.NewRandom();
         for (var round = 0; round < Rounds; round++)
         {
             var rows = Rows(random, OnTasks, EventType.TaskStatus).Where(TaskSubjectState.IsAffectedBy).ToArray();
