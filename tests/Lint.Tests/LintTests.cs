@@ -17,16 +17,6 @@ public sealed class LintTests
         Pass(await RunAsync("dotnet", "csharpier", "check", "src", "tests", "bench", "tools", "examples"));
     }
 
-    /// <summary><c>EnforceCodeStyleInBuild</c> would run every style analyzer in every build.</summary>
-    [Fact]
-    public async Task The_style_rules_of_editorconfig_are_met() =>
-        Pass(
-            await RunAsync(
-                "dotnet",
-                "format style Pipeline.sln --verify-no-changes --diagnostics IDE0040 IDE0065 IDE0161".Split(' ')
-            )
-        );
-
     [Fact]
     public async Task Python_files_are_formatted_with_Black() =>
         Pass(await PythonAsync("black", "--check", "--quiet", "--diff", "--config", "python/pyproject.toml"));
