@@ -68,7 +68,7 @@ static class LazyEndpoints
 }
 
 /// <summary>
-/// Endpoint metadata with which a test compiles every handler. Otherwise, a parameter that can't be bound would be
-/// noticed only on the route's first request.
+/// Endpoint metadata with which a test compiles every handler. Otherwise, an error in that step, for example in a
+/// filter factory, would be noticed only on the route's first request.
 /// </summary>
 sealed record LazyHandler(Lazy<RequestDelegate> Compiled);

@@ -39,7 +39,7 @@ static class ApiDocs
         // Serve only Swashbuckle's script and style sheet. Its HTML page would need a redirect from /docs.
         var assets = app.CreateApplicationBuilder().UseSwaggerUI(ui => ui.RoutePrefix = "docs").Build();
         foreach (var file in (string[])["swagger-ui-bundle.js", "swagger-ui.css"])
-            EndpointRouteBuilderExtensions.MapLazyGet(docs, $"/docs/{file}", assets);
+            docs.MapGet($"/docs/{file}", assets);
     }
 
     static bool IsQueryValue(JsonTypeInfo info) =>

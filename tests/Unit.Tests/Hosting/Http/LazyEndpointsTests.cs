@@ -42,11 +42,10 @@ public sealed class LazyEndpointsTests
     }
 
     [Fact]
-    public async Task A_handler_that_cannot_be_bound_is_mapped_but_fails_to_compile()
+    public async Task An_error_in_a_filter_factory_is_thrown_when_the_handler_is_compiled()
     {
         await using var app = WebApplication.CreateSlimBuilder().Build();
-        // A GET request has no body from which the list could be read.
-        app.MapLazyGet("rows", (List<int> ids) => ids.Count);
+        app.MapLazyGet("rows", () => "").AddEndpointFilterFactory((_, _) => throw new InvalidOperationException());
 
         var endpoint = ((IEndpointRouteBuilder)app).DataSources.SelectMany(source => source.Endpoints).Single();
 
