@@ -12,20 +12,44 @@ public sealed class BrowserTests
         PerformanceSpec = "performance.spec.js",
         ReplaysSpec = "replays.spec.js";
 
+    /// <summary>The specs of the main journeys. The others are in the release tier.</summary>
+    static readonly string[] MainJourneys =
+    [
+        "access.spec.js",
+        "analyses.spec.js",
+        "deadLetters.spec.js",
+        "events.spec.js",
+        "firstMonth.spec.js",
+        "imports.spec.js",
+        "pay.spec.js",
+        "people.spec.js",
+        "projects.spec.js",
+        "quality.spec.js",
+        "roles.spec.js",
+        "shell.spec.js",
+        "status.spec.js",
+        "timesheet.spec.js",
+    ];
+
     /// <summary>Each start of Playwright and Chromium takes seconds, so these specs share one.</summary>
     [Fact]
-    public Task The_console_passes_the_specs_that_share_a_pipeline() =>
+    public Task The_main_journeys_work_in_the_console() => RunAsync(new ConsolePipeline(), MainJourneys);
+
+    [Fact]
+    [Release]
+    public Task The_console_passes_the_other_specs_that_share_a_pipeline() =>
         RunAsync(
             new ConsolePipeline(),
-            from path in Directory.GetFiles(Path.Combine(Repository.Root, "src/Console/tests"), "*.spec.js")
-            where Path.GetFileName(path) is not (CompanySpec or DefaultsSpec or PerformanceSpec or ReplaysSpec)
-            select $"tests/{Path.GetFileName(path)}"
+            Directory
+                .GetFiles(Path.Combine(Repository.Root, "src/Console/tests"), "*.spec.js")
+                .Select(path => Path.GetFileName(path))
+                .Except([.. MainJourneys, CompanySpec, DefaultsSpec, PerformanceSpec, ReplaysSpec])
         );
 
     /// <summary>A replay reads all events again, and its promotion changes all tenants.</summary>
     [Fact]
-    public Task The_console_runs_replays() =>
-        RunAsync(new ConsolePipeline { Team = SmallTeam }, [$"tests/{ReplaysSpec}"]);
+    [Release]
+    public Task The_console_runs_replays() => RunAsync(new ConsolePipeline { Team = SmallTeam }, [ReplaysSpec]);
 
     static async Task RunAsync(ConsolePipeline pipeline, IEnumerable<string> specs)
     {
@@ -34,13 +58,14 @@ public sealed class BrowserTests
             await Npm.RequireAsync();
             Chromium.Require();
             await Npm.RunAsync(
-                $"test -- {string.Join(' ', specs)}",
+                $"test -- {string.Join(' ', specs.Select(spec => $"tests/{spec}"))}",
                 $"{await pipeline.StartAsync()} PIPELINE_CHROMIUM={Chromium.HeadlessShell}"
             );
         }
     }
 
     [Fact]
+    [Release]
     public async Task The_performance_page_shows_the_advice_for_the_stored_snapshots()
     {
         await Npm.RequireAsync();
@@ -61,6 +86,7 @@ public sealed class BrowserTests
 
     /// <summary>The spec starts the provider, so Ingest starts while it is unavailable.</summary>
     [Fact]
+    [Release]
     public async Task The_console_signs_in_with_a_company_account()
     {
         await Npm.RequireAsync();

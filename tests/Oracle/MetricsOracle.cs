@@ -116,7 +116,7 @@ public sealed class MetricsOracle
     /// <summary>
     /// The rows that add up to a project: users with an event in the window, or with session time in it, in byte order.
     /// </summary>
-    public IReadOnlyList<(string User, ExpectedMetrics Figures)> UsersOf(string project, OracleQuery? query = null) =>
+    public IReadOnlyList<(string User, ExpectedMetrics Metrics)> UsersOf(string project, OracleQuery? query = null) =>
         [
             .. from user in MembersOf(project)
             let metrics = Query((query ?? new OracleQuery()) with { User = user, Projects = [project] })

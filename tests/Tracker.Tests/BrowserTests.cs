@@ -1,10 +1,32 @@
 namespace Pipeline.Tracker.Tests;
 
-/// <summary>Pages that close, crash, go offline, run side by side or record many events.</summary>
+/// <summary>The failures that every page meets. The other scenarios are in the release tier.</summary>
 [Slow]
+public sealed class MainScenarioTests(TrackerFixture fixture)
+{
+    internal static readonly string[] Names =
+    [
+        "Pages/closedTab",
+        "Pages/offline",
+        "Pages/twoTabs",
+        "Refusals/rejected",
+        "Refusals/unavailable",
+    ];
+
+    public static IEnumerable<TheoryDataRow<string, int>> Scenarios => Scenario.Rows(Names);
+
+    [Theory]
+    [MemberData(nameof(Scenarios))]
+    public Task Every_event_in_browser_storage_reaches_PostgreSQL_or_is_counted_as_dropped(string scenario, int run) =>
+        fixture.RunAndVerifyAsync(scenario, run);
+}
+
+/// <summary>Pages that close, crash, go offline, run side by side or record many events.</summary>
+[Release]
 public sealed class PageTests(TrackerFixture fixture)
 {
-    public static IEnumerable<TheoryDataRow<string, int>> Scenarios => Scenario.In("Pages");
+    public static IEnumerable<TheoryDataRow<string, int>> Scenarios =>
+        Scenario.Rows(Scenario.In("Pages").Except(MainScenarioTests.Names));
 
     [Theory]
     [MemberData(nameof(Scenarios))]
@@ -13,16 +35,15 @@ public sealed class PageTests(TrackerFixture fixture)
 }
 
 /// <summary>Events are rejected by the server, by a proxy in front of it, or by the browser's own storage.</summary>
-[Slow]
-public sealed class RefusalTests(TrackerFixture fixture)
+[Release]
+public sealed class RejectionTests(TrackerFixture fixture)
 {
     const string RepeatedDrops = "Refusals/repeatedDrops";
 
     public static IEnumerable<TheoryDataRow<string, int>> Scenarios =>
-        Scenario.In("Refusals").Where(row => row.Data.Item1 != RepeatedDrops);
+        Scenario.Rows(Scenario.In("Refusals").Except([.. MainScenarioTests.Names, RepeatedDrops]));
 
-    public static IEnumerable<TheoryDataRow<string, int>> Drops =>
-        Scenario.In("Refusals").Where(row => row.Data.Item1 == RepeatedDrops);
+    public static IEnumerable<TheoryDataRow<string, int>> Drops => Scenario.Rows([RepeatedDrops]);
 
     [Theory]
     [MemberData(nameof(Scenarios))]

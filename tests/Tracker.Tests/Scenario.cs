@@ -35,14 +35,16 @@ sealed record Scenario(
             ? runs
             : 1;
 
-    /// <summary>
-    /// The scenarios in a folder. <c>-preEnumerateTheories -trait scenario=NAME</c> runs a single one.
-    /// </summary>
-    public static IEnumerable<TheoryDataRow<string, int>> In(string folder) =>
-        from run in Enumerable.Range(1, Runs)
+    /// <summary>The names of the scenarios in a folder.</summary>
+    public static IEnumerable<string> In(string folder) =>
         from file in Directory.EnumerateFiles(Path.Combine(Folder, folder), "*.js").Order(StringComparer.Ordinal)
-        let name = Path.GetFileNameWithoutExtension(file)
-        select new TheoryDataRow<string, int>($"{folder}/{name}", run).WithTrait("scenario", name);
+        select $"{folder}/{Path.GetFileNameWithoutExtension(file)}";
+
+    /// <summary><c>-preEnumerateTheories -trait scenario=NAME</c> runs a single scenario.</summary>
+    public static IEnumerable<TheoryDataRow<string, int>> Rows(IEnumerable<string> names) =>
+        from run in Enumerable.Range(1, Runs)
+        from name in names
+        select new TheoryDataRow<string, int>(name, run).WithTrait("scenario", Path.GetFileName(name));
 
     /// <summary>Allows requests from local pages, under both host names and on any port.</summary>
     public static (string, string)[] AllowedOrigins { get; } =

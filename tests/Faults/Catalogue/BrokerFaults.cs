@@ -245,8 +245,8 @@ sealed class SlowBroker() : Fault("broker slow while partitions are acquired", 3
     {
         var outcomes = await run.Database.OutcomesAsync();
         findings.Expect(
-            outcomes.LateBroker == 0,
-            $"{outcomes.LateBroker} offsets count as absent, though every offset holds a record"
+            outcomes.Absent == 0,
+            $"{outcomes.Absent} offsets count as absent, though every offset holds a record"
         );
     }
 }

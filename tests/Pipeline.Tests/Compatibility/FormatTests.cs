@@ -99,7 +99,7 @@ public sealed class FormatTests
     }
 
     [Theory]
-    [Slow]
+    [Release]
     [InlineData("format-3")]
     [InlineData("format-4")]
     [InlineData("format-5")]
@@ -150,14 +150,21 @@ public sealed class FormatTests
         await pipeline.Conservation.AssertAlwaysZeroAsync();
     }
 
-    [Theory]
+    [Fact]
     [Slow]
+    public Task A_database_of_the_previous_release_is_migrated_in_place_while_events_arrive() =>
+        MigrateWhileEventsArriveAsync("format-5");
+
+    [Theory]
+    [Release]
     [InlineData("format-1")]
     [InlineData("format-2")]
     [InlineData("format-3")]
     [InlineData("format-4")]
-    [InlineData("format-5")]
-    public async Task A_database_is_migrated_in_place_while_events_arrive(string format)
+    public Task A_database_of_an_older_release_is_migrated_in_place_while_events_arrive(string format) =>
+        MigrateWhileEventsArriveAsync(format);
+
+    static async Task MigrateWhileEventsArriveAsync(string format)
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(2, isEmpty: true);
         await RestoreAsync(pipeline.Database, Repository.Fixture($"{format}/postgres.dump"));
@@ -210,7 +217,7 @@ public sealed class FormatTests
 
     /// <summary>Kafka has none of the database's events, so the replay reads only rows.</summary>
     [Fact]
-    [Slow]
+    [Release]
     public async Task Replaying_a_database_of_format_1_applies_the_current_metric_definitions()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(3, isEmpty: true);
@@ -273,13 +280,13 @@ public sealed class FormatTests
         )
         {
             var now = await StatisticsApiTests.QueryAsync(ingest, recording.Name["/api/v1/".Length..]);
-            // Stored label results open as they are. They stay outdated, because no host has the role analysis.
-            var hasLabels = recording.Name.EndsWith("/agreement", StringComparison.Ordinal);
-            if (hasLabels)
+            // Format 4's label results follow older rules. They stay outdated, because no host has the role analysis.
+            var isOutdated = format == "format-4" && recording.Name.EndsWith("/agreement", StringComparison.Ordinal);
+            if (isOutdated)
                 Assert.False(now.GetProperty("is_current").GetBoolean());
             differences.AddRange(
                 Differences(recording.Name, recording.Value, now)
-                    .Where(d => !hasLabels || d.Field != "is_current")
+                    .Where(d => !isOutdated || d.Field != "is_current")
                     .Where(d => format != "format-1" || !Corrected.ContainsKey(d.Field))
                     .Select(d => d.Text)
             );

@@ -93,11 +93,11 @@ public sealed class RealTraceTests(LoadedTrace trace)
 
     async Task CompareUserAsync(HostProcess ingest, MetricsOracle oracle, string user, List<WindowQuery> queries)
     {
-        var reckoning = oracle.CreateCalculator(new OracleQuery { User = user });
+        var calculator = oracle.CreateCalculator(new OracleQuery { User = user });
         foreach (var query in queries)
         {
             var response = await QueryAsync(ingest, $"events/stats/{Uri.EscapeDataString(user)}?{query.Text}");
-            Compare($"user {user} {query}", reckoning.In(query.Window).ForOlderClients(), response);
+            Compare($"user {user} {query}", calculator.In(query.Window).ForOlderClients(), response);
             var actual = response
                 .GetProperty("projects")
                 .EnumerateArray()
@@ -123,19 +123,19 @@ public sealed class RealTraceTests(LoadedTrace trace)
 
     async Task CompareProjectAsync(HostProcess ingest, MetricsOracle oracle, string project, List<WindowQuery> queries)
     {
-        var reckoning = oracle.CreateCalculator(new OracleQuery { Projects = [project] });
+        var calculator = oracle.CreateCalculator(new OracleQuery { Projects = [project] });
         foreach (var query in queries)
         {
             var response = await QueryAsync(
                 ingest,
                 $"stats/projects/{Uri.EscapeDataString(project)}?{query.SeriesText}"
             );
-            Compare($"project {project} {query}", reckoning.In(query.Window), response);
+            Compare($"project {project} {query}", calculator.In(query.Window), response);
             if (query.Size is not { } size)
                 continue;
             var (series, expected) = (
                 response.GetProperty("series").EnumerateArray().ToList(),
-                reckoning.Series(query.Window, size, query.Zone)
+                calculator.Series(query.Window, size, query.Zone)
             );
             if (
                 !expected
@@ -154,7 +154,7 @@ public sealed class RealTraceTests(LoadedTrace trace)
         var members = oracle
             .MembersOf(project)
             .Select(u =>
-                (User: u, Reckoning: oracle.CreateCalculator(new OracleQuery { User = u, Projects = [project] }))
+                (User: u, Calculator: oracle.CreateCalculator(new OracleQuery { User = u, Projects = [project] }))
             )
             .ToList();
         foreach (var query in queries)
@@ -168,7 +168,7 @@ public sealed class RealTraceTests(LoadedTrace trace)
                 .EnumerateArray()
                 .ToList();
             var expected = members
-                .SelectMany(m => RowsOf(m.Reckoning, query).Select(r => (m.User, r.Window, r.Figures)))
+                .SelectMany(m => RowsOf(m.Calculator, query).Select(r => (m.User, r.Window, r.Metrics)))
                 .ToList();
             if (
                 !expected
@@ -181,13 +181,13 @@ public sealed class RealTraceTests(LoadedTrace trace)
             )
                 _differences.Add($"members of {project} {query}: the rows differ");
             foreach (var (row, actual) in expected.Zip(rows))
-                Compare($"user {row.User} in {project} {row.Window}", row.Figures, actual);
+                Compare($"user {row.User} in {project} {row.Window}", row.Metrics, actual);
         }
     }
 
-    static IEnumerable<(Window Window, ExpectedMetrics Figures)> RowsOf(MetricsCalculator member, WindowQuery query)
+    static IEnumerable<(Window Window, ExpectedMetrics Metrics)> RowsOf(MetricsCalculator member, WindowQuery query)
     {
-        IEnumerable<(Window Window, ExpectedMetrics Figures)> whole = [(query.Window, member.In(query.Window))];
+        IEnumerable<(Window Window, ExpectedMetrics Metrics)> whole = [(query.Window, member.In(query.Window))];
         // A window without activity has no bucket with activity, so its series is skipped.
         var rows =
             query.Size is { } size && whole.Any(HasActivity)
@@ -196,8 +196,8 @@ public sealed class RealTraceTests(LoadedTrace trace)
         return rows.Where(HasActivity);
     }
 
-    static bool HasActivity((Window Window, ExpectedMetrics Figures) row) =>
-        row.Figures.Events > 0 || row.Figures.SessionTimeS > 0;
+    static bool HasActivity((Window Window, ExpectedMetrics Metrics) row) =>
+        row.Metrics.Events > 0 || row.Metrics.SessionTimeS > 0;
 
     void Compare(string description, ExpectedMetrics expected, JsonElement actual)
     {

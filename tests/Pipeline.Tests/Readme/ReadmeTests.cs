@@ -22,11 +22,15 @@ public sealed class ReadmeTests
     public void The_README_starts_with_the_two_commands_that_are_tested() =>
         Assert.Equal("./dev demo\n./dev test\n", Documentation.Commands("README.md", "Pipeline"));
 
-    /// <summary>Runs with the installed servers, and as if the machine had none.</summary>
-    [Theory]
-    [InlineData("")]
-    [InlineData("PIPELINE_SERVERS=bare PIPELINE_PYTHON=/nonexistent ")]
-    public async Task The_demo_ends_with_a_conservation_difference_of_zero_and_leaves_nothing_behind(string servers)
+    [Fact]
+    public Task The_demo_ends_with_a_conservation_difference_of_zero_and_leaves_nothing_behind() => RunDemoAsync("");
+
+    [Fact]
+    [Release]
+    public Task The_demo_also_works_on_a_machine_without_servers_and_Python() =>
+        RunDemoAsync("PIPELINE_SERVERS=bare PIPELINE_PYTHON=/nonexistent ");
+
+    static async Task RunDemoAsync(string servers)
     {
         var (exitCode, output) = await Bash.RunAsync($"{servers}./dev demo", DemoDeadline);
         Assert.True(exitCode == 0, output);

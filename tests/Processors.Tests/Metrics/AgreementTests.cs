@@ -161,7 +161,7 @@ public sealed class AgreementTests
             .ToList();
         foreach (var (hour, sums) in pattern.Hours.Index())
         {
-            var expected = hours.Where(h => h.Local.Hour == hour).Select(h => h.Figures).ToList();
+            var expected = hours.Where(h => h.Local.Hour == hour).Select(h => h.Metrics).ToList();
             Assert.Equal(
                 (
                     expected.Sum(f => f.ActiveTimeS),
@@ -173,11 +173,11 @@ public sealed class AgreementTests
         }
         foreach (var (day, sums) in pattern.Weekdays.Index())
             Assert.Equal(
-                hours.Where(h => ((int)h.Local.DayOfWeek + 6) % 7 == day).Sum(h => h.Figures.ActiveTimeS),
+                hours.Where(h => ((int)h.Local.DayOfWeek + 6) % 7 == day).Sum(h => h.Metrics.ActiveTimeS),
                 sums.ActiveSlots * 10
             );
         Assert.Equal(
-            hours.Where(h => h.Figures.ActiveTimeS > 0).Select(h => h.Local.Date).Distinct().Count(),
+            hours.Where(h => h.Metrics.ActiveTimeS > 0).Select(h => h.Local.Date).Distinct().Count(),
             pattern.ActiveDays
         );
     }

@@ -62,7 +62,7 @@ public sealed class TraceTests
                 if (query.User is null)
                     Assert.Equal(
                         whole,
-                        Sums([.. oracle.UsersOf(query.Projects!.Single(), query).Select(u => u.Figures)])
+                        Sums([.. oracle.UsersOf(query.Projects!.Single(), query).Select(u => u.Metrics)])
                     );
             }
         }
