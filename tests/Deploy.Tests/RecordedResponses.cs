@@ -26,8 +26,9 @@ static class RecordedResponses
     /// <summary>A later release may add fields, and may round differently.</summary>
     static void AssertIncludes(string path, JsonNode? recorded, JsonNode? actual)
     {
+        // The statement of an open month reports the latest restore, and these tests restore the database.
         if (recorded is JsonObject fields && actual is JsonObject)
-            foreach (var (name, value) in fields)
+            foreach (var (name, value) in fields.Where(field => field.Key != "restore"))
                 AssertIncludes($"{path}/{name}", value, actual[name]);
         else if (recorded is JsonArray items && actual is JsonArray now && items.Count == now.Count)
             foreach (var (index, item) in items.Index())
