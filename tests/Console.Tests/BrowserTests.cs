@@ -12,53 +12,41 @@ public sealed class BrowserTests
         PerformanceSpec = "performance.spec.js",
         ReplaysSpec = "replays.spec.js";
 
-    /// <summary>The specs of the main journeys. The others are in the release tier.</summary>
-    static readonly string[] MainJourneys =
-    [
-        "access.spec.js",
-        "analyses.spec.js",
-        "deadLetters.spec.js",
-        "events.spec.js",
-        "firstMonth.spec.js",
-        "imports.spec.js",
-        "pay.spec.js",
-        "people.spec.js",
-        "projects.spec.js",
-        "quality.spec.js",
-        "roles.spec.js",
-        "shell.spec.js",
-        "status.spec.js",
-        "timesheet.spec.js",
-    ];
+    /// <summary>The tag in the titles of the main journeys.</summary>
+    const string Journey = "@journey";
 
     /// <summary>Each start of Playwright and Chromium takes seconds, so these specs share one.</summary>
+    static string SharedSpecs =>
+        string.Join(
+            ' ',
+            from path in Directory.GetFiles(Path.Combine(Repository.Root, "src/Console/tests"), "*.spec.js")
+            where Path.GetFileName(path) is not (CompanySpec or DefaultsSpec or PerformanceSpec or ReplaysSpec)
+            select $"tests/{Path.GetFileName(path)}"
+        );
+
     [Fact]
-    public Task The_main_journeys_work_in_the_console() => RunAsync(new ConsolePipeline(), MainJourneys);
+    public Task The_main_journeys_work_in_the_console() =>
+        RunAsync(new ConsolePipeline(), $"{SharedSpecs} --grep {Journey}");
 
     [Fact]
     [Release]
     public Task The_console_passes_the_other_specs_that_share_a_pipeline() =>
-        RunAsync(
-            new ConsolePipeline(),
-            Directory
-                .GetFiles(Path.Combine(Repository.Root, "src/Console/tests"), "*.spec.js")
-                .Select(path => Path.GetFileName(path))
-                .Except([.. MainJourneys, CompanySpec, DefaultsSpec, PerformanceSpec, ReplaysSpec])
-        );
+        RunAsync(new ConsolePipeline(), $"{SharedSpecs} --grep-invert {Journey}");
 
     /// <summary>A replay reads all events again, and its promotion changes all tenants.</summary>
     [Fact]
     [Release]
-    public Task The_console_runs_replays() => RunAsync(new ConsolePipeline { Team = SmallTeam }, [ReplaysSpec]);
+    public Task The_console_runs_replays() =>
+        RunAsync(new ConsolePipeline { Team = SmallTeam }, $"tests/{ReplaysSpec}");
 
-    static async Task RunAsync(ConsolePipeline pipeline, IEnumerable<string> specs)
+    static async Task RunAsync(ConsolePipeline pipeline, string arguments)
     {
         await using (pipeline)
         {
             await Npm.RequireAsync();
             Chromium.Require();
             await Npm.RunAsync(
-                $"test -- {string.Join(' ', specs.Select(spec => $"tests/{spec}"))}",
+                $"test -- {arguments}",
                 $"{await pipeline.StartAsync()} PIPELINE_CHROMIUM={Chromium.HeadlessShell}"
             );
         }

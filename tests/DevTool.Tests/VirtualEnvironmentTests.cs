@@ -9,7 +9,7 @@ namespace Pipeline.DevTool.Tests;
 /// The virtual environment that <c>./dev up</c> creates when a package index is reachable. The tests serve a local
 /// index of empty packages that have the names of the real ones.
 /// </summary>
-[Slow]
+[Release]
 public sealed class VirtualEnvironmentTests : IAsyncDisposable
 {
     static readonly (string Project, string Module)[] Packages =

@@ -4,7 +4,7 @@ using Pipeline.Support;
 namespace Pipeline.Tracker.Tests;
 
 /// <summary>The API reference at <c>/docs</c>, in a real browser.</summary>
-[Slow]
+[Release]
 public sealed class ApiPageTests
 {
     [Fact]

@@ -9,8 +9,8 @@ public sealed class MainScenarioTests(TrackerFixture fixture)
         "Pages/closedTab",
         "Pages/offline",
         "Pages/twoTabs",
-        "Refusals/rejected",
-        "Refusals/unavailable",
+        "Rejections/rejected",
+        "Rejections/unavailable",
     ];
 
     public static IEnumerable<TheoryDataRow<string, int>> Scenarios => Scenario.Rows(Names);
@@ -38,10 +38,10 @@ public sealed class PageTests(TrackerFixture fixture)
 [Release]
 public sealed class RejectionTests(TrackerFixture fixture)
 {
-    const string RepeatedDrops = "Refusals/repeatedDrops";
+    const string RepeatedDrops = "Rejections/repeatedDrops";
 
     public static IEnumerable<TheoryDataRow<string, int>> Scenarios =>
-        Scenario.Rows(Scenario.In("Refusals").Except([.. MainScenarioTests.Names, RepeatedDrops]));
+        Scenario.Rows(Scenario.In("Rejections").Except([.. MainScenarioTests.Names, RepeatedDrops]));
 
     public static IEnumerable<TheoryDataRow<string, int>> Drops => Scenario.Rows([RepeatedDrops]);
 

@@ -45,8 +45,9 @@ browser_ensure() {
   fi
   PIPELINE_CHROMIUM=$(chromium_path) || { unset PIPELINE_CHROMIUM && return 0; }
   export PIPELINE_CHROMIUM
-  # These packages take 600 MB and serve one test, so they are installed only where a skipped test fails the run.
-  [ "${PIPELINE_NO_SKIPS:-}" != 1 ] || node_modules_ensure ops/grafana/preview
+  # These packages take 600 MB and serve one test of the release tier, so they are installed only where skipping that
+  # test fails the run.
+  [[ ${PIPELINE_NO_SKIPS:-} != 1 || ${tier:-} == ci ]] || node_modules_ensure ops/grafana/preview
 }
 
 # The mark is written last: a folder without it is half installed, or of another lock file.

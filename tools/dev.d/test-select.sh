@@ -62,9 +62,9 @@ test_has_match() {
   [ ${#files[@]} -gt 0 ] || return 1
   case $tier/$1 in
     fast/Unit.Tests | lint/Lint.Tests) ;;
-    fast/*) test_files_contain '[Smoke]' || return 1 ;;
-    lint/*) test_files_contain '[Lint]' || return 1 ;;
-    release/*) test_files_contain '[Release]' || return 1 ;;
+    fast/*) test_files_contain 'Smoke]' || return 1 ;;
+    lint/*) test_files_contain 'Lint]' || return 1 ;;
+    release/*) test_files_contain 'Release]' || return 1 ;;
   esac
   [ ${#words[@]} -gt 0 ] || return 0
   for word in "${words[@]}"; do test_files_contain "${word##*.}" && return; done

@@ -26,6 +26,8 @@ test_command() {
   [ -z "$faults$compose$deploy${filters[*]}${options[*]}" ] || tier=${tier:-all}
   tier=${tier:-fast}
   case ${CI:-} in true | 1) export PIPELINE_NO_SKIPS=${PIPELINE_NO_SKIPS:-1} ;; esac
+  # The whole trace takes minutes to load and compare, so these tests use its excerpt.
+  [ "$tier" != ci ] || export PIPELINE_TRACE=''
   test_selection "${filters[@]}"
   test_environment test
   test_run
@@ -56,7 +58,7 @@ test_environment() {
     if [[ $tier == @(ci|slow|release|all) && -z $compose$deploy ]]; then
       ! test_selects Console Deploy Pipeline Tracker || browser_ensure
       ! test_selects Deploy || protoc_ensure
-      ! test_selects Pipeline || newest_postgres_find
+      [ "$tier" = ci ] || ! test_selects Pipeline || newest_postgres_find
       ! test_selects Pipeline || command -v kcat >/dev/null || ! is_root || ! command -v apt-get >/dev/null ||
         need_package kcat -- "the examples of the README produce with kcat"
       faults_find

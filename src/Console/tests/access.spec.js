@@ -25,7 +25,7 @@ async function accept(page, link) {
   await loaded(page);
 }
 
-test('a lead invites 15 people, of whom one accepts and later loses access', async ({ page }) => {
+test('a lead invites 15 people, of whom one accepts and later loses access @journey', async ({ page }) => {
   const { tenant } = await createTenant();
   const lead = await createKey('lead', { tenant });
   sql(

@@ -49,7 +49,7 @@ async function run(page, algorithm, data, text) {
   await button(page, 'Run analysis').click();
 }
 
-test('a lead finds unusual days on a chart, and adds a forecast that skips days off', async ({ page }) => {
+test('a lead finds unusual days on a chart, and adds a forecast that skips days off @journey', async ({ page }) => {
   const holiday = { from: daysAgo(-3), to: daysAgo(-3) };
   await api(lead, 'PUT', 'team/calendar', { time_zone: 'UTC', working_weekdays: null, special_days: [holiday] });
   await page.clock.setFixedTime(NOW);

@@ -20,7 +20,9 @@ const title = page => page.locator('.banner-title');
 
 test.afterEach(discardDeadLetters);
 
-test('an operator fixes a group that needs several requests, and no other tenant is touched', async ({ page }) => {
+test('an operator fixes a group that needs several requests, and no other tenant is touched @journey', async ({
+  page,
+}) => {
   const [own, other] = [await createTenant(), await createTenant()];
   const broken = () => event({ project_id: undefined, projectId: MARKUP });
   await produce(own.tenant, 'ada', Array.from({ length: 520 }, broken));

@@ -57,7 +57,7 @@ async function readChart(page, share) {
   return Object.fromEntries(rows.slice(1));
 }
 
-test('one line in a web page gives the p95 per day and sensor', async ({ page }) => {
+test('one line in a web page gives the p95 per day and sensor @journey', async ({ page }) => {
   const team = await createTenant();
   await open(page, team.key, '');
   await link(page, 'See custom events').click();

@@ -64,7 +64,9 @@ test('the heatmap shows all of 90 days at both widths', async ({ page }) => {
   }
 });
 
-test('My work starts with pay, and shows no zeros, tasks, objects or invented times of day', async ({ page }) => {
+test('My work starts with pay, and shows no zeros, tasks, objects or invented times of day @journey', async ({
+  page,
+}) => {
   await open(page, annotator, `person?${MARCH}`);
   await expect(page.getByText('1 hour without a time of day.')).toBeVisible();
   await expect(headlines(page)).toHaveText(['Pay for March 2025', 'Hours']);

@@ -38,7 +38,7 @@ async function upload(key, file_name, rows) {
   return response.json();
 }
 
-test('a lead imports a sheet, corrects 12 hours to 2 by replacing it, and undoes it', async ({ page }) => {
+test('a lead imports a sheet, corrects 12 hours to 2 by replacing it, and undoes it @journey', async ({ page }) => {
   const { tenant, key } = await createTenant();
   const dialog = page.getByRole('dialog');
   const name = '<img src=x onerror=alert(1)> 三月.csv';

@@ -57,7 +57,7 @@ async function addRate(page, amount, { person = '', project = '', unit = 'hour' 
   await button(page, 'Save').click();
 }
 
-test("a team's first month, from one admin key to a late review in December", async ({ page }) => {
+test("a team's first month, from one admin key to a late review in December @journey", async ({ page }) => {
   const { key } = await createTenant();
   const dialog = page.getByRole('dialog');
   const stored = async () => (await api(key, 'GET', 'stats/timesheet/summary?from=2025-11-01&to=2025-11-30')).total;

@@ -20,7 +20,7 @@ const hours = seconds => number(seconds / 3600, 1);
 const returned = work => (work.tasks_judged ? `${number(work.tasks_returned)} of ${number(work.tasks_judged)}` : '–');
 const nameOf = person => person.user_name ?? person.user_id;
 
-test('every number equals that of stats/people, for this period and the one before', async ({ page }) => {
+test('every number equals that of stats/people, for this period and the one before @journey', async ({ page }) => {
   const [from, to, tz] = [day(14), day(1), 'Asia/Kathmandu'];
   const now = await api(adminKey, 'GET', `stats/people?from=${from}&to=${to}&tz=${tz}`);
   await open(page, adminKey, `people?from=${from}&to=${to}&tz=${tz}`);

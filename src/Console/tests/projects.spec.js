@@ -80,7 +80,7 @@ test('the list and a project show the numbers of the API', async ({ page }) => {
   await expectAccessible(page);
 });
 
-test('a team lead sets a plan and learns whether the project is late', async ({ page }) => {
+test('a team lead sets a plan and learns whether the project is late @journey', async ({ page }) => {
   const { tenant, key } = await createTenant();
   const lead = await createKey('analyst', { tenant });
   const answer = page.locator('.banner-title').first();

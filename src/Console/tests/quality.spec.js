@@ -36,7 +36,7 @@ function label(user, project, task, role) {
   return event(user, project, 'label', { taskId: `t${task}`, answers, role });
 }
 
-test('a lead links copies, confirms gold, and sees what to trust, who needs help and what to review', async ({
+test('a lead links copies, confirms gold, and sees what to trust, who needs help and what to review @journey', async ({
   page,
 }) => {
   const { tenant, key } = await createTenant();

@@ -4,7 +4,7 @@ import { adminKey, api, chooseFromMenu, createKey, expect, expectAccessible, loa
 
 const menu = page => page.getByRole('navigation').locator('a:not([target])');
 
-test('a browser that opens / signs in with the keyboard, and signs out again', async ({ page }) => {
+test('a browser that opens / signs in with the keyboard, and signs out again @journey', async ({ page }) => {
   await page.goto('/');
   await expect(page.getByRole('heading', { name: 'Sign in' })).toBeVisible();
   await expectAccessible(page);
@@ -92,7 +92,7 @@ const ROLES = [
 ];
 
 for (const [role, limits, pages, home] of ROLES)
-  test(`${role} ${JSON.stringify(limits)} sees only pages whose requests succeed`, async ({ page }) => {
+  test(`${role} ${JSON.stringify(limits)} sees only pages whose requests succeed @journey`, async ({ page }) => {
     const failures = [];
     page.on('response', response => response.status() >= 400 && failures.push(response.url()));
     await open(page, await createKey(role, limits), '');

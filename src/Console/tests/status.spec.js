@@ -106,7 +106,7 @@ test('the page shows the status, the findings and the instances of the API', asy
   await expectAccessible(page);
 });
 
-test('an operator sees that events are behind, finds the pause and ends it', async ({ page }) => {
+test('an operator sees that events are behind, finds the pause and ends it @journey', async ({ page }) => {
   const { key } = await createTenant();
   const pause = new URLSearchParams({ kind: 'pause', consumer: 'events-postgres', minutes: 10, reason: MARKUP });
   const rule = await api(adminKey, 'POST', `ops/switches?${pause}`);

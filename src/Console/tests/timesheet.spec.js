@@ -49,7 +49,7 @@ test("the menu opens last month's timesheet, and its totals equal those of stats
   await expectAccessible(page);
 });
 
-test('a team lead finds out what to pay Ada, and whether that is final', async ({ page }) => {
+test('a team lead finds out what to pay Ada, and whether that is final @journey', async ({ page }) => {
   const { key } = await createTenant();
   const range = 'from=2024-03-01&to=2024-03-31';
   await open(page, key, `timesheet?${range}`);

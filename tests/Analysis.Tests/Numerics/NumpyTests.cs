@@ -31,7 +31,7 @@ public sealed class NumpyTests(ITestOutputHelper output)
     readonly List<string> _mismatches = [];
 
     [Fact]
-    [Slow]
+    [Release]
     public Task Statistics_of_random_series_agree_with_numpy_and_scipy() =>
         CompareAsync(DefaultSeed, [.. Enumerable.Range(0, 2_500)]);
 

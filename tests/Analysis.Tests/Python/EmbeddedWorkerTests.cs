@@ -5,7 +5,7 @@ namespace Pipeline.Analysis.Tests.Python;
 
 /// <summary>Tests workers that run as standalone programs, which is possible on every operating system.</summary>
 [Collection(PythonFolder.Collection)]
-[Slow]
+[Release]
 public sealed class EmbeddedWorkerTests
 {
     static readonly TimeSpan LongTimeout = TimeSpan.FromMinutes(2),

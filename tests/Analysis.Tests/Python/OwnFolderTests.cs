@@ -78,7 +78,7 @@ public sealed class OwnFolderTests
     }
 
     [Fact]
-    public async Task A_new_native_algorithm_does_not_take_over_the_requests_of_an_own_one()
+    public async Task A_new_native_algorithm_does_not_take_over_the_requests_of_a_custom_algorithm()
     {
         await using var folder = new PythonFolder(misbehaving: false);
         var gate = Path.Combine(folder.Folder, ".go");

@@ -13,7 +13,7 @@ public sealed class PythonFaultTests
         engine.CallAsync(PythonCall.Create(algorithm, new double[] { 1, 2 }, LongTimeout), CancellationToken.None);
 
     [Fact]
-    [Slow]
+    [Release]
     public async Task A_thousand_crashes_in_a_row_fail_only_their_own_calls_and_leak_nothing()
     {
         const int crashes = 1000;

@@ -98,7 +98,7 @@ static partial class MessageTemplates
     [GeneratedRegex(@"(?<=[.?])(?: |(?=\x00))|(?<=: \x00) (?=\x00)|(?<=\x00) ?(?=[A-Z][a-z]+ )")]
     private static partial Regex SentenceBreak();
 
-    /// <summary>A word next to a space, or a sentence of one word. Codes and the names of fields are neither.</summary>
+    /// <summary>Matches prose, but not codes or field names.</summary>
     [GeneratedRegex(@"[a-z]{2}[,:]? | \(?[a-z]{2}|^[A-Z][a-z]+\.$")]
     private static partial Regex Prose();
 

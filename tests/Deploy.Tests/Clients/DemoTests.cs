@@ -9,7 +9,7 @@ using Pipeline.Support;
 
 namespace Pipeline.Deploy.Tests.Clients;
 
-[Slow]
+[Release]
 [ChildProcess]
 public sealed class DemoTests
 {

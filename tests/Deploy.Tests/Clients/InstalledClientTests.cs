@@ -5,7 +5,7 @@ using Pipeline.Support;
 namespace Pipeline.Deploy.Tests.Clients;
 
 /// <summary>The client packages and the examples, outside the checkout, up to the stored events.</summary>
-[Slow]
+[Release]
 public sealed class InstalledClientTests(RunningPipeline running) : IClassFixture<RunningPipeline>, IDisposable
 {
     const string Python = "/usr/bin/python3";

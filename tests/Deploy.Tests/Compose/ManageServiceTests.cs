@@ -6,7 +6,7 @@ namespace Pipeline.Deploy.Tests.Compose;
 /// Both scripts with the real <c>docker compose config</c>. The calls that need an engine are recorded instead.
 /// <c>./dev test --compose</c> runs the scripts with an engine.
 /// </summary>
-[Slow]
+[Release]
 public sealed class ManageServiceTests : IDisposable
 {
     const string Team = """

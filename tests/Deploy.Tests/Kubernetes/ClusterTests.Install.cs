@@ -115,7 +115,7 @@ public sealed partial class ClusterTests
         {
             var health = JsonNode.Parse(await site.GetFromPodAsync(engine, "/health"))!;
             var isolation = health["analysis"]!["python"]!["isolation"]!;
-            site.Say($"{engine}: {isolation.ToJsonString()}");
+            site.Log($"{engine}: {isolation.ToJsonString()}");
             Assert.Equal("process_group", (string?)isolation["processes"]);
             Assert.Equal("open", (string?)isolation["network"]);
             Assert.Equal("filtered", (string?)isolation["system_calls"]);
@@ -124,7 +124,7 @@ public sealed partial class ClusterTests
 
     static async Task StartIngestWithoutPostgresAsync(Installation site, SteadySender sender)
     {
-        site.Say("PostgreSQL stops");
+        site.Log("PostgreSQL stops");
         var postgres = $"kubectl -n {site.Servers} exec postgres --";
         await site.RunAsync($"{postgres} sh -c 'touch /tmp/stopped; kill -INT $(head -1 $PGDATA/postmaster.pid)'");
         var before = await site.WaitForPodsAsync("no processor is ready", pods =>

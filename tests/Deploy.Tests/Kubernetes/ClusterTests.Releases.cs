@@ -58,7 +58,7 @@ public sealed partial class ClusterTests
 
     static async Task FailGateAsync(Installation site, string heading, int block, string reason, string stablePod)
     {
-        site.Say($"{heading}, block {block}, with a broken build");
+        site.Log($"{heading}, block {block}, with a broken build");
         var upgrade = site.FailAsync($"{site.Commands(heading, block).Trim()} --set ingest.release.timeoutSeconds=25");
         await Installation.WaitAsync(
             "the upgrade ends",

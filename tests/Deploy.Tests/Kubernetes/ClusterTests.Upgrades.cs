@@ -87,13 +87,13 @@ public sealed partial class ClusterTests(Cluster cluster) : IClassFixture<Cluste
         });
         await upgrade;
         Assert.True(hasWaited, "No new Ingest pod was seen waiting for the processors.");
-        site.Say($"Upgrade to {tag}: {sender.Retries - retries} retries, {sender.Accepted - accepted} events");
+        site.Log($"Upgrade to {tag}: {sender.Retries - retries} retries, {sender.Accepted - accepted} events");
         await site.WaitUntilStoredAsync(sender);
     }
 
     static async Task KillHostsAsync(Installation site, SteadySender sender)
     {
-        site.Say("SIGKILL");
+        site.Log("SIGKILL");
         var before = await site.PodsAsync();
         Pod[] killed = [before.First(p => p.IsIngest), before.First(p => p.Deployment == "processors")];
         // The command may die with its container, so the restart count shows whether it worked.

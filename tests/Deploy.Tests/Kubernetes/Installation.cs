@@ -123,7 +123,7 @@ sealed partial class Installation : IAsyncDisposable
 
     public Task<string> FollowAsync(string heading, int block = 0)
     {
-        Say($"{heading}, block {block}");
+        Log($"{heading}, block {block}");
         return RunAsync(Commands(heading, block));
     }
 
@@ -145,7 +145,7 @@ sealed partial class Installation : IAsyncDisposable
     public Task<(int ExitCode, string Output)> TryAsync(string script) =>
         Bash.RunAsync($"(set -eo pipefail\ncd '{_folder}'\n{_variables}\n{script}\n)", Deadline);
 
-    public void Say(string text) => CurrentTest.Log($"{_time.Elapsed:mm\\:ss} {text}");
+    public void Log(string text) => CurrentTest.Log($"{_time.Elapsed:mm\\:ss} {text}");
 
     public string Read(string file) => File.ReadAllText(Path.Combine(_folder, file)).Trim();
 
@@ -237,8 +237,8 @@ sealed partial class Installation : IAsyncDisposable
         var accepted = await sender.StopAsync();
         Assert.Equal(accepted, await WaitUntilStoredAsync(accepted, database));
         Assert.Equal("0", await SqlAsync("SELECT sum(abs(difference)) FROM pipeline.conservation", database));
-        Say($"{accepted} events were accepted and stored. {sender.Retries} batches were retried.");
-        Say(await RunAsync($"kubectl -n {Servers} logs relay --tail 30"));
+        Log($"{accepted} events were accepted and stored. {sender.Retries} batches were retried.");
+        Log(await RunAsync($"kubectl -n {Servers} logs relay --tail 30"));
     }
 
     Task<int> WaitUntilStoredAsync(int accepted, string database) =>
@@ -267,7 +267,7 @@ sealed partial class Installation : IAsyncDisposable
             var state = await TryAsync(
                 $"{kubectl} get pods; for pod in $({kubectl} get pods -o name); do {kubectl} logs $pod --prefix --tail 30 || true; done"
             );
-            Say(state.Output);
+            Log(state.Output);
             await TryAsync($"kubectl delete namespace {_namespace} {Servers} --ignore-not-found");
         }
         Directory.Delete(_folder, recursive: true);

@@ -3,7 +3,7 @@ using Pipeline.Support;
 namespace Pipeline.Deploy.Tests.Packages;
 
 /// <summary><c>./dev release</c> in a small copy of the checkout. It builds only the chart, which takes a second.</summary>
-[Slow]
+[Release]
 public sealed class ReleaseCommandTests : IAsyncLifetime
 {
     readonly string _checkout = Directory.CreateTempSubdirectory("pipeline release ").FullName;

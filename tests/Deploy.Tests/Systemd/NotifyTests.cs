@@ -6,7 +6,7 @@ using Pipeline.Support;
 namespace Pipeline.Deploy.Tests.Systemd;
 
 /// <summary>The hosts' side of <c>Type=notify</c>, with a socket like the one that systemd offers.</summary>
-[Slow]
+[Release]
 public sealed class NotifyTests : IDisposable
 {
     static readonly TimeSpan Timeout = TimeSpan.FromMinutes(3);

@@ -255,7 +255,7 @@ sealed class SlowBroker() : Fault("broker slow while partitions are acquired", 3
 /// The topic rejects every batch as too large. The producer is configured to treat that as fatal, because it leaves a
 /// gap. Ingest replaces the producer as often as necessary.
 /// </summary>
-sealed class FatalProducer() : Fault("Ingest's producer meets a fatal error", 25)
+sealed class FatalProducer() : Fault("Ingest's producer has a fatal error", 25)
 {
     const string Replaced = "had a fatal error and is being replaced",
         Limit = "max.message.bytes",

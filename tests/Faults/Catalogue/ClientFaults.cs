@@ -65,7 +65,7 @@ sealed class WholeTopicTwice() : Fault("duplicate delivery of the whole topic", 
 /// Ingest's responses are lost, so clients resend batches that were accepted. In addition, half of the batches are sent
 /// twice concurrently.
 /// </summary>
-sealed class ClientRetries() : Fault("client retries after lost answers", 25)
+sealed class ClientRetries() : Fault("client retries after lost responses", 25)
 {
     ProxyLink? _link;
 

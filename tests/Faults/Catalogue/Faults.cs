@@ -24,8 +24,8 @@ static class Faults
             new BrokerKilled(),
             new BrokerKilledWhilePaused(),
             new LeaderLost("leader killed, three brokers", isGraceful: false),
-            new LeaderLost("leader stopped in order, three brokers", isGraceful: true),
-            new LeaderLost("leader killed of a topic that was made with one of three brokers down", isGraceful: false)
+            new LeaderLost("leader stopped gracefully, three brokers", isGraceful: true),
+            new LeaderLost("leader killed, topic created while one of three brokers was down", isGraceful: false)
             {
                 IsCreatedWithTwoBrokers = true,
             },

@@ -126,7 +126,7 @@ sealed class InfluxTypeConflict() : InfluxFault("InfluxDB type conflict", 22)
 }
 
 /// <summary>A proxy returns 413 for large writes, so batches are halved until they fit.</summary>
-sealed class InfluxTooLarge() : InfluxFault("InfluxDB answers 413", 22)
+sealed class InfluxTooLarge() : InfluxFault("InfluxDB returns 413", 22)
 {
     const int BytesMax = 1500;
 
@@ -177,7 +177,7 @@ sealed class InfluxTooLarge() : InfluxFault("InfluxDB answers 413", 22)
 /// While InfluxDB is down, Kafka deletes records that weren't written to it yet. The loss is logged and counted, and
 /// PostgreSQL has all events.
 /// </summary>
-sealed class InfluxOffsetsLost() : InfluxFault("the log loses what InfluxDB has not got", 28)
+sealed class InfluxOffsetsLost() : InfluxFault("Kafka deletes records before InfluxDB has them", 28)
 {
     protected override bool LosesPoints => true;
 

@@ -52,7 +52,7 @@ sealed class BrokerKilledWithJobs() : JobFault("broker killed and restarted", 45
 /// the outcome is unknown, and the jobs' rows are removed, although the records are in the topic. Each job runs once,
 /// whether or not its client resends it.
 /// </summary>
-sealed class BrokerAcksLostWithJobs() : JobFault("broker takes records and says nothing", 60)
+sealed class BrokerAcksLostWithJobs() : JobFault("broker's acknowledgements lost", 60)
 {
     /// <summary>
     /// Longer than Ingest's delivery timeout. Few records get through each time, because the Kafka client limits its
@@ -152,7 +152,7 @@ sealed class PostgresStopsWithJobs(string name, int signal) : JobFault(name, 30)
 /// consumer, and with its result. The cut alternates between after the server has received the statement, which then
 /// commits without the client knowing, and before.
 /// </summary>
-sealed class CutInsideJobCommit() : JobFault("connection cut inside the commit of a task", 38)
+sealed class CutInsideJobCommit() : JobFault("connection cut inside the commit of a job", 38)
 {
     const float CommitSeconds = 0.4f;
     const int AttemptsMax = 10;
@@ -260,7 +260,7 @@ sealed class CutInsideJobCommit() : JobFault("connection cut inside the commit o
 /// <summary>
 /// Every job is long, only one runs at a time, and hundreds are waiting in RabbitMQ's queues when it is killed.
 /// </summary>
-sealed class RabbitKilledWithJobs() : JobFault("RabbitMQ killed while long ones wait", 65)
+sealed class RabbitKilledWithJobs() : JobFault("RabbitMQ killed while long jobs wait", 65)
 {
     const int Burst = 1000,
         WaitingMin = 250;

@@ -23,7 +23,7 @@ sealed class KilledAtRandomWithJobs() : JobFault("processors killed at random", 
 /// topic (the produce requests were lost), and rows whose records did (the responses were lost). A job that is resent
 /// runs once. A job that has no record and isn't resent is abandoned as <c>not_read</c>.
 /// </summary>
-sealed class IngestKilledWithJobs() : JobFault("Ingest killed between a request's row and its record", 75)
+sealed class IngestKilledWithJobs() : JobFault("Ingest killed between a job's row and its record", 75)
 {
     const int RowsMin = 8;
 

@@ -12,6 +12,7 @@ public sealed class ConnectorHostTests
         Token = LabelStudioServer.Token;
 
     [Fact]
+    [Release]
     [ChildProcess("Ingest")]
     public async Task A_second_Ingest_resumes_a_sync_after_a_crash_and_needs_the_token_again_if_it_lacks_the_key()
     {
@@ -87,6 +88,7 @@ public sealed class ConnectorHostTests
     /// Produces the numbers in docs/internals/benchmarks.md. <c>PIPELINE_TEST_CONNECTOR_TASKS</c> sets the size.
     /// </summary>
     [Fact]
+    [Release]
     [ChildProcess("Ingest")]
     public async Task A_large_history_is_pulled_and_an_idle_poll_costs_four_requests()
     {

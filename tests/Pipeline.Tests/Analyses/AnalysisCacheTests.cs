@@ -7,7 +7,7 @@ using static Pipeline.Pipeline.Tests.Analyses.AnalysisCalls;
 namespace Pipeline.Pipeline.Tests.Analyses;
 
 /// <summary>The engines' in-memory and shared result caches, and how an operator purges them.</summary>
-[Slow]
+[Release]
 public sealed class AnalysisCacheTests
 {
     static readonly (string, string) Engine = ("Pipeline__Processors__Roles", "engine");

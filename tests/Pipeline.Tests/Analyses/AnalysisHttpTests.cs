@@ -176,6 +176,7 @@ public sealed class AnalysisHttpTests
     }
 
     [Fact]
+    [Release]
     [ChildProcess("Processors")]
     public async Task No_request_fails_when_one_of_two_engines_is_killed()
     {

@@ -9,7 +9,7 @@ namespace Pipeline.Pipeline.Tests.Analyses;
 /// <summary>
 /// Streamed float64 bodies that are too large, too slow or over the in-flight limit, and engines that crash.
 /// </summary>
-[Slow]
+[Release]
 public sealed class Float64LimitsTests
 {
     static CancellationToken Cancellation => TestContext.Current.CancellationToken;

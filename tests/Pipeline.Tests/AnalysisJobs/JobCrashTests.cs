@@ -13,6 +13,7 @@ public sealed class JobCrashTests
     static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Release]
     [ChildProcess("Processors")]
     public async Task Every_job_gets_exactly_one_final_state_while_processors_are_killed_at_random()
     {
@@ -84,6 +85,7 @@ public sealed class JobCrashTests
     }
 
     [Fact]
+    [Release]
     public async Task Every_job_finishes_when_RabbitMQ_is_killed_and_restarted_under_load()
     {
         await using var rabbit = await OwnRabbit.StartAsync();
@@ -141,6 +143,7 @@ public sealed class JobCrashTests
     }
 
     [Fact]
+    [Release]
     public async Task A_job_that_crashes_every_processor_is_abandoned_and_dead_lettered_and_the_others_complete()
     {
         await using var queues = RabbitQueues.Create(consumer: "analysis");

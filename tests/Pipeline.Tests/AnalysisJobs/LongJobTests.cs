@@ -5,7 +5,7 @@ using static Pipeline.Pipeline.Tests.AnalysisJobs.JobCalls;
 namespace Pipeline.Pipeline.Tests.AnalysisJobs;
 
 /// <summary>Without RabbitMQ, a long job runs while its partition waits.</summary>
-[Slow]
+[Release]
 public sealed class LongJobTests : IDisposable
 {
     static readonly TimeSpan Within = TimeSpan.FromMinutes(2);

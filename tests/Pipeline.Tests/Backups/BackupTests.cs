@@ -28,6 +28,7 @@ public sealed class BackupTests
     );
 
     [Fact]
+    [Release]
     [ChildProcess("Processors")]
     public async Task A_backup_taken_under_load_restores_resumes_consuming_and_reapplies_later_erasures()
     {

@@ -9,7 +9,7 @@ namespace Pipeline.Pipeline.Tests.Backups;
 /// <summary>
 /// Backup and restore use PostgreSQL's client programs, which can outlive the command and can be newer than the server.
 /// </summary>
-[Slow]
+[Release]
 public sealed class ClientProgramTests
 {
     [Fact]

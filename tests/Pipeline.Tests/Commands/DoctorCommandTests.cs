@@ -13,6 +13,7 @@ namespace Pipeline.Pipeline.Tests.Commands;
 public sealed class DoctorCommandTests
 {
     [Fact]
+    [Release]
     [ChildProcess("Processors")]
     public async Task Doctor_names_the_unavailable_server_and_lag_shows_the_backlog()
     {

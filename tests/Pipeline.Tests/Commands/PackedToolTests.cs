@@ -4,7 +4,7 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests.Commands;
 
 /// <summary>The <c>pipeline</c> command as it is published for users.</summary>
-[Slow]
+[Release]
 public sealed class PackedToolTests
 {
     [Fact]

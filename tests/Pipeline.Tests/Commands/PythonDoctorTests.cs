@@ -6,7 +6,7 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests.Commands;
 
 /// <summary><c>pipeline doctor --python</c> with real interpreters, and without any host or server.</summary>
-[Slow]
+[Release]
 [SupportedOSPlatform("linux")]
 public sealed class PythonDoctorTests : IDisposable
 {

@@ -8,7 +8,7 @@ namespace Pipeline.Pipeline.Tests.Commands;
 /// The events from <c>./dev simulate</c> are stored unchanged. The simulated period is in the past, so that no event is
 /// ahead of the machine's clock.
 /// </summary>
-[Slow]
+[Release]
 public sealed class SimulateTests : IDisposable
 {
     const string Work = "--users 8 --days 4 --rate 60 --seed 3 --until 2024-06-14T20:00:00Z";

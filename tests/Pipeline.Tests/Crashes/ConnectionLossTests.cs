@@ -8,7 +8,7 @@ namespace Pipeline.Pipeline.Tests.Crashes;
 /// PostgreSQL connections can break at any moment. The outcome of an interrupted COMMIT is read from the database,
 /// never guessed.
 /// </summary>
-[Slow]
+[Release]
 public sealed class ConnectionLossTests
 {
     const int Copies = 2;

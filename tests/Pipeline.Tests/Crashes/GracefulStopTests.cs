@@ -10,7 +10,7 @@ namespace Pipeline.Pipeline.Tests.Crashes;
 /// <summary>
 /// On SIGTERM under load, a host shuts down gracefully within its stop budget, and the next host continues.
 /// </summary>
-[Slow]
+[Release]
 [ChildProcess]
 public sealed class GracefulStopTests
 {

@@ -21,6 +21,7 @@ public sealed class KilledProcessorTests
     static readonly TimeSpan ResumeTimeout = TimeSpan.FromSeconds(20);
 
     [Fact]
+    [Release]
     [ChildProcess("Processors")]
     public async Task Every_event_is_stored_once_when_processors_are_killed_at_random_under_load()
     {

@@ -41,6 +41,7 @@ public sealed class PoisonRecordTests
     }
 
     [Theory]
+    [Release]
     [InlineData("KILL")]
     [InlineData("HANG", "Pipeline__Processors__ProcessingDeadline", "00:00:03")]
     [InlineData("MEMORY", "DOTNET_GCHeapHardLimit", "0x14000000")]
@@ -79,6 +80,7 @@ public sealed class PoisonRecordTests
     }
 
     [Fact]
+    [Release]
     public async Task A_poison_record_is_isolated_when_the_PostgreSQL_and_InfluxDB_consumers_share_a_process()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1, withInflux: true);

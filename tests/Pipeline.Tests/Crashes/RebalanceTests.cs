@@ -9,7 +9,7 @@ namespace Pipeline.Pipeline.Tests.Crashes;
 /// While partitions keep moving between processes, no event is lost or stored twice, and no partition is left without
 /// an owner.
 /// </summary>
-[Slow]
+[Release]
 public sealed class RebalanceTests
 {
     static readonly TimeSpan Within = TimeSpan.FromSeconds(60);

@@ -12,7 +12,7 @@ namespace Pipeline.Pipeline.Tests.Crashes;
 /// Shutdown guarantees that hold even if a dependency or client hangs: readiness fails first, the stop budget is met,
 /// and a second signal exits immediately.
 /// </summary>
-[Slow]
+[Release]
 [ChildProcess]
 public sealed class ShutdownFailureTests
 {

@@ -69,6 +69,7 @@ public sealed class SuspendedProcessorTests
         Assert.Equal(0, await host.StopAsync(TimeSpan.FromSeconds(30)));
 
     [Fact]
+    [Release]
     [ChildProcess("Processors")]
     public async Task A_processor_suspended_with_SIGSTOP_resumes_and_no_partition_is_stranded()
     {

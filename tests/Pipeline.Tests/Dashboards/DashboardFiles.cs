@@ -10,7 +10,7 @@ sealed record BoardQuery(string Board, string Title, string Source, string Text)
 }
 
 /// <summary>The dashboards' checked-in JSON files.</summary>
-static class Boards
+static class DashboardFiles
 {
     /// <summary>The value of the option "All" in a URL.</summary>
     public const string AllValue = "$__all";

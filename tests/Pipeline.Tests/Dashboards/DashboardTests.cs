@@ -32,11 +32,11 @@ public sealed partial class DashboardTests
         {
             using var node = Process.Start(
                 "node",
-                [Path.Combine(Boards.Folder, "tools", "build.js"), generated.FullName]
+                [Path.Combine(DashboardFiles.Folder, "tools", "build.js"), generated.FullName]
             );
             await node.WaitForExitAsync(TestContext.Current.CancellationToken);
             Assert.Equal(0, node.ExitCode);
-            Assert.Equal(Files(Path.Combine(Boards.Folder, "dashboards")), Files(generated.FullName));
+            Assert.Equal(Files(Path.Combine(DashboardFiles.Folder, "dashboards")), Files(generated.FullName));
         }
         finally
         {
@@ -61,7 +61,7 @@ public sealed partial class DashboardTests
     {
         var line = File.ReadLines(Path.Combine(Repository.Root, "compose", "compose.yaml"))
             .Single(l => l.Contains("GF_DASHBOARDS_DEFAULT_HOME_DASHBOARD_PATH", StringComparison.Ordinal));
-        Assert.True(File.Exists(Path.Combine(Boards.Folder, line.Split("/etc/grafana/")[1])), line);
+        Assert.True(File.Exists(Path.Combine(DashboardFiles.Folder, line.Split("/etc/grafana/")[1])), line);
     }
 
     static Dictionary<string, string> Files(string folder) =>
@@ -73,32 +73,38 @@ public sealed partial class DashboardTests
     public void Every_panel_has_a_question_as_title_a_description_a_unit_and_an_empty_state()
     {
         var problems = new List<string>();
-        foreach (var (uid, board) in Boards.All)
+        foreach (var (uid, board) in DashboardFiles.All)
         {
-            Assert.Equal(uid, Boards.Text(board, "uid"));
+            Assert.Equal(uid, DashboardFiles.Text(board, "uid"));
             Assert.Matches("^pipeline-[a-z]+$", uid);
-            foreach (var panel in Boards.Panels(board))
+            foreach (var panel in DashboardFiles.Panels(board))
             {
                 var defaults = panel.GetProperty("fieldConfig").GetProperty("defaults");
-                if (!Boards.Text(panel, "title").EndsWith('?'))
-                    problems.Add($"{uid}: {Boards.Text(panel, "title")} is not a question");
-                if (Boards.Text(panel, "description").Length < 30)
-                    problems.Add($"{uid}: {Boards.Text(panel, "title")} has no definition");
-                if (Boards.Text(defaults, "unit").Length == 0 || Boards.Text(defaults, "noValue").Length == 0)
-                    problems.Add($"{uid}: {Boards.Text(panel, "title")} lacks a unit or its empty state");
+                if (!DashboardFiles.Text(panel, "title").EndsWith('?'))
+                    problems.Add($"{uid}: {DashboardFiles.Text(panel, "title")} is not a question");
+                if (DashboardFiles.Text(panel, "description").Length < 30)
+                    problems.Add($"{uid}: {DashboardFiles.Text(panel, "title")} has no definition");
+                if (
+                    DashboardFiles.Text(defaults, "unit").Length == 0
+                    || DashboardFiles.Text(defaults, "noValue").Length == 0
+                )
+                    problems.Add($"{uid}: {DashboardFiles.Text(panel, "title")} lacks a unit or its empty state");
             }
         }
         Assert.Empty(problems);
-        Assert.Equal(Boards.All.Count, Boards.All.Values.Select(b => Boards.Text(b, "title")).Distinct().Count());
+        Assert.Equal(
+            DashboardFiles.All.Count,
+            DashboardFiles.All.Values.Select(b => DashboardFiles.Text(b, "title")).Distinct().Count()
+        );
     }
 
     [Fact]
     public void Panels_do_not_overlap_and_stay_within_the_page()
     {
-        foreach (var (uid, board) in Boards.All)
+        foreach (var (uid, board) in DashboardFiles.All)
         {
             var taken = new HashSet<(int, int)>();
-            foreach (var position in Boards.Panels(board).Select(p => p.GetProperty("gridPos")))
+            foreach (var position in DashboardFiles.Panels(board).Select(p => p.GetProperty("gridPos")))
             {
                 int Of(string name) => position.GetProperty(name).GetInt32();
                 Assert.True(Of("x") + Of("w") <= 24, uid);
@@ -106,24 +112,24 @@ public sealed partial class DashboardTests
                 foreach (var y in Enumerable.Range(Of("y"), Of("h")))
                     Assert.True(taken.Add((x, y)), $"{uid}: two panels at {x}, {y}");
             }
-            Assert.Distinct(Boards.Panels(board).Select(p => p.GetProperty("id").GetInt32()));
+            Assert.Distinct(DashboardFiles.Panels(board).Select(p => p.GetProperty("id").GetInt32()));
         }
     }
 
     [Fact]
     public void Every_data_source_is_a_variable_and_every_variable_is_both_defined_and_used()
     {
-        foreach (var (uid, board) in Boards.All)
+        foreach (var (uid, board) in DashboardFiles.All)
         {
-            var known = Boards.Variables(board).Select(v => Boards.Text(v, "name")).ToHashSet();
+            var known = DashboardFiles.Variables(board).Select(v => DashboardFiles.Text(v, "name")).ToHashSet();
             var text = board.GetRawText();
             foreach (var name in Variable().Matches(text).Select(m => m.Groups[1].Value))
                 Assert.True(known.Contains(name) || name.StartsWith("__", StringComparison.Ordinal), $"{uid}: {name}");
             foreach (
-                var source in Boards
+                var source in DashboardFiles
                     .Panels(board)
                     .SelectMany(p => p.GetProperty("targets").EnumerateArray().Append(p))
-                    .Select(p => Boards.Text(p.GetProperty("datasource"), "uid"))
+                    .Select(p => DashboardFiles.Text(p.GetProperty("datasource"), "uid"))
             )
                 Assert.Matches(@"^\$\{(postgres|influx|prometheus)\}$", source);
             foreach (var name in known)
@@ -135,37 +141,39 @@ public sealed partial class DashboardTests
     public void Links_point_to_existing_dashboards_and_pass_only_variables_that_they_define()
     {
         var links = 0;
-        foreach (var (uid, board) in Boards.All)
+        foreach (var (uid, board) in DashboardFiles.All)
         foreach (Match link in Link().Matches(board.GetRawText()))
         {
             links++;
-            Assert.True(Boards.All.TryGetValue(link.Groups[1].Value, out var target), $"{uid}: {link.Value}");
-            var known = Boards.Variables(target).Select(v => Boards.Text(v, "name")).ToList();
+            Assert.True(DashboardFiles.All.TryGetValue(link.Groups[1].Value, out var target), $"{uid}: {link.Value}");
+            var known = DashboardFiles.Variables(target).Select(v => DashboardFiles.Text(v, "name")).ToList();
             foreach (Match given in GivenVariable().Matches(link.Value))
                 Assert.Contains(given.Groups[1].Value + given.Groups[2].Value, known);
         }
-        Assert.True(links > Boards.All.Count, $"{links} links");
+        Assert.True(links > DashboardFiles.All.Count, $"{links} links");
     }
 
     [Fact]
     public void Links_to_a_dashboard_that_shows_future_days_use_its_time_range()
     {
-        var later = Boards
-            .All.Where(b => Boards.Text(b.Value.GetProperty("time"), "to") != "now")
+        var later = DashboardFiles
+            .All.Where(b => DashboardFiles.Text(b.Value.GetProperty("time"), "to") != "now")
             .ToDictionary(b => b.Key, b => b.Value.GetProperty("time"));
         Assert.NotEmpty(later);
-        foreach (var (uid, board) in Boards.All)
+        foreach (var (uid, board) in DashboardFiles.All)
         {
             foreach (Match link in Link().Matches(board.GetRawText()))
                 if (later.TryGetValue(link.Groups[1].Value, out var time))
                     Assert.Contains(
-                        $"?from={Boards.Text(time, "from")}&to={Uri.EscapeDataString(Boards.Text(time, "to"))}",
+                        $"?from={DashboardFiles.Text(time, "from")}&to={Uri.EscapeDataString(DashboardFiles.Text(time, "to"))}",
                         link.Value,
                         StringComparison.Ordinal
                     );
             // A link that lists dashboards by tag passes this dashboard's time range to each of them.
-            foreach (var list in board.GetProperty("links").EnumerateArray().Where(l => Boards.Text(l, "url") == ""))
-                Assert.DoesNotContain(later.Keys, other => Tags(list).Intersect(Tags(Boards.All[other])).Any());
+            foreach (
+                var list in board.GetProperty("links").EnumerateArray().Where(l => DashboardFiles.Text(l, "url") == "")
+            )
+                Assert.DoesNotContain(later.Keys, other => Tags(list).Intersect(Tags(DashboardFiles.All[other])).Any());
         }
 
         static IEnumerable<string?> Tags(JsonElement element) =>
@@ -176,7 +184,10 @@ public sealed partial class DashboardTests
     [Fact]
     public void Histogram_queries_match_both_notations_of_a_bucket_bound()
     {
-        var buckets = Boards.Queries("promql").Where(q => q.Text.Contains(",le", StringComparison.Ordinal)).ToList();
+        var buckets = DashboardFiles
+            .Queries("promql")
+            .Where(q => q.Text.Contains(",le", StringComparison.Ordinal))
+            .ToList();
         Assert.NotEmpty(buckets);
         Assert.All(buckets, q => Assert.Contains(@"(\\.0)?", q.Text, StringComparison.Ordinal));
     }
@@ -202,7 +213,7 @@ public sealed partial class DashboardTests
                     .Select(line => line.Split("- record: ")[^1])
             )
             .ToHashSet();
-        var used = Boards
+        var used = DashboardFiles
             .Queries("promql")
             .SelectMany(q => Metric().Matches(q.Text).Select(m => $"{m.Value} in {q}"))
             .ToList();

@@ -14,17 +14,17 @@ public sealed class EmptyDatabaseTests
         );
         var viewer = new Viewer(database.Uri);
         var walk = new LinkWalk(viewer);
-        foreach (var uid in Boards.All.Keys)
+        foreach (var uid in DashboardFiles.All.Keys)
         {
             var page = await viewer.OpenAsync(uid);
             await walk.FromAsync(page);
             Assert.All(page.Panels.Where(p => p.Type == "table"), table => Assert.Empty(table.Rows));
-            if (Boards.Efficiency.Contains(uid))
+            if (DashboardFiles.Efficiency.Contains(uid))
                 Assert.All(page.Panels.Where(p => p.Type == "stat").SelectMany(p => p.Rows[0]), cell =>
                     Assert.Equal("neutral", cell.Color)
                 );
         }
-        Assert.Equal(Boards.All.Keys.Order(StringComparer.Ordinal), walk.Reached);
+        Assert.Equal(DashboardFiles.All.Keys.Order(StringComparer.Ordinal), walk.Reached);
     }
 
     [Theory]
@@ -32,7 +32,7 @@ public sealed class EmptyDatabaseTests
     [InlineData("pipeline-efficiency", "Efficiency", "efficiency")]
     public async Task A_menu_lists_the_other_dashboards_of_its_folder(string uid, string menu, string folder) =>
         Assert.Equal(
-            Boards.In(folder).Except([uid]).Order(StringComparer.Ordinal),
+            DashboardFiles.In(folder).Except([uid]).Order(StringComparer.Ordinal),
             (await new Viewer(null).OpenAsync(uid))
                 .Links.Where(link => link.Title == menu || link.Title is "Forecast" or "Scheduled analyses")
                 .Select(link => link.Href.Split('?')[0][Viewer.Dashboards.Length..])

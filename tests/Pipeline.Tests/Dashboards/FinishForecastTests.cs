@@ -26,7 +26,7 @@ public sealed class FinishForecastTests
         );
         var viewer = new Viewer(database.Uri);
 
-        var all = await viewer.OpenAsync("pipeline-project", ("project", Boards.AllValue));
+        var all = await viewer.OpenAsync("pipeline-project", ("project", DashboardFiles.AllValue));
         Assert.Equal(
             new("streets · 900 of 1,200 done · due Jan 8, 2027 · 62% chance", "At risk", "orange", null),
             all[Status].Stat

@@ -66,7 +66,7 @@ public sealed class LabelPanelTests(LoadedQuarter quarter)
         var question = (await StatisticsApiTests.QueryAsync(quarter.Ingest, $"stats/projects/{project}/agreement"))
             .GetProperty("questions")
             .EnumerateArray()
-            .Single(q => Boards.Text(q, "question") == Question);
+            .Single(q => DashboardFiles.Text(q, "question") == Question);
 
         Assert.Equal([LoadedQuarter.Project, Copy], page.Variable("project")!.Options);
         Assert.Equal(

@@ -28,7 +28,10 @@ sealed class LinkWalk(Viewer viewer)
     {
         // Most links lead to a page that another link has opened, with parameters that the dashboard ignores.
         var (path, query) = (href.Split('?')[0], HttpUtility.ParseQueryString(href.Split('?', 2)[1]));
-        var names = Boards.Variables(Boards.All[path.Split('/')[^1]]).Select(v => Boards.Text(v, "name")).ToList();
+        var names = DashboardFiles
+            .Variables(DashboardFiles.All[path.Split('/')[^1]])
+            .Select(v => DashboardFiles.Text(v, "name"))
+            .ToList();
         var key = string.Join('\n', [path, query["from"], query["to"], .. names.Select(name => query[$"var-{name}"])]);
         if (!_opened.TryGetValue(key, out var target))
             _opened[key] = target = await viewer.FollowAsync(href);
@@ -38,5 +41,5 @@ sealed class LinkWalk(Viewer viewer)
     }
 
     /// <summary>The placeholder of an empty list has no value, which queries also read as all.</summary>
-    static string Selected(Selection variable) => variable.Value == "" ? Boards.AllValue : variable.Value;
+    static string Selected(Selection variable) => variable.Value == "" ? DashboardFiles.AllValue : variable.Value;
 }

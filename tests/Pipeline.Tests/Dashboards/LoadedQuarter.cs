@@ -61,7 +61,7 @@ public sealed class LoadedQuarter : IAsyncLifetime
         var events = TeamQuarter
             .Of(CurrentTest.NewRandom().Next())
             .Concat(Tools())
-            .Concat(AwkwardIdTests.Events())
+            .Concat(UnusualIdTests.Events())
             .Concat(HeadlineTests.Events())
             .ToList();
         var withoutPoints = LabelPanelTests.Events().Concat(EventPanelTests.Events());

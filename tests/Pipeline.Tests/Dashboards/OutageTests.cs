@@ -64,7 +64,7 @@ public sealed class OutageTests(RecordedOutage outage) : IClassFixture<RecordedO
     [Fact]
     public async Task Prometheus_runs_every_query_and_nothing_is_green_without_metrics()
     {
-        foreach (var uid in Boards.In("pipeline"))
+        foreach (var uid in DashboardFiles.In("pipeline"))
         {
             var page = await outage.Viewer.Between("2026-01-01T00:00Z", "2026-01-01T06:00Z").OpenAsync(uid);
             Assert.DoesNotContain(page.Panels.SelectMany(p => p.Rows).SelectMany(row => row), c => c.Color == "green");

@@ -13,18 +13,20 @@ public sealed class PanelQueryTests(LoadedQuarter quarter)
 {
     [Theory]
     [InlineData(LoadedQuarter.Project, "day")]
-    [InlineData(Boards.AllValue, "week")]
+    [InlineData(DashboardFiles.AllValue, "week")]
     public async Task Every_SQL_query_returns_values_in_the_shape_of_its_panel_for_the_Grafana_role(
         string project,
         string bucket
     )
     {
         var pages = new List<Page>();
-        foreach (var uid in Boards.All.Keys)
+        foreach (var uid in DashboardFiles.All.Keys)
             pages.Add(await quarter.Viewer.OpenAsync(uid, ("project", project), ("person", "5"), ("bucket", bucket)));
-        QueryTimes.Say(pages, $"the quarter of {project}");
+        QueryTimes.Log(pages, $"the quarter of {project}");
         foreach (
-            var query in Boards.Queries("sql").Where(q => !q.Title.StartsWith("variable ", StringComparison.Ordinal))
+            var query in DashboardFiles
+                .Queries("sql")
+                .Where(q => !q.Title.StartsWith("variable ", StringComparison.Ordinal))
         )
         {
             var page = pages.Single(p => p.Uid == query.Board);
@@ -66,10 +68,10 @@ public sealed class PanelQueryTests(LoadedQuarter quarter)
 
     [Theory]
     [InlineData(LoadedQuarter.Project)]
-    [InlineData(Boards.AllValue)]
+    [InlineData(DashboardFiles.AllValue)]
     public async Task Every_InfluxQL_query_returns_series(string project)
     {
-        foreach (var query in Boards.Queries("influxql"))
+        foreach (var query in DashboardFiles.Queries("influxql"))
         {
             var result = await QueryInfluxAsync(query, project);
             Assert.True(result.TryGetProperty("series", out var series), $"{query}: {result}");
@@ -85,7 +87,7 @@ public sealed class PanelQueryTests(LoadedQuarter quarter)
     [InlineData(".*")]
     public async Task A_project_id_cannot_inject_InfluxQL(string project)
     {
-        foreach (var query in Boards.Queries("influxql"))
+        foreach (var query in DashboardFiles.Queries("influxql"))
         {
             var result = await QueryInfluxAsync(query, project);
             Assert.False(result.TryGetProperty("series", out _) || result.TryGetProperty("error", out _), $"{result}");

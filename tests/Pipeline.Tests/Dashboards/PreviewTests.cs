@@ -4,7 +4,7 @@ namespace Pipeline.Pipeline.Tests.Dashboards;
 
 /// <summary>Preview images of the dashboards, for readers who don't have Grafana.</summary>
 [Collection(nameof(LoadedQuarter))]
-[Slow]
+[Release]
 public sealed class PreviewTests(LoadedQuarter quarter)
 {
     static readonly TimeSpan Deadline = TimeSpan.FromMinutes(4);
@@ -12,7 +12,7 @@ public sealed class PreviewTests(LoadedQuarter quarter)
     [Fact]
     public async Task The_preview_renders_dashboards_with_data_from_PostgreSQL()
     {
-        var preview = Path.Combine(Boards.Folder, "preview");
+        var preview = Path.Combine(DashboardFiles.Folder, "preview");
         await NodeJs.RequirePackagesAsync("ops/grafana");
         await NodeJs.RequirePackagesAsync("ops/grafana/preview");
         var folder = Directory.CreateTempSubdirectory("preview");

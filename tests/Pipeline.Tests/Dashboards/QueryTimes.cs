@@ -6,7 +6,7 @@ static class QueryTimes
     const int Shown = 10;
 
     /// <param name="what">Describes the data that was queried.</param>
-    public static void Say(IEnumerable<Page> pages, string what)
+    public static void Log(IEnumerable<Page> pages, string what)
     {
         CurrentTest.Log($"slowest panels about {what}:");
         var panels = pages.SelectMany(page => page.Panels.Select(p => (page.Uid, p.Title, p.DurationMs)));

@@ -19,10 +19,10 @@ public sealed class TracePanelTests(LoadedTrace trace)
         var (pipeline, _) = await trace.GetAsync();
         var last = RealEvents.All.Max(e => e.Timestamp);
         var viewer = new Viewer(pipeline.Database.Uri) { From = last.AddDays(-Days), To = last };
-        foreach (var project in (string[])[Busiest(e => e.ProjectId), Boards.AllValue])
+        foreach (var project in (string[])[Busiest(e => e.ProjectId), DashboardFiles.AllValue])
         {
             var pages = new List<Page>();
-            foreach (var uid in Boards.All.Keys)
+            foreach (var uid in DashboardFiles.All.Keys)
                 pages.Add(
                     await viewer.OpenAsync(
                         uid,
@@ -31,7 +31,7 @@ public sealed class TracePanelTests(LoadedTrace trace)
                         ("bucket", "week")
                     )
                 );
-            QueryTimes.Say(pages, $"{Days} days of {project}");
+            QueryTimes.Log(pages, $"{Days} days of {project}");
             // The trace has no annotation tasks and no tool measurements.
             Assert.NotEmpty(pages.Single(p => p.Uid == "pipeline-people")["How is each person doing?"].Rows);
         }

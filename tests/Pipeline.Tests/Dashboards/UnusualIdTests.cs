@@ -9,7 +9,7 @@ namespace Pipeline.Pipeline.Tests.Dashboards;
 /// </summary>
 [Collection(nameof(LoadedQuarter))]
 [Slow]
-public sealed class AwkwardIdTests(LoadedQuarter quarter)
+public sealed class UnusualIdTests(LoadedQuarter quarter)
 {
     const string Tenant = "awkward",
         Numeric = "2026",
@@ -49,15 +49,16 @@ public sealed class AwkwardIdTests(LoadedQuarter quarter)
         };
 
     [Theory]
+    [Release]
     [InlineData(Numeric)]
     [InlineData(Quoted)]
-    [InlineData(Boards.AllValue)]
+    [InlineData(DashboardFiles.AllValue)]
     public async Task Every_link_keeps_the_project_and_opens_what_was_clicked(string project)
     {
         var walk = new LinkWalk(Viewer);
-        foreach (var uid in Boards.Efficiency)
+        foreach (var uid in DashboardFiles.Efficiency)
             await walk.FromAsync(await Viewer.OpenAsync(uid, ("project", project), ("postgres", "theirs")));
-        Assert.Empty(Boards.Efficiency.Except(walk.Reached));
+        Assert.Empty(DashboardFiles.Efficiency.Except(walk.Reached));
         Assert.True(walk.CellLinks > Members.Length, $"{walk.CellLinks} links in cells");
     }
 

@@ -21,7 +21,7 @@ sealed record Viewer(string? Postgres, string? Prometheus = null)
         Process.Start(
             new ProcessStartInfo("node", ["tools/run.js", "headless/serve.ts"])
             {
-                WorkingDirectory = Boards.Folder,
+                WorkingDirectory = DashboardFiles.Folder,
                 RedirectStandardInput = true,
                 RedirectStandardOutput = true,
             }

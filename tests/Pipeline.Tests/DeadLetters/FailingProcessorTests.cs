@@ -75,6 +75,7 @@ public sealed class FailingProcessorTests
     }
 
     [Theory]
+    [Release]
     [InlineData("kill")]
     [InlineData("hang")]
     public async Task A_record_that_crashes_every_process_is_dead_lettered_and_the_others_finish(string fail)
@@ -121,6 +122,7 @@ public sealed class FailingProcessorTests
     }
 
     [Theory]
+    [Release]
     [InlineData(true)]
     [InlineData(false)]
     public async Task Every_record_succeeds_when_RabbitMQ_restarts_under_load(bool kill)
@@ -158,6 +160,7 @@ public sealed class FailingProcessorTests
     }
 
     [Fact]
+    [Release]
     public async Task A_queue_of_the_wrong_type_prevents_startup_and_is_not_modified()
     {
         await using var queues = RabbitQueues.Create();

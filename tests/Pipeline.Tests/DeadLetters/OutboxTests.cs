@@ -5,7 +5,7 @@ namespace Pipeline.Pipeline.Tests.DeadLetters;
 /// <summary>
 /// The event consumer's dead letters are published to RabbitMQ, even if a processor or RabbitMQ crashes.
 /// </summary>
-[Slow]
+[Release]
 public sealed class OutboxTests
 {
     const int DeadLetters = 1700;

@@ -18,6 +18,7 @@ public sealed class HostStartTests
     };
 
     [Theory]
+    [Release]
     [InlineData("Ingest", "--urls", "http://")]
     [InlineData("Processors", "--urls", "http://")]
     [InlineData("Cli", "--processors-urls", "http://", "all")]

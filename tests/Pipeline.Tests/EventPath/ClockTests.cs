@@ -113,6 +113,7 @@ public sealed class ClockTests
     }
 
     [Fact]
+    [Release]
     public async Task A_duplicate_received_after_another_users_erasure_overwrites_the_point_of_the_original()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1, withInflux: true);

@@ -27,6 +27,7 @@ public sealed class ImportCommandTests(SmokePipeline pipeline) : IClassFixture<S
         $"annotation_id\tannotator\tcreated_at\tid\tlead_time\n{id}\t3\t2026-12-01T10:00:00.5000{id}Z\t4\t18\n";
 
     [Theory]
+    [Release]
     [InlineData("declines", "n", "IMPORT file", true, 1, 0)]
     [InlineData("is-silent", "", "IMPORT file", true, 1, 0)]
     [InlineData("agrees", "y", "IMPORT file", true, 0, 35)]

@@ -12,7 +12,7 @@ namespace Pipeline.Pipeline.Tests.Imports;
 /// A random month through the API: overlapping sheets, undos, replacements, live events and an erasure. The processor
 /// is killed in the middle of an undo. The timesheet must always show the rows of the remaining uploads.
 /// </summary>
-[Slow]
+[Release]
 public sealed class KilledUndoTests : IDisposable
 {
     const string Erased = "eve",

@@ -17,6 +17,7 @@ public sealed class MissingPointTests
     static readonly TimeSpan Within = TimeSpan.FromSeconds(60);
 
     [Fact]
+    [Release]
     public async Task A_recreated_bucket_is_reported_until_its_points_are_rewritten()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1, withInflux: true);

@@ -8,7 +8,7 @@ namespace Pipeline.Pipeline.Tests.Losses;
 /// More events are sent during a PostgreSQL outage than the partitions can hold, on the embedded broker and on Apache
 /// Kafka with a small <c>retention.bytes</c>. Every accepted event must still be stored.
 /// </summary>
-[Slow]
+[Release]
 [ChildProcess("Ingest")]
 public sealed class PartitionCapacityTests
 {

@@ -3,7 +3,7 @@ using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Metrics;
 
-[Slow]
+[Release]
 public sealed class FollowerTakeoverTests
 {
     [Fact]

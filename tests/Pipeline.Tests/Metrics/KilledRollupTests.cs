@@ -4,7 +4,7 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests.Metrics;
 
 /// <summary>The processor is killed during the daily rollup and then restarted.</summary>
-[Slow]
+[Release]
 public sealed class KilledRollupTests
 {
     static readonly (string, string) FrequentRollups = ("Pipeline__Processors__DaysInterval", "00:00:01");

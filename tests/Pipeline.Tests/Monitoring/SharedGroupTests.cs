@@ -3,7 +3,7 @@ using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Monitoring;
 
-[Slow]
+[Release]
 public sealed class SharedGroupTests
 {
     [Fact]

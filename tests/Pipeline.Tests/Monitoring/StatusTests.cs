@@ -18,6 +18,7 @@ public sealed class StatusTests
     static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Release]
     [ChildProcess("Processors")]
     public async Task Events_are_behind_while_the_processors_are_stopped_or_killed()
     {

@@ -40,6 +40,7 @@ public sealed class TracingTests(TracedPipeline pipeline) : IClassFixture<Traced
     }
 
     [Fact]
+    [Release]
     public async Task One_trace_covers_a_retried_job_from_HTTP_to_its_result()
     {
         await pipeline.ReadyAsync();

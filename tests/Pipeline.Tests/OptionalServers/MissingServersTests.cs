@@ -154,6 +154,7 @@ public sealed class MissingServersTests
     }
 
     [Theory]
+    [Release]
     [InlineData("RequestsAdmitted")]
     [InlineData("ResultsProduced")]
     [InlineData("FailuresStored")]
@@ -168,6 +169,7 @@ public sealed class MissingServersTests
     }
 
     [Fact]
+    [Release]
     public async Task A_job_suspected_of_two_crashes_is_dead_lettered_and_the_other_jobs_are_unaffected()
     {
         await using var pipeline = await (await PipelineUnderTest.CreateAsync(1)).WithAnalysisAsync(1);
@@ -184,6 +186,7 @@ public sealed class MissingServersTests
     /// <param name="storesResults">Whether results are stored before the last process runs. A result that is only in the
     /// results topic must count too.</param>
     [Theory]
+    [Release]
     [InlineData(true)]
     [InlineData(false)]
     public async Task A_poison_job_crashes_two_processors_and_does_not_fail_other_jobs(bool storesResults)

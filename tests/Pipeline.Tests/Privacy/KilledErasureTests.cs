@@ -9,7 +9,7 @@ namespace Pipeline.Pipeline.Tests.Privacy;
 /// The processor is killed during an erasure and restarted. Meanwhile, the user keeps working and a client resends the
 /// events that are being erased.
 /// </summary>
-[Slow]
+[Release]
 public sealed class KilledErasureTests
 {
     const string User = "to be \"forgotten\"",

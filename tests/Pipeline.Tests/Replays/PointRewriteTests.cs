@@ -8,7 +8,7 @@ namespace Pipeline.Pipeline.Tests.Replays;
 /// <summary>
 /// After a promotion, InfluxDB has exactly one point for each row of the live revision, and no other points.
 /// </summary>
-[Slow]
+[Release]
 public sealed class PointRewriteTests
 {
     /// <summary>Before it rewrites a range, the rewriter waits this long for writes in flight.</summary>

@@ -5,7 +5,7 @@ using Pipeline.Support.Oracle;
 namespace Pipeline.Pipeline.Tests.Replays;
 
 /// <summary>A replay stores the event topics again in a new revision, which then replaces the live one.</summary>
-[Slow]
+[Release]
 public sealed class ReplayTests
 {
     [Fact]

@@ -7,7 +7,7 @@ using static Pipeline.Pipeline.Tests.AnalysisJobs.JobCalls;
 namespace Pipeline.Pipeline.Tests.Replays;
 
 /// <summary>Replays of analysis jobs, started from the command line.</summary>
-[Slow]
+[Release]
 public sealed class RequestReplayTests
 {
     const int Count = 60;

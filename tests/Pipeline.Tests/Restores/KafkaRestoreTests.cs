@@ -6,7 +6,7 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests.Restores;
 
 /// <summary>Several pipelines share one restore, because each start of the broker takes seconds.</summary>
-[Slow]
+[Release]
 public sealed class KafkaRestoreTests
 {
     const string IncidentsSql = """

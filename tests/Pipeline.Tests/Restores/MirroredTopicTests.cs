@@ -2,7 +2,7 @@ using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Restores;
 
-[Slow]
+[Release]
 public sealed class MirroredTopicTests
 {
     [Fact]

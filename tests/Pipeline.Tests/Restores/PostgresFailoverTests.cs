@@ -4,7 +4,7 @@ using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Restores;
 
-[Slow]
+[Release]
 public sealed class PostgresFailoverTests
 {
     const string JobsSql = "SELECT coalesce(string_agg(concat(request_id, ' ', state), ', '), '') FROM control.tasks";

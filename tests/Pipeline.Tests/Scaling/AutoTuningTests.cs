@@ -3,7 +3,7 @@ using Pipeline.Support.Oracle;
 
 namespace Pipeline.Pipeline.Tests.Scaling;
 
-[Slow]
+[Release]
 public sealed class AutoTuningTests
 {
     [Fact]

@@ -9,7 +9,7 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests.Scaling;
 
 /// <summary>Real processes that find each other through PostgreSQL.</summary>
-[Slow]
+[Release]
 public sealed class EngineDiscoveryTests
 {
     static readonly (string, string) Operations = ("Pipeline__Ingest__Operations", "true");

@@ -5,7 +5,7 @@ using static Pipeline.Pipeline.Tests.Scaling.ReplicatedPipeline;
 
 namespace Pipeline.Pipeline.Tests.Scaling;
 
-[Slow]
+[Release]
 public sealed class ReadReplicaTests
 {
     const string Window = "from=2024-06-10T00:00:00Z&to=2024-06-16T00:00:00Z",

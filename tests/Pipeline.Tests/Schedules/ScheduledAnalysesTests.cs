@@ -7,7 +7,7 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests.Schedules;
 
 /// <summary>Runs the shipped example schedules every minute, on events with one known unusual day.</summary>
-[Slow]
+[Release]
 public sealed class ScheduledAnalysesTests
 {
     const int Days = 60,

@@ -8,7 +8,7 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests.Security;
 
 /// <summary>HTTPS to the hosts, and TLS from them to every server (docs/secure/network.md).</summary>
-[Slow]
+[Release]
 public sealed class EncryptionTests
 {
     const string Events = """

@@ -34,7 +34,7 @@ public sealed class StrictBroker : IAsyncDisposable
     public ValueTask DisposeAsync() => _kafka?.DisposeAsync() ?? default;
 }
 
-[Slow]
+[Release]
 public sealed class BrokerSettingsTests(StrictBroker broker) : IClassFixture<StrictBroker>
 {
     [Fact]

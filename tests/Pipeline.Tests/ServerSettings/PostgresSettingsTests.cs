@@ -8,7 +8,7 @@ using static Pipeline.Pipeline.Tests.ServerSettings.Steps;
 
 namespace Pipeline.Pipeline.Tests.ServerSettings;
 
-[Slow]
+[Release]
 public sealed class PostgresSettingsTests
 {
     [Theory]

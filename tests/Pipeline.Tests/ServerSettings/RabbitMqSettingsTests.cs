@@ -5,7 +5,7 @@ using static Pipeline.Pipeline.Tests.ServerSettings.Steps;
 
 namespace Pipeline.Pipeline.Tests.ServerSettings;
 
-[Slow]
+[Release]
 public sealed class RabbitMqSettingsTests
 {
     [Fact]

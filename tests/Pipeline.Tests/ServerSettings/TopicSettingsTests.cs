@@ -7,7 +7,7 @@ using static Pipeline.Pipeline.Tests.ServerSettings.Steps;
 
 namespace Pipeline.Pipeline.Tests.ServerSettings;
 
-[Slow]
+[Release]
 public sealed class TopicSettingsTests
 {
     static Func<string, Task<TestTopic>> TopicWith(string name, string value) =>

@@ -4,7 +4,7 @@ using static Pipeline.Pipeline.Tests.ServerSettings.Steps;
 
 namespace Pipeline.Pipeline.Tests.ServerSettings;
 
-[Slow]
+[Release]
 public sealed class UnreadableBatchTests
 {
     [Fact]

@@ -265,12 +265,12 @@ public sealed class AllServersSmokeTests(SmokePipeline pipeline) : SmokeTests(pi
 public sealed class EmbeddedBrokerSmokeTests(SmokePipeline pipeline) : SmokeTests(pipeline, bare: true);
 
 /// <summary>The smoke tests on a database and topics that have many unusual settings at once.</summary>
-[Slow]
+[Release]
 public sealed class UnusualSettingsSmokeTests(SmokePipeline pipeline)
     : SmokeTests(pipeline, bare: false, unusual: true);
 
 /// <summary>The smoke tests on the newest PostgreSQL, with the embedded broker.</summary>
-[Slow]
+[Release]
 public sealed class NewestPostgresSmokeTests(SmokePipeline pipeline)
     : SmokeTests(pipeline, bare: true, newestPostgres: true)
 {

@@ -60,7 +60,7 @@ public sealed class DeadLetterReceiverTests
     }
 
     [Fact]
-    [Slow]
+    [Release]
     public async Task A_delivery_limit_policy_drops_no_dead_letter_however_often_the_receiver_stops()
     {
         await using var server = await OwnRabbit.StartAsync();

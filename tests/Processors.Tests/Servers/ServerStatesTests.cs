@@ -49,7 +49,7 @@ public sealed class ServerStatesTests
     }
 
     [Fact]
-    [Slow]
+    [Release]
     public async Task The_RabbitMQ_management_API_gives_version_and_disk_space_and_a_401_is_reported()
     {
         await using var server = await OwnRabbit.StartAsync(withManagement: true);

@@ -107,7 +107,7 @@ public sealed class UndoTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_object_goes_to_the_next_person_however_their_event_spells_it()
+    public async Task An_object_goes_to_the_next_person_regardless_of_how_its_id_is_written()
     {
         (string Id, string Fields)[] objects =
         [

@@ -124,7 +124,7 @@ public sealed class RabbitMqPublisherTests
     }
 
     [Fact]
-    [Slow]
+    [Release]
     public async Task Missed_heartbeats_close_connections_without_crashing_the_process()
     {
         await using var rabbit = await Rabbit.StartAsync();

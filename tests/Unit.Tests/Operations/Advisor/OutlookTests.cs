@@ -20,7 +20,7 @@ public sealed class OutlookTests
         };
 
     [Fact]
-    public void The_score_is_the_share_of_the_objectives_with_data_that_hold()
+    public void The_score_is_the_share_of_the_measured_objectives_that_are_met()
     {
         var objectives = Objectives.Of([IngestProcess, Processor with { Stored = new StoredEvents(1000, 0, 20, 1) }]);
 

@@ -13,7 +13,7 @@ enum ProcessorActivity
 }
 
 /// <summary>Wraps the product's processor to observe what it does.</summary>
-sealed class WatchedProcessor(IPartitionProcessor processor, World world) : IPartitionProcessor
+sealed class ObservedProcessor(IPartitionProcessor processor, World world) : IPartitionProcessor
 {
     public ProcessorActivity ProcessorActivity { get; private set; }
 

@@ -16,10 +16,10 @@ sealed class SimulatedPoller(SimulatedProcess process, World world) : IRecordSou
     bool _woken;
     bool _isReconnected;
 
-    sealed class Reader(PartitionWorker worker, WatchedProcessor processor)
+    sealed class Reader(PartitionWorker worker, ObservedProcessor processor)
     {
         public PartitionWorker Worker => worker;
-        public WatchedProcessor Processor => processor;
+        public ObservedProcessor Processor => processor;
         public Queue<ConsumeResult<byte[], byte[]>> Fetched { get; } = new();
         public bool Unpaused { get; set; }
         public bool StartedBefore { get; set; }

@@ -102,10 +102,10 @@ sealed class SimulatedProcess
         );
     }
 
-    public (PartitionWorker, WatchedProcessor) NewWorker(int partition)
+    public (PartitionWorker, ObservedProcessor) NewWorker(int partition)
     {
         var topicPartition = new TopicPartition(SimulatedBroker.Topic, partition);
-        var processor = new WatchedProcessor(
+        var processor = new ObservedProcessor(
             (_world.Bug == Bug.OthersReadBesideOneAlone ? NewProcessor() : _processor).Open(topicPartition, Poller),
             _world
         );
