@@ -175,7 +175,7 @@ async function payableHours(key) {
 
 const problemOf = field => field.evaluate(input => input.validationMessage);
 
-test('a rate is saved with the number, the project and the person that were meant', async ({ page }) => {
+test('a rate is saved with the number, the project and the person that were meant @journey', async ({ page }) => {
   const { key } = await createTeam();
   await open(page, key, 'rates');
   await button(page, 'Add rate').click();
@@ -221,7 +221,9 @@ test('a rate is saved with the number, the project and the person that were mean
   await expect.poll(() => payableHours(key)).toBe(23);
 });
 
-test('Pay and the closing dialog list unpaid hours, rates that match nothing, and a restore', async ({ page }) => {
+test('Pay and the closing dialog list unpaid hours, rates that match nothing, and a restore @journey', async ({
+  page,
+}) => {
   const { tenant, key } = await createTeam();
   const setRate = (level, amount, unit) =>
     api(key, 'PUT', `pay/rates?start_date=2019-11-01&${level}`, { amount, unit });
@@ -259,7 +261,7 @@ test('Pay and the closing dialog list unpaid hours, rates that match nothing, an
   await expectRows(page, "Work that isn't paid", unpaid);
 });
 
-test('the first closing names the months that it skips, and an entry says that its month is closed', async ({
+test('the first closing names the months that it skips, and an entry says that its month is closed @journey', async ({
   page,
 }) => {
   const { key } = await createTeam();
