@@ -53,7 +53,7 @@ sealed class Report
                 before.TryGetValue(name, out var old)
                     ? string.Create(
                         CultureInfo.InvariantCulture,
-                        $"  {name, -44} {ratio, 8:N2} × now, {old:N2} × before ({(ratio / old) - 1:+0.0%;-0.0%})"
+                        $"  {name, -44} {ratio, 8:N2} × now, {old:N2} × before ({(ratio / old) - 1:+0.0%;-0.0%;+0.0%})"
                     )
                     : $"  {name, -44} new"
             );

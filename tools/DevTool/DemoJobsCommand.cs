@@ -27,8 +27,9 @@ static class DemoJobsCommand
         var trend = await DemoJobs.RunAsync(kafka, "linear_regression", new { }, cancellationToken);
         var slope = (double)trend["result"]!["coefficients"]![1]!["estimate"]!;
         var language = (string?)trend["metadata"]!["engine"] == "python" ? "Python" : "C#";
+        // Without the format's third section, a negative slope that rounds to zero is written as "-+0.00".
         Console.WriteLine(
-            $"  linear_regression ({language}): that rate changes by {slope:+0.00;-0.00} per working day"
+            $"  linear_regression ({language}): that rate changes by {slope:+0.00;-0.00;+0.00} per working day"
         );
 
         if (arguments.Find("crash-pipe") is { } pipe)

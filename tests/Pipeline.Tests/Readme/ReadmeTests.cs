@@ -33,6 +33,7 @@ public sealed class ReadmeTests
     static async Task RunDemoAsync(string servers)
     {
         var (exitCode, output) = await Bash.RunAsync($"{servers}./dev demo", DemoDeadline);
+        CurrentTest.Log(output);
         Assert.True(exitCode == 0, output);
         // An explanation and the next steps follow this value.
         Assert.Matches(@"(?m)^conservation difference: 0(,|$)", output);
