@@ -2,12 +2,15 @@ namespace Pipeline.Faults;
 
 /// <summary>
 /// Selects the faults of a run. <c>PIPELINE_FAULTS</c> is <c>all</c>, or a list of texts to find in the faults' names.
-/// Without it, the run has the seeds that once failed, and a seeded sample that fits in three minutes.
+/// Without it, the run has the seeds that once failed, and a seeded sample that fits in five minutes, or in
+/// <c>PIPELINE_FAULTS_MINUTES</c>.
 /// </summary>
 static class Selection
 {
     const int Lanes = 2;
-    static readonly TimeSpan Budget = TimeSpan.FromMinutes(3);
+    static readonly TimeSpan Budget = TimeSpan.FromMinutes(
+        int.TryParse(Environment.GetEnvironmentVariable("PIPELINE_FAULTS_MINUTES"), out var minutes) ? minutes : 5
+    );
 
     /// <summary>The time that the first fault waits for the servers to start.</summary>
     const int StartSeconds = 25;

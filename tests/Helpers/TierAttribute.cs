@@ -20,7 +20,7 @@ public sealed class LintAttribute() : TierAttribute("Lint");
 public sealed class SlowAttribute() : TierAttribute("Slow");
 
 /// <summary>
-/// A slow test that <c>.ci/run</c> leaves out: a long or repeated crash test, a server variant, packaging, or a browser
-/// test outside the main journeys. It must pass before a release, and after a change to the code that it tests.
+/// A slow test that <c>.ci/run</c> leaves out: a long or repeated crash test, a rare case, a server variant, packaging,
+/// or a browser test outside the main journeys. It must pass before a release, and after a change to what it tests.
 /// </summary>
 public sealed class ReleaseAttribute() : TierAttribute("Slow", "Release");

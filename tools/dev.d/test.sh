@@ -26,8 +26,8 @@ test_command() {
   [ -z "$faults$compose$deploy${filters[*]}${options[*]}" ] || tier=${tier:-all}
   tier=${tier:-fast}
   case ${CI:-} in true | 1) export PIPELINE_NO_SKIPS=${PIPELINE_NO_SKIPS:-1} ;; esac
-  # The whole trace takes minutes to load and compare, so these tests use its excerpt.
-  [ "$tier" != ci ] || export PIPELINE_TRACE=''
+  # CI uses the excerpt of the commit trace and a smaller sample of the faults.
+  [ "$tier" != ci ] || export PIPELINE_TRACE='' PIPELINE_FAULTS_MINUTES=2
   test_selection "${filters[@]}"
   test_environment test
   test_run

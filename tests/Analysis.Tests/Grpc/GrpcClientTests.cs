@@ -22,6 +22,7 @@ public sealed class GrpcClientTests
     }
 
     [Theory]
+    [Release]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Grpc_js_can_call_the_server_with_the_proto_file(bool bySocket)

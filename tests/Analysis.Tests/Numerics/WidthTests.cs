@@ -15,6 +15,7 @@ public sealed class WidthTests(ITestOutputHelper output)
     const string DigestFileVariable = "PIPELINE_KERNEL_DIGEST";
 
     [Fact]
+    [Release]
     public async Task Every_SIMD_width_and_core_count_gives_bit_identical_results()
     {
         if (Environment.GetEnvironmentVariable(DigestFileVariable) is { Length: > 0 } file)

@@ -35,6 +35,7 @@ public sealed class PythonFaultTests
     }
 
     [Fact]
+    [Release]
     public async Task A_killed_zygote_is_started_again_and_only_running_calls_are_lost()
     {
         await using var folder = new PythonFolder();
@@ -55,6 +56,7 @@ public sealed class PythonFaultTests
     }
 
     [Fact]
+    [Release]
     [ChildProcess]
     public async Task A_killed_host_leaves_no_worker()
     {

@@ -8,7 +8,7 @@ using Pipeline.Support;
 namespace Pipeline.Deploy.Tests.Clients;
 
 /// <summary>The producer of Pipeline.Contracts against the real Ingest.</summary>
-[Slow]
+[Release]
 public sealed class ProducerTests(RunningPipeline running) : IClassFixture<RunningPipeline>
 {
     readonly string _project = $"p{Guid.NewGuid():N}";

@@ -4,7 +4,7 @@ using static Pipeline.Features.Tests.Labels.LabelImportCalls;
 namespace Pipeline.Features.Tests.Labels;
 
 /// <summary>Tests the upgrade step for labels that release 0.3.0 misread in large tables with work.</summary>
-[Slow]
+[Release]
 public sealed class MisreadLabelTests
 {
     const string Project = "default_project_id=p";

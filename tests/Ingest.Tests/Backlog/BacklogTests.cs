@@ -108,7 +108,7 @@ public sealed class BacklogTests
     }
 
     [Fact]
-    [Slow]
+    [Release]
     public async Task Health_reports_the_deadline_for_storing_records_if_retention_is_time_based()
     {
         TestServers.NeedsRealKafka("time-based retention");

@@ -11,7 +11,7 @@ namespace Pipeline.Ingest.Tests.Events;
 public sealed class IngestCountsTests
 {
     [Fact]
-    [Slow]
+    [Release]
     public async Task Counts_of_rejected_and_dropped_events_appear_once_saved_and_are_flushed_at_shutdown()
     {
         await using var host = await StatisticsHost.StartAsync();

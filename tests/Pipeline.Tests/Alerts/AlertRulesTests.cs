@@ -26,6 +26,7 @@ public sealed partial class AlertRulesTests
         PassAsync("promtool check config ops/prometheus/prometheus.yml");
 
     [Theory]
+    [Release]
     [MemberData(nameof(RuleTests))]
     public Task Alerts_fire_when_they_should_and_only_then(string file) =>
         // promtool allocates heavily on a small heap, so by default it spends much of its time collecting garbage.

@@ -9,7 +9,7 @@ namespace Pipeline.Pipeline.Tests.Alerts;
 /// <summary>
 /// Runs Debian's Alertmanager with our configuration. It sends its notifications to the test's web server.
 /// </summary>
-[Slow]
+[Release]
 public sealed class AlertmanagerTests
 {
     const string Program = "prometheus-alertmanager",

@@ -300,6 +300,7 @@ public sealed class StoredInputTests
     /// after five seconds.
     /// </summary>
     [Fact]
+    [Release]
     public async Task Slow_queries_do_not_block_analysis_jobs_or_health_checks()
     {
         const int Queries = 40;

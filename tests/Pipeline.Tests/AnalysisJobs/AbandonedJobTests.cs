@@ -7,7 +7,7 @@ namespace Pipeline.Pipeline.Tests.AnalysisJobs;
 /// <summary>
 /// Jobs whose record arrives late or twice. Each job runs once, and an old record doesn't affect a new submission.
 /// </summary>
-[Slow]
+[Release]
 public sealed class AbandonedJobTests
 {
     const string Body = """{"request_id":"late","algorithm":"sum","input":{"values":[1,1]}}""";

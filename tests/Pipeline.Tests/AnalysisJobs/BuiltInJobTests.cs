@@ -4,7 +4,7 @@ using static Pipeline.Pipeline.Tests.AnalysisJobs.JobCalls;
 
 namespace Pipeline.Pipeline.Tests.AnalysisJobs;
 
-[Slow]
+[Release]
 public sealed class BuiltInJobTests
 {
     static readonly double[] Values = [.. Enumerable.Range(0, 20).Select(i => i + 5 * Math.Sin(i * i))];

@@ -195,6 +195,7 @@ public sealed class JobHttpTests
     }
 
     [Theory]
+    [Release]
     [InlineData("00:00:10")]
     [InlineData("00:00:00")]
     public async Task Cancel_immediately_ends_both_running_and_waiting_jobs(string longFrom)

@@ -8,7 +8,7 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests.AnalysisJobs;
 
 /// <summary>Submits analysis jobs while Ingest's broker accepts connections but never responds.</summary>
-[Slow]
+[Release]
 public sealed class UnreachableBrokerTests
 {
     const string Request = """{"request_id":"a","algorithm":"sum","input":{"values":[1,1]}}""";

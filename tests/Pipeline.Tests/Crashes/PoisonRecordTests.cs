@@ -26,6 +26,7 @@ public sealed class PoisonRecordTests
     }
 
     [Fact]
+    [Release]
     public async Task The_processor_exits_without_committing_when_too_many_records_throw()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);

@@ -6,7 +6,7 @@ namespace Pipeline.Pipeline.Tests.Dashboards;
 /// <summary>
 /// Runs the panels on all years of the commit trace, which has many more people and projects than one team.
 /// </summary>
-[Slow]
+[Release]
 [Collection(nameof(LoadedTrace))]
 public sealed class TracePanelTests(LoadedTrace trace)
 {

@@ -21,6 +21,7 @@ public sealed class EnvelopeTests
     static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Release]
     public async Task An_event_counts_once_in_both_stores_in_any_envelope_even_after_a_replay_and_an_erasure()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1, withInflux: true);

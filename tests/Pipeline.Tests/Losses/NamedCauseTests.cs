@@ -6,7 +6,7 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests.Losses;
 
 /// <summary>When events aren't being stored, the report names the cause.</summary>
-[Slow]
+[Release]
 public sealed class NamedCauseTests
 {
     static readonly TimeSpan Within = TimeSpan.FromSeconds(30);

@@ -47,6 +47,7 @@ public sealed class RecreatedTopicTests
     }
 
     [Fact]
+    [Release]
     public async Task Recreating_a_topic_during_writes_attributes_no_new_event_to_the_old_topic()
     {
         TestServers.NeedsRealKafka("deleting topics");

@@ -133,6 +133,7 @@ public sealed class StatusTests
     }
 
     [Fact]
+    [Release]
     public async Task The_finding_that_a_partition_delays_retention_clears_when_the_partition_catches_up()
     {
         Assert.SkipWhen(TestServers.IsEmbedded, "The embedded broker has no retention time.");

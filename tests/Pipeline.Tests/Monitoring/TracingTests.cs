@@ -105,6 +105,7 @@ public sealed class TracingTests(TracedPipeline pipeline) : IClassFixture<Traced
     }
 
     [Fact]
+    [Release]
     public async Task A_JSON_log_line_has_the_trace_id_and_span_id_of_its_request()
     {
         await pipeline.ReadyAsync();

@@ -221,6 +221,7 @@ public sealed class MissingServersTests
     }
 
     [Fact]
+    [Release]
     public async Task RabbitMQ_and_InfluxDB_catch_up_when_configured_later_and_no_result_is_produced_twice()
     {
         await using var queues = RabbitQueues.Create(consumer: "analysis");

@@ -56,6 +56,7 @@ public sealed class ReadmeTests
     }
 
     [Fact]
+    [Release]
     public async Task All_simulated_events_are_accepted_and_stored()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync();

@@ -9,7 +9,7 @@ namespace Pipeline.Pipeline.Tests.Replays;
 /// <summary>
 /// Replays with several event topics: a replay of one topic, and a full replay after a topic is no longer consumed.
 /// </summary>
-[Slow]
+[Release]
 public sealed class OtherTopicTests
 {
     const int Own = 300,

@@ -138,6 +138,7 @@ public sealed class ReplayRulesTests
     }
 
     [Fact]
+    [Release]
     public async Task A_full_replay_copies_expired_days_from_live_and_is_rejected_if_no_day_is_complete()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);

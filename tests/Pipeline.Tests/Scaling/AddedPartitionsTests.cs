@@ -3,7 +3,7 @@ using Pipeline.Support;
 namespace Pipeline.Pipeline.Tests.Scaling;
 
 /// <summary>The procedure of docs/operate/scaling.md, "Add partitions".</summary>
-[Slow]
+[Release]
 public sealed class AddedPartitionsTests
 {
     [Fact]

@@ -26,6 +26,7 @@ public sealed class ScheduleGuideTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
+    [Release]
     public async Task A_custom_algorithm_reaches_the_topic_Alertmanager_and_Grafana_without_a_restart()
     {
         await using var alertmanager = await OwnAlertmanager.StartAsync();

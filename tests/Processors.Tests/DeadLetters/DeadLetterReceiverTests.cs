@@ -89,7 +89,7 @@ public sealed class DeadLetterReceiverTests
 
     /// <summary>The RabbitMQ user has no permission to write to the default exchange.</summary>
     [Fact]
-    [Slow]
+    [Release]
     public async Task A_requeued_dead_letter_is_stored_even_if_it_cannot_be_republished()
     {
         await using var server = await OwnRabbit.StartAsync();

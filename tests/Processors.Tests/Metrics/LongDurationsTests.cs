@@ -73,6 +73,7 @@ public sealed class LongDurationsTests
     /// The limit changes repeatedly while events arrive. Then ranges are erased next to events counted with each limit.
     /// </summary>
     [Theory]
+    [Release]
     [MemberData(nameof(Seeds))]
     public async Task Events_keep_the_limit_they_were_counted_with_even_next_to_an_erasure(int seed)
     {

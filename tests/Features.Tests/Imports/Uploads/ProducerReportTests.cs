@@ -127,6 +127,7 @@ public sealed class ProducerReportTests
     }
 
     [Theory]
+    [Release]
     [InlineData(WithIds + "a1,ben,p,2025-11-03,{0},0\na2,ben,p,2025-11-03,4,0", "4", "6", 10)]
     [InlineData(WithIds + "a1,ben,p,2025-11-03,{0},0", "2.1", "3", 3)]
     [InlineData("id," + Shifts + "a1,ben,p,2025-11-03 {0},2025-11-03 12:00,0", "09:00", "08:00", 4)]

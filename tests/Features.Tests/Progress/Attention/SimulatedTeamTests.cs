@@ -7,7 +7,7 @@ namespace Pipeline.Features.Tests.Progress.Attention;
 /// <summary>
 /// Each team is healthy for three weeks. In the fourth week, one problem of each kind is planted in its events.
 /// </summary>
-[Slow]
+[Release]
 public sealed class SimulatedTeamTests(AttentionStore store) : IClassFixture<AttentionStore>
 {
     const int Days = 30,

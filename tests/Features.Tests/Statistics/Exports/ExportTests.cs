@@ -174,6 +174,7 @@ public sealed class ExportTests
     }
 
     [Fact]
+    [Release]
     public async Task An_export_can_be_larger_than_the_heap_and_a_database_failure_aborts_the_connection()
     {
         await using var host = await StatisticsHost.StartAsync(

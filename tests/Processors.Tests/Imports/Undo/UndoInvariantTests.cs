@@ -27,6 +27,7 @@ public sealed class UndoInvariantTests
     readonly List<(string User, DateTime? From, DateTime? To, DateTimeOffset At)> _erasures = [];
 
     [Theory]
+    [Release]
     [MemberData(nameof(PromotionInvariantTests.Seeds), MemberType = typeof(PromotionInvariantTests))]
     public async Task The_statistics_are_those_of_the_remaining_events(int seed)
     {
