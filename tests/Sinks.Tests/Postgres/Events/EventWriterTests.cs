@@ -113,6 +113,17 @@ public sealed class EventWriterTests
     }
 
     [Fact]
+    public async Task The_previous_owner_cannot_write_even_before_the_new_owner_has_written()
+    {
+        await using var store = await Store.MigratedAsync();
+        var previous = await store.AcquireWriterAsync(owner: "one");
+        await store.AcquireWriterAsync(owner: "two");
+
+        Assert.False(await Attempt(previous, Batch(0, 1, Row(0))));
+        Assert.Equal(0, await store.CountAsync("pipeline.events"));
+    }
+
+    [Fact]
     public async Task Exactly_one_of_two_writers_commits()
     {
         await using var store = await Store.MigratedAsync();
