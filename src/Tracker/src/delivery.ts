@@ -56,6 +56,11 @@ export class Delivery {
     else if (!this.#timer) this.#wait(WAIT_MS);
   }
 
+  /** Counts an event that can't be serialized, for the page and for the server. */
+  countUnsendable(id: string): void {
+    this.#queue.addDropped(id).catch(fail);
+  }
+
   /** Sends all that waits. Resolves when it is acknowledged, or when an attempt has failed. */
   flush(): Promise<void> {
     this.#newEvents = this.#newBytes = 0;

@@ -18,12 +18,11 @@ export interface Timing {
  */
 export function copyOf(value: unknown, deny?: readonly string[], copies = new Map<object, Fields>()): unknown {
   if (!value || typeof value !== 'object' || 'toJSON' in value) return value;
-  if (Array.isArray(value)) return value.map(item => copyOf(item, deny, copies));
   let copy = copies.get(value);
   if (!copy) {
-    copy = { ...value } as Fields;
+    copy = (Array.isArray(value) ? [...value] : { ...value }) as Fields;
     copies.set(value, copy);
-    for (const key in copy) if (!deny?.includes(key)) copy[key] = copyOf(copy[key], deny, copies);
+    for (const key of Object.keys(copy)) if (!deny?.includes(key)) copy[key] = copyOf(copy[key], deny, copies);
   }
   return copy;
 }

@@ -42,6 +42,12 @@ export class Queue {
     this.#writing ??= this.#write();
   }
 
+  /** Stores a mark in place of the event, so that the next batch reports it as dropped. */
+  async addDropped(id: string): Promise<void> {
+    countDropped(1, 'rejected');
+    await this.#logs.put([{ id, text: '1' }]);
+  }
+
   /** Stores at once what is not stored yet: the page may be closing. */
   hurry(): void {
     if (this.#unwritten.length) this.#logs.putAtOnce(this.#unwritten);

@@ -102,23 +102,30 @@ export class EfficiencyTracker {
       stats.recorded--;
       if (type === 'user_interaction' && field) warnIfMisspelled(`${name}`);
       const id = newId();
-      const text = serialise(
-        {
-          event_id: id,
-          event_type: type,
-          timestamp: new Date(endedAt).toISOString(),
-          user_id: `${options.userId}`,
-          project_id: `${options.projectId}`,
-          task_id: (isCustom ? options.taskId : (fields.taskId ?? options.taskId))?.toString(),
-          session_id: session,
-          tool: options.tool,
-          data: complete(type, translate(meaning, fields), options, timing),
-        },
-        options,
-      );
+      const delivery = isCustom ? this.#customDelivery : this.#delivery;
+      let text: string | undefined;
+      try {
+        text = serialise(
+          {
+            event_id: id,
+            event_type: type,
+            timestamp: new Date(endedAt).toISOString(),
+            user_id: `${options.userId}`,
+            project_id: `${options.projectId}`,
+            task_id: (isCustom ? options.taskId : (fields.taskId ?? options.taskId))?.toString(),
+            session_id: session,
+            tool: options.tool,
+            data: complete(type, translate(meaning, fields), options, timing),
+          },
+          options,
+        );
+      } catch (error) {
+        delivery?.countUnsendable(id);
+        throw error;
+      }
       if (!text) return;
       stats.recorded++;
-      (isCustom ? this.#customDelivery : this.#delivery)?.add({
+      delivery?.add({
         id,
         text,
         userId: options.userId,

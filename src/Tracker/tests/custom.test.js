@@ -37,6 +37,19 @@ test('A custom event has its name and its fields as given, whatever they mean el
   assert.deepEqual(warnings, []);
 });
 
+test('An event that cannot be serialized is counted as dropped, by the page and by the server', async t => {
+  const drops = [];
+  t.after(tracker.on('drop', drop => drops.push(drop.count)));
+  const before = tracker.getStats().dropped;
+  const [object, list] = [{}, []];
+  object.self = object;
+  list.push(list);
+  for (const field of [object, list, 1n, 'x'.repeat(1_000_000), 1]) tracker.trackCustom('x', { field });
+  assert.deepEqual(await sentData(), [{ name: 'x', field: 1 }]);
+  assert.deepEqual([drops, tracker.getStats().dropped - before], [[1, 1, 1, 1], 4]);
+  assert.equal(requests.at(-1).body.metadata.dropped, 4);
+});
+
 test('A field called name is ignored with one warning', async () => {
   for (const name of ['a', 'b']) tracker.trackCustom('opened', { name, annotationType: name });
   assert.deepEqual(
