@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text.RegularExpressions;
 using Pipeline.Sinks.Postgres.Events;
 using Pipeline.Sinks.Postgres.Events.Aggregates;
+using Pipeline.Sinks.Redaction;
 
 namespace Pipeline.Sinks.NamedEvents;
 
@@ -24,7 +25,7 @@ namespace Pipeline.Sinks.NamedEvents;
 /// reuses the space. Texts of interactions are stored and hidden by the query, so showing them needs no replay.
 /// </para>
 /// </remarks>
-sealed partial class NamedEventTable(CopyBuffer buffer, bool isUtf8) : IDisposable
+sealed partial class NamedEventTable(CopyBuffer buffer, Tombstones tombstones, bool isUtf8) : IDisposable
 {
     const string CopySql = """
         COPY named_events (bucket, occurred_at, received_at, logged_at, "offset", log_id, event_type, tenant, name,
@@ -40,6 +41,7 @@ sealed partial class NamedEventTable(CopyBuffer buffer, bool isUtf8) : IDisposab
     public static async Task CopyAsync(
         NpgsqlConnection session,
         CopyBuffer buffer,
+        Tombstones tombstones,
         int logId,
         List<EventRow> rows,
         CancellationToken cancellationToken
@@ -49,6 +51,7 @@ sealed partial class NamedEventTable(CopyBuffer buffer, bool isUtf8) : IDisposab
             return;
         using var table = new NamedEventTable(
             buffer,
+            tombstones,
             session.PostgresParameters.GetValueOrDefault("server_encoding") is null or "UTF8"
         );
         await buffer.StartAsync(session, CopySql, cancellationToken);
@@ -67,6 +70,9 @@ sealed partial class NamedEventTable(CopyBuffer buffer, bool isUtf8) : IDisposab
         var fields = row.Named!.ReadFields();
         if (row.IsRedacted)
             fields.Remove(DataField.Assignee.Name());
+        foreach (var field in PersonIdFields.Names)
+            if (fields.GetValueOrDefault(field).Text is { } id && tombstones.IsErasedIn(row, id))
+                fields.Remove(field);
         buffer.BeginRow(ColumnCount);
         buffer.WriteTimestamp(ActivityBuckets.GetBucketStart(row.OccurredAtUs));
         buffer.WriteTimestamp(row.OccurredAtUs);

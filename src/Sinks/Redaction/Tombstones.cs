@@ -173,6 +173,10 @@ sealed class Tombstones
         ) ?? value;
     }
 
+    /// <summary>Whether an erasure covers this user's id in another person's event.</summary>
+    public bool IsErasedIn(EventRow row, string userId) =>
+        _erasures.Count > 0 && IsErased(row.Tenant, row.ReceivedAtUs, row.OccurredAtUs)(userId);
+
     Func<string, bool> IsErased(string tenant, long receivedUs, long? occurredUs) =>
         assignee => Find(_erasures, tenant, assignee)?.Exists(t => t.Covers(receivedUs, occurredUs)) == true;
 

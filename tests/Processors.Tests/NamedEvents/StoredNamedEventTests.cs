@@ -96,13 +96,45 @@ public sealed class StoredNamedEventTests : IAsyncLifetime
         Assert.Null((await Reader.ReadGapsAsync(Query with { Name = null }, default)).ReplayNeededBefore);
     }
 
-    static SourceEvent Event(string user, string type = "custom") =>
+    [Fact]
+    public async Task An_erased_id_in_other_peoples_fields_cannot_be_queried_even_after_a_replay()
+    {
+        await StoreAsync(
+            July.AddDays(1),
+            Event("ann", fields: ""","user_id":"Zoe\u0308","userId":"bob" """),
+            Event("bob", fields: ""","user_id":"ann","userId":"Zoë" """),
+            Event("cy", fields: ""","note":"Ask Zoë." """),
+            Event("dan", fields: ""","note":"Ask Zoëlle or Zoë-2." """)
+        );
+        async Task<string> IdsAsync() =>
+            string.Join(
+                ' ',
+                (
+                    await Reader.ReadSeriesAsync(Query with { GroupBy = ["data.user_id", "data.userId"] }, default)
+                ).Select(g => $"{g.Keys![0]}/{g.Keys[1]}")
+            );
+
+        var erasure = await _store.EraseAsync("Zoë");
+
+        Assert.Equal("ann/ /bob /", await IdsAsync());
+        // The receipt doesn't find the first event's spelling, whose accent is a separate character.
+        Assert.Equal([new("events", 2)], erasure.Kept);
+        var fields = await Reader.ReadFieldsAsync(Query, 10, 10, default);
+        Assert.Equal([1, 1], fields.Where(f => f.Field is "data.user_id" or "data.userId").Select(f => f.Count));
+
+        var replay = await _store.BeginAsync(new ReplayRequest("again"));
+        await _store.StoreAsync(replay.Revision);
+        await _store.PromoteAsync(replay);
+        Assert.Equal("ann/ /bob /", await IdsAsync());
+    }
+
+    static SourceEvent Event(string user, string type = "custom", string fields = "") =>
         SourceEvent.Of(
             $"{user} {type}",
             JsonNode.Parse(
                 $$$"""
                 {"task_id":"t","event_type":"{{{type}}}","timestamp":"2026-07-01T09:05:00Z","user_id":"{{{user}}}",
-                "project_id":"p","data":{"name":"n","action":"n"}}
+                "project_id":"p","data":{"name":"n","action":"n"{{{fields}}}}}
                 """
             )!
         );

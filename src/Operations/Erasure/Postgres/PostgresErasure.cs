@@ -103,7 +103,8 @@ sealed class PostgresErasure(
     }
 
     /// <summary>
-    /// Other people's events with the id in a field that has no meaning for Pipeline, such as metadata.
+    /// Other people's events with the id in a field that has no meaning for Pipeline, such as metadata. An id of three
+    /// or more characters that isn't a number also counts as a word inside a text.
     /// </summary>
     static Task<long> CountKeptEventsAsync(
         NpgsqlConnection session,
@@ -115,13 +116,19 @@ sealed class PostgresErasure(
                 """
                 SELECT count(*) FROM (SELECT value FROM unpacked_events
                     WHERE tenant = $1 AND received_at <= $3 AND occurred_at >= $4 AND occurred_at < $5 OFFSET 0) AS e
-                WHERE EXISTS (SELECT FROM unnest($2::bytea[]) AS id WHERE position(id IN value) > 0)
+                WHERE EXISTS (SELECT FROM unnest($2::bytea[]) AS quoted, btrim(quoted, '"') AS id WHERE CASE
+                    WHEN position(id IN value) = 0 THEN false
+                    WHEN position(quoted IN value) > 0 THEN true
+                    -- The escape format writes each byte outside ASCII as a backslash and three digits.
+                    ELSE $6 AND encode(value, 'escape') ~ format('([^\w@.-]|\\\d{3})%s(?![\w@-]|\.\w)',
+                        regexp_replace(encode(id, 'escape'), '\W', '\\\&', 'g')) END)
                 """,
                 request.Tenant,
                 request.QuotedUserIds,
                 request.ReceivedUntil,
                 request.OccurredFrom,
-                request.OccurredTo
+                request.OccurredTo,
+                request.UserId.Length >= 3 && !request.UserId.All(char.IsAsciiDigit)
             )
             .SingleAsync<long>(cancellationToken);
 

@@ -64,6 +64,7 @@ sealed class RevisionEraser(
             """;
         await session.Command(deleteOrphans, request.Parameters).RunAsync(cancellationToken);
         // Batches that were in progress when the tombstone came are committed now, and later ones apply it themselves.
+        await PersonIdFields.RemoveAsync(session, request, cancellationToken);
         var redactions = await RedactedEvents.FindAsync(session, request, cancellationToken);
         await using var transaction = await session.BeginTransactionAsync(cancellationToken);
         await using var updates = new NpgsqlBatch(session);

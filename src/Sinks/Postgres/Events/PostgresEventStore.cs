@@ -262,7 +262,14 @@ sealed class PostgresEventStore(
                 _pendingInserts.Add(
                     await LabelStatement.WriteAsync(transaction, state.Buffer, fence.LogId, labels, cancellationToken)
                 );
-            await NamedEventTable.CopyAsync(_connection, state.Buffer, fence.LogId, rows, cancellationToken);
+            await NamedEventTable.CopyAsync(
+                _connection,
+                state.Buffer,
+                state.Tombstones,
+                fence.LogId,
+                rows,
+                cancellationToken
+            );
             if (rows.Exists(row => !row.Type.IsAggregated()))
                 rows = rows.FindAll(row => row.Type.IsAggregated());
             if (rows.Count == 0)
