@@ -66,8 +66,10 @@ END
 sed "s|location: PLACE|location: $(quoted "${ALERT_PLACE:-UTC}" | sed 's/[&|\\]/\\&/g')|" "$folder/routes.yml"
 echo
 echo "templates: [$(quoted "$folder/messages.tmpl")]"
+echo "global:"
+# Alertmanager ignores these variables by default. Releases before 0.26 reject the setting.
+[ -z "${HTTP_PROXY-}${HTTPS_PROXY-}${http_proxy-}${https_proxy-}" ] || echo "  http_config: { proxy_from_environment: true }"
 if has_email; then
-  echo "global:"
   echo "  smtp_smarthost: $(quoted "$ALERT_SMTP")"
   echo "  smtp_from: $(quoted "$ALERT_EMAIL_FROM")"
   echo "  smtp_require_tls: ${ALERT_SMTP_TLS:-true}"

@@ -90,6 +90,27 @@ public sealed class AlertmanagerTests
         }
     }
 
+    /// <summary>Debian's Alertmanager is too old for this setting, so the test reads the configuration.</summary>
+    [Theory]
+    [InlineData("", false)]
+    [InlineData("HTTPS_PROXY=http://127.0.0.1:1", true)]
+    [InlineData("http_proxy=http://127.0.0.1:1", true)]
+    public async Task The_proxy_of_the_environment_is_used_if_there_is_one(string settings, bool isUsed)
+    {
+        var (exit, output) = await Bash.RunAsync(
+            $"env -i PATH=\"$PATH\" {settings} ALERT_WEBHOOK_URL=http://127.0.0.1:1 sh ops/alertmanager/configure.sh",
+            Within
+        );
+        Assert.True(exit == 0, output);
+        var yaml = new YamlStream();
+        yaml.Load(new StringReader(output));
+        Assert.Equal(
+            isUsed,
+            yaml.Documents[0].RootNode["global"] is YamlMappingNode global
+                && $"{global["http_config"]["proxy_from_environment"]}" == "true"
+        );
+    }
+
     [Theory]
     [InlineData("ALERT_FEISHU_URL", "msg_type", "content", "text")]
     [InlineData("ALERT_DINGTALK_URL", "msgtype", "text", "content")]

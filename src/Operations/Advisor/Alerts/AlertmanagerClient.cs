@@ -5,7 +5,7 @@ using System.Text.RegularExpressions;
 namespace Pipeline.Operations.Advisor.Alerts;
 
 /// <summary>Posts to <see href="https://prometheus.io/docs/alerting/latest/alerts_api/">the Alerts API</see>.</summary>
-sealed class AlertmanagerClient : IDisposable
+sealed partial class AlertmanagerClient : IDisposable
 {
     /// <summary>The Prometheus rules use the same variable.</summary>
     static readonly string Runbook = Environment.GetEnvironmentVariable("ALERT_RUNBOOK_URL") is { Length: > 0 } url
@@ -17,7 +17,7 @@ sealed class AlertmanagerClient : IDisposable
     public AlertmanagerClient(Uri url)
     {
         // A redirect would turn the POST into a GET, which succeeds without storing anything.
-        _http = new(new SocketsHttpHandler { AllowAutoRedirect = false })
+        _http = new(new ConnectErrors(new SocketsHttpHandler { AllowAutoRedirect = false }))
         {
             BaseAddress = new UriBuilder(url) { UserName = "", Password = "" }.Uri,
             Timeout = TimeSpan.FromSeconds(10),
@@ -64,8 +64,8 @@ sealed class AlertmanagerClient : IDisposable
                 .ToDictionary(),
             annotations = new Dictionary<string, string?>
             {
-                ["summary"] = alert.Summary,
-                ["description"] = alert.Description,
+                ["summary"] = Escape(alert.Summary),
+                ["description"] = Escape(alert.Description),
                 ["runbook_url"] = $"{Runbook}#{alert.Name.ToLowerInvariant()}",
                 ["dashboard_url"] = alert.DashboardUrl,
             }
@@ -77,6 +77,19 @@ sealed class AlertmanagerClient : IDisposable
         using var response = await _http.PostAsJsonAsync("api/v2/alerts", body, cancellationToken);
         response.EnsureSuccessStatusCode();
     }
+
+    /// <summary>
+    /// An alert can quote ids and values that senders choose. In a chat, they must not form a Markdown link or reorder the
+    /// text.
+    /// </summary>
+    static string Escape(string text) =>
+        ControlCharacter()
+            .Replace(text, match => $"\\u{(int)match.Value[0]:x4}")
+            .Replace("](", "] (", StringComparison.Ordinal);
+
+    /// <summary>Control characters and marks of text direction. Descriptions have newlines, but ids don't.</summary>
+    [GeneratedRegex(@"[\p{Cc}\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069-[\n]]")]
+    private static partial Regex ControlCharacter();
 
     public void Dispose() => _http.Dispose();
 }

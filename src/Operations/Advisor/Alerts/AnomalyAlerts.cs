@@ -73,7 +73,7 @@ sealed class AnomalyAlerts(NpgsqlDataSource database, AdvisorOptions options)
 
     static string? Format(double? value, bool isExact)
     {
-        var rounded = value is > -1 and < 1 ? "G4" : "0.##";
+        var rounded = value is (> -1 and < 1) or <= -1e15 or >= 1e15 ? "G4" : "0.##";
         return value?.ToString(isExact ? "R" : rounded, CultureInfo.InvariantCulture);
     }
 

@@ -50,6 +50,22 @@ public sealed class AlertWorkerTests
     }
 
     [Fact]
+    public async Task An_id_cannot_put_a_link_or_a_control_character_into_an_alerts_text()
+    {
+        await using var store = await Store.MigratedAsync();
+        await using var alertmanager = await OwnAlertmanager.StartAsync();
+        await store.Database.AddRunAsync("[pay](x)\u202e\u009b", [9]);
+        await using var sender = await Sender.StartAsync(store, alertmanager.Url);
+
+        var alerts = await alertmanager.UntilAsync("the alert is sent", all =>
+            all.Exists(a => a.Name == "AnalysisAnomaly")
+        );
+
+        var texts = alerts.Single(a => a.Name == "AnalysisAnomaly").Annotations;
+        Assert.All([texts["summary"], texts["description"]], text => Assert.Contains(@"[pay] (x)\u202e\u009b", text));
+    }
+
+    [Fact]
     public async Task A_bottleneck_that_has_just_appeared_does_not_fire()
     {
         await using var store = await Store.MigratedAsync();

@@ -83,6 +83,15 @@ public sealed class ScheduledResultTests
     }
 
     [Fact]
+    public async Task A_huge_limit_is_written_with_an_exponent()
+    {
+        await using var store = await Store.MigratedAsync();
+        await AddAsync(store, "p", """{"anomalies":[2],"low":2.9e280}""", Days);
+
+        Assert.EndsWith("the limit of 2.9E+280", Assert.Single(await AlertsAsync(store)).Summary);
+    }
+
+    [Fact]
     public async Task An_incomplete_run_neither_raises_nor_resolves_an_alert()
     {
         await using var store = await Store.MigratedAsync();
