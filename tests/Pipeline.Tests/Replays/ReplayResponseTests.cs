@@ -50,6 +50,44 @@ public sealed class ReplayResponseTests
         Assert.Equal((1, ""), await RunAsync(ingest, "promote", "a", "--wait"));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Promote_with_wait_promotes_once_if_an_outage_follows_the_commit(bool losesResponse)
+    {
+        var (promotions, polls) = (0, 0);
+        await using var ingest = CreateFakeIngest();
+        ingest.MapPost($"{Path}/a/promotion", (HttpResponse response) => ++promotions > 1 ? Results.Conflict()
+            : losesResponse ? Unavailable(response)
+            : JsonResponse("""{"name":"a","state":"live","points":"waiting"}"""));
+        ingest.MapGet($"{Path}/a", (HttpResponse response) =>
+            ++polls == 1 ? Unavailable(response) : JsonResponse("""{"name":"a","state":"live","points":"written"}""")
+        );
+        await ingest.StartAsync(Cancellation);
+
+        Assert.Equal((0, 1), ((await RunAsync(ingest, "promote", "a", "--wait")).Code, promotions));
+
+        static IResult Unavailable(HttpResponse response)
+        {
+            response.Headers.RetryAfter = "1";
+            return Results.StatusCode(StatusCodes.Status503ServiceUnavailable);
+        }
+    }
+
+    [Fact]
+    public async Task Rollback_accepts_force_but_its_help_does_not_offer_it()
+    {
+        await using var ingest = CreateFakeIngest();
+        ingest.MapGet(Path, () =>
+            JsonResponse("""{"replays":[{"name":"a","state":"running","replaced_at":"2026-01-01T00:00:00Z"}]}""")
+        );
+        ingest.MapPost($"{Path}/a/promotion", () => JsonResponse("""{"name":"a","state":"live"}"""));
+        await ingest.StartAsync(Cancellation);
+
+        Assert.Equal(0, (await RunAsync(ingest, "rollback", "--force")).Code);
+        Assert.DoesNotContain("--force", (await RunAsync(ingest, "rollback", "--help")).Output);
+    }
+
     [Fact]
     public async Task Commands_with_wait_fail_if_the_replay_cannot_make_progress()
     {

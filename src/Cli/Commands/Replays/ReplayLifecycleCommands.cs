@@ -48,7 +48,15 @@ static class ReplayLifecycleCommands
         var rollback = new Command("rollback", "Makes a replaced revision live again, no matter how much it differs")
         {
             Arguments = { nameArgument },
-            Options = { Force, WaitForPoints, Yes, IngestApi.Url, Listing.Json },
+            // A rollback is always forced. The option is still accepted, because earlier releases had it.
+            Options =
+            {
+                new Option<bool>("--force") { Hidden = true },
+                WaitForPoints,
+                Yes,
+                IngestApi.Url,
+                Listing.Json,
+            },
         };
         return rollback.WithApiAction(
             async (parsed, api, cancellationToken) =>
@@ -77,18 +85,27 @@ static class ReplayLifecycleCommands
     {
         if (!Confirm(parsed, $"{name} will replace the live revision."))
             return CommandLine.Failure;
-        var (shouldWait, lastError, reportedError) = (parsed.GetValue(WaitForPoints), "", "");
+        var shouldWait = parsed.GetValue(WaitForPoints);
+        var live = await RequestPromotionAsync(api, name, isForced, shouldWait, cancellationToken);
+        return Resource.Show(parsed, shouldWait ? await WaitForPointsAsync(api, live, cancellationToken) : live);
+    }
+
+    static async Task<JsonNode> RequestPromotionAsync(
+        IngestApi api,
+        string name,
+        bool isForced,
+        bool shouldWait,
+        CancellationToken cancellationToken
+    )
+    {
+        var (lastError, reportedError) = ("", "");
         while (true)
             try
             {
-                var live = await api.PostAsync(
+                return await api.PostAsync(
                     $"{Resource.GetPath(name)}/promotion",
                     isForced ? [new("force", "true")] : [],
                     cancellationToken
-                );
-                return Resource.Show(
-                    parsed,
-                    shouldWait ? await WaitForPointsAsync(api, live, cancellationToken) : live
                 );
             }
             catch (CommandFailedException e) when (shouldWait && e.RetryAfter is not null)
@@ -100,7 +117,15 @@ static class ReplayLifecycleCommands
                     );
                 lastError = e.Message;
                 await Task.Delay(e.RetryAfter.Value, cancellationToken);
-                await ReplayCommands.WaitAsync(api, Uri.EscapeDataString(name), untilCaughtUp: true, cancellationToken);
+                var replay = await ReplayCommands.WaitAsync(
+                    api,
+                    Uri.EscapeDataString(name),
+                    untilCaughtUp: true,
+                    cancellationToken
+                );
+                // The promotion may have committed before its request failed.
+                if ((string?)replay["state"] == "live")
+                    return replay;
             }
     }
 
@@ -115,7 +140,7 @@ static class ReplayLifecycleCommands
                     $"pipeline: the revision is live, but its InfluxDB points are not rewritten yet: {TerminalText.Escape(reportedError = error)}"
                 );
             await Task.Delay(ReplayResource.PollInterval, cancellationToken);
-            live = await api.GetAsync(Resource.GetPath((string)live["name"]!), [], cancellationToken);
+            live = await api.GetWithRetryAsync(Resource.GetPath((string)live["name"]!), cancellationToken);
         }
         return (string?)live["state"] == "live"
             ? live
