@@ -299,7 +299,8 @@ services:
     # Never add z here: it would relabel the whole machine. With `pid: host`, Docker applies no SELinux label.
     volumes: ["/:/machine:ro"]
 
-  # Creates Grafana's PostgreSQL role. Migrations define what it can read.
+  # Creates Grafana's PostgreSQL role. Migrations define what it can read. Any role that may take advisory locks could
+  # stop the storing of events, so only the hosts' role keeps that right.
   grafana-role:
     image: postgres:15
     entrypoint: [sh, -c]
@@ -309,6 +310,8 @@ services:
         \set password `cat /grafana/postgres`
         SELECT 'CREATE ROLE pipeline_grafana' WHERE to_regrole('pipeline_grafana') IS NULL \gexec
         ALTER ROLE pipeline_grafana LOGIN PASSWORD :'password';
+        SELECT format('REVOKE EXECUTE ON FUNCTION %s FROM PUBLIC', oid::regprocedure)
+        FROM pg_proc WHERE proname ~ '^pg_(try_)?advisory_(xact_)?lock' \gexec
         SQL
     volumes: ["secrets:/secrets:ro", "grafana-secrets:/grafana:ro"]
     depends_on:

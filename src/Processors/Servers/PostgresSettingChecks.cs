@@ -7,6 +7,18 @@ static class PostgresSettingChecks
         Bloat = "tables grow and queries slow down",
         SlowPlans = "queries and batches can be much slower";
 
+    /// <summary>
+    /// Returns the hosts' role as a literal if a Grafana role can log in and take advisory locks. Such a role may use the
+    /// schema <c>pipeline</c>, but not <c>control</c>.
+    /// </summary>
+    const string ExposedLocksSql = """
+        SELECT quote_literal(current_user) FROM pg_roles
+        WHERE rolcanlogin AND has_function_privilege(oid, 'pg_advisory_lock(bigint)', 'EXECUTE')
+            AND has_schema_privilege(oid, to_regnamespace('pipeline'), 'USAGE')
+            AND NOT has_schema_privilege(oid, to_regnamespace('control'), 'USAGE')
+        LIMIT 1
+        """;
+
     static readonly Check[] Checks =
     [
         new(
@@ -85,8 +97,19 @@ static class PostgresSettingChecks
         foreach (var (sql, problem) in GetConditions(connection))
             if (await connection.Command($"SELECT {sql}").SingleAsync<bool>(cancellationToken))
                 problems.Add(problem);
+        if (await connection.Command(ExposedLocksSql).FirstOrDefaultAsync<string>(cancellationToken) is { } role)
+            problems.Add(DescribeExposedLocks(connection.Database, role));
         return problems;
     }
+
+    static SettingProblem DescribeExposedLocks(string database, string role) =>
+        new(
+            "a Grafana role may take advisory locks, so anyone who can query its data source can stop the storing of events",
+            $"run this as a superuser in the database {database}, and repeat it for any other role that needs such locks: "
+                + "DO $$ DECLARE f regprocedure; BEGIN FOR f IN SELECT oid FROM pg_proc WHERE proname ~ '^pg_(try_)?advisory_(xact_)?lock' "
+                + $"LOOP EXECUTE format('REVOKE ALL ON FUNCTION %s FROM PUBLIC; GRANT ALL ON FUNCTION %s TO %I', f, f, {role}); END LOOP; END $$;",
+            IsNote: true
+        );
 
     sealed record Check(string Name, string Expected, string Effect, bool IsNote = false, string? Fix = null);
 }

@@ -157,6 +157,12 @@ public sealed class DoctorCommandTests
     }
 
     [Theory]
+    [InlineData("53300: sorry, too many clients already")]
+    [InlineData("The connection pool has been exhausted, either raise 'Max Pool Size' (currently 20)")]
+    public void The_fix_for_a_connection_limit_names_the_limit(string error) =>
+        Assert.Contains("max_connections", Operations.Doctor.Remedies.For("postgres", error));
+
+    [Theory]
     [InlineData("topic_changed", "--accept new_log events 3")]
     [InlineData("records_expired", "--accept loss events 3")]
     [InlineData("other", "docs/operate/lost-records.md")]

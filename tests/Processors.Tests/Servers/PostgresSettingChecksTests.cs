@@ -1,3 +1,5 @@
+using System.Text.RegularExpressions;
+using Npgsql;
 using Pipeline.Processors.Servers;
 using Pipeline.Sinks.Postgres;
 using Pipeline.Support;
@@ -35,5 +37,47 @@ public sealed class PostgresSettingChecksTests
             planner => Assert.Contains("enable_nestloop", planner.Fix, StringComparison.Ordinal),
             role => Assert.Contains("pg_signal_backend", role.Fix, StringComparison.Ordinal)
         );
+    }
+
+    [Theory]
+    [InlineData("doctor")]
+    [InlineData("compose")]
+    public async Task A_Grafana_role_with_advisory_locks_is_reported_until_the_command_takes_them_away(string source)
+    {
+        await using var store = await Store.MigratedAsync();
+        await using var connection = await store.Database.OpenAsync();
+        var role = $"grafana_{Guid.NewGuid():N}";
+        await using var transaction = await connection.BeginTransactionAsync(Cancellation);
+        async Task<List<SettingProblem>> CheckAsync() =>
+            [
+                .. (await PostgresSettingChecks.RunAsync(connection, Cancellation)).Where(p =>
+                    p.Problem.Contains("advisory")
+                ),
+            ];
+        await connection.Command($"CREATE ROLE {role} LOGIN IN ROLE pipeline_grafana").RunAsync(Cancellation);
+
+        var fix = Assert.Single(await CheckAsync()).Fix;
+        var compose = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "compose/compose.yaml"), Cancellation);
+        // psql's \gexec runs each row of the query as a command.
+        var commands =
+            source == "doctor"
+                ? [fix[fix.IndexOf("DO $$", StringComparison.Ordinal)..]]
+                : await connection
+                    .Command(Regex.Match(compose, @"(?s)SELECT format\('REVOKE.*?(?=\\gexec)").Value)
+                    .ToListAsync<string>(Cancellation);
+        foreach (var command in commands)
+            await connection.Command(command).RunAsync(Cancellation);
+
+        Assert.Empty(await CheckAsync());
+        await connection.Command($"SELECT pg_advisory_xact_lock(1); SET LOCAL ROLE {role}").RunAsync(Cancellation);
+        const string Allowed = """
+            SELECT proname::text FROM pg_proc
+            WHERE proname LIKE '%advisory%' AND proname NOT LIKE '%unlock%' AND has_function_privilege(oid, 'EXECUTE')
+            """;
+        Assert.Empty(await connection.Command(Allowed).ToListAsync<string>(Cancellation));
+        var error = await Assert.ThrowsAsync<PostgresException>(() =>
+            connection.Command("SELECT pg_advisory_lock(1)").RunAsync(Cancellation)
+        );
+        Assert.Equal(PostgresErrorCodes.InsufficientPrivilege, error.SqlState);
     }
 }
