@@ -26,7 +26,7 @@ sealed class SocketFiles : IDisposable
         // A leftover lock file means that the previous process was killed.
         var wasKilled = File.Exists(path + ".lock");
         _locks.Add(AcquireLock(path));
-        if (File.Exists(path) && wasKilled)
+        if (wasKilled && IsSocket(path))
             RemoveStale(path, endpoint);
         else if (Path.Exists(path))
             throw PathExistsError(path);
@@ -67,6 +67,22 @@ sealed class SocketFiles : IDisposable
                 $"The socket {path} is in use by another process, or could not be created: {e.Message}",
                 e
             );
+        }
+    }
+
+    /// <summary>.NET doesn't report a file's type, but opening a socket fails with an error of its own.</summary>
+    static bool IsSocket(string path)
+    {
+        const int LinuxEnxio = 6,
+            MacEopnotsupp = 102;
+        try
+        {
+            File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite).Dispose();
+            return false;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return e.HResult == (OperatingSystem.IsMacOS() ? MacEopnotsupp : LinuxEnxio);
         }
     }
 

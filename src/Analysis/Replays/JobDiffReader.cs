@@ -93,14 +93,16 @@ sealed class JobDiffReader(NpgsqlDataSource database)
     {
         var maxBytes = requestId is null ? MaxListedBytes : int.MaxValue;
         var filter = requestId is null ? "difference > 0 AND difference > $2" : "request_id = $2";
+        // Only the search by id includes jobs without a difference.
+        var size = requestId is null ? "difference" : "coalesce(difference, 0)";
         var sql = $"""
             SELECT tenant, request_id, algorithm, outcome, difference, difference_at,
                 version_before, ms_before, value_before, version_now, ms_now, value_now,
                 CASE WHEN octet_length(result_before::text) <= {maxBytes} THEN result_before::text END AS result_before,
                 CASE WHEN octet_length(result_now::text) <= {maxBytes} THEN result_now::text END AS result_now
             FROM control.replayed_requests WHERE replay = $1 AND {filter}
-                AND ($3::float8 IS NULL OR difference < $3 OR difference = $3 AND (tenant, request_id) > ($4, $5))
-            ORDER BY difference DESC, tenant, request_id LIMIT {limit + 1}
+                AND ($3::float8 IS NULL OR {size} < $3 OR {size} = $3 AND (tenant, request_id) > ($4, $5))
+            ORDER BY {size} DESC, tenant, request_id LIMIT {limit + 1}
             """;
         var rows = await database
             .Command(

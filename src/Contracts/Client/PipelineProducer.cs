@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using PendingEvent = (Pipeline.Contracts.Client.PipelineEvent Event, byte[] Line);
 
 namespace Pipeline.Contracts.Client;
@@ -201,7 +202,8 @@ public sealed class PipelineProducer
             using var response = await _http.SendAsync(request, cancellationToken).ConfigureAwait(false);
             return await BatchResponse.ReadAsync(response, batch.Count, cancellationToken).ConfigureAwait(false);
         }
-        catch (Exception e) when (e is HttpRequestException or IOException or OperationCanceledException)
+        catch (Exception e)
+            when (e is HttpRequestException or IOException or SocketException or OperationCanceledException)
         {
             cancellationToken.ThrowIfCancellationRequested();
             var cause = e is OperationCanceledException ? e : e.GetBaseException();

@@ -160,6 +160,19 @@ public sealed class AuthOptions : IValidatableObject
             );
         if (JwtTenant is { Length: > 0 } && JwtTenantClaim != DefaultTenantClaim)
             yield return new ValidationResult("Set either JwtTenant or JwtTenantClaim, not both.", [nameof(JwtTenant)]);
+        // Ignoring an empty claim would lift a restriction that the operator intended.
+        foreach (
+            var (setting, claim) in new[]
+            {
+                (nameof(JwtUserClaim), JwtUserClaim),
+                (nameof(JwtProjectClaim), JwtProjectClaim),
+            }
+        )
+            if (claim?.Trim() is "")
+                yield return new ValidationResult(
+                    $"{setting} is empty. Name a claim, or remove the setting.",
+                    [setting]
+                );
         foreach (var entry in JwtRoleMap.Where(e => TokenRoles.ParseMapping(e) is null))
             yield return new ValidationResult(
                 $"'{entry}' must be VALUE=ROLE, such as Pipeline.Reader=reader. ROLE is one of {string.Join(", ", Rights.Roles.Keys)}, or a list of scopes.",

@@ -184,6 +184,45 @@ public sealed class JobReplayStoreTests
     }
 
     [Fact]
+    public async Task The_search_by_id_pages_over_jobs_without_a_difference()
+    {
+        await using var store = await Store.MigratedAsync();
+        var claims = await StartedAsync(store, "by-id");
+        foreach (var (i, tenant) in ((string[])["a", "b", "c"]).Index())
+            await new ReplayedJobStore(store.Pool).WriteAsync(
+                "by-id",
+                claims.Owner,
+                Range with
+                {
+                    Next = i,
+                },
+                Outcome("same") with
+                {
+                    Key = new JobKey(tenant, "same"),
+                },
+                Cancellation
+            );
+        await store.ExecuteAsync("UPDATE control.replayed_requests SET difference = NULL WHERE tenant <> 'c'");
+
+        var (seen, after) = (new List<string>(), (JobDiffPageKey?)null);
+        do
+        {
+            var (page, next) = await new JobDiffReader(store.Pool).ListAsync(
+                "by-id",
+                0,
+                "same",
+                1,
+                after,
+                Cancellation
+            );
+            after = Cursor<JobDiffPageKey>.TryParse(next, out var cursor) ? cursor!.After : null;
+            seen.AddRange(page.Select(job => job.Tenant));
+        } while (after is not null);
+
+        Assert.Equal(["c", "a", "b"], seen);
+    }
+
+    [Fact]
     public async Task A_job_is_compared_only_with_its_own_original_result()
     {
         await using var store = await Store.MigratedAsync();

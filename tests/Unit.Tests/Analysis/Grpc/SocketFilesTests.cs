@@ -61,6 +61,18 @@ public sealed class SocketFilesTests : IDisposable
         Assert.True(File.Exists(otherPath));
     }
 
+    [Theory]
+    [InlineData("a dead letter")]
+    [InlineData("")]
+    public void A_regular_file_is_kept_although_a_lock_file_was_left(string content)
+    {
+        File.WriteAllText(SocketPath, content);
+        File.WriteAllText(SocketPath + ".lock", "");
+        using var files = new SocketFiles();
+        Assert.Throws<IOException>(() => files.Bind(EndPoint));
+        Assert.Equal(content, File.ReadAllText(SocketPath));
+    }
+
     [Fact]
     public void Bind_fails_on_a_regular_file_or_in_a_missing_folder()
     {

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using Pipeline.Contracts.Client;
 using Pipeline.Contracts.Events;
 
@@ -82,6 +83,14 @@ public sealed class PipelineProducerTests
     }
 
     [Fact]
+    public async Task A_connection_that_is_reset_as_it_opens_is_retried()
+    {
+        using var proxy = new Proxy((Proxy.Reset, "", null), (200, Accepted, null));
+
+        Assert.Equal(1, (await new PipelineProducer(proxy.Client).SendAsync(_events)).Accepted);
+    }
+
+    [Fact]
     public void A_malformed_address_or_key_is_rejected_without_showing_the_key()
     {
         using var withoutAddress = new HttpClient();
@@ -95,6 +104,9 @@ public sealed class PipelineProducerTests
 
     sealed class Proxy(params (int Status, string Body, string? RetryAfter)[] responses) : HttpMessageHandler
     {
+        /// <summary>As a status, it throws what .NET's handler throws for a connection that was reset at once.</summary>
+        public const int Reset = 0;
+
         public List<string> Requests { get; } = [];
 
         public HttpClient Client => new(this) { BaseAddress = new Uri("http://localhost/pipeline") };
@@ -106,6 +118,8 @@ public sealed class PipelineProducerTests
         {
             var (status, body, retryAfter) = responses[Requests.Count];
             Requests.Add(request.RequestUri!.AbsolutePath);
+            if (status == Reset)
+                throw new SocketException((int)SocketError.NotConnected);
             var response = new HttpResponseMessage((HttpStatusCode)status) { Content = new StringContent(body) };
             if (retryAfter is not null)
                 response.Headers.Add("Retry-After", retryAfter);

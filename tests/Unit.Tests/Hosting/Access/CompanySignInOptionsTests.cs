@@ -33,4 +33,22 @@ public sealed class CompanySignInOptionsTests
 
         Assert.Equal(invalid, string.Join(' ', settings));
     }
+
+    [Fact]
+    public void An_empty_user_or_project_claim_is_rejected()
+    {
+        var options = new AuthOptions
+        {
+            Mode = AuthMode.Keys,
+            JwtIssuer = "https://id.example",
+            JwtAudience = "pipeline",
+            JwtUserClaim = "",
+            JwtProjectClaim = " ",
+        };
+
+        Assert.Equal(
+            ["JwtUserClaim", "JwtProjectClaim"],
+            options.Validate(new(options)).SelectMany(e => e.MemberNames)
+        );
+    }
 }

@@ -8,6 +8,13 @@ namespace Pipeline.Unit.Tests.Processors.AnalysisJobs;
 
 public sealed class JobSchemaTests
 {
+    /// <summary>The regular expressions of Go and PCRE have no such escapes, and Go's have no lookaround.</summary>
+    [Theory]
+    [InlineData("analysis-request.json")]
+    [InlineData("analysis-result.json")]
+    public void Patterns_have_no_Unicode_escapes_or_lookaround(string schema) =>
+        Assert.DoesNotMatch(@"""pattern"":.*(\\u|\(\?[=!<])", JobSchemas.Read(schema));
+
     [Theory]
     [InlineData(true, "'request_id':null,'priority':null,'input':null,'options':null,'parameters':null")]
     [InlineData(true, "'input':{'values':[1,null],'texts':null}")]
