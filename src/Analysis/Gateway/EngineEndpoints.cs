@@ -84,7 +84,13 @@ static class EngineEndpoints
         EnginePool engines
     )
     {
-        KeyValuePair<string, string?>[] query = [new("name", name), new("at", at), new("project", projectId)];
+        KeyValuePair<string, string?>[] query =
+        [
+            new("name", name),
+            new("at", at),
+            new("project", projectId),
+            new("confined", http.Caller().Tenant is null ? null : "true"),
+        ];
         var path = "analysis/schedule-preview" + QueryString.Create(query.Where(p => p.Value is not null));
         return ForwardAsync(http, path, null, engines);
     }

@@ -44,8 +44,23 @@ static class AnalysisEndpoints
         routes
             .MapLazyGet(
                 "analysis/schedule-preview",
-                (HttpContext http, [FromServices] SchedulePreview preview, string? name, string? at, string? project) =>
-                    preview.RunAsync(http.AskedTenant(), name ?? "", at, project, http.RequestAborted)
+                (
+                    HttpContext http,
+                    [FromServices] SchedulePreview preview,
+                    string? name,
+                    string? at,
+                    string? project,
+                    bool? confined
+                ) =>
+                    // Ingest sends confined=true if its caller's key is for one tenant.
+                    preview.RunAsync(
+                        http.AskedTenant(),
+                        name ?? "",
+                        at,
+                        project,
+                        seesAllTenants: confined != true && http.Caller().Tenant is null,
+                        http.RequestAborted
+                    )
             )
             .AddEndpointFilter<StoreFilter>();
         cache.MapLazyGet("analysis/cache", (ResultCache results, SharedCache shared) =>

@@ -26,11 +26,13 @@ sealed class SchedulePreview(
 
     /// <param name="at">The due time. A date means its midnight in the schedule's time zone, and null means now.</param>
     /// <param name="projectId">Selects the jobs of one project.</param>
+    /// <param name="seesAllTenants">Whether to return the file's error, which can quote any tenant's schedule.</param>
     public async Task<IResult> RunAsync(
         string tenant,
         string name,
         string? at,
         string? projectId,
+        bool seesAllTenants,
         CancellationToken cancellationToken
     )
     {
@@ -42,7 +44,13 @@ sealed class SchedulePreview(
         }
         catch (ScheduleException e)
         {
-            return new Problem(422, "invalid_schedules", e.Message);
+            return new Problem(
+                422,
+                "invalid_schedules",
+                seesAllTenants
+                    ? e.Message
+                    : "The schedules file is invalid. To see the error, use a key for all tenants, or ask an operator to run pipeline doctor."
+            );
         }
         if (schedules.Find(s => s.Name == name) is not { } schedule)
         {
