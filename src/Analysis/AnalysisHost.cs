@@ -42,7 +42,8 @@ static class AnalysisHost
             .AddSingleton<MemberReader>()
             .AddSingleton<DurationReader>()
             .AddSingleton<NamedEventReader>()
-            .AddSingleton<StoredInputs>();
+            .AddSingleton<StoredInputs>()
+            .TryAddSingleton<StoredReadFaults>();
         services.AddSingleton<AnalysisMetrics>();
         services
             .AddSingleton<AnalysisEngine>()

@@ -17,6 +17,7 @@ sealed class StoredInputs(
     MemberReader members,
     DurationReader durations,
     NamedEventReader namedEvents,
+    StoredReadFaults faults,
     [FromKeyedServices(Dependencies.Postgres)] Breaker postgres,
     TimeProvider clock
 )
@@ -157,13 +158,7 @@ sealed class StoredInputs(
         catch (Exception e)
             when (e is NotTriedException or NpgsqlException || PostgresFaults.Classify(e) == StoreFault.Transient)
         {
-            throw new AnalysisException(
-                new AnalysisFault(
-                    AnalysisFaultCode.Unavailable,
-                    $"The stored events cannot be read now: {e.Message}",
-                    "/input/events"
-                )
-            );
+            throw new AnalysisException(await faults.ReportAsync(e, "events", "/input/events", cancellationToken));
         }
     }
 
@@ -234,7 +229,7 @@ sealed class StoredInputs(
         CancellationToken cancellationToken
     )
     {
-        var allEvents = new NamedEventQuery(query.Scope, Name: null);
+        var allTime = query.Scope;
         var edges = GetBucketEdges(window.From, window.To, window.Unit!.Value, window.Zone);
         query = query with { Scope = query.Scope with { Edges = edges } };
         var rows = await QueryAsync(token => namedEvents.ReadSeriesAsync(query, token), cancellationToken);
@@ -247,12 +242,31 @@ sealed class StoredInputs(
         if (requireKnown && !NamedEventSeries.HasAllNames(query, rows))
             NamedEventSeries.RequireKnownNames(
                 query,
-                await QueryAsync(
-                    token => namedEvents.ReadFieldsAsync(allEvents, KnownNamesMax, KnownNamesMax, token),
-                    cancellationToken
-                )
+                await QueryAsync(token => ListNamesAsync(query with { Scope = allTime }, token), cancellationToken)
             );
         return NamedEventSeries.CreateInput(input, window, query.Scope, rows, gaps);
+    }
+
+    /// <summary>Lists stored names and fields. The list is limited, but has those of the query if they exist.</summary>
+    async Task<List<NamedEventField>> ListNamesAsync(NamedEventQuery query, CancellationToken cancellationToken)
+    {
+        var events = new NamedEventQuery(query.Scope, query.Name);
+        var fields = await namedEvents.ReadFieldsAsync(events, 1, KnownNamesMax, cancellationToken);
+        if (fields.Count == 0)
+            return await namedEvents.ReadFieldsAsync(events with { Name = null }, KnownNamesMax, 0, cancellationToken);
+        if (fields[0].HasMoreFields)
+            foreach (
+                var key in query
+                    .GroupBy.Union(query.Filters.Keys)
+                    .Append(query.Value ?? "")
+                    .Where(NamedEventQuery.IsField)
+            )
+                if (
+                    await namedEvents.ReadSeriesAsync(events with { Value = key }, cancellationToken) is [var total]
+                    && total.Missing < total.Count
+                )
+                    fields.Add(fields[0] with { Field = key, Kind = total.Sum is null ? "text" : "number" });
+        return fields;
     }
 
     async Task<StoredInput> ReadDurationsAsync(

@@ -48,8 +48,8 @@ static class AllFeatures
         var routes = new FeatureRoutes(
             api,
             metrics,
-            Reports: metrics.MapGroup("").AddEndpointFilter<StoreFilter>().AddEndpointFilter<RosterFilter>(),
-            Audited: strict.MapAuditedGroup(""),
+            Reports: metrics.MapTenantQueries().AddEndpointFilter<StoreFilter>().AddEndpointFilter<RosterFilter>(),
+            Audited: strict.MapTenantQueries().MapAuditedGroup(""),
             ServesLeads: ((IEndpointRouteBuilder)api).ServiceProvider.GetRequiredService<CorrectionAccess>().IsServed,
             servesOperators
         );

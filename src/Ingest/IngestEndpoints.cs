@@ -14,6 +14,7 @@ using Pipeline.Ingest.Limits;
 using Pipeline.Ingest.Status;
 using Pipeline.Ingest.Web;
 using Pipeline.Operations;
+using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Ingest;
 
@@ -30,6 +31,7 @@ static class IngestEndpoints
         app.Services.GetRequiredService<IngestMetrics>().InitializeCounters();
         app.Services.GetRequiredService<KafkaState>().InitializeCounters();
         Problem.Map(app);
+        app.UseStoreErrorLog();
         app.RejectUnknownHostNames();
         app.UseCors();
         app.RedirectBrowsersToConsole();

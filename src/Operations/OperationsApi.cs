@@ -47,11 +47,11 @@ static class OperationsApi
 
         api.MapChangeGroup().MapErasures();
         // The dead-letter routes check their own queries.
-        MapAuditedGroup(api).MapDeadLetters();
+        MapAuditedGroup(api).MapTenantQueries().MapDeadLetters();
 
         var anyTenant = MapAuditedGroup(strict).CheckQuery();
-        anyTenant.MapTrail();
-        anyTenant.MapTail();
+        anyTenant.MapTenantQueries().MapTrail();
+        anyTenant.MapTenantQueries().MapTail();
         if (auth.IsOn)
             anyTenant.MapGroup("").Needs(Scope.Keys).MapKeys();
 

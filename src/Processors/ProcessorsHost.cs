@@ -180,6 +180,7 @@ static class ProcessorsHost
         app.Services.GetRequiredService<JobMetrics>();
         app.Services.GetRequiredService<RetryMetrics>();
         app.Services.GetRequiredService<RetentionMetrics>();
+        app.UseStoreErrorLog();
         app.RejectUnknownHostNames();
         app.UseAccess();
         app.RejectCrossOriginChanges(

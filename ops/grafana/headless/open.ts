@@ -6,7 +6,7 @@ import { shownRows } from './cells.js';
 import { configured } from './fields.js';
 import { frame, transformed } from './frames.js';
 import { dashboardLinks, panelLinks } from './links.js';
-import { expandMacros, type Range } from './macros.js';
+import { expandInfluxql, expandPromql, expandSql, type Range } from './macros.js';
 import { Postgres } from './postgres.js';
 import { askPrometheus } from './prometheus.js';
 import type { Page, PanelResult } from './results.js';
@@ -82,7 +82,8 @@ class Dashboard {
     sceneGraph.interpolate(this.#scene, text, scopedVars, format as string | undefined);
 
   #expand({ rawSql, expr, query }: Target): string {
-    return expandMacros(this.#interpolate(rawSql ?? expr ?? query ?? ''), this.#range);
+    const expand = rawSql ? expandSql : expr ? expandPromql : expandInfluxql;
+    return expand(this.#interpolate(rawSql ?? expr ?? query ?? ''), this.#range);
   }
 
   async #options(rawSql: string): Promise<MetricFindValue[]> {

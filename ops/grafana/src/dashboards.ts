@@ -93,7 +93,7 @@ export function board(given: Board) {
   return made;
 }
 
-/** Grafana puts it into a statement as it is, without quotes of its own. */
+/** `panel_variable` reads this as "all". */
 const all = "''";
 
 export function list(name: string, label: string, options: string, withAll: boolean) {

@@ -52,16 +52,16 @@ export interface Asked {
   tool?: string;
 }
 
-/** As a quoted SQL string. Grafana puts a backslash before each double quote, which PostgreSQL would keep. */
-export const variable = (name: string) => `replace(${hole(`${name}:sqlstring`)}, '\\"', '"')`;
+/** The only safe way to pass a variable to SQL. Any other format lets a value's `$word(…)` expand as a macro. */
+export const variable = (name: string) => `pipeline.panel_variable('${hole(`${name}:percentencode`)}')`;
 export const project = variable('project');
 export const person = variable('person');
 export const tool = variable('tool');
-export const bucket = hole('bucket:sqlstring');
+export const bucket = variable('bucket');
 /** Whose figures the data source shows: its role says so. A subquery is asked once, not for each row. */
 export const tenant = '(SELECT pipeline.panel_tenant())';
 /** A name of the IANA time zone database, of the dashboard's settings or the browser's. */
-export const zone = `'${hole('__timezone')}'`;
+export const zone = variable('__timezone');
 
 /**
  * A function of schema pipeline for the dashboard's time, its buckets and its time zone: the definition of every

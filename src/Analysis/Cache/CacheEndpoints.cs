@@ -138,7 +138,7 @@ static class CacheEndpoints
         {
             return await query();
         }
-        catch (Exception e) when (StoreFilter.IsUnavailable(e))
+        catch (Exception e) when (StoreErrors.TryLog(e))
         {
             return onUnavailable(StoreFilter.UnavailableMessage);
         }

@@ -91,7 +91,7 @@ static class ReplicaReads
             return await next(context);
         }
         // A value that PostgreSQL rejects would fail on the primary too, and says nothing about the replica.
-        catch (Exception e) when (StoreFilter.IsUnavailable(e) && PostgresFaults.Classify(e) != StoreFault.Rejected)
+        catch (Exception e) when (!PostgresFaults.IsRejection(e) && StoreErrors.TryLog(e))
         {
             replica.Suspend(e);
         }

@@ -85,7 +85,7 @@ sealed class ImportRunner(INameFilter nameFilter, NameStore nameStore, IngestOpt
             using var timeout = new CancellationTokenSource(NamesTimeout, clock);
             await nameStore.ImportAsync(session.Tenant, names, session.UserIds, timeout.Token);
         }
-        catch (Exception e) when (StoreFilter.IsUnavailable(e) || e is OperationCanceledException)
+        catch (Exception e) when (StoreErrors.TryLog(e) || e is OperationCanceledException)
         {
             // The next webhook or file contains the names again.
         }

@@ -1,3 +1,5 @@
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Pipeline.Analysis;
 using Pipeline.Analysis.Labels;
 using Pipeline.Features.Labels.Agreement;
 using Pipeline.Features.Labels.Scoring;
@@ -26,7 +28,7 @@ static class LabelsFeature
 
     /// <summary>Lets the analysis engine read stored labels.</summary>
     public static void AddLabelInputs(this IServiceCollection services) =>
-        services.AddSingleton<IStoredLabels, StoredLabelInputs>();
+        services.AddSingleton<IStoredLabels, StoredLabelInputs>().TryAddSingleton<StoredReadFaults>();
 
     public static void AddLabelScoring(this IServiceCollection services)
     {

@@ -51,7 +51,7 @@ sealed class PayDatabase(NpgsqlDataSource database)
                 .SingleAsync<bool>(cancellationToken)
                 .WaitAsync(TimeSpan.FromSeconds(3), cancellationToken);
         }
-        catch (Exception e) when (e is TimeoutException || StoreFilter.IsUnavailable(e))
+        catch (Exception e) when (StoreErrors.TryLog(e))
         {
             return false;
         }

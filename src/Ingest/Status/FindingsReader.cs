@@ -56,7 +56,7 @@ sealed class FindingsReader(
         {
             // Return incomplete findings. The health probes report whether PostgreSQL or InfluxDB is the cause.
         }
-        catch (Exception e) when (StoreFilter.IsUnavailable(e))
+        catch (Exception e) when (StoreErrors.TryLog(e))
         {
             delivery = new JsonObject { ["code"] = "store_unavailable" };
         }

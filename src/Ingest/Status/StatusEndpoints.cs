@@ -65,7 +65,7 @@ static class StatusEndpoints
             if (reasons.Count > 0 || status.EventsBehind is not null)
                 status = status with { IncompleteReasons = reasons };
         }
-        catch (Exception e) when (e is OperationCanceledException || StoreFilter.IsUnavailable(e))
+        catch (Exception e) when (e is OperationCanceledException || StoreErrors.TryLog(e))
         {
             // The status keeps its default reason, backlog_unknown.
         }

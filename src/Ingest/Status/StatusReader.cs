@@ -173,7 +173,7 @@ sealed class StatusReader(
             return await read(cancellationToken).WaitAsync(timeout, clock, cancellationToken);
         }
         catch (Exception e)
-            when (e is KafkaException or TimeoutException or ObjectDisposedException || StoreFilter.IsUnavailable(e))
+            when (e is KafkaException or TimeoutException or ObjectDisposedException || StoreErrors.TryLog(e))
         {
             return null;
         }

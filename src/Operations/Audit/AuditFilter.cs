@@ -56,7 +56,7 @@ sealed class AuditFilter(AuditLog log) : IEndpointFilter
             // The change has happened, so record it even if the caller has disconnected.
             await log.RecordOutcomeAsync(id, StatusOf(result), body, CancellationToken.None);
         }
-        catch (Exception e) when (e is AuditKeyMissingException || StoreFilter.IsUnavailable(e))
+        catch (Exception e) when (e is AuditKeyMissingException || StoreErrors.TryLog(e))
         {
             // An error would make the caller repeat the change. The entry stays without a status instead.
         }

@@ -66,7 +66,7 @@ static class InstanceEndpoints
             var stored = await store.ListAsync(cancellationToken).WaitAsync(Timeout, clock, cancellationToken);
             instances = [.. stored.Select(Describe).OrderBy(i => $"{i.Name} {i.Address}", StringComparer.Ordinal)];
         }
-        catch (Exception e) when (e is TimeoutException || StoreFilter.IsUnavailable(e))
+        catch (Exception e) when (StoreErrors.TryLog(e))
         {
             // The engines are still worth showing during an outage.
         }

@@ -19,7 +19,16 @@ sealed record NamedEventGroup(
 );
 
 /// <param name="Kind">Null for the count of all events with the name, or <c>hidden</c> for unreadable texts.</param>
-sealed record NamedEventField(string Name, string? Field, string? Kind, long Count);
+/// <param name="HasMoreNames">Whether the result lacks some names.</param>
+/// <param name="HasMoreFields">Whether the result may lack fields of this name, or count them too low.</param>
+sealed record NamedEventField(
+    string Name,
+    string? Field,
+    string? Kind,
+    long Count,
+    bool HasMoreNames,
+    bool HasMoreFields
+);
 
 /// <summary>What a query may lack. A time is null unless the window starts before it.</summary>
 sealed record NamedEventGaps(DateTime? ExpiredBefore, DateTime? ReplayNeededBefore, bool HasHiddenTexts);
@@ -47,30 +56,19 @@ sealed class NamedEventReader(NpgsqlDataSource database)
         int maxNames,
         int maxFields,
         CancellationToken cancellationToken
-    )
-    {
-        const string sql = """
-            WITH f AS MATERIALIZED (
-                SELECT *, row_number() OVER (PARTITION BY name, field IS NULL ORDER BY count DESC, field COLLATE "C", kind) AS rank
-                FROM pipeline.internal_event_fields($1, $2, $3, $4::jsonb, $7))
-            SELECT name, field, kind, f.count
-            FROM (SELECT name, count FROM f WHERE kind IS NULL ORDER BY count DESC, name COLLATE "C" LIMIT $5) AS n
-            JOIN f USING (name) WHERE rank <= $6 ORDER BY n.count DESC, name COLLATE "C", rank
-            """;
-        var scope = query.Scope;
-        return database
+    ) =>
+        database
             .Command(
-                sql,
-                scope.Tenant,
-                scope.Edges[0],
-                scope.Edges[^1],
+                "SELECT * FROM pipeline.internal_event_fields($1, $2, $3, $4::jsonb, $5, $6, $7)",
+                query.Scope.Tenant,
+                query.Scope.Edges[0],
+                query.Scope.Edges[^1],
                 query.SerializeFilters(),
+                query.Name,
                 maxNames,
-                maxFields,
-                query.Name
+                maxFields
             )
             .ToListAsync<NamedEventField>(cancellationToken);
-    }
 
     public Task<NamedEventGaps> ReadGapsAsync(NamedEventQuery query, CancellationToken cancellationToken) =>
         database

@@ -62,6 +62,10 @@ static class PostgresFaults
     public static bool IsBrokenStatement(Exception exception) =>
         exception.Message.StartsWith("Received unexpected backend message DataRow", StringComparison.Ordinal);
 
+    /// <summary>Whether Npgsql stopped waiting for the server's response, as opposed to waiting for a connection.</summary>
+    public static bool IsCommandTimeout(Exception exception) =>
+        exception is NpgsqlException { InnerException: TimeoutException { Message: "Timeout during reading attempt" } };
+
     public static StoreFault Classify(Exception exception) =>
         exception switch
         {

@@ -27,6 +27,7 @@ static class PostgresServices
         services
             .AddSingleton<DeadLetterCipher>()
             .AddSingleton<SchemaReady>()
+            .AddSingleton<QueryFailureClassifier>()
             .AddSingleton(new SchemaRequirements(needsSessionState))
             .AddSingleton<SchemaUpdate>()
             .AddHostedService<SchemaInitializer>();

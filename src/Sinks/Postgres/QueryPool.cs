@@ -6,9 +6,15 @@ static class QueryPool
     public const string Key = "statistics";
 
     public static void AddQueryPool(this IServiceCollection services) =>
-        services.AddKeyedSingleton(Key, (p, _) =>
-            SessionSettings.CreateDataSource(p.GetRequiredService<PostgresOptions>().Build("pipeline-statistics"))
-        );
+        services
+            .AddSingleton<TenantQueryLimit>()
+            .AddKeyedSingleton(Key, (p, _) =>
+                SessionSettings.CreateDataSource(p.GetRequiredService<PostgresOptions>().Build("pipeline-statistics"))
+            );
+
+    /// <summary>Returns a subgroup whose routes are subject to the <see cref="TenantQueryLimit"/>.</summary>
+    public static RouteGroupBuilder MapTenantQueries(this IEndpointRouteBuilder routes) =>
+        routes.MapGroup("").AddEndpointFilter(routes.ServiceProvider.GetRequiredService<TenantQueryLimit>());
 
     /// <summary>Adds a singleton whose constructor receives this pool as its <see cref="NpgsqlDataSource"/>.</summary>
     public static IServiceCollection AddOnQueryPool<T>(this IServiceCollection services)

@@ -58,7 +58,7 @@ sealed class ReadReplica(
             await WaitForAsync(position, cancellationToken);
             return true;
         }
-        catch (Exception e) when (StoreFilter.IsUnavailable(e))
+        catch (Exception e) when (StoreErrors.TryLog(e))
         {
             Suspend(e);
             return false;

@@ -38,6 +38,7 @@ static class ApiMessages
         "Ingest/Limits/KeyRateLimiter",
         "Metrics/MetricValues",
         "Sinks/Postgres/StoreFilter",
+        "Sinks/Postgres/TenantQueryLimit",
         "Sinks/Queries/TimeParameters",
     ];
 

@@ -16,6 +16,7 @@ public sealed class EventPanelTests(LoadedQuarter quarter)
 
     const string Awkward = """o'Neil "a" \"b\" $bucket ${project} [[person]] $__timeFrom() $x(1) <b>雷达 50% \""",
         WithoutNumbers = "panel_opened",
+        Wide = "wide",
         Counts = "How often did the event occur?",
         Values = "How did the field change over time?",
         Groups = "How do the groups compare?";
@@ -33,6 +34,7 @@ public sealed class EventPanelTests(LoadedQuarter quarter)
         yield return Event(Name, new() { ["sensor"] = "front" }, user: "6");
         yield return Event(Name, new() { ["sensor"] = "front", ["points"] = "many" }, user: "6");
         yield return Event(Name, new() { ["sensor"] = "front", ["points"] = true }, user: "6");
+        yield return Event(Wide, Enumerable.Range(0, 1001).ToDictionary(i => $"f{i:0000}", object? (i) => i));
         foreach (var side in new[] { null, "", "(none)" })
             yield return Event(WithoutNumbers, new() { ["side"] = side });
         yield return Event(Name, new() { ["points"] = 7, ["sensor"] = TheirSensor }) with
@@ -103,6 +105,24 @@ public sealed class EventPanelTests(LoadedQuarter quarter)
     [Fact]
     public async Task An_unknown_name_in_the_URL_shows_no_events() =>
         Assert.Empty((await OpenAsync(("name", "unknown"), ("group", "data.unknown")))[Groups].Rows);
+
+    [Fact]
+    public async Task A_list_says_that_it_lacks_some_fields_and_accepts_a_typed_one()
+    {
+        var page = await OpenAsync(("name", Wide), ("field", "data.f1000"));
+
+        Assert.DoesNotContain("data.f1000", page.Variable("field")!.Options);
+        Assert.Contains("not listed", page.Variable("field")!.Options[^1]);
+        Assert.Equal("1000", Assert.Single(page[Groups].Column("Sum")).Text);
+        Assert.DoesNotContain(page.Variable("name")!.Options, option => option.Contains("not listed"));
+    }
+
+    [Fact]
+    public async Task A_link_with_a_hex_encoded_name_opens_that_event() =>
+        Assert.Equal(
+            "3",
+            Assert.Single((await OpenAsync(("name", "0x70616e656c5f6f70656e6564")))[Groups].Column("Events")).Text
+        );
 
     /// <summary>Grafana also finds a variable's option by its text, so this selects what the lists offer.</summary>
     Task<Page> OpenAsync(params (string, string)[] variables) => quarter.Viewer.OpenAsync("pipeline-events", variables);

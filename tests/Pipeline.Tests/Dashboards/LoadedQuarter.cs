@@ -64,7 +64,10 @@ public sealed class LoadedQuarter : IAsyncLifetime
             .Concat(UnusualIdTests.Events())
             .Concat(HeadlineTests.Events())
             .ToList();
-        var withoutPoints = LabelPanelTests.Events().Concat(EventPanelTests.Events());
+        var withoutPoints = LabelPanelTests
+            .Events()
+            .Concat(EventPanelTests.Events())
+            .Concat(HostileValueTests.Events());
         await Pipeline.Topic.PublishAsync(events.Concat(withoutPoints).Select(StatisticsApiTests.Record));
         await Pipeline.StartProcessorsAsync(("Pipeline__Processors__DaysInterval", "00:00:01"));
         Ingest = await Pipeline.StartIngestAsync();

@@ -85,6 +85,8 @@ public sealed class PanelQueryTests(LoadedQuarter quarter)
     [InlineData(@"x\' OR 'a' = 'a")]
     [InlineData("x$/ OR \"tool\" =~ /.*")]
     [InlineData(".*")]
+    [InlineData(@"x\/ OR 1 = 1 OR a =~ /")]
+    [InlineData("$timeFilter $x()")]
     public async Task A_project_id_cannot_inject_InfluxQL(string project)
     {
         foreach (var query in DashboardFiles.Queries("influxql"))

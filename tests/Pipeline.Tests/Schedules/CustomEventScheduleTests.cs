@@ -95,6 +95,7 @@ public sealed class CustomEventScheduleTests : IDisposable
         Assert.Equal("[200000]", await AnalyzeAsync(api, "'metric':'max','value':'data.points','skip_empty':true"));
         Assert.Equal("[0,1]", await AnalyzeAsync(api, "'filter':{'data.points':1e5,'data.cached':true}"));
         Assert.Equal("[0,0]", await AnalyzeAsync(api, "'filter':{'data.sensor':'roof'}"));
+        Assert.Equal("[0,0]", await AnalyzeAsync(api, "'filter':{'data.z10000':1}"));
         Assert.Equal("invalid_input /input/events/name", await AnalyzeAsync(api, "'user_id':'adda'"));
         Assert.Equal("invalid_input /input/events/value", await AnalyzeAsync(api, "'value':'data.pionts'"));
         Assert.Equal("invalid_input /input/events/filter", await AnalyzeAsync(api, "'filter':{'data.senser':'a'}"));
@@ -194,6 +195,16 @@ public sealed class CustomEventScheduleTests : IDisposable
             Frame("bob", BobsSensor, 20),
             Event("cy", new { action = "zoom", target = "map" }, "user_interaction", "other"),
             .. Enumerable.Range(0, 101).Select(id => Event("ada", new { name = "tick", id })),
+            // This event is before every window. It has more fields than an analysis lists to check a request.
+            Event(
+                "ada",
+                Enumerable
+                    .Range(0, 10_001)
+                    .Select(i => ($"z{i:00000}", (object)1))
+                    .Append(("name", Frames))
+                    .ToDictionary(),
+                daysAgo: 10
+            ),
         ];
         var (status, body) = await PostAsync(api, JsonSerializer.Serialize(new { events }), "api/v1/events/batch");
         Assert.True((int)status is 200 or 202, $"{body}");
@@ -210,11 +221,11 @@ public sealed class CustomEventScheduleTests : IDisposable
                 }
             );
 
-        object Event(string user, object data, string type = "custom", string project = "streets") =>
+        object Event(string user, object data, string type = "custom", string project = "streets", int daysAgo = 1) =>
             new
             {
                 event_type = type,
-                timestamp = _now.AddDays(-1),
+                timestamp = _now.AddDays(-daysAgo),
                 user_id = user,
                 project_id = project,
                 task_id = "1",

@@ -2,30 +2,51 @@
 import { type VariableModel, VariableSort } from '@grafana/grafana-foundation-sdk/dashboard';
 import { board, buckets, choices, list, people, projects } from '../dashboards.js';
 import { bars, lines, rows } from '../panels.js';
-import { bucket, hole, peopleNames, person, project, projectNames, sql, table, time, whole, zone } from '../queries.js';
+import {
+  bucket,
+  peopleNames,
+  person,
+  project,
+  projectNames,
+  sql,
+  table,
+  time,
+  variable,
+  whole,
+  zone,
+} from '../queries.js';
 
-/** Grafana expands macros and variables even inside a quoted string, so the values of this list are hex-encoded. */
+/**
+ * A list whose values `panel_event_option` decodes. `ranked` returns each option or NULL, its rank, and whether the list
+ * is incomplete. The option that says so has a value that selects nothing.
+ */
 const encodedList = (name: string, label: string, ranked: string): VariableModel => ({
   ...list(
     name,
     label,
-    `SELECT coalesce(nullif(option, ''), 'None') AS __text, '0x' || encode(convert_to(option, 'UTF8'), 'hex') AS __value
-     FROM (${ranked}) AS o (option, rank) GROUP BY option ORDER BY min(rank), option`.replace(/\s+/g, ' '),
+    `SELECT __text, __value FROM (${ranked}) AS o (option, rank, has_more), LATERAL (
+       SELECT coalesce(nullif(option, ''), 'None'), '0x' || encode(convert_to(option, 'UTF8'), 'hex'), rank WHERE option IS NOT NULL
+       UNION ALL SELECT '(Some are not listed. Type the name.)', '0x00', 9 WHERE has_more) AS v (__text, __value, position)
+     GROUP BY 1, 2 ORDER BY min(position), 1`.replace(/\s+/g, ' '),
     false,
   ),
   sort: VariableSort.Disabled,
 });
 
-/** A URL can bring a value that isn't encoded. It selects nothing. */
-const decoded = (name: string): string =>
-  `convert_from(decode(coalesce(substring(${hole(`${name}:sqlstring`)} FROM '^0x([0-9a-f]*)'), ''), 'hex'), 'UTF8')`;
+const option = (name: string): string => `pipeline.panel_event_option(${variable(name)})`;
 
-const [name, field, group] = ['name', 'field', 'group'].map(decoded);
+/** A typed value or a link can name an invalid key, which selects nothing. */
+const key = (name: string, pattern: string): string => `coalesce(substring(${option(name)} FROM '^(${pattern})$'), '')`;
+
+const builtInKeys = ['user_id', 'project_id', 'tool', 'event_type'];
+const name = option('name');
+const field = key('field', 'data[.].+');
+const group = key('group', ['data[.].+', ...builtInKeys].join('|'));
 
 const namesOf = (type: string, rank: number): string =>
-  `SELECT name, ${rank} FROM pipeline.panel_event_fields($__timeFrom(), $__timeTo(), '{"event_type": "${type}"}')`;
+  `SELECT name, ${rank}, has_more_names FROM pipeline.panel_event_fields($__timeFrom(), $__timeTo(), '{"event_type": "${type}"}')`;
 
-const fields = `pipeline.panel_event_fields($__timeFrom(), $__timeTo(), p_name => ${name}) WHERE field IS NOT NULL`;
+const fields = `pipeline.panel_event_fields($__timeFrom(), $__timeTo(), p_name => ${name})`;
 
 const filters = `jsonb_strip_nulls(jsonb_build_object('project_id', nullif(${project}, ''), 'user_id', nullif(${person}, '')))`;
 
@@ -39,7 +60,7 @@ const series = (length: string, value: string): string => `(
   LEFT JOIN (SELECT * FROM ${peopleNames} WHERE ${group} = 'user_id') AS u ON u.user_id = keys[1]) AS e`;
 
 const statistics = ['p95', 'p50', 'mean', 'min', 'max', 'sum'];
-const statistic = `CASE ${hole('statistic:sqlstring')} ${statistics.map(s => `WHEN '${s}' THEN ${s}`).join(' ')} END`;
+const statistic = `CASE ${variable('statistic')} ${statistics.map(s => `WHEN '${s}' THEN ${s}`).join(' ')} END`;
 
 const noEvents = 'No matching events in this time range';
 
@@ -51,12 +72,12 @@ export const events = board({
   sources: ['postgres'],
   variables: [
     encodedList('name', 'Event', `${namesOf('custom', 0)} UNION ALL ${namesOf('user_interaction', 1)}`),
-    encodedList('field', 'Field', `SELECT field, 0 FROM ${fields} AND kind = 'number'`),
+    encodedList('field', 'Field', `SELECT CASE kind WHEN 'number' THEN field END, 0, has_more_fields FROM ${fields}`),
     choices('statistic', 'Statistic', statistics),
     encodedList(
       'group',
       'Group by',
-      `SELECT field, 1 FROM ${fields} UNION ALL VALUES ('', 0), ('user_id', 2), ('project_id', 2), ('tool', 2), ('event_type', 2)`,
+      `SELECT field, 1, has_more_fields FROM ${fields} UNION ALL VALUES ('', 0, false), ${builtInKeys.map(k => `('${k}', 2, false)`).join(', ')}`,
     ),
     projects(true),
     people(true),

@@ -5,7 +5,7 @@ import { count, percent, rate, seconds } from '../units.js';
 
 const asked = { project, tool };
 
-/** "All" arrives as two single quotes. Percent-encoded, no id can end the string. */
+/** InfluxQL can't decode a value. `regex` is the only format in which no id can end its literal. "All" is two quotes. */
 const inProject = `("project_id" =~ /^${hole('project:regex')}$/ OR '${hole('project:percentencode')}' = '%27%27')`;
 
 export const tools = board({

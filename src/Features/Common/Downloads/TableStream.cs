@@ -40,7 +40,7 @@ sealed partial class TableStream(
             catch (Exception e)
             {
                 // The status has been sent. Only a broken connection tells the client that the file is incomplete.
-                LogAborted(log, e.Message);
+                LogAborted(log, StoreErrors.TryLog(e) ? StoreErrors.Describe(e) : e.Message);
                 httpContext.Abort();
             }
     }

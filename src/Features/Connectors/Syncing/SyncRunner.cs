@@ -24,6 +24,7 @@ sealed partial class SyncRunner(
     /// <summary>Never throws.</summary>
     public async Task RunAsync(ConnectorRow row, CancellationToken stoppingToken)
     {
+        StoreErrors.SetOrigin(log, nameof(SyncRunner));
         try
         {
             var error = await leases.RunAsync(row.Owner!.Value, leased => TrySyncAsync(row, leased), stoppingToken);
@@ -69,8 +70,8 @@ sealed partial class SyncRunner(
                 return failure;
             if (e is DeliveryFailedException)
                 return new("not_taken", $"Kafka didn't accept the events. {e.Message} The next sync sends them again.");
-            if (StoreFilter.IsUnavailable(e))
-                return new("store_unavailable", $"A query in PostgreSQL failed: {e.Message}");
+            if (StoreErrors.TryLog(e))
+                return new("store_unavailable", $"A query in PostgreSQL failed: {StoreErrors.Describe(e)}");
             LogBug(log, row.Name, row.Tenant, e);
             return new("internal_error", $"The sync failed with {e.GetType().Name}. See the log of Ingest.");
         }

@@ -71,7 +71,7 @@ sealed class LabelHistory(NpgsqlDataSource database, Pseudonyms pseudonyms, Stor
         {
             return await lookup.WaitAsync(LabelSources.WebhookTimeout, clock, cancellationToken);
         }
-        catch (Exception e) when (e is TimeoutException || StoreFilter.IsUnavailable(e))
+        catch (Exception e) when (StoreErrors.TryLog(e))
         {
             // Continue without the erasures. A webhook is never sent again, and it reports new work, which no past
             // erasure covers.

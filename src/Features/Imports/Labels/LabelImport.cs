@@ -161,7 +161,7 @@ sealed class LabelImport(ImportSession session, ChunkHandler deliver, LabelHisto
             if (!_isUnavailable)
                 await action();
         }
-        catch (Exception e) when (StoreFilter.IsUnavailable(e))
+        catch (Exception e) when (StoreErrors.TryLog(e))
         {
             _isUnavailable = true;
         }

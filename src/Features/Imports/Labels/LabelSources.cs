@@ -46,7 +46,7 @@ sealed class LabelSources(NpgsqlDataSource database, SchemaReady schema, TimePro
                 return await ReadAsync(tenant, source, cancellationToken)
                     .WaitAsync(canWait ? FileTimeout : WebhookTimeout, Clock, cancellationToken);
         }
-        catch (Exception e) when (e is TimeoutException || StoreFilter.IsUnavailable(e))
+        catch (Exception e) when (StoreErrors.TryLog(e))
         {
             _isUnavailable = true;
         }

@@ -32,7 +32,7 @@ sealed class RatedQuestionStore(NpgsqlDataSource database, TimeProvider clock)
                 .RunAsync(cancellationToken)
                 .WaitAsync(session.IsWebhook ? LabelSources.WebhookTimeout : FileTimeout, clock, cancellationToken);
         }
-        catch (Exception e) when (e is TimeoutException || StoreFilter.IsUnavailable(e))
+        catch (Exception e) when (StoreErrors.TryLog(e))
         {
             // The next import with these questions tries again.
         }

@@ -61,7 +61,7 @@ sealed record ImportNoteStore(NpgsqlDataSource Database, Pseudonyms Pseudonyms, 
         }
         catch (Exception e)
             when (!cancellationToken.IsCancellationRequested
-                && (e is OperationCanceledException || StoreFilter.IsUnavailable(e))
+                && (e is OperationCanceledException || StoreErrors.TryLog(e))
             )
         {
             session.Warn(

@@ -15,7 +15,7 @@ sealed class DurationLimit(NpgsqlDataSource database)
         {
             return await ReadAsync(cancellationToken);
         }
-        catch (Exception e) when (StoreFilter.IsUnavailable(e))
+        catch (Exception e) when (StoreErrors.TryLog(e))
         {
             return null;
         }

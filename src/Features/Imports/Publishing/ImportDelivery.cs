@@ -104,7 +104,7 @@ sealed class ImportDelivery(
             using var timeout = new CancellationTokenSource(PostgresTimeout, clock);
             return await pending.AddAsync(batch, timeout.Token);
         }
-        catch (Exception e) when (StoreFilter.IsUnavailable(e) || e is OperationCanceledException)
+        catch (Exception e) when (StoreErrors.TryLog(e) || e is OperationCanceledException)
         {
             return null;
         }
@@ -172,7 +172,7 @@ sealed class ImportDelivery(
             session.Upload?.ClosedMonths.Add(remaining);
             return remaining;
         }
-        catch (Exception e) when (StoreFilter.IsUnavailable(e))
+        catch (Exception e) when (StoreErrors.TryLog(e))
         {
             session.AlreadyKnown = null;
             return chunk;

@@ -258,7 +258,7 @@ sealed class Upload(UploadRequest request, NpgsqlDataSource database, Pseudonyms
         {
             await database.Command($"{change} WHERE import_id = $1", Id).RunAsync(CancellationToken.None);
         }
-        catch (Exception e) when (StoreFilter.IsUnavailable(e))
+        catch (Exception e) when (StoreErrors.TryLog(e))
         {
             // The list shows it as unfinished once it has been idle for a while, as after a crash.
         }

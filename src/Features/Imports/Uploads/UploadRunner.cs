@@ -94,7 +94,7 @@ sealed class UploadRunner(
             when (upload is not null
                 && !cancellationToken.IsCancellationRequested
                 && !request.ClientDisconnected.IsCancellationRequested
-                && StoreFilter.IsUnavailable(e)
+                && StoreErrors.TryLog(e)
             )
         {
             // A listed upload must not publish events that it can't record, because no undo would find them.

@@ -10,7 +10,7 @@ using Pipeline.Hosting;
 namespace Pipeline.Features.Labels.Scoring;
 
 /// <summary>Reads the votes on one question of a stored project, as the input of an algorithm.</summary>
-sealed class StoredLabelInputs(NpgsqlDataSource database) : IStoredLabels
+sealed class StoredLabelInputs(NpgsqlDataSource database, StoredReadFaults faults) : IStoredLabels
 {
     /// <summary>Each read holds a database connection, and keeps a whole project in memory.</summary>
     const int MaxConcurrentReads = 2;
@@ -49,7 +49,7 @@ sealed class StoredLabelInputs(NpgsqlDataSource database) : IStoredLabels
         }
         catch (Exception e) when (e is NpgsqlException || PostgresFaults.Classify(e) == StoreFault.Transient)
         {
-            throw Fault(AnalysisFaultCode.Unavailable, $"The stored labels cannot be read now: {e.Message}");
+            throw new AnalysisException(await faults.ReportAsync(e, "labels", LabelsInput.Path, cancellationToken));
         }
     }
 

@@ -19,7 +19,7 @@ sealed class TeamZones(NpgsqlDataSource database)
         {
             return await ReadAsync(tenant, cancellationToken).WaitAsync(ReadTimeout, cancellationToken);
         }
-        catch (Exception e) when (e is TimeoutException || StoreFilter.IsUnavailable(e))
+        catch (Exception e) when (StoreErrors.TryLog(e))
         {
             // An endpoint that needs PostgreSQL reports the outage itself.
             return _lastRead.GetValueOrDefault(tenant);

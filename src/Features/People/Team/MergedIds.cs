@@ -17,7 +17,7 @@ sealed class MergedIds([FromKeyedServices(QueryPool.Key)] NpgsqlDataSource datab
             IEnumerable<string> MergedWith(string id) =>
                 pseudonyms.StoredIds(tenant, id).Where(people.IsMerged).SelectMany(people.IdsOf);
         }
-        catch (Exception e) when (StoreFilter.IsUnavailable(e))
+        catch (Exception e) when (StoreErrors.TryLog(e))
         {
             return [];
         }

@@ -10,6 +10,7 @@ namespace Pipeline.Features.Statistics.CustomEvents;
 sealed record SeenField(string Name, string Kind, long Count);
 
 /// <param name="Fields">The 100 most frequent fields.</param>
+/// <param name="HasMoreFields">Whether some fields may be missing. The fields' counts can then be too low.</param>
 /// <param name="HasHiddenTexts">Whether interactions have text fields that an operator hasn't made readable.</param>
 sealed record SeenEvent(
     string Name,
@@ -53,13 +54,12 @@ static class EventListEndpoint
         if (parameters.Read(out var query) is { } problem)
             return problem;
         var reasons = await completeness.RunAsync(parameters.Http, query);
-        var rows = await reader.ReadFieldsAsync(query, NamesMax + 1, FieldsMax + 1, cancellationToken);
-        var events = rows.GroupBy(row => row.Name).Select(Describe).ToList();
+        var rows = await reader.ReadFieldsAsync(query, NamesMax, FieldsMax, cancellationToken);
         return TypedResults.Json(
             new EventList(
                 ReportWindow.Of(query.Scope),
-                [.. events.Take(NamesMax)],
-                HasMore: events.Count > NamesMax,
+                [.. rows.GroupBy(row => row.Name).Select(Describe)],
+                HasMore: rows.Exists(row => row.HasMoreNames),
                 IsComplete: reasons.Count == 0,
                 reasons
             ),
@@ -69,16 +69,15 @@ static class EventListEndpoint
 
     static SeenEvent Describe(IGrouping<string, NamedEventField> rows)
     {
-        var fields = rows.Where(row => row.Field is not null).ToList();
+        var total = rows.Single(row => row.Kind is null);
         return new(
             rows.Key,
-            rows.Single(row => row.Kind is null).Count,
+            total.Count,
             [
-                .. fields
-                    .Take(FieldsMax)
+                .. rows.Where(row => row.Field is not null)
                     .Select(row => new SeenField(row.Field!["data.".Length..], row.Kind!, row.Count)),
             ],
-            HasMoreFields: fields.Count > FieldsMax,
+            total.HasMoreFields,
             HasHiddenTexts: rows.Any(row => row.Kind == "hidden")
         );
     }

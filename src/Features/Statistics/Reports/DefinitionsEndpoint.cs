@@ -36,7 +36,7 @@ static class DefinitionsEndpoint
         {
             await longest.ReadAsync(timeout.Token);
         }
-        catch (Exception e) when (StoreFilter.IsUnavailable(e) || !cancellationToken.IsCancellationRequested)
+        catch (Exception e) when (StoreErrors.TryLog(e) || !cancellationToken.IsCancellationRequested)
         {
             // Only this threshold is stored in PostgreSQL. While that is unavailable, report the last known value.
         }

@@ -107,25 +107,51 @@ END $$;
 
 -- For each name, one row with the number of its events and no field, and one row for each field and kind. The kind is
 -- number, text or boolean. A row of the kind hidden stands for the texts that aren't readable, and has no field.
-CREATE FUNCTION internal_event_fields(p_tenant text, p_from timestamptz, p_to timestamptz, p_filters jsonb, p_name text)
-RETURNS TABLE (name text, field text, kind text, count bigint) LANGUAGE plpgsql STABLE SET jit = off SET work_mem = '32MB' AS $$
+-- The most frequent names and fields come first. If has_more_fields is true, the fields' counts can be too low.
+--
+-- Rows of one shape have the same fields, so only one example of each shape is opened. Senders choose the shapes, so the
+-- examples are limited to 20,000 and to 2 MB. The names get equal shares of both, so that one name can't displace others.
+CREATE FUNCTION internal_event_fields(p_tenant text, p_from timestamptz, p_to timestamptz, p_filters jsonb, p_name text,
+    p_names_max int DEFAULT 1000, p_fields_max int DEFAULT 1000)
+RETURNS TABLE (name text, field text, kind text, count bigint, has_more_names boolean, has_more_fields boolean)
+LANGUAGE plpgsql STABLE SET jit = off SET work_mem = '32MB' AS $$
 BEGIN
-    -- Rows of one shape have the same fields, so only one of them is read.
     RETURN QUERY EXECUTE format($sql$
-        SELECT s.name, 'data.' || CASE WHEN f.kind <> 'hidden' THEN f.key END, f.kind, sum(s.count)::bigint
-        FROM (
-            SELECT e.name, e.event_type, count(*), min(e.ctid) AS example FROM {revision}.named_events e
-            WHERE %s AND ($4 IS NULL OR e.name = $4) AND e.bucket > $1 - interval '15 minutes' AND e.bucket < $2
-            GROUP BY e.name, e.event_type, e.shape
-        ) AS s, LATERAL (SELECT * FROM {revision}.named_events WHERE event_type = s.event_type AND ctid = s.example OFFSET 0) AS e, LATERAL (
-            SELECT jsonb_object_keys(e.numbers), 'number'
-            UNION ALL
-            SELECT key, CASE WHEN jsonb_typeof(value) = 'boolean' THEN 'boolean' WHEN $3 OR e.event_type = 9 THEN 'text' ELSE 'hidden' END
-            FROM jsonb_each(e.texts) WHERE value <> 'null'
-            UNION ALL SELECT NULL, NULL
-        ) AS f (key, kind)
-        GROUP BY 1, 2, 3$sql$, pipeline.internal_event_filter(p_tenant, p_filters))
-    USING p_from, p_to, EXISTS (SELECT FROM control.readable_interactions WHERE tenant = p_tenant), p_name;
+        WITH shapes AS MATERIALIZED (
+            SELECT *, dense_rank() OVER (ORDER BY events DESC, name) AS name_rank FROM (
+                SELECT e.name, e.event_type, count(*), min(e.ctid) AS example,
+                    sum(count(*)) OVER (PARTITION BY e.name)::bigint AS events,
+                    row_number() OVER (PARTITION BY e.name ORDER BY count(*) DESC, e.shape) AS shape_rank
+                FROM {revision}.named_events e
+                WHERE %s AND ($4 IS NULL OR e.name = $4) AND e.bucket > $1 - interval '15 minutes' AND e.bucket < $2
+                GROUP BY e.name, e.event_type, e.shape) AS s
+        ), examples AS (
+            SELECT s.*, e.*, sum(e.bytes) OVER (PARTITION BY s.name_rank ORDER BY e.bytes / s.count, s.shape_rank) AS name_bytes
+            FROM (SELECT * FROM shapes WHERE name_rank <= $5 ORDER BY shape_rank, name_rank LIMIT 20000) AS s, LATERAL (
+                -- This estimates the size without reading a large value, which is stored compressed.
+                SELECT numbers, texts, (pg_column_size(numbers) + pg_column_size(texts))
+                    * CASE WHEN coalesce(pg_column_compression(numbers), pg_column_compression(texts)) IS NULL THEN 1 ELSE 8 END AS bytes
+                FROM {revision}.named_events WHERE event_type = s.event_type AND ctid = s.example OFFSET 0) AS e
+        ), found AS (
+            SELECT e.name_rank, e.name, e.events, 'data.' || CASE WHEN f.kind <> 'hidden' THEN f.key END AS field, f.kind, e.count
+            FROM (SELECT *, sum(bytes) OVER (ORDER BY name_bytes, name_rank) AS total_bytes FROM examples) AS e, LATERAL (
+                SELECT jsonb_object_keys(e.numbers), 'number'
+                UNION ALL
+                SELECT key, CASE WHEN jsonb_typeof(value) = 'boolean' THEN 'boolean' WHEN $3 OR e.event_type = 9 THEN 'text' ELSE 'hidden' END
+                FROM jsonb_each(e.texts) WHERE value <> 'null'
+                -- The row without a kind counts the events whose fields were read.
+                UNION ALL SELECT NULL, NULL
+            ) AS f (key, kind)
+            WHERE e.total_bytes <= 2000000
+            UNION ALL SELECT name_rank, name, events, NULL, NULL, 0 FROM shapes WHERE shape_rank = 1 AND name_rank <= $5
+        ), fields AS (
+            SELECT name_rank, name, events, field, kind, sum(count)::bigint AS count, CASE WHEN field IS NULL THEN 0
+                ELSE row_number() OVER (PARTITION BY name_rank, field IS NULL ORDER BY sum(count) DESC, field COLLATE "C", kind) END AS rank
+            FROM found GROUP BY 1, 2, 3, 4, 5)
+        SELECT name, field, kind, CASE WHEN kind IS NULL THEN events ELSE count END, (SELECT max(name_rank) > $5 FROM shapes), has_more
+        FROM (SELECT *, bool_or(rank > $6 OR kind IS NULL AND count < events) OVER (PARTITION BY name_rank) AS has_more FROM fields) AS f
+        WHERE rank <= $6 ORDER BY name_rank, rank$sql$, pipeline.internal_event_filter(p_tenant, p_filters))
+    USING p_from, p_to, EXISTS (SELECT FROM control.readable_interactions WHERE tenant = p_tenant), p_name, p_names_max, p_fields_max;
 END $$;
 
 -- What a query may lack. A null name means all names. A name that only custom events have needs no replay.
@@ -167,11 +193,20 @@ $$;
 
 -- For Grafana's variables: the rows of internal_event_fields. A null name means all names.
 CREATE FUNCTION panel_event_fields(p_from timestamptz, p_to timestamptz, p_filters jsonb DEFAULT '{}', p_name text DEFAULT NULL)
-RETURNS TABLE (name text, field text, kind text, count bigint)
+RETURNS TABLE (name text, field text, kind text, count bigint, has_more_names boolean, has_more_fields boolean)
 LANGUAGE sql STABLE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
     SELECT * FROM pipeline.internal_event_fields(pipeline.panel_own('pipeline.activity'), p_from, p_to, p_filters, p_name) AS f
     WHERE f.kind IS DISTINCT FROM 'hidden'
 $$;
+
+-- The lists of the Custom events dashboard encode their values as 0x and hex digits, so that an event named All isn't
+-- read as "All". Any other value was typed, and is returned unchanged. Invalid UTF-8 gives ''.
+CREATE FUNCTION panel_event_option(p_value text) RETURNS text LANGUAGE plpgsql IMMUTABLE STRICT AS $$
+BEGIN
+    RETURN CASE WHEN p_value ~ '^0x([0-9a-f]{2})*$' THEN convert_from(decode(substr(p_value, 3), 'hex'), 'UTF8') ELSE p_value END;
+EXCEPTION WHEN data_exception THEN
+    RETURN '';
+END $$;
 
 REVOKE ALL ON FUNCTION internal_event_key, internal_event_filter, internal_event_part, internal_event_series,
     internal_event_fields, internal_event_gaps FROM PUBLIC;

@@ -25,6 +25,18 @@ BEGIN
     RETURN pipeline.panel_tenant();
 END $$;
 
+-- Decodes a Grafana variable that is passed as '${name:percentencode}'. Every other format keeps the $, and Grafana
+-- expands $word(...) as a macro even inside a string. "All" arrives as two single quotes, and becomes ''. A value that
+-- the database can't hold, such as one with NUL, stays encoded.
+CREATE FUNCTION panel_variable(p_value text) RETURNS text LANGUAGE plpgsql IMMUTABLE STRICT AS $$
+BEGIN
+    RETURN coalesce((
+        SELECT convert_from(string_agg(coalesce(decode(part[1], 'hex'), convert_to(part[2], 'UTF8')), '' ORDER BY n), 'UTF8')
+        FROM regexp_matches(nullif(p_value, '%27%27'), '%([0-9A-Fa-f]{2})|(.)', 'g') WITH ORDINALITY AS parts (part, n)), '');
+EXCEPTION WHEN data_exception THEN
+    RETURN p_value;
+END $$;
+
 -- Maps a time zone to a name that this server knows. Browsers report old names that systems have dropped
 -- (Asia/Calcutta) and new names that older systems lack. Grafana sends an empty name if the browser has none, which
 -- means UTC.

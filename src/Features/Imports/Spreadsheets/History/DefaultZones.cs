@@ -35,7 +35,7 @@ sealed class DefaultZones(NpgsqlDataSource database, TeamZones teams)
             if (ZoneNames.TryFind(name, out var zone))
                 return mapping.With(zone, ZoneSource.Team);
         }
-        catch (Exception e) when (StoreFilter.IsUnavailable(e))
+        catch (Exception e) when (StoreErrors.TryLog(e))
         {
             // Continue with an unreadable zone. The import then fails only if the table has a time without an offset.
         }
@@ -99,7 +99,7 @@ sealed class DefaultZones(NpgsqlDataSource database, TeamZones teams)
                 .. ids.Select((id, i) => listed.GetValueOrDefault(id) ?? (states[i] == RowState.New ? null : "UTC")),
             ];
         }
-        catch (Exception e) when (StoreFilter.IsUnavailable(e))
+        catch (Exception e) when (StoreErrors.TryLog(e))
         {
             throw new DeliveryFailedException("PostgreSQL is unavailable.");
         }

@@ -229,7 +229,7 @@ sealed class PostgresTableHistory(NpgsqlDataSource database, Pseudonyms pseudony
         {
             return items == 0 || _isUnavailable ? new T() : await query();
         }
-        catch (Exception e) when (StoreFilter.IsUnavailable(e))
+        catch (Exception e) when (StoreErrors.TryLog(e))
         {
             _isUnavailable = true;
             session.Warn(
