@@ -33,6 +33,7 @@ sealed class UploadRunner(
     ImportNoteStore notes,
     TableHistoryStore tableHistory,
     DefaultZones defaultZones,
+    DurationLimit durationLimit,
     UncountedWriter uncounted,
     LabelSources labelSources,
     LabelHistory labelHistory,
@@ -60,6 +61,8 @@ sealed class UploadRunner(
                     : clock.GetUtcNow();
             // 2. Record and publish its events, chunk by chunk.
             session = CreateSession(request, mode, upload, receivedAt);
+            if (upload is not null)
+                session.Account.LongestDuration = await durationLimit.TryReadAsync(cancellationToken);
             if (
                 request.CanHaveLabels
                 && await labelSources.IsOnAsync(request.Tenant, request.Source, request.IsListed, cancellationToken)

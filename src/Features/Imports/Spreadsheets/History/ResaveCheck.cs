@@ -1,5 +1,6 @@
 using Pipeline.Features.Imports.Spreadsheets.Rows;
 using Pipeline.Features.Imports.Uploads.Rows;
+using Pipeline.Sinks.Postgres.Events;
 
 namespace Pipeline.Features.Imports.Spreadsheets.History;
 
@@ -17,8 +18,8 @@ sealed class ResaveCheck(TimeZoneInfo zone, ImportSession session)
         Minute = TimeSpan.FromMinutes(1),
         Second = TimeSpan.FromSeconds(1);
 
-    /// <summary>By default, longer durations are outliers and missing from the stored sums.</summary>
-    static readonly TimeSpan LongestDuration = TimeSpan.FromMinutes(30);
+    /// <summary>Longer durations are outliers, and missing from the stored sums.</summary>
+    readonly double _longestMs = session.Account.LongestDuration?.TotalMilliseconds ?? CountingRules.DefaultLimitMs;
 
     readonly List<ReadRow> _rows = [];
     readonly List<(WorkRange Range, FileEvent Event)> _events = [];
@@ -41,7 +42,7 @@ sealed class ResaveCheck(TimeZoneInfo zone, ImportSession session)
             _events.Add(
                 (
                     new(work.UserId, work.ProjectId, from, to),
-                    new(_rows.Count, e.At, duration > LongestDuration.TotalMilliseconds ? 0 : duration)
+                    new(_rows.Count, e.At, duration > _longestMs ? 0 : duration)
                 )
             );
         }
