@@ -42,6 +42,9 @@ sealed record TableFormats(
     /// </summary>
     public bool HasDottedTimes { get; init; }
 
+    /// <summary>Whether a column of times has ranges, which the earlier readings take for UTC offsets.</summary>
+    public bool HasRanges { get; init; }
+
     public DurationUnit BreakUnit { get; init; } = DurationUnit.Minutes;
 
     /// <returns>Null if the text isn't a valid time.</returns>

@@ -61,7 +61,8 @@ static class TablePlanner
         if (
             mapping.IsCurrent
             && problem is { Code: "ambiguous_table" or "unreadable_column" }
-            && await PlanOneAsync(file, mapping.For(TableReading.Second), cancellationToken) is ({ } earlier, _)
+            && await PlanOneAsync(file, mapping.For(TableReading.Second), cancellationToken)
+                is ({ Formats.HasRanges: false } earlier, _)
         )
         {
             var warning = new ImportWarning(

@@ -90,6 +90,7 @@ sealed class TableScan(TableColumns columns, TableMapping mapping, DecimalSign d
             NamingZone = mapping.NamingZone,
             Reading = mapping.Reading,
             HasDottedTimes = _times.HasDottedTimes,
+            HasRanges = _times.HasRanges,
             BreakUnit = ColumnGuesses.UnitIn(columns.NormalizedName(TableField.Break))
                 ?? (_longestBreak < TableFormats.BreakHoursMax ? DurationUnit.Hours : DurationUnit.Minutes),
         };
@@ -112,8 +113,9 @@ sealed class TableScan(TableColumns columns, TableMapping mapping, DecimalSign d
         return null;
     }
 
-    static string Forms(TableField field) =>
-        field.IsClock() ? "Times are written like 14:05 or 2:05 PM. "
+    string Forms(TableField field) =>
+        field.IsTime() && _times.HasRanges ? $"{ClockText.RangeAdvice} "
+        : field.IsClock() ? "Times are written like 14:05 or 2:05 PM. "
         : field.IsTime() ? "Dates are written like 2026-12-01, 2026-12-01 14:05 or 2026-12-01 14:05 +01:00. "
         : field is TableField.Duration or TableField.Break ? "Durations are written like 90 min or 1:30:00. "
         : "";

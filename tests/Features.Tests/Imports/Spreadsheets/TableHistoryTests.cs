@@ -159,6 +159,45 @@ public sealed class TableHistoryTests
         }
     }
 
+    /// <summary>
+    /// The ids in the fixture come from importing each table with release 0.4.0 and its suggestion. Never edit them.
+    /// </summary>
+    [Fact]
+    public async Task Ranges_that_were_stored_as_times_with_offsets_are_not_added_again()
+    {
+        await using var store = await Store.MigratedAsync();
+        foreach (var line in await File.ReadAllLinesAsync(Repository.Fixture("table-ids-0.4.0.ndjson"), Encoding.UTF8))
+        {
+            var pinned = JsonNode.Parse(line)!;
+            var table = (string)pinned["table"]!;
+            Guid[] ids = [.. pinned["ids"]!.AsArray().Select(id => Guid.Parse((string)id!))];
+            await StoreAsync(store, ids);
+            Task<Imported> SendAsync(string query) => ImportAsync(table, query, history: History(store.Pool));
+            double HoursAdded(Imported result) =>
+                Imported.HoursOf(
+                    result with
+                    {
+                        Events = [.. result.Events.Where(e => !ImportBatchWriter.IdsOf("table", e).Any(ids.Contains))],
+                    }
+                );
+
+            var asBefore = await SendAsync((string)pinned["query"]!);
+            var first = await SendAsync("");
+            var asSuggested = first.Problem is null ? first : await SendAsync(first.SuggestedQuery);
+
+            Assert.Equal(
+                (table, 0, null, (int)pinned["read_differently"]!, (double)pinned["hours_added"]!),
+                (
+                    table,
+                    HoursAdded(asBefore),
+                    asSuggested.Problem?.Code,
+                    asSuggested.Session.LegacyRows,
+                    HoursAdded(asSuggested)
+                )
+            );
+        }
+    }
+
     [Theory]
     [InlineData("images annotated")]
     [InlineData("数量")]

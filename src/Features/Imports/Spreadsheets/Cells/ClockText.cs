@@ -8,13 +8,63 @@ namespace Pipeline.Features.Imports.Spreadsheets.Cells;
 /// </summary>
 static partial class ClockText
 {
+    public const string RangeAdvice =
+        "A range of times can only be a duration, in a column without dates. If the minus starts a UTC offset, put a T "
+        + "between the date and the time.";
+
     const int CharactersMax = 100;
 
     /// <param name="hasDottedTimes">
     /// Whether <c>0.30</c> means 0:30, instead of 0.3 days as in a spreadsheet's serial time.
     /// </param>
     /// <returns>Null if the text isn't a valid time for the field.</returns>
-    public static ParsedTime? Parse(TableField field, string text, TableReading reading, bool hasDottedTimes)
+    public static ParsedTime? Parse(TableField field, string text, TableReading reading, bool hasDottedTimes) =>
+        Read(field, text, reading, hasDottedTimes) is { } time
+        && !(reading == TableReading.Current && IsRange(text, time))
+            ? time
+            : null;
+
+    /// <summary>Finds a range such as <c>09:00-13:00</c>, which has the form of a time with a UTC offset.</summary>
+    /// <returns>That time, as releases up to 0.4.0 read it. Null for any other text.</returns>
+    public static ParsedTime? MisreadRange(string text) =>
+        text.Length <= CharactersMax
+        && MinusAfterTime().IsMatch(CellText.Ascii(text))
+        && Read(TableField.Start, text, TableReading.Current, hasDottedTimes: false) is { } time
+        && IsRange(text, time)
+            ? time
+            : null;
+
+    /// <summary>
+    /// Programs write an offset with a T, with seconds or after a space. Without those signs, a time with a date is a
+    /// range if it could be a shift.
+    /// </summary>
+    static bool IsRange(string text, ParsedTime time)
+    {
+        if (time is not { TimeOfDay: { } start, AfterMinus: { } end })
+            return false;
+        text = CellText.Ascii(text);
+        var (isIso, hasSeconds) = (IsoSeparator().IsMatch(text), Seconds().IsMatch(text));
+        // No inhabited place is more than 11 hours behind UTC, but ISO 8601 timestamps also use -12:00.
+        if (end.TotalHours > (isIso ? 12 : 11))
+            return true;
+        return time.HasDate
+            ? !isIso
+                && !hasSeconds
+                && !text.Contains(" -", StringComparison.Ordinal)
+                && ((end - start).TotalHours + 24) % 24 <= 12
+            : !hasSeconds || end > start;
+    }
+
+    [GeneratedRegex(@"[:.点时].*-\d\d")]
+    private static partial Regex MinusAfterTime();
+
+    [GeneratedRegex(@"\dT\d")]
+    private static partial Regex IsoSeparator();
+
+    [GeneratedRegex(@"\d[:.]\d\d[:.]\d\d([.,]\d+)?(\s?[aApP][mM])?\s?-")]
+    private static partial Regex Seconds();
+
+    static ParsedTime? Read(TableField field, string text, TableReading reading, bool hasDottedTimes)
     {
         var time = ParsedTime.Parse(text);
         if (reading == TableReading.First)

@@ -23,28 +23,39 @@ static partial class InformalDurations
             return null;
         text = CellText.Ascii(text).ToLowerInvariant();
         var standard = Range().Split(text) is [var start, var end]
-            ? Between(start, end)
+            ? FormattableString.Invariant($"{Between(start, end)?.Length.TotalMinutes:0} min")
             : MinuteWord().Replace(HourWord().Replace(BareFraction().Replace(text, "0$0"), "h"), "min");
         return ParsedDuration.Parse(standard) is null ? null : standard;
     }
 
+    /// <returns>Null if the text isn't a range of times.</returns>
+    public static (TimeSpan Start, TimeSpan Length)? RangeOf(string text) =>
+        text.Length is >= 5 and <= CharactersMax
+        && Range().Split(CellText.Ascii(text).ToLowerInvariant()) is [var start, var end]
+        && Between(start, end) is { Length.Ticks: > 0 } range
+            ? range
+            : null;
+
     /// <summary>
-    /// Converts a range of times to minutes. An end before the start could be in the afternoon or on the next day, so
+    /// Reads a range of times. An end before the start could be in the afternoon or on the next day, so
     /// it is accepted only if the start shows a 24-hour clock, as in <c>22:00-6:00</c>.
     /// </summary>
-    static string Between(string startText, string endText)
+    static (TimeSpan Start, TimeSpan Length)? Between(string startText, string endText)
     {
         ParsedTime? Parse(string text) => ClockText.Parse(TableField.Start, text, TableReading.Current, true);
-        if ((Parse(startText), Parse(endText)) is not ({ HasDate: false } start, { HasDate: false } end))
-            return "";
+        if (
+            (Parse(startText), Parse(endText))
+            is not
+            ({ HasDate: false, TimeOfDay: { } from } start, { HasDate: false, TimeOfDay: { } to })
+        )
+            return null;
         // A text such as 2h-3h is an estimated duration, and not a range of times.
-        if (start.TimeOfDay?.Hours < 6 && !startText.AsSpan().ContainsAny(':', 'm'))
-            return "";
-        var minutes = (end.TimeOfDay - start.TimeOfDay)?.TotalMinutes;
-        var isOvernight = minutes < 0 && start.TimeOfDay?.Hours > 12;
+        if (from.Hours < 6 && !startText.AsSpan().ContainsAny(':', 'm'))
+            return null;
         // In 2:00-5:00 PM, the start is in the afternoon too.
-        var isAfternoon = minutes > 12 * 60 && start.MayBeAfternoon && endText.Contains('p', StringComparison.Ordinal);
-        return FormattableString.Invariant($"{minutes + (isOvernight ? 24 * 60 : isAfternoon ? -12 * 60 : 0):0} min");
+        if ((to - from).TotalHours > 12 && start.MayBeAfternoon && endText.Contains('p', StringComparison.Ordinal))
+            from += TimeSpan.FromHours(12);
+        return (from, to - from + TimeSpan.FromDays(to < from && from.Hours > 12 ? 1 : 0));
     }
 
     [GeneratedRegex(@"\s*(?:[-–—~～]|\bto\b|\bbis\b)\s*")]

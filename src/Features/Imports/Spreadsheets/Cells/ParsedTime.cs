@@ -50,6 +50,9 @@ sealed partial record ParsedTime
     /// <summary>Null for a local time.</summary>
     public TimeSpan? Offset { get; private set; }
 
+    /// <summary>What follows the minus in <c>09:00-13:00</c>: either an offset or the end of a range.</summary>
+    public TimeSpan? AfterMinus { get; private set; }
+
     /// <summary>An abbreviation such as <c>PST</c>, which <see cref="ZoneAbbreviations"/> resolves.</summary>
     public string? ZoneName { get; private set; }
 
@@ -176,6 +179,8 @@ sealed partial record ParsedTime
             Offset = new TimeSpan(Number("oh"), Number("om"), 0) * (match.Groups["sign"].Value == "-" ? -1 : 1);
         else if (match.Groups["utc"].Success)
             Offset = TimeSpan.Zero;
+        if (match.Groups["sign"].Value == "-" && !match.Groups["utc"].Success)
+            AfterMinus = -Offset;
         return Offset is not { } offset || offset.Duration() <= TimeSpan.FromHours(14);
     }
 

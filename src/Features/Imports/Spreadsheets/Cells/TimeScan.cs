@@ -20,6 +20,9 @@ sealed class TimeScan(TableColumns columns, TableMapping mapping)
 
     public bool HasDates { get; private set; }
 
+    /// <inheritdoc cref="TableFormats.HasRanges"/>
+    public bool HasRanges { get; private set; }
+
     /// <returns>False if the text isn't a time.</returns>
     public bool Add(TableField field, string text, string location)
     {
@@ -29,6 +32,7 @@ sealed class TimeScan(TableColumns columns, TableMapping mapping)
             if (_decimal is null && ClockText.IsDecimal(text))
                 _decimal = (field, $"{NearNames.Shown(text)} ({location})");
         }
+        HasRanges = HasRanges || ClockText.MisreadRange(text) is not null;
         if (ClockText.Parse(field, text, mapping.Reading, HasDottedTimes) is not { } time)
             return false;
         HasDates |= time.HasDate;

@@ -1,3 +1,5 @@
+using Pipeline.Features.Imports.Spreadsheets.Cells;
+
 namespace Pipeline.Features.Imports.Spreadsheets.Rows;
 
 /// <summary>Combines several cells into the start and end of a row's work.</summary>
@@ -91,8 +93,8 @@ sealed class RowTimes(TableColumns columns, TableFormats formats)
         if (text.Length > 0)
             Error ??= new RowError(
                 "unreadable_time",
-                $"{NearNames.Shown(text)} is not a valid date or time for {field.Parameter()}. Write it like "
-                    + "2026-12-01 14:05."
+                $"{NearNames.Shown(text)} is not a valid date or time for {field.Parameter()}. "
+                    + (ClockText.MisreadRange(text) is null ? "Write it like 2026-12-01 14:05." : ClockText.RangeAdvice)
             );
         return default;
     }

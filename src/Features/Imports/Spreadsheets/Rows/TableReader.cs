@@ -1,4 +1,6 @@
 using Pipeline.Features.Imports.Files;
+using Pipeline.Features.Imports.Spreadsheets.Cells;
+using Pipeline.Features.Imports.Spreadsheets.History;
 using Pipeline.Features.Imports.Spreadsheets.Layout;
 
 namespace Pipeline.Features.Imports.Spreadsheets.Rows;
@@ -46,6 +48,9 @@ sealed record ReadRow(TableRow Source)
 
     /// <summary>The value of the id column, which may be a row number. Null if it is missing or empty.</summary>
     public string? WrittenId { get; init; }
+
+    /// <summary>The range of times that the row's duration is written as, or null.</summary>
+    public (TimeSpan Start, TimeSpan Length)? WrittenRange { get; init; }
 
     /// <summary>
     /// The time that is reserved for a row with only a date. Unlike <see cref="Time"/>, it may have pauses.
@@ -100,10 +105,14 @@ sealed class TableReader(TablePlan plan, IReadOnlyList<TablePlan> legacy, Import
     [
         .. legacy.Reverse().Select(old => new EarlierReader(old, new(old, [], file, timeline.Restart()))),
     ];
+    readonly MisreadRanges _misreadRanges = new(timeline);
     int _position;
 
     public ReadRow Read(TableRow source) =>
-        Read(source, plan.RowZones.GetValueOrDefault(_position++, plan.Formats.Zone));
+        _misreadRanges.AddTo(
+            Read(source, plan.RowZones.GetValueOrDefault(_position++, plan.Formats.Zone)),
+            source.Cells
+        );
 
     public ReadRow Read(TableRow source, TimeZoneInfo zone)
     {
@@ -144,6 +153,7 @@ sealed class TableReader(TablePlan plan, IReadOnlyList<TablePlan> legacy, Import
             WrittenStart = work.Start?.In(zone),
             Key = key,
             WrittenId = plan.Fields.Cell(TableField.Id, source.Cells) is { Length: > 0 } id ? id : null,
+            WrittenRange = InformalDurations.RangeOf(plan.Fields.Cell(TableField.Duration, written.Cells)),
             AlternateKey = _alternateKeys.KeyOf(work, key),
             Warning = _reader.Warning,
         };

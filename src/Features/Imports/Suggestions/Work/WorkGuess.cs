@@ -131,6 +131,12 @@ sealed class WorkGuess
             return "The table has several columns under each day.";
         if (HasDayColumns)
             return null;
+        if (
+            !HasDate
+            && _table.Columns.FirstOrDefault(c => c.Share(text => ClockText.MisreadRange(text)?.HasDate == true) > 0)
+                is { } ranges
+        )
+            return $"The column {ranges.Shown} has dates with ranges of times. {ClockText.RangeAdvice}";
         if (!HasDate)
             return HasClearHours && IsTimesheet
                 ? "The table has hours, but no column with days, such as 2026-11-16."
