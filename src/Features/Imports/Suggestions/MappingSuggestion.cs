@@ -30,4 +30,13 @@ sealed record MappingDoubt(string Reason, string Detail, string? Parameter = nul
 /// <param name="People">The people who have work or labels.</param>
 /// <param name="Labels">The labels, including gold.</param>
 /// <param name="Rejected">The rows and labels that can't be read.</param>
-sealed record SuggestedTotals(int Rows, double Hours, long Objects, int People, int Labels, int Rejected);
+/// <param name="LabelsLeftOut">The answers that a later one replaces, or whose rows don't count.</param>
+sealed record SuggestedTotals(
+    int Rows,
+    double Hours,
+    long Objects,
+    int People,
+    int Labels,
+    int Rejected,
+    int LabelsLeftOut
+);

@@ -66,7 +66,8 @@ sealed class MappingTrial(ImportFile file, MappingDraft draft, ImportSession req
             objects,
             _people.Count,
             labels?.Accepted ?? 0,
-            report.Refused + (labels?.Rejected ?? 0)
+            report.Refused + (labels?.Rejected ?? 0),
+            labels?.LeftOut.Where(part => part.NeedsAttention).Sum(part => part.Labels) ?? 0
         );
         var lost = report.Reconciliation.LeftOut.Where(work => work.NeedsAttention && work.Rows > 0);
         Failure = report.Refusals is [var first, ..]

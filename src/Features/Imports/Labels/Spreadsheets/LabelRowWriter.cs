@@ -36,6 +36,10 @@ sealed class LabelRowWriter(ImportSession session, LabelImport labels, AnswerKin
     readonly Dictionary<(string Question, string Cell, LabelRole Role), (LabelAnswer[], ulong)> _answers = [];
     readonly HashSet<string> _projects = [];
     readonly SpellingCheck _spellings = new();
+    readonly RowRanges _replacedRows = new();
+    string? _lastReplaced;
+    int _replaced;
+    bool _mayBeMisread;
 
     /// <summary>The first pass, which finds the rows that count.</summary>
     /// <exception cref="InvalidDataException">The table has too many labels.</exception>
@@ -78,6 +82,13 @@ sealed class LabelRowWriter(ImportSession session, LabelImport labels, AnswerKin
             if (labels.IsFull)
                 await labels.DeliverAsync(cancellationToken);
         }
+        if (_mayBeMisread)
+            session.Warn(
+                "replaced_labels",
+                "Some people have several answers to one task and question, and only the last one counts. Check that "
+                    + "the right columns are used as the task and the question. "
+                    + $"This leaves out {_replaced} of the answers, in {_replacedRows}."
+            );
         foreach (var field in (TableField[])[TableField.UserId, TableField.ProjectId, TableField.AnnotationType])
             if (_spellings.WarningFor(field) is { } similar)
                 session.Warn("similar_names", $"In the labels, {similar}. If they are the same, spell them alike.");
@@ -89,13 +100,14 @@ sealed class LabelRowWriter(ImportSession session, LabelImport labels, AnswerKin
         labels.LeaveOut(row.Location, isSame ? Repeated : Replaced);
         if (row.UserId != session.SystemUser)
             session.Ignore("labels that a later row replaces");
-        // Warn only if the rows have no times. With times, a later answer is just a correction.
-        if (!isSame && row.At is null)
-            session.Warn(
-                "replaced_labels",
-                "Some people have several answers to one task and question, and only the last one counts. Check that "
-                    + "the right columns are used as the task and the question."
-            );
+        if (isSame)
+            return;
+        _replaced++;
+        var isOtherRow = _lastReplaced is not null && _lastReplaced != row.Location;
+        // With times, a later answer is just a correction, unless that happens in several rows and to 1% of the labels.
+        _mayBeMisread |= row.At is null || (isOtherRow && _replaced * 100L >= _last.Count);
+        if (_lastReplaced != row.Location)
+            _replacedRows.Add(_lastReplaced = row.Location);
     }
 
     async Task ReadStoredAsync(LabelHistory history, CancellationToken cancellationToken)

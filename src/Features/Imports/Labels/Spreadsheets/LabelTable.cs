@@ -50,6 +50,7 @@ sealed record LabelTable(ImportFile File, TableMapping Mapping, TablePlan? Work,
         problem ??= await FreeText.CheckAsync(this, cancellationToken);
         if (problem is not null)
             return problem;
+        await LabelDoubts.WarnAsync(this, session, cancellationToken);
         var reader = new LabelRowReader(Columns, Mapping, times, session);
         IAsyncEnumerable<RowLabel> Read(bool reports) =>
             ReadAsync(session.ReceivedAt, cancellationToken)

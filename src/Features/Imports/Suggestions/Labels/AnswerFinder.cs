@@ -73,7 +73,7 @@ sealed class AnswerFinder(TableProfile table, LabelColumns named, LabelKeys keys
                 .Where(c => HasClassesOf(answers, c) && Varies(c) && c.Consistency(_subjects) < 1),
         ];
 
-    static bool HasClassesOf(List<ColumnProfile> answers, ColumnProfile column) =>
+    public static bool HasClassesOf(List<ColumnProfile> answers, ColumnProfile column) =>
         column.Share(answers.SelectMany(c => c.Values).ToHashSet().Contains) > 0.9;
 
     /// <summary>Whether everyone gives the same answers, although people differ in another column.</summary>
@@ -106,10 +106,16 @@ sealed class AnswerFinder(TableProfile table, LabelColumns named, LabelKeys keys
             (hasAnswerPrefixes ? HasAnswerPrefix(c) : c.Name is not ("" or ['_', ..]))
             && named.FieldAt(c.Index) is null or LabelColumns.Task or LabelColumns.Time or LabelColumns.User
             && !c.Has(NeverAnswers)
-            && (c.Has(NameHint.Label) || !c.Has(SeldomAnswers))
+            && (c.Has(NameHint.Label) || !c.Has(SeldomAnswers) || IsNumberedQuestion(c))
             && (c.HasClasses || HasManyAnswers(c));
         return [.. table.Columns.Except(keys.All).Where(c => c == _named || Fits(c))];
     }
+
+    /// <summary>Whether the column is one of several such as category_1. Unlike comments, they are filled in.</summary>
+    bool IsNumberedQuestion(ColumnProfile column) =>
+        !column.Has(SeldomAnswers & ~NameHint.Detail)
+        && column.Values.Count >= table.RowCount * 0.9
+        && table.Columns.Any(other => other != column && PeopleColumns.AreNumbered([column, other]));
 
     /// <summary>
     /// Whether the column can hold answers although it has many distinct values, as ratings on a fine scale, lists and

@@ -1,0 +1,90 @@
+using Pipeline.Features.Imports.Suggestions.Labels;
+using Pipeline.Features.Imports.Suggestions.Profiles;
+
+namespace Pipeline.Features.Imports.Labels.Spreadsheets;
+
+/// <summary>Checks the columns that a label table is read with, whether detected, suggested or given.</summary>
+sealed class LabelDoubts(TableProfile table, LabelColumns columns)
+{
+    const NameHint NoAnswers =
+        NameHint.Gold | NameHint.Derived | NameHint.Unrelated | NameHint.Id | NameHint.Duration | NameHint.Time;
+
+    readonly List<ColumnProfile> _answers = [.. columns.Answers.Select(a => table.At(a.Index)).OfType<ColumnProfile>()];
+    readonly ColumnProfile? _person = table.At(columns.IndexOf(LabelColumns.User));
+
+    /// <summary>The columns that say what a row's answer is about.</summary>
+    readonly ColumnProfile?[] _subject =
+    [
+        .. new[] { LabelColumns.Task, LabelColumns.TaskColumns, LabelColumns.Question }
+            .SelectMany(columns.IndexesOf)
+            .Select(index => table.At(index)),
+    ];
+
+    public static async Task WarnAsync(LabelTable labels, ImportSession session, CancellationToken cancellationToken)
+    {
+        var mapping = labels.Rows.Header is { } header
+            ? labels.Mapping.With(("header_row", $"{header}"))
+            : labels.Mapping;
+        if (await TableProfile.ReadAsync(labels.File, mapping, null, cancellationToken) is not { RowCount: > 0 } table)
+            return;
+        var doubts = new LabelDoubts(table, labels.Columns);
+        var unused = table.Columns.Where(c => labels.Columns.FieldAt(c.Index) is null && c.HasClasses).ToList();
+        if (unused.FindAll(doubts.HasAnswers) is [_, ..] lost)
+            session.Warn(
+                "unused_answers",
+                $"These columns could hold answers too, but aren't used: {ColumnProfile.List(lost)}. "
+                    + "This leaves out their cells, "
+                    + $"{lost.Sum(c => c.Values.Count)} in the first {table.RowCount} rows."
+            );
+        if (unused.Concat(doubts._answers).FirstOrDefault(doubts.SplitsTasks) is { } part)
+            session.Warn(
+                "merged_tasks",
+                $"Each task has answers for every value in the column {part.Shown}, "
+                    + "and they agree more within a value. "
+                    + "If that column is part of the task, choose it and the task's column with task_columns."
+            );
+    }
+
+    /// <summary>
+    /// Whether an unused column has the answers' classes, and is named like them or stands next to several questions.
+    /// Everyone may agree on it.
+    /// </summary>
+    bool HasAnswers(ColumnProfile column) =>
+        !column.Has(NoAnswers)
+        && column.Name is not ("" or ['_', ..])
+        && AnswerFinder.HasClassesOf(_answers, column)
+        && (
+            _answers.Exists(answer => PeopleColumns.AreNumbered([answer, column]))
+            || (
+                columns.Answer == LabelColumns.QuestionColumns
+                && !(column.Distinct > 1 && _person is not null && column.Consistency(_person.Cells) is 1)
+            )
+        );
+
+    /// <summary>
+    /// Whether the column names several things that are judged under each task, such as the outputs of three systems.
+    /// Nearly every task then has each of its values several times, which is rare for an answer.
+    /// </summary>
+    bool SplitsTasks(ColumnProfile column)
+    {
+        // If most people answer a task repeatedly, the suggestion finds the column.
+        if (
+            _person is null
+            || column.Distinct < 2
+            || !column.HasClasses
+            || table.Uniqueness([_person, .. _subject]) < LabelKeyFinder.Unique
+        )
+            return false;
+        var subjects = table.Keys(_subject);
+        var complete = column
+            .Cells.Zip(subjects)
+            .GroupBy(row => row.Second, row => row.First)
+            .Select(cells => cells.CountBy(cell => cell).Count(value => value.Value > 1) >= column.Distinct)
+            .ToList();
+        if (complete.Count < 3 || complete.Count(isComplete => isComplete) < complete.Count * 0.8)
+            return false;
+        var parts = table.Keys([column, .. _subject]);
+        var others = _answers.FindAll(answer => answer != column);
+        return others.Sum(a => 1 - a.Consistency(parts)) < 0.8 * others.Sum(a => 1 - a.Consistency(subjects));
+    }
+}
