@@ -2,6 +2,7 @@ using Microsoft.Extensions.Primitives;
 using Pipeline.Features.Imports.Files;
 using Pipeline.Features.Imports.Labels.Spreadsheets;
 using Pipeline.Features.Imports.Spreadsheets.Columns;
+using Pipeline.Features.Imports.Spreadsheets.Doubts;
 using Pipeline.Features.Imports.Spreadsheets.History;
 using Pipeline.Features.Imports.Spreadsheets.Rows;
 using Pipeline.Features.Imports.Suggestions;
@@ -86,7 +87,8 @@ sealed class TableImporter(TableMapping mapping) : IConfigurableImporter
         var legacy = await TablePlanner.PlanLegacyAsync(file, plan, zoned, cancellationToken);
         if (session.DefaultZones is { } zones)
             plan = await zones.KeepStoredAsync(file, plan, legacy, session, cancellationToken);
-        var today = await CheckAsync(file, plan, legacy, session, cancellationToken);
+        var doubts = new RowDoubts(plan);
+        var today = await CheckAsync(file, plan, legacy, doubts, session, cancellationToken);
 
         // Invalid rows are rejected individually. The plan has already found any problem with the table as a whole.
         var reader = new TableReader(
@@ -95,7 +97,7 @@ sealed class TableImporter(TableMapping mapping) : IConfigurableImporter
             file,
             new WorkTimeline(plan.Formats.Zone, session.ReceivedAt, today)
         );
-        var writer = new RowWriter(plan, legacy, session);
+        var writer = new RowWriter(plan, legacy, doubts, session);
         await foreach (var row in plan.ReadAsync(file, cancellationToken))
             await writer.AddAsync(reader.Read(row), cancellationToken);
         await writer.CompleteAsync(cancellationToken);
@@ -109,6 +111,7 @@ sealed class TableImporter(TableMapping mapping) : IConfigurableImporter
         ImportFile file,
         TablePlan plan,
         IReadOnlyList<TablePlan> legacy,
+        RowDoubts doubts,
         ImportSession session,
         CancellationToken cancellationToken
     )
@@ -122,11 +125,12 @@ sealed class TableImporter(TableMapping mapping) : IConfigurableImporter
             {
                 unused.Add(row);
                 check.Add(row);
+                doubts.Scan(row);
                 resaved.Add(row);
                 if (plan.Fields.HasRowNumbers)
                     session.Upload?.Rows.Numbered.Add(row, session);
             }
-        foreach (var (reason, detail) in unused.Warnings().Concat(check.Warnings))
+        foreach (var (reason, detail) in unused.Warnings(doubts.ColumnsWithHours).Concat(check.Warnings))
             session.Warn(reason, detail);
         await resaved.WarnAsync(cancellationToken);
         return timeline.WorkedToday;

@@ -73,13 +73,22 @@ static class ClosingEndpoints
             && await ClosingWarnings.AskToConfirmAsync(pay, statement, cancellationToken) is { } warning
         )
             return warning;
+        var doubts = await StatementDoubts.ReadAsync(pay, month, userIds: null, http.Caller(), cancellationToken);
         // 4. Store it. A crash before the commit leaves the month open.
         await pay.FreezeAsync(firstDay, lines, cancellationToken);
         var closedAt = await pay.Command(CloseSql, firstDay, month.StartsAt, month.EndsAt, month.TimeZone)
             .SingleAsync<DateTime>(cancellationToken);
         await calculator.StoreFingerprintsAsync(month, cancellationToken);
         await pay.CommitAsync(cancellationToken);
-        return TypedResults.Json(statement with { ClosedAt = closedAt, IncompleteReasons = [] }, ApiJson.Options);
+        return TypedResults.Json(
+            statement with
+            {
+                ClosedAt = closedAt,
+                IncompleteReasons = [],
+                Doubts = doubts,
+            },
+            ApiJson.Options
+        );
     }
 
     static async Task<IResult> ReopenAsync([FromRoute] string month, HttpContext http, PayDatabase database)

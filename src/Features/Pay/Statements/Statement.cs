@@ -110,6 +110,9 @@ sealed record Statement(
 
     /// <summary>A restore that may have discarded this month's closing. Only for the team, up to closing.</summary>
     public StatementRestore? Restore { get; init; }
+
+    /// <summary>Imported rows that may be paid wrongly. They don't make the statement incomplete.</summary>
+    public IReadOnlyList<StatementDoubt> Doubts { get; init; } = [];
 }
 
 /// <param name="DiscardedTotal">The total at which the month was closed before the restore, if that is known.</param>

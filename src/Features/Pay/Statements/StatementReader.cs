@@ -26,6 +26,10 @@ sealed class StatementReader(PayDatabase database, CompletenessCheck completenes
         if (http.Caller().ProjectId is { } project)
             lines.RemoveAll(line => line.ProjectId != project);
         var statement = await StatementBuilder.BuildAsync(pay, month, lines, reasons, cancellationToken);
+        statement = statement with
+        {
+            Doubts = await StatementDoubts.ReadAsync(pay, month, userIds, http.Caller(), cancellationToken),
+        };
         var isWholeTeam = userIds is null && http.Caller().ProjectId is null;
         return isWholeTeam && month.ClosedAt is null
             ? await ClosingWarnings.AddAsync(pay, month, statement, cancellationToken)

@@ -37,9 +37,10 @@ sealed class UnusedColumns(TablePlan plan)
             }
     }
 
-    public IEnumerable<ImportWarning> Warnings()
+    /// <param name="explained">The columns that another warning covers.</param>
+    public IEnumerable<ImportWarning> Warnings(HashSet<int> explained)
     {
-        var kinds = _columns.ToDictionary(c => c, c => c.FindKind());
+        var kinds = _columns.ToDictionary(c => c, c => explained.Contains(c.Index) ? null : c.FindKind());
         var suspects = _columns.Where(c => kinds[c] is not null).ToLookup(c => c.Agrees || plan.Preset is not null);
         foreach (var kind in suspects[false].GroupBy(c => kinds[c]))
         {

@@ -1,7 +1,6 @@
 using Pipeline.Features.Imports.Files;
 using Pipeline.Features.Imports.Publishing;
 using Pipeline.Features.Imports.Spreadsheets.Rows;
-using Pipeline.Features.Imports.Uploads;
 using Pipeline.Features.Imports.Uploads.Rows;
 using Pipeline.Features.People.Calendar;
 

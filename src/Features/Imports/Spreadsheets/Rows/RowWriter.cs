@@ -1,11 +1,12 @@
 using Pipeline.Features.Imports.Accounting;
+using Pipeline.Features.Imports.Spreadsheets.Doubts;
 using Pipeline.Features.Imports.Spreadsheets.History;
 using Pipeline.Features.People.Names;
 
 namespace Pipeline.Features.Imports.Spreadsheets.Rows;
 
 /// <summary>Compares rows with earlier imports, one chunk at a time, and adds their events to the session.</summary>
-sealed class RowWriter(TablePlan plan, IReadOnlyList<TablePlan> legacy, ImportSession session)
+sealed class RowWriter(TablePlan plan, IReadOnlyList<TablePlan> legacy, RowDoubts doubts, ImportSession session)
 {
     const int ChunkRowsMax = 1000,
         ChunkCharactersMax = 4 * 1024 * 1024;
@@ -21,7 +22,7 @@ sealed class RowWriter(TablePlan plan, IReadOnlyList<TablePlan> legacy, ImportSe
 
     public async ValueTask AddAsync(ReadRow row, CancellationToken cancellationToken)
     {
-        _chunk.Add(row);
+        _chunk.Add(doubts.Check(row));
         _characters += row.Source.Cells.Sum(cell => cell.Length);
         if (_chunk.Count == ChunkRowsMax || _characters > ChunkCharactersMax)
             await FlushAsync(cancellationToken);
@@ -32,7 +33,7 @@ sealed class RowWriter(TablePlan plan, IReadOnlyList<TablePlan> legacy, ImportSe
         await FlushAsync(cancellationToken);
         foreach (var ((reason, detail), (first, rows)) in _warnings)
             session.Warn(reason, $"{detail} This applies to {first}{(rows > 1 ? $" and {rows - 1} more" : "")}.");
-        foreach (var (reason, detail) in _longRows.Warnings())
+        foreach (var (reason, detail) in doubts.Warnings.Concat(_longRows.Warnings()))
             session.Warn(reason, detail);
         if (_mixedTimes.Warning is { } mixed)
             session.Warn(mixed.Reason, mixed.Detail);
@@ -60,6 +61,7 @@ sealed class RowWriter(TablePlan plan, IReadOnlyList<TablePlan> legacy, ImportSe
     List<ImportedEvent> KeepLegacy(ReadRow row)
     {
         session.LegacyRows++;
+        doubts.Report(row);
         Warn(
             row,
             new(
@@ -89,6 +91,7 @@ sealed class RowWriter(TablePlan plan, IReadOnlyList<TablePlan> legacy, ImportSe
             session.Ignore(stated, kind, TableAccounting.WhyIgnored(row));
         if (row.Work is not { } work)
             return [];
+        doubts.Report(row);
         _longRows.Add(row);
         _mixedTimes.Add(row);
         if (row.Warning is { } warning)

@@ -2,6 +2,7 @@ using Pipeline.Features.Imports.Files;
 using Pipeline.Features.Imports.Spreadsheets.Cells;
 using Pipeline.Features.Imports.Spreadsheets.History;
 using Pipeline.Features.Imports.Spreadsheets.Layout;
+using Pipeline.Features.Pay.Statements;
 
 namespace Pipeline.Features.Imports.Spreadsheets.Rows;
 
@@ -22,6 +23,9 @@ sealed record ReadRow(TableRow Source)
     public string? Ignored { get; init; }
 
     public ImportWarning? Warning { get; init; }
+
+    /// <summary>Why the row may be paid wrongly, each with the text that shows it.</summary>
+    public IReadOnlyList<(RowDoubt Doubt, string Example)> Doubts { get; init; } = [];
 
     public (DateTimeOffset Begin, DateTimeOffset End) Time { get; init; }
 

@@ -44,7 +44,7 @@ static class PersonColumn
     }
 
     /// <returns>A cell that lists several of the column's people, or null.</returns>
-    public static string? FindShared(ColumnProfile column)
+    static string? FindShared(ColumnProfile column)
     {
         var names = column.Values.ToHashSet();
         return names.FirstOrDefault(cell => Split(cell) is { Length: > 1 } parts && parts.Any(names.Contains));

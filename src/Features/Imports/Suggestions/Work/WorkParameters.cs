@@ -122,14 +122,6 @@ sealed class WorkParameters(MappingDraft draft, WorkGuess guess)
             draft.Doubts.Add(
                 new("guessed_column", $"The column {other.Shown} could also tell people apart.", "user_id")
             );
-        if (person is not null && PersonColumn.FindShared(person) is { } shared)
-            draft.Doubts.Add(
-                new(
-                    "shared_rows",
-                    $"A cell such as {NearNames.Shown(shared)} counts as one more person. Give each person their own row.",
-                    "user_id"
-                )
-            );
         // No default is needed if the project is filled in as often as the person or the date, because empty cells then
         // take the value above them.
         var rows = Math.Min(

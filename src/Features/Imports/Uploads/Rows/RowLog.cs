@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Pipeline.Features.Imports.Publishing;
 using Pipeline.Features.Imports.Spreadsheets.History;
 using Pipeline.Features.Imports.Spreadsheets.Rows;
@@ -30,7 +31,8 @@ sealed class RowLog(Upload upload, NpgsqlDataSource database, Pseudonyms pseudon
 
     const string Copy = """
         COPY control.upload_rows (import_id, row_id, digest, id_digest, received_at, begins_at, ends_at, day, objects,
-            has_times, is_changed, is_unlisted, tenant, user_id, project_id, location, time_zone, event_ids)
+            has_times, is_changed, is_unlisted, tenant, user_id, project_id, location, time_zone, event_ids,
+            doubts)
         FROM STDIN (FORMAT BINARY)
         """;
 
@@ -127,7 +129,7 @@ sealed class RowLog(Upload upload, NpgsqlDataSource database, Pseudonyms pseudon
                 && !erasures[work.UserId]
                     .Any(e => e.Covers(placed.Time.End) && (HasNoRecord(i) || e.RequestedAt >= session.ReceivedAt))
             )
-                records.Add((row, placed));
+                records.Add((row, placed with { Doubts = rows[i].Doubts }));
         }
 
         // 3. Record the rows before their events are published. A stored row without a record then can't be from a
@@ -218,7 +220,10 @@ sealed class RowLog(Upload upload, NpgsqlDataSource database, Pseudonyms pseudon
                 WorkEvents(placed, session)
                     .SelectMany(e => ImportBatchWriter.IdsOf(session.Source, e))
                     .Append(RowStates.IdOf(placed, session))
-                    .ToArray()
+                    .ToArray(),
+                placed.Doubts is []
+                    ? null
+                    : JsonSerializer.SerializeToElement(placed.Doubts.Select(d => d.Doubt), ApiJson.Options)
             );
         await copy.CompleteAsync(cancellationToken);
     }

@@ -1,6 +1,6 @@
 using Pipeline.Sinks.Undo;
 
-namespace Pipeline.Features.Imports.Uploads;
+namespace Pipeline.Features.Common;
 
 /// <summary>SQL conditions on uploads and their rows.</summary>
 static class UploadSql
