@@ -67,6 +67,12 @@ sealed record ImportReport(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<MappingDoubt>? Doubts { get; init; }
 
+    /// <summary>
+    /// In a lead's dry run, the parameters of the last import of this file or header. This report doesn't use them.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<string, string>? RememberedSettings { get; init; }
+
     internal static ImportReport Of(ImportSession session, bool isDryRun) =>
         new(
             isDryRun ? "dry_run"

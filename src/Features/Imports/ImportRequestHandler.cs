@@ -15,6 +15,7 @@ sealed class ImportRequestHandler(
     FileOnlyRunner fileOnly,
     UploadReplacer replacer,
     CorrectionAccess access,
+    RememberedSettings remembered,
     IImportPublisher publisher,
     IngestOptions options,
     StopTokens stopTokens
@@ -57,11 +58,27 @@ sealed class ImportRequestHandler(
         CancellationToken cancellationToken
     )
     {
+        var isLead = access.Check(call.Http) is null;
+        // A tool's export has no columns to choose.
+        if (isLead && call.Recognized is null && call.Importer.Name == ImporterCatalog.Table.Name)
+            call = call with
+            {
+                Settings = await ChosenSettings.OfAsync(call.File, call.Http.Request.Query, cancellationToken),
+            };
         var (report, problem) = await ImportAsync(call, cancellationToken);
         // Remove the stored work from the report if the request comes from a page on another origin, or if the imports
         // API is turned off.
-        if (report?.Changes is { } changes && access.Check(call.Http) is not null)
+        if (report?.Changes is { } changes && !isLead)
             report = report with { Changes = changes with { Replaces = [], Rows = [] } };
+        var header = report?.Header ?? problem?.Extensions.FirstOrDefault(e => e.Name == "header").Value;
+        if (
+            call.Query.IsDryRun()
+            && (call.Settings, header) is ({ } request, IReadOnlyList<string> names)
+            && await remembered.FindAsync(call.Http.Tenant(), request, names, cancellationToken) is { } settings
+        )
+            return problem is null
+                ? (report! with { RememberedSettings = settings }, null)
+                : (null, problem with { Extensions = [.. problem.Extensions, ("remembered_settings", settings)] });
         return (report, problem);
     }
 
@@ -107,6 +124,7 @@ sealed class ImportRequestHandler(
             Sender = http.Caller().Name,
             IsReportWithheld = !CorrectionAccess.SeesStoredData(http.Caller()),
             File = DisplayName.Clean(query.FileName) is { Length: > 0 } name ? name : null,
+            Settings = call.Settings,
             Replaces = query.ReplacedIds(),
             KeepsSharedEvents = !isTable,
             UsesTeamZone = isTable && recognized is null,
@@ -201,5 +219,8 @@ sealed class ImportRequestHandler(
     {
         /// <summary>Whether to read the file without looking up or storing anything.</summary>
         public bool IsFileOnly { get; init; }
+
+        /// <inheritdoc cref="UploadRequest.Settings"/>
+        public ChosenSettings? Settings { get; init; }
     }
 }

@@ -23,6 +23,7 @@ static class ImportsFeature
         services
             .AddSingleton<UndoRequests>()
             .AddSingleton<UploadStore>()
+            .AddSingleton<RememberedSettings>()
             .AddSingleton<UploadRunner>()
             .AddSingleton<UploadReplacer>()
             .AddSingleton<UncountedStore>()

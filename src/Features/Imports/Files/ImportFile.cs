@@ -38,6 +38,9 @@ sealed class ImportFile : IAsyncDisposable
             : Encoding.CreateTranscodingStream(view, _encoding.Encoding, new UTF8Encoding(false));
     }
 
+    /// <summary>Opens the file as it was sent, apart from its compression.</summary>
+    public Stream OpenBytes() => new FileView(_buffer, _buffer.MemoryThreshold);
+
     /// <summary>Buffers the whole stream, so that nothing is imported from an incomplete upload.</summary>
     /// <param name="bytesMax">The size limit after decompression.</param>
     /// <param name="encoding">Null to detect it.</param>

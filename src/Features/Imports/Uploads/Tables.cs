@@ -1,3 +1,4 @@
+using Pipeline.Features.Imports.Uploads;
 using Pipeline.Sinks.Postgres.Schema.Declarations;
 
 namespace Pipeline.Features;
@@ -8,12 +9,19 @@ static partial class FeatureTables
         new("control.imports", TableKind.Fact, "Uploaded files and manual entries")
         {
             Users = [UserColumn.InArray("user_ids")],
-            PersonalData = ["file", "reason", "sender"],
-            Mentions = [MentionColumn.InText("file"), MentionColumn.InText("reason")],
+            PersonalData = ["file", "reason", "sender", "settings"],
+            Mentions =
+            [
+                MentionColumn.InText("file"),
+                MentionColumn.InText("reason"),
+                new("settings", "settings - ARRAY(SELECT key FROM jsonb_each_text(settings) WHERE value ~* $2)"),
+            ],
             NotPersonal = ["replaced_by"],
             Erasure = ErasureRule.Update(
-                "The id, the file name and the reason are removed. The sender stays, as in the audit log",
-                "user_ids = array_remove(user_ids, $2), file = NULL, reason = NULL"
+                "The id, the file name, the reason and the settings that name people are removed. "
+                    + "The sender stays, as in the audit log",
+                "user_ids = array_remove(user_ids, $2), file = NULL, reason = NULL, "
+                    + $"settings = {ChosenSettings.WithoutPeople}"
             ) with
             {
                 // A file that also has work outside the erased range keeps its name. A file with only labels has no

@@ -17,36 +17,47 @@ sealed class Upload(UploadRequest request, NpgsqlDataSource database, Pseudonyms
     /// </summary>
     const int UserIdsMax = 1000;
 
-    const string Insert = """
+    const string Insert = $"""
         INSERT INTO control.imports
-            (import_id, received_at, tenant, source, file, sender, reason, corrects, original, active_at)
+            (import_id, received_at, tenant, source, file, sender, reason, corrects, original, active_at,
+                file_digest, settings)
         VALUES (@id, @receivedAt, @tenant, @source, @file, nullif(@sender, ''), @reason, @corrects, @original,
-            clock_timestamp()) ON CONFLICT DO NOTHING
+            clock_timestamp(), @fileDigest,
+            (SELECT CASE WHEN @hidesPeople THEN {ChosenSettings.WithoutPeople} ELSE settings END
+                FROM (SELECT @settings::text::jsonb AS settings) given))
+        ON CONFLICT DO NOTHING
         """;
 
-    const string Progress = """
+    const string Progress = $"""
         UPDATE control.imports SET active_at = clock_timestamp(), first_at = $2, last_at = $3,
-            user_ids = user_ids || $4, file = CASE WHEN NOT $5 THEN file END, reason = CASE WHEN NOT $5 THEN reason END
+            user_ids = user_ids || $4, file = CASE WHEN NOT $5 THEN file END, reason = CASE WHEN NOT $5 THEN reason END,
+            settings = CASE WHEN $5 THEN {ChosenSettings.WithoutPeople} ELSE settings END
         WHERE import_id = $1
         """;
+
+    const string RemoveName =
+        $"UPDATE control.imports SET file = NULL, settings = {ChosenSettings.WithoutPeople} WHERE import_id = $1";
 
     const string Finish = """
         WITH replaced AS (UPDATE control.imports SET replaced_by = $1 WHERE import_id = ANY ($5))
         UPDATE control.imports SET active_at = NULL, finished_at = clock_timestamp(), format = $2,
-            totals = $3::text::json, rejected_rows = $4, replaced_by = NULL
+            totals = $3::text::json, rejected_rows = $4, replaced_by = NULL, header_digest = $6
         WHERE import_id = $1
         """;
 
     /// <summary>
     /// Marks unfinished uploads as replaced by this one if it has all their people, days and events, which means that
-    /// they were sent again.
+    /// they were sent again. One that has only labels, or that stopped early, has no days.
     /// </summary>
     const string CompleteEarlier = """
         UPDATE control.imports SET replaced_by = $1 WHERE import_id IN (
             SELECT i.import_id FROM control.imports i JOIN control.imports own USING (tenant, source)
             WHERE own.import_id = $1 AND i.finished_at IS NULL AND i.received_at < own.received_at
                 AND i.corrects IS NOT DISTINCT FROM own.corrects AND i.user_ids <@ own.user_ids
-                AND i.first_at > own.first_at - interval '1 day' AND i.last_at < own.last_at + interval '1 day'
+                AND coalesce(i.first_at > own.first_at - interval '1 day'
+                    AND i.last_at < own.last_at + interval '1 day',
+                    i.first_at IS NULL AND EXISTS (SELECT FROM control.import_events WHERE import_id = i.import_id)
+                        AND i.active_at IS NULL)
                 AND NOT EXISTS (SELECT unnest(event_ids) FROM control.import_events WHERE import_id = i.import_id
                     EXCEPT SELECT unnest(event_ids) FROM control.import_events WHERE import_id = $1)
             FOR UPDATE OF i SKIP LOCKED)
@@ -112,6 +123,9 @@ sealed class Upload(UploadRequest request, NpgsqlDataSource database, Pseudonyms
                         request.Reason,
                         request.Corrects,
                         request.Original,
+                        request.Settings?.FileDigest,
+                        settings = request.Settings is { } chosen ? JsonSerializer.Serialize(chosen.Parameters) : null,
+                        hidesPeople = pseudonyms.IsEnabled,
                     }
                 )
                 .RunAsync(cancellationToken) == 0
@@ -166,11 +180,7 @@ sealed class Upload(UploadRequest request, NpgsqlDataSource database, Pseudonyms
     /// Removes the file's name, because it may be that of an erased person whose labels are left out.
     /// </summary>
     public Task RemoveNameAsync(CancellationToken cancellationToken) =>
-        Id is null
-            ? Task.CompletedTask
-            : database
-                .Command("UPDATE control.imports SET file = NULL WHERE import_id = $1", Id)
-                .RunAsync(cancellationToken);
+        Id is null ? Task.CompletedTask : database.Command(RemoveName, Id).RunAsync(cancellationToken);
 
     public async Task AddIdsAsync(Guid[] ids, IEnumerable<DateTimeOffset> times, CancellationToken cancellationToken)
     {
@@ -243,7 +253,8 @@ sealed class Upload(UploadRequest request, NpgsqlDataSource database, Pseudonyms
                 format,
                 JsonSerializer.Serialize(totals, ApiJson.Options),
                 report.Refused,
-                request.Replaces
+                request.Replaces,
+                ChosenSettings.DigestOf(request.Settings is null ? null : report.Header)
             )
             .RunAsync(cancellationToken);
         await database.Command(CompleteEarlier, Id).RunAsync(cancellationToken);

@@ -17,6 +17,9 @@ sealed record UploadRequest(string Tenant, string Source)
     /// </summary>
     public bool IsReportWithheld { get; init; }
 
+    /// <summary>Null unless a lead sends a table.</summary>
+    public ChosenSettings? Settings { get; init; }
+
     public bool CanHaveLabels { get; init; }
 
     /// <summary>False for exports of Label Studio and CVAT, which are in UTC even when read as tables.</summary>

@@ -15,7 +15,7 @@ sealed class UploadStore(NpgsqlDataSource database)
     /// Selects the tenant's uploads. One that has been idle for five minutes is assumed to have crashed, and is shown
     /// as unfinished.
     /// </summary>
-    const string Select = """
+    static readonly string Select = $"""
         SELECT i.import_id AS id, file, i.source, format, received_at AS imported_at, sender, reason,
             CASE WHEN u.state = 'done' THEN 'undone' WHEN u.state = 'pending' THEN 'undoing'
                 WHEN i.finished_at IS NOT NULL THEN 'imported'
@@ -23,7 +23,11 @@ sealed class UploadStore(NpgsqlDataSource database)
                 ELSE 'unfinished' END AS state,
             CASE WHEN u.state = 'done' THEN u.finished_at END AS undone_at,
             CASE WHEN u.state <> 'done' THEN u.error END AS undo_error,
-            u.events_removed, u.events_kept, replaced_by, totals::text AS stored_totals, rejected_rows, entry.*
+            u.events_removed, u.events_kept,
+            CASE WHEN i.finished_at IS NOT NULL OR {UploadSql.Remains(
+            "i.replaced_by"
+        )} THEN replaced_by END AS replaced_by,
+            totals::text AS stored_totals, rejected_rows, entry.*
         FROM control.imports i LEFT JOIN LATERAL (
             SELECT * FROM control.undos WHERE import_id = i.import_id ORDER BY requested_at DESC LIMIT 1) u ON true
         LEFT JOIN LATERAL (

@@ -36,6 +36,7 @@ public sealed class ErasureDumpTests
     [
         "control.imports.file",
         "control.imports.reason",
+        "control.imports.settings",
         "control.imports.user_ids",
         "control.keys.user_id",
         "control.label_results.user_ids",
@@ -187,6 +188,7 @@ public sealed class ErasureDumpTests
             "file_name=From_Evelyn.csv"
         );
         await team.UndoAsync(await team.ImportAsync(Team.Hours + $"{Eve},p,2025-11-10,2", $"file_name={Eve}-old.csv"));
+        await team.ImportAsync(Team.Hours + "ben,p,2025-11-12,1", $"default_user_id={Eve}");
         await team.ImportUnlistedAsync(Team.Hours + $"{Eve},p,2025-11-11,2");
         await team.OkAsync(
             "POST",

@@ -184,10 +184,50 @@ public sealed class ReplaceTests
         Assert.True(await team.HasUnfinishedAsync());
         var again = await team.ImportAsync($"[{string.Join(',', tasks)}]");
         Assert.False(await team.HasUnfinishedAsync());
+        Assert.Equal(again, Fields(await team.OkAsync("GET", $"imports/{upload["id"]}"), "replaced_by"));
         await team.UndoAsync(again);
+        Assert.Equal("null", Fields(await team.OkAsync("GET", $"imports/{upload["id"]}"), "replaced_by"));
         Assert.True(await team.HasUnfinishedAsync());
         Assert.Equal(ImportSession.ChunkEventsMax, (int)(await team.UndoAsync($"{upload["id"]}"))["events_removed"]!);
         Assert.False(await team.HasUnfinishedAsync());
+    }
+
+    [Fact]
+    public async Task An_unfinished_upload_of_labels_is_completed_by_sending_it_again()
+    {
+        const string File = "project,worker,task,label\np,ada,1,cat";
+        var team = await CreateAsync();
+        await team.OkAsync("PUT", "label-sources/table");
+        var stopped = await team.ImportAsync(File);
+        await team.Stores.Database.RowsAsync(
+            "UPDATE control.imports SET finished_at = NULL WHERE tenant = $1",
+            _ => 0,
+            team.Tenant
+        );
+        var again = await team.ImportAsync(File);
+        Assert.Equal(
+            $"unfinished {again}",
+            Fields(await team.OkAsync("GET", $"imports/{stopped}"), "state replaced_by")
+        );
+    }
+
+    [Fact]
+    public async Task A_range_that_was_stored_in_the_next_month_is_paid_once_and_moves_with_a_replacement()
+    {
+        const string Header = "Name,Project,Date,Shift,Hours\n",
+            File = Header + "ada,p,2025-11-30,12:00-14:00,2";
+        var team = await CreateAsync();
+        // This is what release 0.4.0 made of the range: 12:00 at UTC-14.
+        var misread = await team.ImportAsync(Header + "ada,p,2025-11-30,2025-12-01T02:00Z,2", "start=Shift");
+        async Task<(double, double)> HoursAsync() =>
+            (await team.HoursAsync(), await team.HoursAsync("from=2025-12-01&to=2025-12-31"));
+
+        var again = await team.OkAsync("POST", "sources", File);
+        Assert.Contains("earlier_reading_kept", Warnings(again), StringComparison.Ordinal);
+        Assert.Equal((0, 2), await HoursAsync());
+
+        await team.ImportAsync(File, $"replace={misread},{again["import_id"]}");
+        Assert.Equal((2, 0), await HoursAsync());
     }
 
     [Fact]

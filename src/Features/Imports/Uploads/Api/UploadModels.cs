@@ -13,6 +13,7 @@ sealed record ImportList(IReadOnlyList<ListedImport> Imports, string? NextCursor
 /// <param name="UndoError">Why the latest undo was rejected or is delayed.</param>
 /// <param name="EventsRemoved">Null unless an undo was requested.</param>
 /// <param name="EventsKept">The events that an undo left, because they were also sent in another way.</param>
+/// <param name="ReplacedBy">The import that replaced this one, or that completed it if it is unfinished.</param>
 sealed record ListedImport(
     Guid Id,
     string? File,

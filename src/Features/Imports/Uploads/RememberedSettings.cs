@@ -1,0 +1,92 @@
+using System.Security.Cryptography;
+using System.Text.Json;
+using Pipeline.Contracts.Events;
+using Pipeline.Features.Imports.Files;
+using Pipeline.Features.Imports.Labels.Spreadsheets;
+using Pipeline.Features.Imports.Spreadsheets;
+
+namespace Pipeline.Features.Imports.Uploads;
+
+/// <summary>The parameters with which a lead imports a table. They are stored with the upload.</summary>
+sealed record ChosenSettings(Guid FileDigest, Dictionary<string, string> Parameters)
+{
+    /// <summary>SQL for the column <c>settings</c> without the parameters that name people.</summary>
+    public const string WithoutPeople = "settings - 'default_user_id' - 'user_columns'";
+
+    public static async Task<ChosenSettings> OfAsync(
+        ImportFile file,
+        IQueryCollection query,
+        CancellationToken cancellationToken
+    )
+    {
+        await using var bytes = file.OpenBytes();
+        var digest = await SHA256.HashDataAsync(bytes, cancellationToken);
+        var parameters =
+            from parameter in query
+            let name = parameter.Key.ToLowerInvariant()
+            where name is "source" or "encoding" || !ImportQuery.Has(name)
+            // PostgreSQL can't store a null character.
+            select (name, $"{parameter.Value[0]}".Replace('\0', ' '));
+        return new(new Guid(digest.AsSpan(0, 16)), parameters.ToDictionary());
+    }
+
+    public static Guid? DigestOf(IReadOnlyList<string>? header) =>
+        header is null ? null : EventIdentity.OfSource("header", JsonSerializer.Serialize(header));
+}
+
+/// <summary>Finds what a lead chose for the same file or header. It is only offered, and never applied.</summary>
+sealed class RememberedSettings(NpgsqlDataSource database)
+{
+    /// <summary>
+    /// The parameters that also fit the next file with the same header. Reusing a file's month or person would put the
+    /// next file's work in the wrong place.
+    /// </summary>
+    static readonly HashSet<string> OfHeader =
+    [
+        .. TableFields.All.Select(field => field.Parameter()),
+        .. LabelColumns.Parameters,
+        .. "time_zone,date_order,duration_unit,decimal_sign,default_count,header_row".Split(','),
+        .. "labels_only,label_separator,no_label,person_in_name".Split(','),
+    ];
+
+    /// <summary>An undone import isn't used, because it may have been undone for its settings.</summary>
+    static readonly string Select = $"""
+        SELECT settings::text, is_same FROM control.imports i,
+            LATERAL (SELECT file_digest = $2
+                AND (coalesce(settings->>'sheet', '') = $4::text) IS NOT FALSE AS is_same) f
+        WHERE tenant = $1 AND (is_same OR header_digest = $3 AND settings <> jsonb_build_object())
+            AND {UploadSql.Remains("i.import_id")}
+        ORDER BY is_same DESC, received_at DESC LIMIT 1
+        """;
+
+    /// <returns>Null if nothing is remembered, or if PostgreSQL is unavailable.</returns>
+    public async Task<Dictionary<string, string>?> FindAsync(
+        string tenant,
+        ChosenSettings request,
+        IReadOnlyList<string> header,
+        CancellationToken cancellationToken
+    )
+    {
+        try
+        {
+            var (json, isSameFile) = await database
+                .Command(
+                    Select,
+                    tenant,
+                    request.FileDigest,
+                    ChosenSettings.DigestOf(header),
+                    request.Parameters.GetValueOrDefault("sheet")
+                )
+                .FirstOrDefaultAsync<(string?, bool)>(cancellationToken);
+            var settings = JsonSerializer
+                .Deserialize<Dictionary<string, string>>(json ?? "{}")!
+                .Where(setting => isSameFile || OfHeader.Contains(setting.Key))
+                .ToDictionary();
+            return settings.Count > 0 ? settings : null;
+        }
+        catch (Exception e) when (StoreFilter.IsUnavailable(e))
+        {
+            return null;
+        }
+    }
+}
