@@ -330,6 +330,9 @@ CREATE TABLE control.imports (
     replaced_by uuid,
     corrects uuid,
     original uuid,
+    settings jsonb,
+    file_digest uuid,
+    header_digest uuid,
     PRIMARY KEY (import_id),
     UNIQUE (tenant, received_at)
 );
@@ -967,8 +970,10 @@ CREATE TABLE control.upload_rows (
     project_id text COLLATE "C" NOT NULL,
     location text NOT NULL,
     time_zone text NOT NULL,
-    event_ids uuid[] NOT NULL
+    event_ids uuid[] NOT NULL,
+    doubts jsonb
 );
+CREATE INDEX upload_rows_doubts ON control.upload_rows (tenant) WHERE doubts IS NOT NULL;
 CREATE INDEX upload_rows_import ON control.upload_rows (import_id);
 CREATE INDEX upload_rows_row ON control.upload_rows (row_id);
 CREATE INDEX upload_rows_user ON control.upload_rows (tenant, user_id, day);

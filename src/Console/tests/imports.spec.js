@@ -341,10 +341,68 @@ test('columns and formats are remembered for the same headers, but not what belo
   const suggested = { ...columns, time_zone: 'Asia/Shanghai', date_order: 'dmy' };
   await expectSent({ ...suggested, user_id: 'Wer' });
   await button(page, 'Cancel').click();
-  await choose(page, 'april.csv', sheet);
+  await choose(page, 'april.csv', sheet.replace('a1,ada,streets,04/03', 'a2,ada,streets,05/04'));
   await expectSent(remembered);
   await button(page, 'Reset').click();
   await expectSent({ ...suggested, user_id: 'Kto' });
+});
+
+test('another browser recognizes a file whose columns a lead chose by hand', async ({ page, browser, baseURL }) => {
+  const { tenant, key } = await createTenant();
+  const sheet = 'Datum,Auftrag,Stunden,Teile\n04.03.2024,lanes,2,30\n05.03.2024,signs,3,40\n06.03.2024,lanes,1,7\n';
+  const dialog = page.getByRole('dialog');
+  await open(page, key, 'sources');
+  await choose(page, 'ada.csv', sheet);
+  await expect(dialog).toContainText('Rows without a project go to No project');
+  await page.getByLabel('Use Auftrag as').selectOption('Project');
+  await expect(dialog).not.toContainText('No project');
+  await page.getByLabel('Use Teile as').selectOption('Objects');
+  await setting(page, 'Person for all rows').fill('Ada Ng');
+  await page.keyboard.press('Enter');
+  await expectRows(page, 'Work by person', [{ Person: 'Ada Ng', Objects: '77' }]);
+  await button(page, 'Import').click();
+  await expectHours(key, 6);
+
+  const other = await (await browser.newContext({ baseURL })).newPage();
+  await open(other, await createKey('analyst,producer,team', { tenant }), 'sources');
+  await choose(other, 'copy.csv', sheet);
+  await expect(other.getByText('The work in this file is already imported.')).toBeVisible();
+  await expect(other.getByLabel('Use Auftrag as')).toHaveValue('project_id');
+  await expect(other.getByRole('dialog').locator('.banner')).toHaveCount(1);
+  await other.context().close();
+});
+
+test('an unfinished import no longer asks to be repeated once it has been', async ({ page }) => {
+  const { tenant, key } = await createTenant();
+  await upload(key, 'march.csv', 'ada,streets,2024-03-04,1,1\n');
+  sql(`UPDATE control.imports SET finished_at = NULL WHERE tenant = :'tenant'`, { tenant });
+  await open(page, key, 'sources');
+  await expectRows(page, 'Imports', [{ State: 'Unfinished' }]);
+
+  await upload(key, 'march.csv', 'ada,streets,2024-03-04,1,1\nada,streets,2024-03-05,1,1\n');
+  await page.reload();
+  await expectRows(page, 'Imports', [{ State: 'Imported' }, { State: 'Sent again' }]);
+  await expect(page.getByText('Import it again')).toHaveCount(0);
+});
+
+test('a doubtful row is pointed out in the preview, after the import and on Pay', async ({ page }) => {
+  const { key } = await createTenant();
+  const warning = page.getByText('This applies to 3 h in row 3.');
+  await api(key, 'PUT', 'pay/currency', { currency: 'EUR' });
+  await api(key, 'PUT', 'pay/rates?start_date=2024-01-01', { amount: 10, unit: 'hour' });
+  await open(page, key, 'sources');
+  await choose(page, 'march.csv', `${HEADER}ada,streets,2024-03-04,2,\nada & bo,streets,2024-03-05,3,\n`);
+  await expect(warning).toBeVisible();
+  await button(page, 'Import').click();
+  await expect(page.getByText('Imported 2 rows')).toBeVisible();
+  await expect(warning).toBeVisible();
+  await expectHours(key, 5);
+
+  await open(page, key, 'pay?month=2024-03');
+  await expectRows(page, 'Imported rows to check', [
+    { Person: 'ada & bo', Hours: '3.00', Where: 'row 3 of march.csv', Why: expect.stringContaining('several people') },
+  ]);
+  await expectAccessible(page);
 });
 
 test('a rejected undo gives its reason, and a pending one is shown until it ends', async ({ page }) => {

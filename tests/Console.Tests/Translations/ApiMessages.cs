@@ -62,10 +62,13 @@ static class ApiMessages
         "MissedErasureWorker",
         "NameHints",
         "PayRestore",
+        "RememberedSettings",
+        "SharedNames",
         "StatementFile",
         "TableFormats",
         "Tables",
         "TaskStates",
+        "TimeOffCells",
     ];
 
     /// <summary>What the rules can't find, such as single words and text that is put together at run time.</summary>

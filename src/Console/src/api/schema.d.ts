@@ -1123,6 +1123,9 @@ export interface components {
             };
             suggested_totals?: null | components["schemas"]["SuggestedTotals"];
             doubts?: null | components["schemas"]["MappingDoubt"][];
+            remembered_settings?: null | {
+                [key: string]: string;
+            };
         };
         ImportWarning: {
             reason: string;
@@ -1951,6 +1954,20 @@ export interface components {
             is_before_first_closing: boolean;
             unmatched_rates: components["schemas"]["ListedRate"][];
             restore?: null | components["schemas"]["StatementRestore"];
+            doubts: components["schemas"]["StatementDoubt"][];
+        };
+        StatementDoubt: {
+            reason: string;
+            user_id: string;
+            user_name: null | string;
+            project_id: string;
+            import_id: null | string;
+            file: null | string;
+            where: string;
+            rows: number;
+            date: string;
+            hours: number;
+            detail?: null | string;
         };
         StatementLine: {
             user_id: null | string;
@@ -2049,6 +2066,7 @@ export interface components {
             people: number;
             labels: number;
             rejected: number;
+            labels_left_out: number;
         };
         SyncProgress: {
             phase: string;

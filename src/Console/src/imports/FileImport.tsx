@@ -23,6 +23,9 @@ const Reconciliation = lazy(async () => (await import('./Reconciliation')).Recon
 /** The browser holds the whole file in memory. */
 const MEGABYTES_MAX = 500;
 
+/** The warnings that still matter after the import, because rows may be paid or answers compared wrongly. */
+const DOUBTS = /^(shared_rows|paid_time_off|stray_date|unused_hours|replaced_labels|unused_answers|merged_tasks)$/;
+
 interface FileImportProps {
   /** The import that was undone last, whose result no longer holds. */
   undoneId?: string;
@@ -144,6 +147,14 @@ function Result({ name, report, workUrl }: { name: string; workUrl: string; repo
           )}
         </p>
       </Banner>
+      {report.warnings.map(
+        ({ reason, detail }) =>
+          DOUBTS.test(reason) && (
+            <Banner key={detail} tone="warn">
+              {reword(detail)}
+            </Banner>
+          ),
+      )}
       {needsAttention && (
         <details>
           <summary>{t('Show what was left out')}</summary>

@@ -140,6 +140,8 @@ function stateOf({ state, undo_error, replaced_by, events_kept }: Import): [tone
       events_kept ? t('Work that also arrived in another way was kept.') : '',
     ];
   if (undo_error) return ['bad', t('Undo rejected'), t("It couldn't be undone, so its work still counts.")];
+  if (replaced_by && state !== 'imported')
+    return ['neutral', t('Sent again'), t('It stopped halfway, and a later import completed it.')];
   if (state === 'unfinished')
     return [
       'warn',

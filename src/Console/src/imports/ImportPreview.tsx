@@ -16,7 +16,6 @@ import { ImportSettings } from './ImportSettings';
 import { hasOnlyLabels, hasUnusedLabels, LABELS_OFF, LabelOffer, LabelSummary } from './LabelPreview';
 import { PersonTotals } from './PersonTotals';
 import { Reconciliation } from './Reconciliation';
-import { rememberSettings } from './remembered';
 import { SheetColumns } from './SheetColumns';
 import { Doubts } from './Suggestion';
 import { FIELDS, LABELS, type Settings } from './settings';
@@ -57,11 +56,7 @@ export function ImportPreview({ file, onConfirm, onClose }: ImportPreviewProps):
     report && (isReplacing || report.accepted || report.names || report.refused || report.labels?.accepted);
   const advice = report ? [...report.warnings, ...report.refusals].map(m => m.detail) : [error?.message ?? ''];
   const editing = { missing, settings, onChange: setSettings };
-
-  function confirm(): void {
-    if (sheet) rememberSettings(sheet.header, settings);
-    onConfirm(isReplacing ? { ...settings, replace } : settings);
-  }
+  const confirm = (): void => onConfirm(isReplacing ? { ...settings, replace } : settings);
 
   return (
     <Dialog title={t('Import {name}', { name: file.name })} isWide onClose={onClose}>
@@ -133,9 +128,15 @@ export function ImportPreview({ file, onConfirm, onClose }: ImportPreviewProps):
       {differs && !canCorrect() && <CorrectionHint />}
       {report?.totals[0] && <PersonTotals totals={report.totals} />}
       {sheet && <SheetColumns sheet={sheet} onReset={reset} {...editing} />}
-      {/* The key clears the text inputs when the settings start over. */}
+      {/* The key clears the text inputs when the settings start over, or a column replaces a suggested default. */}
       <ImportSettings
-        key={`${sheet?.header} ${!reset} ${JSON.stringify(suggestion?.suggested_mapping)}`}
+        key={JSON.stringify([
+          sheet?.header,
+          !reset,
+          suggestion?.suggested_mapping,
+          !settings.user_id,
+          !settings.project_id,
+        ])}
         sheet={sheet}
         isWorkbook={/\.xls\w?$/i.test(file.name)}
         advice={advice}
@@ -200,7 +201,9 @@ function Headline({ report, zone }: { report: Report; zone?: string }): VNode {
       <strong>
         {sentences(
           report.accepted === 0
-            ? t('This file has no new work.')
+            ? report.already_known && !report.refused
+              ? t('The work in this file is already imported.')
+              : t('This file has no new work.')
             : isPartial
               ? t('The file has {work}.', { work: whole })
               : t('All of it will count.'),

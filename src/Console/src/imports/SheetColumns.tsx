@@ -59,7 +59,7 @@ export function SheetColumns({ sheet, missing, settings, onChange, onReset }: Sh
       title={t('First rows')}
       subtitle={
         onReset
-          ? t('Settings are remembered from your last file with these columns.')
+          ? t("Settings are remembered from the team's last file with these columns.")
           : t('Check what each column is used as.')
       }
       actions={

@@ -3,7 +3,6 @@ import type { ApiError } from '../api/ApiError';
 import { request, type Schema } from '../api/client';
 import { type Query, useAsync } from '../api/useQuery';
 import { timeZone } from '../shell/selection';
-import { recallSettings } from './remembered';
 import type { Settings } from './settings';
 
 export interface ChosenFile {
@@ -14,7 +13,7 @@ export interface ChosenFile {
 export type Report = Schema<'ImportReport'>;
 
 /** What the API returns about a table, even if it can't import it. */
-export type Sheet = Pick<Report, 'sample' | 'columns' | 'encoding'> & { header: string[] };
+export type Sheet = Pick<Report, 'sample' | 'columns' | 'encoding' | 'remembered_settings'> & { header: string[] };
 
 /** An error and a report can both have it. */
 export type Suggestion = Pick<Report, 'suggested_mapping' | 'doubts'>;
@@ -33,6 +32,9 @@ interface Preview extends Query<Report> {
 }
 
 const NAMES_UTC = /(^|[^a-z])(utc|gmt)(?![a-z]| ?[+＋−-] ?0?[1-9])/i;
+
+/** Two sheets of a workbook can have the same header, while a person or a month is remembered for only one. */
+const identify = (sheet?: Sheet): string => JSON.stringify([sheet?.header, sheet?.remembered_settings]);
 
 export function sendFile({ name, body }: ChosenFile, settings: Settings, signal?: AbortSignal): Promise<Report> {
   return request('post', '/api/v1/sources', { query: { ...settings, file_name: name }, body }, signal);
@@ -56,14 +58,16 @@ export function usePreview(file: ChosenFile): Preview {
   const offered = response?.suggested_mapping ? (response as Suggestion) : undefined;
   const reading = { sheet: settings.sheet, encoding: settings.encoding };
   const latest = useRef<{ sheet: Sheet; reading: string }>(undefined);
-  const previousHeader = latest.current?.sheet.header;
+  const previous = latest.current?.sheet;
   if (response?.header) latest.current = { sheet: response as Sheet, reading: JSON.stringify(reading) };
   const sheet = latest.current?.sheet;
+  const isSameSheet = identify(sheet) === identify(previous);
   const usesUtcColumn = !!sheet?.columns?.some(({ column, read_as }) => read_as && NAMES_UTC.test(column ?? ''));
 
-  function startWith(recalled: Settings | null): void {
+  function startWith(recalled?: Settings | null): void {
     const time_zone = usesUtcColumn ? 'UTC' : timeZone();
-    setSettings({ ...reading, time_zone, ...recalled });
+    const { sheet = recalled?.sheet, encoding = recalled?.encoding } = reading;
+    setSettings({ time_zone, ...recalled, sheet, encoding });
     setIsRecalled(!!recalled);
     setSuggestion(undefined);
     isEdited.current = false;
@@ -76,20 +80,25 @@ export function usePreview(file: ChosenFile): Preview {
 
   function edit(next: Settings): void {
     isEdited.current = true;
-    setSettings(next);
+    // A suggested person or project only stands in for a column, so it goes when the user chooses one.
+    const outdated = ['user_id', 'project_id']
+      .filter(field => next[field] && !settings[field])
+      .map(field => `default_${field}`)
+      .filter(name => next[name] === suggestion?.suggested_mapping?.[name]);
+    setSettings({ ...next, ...Object.fromEntries(outdated.map(name => [name, undefined])) });
   }
 
   // Another sheet or encoding can have other columns, which the settings so far don't fit.
   // A column in UTC may come into use only when the user maps it.
   useLayoutEffect(() => {
-    if (sheet && `${sheet.header}` !== `${previousHeader}`) startWith(recallSettings(sheet.header));
+    if (sheet && !isSameSheet) startWith(sheet.remembered_settings);
     else if (usesUtcColumn && !isRecalled && settings.time_zone === timeZone())
       setSettings({ ...settings, time_zone: 'UTC' });
   }, [latest.current?.reading, usesUtcColumn]);
 
   // A file that can't be read gets the suggestion once the first settings are in place. One that can keeps its reading.
   useLayoutEffect(() => {
-    const isSettled = settings.time_zone && `${sheet?.header}` === `${previousHeader}`;
+    const isSettled = settings.time_zone && isSameSheet;
     if (offered && query.error && isSettled && !suggestion && !isEdited.current) takeSuggestion();
   }, [response]);
 

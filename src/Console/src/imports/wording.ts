@@ -31,6 +31,7 @@ const RULES: Rule[] = [
   ["default_project_id(?= to the project's number)", '“Project number”'],
   [`[Rr]emove the parameter ${OPTION}`, name => `reset ${quote(name)}`],
   ['day_cells to hours, minutes or count', quote('day_cells')],
+  ['(?<=column with )task_columns(?=\\.$)', quote('task_columns')],
   ['name it in the parameter duration.*', 'choose its use above it.'],
   ['break_start and break_end(?=\\.$)', `${quote('break_start')} and ${quote('break_end')}`],
   [`Choose one by name or number, for example with the parameter ${FIELD}=\\d+`, choose],

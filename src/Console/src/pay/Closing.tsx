@@ -48,7 +48,7 @@ function Close({ statement, nextMonth, onChange }: ClosingProps): VNode {
       {isOpen && (
         <Dialog
           title={t('Close {month}?', { month: formatMonth(month) })}
-          isWide={unpriced.length + unpaid.length > 0}
+          isWide={unpriced.length + unpaid.length + statement.doubts.length > 0}
           onClose={() => setIsOpen(false)}
         >
           <Form

@@ -8,6 +8,7 @@ import { timeZone } from '../shell/selection';
 import { formatDate, projectName, sentences } from '../ui/format';
 import { Banner } from '../ui/Messages';
 import { type Column, Table } from '../ui/Table';
+import { Doubts } from './Doubts';
 import { describeUnpaid, formatQuantity, payeeName } from './explain';
 import { formatMoney, formatMonth, formatRate } from './wording';
 
@@ -32,7 +33,7 @@ export function needsConfirmation({
 
 /** Everything that looks wrong in a statement, and the work that it doesn't pay. Pay and the closing dialog show it. */
 export function Warnings({ statement, isOnePerson }: { statement: Statement; isOnePerson?: boolean }): VNode {
-  const { closed_at, people, unpriced, unpaid, unmatched_rates } = statement;
+  const { closed_at, people, unpriced, unpaid, unmatched_rates, doubts } = statement;
   const negative = people.filter(person => person.is_negative).length;
   const wrong = unpaid.filter(looksWrong);
   const ratesLink = canManage('pay') && <a href={pageUrl('rates')}>{t('Check the rates')}</a>;
@@ -85,6 +86,7 @@ export function Warnings({ statement, isOnePerson }: { statement: Statement; isO
         </Banner>
       )}
       {wrong.length + unpriced.length > 0 && <UnpaidWork lines={[...wrong, ...unpriced]} isOnePerson={isOnePerson} />}
+      {doubts.length > 0 && <Doubts doubts={doubts} isOnePerson={isOnePerson} />}
     </>
   );
 }
