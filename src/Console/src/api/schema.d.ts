@@ -421,26 +421,6 @@ export interface paths {
         };
         get: operations["GetTail"];
     };
-    "/api/v1/ops/tasks": {
-        parameters: {
-        };
-        get: operations["ListTasks"];
-    };
-    "/api/v1/ops/tasks/algorithms": {
-        parameters: {
-        };
-        get: operations["TaskFigures"];
-    };
-    "/api/v1/ops/workers": {
-        parameters: {
-        };
-        get: operations["ListWorkers"];
-    };
-    "/api/v1/ops/queues": {
-        parameters: {
-        };
-        get: operations["ListQueues"];
-    };
     "/api/v1/ops/switches": {
         parameters: {
         };
@@ -487,6 +467,26 @@ export interface paths {
         parameters: {
         };
         post: operations["AcknowledgeIncident"];
+    };
+    "/api/v1/ops/tasks": {
+        parameters: {
+        };
+        get: operations["ListTasks"];
+    };
+    "/api/v1/ops/tasks/algorithms": {
+        parameters: {
+        };
+        get: operations["TaskFigures"];
+    };
+    "/api/v1/ops/workers": {
+        parameters: {
+        };
+        get: operations["ListWorkers"];
+    };
+    "/api/v1/ops/queues": {
+        parameters: {
+        };
+        get: operations["ListQueues"];
     };
 }
 export type webhooks = Record<string, never>;
@@ -4223,61 +4223,6 @@ export interface operations {
             };
         };
     };
-    ListTasks: {
-        parameters: {
-            query?: {
-                state?: string;
-                algorithm?: string;
-                priority?: string;
-                older_than_s?: number;
-                limit?: number;
-                cursor?: string;
-            };
-        };
-        responses: {
-            200: {
-                content: {
-                    "application/json": components["schemas"]["JobPage"];
-                };
-            };
-        };
-    };
-    TaskFigures: {
-        parameters: {
-            query?: {
-                within_s?: number;
-            };
-        };
-        responses: {
-            200: {
-                content: {
-                    "application/json": components["schemas"]["JobStatistics"];
-                };
-            };
-        };
-    };
-    ListWorkers: {
-        parameters: {
-        };
-        responses: {
-            200: {
-                content: {
-                    "application/json": components["schemas"]["EngineReportsOfEngineState"];
-                };
-            };
-        };
-    };
-    ListQueues: {
-        parameters: {
-        };
-        responses: {
-            200: {
-                content: {
-                    "application/json": components["schemas"]["EngineReportsOfEngineQueues"];
-                };
-            };
-        };
-    };
     ListSwitches: {
         parameters: {
             query?: {
@@ -4424,6 +4369,61 @@ export interface operations {
             200: {
                 content: {
                     "application/json": components["schemas"]["Incident"];
+                };
+            };
+        };
+    };
+    ListTasks: {
+        parameters: {
+            query?: {
+                state?: string;
+                algorithm?: string;
+                priority?: string;
+                older_than_s?: number;
+                limit?: number;
+                cursor?: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["JobPage"];
+                };
+            };
+        };
+    };
+    TaskFigures: {
+        parameters: {
+            query?: {
+                within_s?: number;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["JobStatistics"];
+                };
+            };
+        };
+    };
+    ListWorkers: {
+        parameters: {
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["EngineReportsOfEngineState"];
+                };
+            };
+        };
+    };
+    ListQueues: {
+        parameters: {
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["EngineReportsOfEngineQueues"];
                 };
             };
         };

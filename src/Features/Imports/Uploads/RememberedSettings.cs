@@ -84,7 +84,7 @@ sealed class RememberedSettings(NpgsqlDataSource database)
                 .ToDictionary();
             return settings.Count > 0 ? settings : null;
         }
-        catch (Exception e) when (StoreFilter.IsUnavailable(e))
+        catch (Exception e) when (StoreErrors.TryLog(e))
         {
             return null;
         }
