@@ -1,6 +1,7 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { ApiError } from '../api/ApiError';
 import { request, type Schema } from '../api/client';
+import { me } from '../api/identity';
 import { type Query, useAsync } from '../api/useQuery';
 import { timeZone } from '../shell/selection';
 import type { Settings } from './settings';
@@ -35,6 +36,10 @@ const NAMES_UTC = /(^|[^a-z])(utc|gmt)(?![a-z]| ?[+＋−-] ?0?[1-9])/i;
 
 /** Two sheets of a workbook can have the same header, while a person or a month is remembered for only one. */
 const identify = (sheet?: Sheet): string => JSON.stringify([sheet?.header, sheet?.remembered_settings]);
+
+/** Releases up to 0.4.0 remembered settings in the browser. They apply until the server has some. */
+const recallFromBrowser = ({ header }: Sheet): Settings | null =>
+  JSON.parse(localStorage.getItem(`pipeline.import.${JSON.stringify([me.tenant, header])}`) ?? 'null');
 
 export function sendFile({ name, body }: ChosenFile, settings: Settings, signal?: AbortSignal): Promise<Report> {
   return request('post', '/api/v1/sources', { query: { ...settings, file_name: name }, body }, signal);
@@ -91,7 +96,7 @@ export function usePreview(file: ChosenFile): Preview {
   // Another sheet or encoding can have other columns, which the settings so far don't fit.
   // A column in UTC may come into use only when the user maps it.
   useLayoutEffect(() => {
-    if (sheet && !isSameSheet) startWith(sheet.remembered_settings);
+    if (sheet && !isSameSheet) startWith(sheet.remembered_settings ?? recallFromBrowser(sheet));
     else if (usesUtcColumn && !isRecalled && settings.time_zone === timeZone())
       setSettings({ ...settings, time_zone: 'UTC' });
   }, [latest.current?.reading, usesUtcColumn]);

@@ -45,12 +45,20 @@ sealed record TableFormats(
     /// <summary>Whether a column of times has ranges, which the earlier readings take for UTC offsets.</summary>
     public bool HasRanges { get; init; }
 
+    /// <summary>The indexes of the columns, used or not, that have such ranges.</summary>
+    public IReadOnlyList<int> RangeColumns { get; init; } = [];
+
+    /// <summary>
+    /// The table's offsets behind UTC. If one time ends in <c>14:00-05:00</c>, then <c>19:00-05:00</c> isn't a range.
+    /// </summary>
+    public IReadOnlySet<TimeSpan>? Offsets { get; init; }
+
     public DurationUnit BreakUnit { get; init; } = DurationUnit.Minutes;
 
     /// <returns>Null if the text isn't a valid time.</returns>
     public CellTime? Time(TableField field, string text)
     {
-        if (ClockText.Parse(field, text, Reading, HasDottedTimes) is not { } time)
+        if (ClockText.Parse(field, text, Reading, HasDottedTimes, Offsets) is not { } time)
             return null;
         var date = time.Date(Order);
         return time.HasDate && date is null

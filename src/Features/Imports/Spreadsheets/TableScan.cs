@@ -30,6 +30,7 @@ sealed class TableScan(TableColumns columns, TableMapping mapping, DecimalSign d
     readonly HashSet<TableField> _readable = [],
         _notFloatIds = [];
     readonly Dictionary<TableField, string> _unreadable = [];
+    readonly SortedSet<int> _rangeColumns = [];
     string? _withoutUnit;
     double _longestBreak;
     int _rows,
@@ -59,8 +60,12 @@ sealed class TableScan(TableColumns columns, TableMapping mapping, DecimalSign d
                 $"The table has more than {RowsMax} rows. Split it into smaller files, for example one per month."
             );
         foreach (var (index, cell) in row.Cells.Index())
+        {
             if (cell.Length > 0 && !_examples.ContainsKey(index))
                 _examples[index] = NearNames.Shown(cell);
+            if (mapping.IsCurrent && ClockText.MisreadRange(cell) is not null)
+                _rangeColumns.Add(index);
+        }
         foreach (var field in TableFields.All)
             if (columns.Cell(field, row.Cells) is { Length: > 0 } text)
             {
@@ -91,6 +96,8 @@ sealed class TableScan(TableColumns columns, TableMapping mapping, DecimalSign d
             Reading = mapping.Reading,
             HasDottedTimes = _times.HasDottedTimes,
             HasRanges = _times.HasRanges,
+            RangeColumns = [.. _rangeColumns],
+            Offsets = _times.Offsets,
             BreakUnit = ColumnGuesses.UnitIn(columns.NormalizedName(TableField.Break))
                 ?? (_longestBreak < TableFormats.BreakHoursMax ? DurationUnit.Hours : DurationUnit.Minutes),
         };
@@ -103,7 +110,7 @@ sealed class TableScan(TableColumns columns, TableMapping mapping, DecimalSign d
         if (_rows == 0)
             return TableProblems.Invalid("The table has no rows to import. Each row needs a person and a date.");
         foreach (var (field, text) in _unreadable)
-            if (!_readable.Contains(field))
+            if (!_readable.Contains(field) && !_times.HasOffsets(field))
                 return TableProblems.UnreadableColumn(
                     field.Parameter(),
                     $"The column {columns.NameOf(field)} was used as {field.Parameter()}, but none of its "

@@ -10,8 +10,8 @@ namespace Pipeline.Features.Imports.Uploads;
 /// <summary>The parameters with which a lead imports a table. They are stored with the upload.</summary>
 sealed record ChosenSettings(Guid FileDigest, Dictionary<string, string> Parameters)
 {
-    /// <summary>SQL for the column <c>settings</c> without the parameters that name people.</summary>
-    public const string WithoutPeople = "settings - 'default_user_id' - 'user_columns'";
+    /// <summary>SQL for the column <c>settings</c> without the parameters that may name people.</summary>
+    public const string WithoutPeople = "settings - 'default_user_id' - 'user_columns' - 'sheet'";
 
     public static async Task<ChosenSettings> OfAsync(
         ImportFile file,

@@ -52,17 +52,23 @@ sealed record StatementDoubt(
 static class StatementDoubts
 {
     /// <summary>
-    /// A row that several imports have is listed with the first. If it arrived after its month was closed, it belongs
-    /// to the statement that has its adjustment.
+    /// A row that several imports have is listed with the first. If it first arrived after its month was closed, it
+    /// belongs to the statement that has its adjustment.
     /// </summary>
     static readonly string Select = $"""
         WITH doubts AS (
-            SELECT DISTINCT ON (r.row_id, d.reason) r.import_id, r.user_id, r.project_id, r.location, r.day,
-                r.begins_at, r.received_at, d.*
+            SELECT DISTINCT ON (r.row_id, d.reason) r.import_id, r.user_id, r.project_id, r.location, r.day, d.*
             FROM control.upload_rows r,
-                jsonb_to_recordset(r.doubts) AS d (reason text, hours float8, meant_at timestamptz)
+                jsonb_to_recordset(r.doubts) AS d (reason text, hours float8, meant_at timestamptz),
+                LATERAL (SELECT min(o.received_at) AS received_at FROM control.upload_rows o
+                    WHERE o.row_id = r.row_id AND o.tenant = $1 AND {UploadSql.Counts("o")}) AS first
             WHERE r.tenant = $1 AND r.doubts IS NOT NULL AND {UploadSql.Counts("r")}
                 AND (r.user_id = ANY ($2::text[]) AND r.project_id = $3::text) IS NOT FALSE
+                AND least(r.begins_at, d.meant_at) < $5
+                AND greatest(r.begins_at, d.meant_at) >= least($4, $7::timestamptz)
+                AND first.received_at < coalesce($6::timestamptz, 'infinity') AND EXISTS (
+                    SELECT FROM unnest(ARRAY[r.begins_at, d.meant_at]) AS at
+                    WHERE at < $5 AND (at >= $4 OR at >= $7 AND first.received_at >= $8::timestamptz))
             ORDER BY r.row_id, d.reason, r.received_at
         )
         SELECT d.reason, d.user_id, n.name AS user_name, d.project_id, d.import_id, i.file,
@@ -70,9 +76,6 @@ static class StatementDoubts
             count(*)::int AS rows, min(day) AS date, round(sum(hours)::numeric, 6)::float8 AS hours
         FROM doubts d JOIN control.imports i USING (import_id)
         LEFT JOIN control.names n ON (n.tenant, n.kind, n.id) = ($1, 'user', d.user_id)
-        WHERE d.received_at < coalesce($6::timestamptz, 'infinity') AND EXISTS (
-            SELECT FROM unnest(ARRAY[begins_at, meant_at]) AS at
-            WHERE at < $5 AND (at >= $4 OR at >= $7::timestamptz AND d.received_at >= $8::timestamptz))
         GROUP BY 1, 2, 3, 4, 5, 6 ORDER BY 1, 2, date, 4
         """;
 

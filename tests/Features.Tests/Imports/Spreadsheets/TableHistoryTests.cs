@@ -198,6 +198,33 @@ public sealed class TableHistoryTests
         }
     }
 
+    /// <param name="stored">A table that gives the events that release 0.4.0 stored for the row in question.</param>
+    [Theory]
+    [InlineData(
+        "Name,Project,Date,Start,Hours\nada,p,2026-11-27,14:00,2",
+        "Name,Project,Date,Shift,Hours\nada,p,2026-11-27,14:00,2\nada,p,2026-11-30,09:00-13:00,4",
+        4
+    )]
+    [InlineData(
+        "Row id,User,Project,Timestamp,Hours\n7,ada,p,2026-11-27T09:00-09:15,0.25",
+        "Row id,User,Project,Date,Shift,Hours\n7,ada,p,2026-11-27,09:00-09:15,0.25",
+        0
+    )]
+    public async Task A_plain_time_or_a_row_with_an_id_in_a_table_with_ranges_is_not_added_again(
+        string stored,
+        string table,
+        double hours
+    )
+    {
+        await using var store = await Store.MigratedAsync();
+        var earlier = await ImportAsync(stored);
+        await StoreAsync(store, [.. earlier.Events.SelectMany(e => ImportBatchWriter.IdsOf("table", e))]);
+
+        var result = await ImportAsync(table, "duration=Hours", history: History(store.Pool));
+
+        Assert.Equal((1, hours), (result.Session.LegacyRows, Imported.HoursOf(result)));
+    }
+
     [Theory]
     [InlineData("images annotated")]
     [InlineData("数量")]

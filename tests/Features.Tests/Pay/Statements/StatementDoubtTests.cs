@@ -70,6 +70,21 @@ public sealed class StatementDoubtTests
     }
 
     [Fact]
+    public async Task A_doubt_that_is_found_later_is_listed_with_the_month_that_paid_the_row()
+    {
+        const string Row = Header + "ada,b,2025-11-04,09:00,12:00,,,";
+        var team = await CreateTeamAsync();
+        await team.SetRateAsync(10);
+        await team.ImportAsync(Row);
+        await team.OkAsync("POST", "pay/months/2025-11/close?confirm=true");
+
+        await team.ImportAsync(Row + "Sick");
+
+        Assert.Equal(["paid_time_off ada rows 1 3 row 2"], DoubtsIn(await team.StatementAsync(11)));
+        Assert.Empty(DoubtsIn(await team.StatementAsync(12)));
+    }
+
+    [Fact]
     public async Task A_doubt_goes_with_an_erasure_a_correction_a_replacement_and_an_undo()
     {
         var team = await CreateTeamAsync();

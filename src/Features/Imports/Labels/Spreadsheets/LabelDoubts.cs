@@ -39,7 +39,7 @@ sealed class LabelDoubts(TableProfile table, LabelColumns columns)
         if (unused.Concat(doubts._answers).FirstOrDefault(doubts.SplitsTasks) is { } part)
             session.Warn(
                 "merged_tasks",
-                $"Each task has answers for every value in the column {part.Shown}, "
+                $"Each task has answers for several values in the column {part.Shown}, "
                     + "and they agree more within a value. "
                     + "If that column is part of the task, choose it and the task's column with task_columns."
             );
@@ -63,7 +63,7 @@ sealed class LabelDoubts(TableProfile table, LabelColumns columns)
 
     /// <summary>
     /// Whether the column names several things that are judged under each task, such as the outputs of three systems.
-    /// Nearly every task then has each of its values several times, which is rare for an answer.
+    /// Nearly every task then has several of its values several times, and the other answers agree within each.
     /// </summary>
     bool SplitsTasks(ColumnProfile column)
     {
@@ -79,7 +79,7 @@ sealed class LabelDoubts(TableProfile table, LabelColumns columns)
         var complete = column
             .Cells.Zip(subjects)
             .GroupBy(row => row.Second, row => row.First)
-            .Select(cells => cells.CountBy(cell => cell).Count(value => value.Value > 1) >= column.Distinct)
+            .Select(cells => cells.CountBy(cell => cell).Count(value => value.Value > 1) >= 2)
             .ToList();
         if (complete.Count < 3 || complete.Count(isComplete => isComplete) < complete.Count * 0.8)
             return false;

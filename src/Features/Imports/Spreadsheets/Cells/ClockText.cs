@@ -17,10 +17,21 @@ static partial class ClockText
     /// <param name="hasDottedTimes">
     /// Whether <c>0.30</c> means 0:30, instead of 0.3 days as in a spreadsheet's serial time.
     /// </param>
+    /// <param name="offsets">The table's known offsets behind UTC. After a date, they never end a range.</param>
     /// <returns>Null if the text isn't a valid time for the field.</returns>
-    public static ParsedTime? Parse(TableField field, string text, TableReading reading, bool hasDottedTimes) =>
+    public static ParsedTime? Parse(
+        TableField field,
+        string text,
+        TableReading reading,
+        bool hasDottedTimes,
+        IReadOnlySet<TimeSpan>? offsets = null
+    ) =>
         Read(field, text, reading, hasDottedTimes) is { } time
-        && !(reading == TableReading.Current && IsRange(text, time))
+        && (
+            reading != TableReading.Current
+            || !IsRange(text, time)
+            || (time is { HasDate: true, AfterMinus: { } offset } && offsets?.Contains(offset) == true)
+        )
             ? time
             : null;
 
@@ -35,8 +46,8 @@ static partial class ClockText
             : null;
 
     /// <summary>
-    /// Programs write an offset with a T, with seconds or after a space. Without those signs, a time with a date is a
-    /// range if it could be a shift.
+    /// Programs write an offset with a T, with seconds, after a space or like <c>-0500</c>. Without those signs, a time
+    /// with a date is a range if it could be a shift.
     /// </summary>
     static bool IsRange(string text, ParsedTime time)
     {
@@ -48,15 +59,15 @@ static partial class ClockText
         if (end.TotalHours > (isIso ? 12 : 11))
             return true;
         return time.HasDate
-            ? !isIso
-                && !hasSeconds
-                && !text.Contains(" -", StringComparison.Ordinal)
-                && ((end - start).TotalHours + 24) % 24 <= 12
+            ? !isIso && !hasSeconds && !OffsetForm().IsMatch(text) && ((end - start).TotalHours + 24) % 24 <= 12
             : !hasSeconds || end > start;
     }
 
     [GeneratedRegex(@"[:.点时].*-\d\d")]
     private static partial Regex MinusAfterTime();
+
+    [GeneratedRegex(@" -|-(\d{4}|0\d)$")]
+    private static partial Regex OffsetForm();
 
     [GeneratedRegex(@"\dT\d")]
     private static partial Regex IsoSeparator();

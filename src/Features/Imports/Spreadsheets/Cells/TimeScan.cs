@@ -5,6 +5,10 @@ sealed class TimeScan(TableColumns columns, TableMapping mapping)
 {
     readonly DateOrderDetector _orders = new();
     readonly HashSet<TableField> _withTimeOfDay = [];
+    readonly HashSet<TimeSpan> _offsets = [];
+
+    /// <summary>The cells that look like ranges, with what follows the minus if it could also be an offset.</summary>
+    readonly HashSet<(TableField Field, TimeSpan? AfterMinus)> _ranges = [];
     (TableField Field, string Cell)? _decimal;
     string? _ambiguousZone;
     bool _startsHaveDates,
@@ -21,7 +25,14 @@ sealed class TimeScan(TableColumns columns, TableMapping mapping)
     public bool HasDates { get; private set; }
 
     /// <inheritdoc cref="TableFormats.HasRanges"/>
-    public bool HasRanges { get; private set; }
+    public bool HasRanges => _ranges.Any(range => !IsOffset(range.AfterMinus));
+
+    /// <inheritdoc cref="TableFormats.Offsets"/>
+    public IReadOnlySet<TimeSpan> Offsets => _offsets;
+
+    /// <summary>Whether the field has cells that look like ranges, but that other cells show to be times.</summary>
+    public bool HasOffsets(TableField field) =>
+        _ranges.Any(range => range.Field == field && IsOffset(range.AfterMinus));
 
     /// <returns>False if the text isn't a time.</returns>
     public bool Add(TableField field, string text, string location)
@@ -32,9 +43,15 @@ sealed class TimeScan(TableColumns columns, TableMapping mapping)
             if (_decimal is null && ClockText.IsDecimal(text))
                 _decimal = (field, $"{NearNames.Shown(text)} ({location})");
         }
-        HasRanges = HasRanges || ClockText.MisreadRange(text) is not null;
-        if (ClockText.Parse(field, text, mapping.Reading, HasDottedTimes) is not { } time)
+        var range = ClockText.MisreadRange(text);
+        if (range is not null)
+            _ranges.Add((field, range.HasDate ? range.AfterMinus : null));
+        var parsed = ClockText.Parse(field, text, mapping.Reading, HasDottedTimes);
+        // A later cell may show that a range with a date is a time, so it is examined like one.
+        if ((parsed ?? (range is { HasDate: true } ? range : null)) is not { } time)
             return false;
+        if (range is null && time is { HasDate: true, AfterMinus: { } offset })
+            _offsets.Add(offset);
         HasDates |= time.HasDate;
         _needsZone |= time is { Offset: null, ZoneName: null };
         _orders.Add(location, text, time);
@@ -46,7 +63,7 @@ sealed class TimeScan(TableColumns columns, TableMapping mapping)
         if (field == TableField.Timestamp && time.TimeOfDay is { } at)
             (_midnights, _otherTimes) =
                 at == TimeSpan.Zero ? (_midnights + 1, _otherTimes) : (_midnights, _otherTimes + 1);
-        return true;
+        return parsed is not null;
     }
 
     /// <summary>
@@ -92,6 +109,8 @@ sealed class TimeScan(TableColumns columns, TableMapping mapping)
             )
             : null;
     }
+
+    bool IsOffset(TimeSpan? afterMinus) => afterMinus is { } offset && _offsets.Contains(offset);
 
     bool IsTimeColumn(TableField field) =>
         columns.Has(field)

@@ -26,11 +26,16 @@ sealed partial class SharedNames
     {
         var single = _names.Where(name => Split(name).Length == 1).ToList();
         var firstNames = single.Select(name => name.Split(' ')[0]).ToHashSet(_names.Comparer);
+        var lastNames = single
+            .Where(name => name.Contains(' '))
+            .Select(name => name.Split(' ')[^1])
+            .ToHashSet(_names.Comparer);
         // The other separators also occur in "Smith, John" and "Ortega y Gasset", so they need more evidence.
         bool IsList(string name, string[] parts) =>
             ClearSeparator().IsMatch(name)
             || parts.Any(_names.Contains)
             || parts.All(firstNames.Contains)
+            || parts.All(lastNames.Contains)
             || (
                 single.Count * 2 >= _names.Count
                 && parts.All(part => PersonalName().IsMatch(part))

@@ -6,10 +6,11 @@ using Pipeline.Features.Imports.Suggestions.Profiles;
 namespace Pipeline.Features.Imports.Spreadsheets.Doubts;
 
 /// <summary>
-/// Finds a cell that calls its row time off. The whole cell must say so, because <c>Holiday campaign</c> is work.
-/// Unlike <see cref="HoursTypes"/>, these words only cause a warning, so they can change.
+/// Finds a cell that calls its row time off. The whole cell must say so, apart from numbers and a remark, because
+/// <c>Holiday campaign</c> is work. Unlike <see cref="HoursTypes"/>, these words only cause a warning, so they can
+/// change.
 /// </summary>
-sealed class TimeOffCells(TablePlan plan)
+sealed partial class TimeOffCells(TablePlan plan)
 {
     /// <summary>A shorter row is an annotation, and a word such as <c>holiday</c> is its class.</summary>
     const double HoursMin = 0.25;
@@ -18,8 +19,8 @@ sealed class TimeOffCells(TablePlan plan)
         CheckedMax = 10_000;
 
     const string Kinds =
-        "absen(ces?|t|te|cia)|sick(ness)?|ill(ness)?|leave|holidays?|vacations?|u?pto|ooo|out of office|(time|"
-        + "days?) off|off day|furlough|break|lunch|(mittags)?pau[sz][ae]|krank(heit|enstand|meldung|geschrieben|"
+        "absen(ces?|t|te|cia)|sick(ness)?|ill(ness)?|leave|holidays?|vacations?|u?pto|ooo|out of office|"
+        + @"off|rest day|\w+ leave|furlough|break|lunch|(mittags)?pau[sz][ae]|krank(heit|enstand|meldung|geschrieben|"
         + @"heitstag)?|\w*urlaub(stag)?|abwesen(d|heit)|feiertag|ferien|frei|elternzeit|(freizeit|zeit)ausgleich|"
         + "cong[eé]s?|malad(e|ie)|vacances|f[eé]ri[eé]|vacaciones|enferm(o|a|edad)|baja m[eé]dica|festivo|"
         + "feriado|permiso|aus[eê]n(cia|te)|d[ií]a libre|f[eé]rias|folga|doen(ça|te)|licen[çc]i?a|atestado|"
@@ -65,13 +66,16 @@ sealed class TimeOffCells(TablePlan plan)
 
     bool IsTimeOff(string cell)
     {
-        if (cell.Length is 0 or > CharactersMax || char.IsDigit(cell[0]))
+        if (cell.Length is 0 or > CharactersMax || !cell.Any(char.IsLetter))
             return false;
         if (_checked.TryGetValue(cell, out var isTimeOff))
             return isTimeOff;
-        isTimeOff = TimeOff.IsMatch(ColumnNames.Normalize(ChineseText.Simplify(cell).Split('(')[0]));
+        isTimeOff = TimeOff.IsMatch(ColumnNames.Normalize(NumberOrRemark().Replace(ChineseText.Simplify(cell), " ")));
         if (_checked.Count < CheckedMax)
             _checked[cell] = isTimeOff;
         return isTimeOff;
     }
+
+    [GeneratedRegex(@"\d+([.,:]\d+)?( ?h\b)?|(?<=\p{L}.*)([(（:：,，]| [-–] ).*")]
+    private static partial Regex NumberOrRemark();
 }

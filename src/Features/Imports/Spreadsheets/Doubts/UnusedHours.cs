@@ -21,7 +21,11 @@ sealed partial class UnusedHours(TablePlan plan)
         .. from name in plan.Names.Index()
         let column = new ColumnProfile(name.Index, name.Item, [])
         where !plan.Fields.FieldsAt(name.Index).Any()
-        where !column.Has(NameHint.Break | NameHint.Unrelated | NameHint.Derived)
+        where !column.Has(NameHint.Break | NameHint.Unrelated)
+        // Overtime is derived if it is a number, but another shift if it has a start and an end.
+        where
+            !column.Has(NameHint.Derived)
+            || (column.Has(NameHint.Duration) && column.Has(NameHint.Start | NameHint.End))
         select column,
     ];
 
@@ -132,9 +136,23 @@ sealed partial class UnusedHours(TablePlan plan)
         {
             ("h", "min") => other.IsSubsetOf(own),
             ("min", "h") => own.IsSubsetOf(other),
-            _ => own.SetEquals(other) && ShiftName().IsMatch(name) && ShiftName().IsMatch(plan.Names[index]),
+            // Next to Hours 1 and Hours 2, a column Hours is their sum.
+            _ => own.SetEquals(other)
+                && ShiftName().IsMatch(name)
+                && (ShiftName().IsMatch(plan.Names[index]) || IsSecond(name)),
         };
     }
+
+    /// <summary>
+    /// Whether the column is numbered from 2, so that the one without a number is the first. If shifts have a start,
+    /// <see cref="FindShifts"/> finds the second one.
+    /// </summary>
+    bool IsSecond(string name) =>
+        name.Any(char.IsAsciiDigit)
+        && !plan.Fields.Has(TableField.Start)
+        && !plan.Names.Any(other =>
+            other.Contains('1', StringComparison.Ordinal) && WordsOf(other).SetEquals(WordsOf(name))
+        );
 
     /// <returns>The hours in the cell, or 0 if it only repeats the row's duration in another unit.</returns>
     double ReadPart(ColumnProfile column, string text, double counted)

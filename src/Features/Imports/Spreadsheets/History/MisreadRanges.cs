@@ -1,3 +1,4 @@
+using Pipeline.Features.Imports.Files;
 using Pipeline.Features.Imports.Spreadsheets.Cells;
 using Pipeline.Features.Imports.Spreadsheets.Rows;
 
@@ -8,17 +9,16 @@ namespace Pipeline.Features.Imports.Spreadsheets.History;
 /// as the start or the end. The table now needs other parameters, so its rows have other keys. This adds the readings
 /// under which those releases may have stored a row's hours, so that they aren't paid twice. It takes rows in order.
 /// </summary>
-sealed class MisreadRanges(WorkTimeline timeline)
+/// <param name="columns">The columns with ranges. Their plain times were starts or ends too.</param>
+sealed class MisreadRanges(IReadOnlyList<int> columns, WorkTimeline timeline)
 {
     readonly RowKeys _keys = new();
 
-    /// <param name="cells">The row as it is written.</param>
-    public ReadRow AddTo(ReadRow row, IReadOnlyList<string> cells)
+    public ReadRow AddTo(ReadRow row, TableRow written)
     {
-        // A row with an id has the same key, however it is read.
-        if (row.Work is not { HasOnlyDate: true, Milliseconds: not null, Id: null } work)
+        if (columns.Count == 0 || row.Work is not { HasOnlyDate: true, Milliseconds: not null } work)
             return row;
-        foreach (var old in Readings(work, cells).Distinct())
+        foreach (var old in Readings(work, written).Distinct())
             if (timeline.Place(old, row.Zone, out var time) is null)
                 row = row with
                 {
@@ -35,11 +35,14 @@ sealed class MisreadRanges(WorkTimeline timeline)
         return row;
     }
 
-    static IEnumerable<WorkEntry> Readings(WorkEntry work, IReadOnlyList<string> cells)
+    IEnumerable<WorkEntry> Readings(WorkEntry work, TableRow written)
     {
         WallTime? TimeOf(string text) =>
-            ClockText.MisreadRange(text) is { } range ? new(work.End.Date, range.TimeOfDay, range.Offset) : null;
-        foreach (var time in cells.Select(TimeOf).OfType<WallTime>().Take(3))
+            (ClockText.MisreadRange(text) ?? ClockText.Parse(TableField.Start, text, TableReading.Current, false))
+                is { TimeOfDay: { } clock } time
+                ? new(work.End.Date, clock, time.Offset)
+                : null;
+        foreach (var time in columns.Select(index => TimeOf(written.At(index))).OfType<WallTime>().Take(3))
         {
             yield return work with
             {
@@ -59,8 +62,8 @@ sealed class MisreadRanges(WorkTimeline timeline)
                 };
             // A second range was the duration or the end.
             foreach (
-                var other in cells
-                    .Where(text => InformalDurations.RangeOf(text) is not null && TimeOf(text) != time)
+                var other in written
+                    .Cells.Where(text => InformalDurations.RangeOf(text) is not null && TimeOf(text) != time)
                     .Take(2)
             )
             {

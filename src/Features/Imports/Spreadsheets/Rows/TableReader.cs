@@ -109,14 +109,11 @@ sealed class TableReader(TablePlan plan, IReadOnlyList<TablePlan> legacy, Import
     [
         .. legacy.Reverse().Select(old => new EarlierReader(old, new(old, [], file, timeline.Restart()))),
     ];
-    readonly MisreadRanges _misreadRanges = new(timeline);
+    readonly MisreadRanges _misreadRanges = new(plan.Formats.RangeColumns, timeline);
     int _position;
 
     public ReadRow Read(TableRow source) =>
-        _misreadRanges.AddTo(
-            Read(source, plan.RowZones.GetValueOrDefault(_position++, plan.Formats.Zone)),
-            source.Cells
-        );
+        _misreadRanges.AddTo(Read(source, plan.RowZones.GetValueOrDefault(_position++, plan.Formats.Zone)), source);
 
     public ReadRow Read(TableRow source, TimeZoneInfo zone)
     {

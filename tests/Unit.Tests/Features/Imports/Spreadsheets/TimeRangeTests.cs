@@ -43,6 +43,8 @@ public sealed class TimeRangeTests
     [InlineData("2026-11-27 03:00:00.000-05", "08:00")]
     [InlineData("2026-11-27 03:00 -05:00", "08:00")]
     [InlineData("2026-11-27 14:05-05:00", "19:05")]
+    [InlineData("2026-11-27 03:00-0500", "08:00")]
+    [InlineData("2026-11-27 03:00-05", "08:00")]
     [InlineData("2026-11-27 03:00 GMT-5", "08:00")]
     [InlineData("2026-11-27 14:00+13:00", "01:00")]
     [InlineData("09:00:00-05:00", "14:00")]
@@ -53,6 +55,19 @@ public sealed class TimeRangeTests
         Assert.Equal(
             DateTimeOffset.Parse($"2026-11-27T{utc}Z", CultureInfo.InvariantCulture),
             Assert.Single(result.Events).At
+        );
+    }
+
+    [Theory]
+    [InlineData("Timestamp,Hours\n2026-11-27 20:00-05:00,1\n2026-11-28 14:00-05:00,1", "28 01:00,28 19:00")]
+    [InlineData("Start,End\n2026-11-27 22:00-05:00,2026-11-28 06:00-05:00", "28 11:00")]
+    public async Task A_time_that_could_be_a_range_has_the_offset_that_another_cell_shows(string table, string ends)
+    {
+        var result = await ImportAsync(table, "default_user_id=ada&default_project_id=p&default_count=1");
+
+        Assert.Equal(
+            ends.Split(','),
+            result.Objects.Select(e => e.At.UtcDateTime.ToString("dd HH:mm", CultureInfo.InvariantCulture))
         );
     }
 

@@ -74,6 +74,17 @@ public sealed class LabelDoubtTests
     }
 
     [Fact]
+    public async Task A_second_column_of_the_task_is_named_although_each_task_lacks_one_of_its_values()
+    {
+        var rows = RateOutputs((_, system, turn) => (system * 3) + turn).Split('\n');
+        var table = string.Join('\n', rows.Where((_, i) => i == 0 || (i - 1) / 3 % 3 != (i - 1) / 9 % 3));
+
+        var result = await ImportAsync(table, "labels_only=true&task_id=prompt_id&question_columns=fluency,adequacy");
+
+        Assert.Contains(result.Session.Warnings, w => w.Reason == "merged_tasks");
+    }
+
+    [Fact]
     public async Task One_correction_with_a_later_time_gets_no_warning()
     {
         var result = await ImportAsync(
