@@ -50,6 +50,7 @@ sealed record TableFormats(
 
     /// <summary>
     /// The table's offsets behind UTC. If one time ends in <c>14:00-05:00</c>, then <c>19:00-05:00</c> isn't a range.
+    /// Null if the table also has ranges that these offsets don't explain.
     /// </summary>
     public IReadOnlySet<TimeSpan>? Offsets { get; init; }
 

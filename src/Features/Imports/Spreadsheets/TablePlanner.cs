@@ -191,7 +191,7 @@ static class TablePlanner
         await foreach (var source in days?.ExpandAsync(written) ?? written)
             if (layout.Read(source) is ({ Error: null } row, null or IgnoredRows.TimeOff or IgnoredRows.Unfinished))
             {
-                scan.Add(row);
+                scan.Add(row, source);
                 if (head.Count < ColumnProfile.ParsedMax)
                     head.Add(row);
             }

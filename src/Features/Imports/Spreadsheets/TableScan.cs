@@ -52,8 +52,9 @@ sealed class TableScan(TableColumns columns, TableMapping mapping, DecimalSign d
     /// <summary>A warning about ids that may be different spellings of one.</summary>
     public string? SpellingWarning(TableField field) => _spellings.WarningFor(field);
 
+    /// <param name="written">The same row before its shorthand was expanded.</param>
     /// <exception cref="InvalidDataException">The table has too many rows.</exception>
-    public void Add(TableRow row)
+    public void Add(TableRow row, TableRow written)
     {
         if (++_rows > RowsMax)
             throw new InvalidDataException(
@@ -63,7 +64,7 @@ sealed class TableScan(TableColumns columns, TableMapping mapping, DecimalSign d
         {
             if (cell.Length > 0 && !_examples.ContainsKey(index))
                 _examples[index] = NearNames.Shown(cell);
-            if (mapping.IsCurrent && ClockText.MisreadRange(cell) is not null)
+            if (mapping.IsCurrent && ClockText.MisreadRange(written.At(index)) is not null)
                 _rangeColumns.Add(index);
         }
         foreach (var field in TableFields.All)

@@ -203,16 +203,25 @@ public sealed class TableHistoryTests
     [InlineData(
         "Name,Project,Date,Start,Hours\nada,p,2026-11-27,14:00,2",
         "Name,Project,Date,Shift,Hours\nada,p,2026-11-27,14:00,2\nada,p,2026-11-30,09:00-13:00,4",
+        "Hours",
         4
     )]
     [InlineData(
         "Row id,User,Project,Timestamp,Hours\n7,ada,p,2026-11-27T09:00-09:15,0.25",
         "Row id,User,Project,Date,Shift,Hours\n7,ada,p,2026-11-27,09:00-09:15,0.25",
+        "Hours",
         0
     )]
-    public async Task A_plain_time_or_a_row_with_an_id_in_a_table_with_ranges_is_not_added_again(
+    [InlineData(
+        "Name,Project,Date,Start,Hours\nada,p,2026-11-27,2026-11-27T09:00-11:00,2",
+        "Name,Project,Date,Shift,Hours\nada,p,2026-11-27,09:00-11:00,2",
+        "Shift",
+        0
+    )]
+    public async Task A_stored_row_of_a_table_with_ranges_is_not_added_again(
         string stored,
         string table,
+        string duration,
         double hours
     )
     {
@@ -220,7 +229,7 @@ public sealed class TableHistoryTests
         var earlier = await ImportAsync(stored);
         await StoreAsync(store, [.. earlier.Events.SelectMany(e => ImportBatchWriter.IdsOf("table", e))]);
 
-        var result = await ImportAsync(table, "duration=Hours", history: History(store.Pool));
+        var result = await ImportAsync(table, $"duration={duration}", history: History(store.Pool));
 
         Assert.Equal((1, hours), (result.Session.LegacyRows, Imported.HoursOf(result)));
     }

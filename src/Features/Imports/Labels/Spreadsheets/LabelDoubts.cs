@@ -76,10 +76,12 @@ sealed class LabelDoubts(TableProfile table, LabelColumns columns)
         )
             return false;
         var subjects = table.Keys(_subject);
+        // Two answers that depend on each other also split a task, so an answer needs stronger evidence.
+        var valuesMin = _answers.Contains(column) ? column.Distinct : 2;
         var complete = column
             .Cells.Zip(subjects)
             .GroupBy(row => row.Second, row => row.First)
-            .Select(cells => cells.CountBy(cell => cell).Count(value => value.Value > 1) >= 2)
+            .Select(cells => cells.CountBy(cell => cell).Count(value => value.Value > 1) >= valuesMin)
             .ToList();
         if (complete.Count < 3 || complete.Count(isComplete => isComplete) < complete.Count * 0.8)
             return false;

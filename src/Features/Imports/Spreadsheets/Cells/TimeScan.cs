@@ -25,14 +25,13 @@ sealed class TimeScan(TableColumns columns, TableMapping mapping)
     public bool HasDates { get; private set; }
 
     /// <inheritdoc cref="TableFormats.HasRanges"/>
-    public bool HasRanges => _ranges.Any(range => !IsOffset(range.AfterMinus));
+    public bool HasRanges => _ranges.Any(range => range.AfterMinus is not { } end || !_offsets.Contains(end));
 
     /// <inheritdoc cref="TableFormats.Offsets"/>
-    public IReadOnlySet<TimeSpan> Offsets => _offsets;
+    public IReadOnlySet<TimeSpan>? Offsets => HasRanges ? null : _offsets;
 
     /// <summary>Whether the field has cells that look like ranges, but that other cells show to be times.</summary>
-    public bool HasOffsets(TableField field) =>
-        _ranges.Any(range => range.Field == field && IsOffset(range.AfterMinus));
+    public bool HasOffsets(TableField field) => !HasRanges && _ranges.Any(range => range.Field == field);
 
     /// <returns>False if the text isn't a time.</returns>
     public bool Add(TableField field, string text, string location)
@@ -109,8 +108,6 @@ sealed class TimeScan(TableColumns columns, TableMapping mapping)
             )
             : null;
     }
-
-    bool IsOffset(TimeSpan? afterMinus) => afterMinus is { } offset && _offsets.Contains(offset);
 
     bool IsTimeColumn(TableField field) =>
         columns.Has(field)

@@ -20,7 +20,8 @@ sealed partial class TimeOffCells(TablePlan plan)
 
     const string Kinds =
         "absen(ces?|t|te|cia)|sick(ness)?|ill(ness)?|leave|holidays?|vacations?|u?pto|ooo|out of office|"
-        + @"off|rest day|\w+ leave|furlough|break|lunch|(mittags)?pau[sz][ae]|krank(heit|enstand|meldung|geschrieben|"
+        + @"(time|days?) off|(off|rest) day|\w+ leave|furlough|"
+        + "break|lunch|(mittags)?pau[sz][ae]|krank(heit|enstand|meldung|geschrieben|"
         + @"heitstag)?|\w*urlaub(stag)?|abwesen(d|heit)|feiertag|ferien|frei|elternzeit|(freizeit|zeit)ausgleich|"
         + "cong[eé]s?|malad(e|ie)|vacances|f[eé]ri[eé]|vacaciones|enferm(o|a|edad)|baja m[eé]dica|festivo|"
         + "feriado|permiso|aus[eê]n(cia|te)|d[ií]a libre|f[eé]rias|folga|doen(ça|te)|licen[çc]i?a|atestado|"
@@ -40,7 +41,7 @@ sealed partial class TimeOffCells(TablePlan plan)
         + "bezpłatny|wypoczynkowy|lekarskie|ежегодный|(не)?оплачиваемый|yıllık|ücretsiz|ücretli";
 
     static readonly Regex TimeOff = new(
-        $"^(({Modifiers}) )*({Kinds})( ({Modifiers}|{Kinds}))*$",
+        $"^off$|^(({Modifiers}) )*({Kinds})( ({Modifiers}|{Kinds}))*$",
         RegexOptions.ExplicitCapture
     );
 
@@ -70,12 +71,19 @@ sealed partial class TimeOffCells(TablePlan plan)
             return false;
         if (_checked.TryGetValue(cell, out var isTimeOff))
             return isTimeOff;
-        isTimeOff = TimeOff.IsMatch(ColumnNames.Normalize(NumberOrRemark().Replace(ChineseText.Simplify(cell), " ")));
+        var text = ChineseText.Simplify(cell).Split('(')[0];
+        isTimeOff = TimeOff.IsMatch(
+            ColumnNames.Normalize(WorkWithDetails().IsMatch(text) ? text : NumberOrRemark().Replace(text, " "))
+        );
         if (_checked.Count < CheckedMax)
             _checked[cell] = isTimeOff;
         return isTimeOff;
     }
 
-    [GeneratedRegex(@"\d+([.,:]\d+)?( ?h\b)?|(?<=\p{L}.*)([(（:：,，]| [-–] ).*")]
+    /// <summary>In <c>Lunch 12:00-12:30</c> or <c>Holiday 2026</c>, the details show that the row is work.</summary>
+    [GeneratedRegex(@"\d{4}|break|lunch|pau[sz][ae]|semester|休[憩息]|午休", RegexOptions.IgnoreCase)]
+    private static partial Regex WorkWithDetails();
+
+    [GeneratedRegex(@"\d+([.,:]\d+)?( ?h\b)?|(?<=\p{L}.*)([（:：,，]| [-–] ).*")]
     private static partial Regex NumberOrRemark();
 }

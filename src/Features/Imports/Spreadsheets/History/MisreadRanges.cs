@@ -18,7 +18,8 @@ sealed class MisreadRanges(IReadOnlyList<int> columns, WorkTimeline timeline)
     {
         if (columns.Count == 0 || row.Work is not { HasOnlyDate: true, Milliseconds: not null } work)
             return row;
-        foreach (var old in Readings(work, written).Distinct())
+        // An end at midnight has the identity of the date alone, so it could match another row's current key.
+        foreach (var old in Readings(work, written).Distinct().Where(old => old.Identity != work.Identity))
             if (timeline.Place(old, row.Zone, out var time) is null)
                 row = row with
                 {

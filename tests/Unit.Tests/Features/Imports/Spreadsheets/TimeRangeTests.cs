@@ -71,6 +71,17 @@ public sealed class TimeRangeTests
         );
     }
 
+    [Fact]
+    public async Task One_cell_with_an_offset_does_not_turn_a_column_of_ranges_into_times()
+    {
+        var result = await ImportAsync(
+            "Timestamp,Hours\n2026-11-26 09:00-13:00,4\n2026-11-27 09:00 -11:00,2\n2026-11-30 09:00-11:00,2",
+            "default_user_id=ada&default_project_id=p"
+        );
+
+        Assert.Equal(["unreadable_time", "unreadable_time"], result.Session.Rejections.Select(r => r.Reason));
+    }
+
     [Theory]
     [InlineData(
         "Name;Projekt;Datum;Uhrzeit;Stunden\nJo Ng;p;27.11.2026;09:00-13:00;4\nJo Ng;p;30.11.2026;08:00-11:00;3\nJo Ng;p;30.11.2026;12:00-14:00;2"
