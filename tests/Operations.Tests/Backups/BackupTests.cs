@@ -91,7 +91,10 @@ public sealed class BackupTests : IDisposable
             "INSERT INTO control.waiting_batches (received_at, tenant, body) VALUES (now(), 't', '{}')"
         );
         await System.IO.File.WriteAllTextAsync(List, list, Cancellation);
-        // A different backup with the same file name.
+        // A different backup with the same file name. Dumps of the same data from the same second would be identical.
+        await store.ExecuteAsync(
+            "INSERT INTO control.waiting_batches (received_at, tenant, body) VALUES (now(), 'later', '{}')"
+        );
         var later = Path.Combine(Directory.CreateDirectory(Path.Combine(_folder, "later")).FullName, "a.dump");
         await new Backup(store.Pool, Settings(store), AllFeatures.Catalog, _ => { }).WriteAsync(later, Cancellation);
         var another = await Assert.ThrowsAsync<BackupException>(() => RestoreAsync(other, later));

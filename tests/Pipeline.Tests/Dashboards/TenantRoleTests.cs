@@ -25,6 +25,8 @@ public sealed class TenantRoleTests(LoadedQuarter quarter)
         "panel_array",
         "panel_index",
         "panel_number",
+        "panel_variable",
+        "panel_event_option",
     ];
 
     static CancellationToken Cancellation => TestContext.Current.CancellationToken;

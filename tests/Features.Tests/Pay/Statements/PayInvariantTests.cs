@@ -8,7 +8,8 @@ namespace Pipeline.Features.Tests.Pay.Statements;
 public sealed class PayInvariantTests
 {
     const int FirstMonth = 9,
-        Rounds = 8;
+        Rounds = 8,
+        ExtraRounds = 4;
 
     static readonly string[] Users = ["ada", "bo", "cy", "di"],
         Projects = ["a", "b", "c"],
@@ -25,12 +26,16 @@ public sealed class PayInvariantTests
 
     int OpenMonth => FirstMonth + _closed.Count;
 
+    bool HasClosedAdjustment =>
+        _closed.Exists(month => month.Statement["lines"]!.AsArray().Any(line => line!["corrects_month"] is not null));
+
     [Fact]
     public async Task A_closed_month_and_its_adjustments_equal_what_todays_data_would_pay()
     {
         _team = await CreateTeamAsync();
         await SetRateAsync("", "", "09-15", "hour", 27.5m);
-        for (var round = 0; round < Rounds; round++)
+        // Some seeds reopen every month that has an adjustment. They get extra rounds, which only close months.
+        for (var round = 0; round < Rounds || (round < Rounds + ExtraRounds && !HasClosedAdjustment); round++)
         {
             await TrackAsync();
             await ImportOrUndoAsync();
@@ -39,12 +44,11 @@ public sealed class PayInvariantTests
             await _team.SetZoneAsync((_zone = TimeZoneInfo.FindSystemTimeZoneById(Pick(Zones))).Id);
             await (round % 4 == 0 ? _team.TasksCountedAsync() : _team.RolledUpAsync());
             await CompareAsync();
-            await (round > 1 && _closed.Count > 1 && _random.Next(4) == 0 ? ReopenAsync() : CloseAsync());
+            var reopens = round is > 1 and < Rounds && _closed.Count > 1 && _random.Next(4) == 0;
+            await (reopens ? ReopenAsync() : CloseAsync());
         }
         await CompareAsync();
-        Assert.Contains(_closed, month =>
-            month.Statement["lines"]!.AsArray().Any(line => line!["corrects_month"] is not null)
-        );
+        Assert.True(HasClosedAdjustment);
     }
 
     [Fact]
