@@ -192,8 +192,8 @@ public sealed class ExportTests
         await host.Database!.RowsAsync("ALTER VIEW pipeline.members RENAME TO members_gone", _ => 0);
         await Assert.ThrowsAnyAsync<IOException>(() => stream.CopyToAsync(Stream.Null));
         await host.Process.WaitForLogAsync("An export failed", TimeSpan.FromSeconds(10));
-        // A failure before the first byte is a normal error response.
-        (await host.GetAsync(path)).AssertProblem(503, "store_unavailable");
+        // A failure before the first byte is a normal error response. A missing view is a bug, not an outage.
+        (await host.GetAsync(path)).AssertProblem(500, "internal_error");
     }
 
     /// <summary>Reads the response without keeping it.</summary>
