@@ -84,6 +84,23 @@ sealed class DueTimes
         string.Join(' ', fields.Select((f, i) => i == index ? "*" : f));
 
     /// <summary>Returns the latest due time at or before this time, or null if there is none.</summary>
-    public DateTime? GetPreviousOccurrence(DateTime time) =>
-        _alternatives.Max(e => e.GetPreviousOccurrence(time, _zone, inclusive: true));
+    /// <remarks>
+    /// A binary search with Cronos' forward search. Its backward search (0.13.0) ignores the month field when it steps
+    /// back from the first day of a month, and returns wrong times in the hour that daylight saving time skips.
+    /// </remarks>
+    public DateTime? GetPreviousOccurrence(DateTime time)
+    {
+        DateTime? latest = null;
+        // Nothing is due after `end`, up to `time`.
+        var (start, end) = (SearchStart, time);
+        while (end - start >= TimeSpan.FromSeconds(1))
+        {
+            var middle = start + ((end - start) / 2);
+            if (_alternatives.Min(e => e.GetNextOccurrence(middle, _zone)) is { } due && due <= time)
+                latest = start = due;
+            else
+                end = middle;
+        }
+        return latest;
+    }
 }

@@ -31,6 +31,8 @@ public sealed class DueTimesTests
     [InlineData("*/15,50 * * * *", "2026-11-22 10:49", "2026-11-22 10:45")]
     [InlineData(" 0  0 * * *\n", "2026-11-22 10:00", "2026-11-22 00:00")]
     [InlineData("59 23 * * *", "2026-03-01 00:00", "2026-02-28 23:59")]
+    [InlineData("11 20 * 2 *", "2026-02-01 11:00", "2025-02-28 20:11")]
+    [InlineData("7 16 * */6 *", "2026-01-01 03:10", "2025-07-31 16:07")]
     public void The_latest_due_time_is_found(string cron, string now, string due) =>
         Assert.Equal(Time(due), DueTimes.Parse(cron).GetPreviousOccurrence(Time(now)));
 
@@ -62,6 +64,20 @@ public sealed class DueTimesTests
         Assert.Equal(Time("2026-07-01 02:30"), berlin.GetPreviousOccurrence(Time("2026-07-01 12:00")));
         Assert.Equal(Time("2026-12-01 03:30"), berlin.GetPreviousOccurrence(Time("2026-12-01 12:00")));
     }
+
+    [Theory]
+    [InlineData("2026-03-29 00:59", "2026-03-28 01:30")]
+    [InlineData("2026-03-29 01:00", "2026-03-29 01:00")]
+    [InlineData("2026-03-29 12:00", "2026-03-29 01:00")]
+    [InlineData("2026-10-25 01:00", "2026-10-25 00:30")]
+    [InlineData("2026-10-25 12:00", "2026-10-25 00:30")]
+    public void A_time_that_is_skipped_or_repeated_is_due_once(string now, string due) =>
+        Assert.Equal(
+            Time(due),
+            DueTimes
+                .Parse("30 2 * * *", TimeZoneInfo.FindSystemTimeZoneById("Europe/Berlin"))
+                .GetPreviousOccurrence(Time(now))
+        );
 
     /// <summary>Compares with the definition: the latest minute that matches every field.</summary>
     [Fact]
