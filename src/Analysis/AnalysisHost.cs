@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Pipeline.Analysis.Cache;
 using Pipeline.Analysis.Http;
+using Pipeline.Analysis.NamedEvents;
 using Pipeline.Analysis.Python;
 using Pipeline.Analysis.Schedules;
 using Pipeline.Sinks.NamedEvents;
@@ -42,6 +43,8 @@ static class AnalysisHost
             .AddSingleton<MemberReader>()
             .AddSingleton<DurationReader>()
             .AddSingleton<NamedEventReader>()
+            .AddSingleton<StoredQueries>()
+            .AddSingleton<NamedEventInputs>()
             .AddSingleton<StoredInputs>()
             .TryAddSingleton<StoredReadFaults>();
         services.AddSingleton<AnalysisMetrics>();

@@ -42,7 +42,7 @@ sealed record AnalysedEvents(IReadOnlyList<string>? Rows, IReadOnlyList<string>?
     /// <summary>The metric's value in each bucket. A missing value is NaN.</summary>
     public IReadOnlyList<double>? Values { get; init; }
 
-    /// <summary>The event time of each duration. The final outcome omits these, as there can be a million.</summary>
+    /// <summary>The event time of each duration or value. The final outcome omits these, as there can be a million.</summary>
     public DateTime[]? EventTimes { get; init; }
 
     /// <summary>The times of the input values whose indexes are in the result, such as outliers.</summary>
@@ -59,8 +59,19 @@ sealed record AnalysedEvents(IReadOnlyList<string>? Rows, IReadOnlyList<string>?
 
     public bool HasSkippedBuckets { get; init; }
 
+    public IReadOnlyList<AnalysisWarning> Warnings { get; init; } = [];
+
     public IEnumerable<string> Texts =>
-        [.. Rows ?? [], .. Users ?? [], .. Groups ?? [], .. Event?.Filter?.Values ?? [], UserId ?? ""];
+        [
+            .. Rows ?? [],
+            .. Users ?? [],
+            .. Groups ?? [],
+            .. Event?.Filter?.Values ?? [],
+            .. Event?.Conditions ?? [],
+            .. Event?.Share ?? [],
+            .. Warnings.Select(warning => warning.Message),
+            UserId ?? "",
+        ];
 
     /// <summary>The JSON size of the buckets' dates and the forecast times, which need no escaping.</summary>
     public int DateBytes => CountJsonBytes(Dates, ForecastRows, ForecastDates);
@@ -70,6 +81,9 @@ sealed record AnalysedEvents(IReadOnlyList<string>? Rows, IReadOnlyList<string>?
     static int CountJsonBytes(params IReadOnlyList<string>?[] lists) =>
         lists.Sum(texts => texts?.Sum(t => t.Length + 3) ?? 0);
 }
+
+/// <summary>A reason why a result of stored events may not be what the caller meant.</summary>
+sealed record AnalysisWarning(string Code, string Message);
 
 /// <summary>The outcome of a request: a result or a fault.</summary>
 /// <param name="Result">A UTF-8 JSON object, or empty after a fault. NaN and infinity are written as null.</param>

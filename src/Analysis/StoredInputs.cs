@@ -1,6 +1,5 @@
-using Pipeline.Hosting.Health;
+using Pipeline.Analysis.NamedEvents;
 using Pipeline.Metrics;
-using Pipeline.Sinks.NamedEvents;
 using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Analysis;
@@ -16,9 +15,8 @@ sealed class StoredInputs(
     MetricsReader metrics,
     MemberReader members,
     DurationReader durations,
-    NamedEventReader namedEvents,
-    StoredReadFaults faults,
-    [FromKeyedServices(Dependencies.Postgres)] Breaker postgres,
+    NamedEventInputs namedEvents,
+    StoredQueries queries,
     TimeProvider clock
 )
 {
@@ -27,16 +25,10 @@ sealed class StoredInputs(
 
     /// <summary>An input that exceeds these limits is rejected, not truncated.</summary>
     public const int BucketsMax = 10_000,
-        DurationsMax = 1_000_000,
+        EventValuesMax = 1_000_000,
         UsersMax = 10_000;
 
     const int UserPageSize = 500;
-
-    /// <summary>How many event names, and fields of each, are searched for one that the window lacks.</summary>
-    const int KnownNamesMax = 10_000;
-
-    /// <summary>Reads can take seconds. This limit leaves pooled connections free to admit and complete jobs.</summary>
-    const int MaxConcurrentReads = 4;
 
     static readonly SortedDictionary<string, Func<MetricValues, double>> MetricSelectors = new(
         MetricCatalog.All.ToDictionary(m => m.Name, m => (Func<MetricValues, double>)(v => m.Of(v) ?? double.NaN)),
@@ -58,15 +50,17 @@ sealed class StoredInputs(
         "active_time_s",
     ];
 
-    readonly ConcurrencyLimiter _readLimiter = new(MaxConcurrentReads);
+    /// <summary>Whether a metric is a time series, and not one value per event or one row per user.</summary>
+    public static bool HasBuckets(string metric) =>
+        metric is not (Durations or UserFeatures or NamedEventRequest.Values);
 
     /// <summary>Estimates the number of values without querying the database.</summary>
     public static long EstimateValueCount(EventsInput input) =>
         input.Metric switch
         {
-            Durations => 10_000,
+            Durations or NamedEventRequest.Values => 10_000,
             UserFeatures => 100 * Features.Length,
-            _ => (long)Math.Min(BucketsMax, EstimateLength(input) / EstimateLength(ParseBucketUnit(input.Bucket))),
+            _ => (long)Math.Min(BucketsMax, EstimateLength(input) / EstimateLength(ParseBucketUnit(input))),
         };
 
     /// <param name="requireKnown">Whether to reject ids, names and fields that no stored event has.</param>
@@ -78,7 +72,7 @@ sealed class StoredInputs(
         CancellationToken cancellationToken
     )
     {
-        var named = input.Name is null ? null : NamedEventSeries.CreateQuery(tenant, input);
+        var named = input.Name is null ? null : NamedEventRequest.CreateQuery(tenant, input);
         if (named is null && input.ProjectId is null && (input.UserId is null || input.Metric == UserFeatures))
             throw Invalid(
                 "project_id",
@@ -86,7 +80,7 @@ sealed class StoredInputs(
                     ? "user_features compares the users of a project, so project_id is required."
                     : "project_id or user_id is required."
             );
-        var unit = input.Metric is Durations or UserFeatures ? (BucketUnit?)null : ParseBucketUnit(input.Bucket);
+        BucketUnit? unit = HasBuckets(input.Metric) ? ParseBucketUnit(input) : null;
         var window = StoredWindow.Resolve(input, unit, ParseTimeZone(input.Zone), clock.GetUtcNow().UtcDateTime);
         var (from, to) = (window.From, window.To);
         if (from >= to)
@@ -98,10 +92,11 @@ sealed class StoredInputs(
             );
         var result = input.Metric switch
         {
-            _ when named is not null => await ReadNamedEventsAsync(
+            _ when named is not null => await namedEvents.ReadAsync(
                 named,
                 input,
                 window,
+                GetBucketEdges(window),
                 requireKnown,
                 cancellationToken
             ),
@@ -138,34 +133,16 @@ sealed class StoredInputs(
             throw Invalid("user_id", "No events are stored for this user_id. GET users lists the known users.");
 
         Task<bool> IsKnownAsync(string? userId, string? projectId) =>
-            QueryAsync(
+            queries.RunAsync(
                 token => metrics.IsKnownAsync(MetricsQuery.For(tenant, userId, projectId), token),
                 cancellationToken
             );
     }
 
-    /// <summary>
-    /// Runs a query through the circuit breaker. Validate requests outside the query: the breaker would count a
-    /// validation error as a database failure, and a few bad requests would stop every consumer.
-    /// </summary>
-    async Task<T> QueryAsync<T>(Func<CancellationToken, Task<T>> read, CancellationToken cancellationToken)
-    {
-        using var permit = await _readLimiter.AcquireAsync(exclusive: false, cancellationToken);
-        try
-        {
-            return await postgres.RunAsync(read, cancellationToken);
-        }
-        catch (Exception e)
-            when (e is NotTriedException or NpgsqlException || PostgresFaults.Classify(e) == StoreFault.Transient)
-        {
-            throw new AnalysisException(await faults.ReportAsync(e, "events", "/input/events", cancellationToken));
-        }
-    }
-
     /// <summary>Replaces the user and project ids with their stored spelling.</summary>
     async Task<EventsInput> ResolveIdsAsync(string tenant, EventsInput input, CancellationToken cancellationToken)
     {
-        var stored = await QueryAsync(
+        var stored = await queries.RunAsync(
             token => members.ResolveSpellingAsync(MetricsQuery.For(tenant, input.UserId, input.ProjectId), token),
             cancellationToken
         );
@@ -184,8 +161,8 @@ sealed class StoredInputs(
                 "metric",
                 $"There is no metric {NearNames.Shown(input.Metric)}. Similar names: {string.Join(", ", NearNames.Like(input.Metric, MetricNames).DefaultIfEmpty("none"))}. GET metrics/definitions lists them."
             );
-        var edges = GetBucketEdges(window.From, window.To, window.Unit!.Value, window.Zone);
-        var result = await QueryAsync(
+        var edges = GetBucketEdges(window);
+        var result = await queries.RunAsync(
             token =>
                 metrics.ReadAsync(
                     MetricsQuery.For(tenant, input.UserId, input.ProjectId) with
@@ -221,54 +198,6 @@ sealed class StoredInputs(
         );
     }
 
-    async Task<StoredInput> ReadNamedEventsAsync(
-        NamedEventQuery query,
-        EventsInput input,
-        StoredWindow window,
-        bool requireKnown,
-        CancellationToken cancellationToken
-    )
-    {
-        var allTime = query.Scope;
-        var edges = GetBucketEdges(window.From, window.To, window.Unit!.Value, window.Zone);
-        query = query with { Scope = query.Scope with { Edges = edges } };
-        var rows = await QueryAsync(token => namedEvents.ReadSeriesAsync(query, token), cancellationToken);
-        var gaps = await QueryAsync(token => namedEvents.ReadGapsAsync(query, token), cancellationToken);
-        if (gaps.HasHiddenTexts)
-            throw Invalid(
-                input.GroupBy is null ? "filter" : "group_by",
-                "The texts of user_interaction events are hidden, so they can't be grouped or filtered. Add \"event_type\": \"custom\" to filter, or ask an operator to allow it with PUT ops/interaction-texts."
-            );
-        if (requireKnown && !NamedEventSeries.HasAllNames(query, rows))
-            NamedEventSeries.RequireKnownNames(
-                query,
-                await QueryAsync(token => ListNamesAsync(query with { Scope = allTime }, token), cancellationToken)
-            );
-        return NamedEventSeries.CreateInput(input, window, query.Scope, rows, gaps);
-    }
-
-    /// <summary>Lists stored names and fields. The list is limited, but has those of the query if they exist.</summary>
-    async Task<List<NamedEventField>> ListNamesAsync(NamedEventQuery query, CancellationToken cancellationToken)
-    {
-        var events = new NamedEventQuery(query.Scope, query.Name);
-        var fields = await namedEvents.ReadFieldsAsync(events, 1, KnownNamesMax, cancellationToken);
-        if (fields.Count == 0)
-            return await namedEvents.ReadFieldsAsync(events with { Name = null }, KnownNamesMax, 0, cancellationToken);
-        if (fields[0].HasMoreFields)
-            foreach (
-                var key in query
-                    .GroupBy.Union(query.Filters.Keys)
-                    .Append(query.Value ?? "")
-                    .Where(NamedEventQuery.IsField)
-            )
-                if (
-                    await namedEvents.ReadSeriesAsync(events with { Value = key }, cancellationToken) is [var total]
-                    && total.Missing < total.Count
-                )
-                    fields.Add(fields[0] with { Field = key, Kind = total.Sum is null ? "text" : "number" });
-        return fields;
-    }
-
     async Task<StoredInput> ReadDurationsAsync(
         string tenant,
         EventsInput input,
@@ -278,12 +207,12 @@ sealed class StoredInputs(
     {
         if (input.Bucket is not null)
             throw Invalid("bucket", "The metric durations has one value per event and takes no bucket.");
-        var values = await QueryAsync(
-            token => durations.ReadAsync(tenant, input.ProjectId, input.UserId, window, DurationsMax + 1, token),
+        var values = await queries.RunAsync(
+            token => durations.ReadAsync(tenant, input.ProjectId, input.UserId, window, EventValuesMax + 1, token),
             cancellationToken
         );
         var known = values.Where(value => !double.IsNaN(value.Ms));
-        return values.Length <= DurationsMax
+        return values.Length <= EventValuesMax
             ? new StoredInput(
                 new ValuesInput(known.Select(value => value.Ms).ToArray()),
                 new AnalysedEvents(null, null, input.UserId)
@@ -291,7 +220,7 @@ sealed class StoredInputs(
                     EventTimes = [.. known.Select(value => value.OccurredAt)],
                 }
             )
-            : throw TooMany($"There are more than {DurationsMax} durations. Choose a shorter time range.");
+            : throw TooMany($"There are more than {EventValuesMax} durations. Choose a shorter time range.");
     }
 
     async Task<StoredInput> ReadFeaturesAsync(
@@ -305,7 +234,7 @@ sealed class StoredInputs(
         var (project, users) = (input.ProjectId!, new List<string>());
         for (Member? last = null; ; )
         {
-            var page = await QueryAsync(
+            var page = await queries.RunAsync(
                 token => members.ReadAsync(tenant, project, null, last, UserPageSize, token),
                 cancellationToken
             );
@@ -316,7 +245,7 @@ sealed class StoredInputs(
                 break;
             last = page[^1];
         }
-        var result = await QueryAsync(
+        var result = await queries.RunAsync(
             token =>
                 metrics.ReadAsync(
                     new MetricsQuery(tenant, null, project)
@@ -349,8 +278,14 @@ sealed class StoredInputs(
         );
     }
 
-    static List<DateTime> GetBucketEdges(DateTime from, DateTime to, BucketUnit unit, TimeZoneInfo zone)
+    /// <summary>A window without buckets has only its start and end.</summary>
+    static List<DateTime> GetBucketEdges(StoredWindow window)
     {
+        var (from, to, _, zone) = window;
+        if (window.Unit is not { } unit)
+            return [from, to];
+        if (unit == BucketUnit.Minute && (to - from).TotalMinutes > TimeBuckets.MinutesMax)
+            throw TooMany("Buckets of a minute need a window of at most a day. Set days, or from and to.");
         var edge = TimeBuckets.Begin(from, unit, zone);
         var edges = new List<DateTime> { edge };
         while (edge < to)
@@ -362,14 +297,15 @@ sealed class StoredInputs(
         return edges;
     }
 
-    static BucketUnit ParseBucketUnit(string? bucket) =>
-        bucket switch
+    static BucketUnit ParseBucketUnit(EventsInput input) =>
+        input.Bucket switch
         {
             null or "day" => BucketUnit.Day,
+            "minute" when input.Name is not null => BucketUnit.Minute,
             "hour" => BucketUnit.Hour,
             "week" => BucketUnit.Week,
             "month" => BucketUnit.Month,
-            _ => throw Invalid("bucket", "bucket must be hour, day, week or month."),
+            _ => throw Invalid("bucket", "bucket must be hour, day, week or month. With name, it can also be minute."),
         };
 
     static TimeZoneInfo ParseTimeZone(string? name) =>
@@ -380,6 +316,7 @@ sealed class StoredInputs(
     static TimeSpan EstimateLength(BucketUnit unit) =>
         unit switch
         {
+            BucketUnit.Minute => TimeSpan.FromMinutes(1),
             BucketUnit.Hour => TimeSpan.FromHours(1),
             BucketUnit.Week => TimeSpan.FromDays(7),
             BucketUnit.Month => TimeSpan.FromDays(30),

@@ -99,6 +99,7 @@ static class StoredOutcomes
         var cause = events.Rows is null
             ? "Some users have no value for a feature, because they did no such work in the window."
             : "The metric has no value in buckets without work, such as weekends.";
+        cause += string.Concat(events.Warnings.Select(warning => $" {warning.Message}"));
         var parameterHint = MissingValueOptions
             .Where(o =>
                 algorithm.Parameters.TryGetProperty("properties", out var properties)

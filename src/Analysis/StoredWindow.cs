@@ -34,7 +34,7 @@ sealed record StoredWindow(DateTime From, DateTime To, BucketUnit? Unit, TimeZon
             {
                 { From: { } time } => time.UtcDateTime,
                 { FromDate: { } date } => TimeBuckets.Begin(date, zone),
-                _ when unit is null or BucketUnit.Hour => to.AddDays(-days),
+                _ when unit is null or BucketUnit.Hour or BucketUnit.Minute => to.AddDays(-days),
                 _ => TimeBuckets.DaysBefore(to, days, zone),
             }
         );
@@ -56,9 +56,9 @@ sealed record StoredWindow(DateTime From, DateTime To, BucketUnit? Unit, TimeZon
             yield return start;
     }
 
-    /// <summary>Returns each time's local date, or null for hourly buckets, which a date can't identify.</summary>
+    /// <summary>Returns each time's local date, or null for hours and minutes, which a date can't identify.</summary>
     public IReadOnlyList<string>? GetLocalDates(IEnumerable<DateTime> starts) =>
-        Unit == BucketUnit.Hour
+        Unit is BucketUnit.Hour or BucketUnit.Minute
             ? null
             :
             [

@@ -1,7 +1,7 @@
 namespace Pipeline.Hosting;
 
-/// <summary>Endpoint metadata for a query parameter that the handler reads as an array.</summary>
-sealed record RepeatableParameter(string Name);
+/// <summary>Endpoint metadata for the query parameters that the handler reads as arrays.</summary>
+sealed record RepeatableParameters(params string[] Names);
 
 /// <summary>
 /// Rejects a query parameter that is given more than once, on every route. ASP.NET Core would join the values with a
@@ -16,9 +16,11 @@ static class RepeatedParameters
     {
         if (!http.Request.QueryString.HasValue || http.GetEndpoint() is null || IsFloat64Analysis(http.Request))
             return null;
-        var list = http.GetEndpoint()!.Metadata.GetMetadata<RepeatableParameter>()?.Name;
+        var lists = http.GetEndpoint()!.Metadata.GetMetadata<RepeatableParameters>()?.Names ?? [];
         // Names that start with an underscore are cache busters, which no handler reads.
-        return http.Request.Query.FirstOrDefault(p => p.Value.Count > 1 && !p.Key.StartsWith('_') && p.Key != list).Key;
+        return http
+            .Request.Query.FirstOrDefault(p => p.Value.Count > 1 && !p.Key.StartsWith('_') && !lists.Contains(p.Key))
+            .Key;
     }
 
     /// <summary>Detects a binary analysis request. The engine checks its query, with its own error format.</summary>

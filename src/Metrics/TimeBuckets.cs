@@ -6,6 +6,9 @@ enum BucketUnit
     Day,
     Week,
     Month,
+
+    /// <summary>Only for single events, not for aggregates.</summary>
+    Minute,
 }
 
 /// <summary>
@@ -16,15 +19,18 @@ static class TimeBuckets
 {
     public const int BucketsMax = 1000;
 
+    /// <summary>The minutes of a day on which the clocks are set back.</summary>
+    public const int MinutesMax = 25 * 60;
+
     static readonly TimeSpan Step = TimeSpan.FromMinutes(15),
         Hour = TimeSpan.FromHours(1),
         Day = TimeSpan.FromDays(1);
 
-    /// <param name="from">UTC, a multiple of 15 minutes.</param>
-    /// <param name="to">UTC, a multiple of 15 minutes, and later than <paramref name="from"/>.</param>
+    /// <param name="from">UTC, a whole minute.</param>
+    /// <param name="to">UTC, a whole minute, and later than <paramref name="from"/>.</param>
     /// <returns>
     /// The start of the window, every bucket boundary and the end, in UTC. Null if there would be more than <see
-    /// cref="BucketsMax"/> buckets.
+    /// cref="BucketsMax"/> buckets, or <see cref="MinutesMax"/> minutes.
     /// </returns>
     public static List<DateTime>? Edges(DateTime from, DateTime to, BucketUnit unit, TimeZoneInfo zone)
     {
@@ -32,7 +38,7 @@ static class TimeBuckets
         for (var edge = Next(from, unit, zone); edge < to; edge = Next(edge, unit, zone))
         {
             edges.Add(edge);
-            if (edges.Count > BucketsMax)
+            if (edges.Count > (unit == BucketUnit.Minute ? MinutesMax : BucketsMax))
                 return null;
         }
         edges.Add(to);
@@ -62,6 +68,8 @@ static class TimeBuckets
     /// <summary>The start of the bucket that contains a time.</summary>
     public static DateTime Begin(DateTime time, BucketUnit unit, TimeZoneInfo zone)
     {
+        if (unit == BucketUnit.Minute)
+            return time.AddTicks(-(time.Ticks % TimeSpan.TicksPerMinute));
         if (unit != BucketUnit.Hour)
             return Begin(DateOnly.FromDateTime(DateOf(time, unit, zone)), zone);
         var hour = FloorToStep(time);
@@ -71,11 +79,13 @@ static class TimeBuckets
     }
 
     /// <summary>
-    /// The next multiple of 15 minutes at which a new local hour, day, week or month starts, even if the clocks skip
-    /// midnight.
+    /// The next time at which a new minute, or local hour, day, week or month starts, even if the clocks skip midnight.
     /// </summary>
     public static DateTime Next(DateTime after, BucketUnit unit, TimeZoneInfo zone)
     {
+        if (unit == BucketUnit.Minute)
+            return Begin(after, unit, zone).AddMinutes(1);
+        after = FloorToStep(after);
         if (unit == BucketUnit.Hour)
         {
             var hour = after + Step;

@@ -1,3 +1,5 @@
+using Pipeline.Analysis.NamedEvents;
+
 namespace Pipeline.Analysis.Http;
 
 /// <summary>
@@ -82,9 +84,10 @@ static class AnalysisResponseWriter
         if (metadata.Events?.Event is { } named)
         {
             json.WriteStartObject("event");
-            NamedEventSeries.WriteFields(json, named);
+            NamedEventRequest.WriteFields(json, named);
             json.WriteEndObject();
         }
+        Write(json, metadata.Events?.Warnings ?? []);
         Write(json, "groups", metadata.Events?.Groups);
         Write(json, "rows", metadata.Events?.Rows);
         Write(json, "dates", metadata.Events?.Dates);
@@ -97,6 +100,21 @@ static class AnalysisResponseWriter
         if (metadata.Events?.UserId is { } user)
             json.WriteString("user_id", user);
         json.WriteEndObject();
+    }
+
+    static void Write(Utf8JsonWriter json, IReadOnlyList<AnalysisWarning> warnings)
+    {
+        if (warnings.Count == 0)
+            return;
+        json.WriteStartArray("warnings");
+        foreach (var (code, message) in warnings)
+        {
+            json.WriteStartObject();
+            json.WriteString("code", code);
+            json.WriteString("message", message);
+            json.WriteEndObject();
+        }
+        json.WriteEndArray();
     }
 
     static void Write(Utf8JsonWriter json, string name, IReadOnlyList<double>? values)

@@ -1,3 +1,4 @@
+using Pipeline.Analysis.NamedEvents;
 using Pipeline.Sinks.AnalysisJobs;
 using Pipeline.Sinks.Redaction;
 
@@ -7,8 +8,8 @@ namespace Pipeline.Analysis.Jobs;
 sealed class JobErasureFilter
 {
     /// <summary>
-    /// Stands for every user of the tenant. A job that groups or filters named events has field values, which can be
-    /// anyone's personal data.
+    /// Stands for every user of the tenant. A job that groups or filters named events, or reads their single values,
+    /// has field values, which can be anyone's personal data.
     /// </summary>
     public const string AnyUser = "";
 
@@ -45,7 +46,8 @@ sealed class JobErasureFilter
     /// <summary>Returns the user whose erasure covers a request, if any.</summary>
     public static string? GetUser(AnalysisRequest request) =>
         request.Input is not EventsInput events ? null
-        : events is { Filter: null, GroupBy: null } ? events.UserId
+        : events is { Filter: null, Conditions: null, Share: null, GroupBy: null, Metric: not NamedEventRequest.Values }
+            ? events.UserId
         : AnyUser;
 
     /// <summary>Returns the users whose events a result was computed from, according to its metadata.</summary>
@@ -55,7 +57,7 @@ sealed class JobErasureFilter
             metadata.TryGetProperty("group", out _)
             || metadata.TryGetProperty("event", out var named)
                 && named.ValueKind == JsonValueKind.Object
-                && (named.TryGetProperty("filter", out _) || named.TryGetProperty("group_by", out _))
+                && named.EnumerateObject().Any(HasFieldValues)
         )
             return [AnyUser];
         var users = new List<JsonElement>();
@@ -65,6 +67,11 @@ sealed class JobErasureFilter
             users.Add(singleUser);
         return [.. users.Where(u => u.ValueKind == JsonValueKind.String).Select(u => u.GetString()!)];
     }
+
+    static bool HasFieldValues(JsonProperty field) =>
+        field.Name is "filter" or "group_by" or "share"
+        || field is { Name: "metric", Value.ValueKind: JsonValueKind.String }
+            && field.Value.ValueEquals(NamedEventRequest.Values);
 
     /// <summary>
     /// Abandons each result that names a user who was erased during or after the job's submission. Call it in the

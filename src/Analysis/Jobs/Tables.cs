@@ -19,8 +19,11 @@ static partial class AnalysisTables
             PersonalData = ["result"],
             // Delete jobs of any age, because a job submitted during the erasure can still read the user's events.
             Erasure = new(
-                "Deleted, as are all that group or filter named events",
-                "DELETE FROM {table} WHERE {rows} OR tenant = $1 AND (metadata::jsonb -> 'event') ?| ARRAY['filter', 'group_by']"
+                "Deleted, as are all that group or filter named events or read their values",
+                """
+                DELETE FROM {table} WHERE {rows} OR tenant = $1 AND (metadata::jsonb #>> '{event,metric}' = 'values'
+                    OR (metadata::jsonb -> 'event') ?| ARRAY['filter', 'group_by', 'share'])
+                """
             )
             {
                 Range = ErasureRule.AnyTime,

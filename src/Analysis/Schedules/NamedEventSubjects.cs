@@ -1,3 +1,4 @@
+using Pipeline.Analysis.NamedEvents;
 using Pipeline.Metrics;
 using Pipeline.Sinks.NamedEvents;
 
@@ -13,9 +14,11 @@ sealed class NamedEventSubjects(NamedEventReader reader)
     )
     {
         var input = schedule.Input;
-        var query = NamedEventSeries.CreateQuery(schedule.Tenant, input.Event!) with
+        var query = NamedEventRequest.CreateQuery(schedule.Tenant, input.Event!) with
         {
             Value = null,
+            Distinct = null,
+            Share = [],
             GroupBy = input.EachKeys,
         };
         var whole = new ScheduledRun(schedule.Name, due, query.Scope.ProjectId, query.Scope.UserId);

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Security.Cryptography;
+using Pipeline.Analysis.NamedEvents;
 using Pipeline.Metrics;
 using Pipeline.Sinks.AnalysisJobs;
 
@@ -15,7 +16,7 @@ enum ScheduleFanOut
     /// <summary>Each user of each project.</summary>
     User,
 
-    /// <summary>Each value of a named event's field or tool.</summary>
+    /// <summary>Each value of a named event's field, tool, version, task or session.</summary>
     Group,
 }
 
@@ -35,7 +36,7 @@ sealed record ScheduleInput(
 )
 {
     /// <summary>Whether the input has one value per event or one row per user, instead of time buckets.</summary>
-    public bool HasNoBuckets => Metric is StoredInputs.Durations or StoredInputs.UserFeatures;
+    public bool HasNoBuckets => !StoredInputs.HasBuckets(Metric);
 
     /// <summary>The named event to analyze, without a window. Null for a work metric.</summary>
     public EventsInput? Event { get; init; }
@@ -57,6 +58,8 @@ sealed record ScheduleInput(
     public string MetricLabel =>
         Event is null ? Metric
         : Metric == "count" ? $"count of {Event.Name}"
+        : Metric == "share" ? $"share of {string.Join(" and ", Event.Share!)} in {Event.Name}"
+        : Metric == "distinct_count" ? $"distinct {Event.Distinct} of {Event.Name}"
         : $"{Metric} of {Event.Value} of {Event.Name}";
 
     /// <summary>Selects a job's named events. A job without the subject of <see cref="Each"/> requests all groups.</summary>
@@ -172,7 +175,7 @@ sealed record Schedule(
         if (Input.Event is null)
             json.WriteString("metric", Input.Metric);
         else
-            NamedEventSeries.WriteFields(json, Input.SelectEvents(projectId, userId, group));
+            NamedEventRequest.WriteFields(json, Input.SelectEvents(projectId, userId, group));
         if (projectId is not null)
             json.WriteString("project_id", projectId);
         if (userId is not null)

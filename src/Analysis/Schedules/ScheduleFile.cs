@@ -1,3 +1,4 @@
+using Pipeline.Analysis.NamedEvents;
 using Pipeline.Sinks.NamedEvents;
 using YamlDotNet.Core;
 using YamlDotNet.RepresentationModel;
@@ -40,7 +41,10 @@ static class ScheduleFile
             "value",
             "filter",
             "group_by",
+            "distinct",
+            "share",
         ],
+        EventFields = ["value", "filter", "group_by", "distinct", "share"],
         PointFields = ["rows", "ahead"];
 
     /// <returns>The error message, or null if the file is valid.</returns>
@@ -165,7 +169,7 @@ static class ScheduleFile
                 "metric",
                 "user_features compares the users of a project, so it requires each: project or a project_id, and no user_id."
             );
-        if (bucket is not null && metric is StoredInputs.UserFeatures or StoredInputs.Durations)
+        if (bucket is not null && !StoredInputs.HasBuckets(metric))
             throw input.Error("bucket", $"the metric {metric} takes no bucket.");
         if (
             window
@@ -201,16 +205,21 @@ static class ScheduleFile
     static EventsInput? ReadEvent(YamlFields input, string? groupKey)
     {
         if (!input.Has("name"))
-            return groupKey is not null || input.Has("value") || input.Has("filter") || input.Has("group_by")
+            return groupKey is not null || EventFields.Any(input.Has)
                 ? throw input.Error(
                     "name",
-                    "value, filter, group_by, and each with a field or tool require input.name."
+                    "value, filter, group_by, distinct, share, and each with a key require input.name."
                 )
                 : null;
         if (input.Has("least_users"))
             throw input.Error("least_users", "least_users can't be combined with name.");
-        var json = new JsonObject { ["filter"] = input.GetFilter("filter"), ["group_by"] = input.GetValue("group_by") };
-        foreach (var field in (string[])["name", "metric", "value", "project_id", "user_id"])
+        var json = new JsonObject
+        {
+            ["filter"] = input.GetFilter("filter"),
+            ["group_by"] = input.GetValue("group_by"),
+            ["share"] = input.GetValue("share"),
+        };
+        foreach (var field in (string[])["name", "metric", "value", "distinct", "project_id", "user_id"])
             json[field] = input.GetString(field);
         try
         {
@@ -218,7 +227,7 @@ static class ScheduleFile
             if (AnalysisRequestReader.Read(Encoding.UTF8.GetBytes(sample), out var request) is { } fault)
                 throw new AnalysisException(fault);
             var named = (EventsInput)request!.Input!;
-            var query = NamedEventSeries.CreateQuery(Topics.DefaultTenant, named);
+            var query = NamedEventRequest.CreateQuery(Topics.DefaultTenant, named);
             return groupKey is not null && query.Filters.Count == NamedEventQuery.FiltersMax
                 ? throw input.Error("filter", $"filter and each take up to {NamedEventQuery.FiltersMax} keys together.")
                 : named;
@@ -259,10 +268,10 @@ static class ScheduleFile
             null => ScheduleFanOut.None,
             "project" => ScheduleFanOut.Project,
             "user" => ScheduleFanOut.User,
-            var key when key == "tool" || NamedEventQuery.IsField(key) => ScheduleFanOut.Group,
+            var key when key != "event_type" && NamedEventQuery.IsFilterKey(key) => ScheduleFanOut.Group,
             _ => throw input.Error(
                 "each",
-                "each must be project or user. With name, it can also be tool or data.FIELD."
+                "each must be project or user. With name, it can also be data.FIELD, tool, version, task_id or session_id."
             ),
         };
 

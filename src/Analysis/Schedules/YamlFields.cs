@@ -82,8 +82,9 @@ sealed class YamlFields
     /// <summary>Also reads True and TRUE as booleans. In parameters, they stay texts for compatibility.</summary>
     public JsonNode? GetFilter(string name)
     {
-        if (GetJson(name) is not { } filter)
-            return null;
+        var filter = GetValue(name);
+        if (filter is not JsonObject)
+            return filter;
         foreach (var (key, value) in (YamlMappingNode)Find(name)!)
             if (value is YamlScalarNode { Style: ScalarStyle.Plain } plain && bool.TryParse(plain.Value, out var flag))
                 filter[key.ToString()] = flag;

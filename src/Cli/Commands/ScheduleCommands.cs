@@ -55,6 +55,8 @@ static class ScheduleCommands
             yield return (job["project_id"] is { } project ? $"Project {project}" : "All projects")
                 + (job["user_id"] is { } user ? $", user {user}" : "")
                 + (job["group"] is { } group ? $", {group}" : "");
+            foreach (var warning in response["metadata"]?["warnings"]?.AsArray() ?? [])
+                yield return $"  Warning: {warning!["message"]}";
             if ((response["metadata"]?["index_dates"] ?? response["metadata"]?["index_rows"]) is JsonArray times)
                 yield return $"  Anomalies: {(times.Count == 0 ? "none" : string.Join(", ", times))}";
             yield return response["error"] is { } error

@@ -191,6 +191,12 @@ static class AnalysisInputReader
                 "skip_empty" => input with { SkipEmpty = fields.ReadBoolean(ref reader) },
                 "name" => input with { Name = fields.ReadString(ref reader, EventLimits.KeyCharactersMax) },
                 "value" => input with { Value = fields.ReadString(ref reader, MaxKeyCharacters) },
+                "filter" when reader.TokenType is JsonTokenType.StartArray or JsonTokenType.String => input with
+                {
+                    Conditions = ReadConditions(ref reader, fields.GetPath(name)),
+                },
+                "share" => input with { Share = ReadConditions(ref reader, fields.GetPath(name)) },
+                "distinct" => input with { Distinct = fields.ReadString(ref reader, MaxKeyCharacters) },
                 "filter" => input with { Filter = ReadFilter(ref reader, fields.GetPath(name)) },
                 "group_by" when reader.TokenType == JsonTokenType.StartArray => input with
                 {
@@ -201,18 +207,40 @@ static class AnalysisInputReader
                     GroupBy = fields.ReadString(ref reader, MaxKeyCharacters) is { } key ? [key] : null,
                 },
                 _ => throw fields.UnknownField(
-                    "metric, project_id, user_id, from, to, days, bucket, tz, skip_empty, name, value, filter, group_by"
+                    "metric, project_id, user_id, from, to, days, bucket, tz, skip_empty, name, value, filter, group_by, distinct, share"
                 ),
             };
-        if (input is { Name: null } and not { Value: null, Filter: null, GroupBy: null })
-            throw JsonFields.Invalid($"{path}/name", "value, filter and group_by require name, the name of an event.");
+        if (
+            input
+            is { Name: null }
+                and not { Value: null, Filter: null, Conditions: null, GroupBy: null, Distinct: null, Share: null }
+        )
+            throw JsonFields.Invalid(
+                $"{path}/name",
+                "value, filter, group_by, distinct and share require name, the name of an event."
+            );
         if (input is { Name: not null, Metric: "" })
-            input = input with { Metric = "count" };
+            input = input with
+            {
+                Metric =
+                    input.Share is not null ? "share"
+                    : input.Distinct is not null ? "distinct_count"
+                    : "count",
+            };
         if (input.Metric.Length == 0)
             throw JsonFields.Invalid($"{path}/metric", "metric is required.");
         CheckWindow(input, path);
         return input;
     }
+
+    /// <summary>Reads one text or a list of them. An empty list is null.</summary>
+    static List<string>? ReadConditions(ref Utf8JsonReader reader, string path) =>
+        reader.TokenType switch
+        {
+            JsonTokenType.Null => null,
+            JsonTokenType.String => [reader.GetString()!],
+            _ => ReadTexts(ref reader, path) is [_, ..] texts ? texts : null,
+        };
 
     /// <summary>Converts numbers to the text that is stored for them, so that 2.0 matches 2.</summary>
     static Dictionary<string, string>? ReadFilter(ref Utf8JsonReader reader, string path)

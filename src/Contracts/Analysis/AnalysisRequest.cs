@@ -117,6 +117,15 @@ public sealed record EventsInput(
     /// <summary>The value that each key of the named event must have, as text.</summary>
     public IReadOnlyDictionary<string, string>? Filter { get; init; }
 
+    /// <summary>Filters as texts, such as <c>data.ms&gt;=1000</c>. In JSON, this is <c>filter</c> as a list.</summary>
+    public IReadOnlyList<string>? Conditions { get; init; }
+
+    /// <summary>For the metric <c>share</c>, the filters that an event must match, such as <c>data.failed=true</c>.</summary>
+    public IReadOnlyList<string>? Share { get; init; }
+
+    /// <summary>For the metric <c>distinct_count</c>, the key whose different values are counted.</summary>
+    public string? Distinct { get; init; }
+
     /// <summary>The keys that split the named events into one column per group.</summary>
     public IReadOnlyList<string>? GroupBy { get; init; }
 }

@@ -61,7 +61,11 @@ static class StatisticsFeature
         routes.Reports.MapWorkloads();
         EventListEndpoint.Map(routes.Reports);
         EventSeriesEndpoint.Map(routes.Reports);
+        new EventRowsEndpoint(routes.ServesOperators).Map(routes.Reports);
         if (routes.ServesOperators)
-            InteractionTextEndpoints.Map(routes.Audited);
+        {
+            TenantSwitch.InteractionTexts.Map(routes.Audited);
+            TenantSwitch.CustomEventRows.Map(routes.Audited);
+        }
     }
 }

@@ -37,6 +37,8 @@ sealed class JsonPath
     public bool StartsWith(ReadOnlySpan<byte> field) =>
         _names.AsSpan(0, _length).StartsWith(field) && (_length == field.Length || _names[field.Length] == '.');
 
+    public bool Contains(ReadOnlySpan<byte> text) => _names.AsSpan(0, _length).IndexOf(text) >= 0;
+
     /// <param name="depth">The number of enclosing objects, which rules out a single name that has dots.</param>
     public bool Is(ReadOnlySpan<byte> field, int depth) =>
         _levels.Count == depth && _names.AsSpan(0, _length).SequenceEqual(field);

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text.Encodings.Web;
+using Pipeline.Hosting.Http.Queries;
 
 namespace Pipeline.Hosting.Privacy;
 
@@ -67,7 +68,7 @@ sealed class JsonRedactor(Pseudonyms pseudonyms, string tenant, PersonFields per
         switch (reader.TokenType)
         {
             // If an id field holds an object, write {}. The object may identify a person, and Pipeline never reads it.
-            case JsonTokenType.StartObject when pseudonyms.IsEnabled && PathMatchesAny(personFields.Ids):
+            case JsonTokenType.StartObject when IsAtUserId():
                 WriteSeparator();
                 reader.Skip();
                 _output.Write("{}"u8);
@@ -83,10 +84,13 @@ sealed class JsonRedactor(Pseudonyms pseudonyms, string tenant, PersonFields per
                 _output.Write(reader.ValueSpan);
                 _path.ExitContainer();
                 break;
-            case JsonTokenType.String
-            or JsonTokenType.Number when pseudonyms.IsEnabled && PathMatchesAny(personFields.Ids):
+            case JsonTokenType.String or JsonTokenType.Number when IsAtUserId():
                 WriteSeparator();
                 WriteText(GetPseudonym(ReadIdText(ref reader)));
+                break;
+            case JsonTokenType.String when ReadUserFilter(ref reader) is { } filter:
+                WriteSeparator();
+                WriteText((filter with { Value = GetPseudonym(filter.Value) }).ToString());
                 break;
             case JsonTokenType.String
                 when rules is { Patterns.HasRules: true } && !IsExemptFromPatterns() && !IsExemptInType():
@@ -104,6 +108,24 @@ sealed class JsonRedactor(Pseudonyms pseudonyms, string tenant, PersonFields per
         }
         _needsComma = true;
     }
+
+    bool IsInAnalysisJobs => personFields == PersonFields.InAnalysisJobs;
+
+    bool IsAtUserId() =>
+        pseudonyms.IsEnabled
+        && (
+            PathMatchesAny(personFields.Ids)
+            || IsInAnalysisJobs && _path.Contains("input.events.filter."u8) && PathMatchesAny(PersonFields.InEvents.Ids)
+        );
+
+    /// <returns>Null unless the reader is at a job's filter on a person, such as <c>data.assignee!=ada</c>.</returns>
+    KeyFilter? ReadUserFilter(ref Utf8JsonReader reader) =>
+        IsInAnalysisJobs
+        && (_path.EndsWith("input.events.filter"u8) || _path.EndsWith("input.events.share"u8))
+        && KeyFilter.Parse(ReadIdText(ref reader)) is { } filter
+        && PersonFields.HoldsId(filter.Key)
+            ? filter
+            : null;
 
     void WriteRedacted(ref Utf8JsonReader reader, PatternRedactor patterns)
     {
@@ -167,25 +189,6 @@ sealed class JsonRedactor(Pseudonyms pseudonyms, string tenant, PersonFields per
         _output.Write(text);
         _output.Write("\""u8);
     }
-}
-
-/// <summary>The dotted paths of fields that hold user ids and user names.</summary>
-sealed record PersonFields(byte[][] Ids, byte[][] Names)
-{
-    /// <summary>The person fields of an event, which match at any depth.</summary>
-    public static readonly PersonFields InEvents = new(
-        ["user_id"u8.ToArray(), "userId"u8.ToArray(), "assignee"u8.ToArray()],
-        ["user_name"u8.ToArray(), "userName"u8.ToArray(), "username"u8.ToArray()]
-    );
-
-    /// <summary>The user ids in a job's event query. Other fields are the sender's data and stay unchanged.</summary>
-    public static readonly PersonFields InAnalysisJobs = new(
-        [
-            "input.events.user_id"u8.ToArray(),
-            .. InEvents.Ids.Select(byte[] (field) => [.. "input.events.filter.data."u8, .. field]),
-        ],
-        []
-    );
 }
 
 /// <summary>The rules from the <c>RemoveFields</c> and <c>RemovePatterns</c> settings.</summary>

@@ -70,7 +70,14 @@ sealed class Pseudonyms
     /// <returns>The input if it has no such id or is invalid JSON. Invalid JSON is reported when a job runs.</returns>
     public ReadOnlyMemory<byte> ApplyToAnalysisJobs(string tenant, ReadOnlyMemory<byte> jobs)
     {
-        if (_key is null || (jobs.Span.IndexOf("user_id"u8) < 0 && jobs.Span.IndexOf("\"filter\""u8) < 0))
+        if (
+            _key is null
+            || (
+                jobs.Span.IndexOf("user_id"u8) < 0
+                && jobs.Span.IndexOf("\"filter\""u8) < 0
+                && jobs.Span.IndexOf("\"share\""u8) < 0
+            )
+        )
             return jobs;
         try
         {

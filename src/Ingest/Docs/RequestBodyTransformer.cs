@@ -97,7 +97,7 @@ sealed record AnalyzeInput(
 
 sealed record AnalyzeEvents(
     [property: Description(
-        "A metric from GET metrics/definitions, or durations, or user_features. With name: count (the default), sum, min, max, mean, p50 or p95."
+        "A metric from GET metrics/definitions, or durations, or user_features. With name: count (the default), sum, min, max, mean, p50, p95, p99, share, distinct_count, or values for one value per event."
     )]
         string? Metric = null,
     string? ProjectId = null,
@@ -107,16 +107,23 @@ sealed record AnalyzeEvents(
         "An RFC 3339 time, a date (inclusive) or now. Default: the end of the last complete bucket."
     )]
         string? To = null,
-    [property: Description("hour, day, week or month. Default day.")] string? Bucket = null,
+    [property: Description("hour, day, week or month. With name, also minute, for up to a day. Default day.")]
+        string? Bucket = null,
     [property: Description("The length of the range in days, as an alternative to from and to.")] int? Days = null,
     [property: Description("The IANA time zone of dates and buckets. Default UTC.")] string? Tz = null,
     [property: Description("Leave out buckets and users without a value. Default false.")] bool? SkipEmpty = null,
     [property: Description("The name of a custom event, or the action of a user_interaction.")] string? Name = null,
     [property: Description("With name: the field to measure, such as data.points.")] string? Value = null,
-    [property: Description("With name: an object with the text, number or boolean that each key must have.")]
+    [property: Description(
+        "With name: a list of filters such as data.ms>=1000, or an object with the value that each key must have."
+    )]
         JsonNode? Filter = null,
     [property: Description("With name: a key such as data.sensor, or a list of up to three. Each group is a column.")]
-        JsonNode? GroupBy = null
+        JsonNode? GroupBy = null,
+    [property: Description("For the metric distinct_count: the key whose values are counted, such as user_id.")]
+        string? Distinct = null,
+    [property: Description("For the metric share: a filter such as data.failed=true, or a list of them.")]
+        JsonNode? Share = null
 );
 
 sealed record AnalyzeOptions(

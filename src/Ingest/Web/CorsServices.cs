@@ -21,7 +21,13 @@ static class CorsServices
         policy
             .AllowAnyHeader()
             .WithMethods("GET", "POST", "DELETE")
-            .WithExposedHeaders("Retry-After", "Date", CompletenessHeaders.IsComplete, CompletenessHeaders.Reasons)
+            .WithExposedHeaders(
+                "Retry-After",
+                "Date",
+                CompletenessHeaders.IsComplete,
+                CompletenessHeaders.Reasons,
+                CompletenessHeaders.MissingFields
+            )
             .SetPreflightMaxAge(TimeSpan.FromHours(2));
         if (options.EffectiveAllowCredentials)
             policy.AllowCredentials();

@@ -1,5 +1,8 @@
 namespace Pipeline.Operations.Audit;
 
+/// <summary>Endpoint metadata that makes <see cref="AuditFilter"/> record every request, and not only changes.</summary>
+sealed record AuditsReads;
+
 /// <summary>
 /// Records each change in the audit log before it runs. A change that cannot be recorded does not run.
 /// </summary>
@@ -19,7 +22,7 @@ sealed class AuditFilter(AuditLog log) : IEndpointFilter
     static readonly string[] PersonalParameters = ["reason", "name"];
 
     /// <summary>Parameters that may name a person, or hold a key or an amount of pay.</summary>
-    static readonly string[] HiddenPrefixes = ["file_name", "sheet", "default_", "api_key", "expected_total"];
+    static readonly string[] HiddenPrefixes = ["file_name", "sheet", "default_", "api_key", "expected_total", "filter"];
 
     public static string Operator(HttpContext http) =>
         http.Caller().Name is { Length: > 0 } name ? name
@@ -33,7 +36,7 @@ sealed class AuditFilter(AuditLog log) : IEndpointFilter
     public async ValueTask<object?> InvokeAsync(EndpointFilterInvocationContext context, EndpointFilterDelegate next)
     {
         var http = context.HttpContext;
-        if (!IsChange(http.Request))
+        if (!IsChange(http.Request) && http.GetEndpoint()!.Metadata.GetMetadata<AuditsReads>() is null)
             return await next(context);
         long id;
         try

@@ -21,6 +21,9 @@ readonly record struct EventOrigin(
     ArraySegment<byte> Header
 )
 {
+    /// <summary>The version of the batch's tool.</summary>
+    public string? Version { get; init; }
+
     /// <summary>The time at which the batch was sent, according to the sender's clock.</summary>
     public long? SentAtUs { get; init; }
 
@@ -126,6 +129,7 @@ sealed class EventRecordReader(TopicOptions topic, string topicId, TimeProvider 
         {
             Tenant = header?.Tenant ?? Origin.Tenant,
             Tool = header?.Tool,
+            Version = header?.Version,
             ReceivedAtUs = receivedUs,
             Header = headerBytes,
             SentAtUs = sentAtUs ?? attemptUs,

@@ -124,6 +124,7 @@ sealed class PostgresBatchBuilder(TopicOptions topic, string topicId, ParseGuard
                 origin.Header
             )
             {
+                Version = origin.Version,
                 IncreaseUs = (record.Original as StoredConsumeResult)?.IncreaseUs,
             },
             _getString

@@ -1,4 +1,5 @@
 using Pipeline.Hosting.Http;
+using Pipeline.Hosting.Http.Queries;
 using Pipeline.Sinks.Queries;
 
 namespace Pipeline.Sinks.NamedEvents;
@@ -11,23 +12,52 @@ sealed record NamedEventQuery(MetricsQuery Scope, string? Name)
     public const int GroupKeysMax = 3,
         FiltersMax = 10;
 
-    /// <summary>The limit of <c>internal_event_series</c>, for messages.</summary>
+    /// <summary>The limit of <c>internal_event_groups</c>, for messages.</summary>
     public const int GroupsMax = 100;
 
-    public const string KeyNames = "data.FIELD, user_id, project_id, tool or event_type";
+    public const string KeyNames = "data.FIELD, user_id, project_id, tool, version, task_id, session_id or event_type",
+        FilterKeyNames = "data.FIELD, tool, version, task_id, session_id or event_type";
 
     /// <summary>The <c>data.FIELD</c> to measure, or null to count only.</summary>
     public string? Value { get; init; }
 
     public IReadOnlyList<string> GroupBy { get; init; } = [];
 
-    /// <summary>The value that each key must have. Users and projects are chosen only by <see cref="Scope"/>.</summary>
-    public IReadOnlyDictionary<string, string> Filters { get; init; } = new Dictionary<string, string>();
+    /// <summary>All of them must match. Users and projects are chosen only by <see cref="Scope"/>.</summary>
+    public IReadOnlyList<KeyFilter> Filters { get; init; } = [];
+
+    /// <summary>The key whose different values are counted, if any.</summary>
+    public string? Distinct { get; init; }
+
+    /// <summary>The filters that an event must match to count toward its group's share.</summary>
+    public IReadOnlyList<KeyFilter> Share { get; init; } = [];
+
+    /// <summary>Whether the query returns single events, with all of their keys.</summary>
+    public bool ReadsAllKeys { get; init; }
+
+    /// <summary>Each use of a key, with the name of its parameter.</summary>
+    public IEnumerable<KeyUse> KeyUses =>
+        [
+            .. new[] { Value }.OfType<string>().Select(key => new KeyUse("value", key)),
+            .. GroupBy.Select(key => new KeyUse("group_by", key)),
+            .. Filters.Select(filter => new KeyUse("filter", filter.Key, filter.IsComparison)),
+            .. new[] { Distinct }.OfType<string>().Select(key => new KeyUse("distinct", key)),
+            .. Share.Select(filter => new KeyUse("share", filter.Key, filter.IsComparison)),
+        ];
+
+    /// <summary>The only event type that the filters allow, or null if they allow both.</summary>
+    public string? EventType =>
+        Filters.FirstOrDefault(filter => filter.Key == "event_type") is not { } type ? null
+        : type.IsEquality == (type.Value == "custom") ? "custom"
+        : "user_interaction";
 
     public static bool IsField(string key) =>
         key.StartsWith("data.", StringComparison.Ordinal) && IdRules.IsValid(key["data.".Length..]);
 
-    public static bool IsKey(string key) => IsField(key) || key is "user_id" or "project_id" or "tool" or "event_type";
+    public static bool IsFilterKey(string key) =>
+        IsField(key) || key is "tool" or "version" or "task_id" or "session_id" or "event_type";
+
+    static bool IsKey(string key) => IsFilterKey(key) || key is "user_id" or "project_id";
 
     /// <returns>The invalid parameter and a message that follows its name, or null if the query is valid.</returns>
     public (string Parameter, string Message)? Validate()
@@ -40,26 +70,68 @@ sealed record NamedEventQuery(MetricsQuery Scope, string? Name)
             return ("group_by", $"contains {NearNames.Shown(unknown)}. Use {KeyNames}.");
         if (GroupBy.Count > GroupKeysMax || GroupBy.Distinct().Count() < GroupBy.Count)
             return ("group_by", $"takes up to {GroupKeysMax} different keys.");
-        if (Filters.Keys.FirstOrDefault(key => !IsKey(key) || key is "user_id" or "project_id") is { } invalid)
-            return (
-                "filter",
-                $"contains {NearNames.Shown(invalid)}. Use data.FIELD, tool or event_type. user_id and project_id are separate parameters."
-            );
-        if (Filters.GetValueOrDefault("event_type") is not (null or "custom" or "user_interaction"))
-            return ("filter", "takes the event_type custom or user_interaction.");
-        if (Filters.Count > FiltersMax || Filters.Values.Any(value => value.Contains('\0')))
-            return ("filter", $"takes up to {FiltersMax} values, without NUL characters.");
+        if (Distinct is not null && !IsKey(Distinct))
+            return ("distinct", $"contains {NearNames.Shown(Distinct)}. Use {KeyNames}.");
+        return Validate(Filters) is { } invalidFilter ? ("filter", invalidFilter)
+            : Validate(Share) is { } invalidShare ? ("share", invalidShare)
+            : null;
+    }
+
+    /// <remarks>A message never quotes a value, which may be personal data: the errors of jobs are stored.</remarks>
+    static string? Validate(IReadOnlyList<KeyFilter> filters)
+    {
+        if (filters.Count > FiltersMax || filters.Any(filter => filter.Value.Contains('\0')))
+            return $"takes up to {FiltersMax} values, without NUL characters.";
+        foreach (var filter in filters)
+        {
+            var key = NearNames.Shown(filter.Key);
+            if (!IsFilterKey(filter.Key))
+                return $"contains {key}. Use {FilterKeyNames}. user_id and project_id are separate parameters.";
+            if (filter.IsComparison && !IsField(filter.Key))
+                return $"compares {key}, which is a text. Use = or != for it.";
+            if (filter.IsComparison && ParseNumber(filter.Value) is null)
+                return $"compares {key} with something that isn't a number. Write it like data.ms>=1000.";
+            if (filter is { Key: "event_type", Value: not ("custom" or "user_interaction") })
+                return "takes the event_type custom or user_interaction.";
+            if (filter.IsEquality && filters.Count(other => other.IsEquality && other.Key == filter.Key) > 1)
+                return $"uses = twice for {key}. All filters must match, so group by the key to see several values.";
+        }
         return null;
     }
 
-    /// <summary>The argument <c>p_filters</c> of the SQL functions.</summary>
-    public string SerializeFilters()
+    /// <summary>The argument <c>p_filters</c> of the SQL functions: the user, the project and the event type.</summary>
+    public string SerializeScope()
     {
-        var allowed = Filters.ToDictionary(filter => filter.Key, filter => new[] { NamedEvent.Shorten(filter.Value) });
+        Dictionary<string, string[]> allowed = [];
         if ((Scope.UserId is null ? Scope.IdsOfUsers : Scope.UserIds) is { } users)
             allowed["user_id"] = users;
         if (Scope.ProjectId is { } project)
             allowed["project_id"] = [project];
+        if (EventType is { } type)
+            allowed["event_type"] = [type];
         return JsonSerializer.Serialize(allowed);
     }
+
+    /// <summary>An argument <c>p_conditions</c> of the SQL functions, with the values as they are stored.</summary>
+    public static string[] ToConditions(IEnumerable<KeyFilter> filters) =>
+        [
+            .. from filter in filters
+            let value = filter.IsComparison
+                ? ParseNumber(filter.Value)!.Value.ToString(CultureInfo.InvariantCulture)
+                : NamedEvent.Shorten(filter.Value)
+            select (filter with { Value = value }).ToString(),
+        ];
+
+    static double? ParseNumber(string text) =>
+        double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number)
+        && double.IsFinite(number)
+            ? number
+            : null;
+}
+
+/// <param name="IsCompared">Whether a filter compares the key with a number.</param>
+sealed record KeyUse(string Parameter, string Key, bool IsCompared = false)
+{
+    /// <summary>Whether only the key's numbers matter.</summary>
+    public bool NeedsNumber => IsCompared || Parameter == "value";
 }

@@ -15,10 +15,20 @@ sealed record NamedEventGroup(
     double? Max,
     double? Mean,
     double? P50,
-    double? P95
+    double? P95,
+    double? P99,
+    long? DistinctCount,
+    double? Share
 );
 
-/// <param name="Kind">Null for the count of all events with the name, or <c>hidden</c> for unreadable texts.</param>
+/// <summary>The number in one event's field.</summary>
+/// <param name="Keys">The event's values of the query's keys.</param>
+sealed record NamedEventValue(DateTime OccurredAt, string?[] Keys, double Value);
+
+/// <param name="Kind">
+/// Null for the count of all events with the name, <c>hidden</c> for unreadable texts, or <c>outdated</c> for objects
+/// that an earlier release stored without their fields.
+/// </param>
 /// <param name="HasMoreNames">Whether the result lacks some names.</param>
 /// <param name="HasMoreFields">Whether the result may lack fields of this name, or count them too low.</param>
 sealed record NamedEventField(
@@ -31,24 +41,74 @@ sealed record NamedEventField(
 );
 
 /// <summary>What a query may lack. A time is null unless the window starts before it.</summary>
-sealed record NamedEventGaps(DateTime? ExpiredBefore, DateTime? ReplayNeededBefore, bool HasHiddenTexts);
+sealed record NamedEventGaps(DateTime? ExpiredBefore, DateTime? ReplayNeededBefore, bool HasHiddenTexts)
+{
+    /// <summary>The query's keys that no event of its name, window, user and project has.</summary>
+    public IReadOnlyList<string> MissingKeys { get; init; } = [];
 
-/// <summary>Calls the functions in <c>EventPanels.sql</c>. Queries must be valid.</summary>
+    /// <summary>Whether an event has so many nested fields that one of the query's may not be stored.</summary>
+    public bool HasCutFields { get; init; }
+}
+
+/// <summary>Calls the functions in <c>EventQueries.sql</c> and <c>EventFields.sql</c>. Queries must be valid.</summary>
 sealed class NamedEventReader(NpgsqlDataSource database)
 {
     /// <returns>Only the groups that have events, ordered by bucket and keys.</returns>
     public Task<List<NamedEventGroup>> ReadSeriesAsync(NamedEventQuery query, CancellationToken cancellationToken) =>
         database
             .Command(
-                "SELECT * FROM pipeline.internal_event_series($1, $2, $3, $4, $5, $6::jsonb)",
+                "SELECT * FROM pipeline.internal_event_groups($1, $2, $3, $4, $5, $6::jsonb, $7, $8, $9)",
                 query.Scope.Tenant,
                 query.Scope.Edges.ToArray(),
                 query.Name,
                 query.Value,
                 query.GroupBy.ToArray(),
-                query.SerializeFilters()
+                query.SerializeScope(),
+                NamedEventQuery.ToConditions(query.Filters),
+                query.Distinct,
+                NamedEventQuery.ToConditions(query.Share)
             )
             .ToListAsync<NamedEventGroup>(cancellationToken);
+
+    /// <returns>The numbers in the query's field, oldest first.</returns>
+    public Task<List<NamedEventValue>> ReadValuesAsync(
+        NamedEventQuery query,
+        int limit,
+        CancellationToken cancellationToken
+    ) =>
+        Call(
+                "internal_event_values($1, $2, $3, $4, $6, $7, $5::jsonb, $8, $9)",
+                query,
+                query.Value,
+                query.GroupBy.ToArray(),
+                NamedEventQuery.ToConditions(query.Filters),
+                limit
+            )
+            .ToListAsync<NamedEventValue>(cancellationToken);
+
+    /// <returns>Events, newest first. A page of large events has fewer than <paramref name="limit"/>.</returns>
+    public async Task<NamedEventPage> ReadRowsAsync(
+        NamedEventQuery query,
+        int limit,
+        NamedEventPosition? after,
+        CancellationToken cancellationToken
+    )
+    {
+        var rows = await Call(
+                "internal_event_rows($1, $2, $3, $4, $5::jsonb, $6, $7, $8, $9, $10, $11)",
+                query,
+                NamedEventQuery.ToConditions(query.Filters),
+                limit,
+                after?.OccurredAt,
+                after?.LoggedAt,
+                after?.LogId,
+                after?.Offset
+            )
+            .ToListAsync<NamedEventRow>(cancellationToken);
+        return rows is [.., var last, { IsExtra: true }]
+            ? new(rows[..^1], new(last.OccurredAt, last.LoggedAt, last.LogId, last.Offset))
+            : new(rows, Next: null);
+    }
 
     /// <returns>The most frequent names with their most frequent fields, in that order.</returns>
     public Task<List<NamedEventField>> ReadFieldsAsync(
@@ -57,29 +117,61 @@ sealed class NamedEventReader(NpgsqlDataSource database)
         int maxFields,
         CancellationToken cancellationToken
     ) =>
-        database
-            .Command(
-                "SELECT * FROM pipeline.internal_event_fields($1, $2, $3, $4::jsonb, $5, $6, $7)",
-                query.Scope.Tenant,
-                query.Scope.Edges[0],
-                query.Scope.Edges[^1],
-                query.SerializeFilters(),
-                query.Name,
+        Call(
+                "internal_event_fields($1, $2, $3, $5::jsonb, $4, $6, $7, $8)",
+                query,
                 maxNames,
-                maxFields
+                maxFields,
+                NamedEventQuery.ToConditions(query.Filters)
             )
             .ToListAsync<NamedEventField>(cancellationToken);
 
-    public Task<NamedEventGaps> ReadGapsAsync(NamedEventQuery query, CancellationToken cancellationToken) =>
-        database
-            .Command(
-                "SELECT * FROM pipeline.internal_event_gaps($1, $2, $3, $4, $5, $6::jsonb)",
+    public async Task<NamedEventGaps> ReadGapsAsync(NamedEventQuery query, CancellationToken cancellationToken)
+    {
+        string[] all = query.ReadsAllKeys ? ["*"] : [];
+        string[] GetKeys(Func<KeyUse, bool> include) =>
+            [.. query.KeyUses.Where(include).Select(use => use.Key).Distinct()];
+
+        string[] texts = [.. all, .. GetKeys(use => !use.NeedsNumber && NamedEventQuery.IsField(use.Key))];
+        var gaps = await Call(
+                "internal_event_gaps($1, $2, $3, $4, $6, $5::jsonb, $7)",
+                query,
+                texts,
+                NamedEventQuery.ToConditions(query.Filters.Where(filter => !NamedEventQuery.IsField(filter.Key)))
+            )
+            .SingleAsync<NamedEventGaps>(cancellationToken);
+        // Every event has a user, a project and a type.
+        string[] keys = [.. all, .. GetKeys(use => use.Key is not ("user_id" or "project_id" or "event_type"))];
+        if (query.Name is null || keys.Length == 0)
+            return gaps;
+        var (missingKeys, outdatedBefore, hasCutFields) = await Call(
+                "internal_event_key_gaps($1, $2, $3, $4, $5::jsonb, $6, $7)",
+                query,
+                keys,
+                GetKeys(use => use.IsCompared)
+            )
+            .SingleAsync<KeyGaps>(cancellationToken);
+        return gaps with
+        {
+            ReplayNeededBefore = new[] { gaps.ReplayNeededBefore, outdatedBefore }.Max(),
+            MissingKeys = missingKeys,
+            HasCutFields = hasCutFields ?? false,
+        };
+    }
+
+    /// <summary>The parameters $1 to $5 are the tenant, the window's start and end, the name and the scope.</summary>
+    NpgsqlCommand Call(string function, NamedEventQuery query, params object?[] arguments) =>
+        database.Command(
+            $"SELECT * FROM pipeline.{function}",
+            [
                 query.Scope.Tenant,
                 query.Scope.Edges[0],
                 query.Scope.Edges[^1],
                 query.Name,
-                query.GroupBy.Union(query.Filters.Keys).Where(NamedEventQuery.IsField).ToArray(),
-                query.SerializeFilters()
-            )
-            .SingleAsync<NamedEventGaps>(cancellationToken);
+                query.SerializeScope(),
+                .. arguments,
+            ]
+        );
+
+    sealed record KeyGaps(string[] MissingKeys, DateTime? OutdatedBefore, bool? HasCutFields);
 }

@@ -1,5 +1,7 @@
 using System.Buffers;
+using System.Diagnostics.CodeAnalysis;
 using System.Text.RegularExpressions;
+using Pipeline.Hosting.Privacy;
 using Pipeline.Sinks.Postgres.Events;
 using Pipeline.Sinks.Postgres.Events.Aggregates;
 using Pipeline.Sinks.Postgres.Events.Rows;
@@ -33,7 +35,7 @@ sealed partial class NamedEventTable(Tombstones tombstones, bool isUtf8) : IDisp
         """
         bucket timestamptz, occurred_at timestamptz, received_at timestamptz, logged_at timestamptz, "offset" bigint,
         log_id integer, event_type smallint, tenant text, name text, user_id text, project_id text, tool text,
-        shape bigint, numbers jsonb, texts jsonb
+        shape bigint, numbers jsonb, texts jsonb, has_all_fields boolean, version text, task_id text, session_id text
         """
     );
 
@@ -60,12 +62,13 @@ sealed partial class NamedEventTable(Tombstones tombstones, bool isUtf8) : IDisp
 
     void WriteRow(RowBuffer buffer, EventRow row)
     {
-        var fields = row.Named!.ReadFields();
+        var fields = row.Named!.ReadFields(out var hasAllFields);
         if (row.IsRedacted)
             fields.Remove(DataField.Assignee.Name());
-        foreach (var field in PersonIdFields.Names)
-            if (fields.GetValueOrDefault(field).Text is { } id && tombstones.IsErasedIn(row, id))
-                fields.Remove(field);
+        if (tombstones.Any)
+            foreach (var (name, value) in fields)
+                if (value.Text is { } id && PersonFields.HoldsId(name) && tombstones.IsErasedIn(row, id))
+                    fields.Remove(name);
         buffer.WriteTimestamp(ActivityBuckets.GetBucketStart(row.OccurredAtUs));
         buffer.WriteTimestamp(row.OccurredAtUs);
         buffer.WriteTimestamp(row.ReceivedAtUs);
@@ -81,22 +84,26 @@ sealed partial class NamedEventTable(Tombstones tombstones, bool isUtf8) : IDisp
         buffer.WriteBigInt(HashShape(fields));
         WriteFields(buffer, fields, areNumbers: true);
         WriteFields(buffer, fields, areNumbers: false);
+        buffer.WriteBoolean(hasAllFields);
+        buffer.WriteText(MakeStorable(row.Named.Version));
+        buffer.WriteText(MakeStorable(row.AnnotationTaskId));
+        buffer.WriteText(MakeStorable(row.Named.SessionId));
     }
 
     /// <summary>Writes numbers as strings, which PostgreSQL converts faster, and objects and arrays as null.</summary>
-    void WriteFields(RowBuffer buffer, Dictionary<string, (JsonTokenType Kind, string? Text)> fields, bool areNumbers)
+    void WriteFields(RowBuffer buffer, Dictionary<string, FieldValue> fields, bool areNumbers)
     {
         _bytes.ResetWrittenCount();
         _json.Reset(_bytes);
         _json.WriteStartObject();
-        foreach (var (name, (kind, text)) in fields)
+        foreach (var (name, (kind, text, _)) in fields)
         {
             if ((kind == JsonTokenType.Number) != areNumbers)
                 continue;
             if (kind is JsonTokenType.True or JsonTokenType.False)
                 _json.WriteBoolean(MakeStorable(name), kind == JsonTokenType.True);
             else
-                _json.WriteString(MakeStorable(name), text is null ? null : MakeStorable(text));
+                _json.WriteString(MakeStorable(name), MakeStorable(text));
         }
         _json.WriteEndObject();
         _json.Flush();
@@ -104,11 +111,11 @@ sealed partial class NamedEventTable(Tombstones tombstones, bool isUtf8) : IDisp
     }
 
     /// <summary>The FNV-1a hash of the fields' names and kinds. A kind is a control character, so it ends its name.</summary>
-    static long HashShape(Dictionary<string, (JsonTokenType Kind, string? Text)> fields)
+    static long HashShape(Dictionary<string, FieldValue> fields)
     {
         const ulong Prime = 0x100000001b3;
         var hash = 0xcbf29ce484222325;
-        foreach (var (name, (kind, _)) in fields)
+        foreach (var (name, (kind, _, _)) in fields)
         {
             foreach (var character in name)
                 hash = (hash ^ character) * Prime;
@@ -118,8 +125,9 @@ sealed partial class NamedEventTable(Tombstones tombstones, bool isUtf8) : IDisp
     }
 
     /// <summary>A database in another encoding could reject the text, which would make the event a dead letter.</summary>
-    string MakeStorable(string text) =>
-        isUtf8 ? text : NonAscii().Replace(text, match => Uri.EscapeDataString(match.Value));
+    [return: NotNullIfNotNull(nameof(text))]
+    string? MakeStorable(string? text) =>
+        isUtf8 || text is null ? text : NonAscii().Replace(text, match => Uri.EscapeDataString(match.Value));
 
     [GeneratedRegex(@"\P{IsBasicLatin}+")]
     private static partial Regex NonAscii();

@@ -8,7 +8,7 @@ static partial class SinkTables
         new("revision.named_events", TableKind.Derived, "The name and fields of each custom event and interaction")
         {
             Users = ["user_id"],
-            PersonalData = ["name", "numbers", "texts"],
+            PersonalData = ["name", "numbers", "texts", "session_id"],
             Erasure = ErasureRule.InCode("Deleted") with
             {
                 Range = "received_at <= $3 AND occurred_at >= $4 AND occurred_at < $5",
@@ -41,5 +41,12 @@ static partial class SinkTables
             "control.readable_interactions",
             TableKind.Decision,
             "The tenants whose interactions' texts can be queried"
+        );
+
+    static TableDeclaration ReadableCustomEvents =>
+        new(
+            "control.readable_custom_events",
+            TableKind.Decision,
+            "The tenants whose readers can list single custom events"
         );
 }

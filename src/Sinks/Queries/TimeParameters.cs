@@ -11,12 +11,14 @@ static class TimeParameters
 
     /// <summary>Parses a time on a 15-minute boundary. Null yields <paramref name="defaultTime"/>.</summary>
     /// <param name="zone">The time zone of a date without a time. Null rejects such dates.</param>
+    /// <param name="step">Another interval than 15 minutes that the time must be a multiple of.</param>
     public static Problem? Read(
         string? text,
         string name,
         DateTime defaultTime,
         out DateTime time,
-        TimeZoneInfo? zone = null
+        TimeZoneInfo? zone = null,
+        TimeSpan? step = null
     )
     {
         time = defaultTime;
@@ -24,13 +26,15 @@ static class TimeParameters
             return null;
         if (!QueryTime.TryRead(zone is null ? text : ExpandDate(text, zone, isEnd: name == "to"), out var us))
             return QueryTime.Invalid(name, acceptsDate: zone is not null);
-        var stepUs = (long)Step.TotalMicroseconds;
+        var stepUs = (long)(step ?? Step).TotalMicroseconds;
         var nearest = Math.Min((long)Math.Round(us / (double)stepUs) * stepUs, QueryTime.CalendarEndUs - stepUs);
         if (nearest != us)
             return new Problem(
                 400,
                 "unaligned_time",
-                $"{name} must be a multiple of 15 minutes; the nearest is {QueryTime.Format(QueryTime.FromUnixUs(nearest))}."
+                step == TimeSpan.FromMinutes(1)
+                    ? $"{name} must be a whole minute; the nearest is {QueryTime.Format(QueryTime.FromUnixUs(nearest))}."
+                    : $"{name} must be a multiple of 15 minutes; the nearest is {QueryTime.Format(QueryTime.FromUnixUs(nearest))}."
             )
             {
                 Parameter = name,

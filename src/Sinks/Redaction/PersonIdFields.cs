@@ -1,21 +1,26 @@
+using Pipeline.Hosting.Privacy;
+
 namespace Pipeline.Sinks.Redaction;
 
 /// <summary>
-/// The fields of a named event that hold a person's id. An erased id is removed from them in <c>named_events</c>, so
-/// that no query returns it. The stored event keeps its bytes, except for <see cref="Assignees"/>.
+/// Removes an erased id from the fields of <c>named_events</c> that hold a person's id, at any depth, so that no query
+/// returns it. The stored event keeps its bytes, except for <see cref="Assignees"/>.
 /// </summary>
 static class PersonIdFields
 {
-    public static readonly string[] Names = ["user_id", "userId", "assignee"];
-
     const string Covered = "tenant = $1 AND received_at <= $2 AND occurred_at >= $3 AND occurred_at < $4";
 
-    const string FieldValue = "coalesce(texts ->> $5, numbers ->> $5)";
+    const string Fields = "jsonb_each_text(numbers || texts) AS f";
+
+    /// <summary>The same test as <see cref="PersonFields.HoldsId"/>.</summary>
+    const string HoldsId = "split_part(f.key, '.', -1) = ANY ($5)";
 
     /// <summary>Rows with the same shape must have the same fields.</summary>
     const string Update = $"""
-        UPDATE named_events SET numbers = numbers - $5, texts = texts - $5, shape = hashtextextended($5, shape)
-        WHERE {Covered} AND {FieldValue} = ANY ($6)
+        UPDATE named_events SET (numbers, texts, shape) = (
+            SELECT numbers - keys, texts - keys, hashtextextended(keys::text, shape)
+            FROM (SELECT array_agg(f.key) FROM {Fields} WHERE {HoldsId} AND f.value = ANY ($6)) AS erased (keys))
+        WHERE {Covered} AND EXISTS (SELECT FROM {Fields} WHERE {HoldsId} AND f.value = ANY ($6))
         """;
 
     /// <summary>
@@ -29,20 +34,24 @@ static class PersonIdFields
     )
     {
         var user = IdText.Normal(request.UserId);
-        foreach (var field in Names)
-        {
-            object[] values = [request.Tenant, request.ReceivedUntil, request.OccurredFrom, request.OccurredTo, field];
-            // The ids are stored as they were sent, and percent-encoded if the database isn't UTF-8.
-            var spellings = await session
-                .Command(
-                    $"SELECT DISTINCT {FieldValue} FROM named_events WHERE {Covered} AND {FieldValue} IS NOT NULL",
-                    values
-                )
-                .StreamAsync<string>(cancellationToken)
-                .Where(id => IdText.Normal(id) == user || IdText.Normal(Uri.UnescapeDataString(id)) == user)
-                .ToArrayAsync(cancellationToken);
-            if (spellings.Length > 0)
-                await session.Command(Update, [.. values, spellings]).RunAsync(cancellationToken);
-        }
+        object[] values =
+        [
+            request.Tenant,
+            request.ReceivedUntil,
+            request.OccurredFrom,
+            request.OccurredTo,
+            PersonFields.IdNames,
+        ];
+        // The ids are stored as they were sent, and percent-encoded if the database isn't UTF-8.
+        var spellings = await session
+            .Command(
+                $"SELECT DISTINCT f.value FROM named_events, {Fields} WHERE {Covered} AND {HoldsId} AND f.value IS NOT NULL",
+                values
+            )
+            .StreamAsync<string>(cancellationToken)
+            .Where(id => IdText.Normal(id) == user || IdText.Normal(Uri.UnescapeDataString(id)) == user)
+            .ToArrayAsync(cancellationToken);
+        if (spellings.Length > 0)
+            await session.Command(Update, [.. values, spellings]).RunAsync(cancellationToken);
     }
 }

@@ -38,7 +38,7 @@ const option = (name: string): string => `pipeline.panel_event_option(${variable
 /** A typed value or a link can name an invalid key, which selects nothing. */
 const key = (name: string, pattern: string): string => `coalesce(substring(${option(name)} FROM '^(${pattern})$'), '')`;
 
-const builtInKeys = ['user_id', 'project_id', 'tool', 'event_type'];
+const builtInKeys = ['user_id', 'project_id', 'tool', 'version', 'task_id', 'session_id', 'event_type'];
 const name = option('name');
 const field = key('field', 'data[.].+');
 const group = key('group', ['data[.].+', ...builtInKeys].join('|'));
@@ -59,7 +59,7 @@ const series = (length: string, value: string): string => `(
   LEFT JOIN (SELECT * FROM ${projectNames} WHERE ${group} = 'project_id') AS p ON p.project_id = keys[1]
   LEFT JOIN (SELECT * FROM ${peopleNames} WHERE ${group} = 'user_id') AS u ON u.user_id = keys[1]) AS e`;
 
-const statistics = ['p95', 'p50', 'mean', 'min', 'max', 'sum'];
+const statistics = ['p95', 'p99', 'p50', 'mean', 'min', 'max', 'sum'];
 const statistic = `CASE ${variable('statistic')} ${statistics.map(s => `WHEN '${s}' THEN ${s}`).join(' ')} END`;
 
 const noEvents = 'No matching events in this time range';
@@ -98,7 +98,7 @@ export const events = board({
     lines({
       title: 'How did the field change over time?',
       description:
-        'The selected statistic for each bucket and group, over the events in which the field is a number. p50 is the median, and p95 is the 95th percentile.',
+        'The selected statistic for each bucket and group, over the events in which the field is a number. p50 is the median, and p95 and p99 are the 95th and 99th percentiles.',
       unit: 'none',
       empty: 'No numeric values in this time range',
       height: 10,
@@ -118,7 +118,7 @@ export const events = board({
       widths: { Group: 260 },
       query: table(`
         SELECT label AS "Group", count AS "Events", missing AS "Missing", non_numeric AS "Not a number",
-          min AS "Min", mean AS "Mean", p50, p95, max AS "Max", sum AS "Sum"
+          min AS "Min", mean AS "Mean", p50, p95, p99, max AS "Max", sum AS "Sum"
         FROM ${series(whole, field)} ORDER BY is_other, count DESC, 1`),
     }),
   ],

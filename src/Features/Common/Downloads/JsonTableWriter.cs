@@ -1,19 +1,22 @@
+using System.Buffers;
 using System.IO.Pipelines;
 
 namespace Pipeline.Features.Common.Downloads;
 
 /// <summary>An array with an object for each row.</summary>
-sealed class JsonTableWriter(PipeWriter pipe, IReadOnlyList<TableColumn> columns) : ITableWriter
+/// <param name="asLines">Writes NDJSON instead: each object on a line of its own.</param>
+sealed class JsonTableWriter(PipeWriter pipe, IReadOnlyList<TableColumn> columns, bool asLines = false) : ITableWriter
 {
     readonly Utf8JsonWriter _writer = new(pipe);
 
-    public string MediaType => "application/json; charset=utf-8";
+    public string MediaType => asLines ? "application/x-ndjson" : "application/json; charset=utf-8";
 
-    public string Extension => ".json";
+    public string Extension => asLines ? ".ndjson" : ".json";
 
     public ValueTask BeginAsync(CancellationToken cancellationToken)
     {
-        _writer.WriteStartArray();
+        if (!asLines)
+            _writer.WriteStartArray();
         return ValueTask.CompletedTask;
     }
 
@@ -26,6 +29,12 @@ sealed class JsonTableWriter(PipeWriter pipe, IReadOnlyList<TableColumn> columns
             JsonSerializer.Serialize(_writer, cells[i], ApiJson.Options);
         }
         _writer.WriteEndObject();
+        if (asLines)
+        {
+            _writer.Flush();
+            _writer.Reset();
+            pipe.Write("\n"u8);
+        }
         return ValueTask.CompletedTask;
     }
 
@@ -37,7 +46,8 @@ sealed class JsonTableWriter(PipeWriter pipe, IReadOnlyList<TableColumn> columns
 
     public async ValueTask EndAsync(CancellationToken cancellationToken)
     {
-        _writer.WriteEndArray();
+        if (!asLines)
+            _writer.WriteEndArray();
         await _writer.FlushAsync(cancellationToken);
     }
 }

@@ -1,14 +1,15 @@
 namespace Pipeline.Features.Common.Downloads;
 
 /// <summary>The query parameters that choose the file format of a table.</summary>
-sealed class TableFormat
+class TableFormat
 {
     public const string Csv = "csv",
         Json = "json",
+        Ndjson = "ndjson",
         Xlsx = "xlsx";
 
     [FromQuery(Name = "format"), AllowedValues(Csv, Xlsx, Json), Description("csv (RFC 4180), xlsx or json.")]
-    public string? Format { get; init; }
+    public virtual string? Format { get; init; }
 
     [FromQuery(Name = "bom")]
     [Description(
@@ -85,6 +86,7 @@ sealed class TableFormat
             ITableWriter writer = (Format ?? defaultFormat) switch
             {
                 Json => new JsonTableWriter(Http.Response.BodyWriter, columns),
+                Ndjson => new JsonTableWriter(Http.Response.BodyWriter, columns, asLines: true),
                 Xlsx => new XlsxTableWriter(Http.Response.Body, columns, summary),
                 _ => new CsvTableWriter(Http.Response.BodyWriter, columns, Style()),
             };

@@ -4,10 +4,17 @@ namespace Pipeline.Features.Statistics.Completeness;
 static class CompletenessHeaders
 {
     public const string IsComplete = "X-Is-Complete",
-        Reasons = "X-Incomplete-Reasons";
+        Reasons = "X-Incomplete-Reasons",
+        MissingFields = "X-Missing-Fields";
 
-    public static void Add(HttpResponse response, IReadOnlyList<IncompleteReason> reasons)
+    public static void Add(
+        HttpResponse response,
+        IReadOnlyList<IncompleteReason> reasons,
+        IReadOnlyList<string>? missingFields = null
+    )
     {
+        if (missingFields is [_, ..])
+            response.Headers[MissingFields] = string.Join(',', missingFields.Select(Uri.EscapeDataString));
         response.Headers[IsComplete] = reasons.Count == 0 ? "true" : "false";
         if (reasons.Count > 0)
             response.Headers[Reasons] = string.Join(',', reasons.Select(reason => reason.Code));

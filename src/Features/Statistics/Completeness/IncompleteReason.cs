@@ -79,11 +79,19 @@ sealed record IncompleteReason(string Code, string Detail, long? Count = null)
         EventsExpired = Define("events_expired", "Retention has removed the oldest events of this period."),
         ReplayNeeded = Define(
             "replay_needed",
-            "Interactions that an earlier release stored aren't counted here. An operator can add them with a replay."
+            "An earlier release stored events without what this query needs. An operator can add it with a replay."
         ),
         TextsHidden = Define(
             "texts_hidden",
             "The text fields of interactions are hidden, so they count as missing. An operator can make them readable."
+        ),
+        InteractionsHidden = Define(
+            "interactions_hidden",
+            "Some interactions match too, but only operators can list single interactions."
+        ),
+        TooManyFields = Define(
+            "too_many_fields",
+            "Some events have more than 1,000 nested fields. The fields beyond that limit count as missing."
         ),
         AwaitingReview = Define(
             "awaiting_review",

@@ -6,7 +6,11 @@ namespace Pipeline.Features.Statistics.CustomEvents;
 /// <summary>Like <see cref="CompletenessCheck"/>, but without tasks and imported rows, which named events don't need.</summary>
 sealed class EventCompletenessCheck(IPendingWork pendingWork, MissingWorkReader missingWork, NamedEventReader reader)
 {
-    public async Task<List<IncompleteReason>> RunAsync(HttpContext http, NamedEventQuery query)
+    /// <returns>The reasons, and the query's keys that no event has.</returns>
+    public async Task<(List<IncompleteReason> Reasons, IReadOnlyList<string> MissingFields)> RunAsync(
+        HttpContext http,
+        NamedEventQuery query
+    )
     {
         var cancellationToken = http.RequestAborted;
         var scope = new CompletenessScope(http, query.Scope) { Types = [EventType.UserInteraction, EventType.Custom] };
@@ -30,6 +34,8 @@ sealed class EventCompletenessCheck(IPendingWork pendingWork, MissingWorkReader 
             reasons.Add(IncompleteReason.ReplayNeeded);
         if (gaps.HasHiddenTexts)
             reasons.Add(IncompleteReason.TextsHidden);
-        return reasons;
+        if (gaps.HasCutFields)
+            reasons.Add(IncompleteReason.TooManyFields);
+        return (reasons, gaps.MissingKeys);
     }
 }

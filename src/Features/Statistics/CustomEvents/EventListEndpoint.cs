@@ -4,7 +4,7 @@ using Pipeline.Sinks.NamedEvents;
 
 namespace Pipeline.Features.Statistics.CustomEvents;
 
-/// <param name="Name">The field's name in data.</param>
+/// <param name="Name">The field's name in data. A nested field has a dotted name, such as browser.name.</param>
 /// <param name="Kind">number, text or boolean. A field that was sent with several kinds is listed once for each.</param>
 /// <param name="Count">The number of events that have the field with this kind.</param>
 sealed record SeenField(string Name, string Kind, long Count);
@@ -12,12 +12,14 @@ sealed record SeenField(string Name, string Kind, long Count);
 /// <param name="Fields">The 100 most frequent fields.</param>
 /// <param name="HasMoreFields">Whether some fields may be missing. The fields' counts can then be too low.</param>
 /// <param name="HasHiddenTexts">Whether interactions have text fields that an operator hasn't made readable.</param>
+/// <param name="NeedsReplay">Whether an earlier release may have stored events without their nested fields.</param>
 sealed record SeenEvent(
     string Name,
     long Count,
     IReadOnlyList<SeenField> Fields,
     bool HasMoreFields,
-    bool HasHiddenTexts
+    bool HasHiddenTexts,
+    bool NeedsReplay
 );
 
 /// <param name="Events">The 1,000 most frequent names. Names and fields that aren't listed can still be queried.</param>
@@ -53,7 +55,7 @@ static class EventListEndpoint
     {
         if (parameters.Read(out var query) is { } problem)
             return problem;
-        var reasons = await completeness.RunAsync(parameters.Http, query);
+        var (reasons, _) = await completeness.RunAsync(parameters.Http, query);
         var rows = await reader.ReadFieldsAsync(query, NamesMax, FieldsMax, cancellationToken);
         return TypedResults.Json(
             new EventList(
@@ -78,7 +80,8 @@ static class EventListEndpoint
                     .Select(row => new SeenField(row.Field!["data.".Length..], row.Kind!, row.Count)),
             ],
             total.HasMoreFields,
-            HasHiddenTexts: rows.Any(row => row.Kind == "hidden")
+            HasHiddenTexts: rows.Any(row => row.Kind == "hidden"),
+            NeedsReplay: rows.Any(row => row.Kind == "outdated")
         );
     }
 }

@@ -7,6 +7,13 @@ namespace Pipeline.Features.Statistics.CustomEvents;
 /// <summary>A window, and whose events to include.</summary>
 class EventListQuery : WindowQuery
 {
+    [FromQuery(Name = "from")]
+    [Description(
+        "The start of the window: an RFC 3339 time that is a whole minute, or a date, which starts at midnight in tz. "
+            + "Default: no start."
+    )]
+    public override string? From { get; init; }
+
     [FromQuery(Name = "user_id"), Description("Only events of this person.")]
     public string? UserId { get; init; }
 
@@ -16,20 +23,19 @@ class EventListQuery : WindowQuery
     [FromQuery(Name = "tool"), MaxLength(EventLimits.KeyCharactersMax), Description("Only events of this tool.")]
     public string? Tool { get; init; }
 
+    internal override TimeSpan Step => TimeSpan.FromMinutes(1);
+
     /// <returns>Null if the parameters are valid.</returns>
     internal virtual Problem? Read(out NamedEventQuery query)
     {
         var problem = Read(UserId, ProjectId, out var scope);
-        query = new(scope, Name: null)
-        {
-            Filters = Tool is null ? [] : new Dictionary<string, string> { ["tool"] = Tool },
-        };
+        query = new(scope, Name: null) { Filters = Tool is null ? [] : [new("tool", "=", Tool)] };
         return problem;
     }
 }
 
-/// <summary>Also an event's name, and what to compute. In a key, a backslash escapes <c>,</c>, <c>=</c> and itself.</summary>
-sealed partial class EventSeriesQuery : EventListQuery
+/// <summary>Also an event's name and filters.</summary>
+class FilteredEventQuery : EventListQuery
 {
     [
         FromQuery(Name = "name"),
@@ -37,18 +43,12 @@ sealed partial class EventSeriesQuery : EventListQuery
     ]
     public string? Name { get; init; }
 
-    [FromQuery(Name = "value"), Description("The field to measure, such as data.points. Default: only count.")]
-    public string? Value { get; init; }
-
-    [FromQuery(Name = "group_by"), Description($"Up to three of {NamedEventQuery.KeyNames}, separated by commas.")]
-    public string? GroupBy { get; init; }
-
-    [FromQuery(Name = "filter"), Description("KEY=VALUE, such as data.sensor=front. Repeat it for up to ten keys.")]
+    [FromQuery(Name = "filter")]
+    [Description(
+        "A key, one of = != > >= < <=, and a value, such as data.sensor=front or data.ms>=1000. The key is "
+            + $"{NamedEventQuery.FilterKeyNames}. Repeat it for up to ten filters, which must all match."
+    )]
     public string[]? Filters { get; init; }
-
-    [FromQuery(Name = "bucket"), AllowedValues("hour", "day", "week", "month")]
-    [Description("hour, day, week (from Monday) or month. Requires from, days or period. Default: the whole window.")]
-    public string? Bucket { get; init; }
 
     internal override Problem? Read(out NamedEventQuery query)
     {
@@ -56,35 +56,64 @@ sealed partial class EventSeriesQuery : EventListQuery
             return invalidWindow;
         if (Name is null)
             return Problem.InvalidParameter("name", "is required. GET stats/events lists the names.");
-        var (scope, filters) = (query.Scope, query.Filters.ToDictionary());
-        if (SplitIntoBuckets(Bucket, ref scope) is { } invalidBuckets)
-            return invalidBuckets;
-        foreach (var filter in Filters ?? [])
-            if (
-                FilterKey().Match(filter ?? "") is not { Success: true } key
-                || !filters.TryAdd(Unescape(key.Value[..^1]), filter![key.Length..])
-            )
-                return Problem.InvalidParameter(
-                    "filter",
-                    "must be KEY=VALUE, such as data.sensor=front, and use each key once."
-                );
-        query = new(scope, Name)
-        {
-            Value = Value,
-            GroupBy = [.. GroupKey().Matches(GroupBy ?? "").Select(key => Unescape(key.Value.TrimStart()))],
-            Filters = filters,
-        };
-        return query.Validate() is var (parameter, message) ? Problem.InvalidParameter(parameter, message) : null;
+        if (KeyFilter.ParseAll(Filters) is not { } filters)
+            return Problem.InvalidParameter("filter", KeyFilter.Syntax);
+        query = query with { Name = Name, Filters = [.. query.Filters, .. filters] };
+        return Validate(query);
     }
 
-    static string Unescape(string key) => Escape().Replace(key, "$1");
+    private protected static Problem? Validate(NamedEventQuery query) =>
+        query.Validate() is var (parameter, message) ? Problem.InvalidParameter(parameter, message) : null;
+}
+
+/// <summary>Also what to compute.</summary>
+sealed partial class EventSeriesQuery : FilteredEventQuery
+{
+    [FromQuery(Name = "value"), Description("The field to measure, such as data.points. Default: only count.")]
+    public string? Value { get; init; }
+
+    [FromQuery(Name = "group_by"), Description($"Up to three of {NamedEventQuery.KeyNames}, separated by commas.")]
+    public string? GroupBy { get; init; }
+
+    [FromQuery(Name = "distinct")]
+    [Description("A key as in group_by. Each row gets distinct_count, the number of its different values.")]
+    public string? Distinct { get; init; }
+
+    [FromQuery(Name = "share")]
+    [Description(
+        "A filter, such as data.failed=true, or several. Each row gets share, the part of its events that match."
+    )]
+    public string[]? Share { get; init; }
+
+    [FromQuery(Name = "bucket"), AllowedValues("minute", "hour", "day", "week", "month")]
+    [Description(
+        "minute (for up to a day), hour, day, week (from Monday) or month. Requires from, days or period. Default: the whole window."
+    )]
+    public string? Bucket { get; init; }
+
+    internal override Problem? Read(out NamedEventQuery query)
+    {
+        if (base.Read(out query) is { } problem)
+            return problem;
+        var scope = query.Scope;
+        if (SplitIntoBuckets(Bucket, ref scope) is { } invalidBuckets)
+            return invalidBuckets;
+        if (KeyFilter.ParseAll(Share) is not { } share)
+            return Problem.InvalidParameter("share", KeyFilter.Syntax);
+        query = query with
+        {
+            Scope = scope,
+            Value = Value,
+            GroupBy =
+            [
+                .. GroupKey().Matches(GroupBy ?? "").Select(key => KeyFilter.UnescapeKey(key.Value.TrimStart())),
+            ],
+            Distinct = Distinct,
+            Share = share,
+        };
+        return Validate(query);
+    }
 
     [GeneratedRegex(@"(?>\\.|[^,])+")]
     private static partial Regex GroupKey();
-
-    [GeneratedRegex(@"^(?>\\.|[^=])+=")]
-    private static partial Regex FilterKey();
-
-    [GeneratedRegex(@"\\([\\,=])")]
-    private static partial Regex Escape();
 }

@@ -12,6 +12,8 @@ namespace Pipeline.Features.Statistics.CustomEvents;
 /// <param name="Group">The value of each key of group_by, as text. Null if it is missing, and if is_other is true.</param>
 /// <param name="IsOther">Whether the row combines all groups beyond the window's 100 largest.</param>
 /// <param name="Count">All events, including those whose value is missing or not a number.</param>
+/// <param name="DistinctCount">The number of different values of the key in distinct. Null without it.</param>
+/// <param name="Share">The part of the events that match the filters in share, from 0 to 1. Null without them.</param>
 sealed record EventSeriesRow(
     DateTime? Start,
     DateTime? End,
@@ -25,13 +27,19 @@ sealed record EventSeriesRow(
     double? Max,
     double? Mean,
     double? P50,
-    double? P95
+    double? P95,
+    double? P99,
+    long? DistinctCount,
+    double? Share
 );
 
 /// <param name="Buckets">The start of every bucket, including empty ones. Empty without the parameter bucket.</param>
 /// <param name="Rows">One for each bucket and group that has events.</param>
 /// <param name="UserNames">The display names of the groups' user ids.</param>
 /// <param name="ProjectNames">The display names of the groups' project ids.</param>
+/// <param name="MissingFields">
+/// The requested keys that no event with this name has in the window. A comparison needs a number.
+/// </param>
 sealed record EventSeries(
     string Name,
     ReportWindow Window,
@@ -39,6 +47,7 @@ sealed record EventSeries(
     IReadOnlyList<EventSeriesRow> Rows,
     IReadOnlyDictionary<string, string> UserNames,
     IReadOnlyDictionary<string, string> ProjectNames,
+    IReadOnlyList<string> MissingFields,
     bool IsComplete,
     IReadOnlyList<IncompleteReason> IncompleteReasons
 );
@@ -56,6 +65,7 @@ static class EventSeriesEndpoint
         (new("mean", Decimals: null), row => row.Mean),
         (new("p50", Decimals: null), row => row.P50),
         (new("p95", Decimals: null), row => row.P95),
+        (new("p99", Decimals: null), row => row.P99),
     ];
 
     public static void Map(IEndpointRouteBuilder api) =>
@@ -63,7 +73,7 @@ static class EventSeriesEndpoint
             .WithName("GetEventSeries")
             .ConfinedBy("user_id", "project_id")
             .WithSummary("Count a custom event or an interaction, and measure one of its fields, by time and group")
-            .WithMetadata(new RepeatableParameter("filter"))
+            .WithMetadata(new RepeatableParameters("filter", "share"))
             .AddEndpointFilter<StoreFilter>()
             .ReadsFromReplica()
             .Produces<EventSeries>(200, "application/json", "text/csv")
@@ -80,9 +90,9 @@ static class EventSeriesEndpoint
     {
         if (parameters.Read(out var query) is { } problem)
             return problem;
-        var reasons = await completeness.RunAsync(parameters.Http, query);
+        var (reasons, missingFields) = await completeness.RunAsync(parameters.Http, query);
         var rows = (await reader.ReadSeriesAsync(query, cancellationToken)).ConvertAll(group => ToRow(query, group));
-        CompletenessHeaders.Add(parameters.Http.Response, reasons);
+        CompletenessHeaders.Add(parameters.Http.Response, reasons, missingFields);
         if (!format.IsJson)
             return await ToFileAsync(format, query, rows);
         var series = new EventSeries(
@@ -92,6 +102,7 @@ static class EventSeriesEndpoint
             rows,
             await ReadNamesAsync(NamedKind.User, "user_id"),
             await ReadNamesAsync(NamedKind.Project, "project_id"),
+            missingFields,
             IsComplete: reasons.Count == 0,
             reasons
         );
@@ -120,7 +131,10 @@ static class EventSeriesEndpoint
             group.Max,
             group.Mean,
             group.P50,
-            group.P95
+            group.P95,
+            group.P99,
+            group.DistinctCount,
+            group.Share
         );
 
     static Task<TableStream> ToFileAsync(TableFormat format, NamedEventQuery query, List<EventSeriesRow> rows)
@@ -136,6 +150,10 @@ static class EventSeriesEndpoint
         columns.Add((new("count"), row => row.Count));
         if (query.Value is not null)
             columns.AddRange(ValueColumns);
+        if (query.Distinct is not null)
+            columns.Add((new("distinct_count"), row => row.DistinctCount));
+        if (query.Share.Count > 0)
+            columns.Add((new("share", Decimals: 4), row => row.Share));
         var cells = rows.Select(IReadOnlyList<object?> (row) => columns.ConvertAll(column => column.Read(row)));
         return format.StreamAsync(
             "events",

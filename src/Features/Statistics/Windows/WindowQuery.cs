@@ -12,7 +12,7 @@ class WindowQuery
         "The start of the window: an RFC 3339 time that is a multiple of 15 minutes, or a date, which starts at "
             + "midnight in tz. Default: no start."
     )]
-    public string? From { get; init; }
+    public virtual string? From { get; init; }
 
     [FromQuery(Name = "to")]
     [Description(
@@ -55,6 +55,9 @@ class WindowQuery
 
     /// <summary>Identifies the caller and the tenant.</summary>
     public required HttpContext Http { get; init; }
+
+    /// <summary>The times in <c>from</c> and <c>to</c> must be multiples of this.</summary>
+    internal virtual TimeSpan Step => TimeParameters.Step;
 
     /// <summary>The length of the window if the request gives no start. Null leaves the window open.</summary>
     internal virtual int? DefaultDays => null;
@@ -110,7 +113,9 @@ class WindowQuery
             return new Problem(
                 400,
                 "too_many_buckets",
-                $"A series can have at most {TimeBuckets.BucketsMax} buckets. Use a shorter window or larger buckets."
+                unit == BucketUnit.Minute
+                    ? "Buckets of a minute need a window of at most a day. Use a shorter window or larger buckets."
+                    : $"A series can have at most {TimeBuckets.BucketsMax} buckets. Use a shorter window or larger buckets."
             )
             {
                 Parameter = "bucket",

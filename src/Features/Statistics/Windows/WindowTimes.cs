@@ -1,8 +1,8 @@
 namespace Pipeline.Features.Statistics.Windows;
 
 /// <summary>
-/// Parses the start and end of a window. Both must be multiples of 15 minutes, because aggregates are stored in
-/// 15-minute buckets.
+/// Parses the start and end of a window. For aggregates, which are stored in 15-minute buckets, both must be
+/// multiples of 15 minutes.
 /// </summary>
 static class WindowTimes
 {
@@ -19,12 +19,15 @@ static class WindowTimes
         }
         if (parameters.Days is { } days)
             return ReadDays(parameters, days, out window);
-        if (TimeParameters.Read(parameters.From, "from", TimeLimits.Beginning, out var from, zone) is { } invalidFrom)
+        if (
+            TimeParameters.Read(parameters.From, "from", TimeLimits.Beginning, out var from, zone, parameters.Step) is
+            { } invalidFrom
+        )
             return invalidFrom;
         var to = Now(parameters.Clock);
         if (
             parameters.To != "now"
-            && TimeParameters.Read(parameters.To, "to", TimeLimits.End, out to, zone) is { } invalidTo
+            && TimeParameters.Read(parameters.To, "to", TimeLimits.End, out to, zone, parameters.Step) is { } invalidTo
         )
             return invalidTo;
         if (parameters.DefaultDays is { } defaultDays)

@@ -28,6 +28,9 @@ readonly record struct EventContext(
     /// <inheritdoc cref="UserId"/>
     public string? ProjectId { get; init; }
 
+    /// <summary>The version of the batch's tool.</summary>
+    public string? Version { get; init; }
+
     /// <summary>For a stored event, the increase of its running total.</summary>
     public long? IncreaseUs { get; init; }
 }
@@ -108,7 +111,7 @@ static class EventRowFactory
             AnnotationTaskId = TaskReference.ReadTaskId(parsed, text, decode),
             SubmissionId = parsed.Type == EventType.TaskStatus ? TaskActions.SubmissionIdOf(parsed, text) : null,
             Label = parsed.Type == EventType.Label ? LabelReader.Read(parsed.DataObject.Raw(text)) : null,
-            Named = ReadNamed(parsed, parsed.Rewritten ?? value, decode),
+            Named = ReadNamed(parsed, parsed.Rewritten ?? value, context.Version, decode),
             Fps =
                 parsed.Type == EventType.Performance && parsed[DataField.Fps] is { Kind: JsonTokenType.Number } fps
                     ? JsonNumbers.ToDouble(fps.Raw(text))
@@ -145,7 +148,7 @@ static class EventRowFactory
         );
     }
 
-    static NamedEvent? ReadNamed(in ParsedEvent parsed, ArraySegment<byte> text, Utf8Decoder decode)
+    static NamedEvent? ReadNamed(in ParsedEvent parsed, ArraySegment<byte> text, string? version, Utf8Decoder decode)
     {
         if (parsed.Type is not (EventType.Custom or EventType.UserInteraction))
             return null;
@@ -153,7 +156,11 @@ static class EventRowFactory
         var name = ReadString(parsed[field], text, decode)!;
         return (field, name) is (DataField.Action, "heartbeat")
             ? null
-            : new NamedEvent(name, field, text.Slice(parsed.DataObject.Start, parsed.DataObject.Length));
+            : new NamedEvent(name, field, text.Slice(parsed.DataObject.Start, parsed.DataObject.Length))
+            {
+                Version = version,
+                SessionId = ReadString(parsed.SessionId, text, DecodeUncached),
+            };
     }
 
     static long? ReadTotalUs(in ParsedEvent parsed, ReadOnlySpan<byte> text, Guid eventId)

@@ -5,6 +5,17 @@ namespace Pipeline.Sinks.Postgres.Schema;
 /// <summary>Schema <c>pipeline</c>: the views and functions through which readers see the live revision.</summary>
 static partial class RevisionViews
 {
+    /// <summary>A file may use the functions of those before it.</summary>
+    static readonly string[] FunctionFiles =
+    [
+        "Panels",
+        "SchedulePanels",
+        "EventFilters",
+        "EventQueries",
+        "EventFields",
+        "EventPanels",
+    ];
+
     /// <summary>Recreates the views if the revision or their SQL has changed. Only their grants are lost.</summary>
     /// <returns>Whether the views were recreated.</returns>
     public static async Task<bool> RecreateAsync(
@@ -76,9 +87,7 @@ static partial class RevisionViews
     }
 
     static string RenderPanels(string revision) =>
-        RenderTemplate("Panels.sql", revision)
-        + RenderTemplate("SchedulePanels.sql", revision)
-        + RenderTemplate("EventPanels.sql", revision);
+        string.Concat(FunctionFiles.Select(name => RenderTemplate($"{name}.sql", revision)));
 
     static string BuildSql(string revision) => RenderTemplate("Views.sql", revision) + RenderPanels(revision);
 

@@ -1,0 +1,83 @@
+using Pipeline.Hosting.Http.Queries;
+using Pipeline.Sinks.NamedEvents;
+using Pipeline.Sinks.Queries;
+using static Pipeline.Analysis.StoredInputs;
+
+namespace Pipeline.Analysis.NamedEvents;
+
+/// <summary>Converts an <c>input.events</c> with a name to a query, and back to JSON.</summary>
+static class NamedEventRequest
+{
+    /// <summary>The metric that has one value per event, and no buckets.</summary>
+    public const string Values = "values";
+
+    /// <summary>Returns the query for all time.</summary>
+    /// <exception cref="AnalysisException">The input is invalid.</exception>
+    public static NamedEventQuery CreateQuery(string tenant, EventsInput input)
+    {
+        CheckMetric(input);
+        var query = new NamedEventQuery(MetricsQuery.For(tenant, input.UserId, input.ProjectId), input.Name)
+        {
+            Value = input.Value,
+            GroupBy = input.GroupBy ?? [],
+            Filters = ReadFilters(input),
+            Distinct = input.Distinct,
+            Share = KeyFilter.ParseAll(input.Share) ?? throw Invalid("share", $"share {KeyFilter.Syntax}"),
+        };
+        return query.Validate() is var (field, message) ? throw Invalid(field, $"{field} {message}") : query;
+    }
+
+    static void CheckMetric(EventsInput input)
+    {
+        var metric = input.Metric;
+        if (metric != Values && !NamedEventSeries.Metrics.Contains(metric))
+            throw Invalid(
+                "metric",
+                $"With name, metric must be one of {string.Join(", ", NamedEventSeries.Metrics)} or {Values}, but is {NearNames.Shown(metric)}."
+            );
+        if ((metric == "share") != input.Share is not null)
+            throw Invalid("share", "The metric share and the field share, such as data.failed=true, need each other.");
+        if ((metric == "distinct_count") != input.Distinct is not null)
+            throw Invalid(
+                "distinct",
+                "The metric distinct_count and the field distinct, such as user_id, need each other."
+            );
+        if (NeedsValue(metric) && input.Value is null)
+            throw Invalid("value", $"The metric {metric} requires value, such as data.points.");
+        if (metric == Values && input.Bucket is not null)
+            throw Invalid("bucket", "The metric values has one value per event and takes no bucket.");
+    }
+
+    public static bool NeedsValue(string metric) => metric is not ("count" or "share" or "distinct_count");
+
+    /// <summary>A schedule adds its job's group to <see cref="EventsInput.Filter"/>, so that value wins.</summary>
+    static List<KeyFilter> ReadFilters(EventsInput input)
+    {
+        var filters = KeyFilter.ParseAll(input.Conditions) ?? throw Invalid("filter", $"filter {KeyFilter.Syntax}");
+        filters.RemoveAll(filter => filter.IsEquality && input.Filter?.ContainsKey(filter.Key) == true);
+        return [.. filters, .. input.Filter?.Select(pair => new KeyFilter(pair.Key, "=", pair.Value)) ?? []];
+    }
+
+    /// <summary>Writes the fields that select the events and the statistic, as a request has them.</summary>
+    public static void WriteFields(Utf8JsonWriter json, EventsInput input)
+    {
+        json.WriteString("name", input.Name);
+        json.WriteString("metric", input.Metric);
+        Write("value", input.Value);
+        if (input.Conditions is null)
+            Write("filter", input.Filter);
+        else
+            Write("filter", ReadFilters(input).Select(filter => filter.ToString()));
+        Write("group_by", input.GroupBy);
+        Write("distinct", input.Distinct);
+        Write("share", input.Share);
+
+        void Write<T>(string name, T value)
+        {
+            if (value is null)
+                return;
+            json.WritePropertyName(name);
+            JsonSerializer.Serialize(json, value);
+        }
+    }
+}

@@ -1,0 +1,115 @@
+using System.Text.Encodings.Web;
+using Pipeline.Sinks.NamedEvents;
+using Pipeline.Sinks.Queries;
+using static Pipeline.Analysis.StoredInputs;
+
+namespace Pipeline.Analysis.NamedEvents;
+
+/// <summary>Converts the result of a query of named events to an algorithm's input.</summary>
+static class NamedEventSeries
+{
+    static readonly Dictionary<string, Func<NamedEventGroup?, double?>> Statistics = new()
+    {
+        ["count"] = row => row?.Count ?? 0,
+        ["sum"] = row => row?.Sum ?? 0,
+        ["min"] = row => row?.Min,
+        ["max"] = row => row?.Max,
+        ["mean"] = row => row?.Mean,
+        ["p50"] = row => row?.P50,
+        ["p95"] = row => row?.P95,
+        ["p99"] = row => row?.P99,
+        ["share"] = row => row?.Share,
+        ["distinct_count"] = row => row?.DistinctCount ?? 0,
+    };
+
+    public static IEnumerable<string> Metrics => Statistics.Keys;
+
+    /// <summary>Creates one value per bucket, in one column per group.</summary>
+    public static StoredInput CreateInput(
+        EventsInput input,
+        StoredWindow window,
+        MetricsQuery scope,
+        List<NamedEventGroup> rows,
+        NamedEventGaps gaps
+    )
+    {
+        if (rows.Exists(row => row.IsOther))
+            throw TooManyGroups(input);
+        var cells = rows.ToDictionary(row => (Group: FormatGroup(row.Keys!), row.Bucket));
+        List<string> groups = input.GroupBy is null
+            ? [""]
+            : [.. cells.Keys.Select(key => key.Group).Distinct().Order(StringComparer.Ordinal)];
+        if (groups.Count == 0)
+            throw NoGroups();
+        var buckets = Enumerable
+            .Range(0, scope.Edges.Count - 1)
+            .Where(bucket => !input.SkipEmpty || groups.TrueForAll(group => GetValue(group, bucket) is not null))
+            .ToList();
+        var columns = groups.ConvertAll(group => buckets.Select(b => GetValue(group, b) ?? double.NaN).ToArray());
+        var starts = buckets.ConvertAll(bucket => scope.Edges[bucket]);
+        return new StoredInput(
+            input.GroupBy is null ? new ValuesInput(columns[0]) : new ColumnsInput(groups, [.. columns]),
+            new AnalysedEvents(starts.ConvertAll(FormatTime), null, scope.UserId)
+            {
+                Event = input,
+                Groups = input.GroupBy is null ? null : groups,
+                Dates = window.GetLocalDates(starts),
+                Values = columns is [var only] ? only : null,
+                HasSkippedBuckets = buckets.Count < scope.Edges.Count - 1,
+            }
+        );
+
+        // A bucket that may lack events has no value, so that it can't raise a false alert.
+        double? GetValue(string group, int bucket) =>
+            scope.Edges[bucket] < gaps.ExpiredBefore || scope.Edges[bucket] < gaps.ReplayNeededBefore
+                ? null
+                : Statistics[input.Metric](cells.GetValueOrDefault((group, bucket)));
+    }
+
+    /// <summary>Creates one value per event, in one column per group. The columns can differ in length.</summary>
+    public static StoredInput CreateValues(EventsInput input, MetricsQuery scope, List<NamedEventValue> values)
+    {
+        if (values.Count > EventValuesMax)
+            throw TooMany(
+                $"There are more than {EventValuesMax} values. Choose a shorter time range, or add a filter."
+            );
+        var events = new AnalysedEvents(null, null, scope.UserId) { Event = input };
+        if (input.GroupBy is null)
+            return new(
+                new ValuesInput(values.Select(value => value.Value).ToArray()),
+                events with
+                {
+                    EventTimes = [.. values.Select(value => value.OccurredAt)],
+                }
+            );
+        var columns = values.ToLookup(value => FormatGroup(value.Keys), value => value.Value);
+        if (columns.Count is 0 or > NamedEventQuery.GroupsMax)
+            throw columns.Count == 0 ? NoGroups() : TooManyGroups(input);
+        List<string> groups = [.. columns.Select(column => column.Key).Order(StringComparer.Ordinal)];
+        return new(
+            new ColumnsInput(groups, [.. groups.Select(group => columns[group].ToArray())]),
+            events with
+            {
+                Groups = groups,
+            }
+        );
+    }
+
+    static AnalysisException TooManyGroups(EventsInput input) =>
+        TooMany(
+            $"The window has more than {NamedEventQuery.GroupsMax} groups of {string.Join(", ", input.GroupBy!)}. Select fewer with filter or project_id."
+        );
+
+    static AnalysisException NoGroups() =>
+        new(new(AnalysisFaultCode.TooFewValues, "The window has no matching events to group.", "/input/events"));
+
+    static string FormatGroup(string?[] keys) => string.Join(", ", keys.Select(FormatValue));
+
+    /// <summary>Quotes a group's value if it could be mistaken for another, in a column's name or an InfluxDB tag.</summary>
+    /// <remarks>A dollar sign is escaped, because Grafana expands macros even in a variable's value.</remarks>
+    public static string FormatValue(string? value) =>
+        value is null ? "(none)"
+        : value is "" or "(none)" || value.Any(c => c is ',' or '"' or '\\' or '$' || char.IsControl(c))
+            ? $"\"{JavaScriptEncoder.UnsafeRelaxedJsonEscaping.Encode(value).Replace("$", @"\u0024", StringComparison.Ordinal)}\""
+        : value;
+}
