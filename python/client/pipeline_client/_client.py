@@ -1,0 +1,225 @@
+"""The public API for queries and analyses."""
+
+from __future__ import annotations
+
+import itertools
+import time
+import warnings
+from collections.abc import Iterable, Mapping, Sequence
+from datetime import date
+from typing import Any
+from urllib.parse import quote, urlencode
+from uuid import uuid4
+
+from ._errors import PipelineError, PipelineWarning
+from ._http import Transport
+from ._json import encode, format_time, parse_time, replace_nan
+
+_MAX_RETRIES = 3
+_POLL_INTERVAL_S = 0.25
+# The reasons for an incomplete result that end when the processors catch up.
+_BACKLOG_CODES = ("events_waiting", "backlog_unknown")
+
+
+class Client:
+    """Queries events and runs analyses. It is thread-safe, and has nothing to close.
+
+    A failed request raises PipelineError, after up to three retries if Ingest is unavailable or overloaded.
+
+    Args:
+        url: Ingest's address. The default is the environment variable INGEST_URL.
+        api_key: The default is the environment variable PIPELINE_API_KEY.
+        request_timeout: How many seconds to wait for each response.
+    """
+
+    def __init__(self, url: str | None = None, api_key: str | None = None, *, request_timeout: float = 60) -> None:
+        self._transport, self._timeout = Transport(url, api_key), request_timeout
+
+    def series(
+        self,
+        name: str,
+        *,
+        value: str | None = None,
+        group_by: str | Sequence[str] = (),
+        filter: str | Sequence[str] = (),
+        distinct: str | None = None,
+        share: str | Sequence[str] = (),
+        bucket: str | None = None,
+        from_: date | str | None = None,
+        to: date | str | None = None,
+        days: int | None = None,
+        period: str | None = None,
+        tz: str | None = None,
+        user_id: str | int | None = None,
+        project_id: str | int | None = None,
+        tool: str | None = None,
+        wait: float = 0,
+    ) -> list[dict[str, Any]]:
+        """Returns a row for each bucket and group. Each key of group_by is a column, and start and end are datetimes.
+
+        The arguments are the parameters of GET stats/events/series, except for wait: the number of seconds to keep
+        repeating the query while accepted events aren't stored yet. An incomplete result causes a PipelineWarning.
+        """
+        groups = group_by if isinstance(group_by, str) else ",".join(group_by)
+        query: dict[str, object] = dict(name=name, filter=filter, user_id=user_id, project_id=project_id, tool=tool)
+        query.update({"from": from_}, to=to, days=days, period=period, tz=tz, bucket=bucket)
+        query.update(value=value, group_by=groups or None, distinct=distinct, share=share)
+        response = self._query("series", query, wait)
+        _warn(_query_warnings(response))
+        return [_flatten(row, "group", prefix="") for row in response["rows"]]
+
+    def rows(
+        self,
+        name: str,
+        *,
+        filter: str | Sequence[str] = (),
+        from_: date | str | None = None,
+        to: date | str | None = None,
+        days: int | None = None,
+        period: str | None = None,
+        tz: str | None = None,
+        user_id: str | int | None = None,
+        project_id: str | int | None = None,
+        tool: str | None = None,
+        limit: int | None = None,
+        page_size: int = 10_000,
+        wait: float = 0,
+    ) -> list[dict[str, Any]]:
+        """Returns all matching events, or the newest limit of them, newest first. Fields are columns such as data.ms.
+
+        The other arguments are those of series(). The timestamp is a datetime.
+        """
+        query: dict[str, object] = dict(name=name, filter=filter, user_id=user_id, project_id=project_id, tool=tool)
+        query.update({"from": from_}, to=to, days=days, period=period, tz=tz)
+        rows: list[dict[str, Any]] = []
+        found: list[PipelineWarning] = []
+        while True:
+            query["limit"] = page_size if limit is None else min(page_size, limit - len(rows))
+            page = self._query("rows", query, 0 if "cursor" in query else wait)
+            rows += (_flatten(row, "data", prefix="data.") for row in page["rows"])
+            found += _query_warnings(page)
+            # A window that ends now would move between the pages, and leave out its oldest events.
+            query.update({"from": page["window"]["from"]}, to=page["window"]["to"], days=None, period=None)
+            query["cursor"] = page["next_cursor"]
+            if query["cursor"] is None or len(rows) == limit:
+                _warn(found)
+                return rows
+
+    def analyze(
+        self,
+        algorithm: str,
+        input: Mapping[str, Any],
+        parameters: Mapping[str, Any] | None = None,
+        *,
+        options: Mapping[str, Any] | None = None,
+    ) -> dict[str, Any]:
+        """Runs an algorithm, and returns the response with its result and metadata. NaN is sent as a missing value."""
+        timeout = self._timeout + (options or {}).get("timeout_ms", 0) / 1000
+        response = self._request("analyze", _analysis_body(algorithm, input, parameters, options), timeout)
+        _warn(_analysis_warnings(response))
+        return response
+
+    def submit_job(
+        self,
+        algorithm: str,
+        input: Mapping[str, Any],
+        parameters: Mapping[str, Any] | None = None,
+        *,
+        options: Mapping[str, Any] | None = None,
+        priority: str = "normal",
+        job_id: str | None = None,
+    ) -> str:
+        """Submits an analysis job, and returns its id. Submitting it again with that id doesn't create a second job."""
+        body = _analysis_body(
+            algorithm, input, parameters, options, priority=priority, request_id=job_id or str(uuid4())
+        )
+        return str(self._request("compute", body, self._timeout)["task_id"])
+
+    def wait_for_job(self, job_id: str, timeout: float = 900) -> dict[str, Any]:
+        """Returns the completed job with its result and metadata.
+
+        Raises PipelineError if the job is abandoned or cancelled. After timeout seconds, the code is wait_timeout, and
+        the job keeps running.
+        """
+        deadline = time.monotonic() + timeout
+        for attempt in itertools.count():
+            # Ingest holds the request until the job ends. Stay below the 60 seconds after which proxies give up.
+            hold = min(_seconds_until(deadline), 20)
+            response = self._transport.request(f"task/{quote(job_id, safe='')}?wait={hold:.3f}", None, hold + 5)
+            job = response.body
+            if not response.is_transient and (response.status != 200 or "task_id" not in job):
+                raise response.to_error()
+            if job.get("status") == "completed":
+                break
+            if job.get("status") in ("abandoned", "cancelled"):
+                error = job.get("error") or {"code": job["status"], "message": f"The job {job_id} is {job['status']}."}
+                raise PipelineError(None, error["code"], error["message"], error.get("path") or None)
+            if time.monotonic() >= deadline:
+                state = f"Last error: {response.to_error()}" if response.is_transient else f"It is {job['status']}."
+                raise PipelineError(None, "wait_timeout", f"The job {job_id} didn't finish in {timeout} s. {state}")
+            delay = response.retry_delay(attempt) if response.is_transient else _POLL_INTERVAL_S
+            time.sleep(min(delay, _seconds_until(deadline)))
+        _warn(_analysis_warnings(job))
+        return job
+
+    def _query(self, route: str, query: Mapping[str, object], wait: float) -> dict[str, Any]:
+        values = {key: format_time(v) if isinstance(v, date) else v for key, v in query.items() if v is not None}
+        path, deadline = f"stats/events/{route}?{urlencode(values, doseq=True)}", time.monotonic() + wait
+        while True:
+            response = self._request(path, None, self._timeout)
+            is_behind = any(reason["code"] in _BACKLOG_CODES for reason in response["incomplete_reasons"])
+            if not is_behind or time.monotonic() >= deadline:
+                return response
+            time.sleep(_POLL_INTERVAL_S)
+
+    def _request(self, path: str, body: bytes | None, timeout: float) -> dict[str, Any]:
+        response = self._transport.request(path, body, timeout)
+        for retry in range(_MAX_RETRIES):
+            # After a 500 or 504, the same request would most likely fail again.
+            if response.status not in (None, 429, 502, 503) or response.retry_after > timeout:
+                break
+            time.sleep(response.retry_delay(retry))
+            response = self._transport.request(path, body, timeout)
+        if response.status not in (200, 202) or not response.body:
+            raise response.to_error()
+        return response.body
+
+
+def _seconds_until(deadline: float) -> float:
+    return max(0, deadline - time.monotonic())
+
+
+def _flatten(row: dict[str, Any], nested: str, prefix: str) -> dict[str, Any]:
+    flat: dict[str, Any] = {}
+    for key, value in row.items():
+        if key == nested:
+            flat.update((prefix + field, item) for field, item in (value or {}).items())
+        else:
+            flat[key] = parse_time(value) if value and key in ("start", "end", "timestamp") else value
+    return flat
+
+
+def _analysis_body(
+    algorithm: str, input: object, parameters: object, options: Mapping[str, Any] | None, **fields: str
+) -> bytes:
+    options = {"include_metadata": True, **(options or {})}
+    request = dict(fields, algorithm=algorithm, input=input, parameters=parameters or {}, options=options)
+    return encode(replace_nan(request))
+
+
+def _query_warnings(response: dict[str, Any]) -> list[PipelineWarning]:
+    return [PipelineWarning(reason["code"], reason["detail"]) for reason in response["incomplete_reasons"]] + [
+        PipelineWarning("missing_field", f"No event in the window has {key}. Check its spelling.")
+        for key in response.get("missing_fields") or ()
+    ]
+
+
+def _analysis_warnings(response: dict[str, Any]) -> list[PipelineWarning]:
+    metadata = response.get("metadata") or {}
+    return [PipelineWarning(warning["code"], warning["message"]) for warning in metadata.get("warnings") or ()]
+
+
+def _warn(found: Iterable[PipelineWarning]) -> None:
+    """Issues each different warning once, at the line that called the public method."""
+    for warning in {str(warning): warning for warning in found}.values():
+        warnings.warn(warning, stacklevel=3)
