@@ -1,11 +1,11 @@
 # shellcheck shell=bash
 # ./dev release: builds the files and images that deploy/README.md describes.
 
-RELEASE_KINDS=(archive tool contracts tracker chart sbom images)
+RELEASE_KINDS=(archive tool contracts tracker python chart sbom images)
 CYCLONEDX_VERSION=6.3.1
 
 release_command() {
-  local out=$REPO/artifacts kinds=("${RELEASE_KINDS[@]}") kind started version source work helm
+  local out=$REPO/artifacts kinds=("${RELEASE_KINDS[@]}") kind started version source work helm python
   local image=${PIPELINE_IMAGE:-pipeline}
   while [ $# -gt 0 ]; do
     case $1 in
@@ -47,7 +47,7 @@ release_runtime() { if [ "$(uname -m)" = aarch64 ]; then echo linux-arm64; else 
 release_files() (
   cd "$out" || exit
   for pattern in "pipeline-$1-linux-*.tar.gz" "Pipeline.Cli.$1.nupkg" "Pipeline.Contracts.$1.nupkg" \
-    "pipeline-tracker-$1.tgz" "pipeline-$1.tgz" "pipeline-$1.cdx.json"; do
+    "pipeline-tracker-$1.tgz" "pipeline_client-$1-py3-none-any.whl" "pipeline-$1.tgz" "pipeline-$1.cdx.json"; do
     compgen -G "$pattern" || true
   done
 )
@@ -70,6 +70,7 @@ release_check_tools() {
   for kind in "${kinds[@]}"; do
     case $kind in
       tracker) node_is_usable || node_from_conda || missing+=("tracker: $(node_install_hint)") ;;
+      python) python=$(wheel_builder) || missing+=("python: install Python 3 with setuptools 61 or later and wheel (Debian: python3-setuptools python3-wheel)") ;;
       chart) helm=$(helm_path) || missing+=("chart: install Helm (https://helm.sh), or install micromamba") ;;
       images)
         [[ ${image##*/} != *[:@]* ]] || die "PIPELINE_IMAGE is '$image', but it must be a name without a tag. The tag is the version"
@@ -81,6 +82,16 @@ release_check_tools() {
   [ ${#missing[@]} -gt 0 ] || return 0
   printf '  %s\n' "${missing[@]}" >&2
   die "some programs are missing; see above. Install them, or choose the other artifacts with --only"
+}
+
+# Prints the first interpreter that can build a wheel without downloading anything.
+wheel_builder() {
+  local candidate
+  while read -r candidate; do
+    "$candidate" -c 'import setuptools.config.pyprojecttoml; setuptools.Distribution().get_command_class("bdist_wheel")' 2>/dev/null &&
+      echo "$candidate" && return
+  done < <(PATH=/usr/bin:$PATH type -aP python3)
+  return 1
 }
 
 docker_answers() { timeout 30 docker info >/dev/null 2>&1 9>&-; }
@@ -173,6 +184,13 @@ release_contracts() { release_dotnet pack src/Contracts -o "$work/files"; }
 release_tracker() {
   npm pkg set version="$version"
   node src/Tracker/tools/pack.js "$work/files"
+}
+
+release_python() {
+  # setuptools writes into the source folder, so it gets a copy.
+  cp -rL python/client "$work/python" && cd "$work/python" || return
+  sed -i "s/^version = .*/version = \"$version\"/" pyproject.toml
+  "$python" -c 'import sys; from setuptools import build_meta; build_meta.build_wheel(sys.argv[1])' "$work/files"
 }
 
 release_chart() { "$helm" package deploy/helm/pipeline --version "$version" --app-version "$version" --destination "$work/files"; }

@@ -21,6 +21,7 @@ public sealed class ReleaseContentTests : IDisposable
             $"pipeline-{version}.cdx.json",
             $"pipeline-{version}.tgz",
             $"pipeline-tracker-{version}.tgz",
+            $"pipeline_client-{version}-py3-none-any.whl",
         ];
         var output = await _folder.FollowManualAsync("Verify the files");
         Assert.Equal(files.Select(f => $"{f}: OK").Order(), output.TrimEnd().Split('\n').Order());

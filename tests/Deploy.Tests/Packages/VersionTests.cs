@@ -14,6 +14,7 @@ public sealed class VersionTests
     [InlineData("deploy/helm/pipeline/Chart.yaml", "appVersion: \"")]
     [InlineData("package.json", "  \"version\": \"")]
     [InlineData("python/pyproject.toml", "version = \"")]
+    [InlineData("python/client/pyproject.toml", "version = \"")]
     public void The_file_has_the_version_of_the_build(string file, string lineStart)
     {
         var path = Path.Combine(Repository.Root, file);
