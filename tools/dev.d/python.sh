@@ -2,7 +2,7 @@
 # The Python algorithms' packages: of ./dev up in a virtual environment from python/pyproject.toml where PyPI is in reach, else from Debian, whose packages /usr/bin/python3 sees and the first python3 on PATH
 # may not. Tests take Debian's, so that every machine tests the same versions.
 
-declare -A PYTHON_MODULES=([numpy]=python3-numpy [scipy]=python3-scipy [sklearn]=python3-sklearn [statsmodels]=python3-statsmodels [nltk]=python3-nltk [pytest]=python3-pytest [mypy]=mypy [grpc]=python3-grpcio [confluent_kafka]=python3-confluent-kafka [black]=black [flake8]=python3-flake8 [setuptools]=python3-setuptools [wheel]=python3-wheel)
+declare -A PYTHON_MODULES=([numpy]=python3-numpy [scipy]=python3-scipy [sklearn]=python3-sklearn [statsmodels]=python3-statsmodels [nltk]=python3-nltk [pytest]=python3-pytest [mypy]=mypy [grpc]=python3-grpcio [confluent_kafka]=python3-confluent-kafka [black]=black [flake8]=python3-flake8 [setuptools]=python3-setuptools [wheel]=python3-wheel [pip]=python3-pip [pandas]=python3-pandas)
 # The algorithms need only these. The other modules are for tests and linters.
 PYTHON_ALGORITHM_MODULES=(numpy scipy sklearn statsmodels)
 

@@ -28,6 +28,26 @@ public sealed class PythonSuiteTests
     }
 
     [Fact]
+    [Lint]
+    public async Task Mypy_passes_in_strict_mode_on_the_client()
+    {
+        await SkipWithoutModulesAsync("mypy");
+        var (exit, output) = await Bash.RunAsync(
+            $"cd python/client && {Interpreter} -m mypy --cache-dir /dev/null",
+            TimeSpan.FromMinutes(5)
+        );
+        Assert.True(exit == 0, output);
+    }
+
+    [Fact]
+    public void The_build_output_has_the_worker_but_not_the_client()
+    {
+        var folder = Path.Combine(AppContext.BaseDirectory, "python");
+        Assert.True(File.Exists(Path.Combine(folder, "worker.py")));
+        Assert.False(Directory.Exists(Path.Combine(folder, "client")));
+    }
+
+    [Fact]
     public async Task The_wheel_builds_and_is_enough_to_load_and_call_an_algorithm()
     {
         await SkipWithoutModulesAsync("setuptools", "wheel", "numpy");
