@@ -75,9 +75,21 @@ static class FileNames
     }
 
     /// <summary>The public names of the module that algorithms import, with their members and parameters.</summary>
-    public static IEnumerable<string> Python()
+    public static IEnumerable<string> Python() => PythonNames("python/pipeline_algorithms.py");
+
+    /// <summary>The names that the client's package exports, with their members and parameters.</summary>
+    public static IEnumerable<string> PythonClient()
     {
-        var module = Regex.Replace(Read("python/pipeline_algorithms.py"), "(?s)\"\"\".*?\"\"\"", "");
+        const string Folder = "python/client/pipeline_client";
+        return from Match import in Regex.Matches(Read($"{Folder}/__init__.py"), @"(?m)^from \.(\w+) import (.*)")
+            from name in PythonNames($"{Folder}/{import.Groups[1]}.py")
+            where import.Groups[2].Value.Split(", ").Contains(name.Split(' ', '.')[1])
+            select name;
+    }
+
+    static IEnumerable<string> PythonNames(string file)
+    {
+        var module = Regex.Replace(Read(file), "(?s)\"\"\".*?\"\"\"", "");
         foreach (var name in Find(module, @"^([A-Za-z]\w*) = "))
             yield return $"python {name}";
         foreach (var block in Find(module, @"^((?:def|class) [A-Za-z].*\n(?:[ )].*\n|\n)*)"))

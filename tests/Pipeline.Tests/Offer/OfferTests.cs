@@ -24,6 +24,7 @@ public sealed class OfferTests
         ["messaging"] = CodeNames.Messaging,
         ["metrics"] = MetricNames.All,
         ["python"] = FileNames.Python,
+        ["python-client"] = FileNames.PythonClient,
         ["settings"] = CodeNames.Settings,
         ["tracker"] = FileNames.Tracker,
         ["types-analysis"] = () => CodeNames.PublicTypes("Pipeline.Analysis"),
