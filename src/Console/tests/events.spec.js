@@ -1,3 +1,4 @@
+import { execSync } from 'node:child_process';
 import {
   api,
   button,
@@ -139,6 +140,75 @@ test("users' names, fields and values stay text, and can be grouped and filtered
   await expectRows(page, TABLE, [{ [`data.${field}`]: MARKUP, Person: '__proto__', Count: '1' }]);
   await page.getByRole('link', { name: 'Remove data.note' }).click();
   await expectRows(page, TABLE, [{ 'data.note': '“”' }, { 'data.note': 'x' }]);
+});
+
+test('a filter, a share and a click on a point lead to the events behind it @journey', async ({ page }) => {
+  const team = await createTenant();
+  const loads = Array.from({ length: 24 }, (_, i) => ({
+    time: `${day(1)}T12:0${i % 2}:${10 + i}Z`,
+    ms: 100 * i,
+    failed: i % 8 === 7,
+    browser: { name: i < 20 ? MARKUP : "it's" },
+  }));
+  await track(
+    page,
+    team,
+    (tracker, all) => {
+      const { now } = Date;
+      for (const { time, ...fields } of all) {
+        Date.now = () => Date.parse(time);
+        tracker.trackCustom('load', fields);
+      }
+      Date.now = now;
+    },
+    loads,
+  );
+  const dialog = page.getByRole('dialog').last();
+  async function apply(key, operator, value) {
+    await dialog.getByRole('combobox').first().selectOption(key);
+    await dialog.getByRole('combobox').last().selectOption(operator);
+    await dialog.getByLabel('Value').fill(value);
+    await expectAccessible(page);
+    await button(dialog, 'Apply').click();
+  }
+
+  await open(page, team.key, `events?from=${day(1)}&to=${day(1)}&tz=UTC&bucket=minute&statistic=distinct_count`);
+  await setting(page, 'Values of').selectOption('data.browser.name');
+  await expectRows(page, TABLE, [{ Count: '24', 'Different values': '2' }]);
+  await button(page, 'Add a filter').click();
+  await apply('data.ms', '>=', '400');
+  await button(page, 'Add a filter').click();
+  await apply('data.browser.name', '!=', "it's");
+  await setting(page, 'Statistic').selectOption('share');
+  await apply('data.failed', '=', 'true');
+  await page.reload();
+  await expectRows(page, TABLE, [{ Count: '16', Share: '12.5%' }]);
+
+  await button(page, 'Copy as').click();
+  const command = await dialog.locator('pre').textContent();
+  const env = { ...process.env, PIPELINE_API_KEY: team.key, no_proxy: '*' };
+  const { rows } = JSON.parse(execSync(command, { env }));
+  expect(rows.map(row => row.share)).toEqual([0, 0.25]);
+  await button(dialog, 'Close').click();
+
+  await setting(page, 'Interval').selectOption('Daily');
+  await expect(page.locator('.u-legend')).toBeVisible();
+  await expect.poll(() => readChart(page, 0.5)).toEqual({ Share: '12.5%' });
+  await page.locator('.u-over').click();
+  await expect(dialog.getByRole('row')).toHaveText([/Time/, /ms 1500/, /ms 700/]);
+  await expect(dialog).toContainText(`browser.name ${MARKUP}`);
+  await expectAccessible(page);
+  expect((await downloadedText(page, button(dialog, 'CSV'))).trim().split('\n')).toHaveLength(3);
+});
+
+test('the page names a field that no event has, and says who may list events', async ({ page }) => {
+  const team = await createTenant();
+  await track(page, team, (tracker, [fields]) => tracker.trackCustom('load', fields), [{ ms: 1 }]);
+  const reader = await createKey('reader', { tenant: team.tenant });
+  await open(page, reader, `events?filter=${JSON.stringify({ 'data.sensor': 'front' })}`);
+  await expect(page.getByText('No event in this period has data.sensor.')).toBeVisible();
+  await button(page, 'List events').click();
+  await expect(page.getByRole('dialog')).toContainText('ops/custom-event-rows');
 });
 
 test('the axis covers negative and very small values', async ({ page }) => {

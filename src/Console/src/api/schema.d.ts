@@ -45,6 +45,11 @@ export interface paths {
         };
         get: operations["GetEventSeries"];
     };
+    "/api/v1/stats/events/rows": {
+        parameters: {
+        };
+        get: operations["GetEventRows"];
+    };
     "/api/v1/stats/attention": {
         parameters: {
         };
@@ -959,6 +964,21 @@ export interface components {
             is_complete: boolean;
             incomplete_reasons: components["schemas"]["IncompleteReason"][];
         };
+        EventRows: {
+            name: string;
+            window: components["schemas"]["ReportWindow"];
+            rows: components["schemas"]["SingleEvent"][];
+            next_cursor: null | string;
+            user_names: {
+                [key: string]: string;
+            };
+            project_names: {
+                [key: string]: string;
+            };
+            missing_fields: string[];
+            is_complete: boolean;
+            incomplete_reasons: components["schemas"]["IncompleteReason"][];
+        };
         EventSeries: {
             name: string;
             window: components["schemas"]["ReportWindow"];
@@ -970,6 +990,7 @@ export interface components {
             project_names: {
                 [key: string]: string;
             };
+            missing_fields: string[];
             is_complete: boolean;
             incomplete_reasons: components["schemas"]["IncompleteReason"][];
         };
@@ -989,6 +1010,9 @@ export interface components {
             mean: null | number;
             p50: null | number;
             p95: null | number;
+            p99: null | number;
+            distinct_count: null | number;
+            share: null | number;
         };
         EventTrail: {
             event_id: null | string;
@@ -1912,6 +1936,7 @@ export interface components {
             fields: components["schemas"]["SeenField"][];
             has_more_fields: boolean;
             has_hidden_texts: boolean;
+            needs_replay: boolean;
         };
         SeenField: {
             name: string;
@@ -1921,6 +1946,17 @@ export interface components {
         SharedCacheCounts: {
             hits: number;
             misses: number;
+        };
+        SingleEvent: {
+            timestamp: string;
+            event_type: string;
+            user_id: string;
+            project_id: string;
+            tool: null | string;
+            version: null | string;
+            task_id: null | string;
+            session_id: null | string;
+            data: components["schemas"]["JsonElement"];
         };
         SpaceForecast: {
             kind: string;
@@ -2631,10 +2667,10 @@ export interface operations {
     GetEventNames: {
         parameters: {
             query?: {
+                from?: string;
                 user_id?: string;
                 project_id?: string;
                 tool?: string;
-                from?: string;
                 to?: string;
                 days?: number;
                 period?: string;
@@ -2652,15 +2688,17 @@ export interface operations {
     GetEventSeries: {
         parameters: {
             query?: {
-                name?: string;
                 value?: string;
                 group_by?: string;
-                filter?: string[];
+                distinct?: string;
+                share?: string[];
                 bucket?: string;
+                name?: string;
+                filter?: string[];
+                from?: string;
                 user_id?: string;
                 project_id?: string;
                 tool?: string;
-                from?: string;
                 to?: string;
                 days?: number;
                 period?: string;
@@ -2677,6 +2715,38 @@ export interface operations {
                 content: {
                     "application/json": components["schemas"]["EventSeries"];
                     "text/csv": components["schemas"]["EventSeries"];
+                };
+            };
+        };
+    };
+    GetEventRows: {
+        parameters: {
+            query?: {
+                limit?: number;
+                cursor?: string;
+                name?: string;
+                filter?: string[];
+                from?: string;
+                user_id?: string;
+                project_id?: string;
+                tool?: string;
+                to?: string;
+                days?: number;
+                period?: string;
+                tz?: string;
+                format?: string;
+                bom?: boolean;
+                escape_formulas?: boolean;
+                separator?: string;
+                decimal?: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["EventRows"];
+                    "text/csv": components["schemas"]["EventRows"];
+                    "application/x-ndjson": components["schemas"]["EventRows"];
                 };
             };
         };
@@ -3689,6 +3759,8 @@ export interface operations {
                             value?: null | string;
                             filter?: unknown;
                             group_by?: unknown;
+                            distinct?: null | string;
+                            share?: unknown;
                         };
                         labels?: unknown;
                     };
@@ -3739,6 +3811,8 @@ export interface operations {
                             value?: null | string;
                             filter?: unknown;
                             group_by?: unknown;
+                            distinct?: null | string;
+                            share?: unknown;
                         };
                         labels?: unknown;
                     };

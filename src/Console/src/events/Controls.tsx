@@ -1,20 +1,28 @@
 import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
 import type { Schema } from '../api/client';
 import { t } from '../i18n/messages';
-import { setParams } from '../shell/location';
-import { Field } from '../ui/Form';
+import { currentUrl, setParams } from '../shell/location';
 import { compareText } from '../ui/format';
 import { Icon } from '../ui/Icon';
-import { ATTRIBUTES, keyName } from './groups';
-import { BUCKETS, filterUrl, GROUP_PARAMS, groupParams, STATISTICS, type View } from './view';
-
-type Option = [value: string, label: string];
+import { FilterDialog } from './FilterDialog';
+import { describeFilter, type Filter, filterText, withFilter, writeFilters } from './filters';
+import { ATTRIBUTES } from './groups';
+import { keyOptions, Select } from './Select';
+import { availableBuckets, COUNTS, GROUP_PARAMS, groupParams, STATISTICS, type View } from './view';
 
 export function Controls({ view, fields }: { view: View; fields: Schema<'SeenField'>[] }): VNode {
-  const { field, groups } = view;
+  const { field, groups, filters, share } = view;
+  const [editing, setEditing] = useState<'filter' | 'share'>();
   const numbers = fieldKeys(fields.filter(({ kind }) => kind === 'number'));
   const keys = [...fieldKeys(fields), ...ATTRIBUTES.keys()];
   const slots = [...groups, ''].slice(0, GROUP_PARAMS.length);
+
+  function apply(filter: Filter): void {
+    if (editing === 'share') setParams({ statistic: 'share', share: writeFilters([filter]) });
+    else setParams({ filter: writeFilters(withFilter(filters, filter)) });
+  }
+
   return (
     <>
       <div class="row">
@@ -22,20 +30,26 @@ export function Controls({ view, fields }: { view: View; fields: Schema<'SeenFie
           label={t('Field')}
           value={field ?? ''}
           options={[['', t('Count only')], ...keyOptions(numbers, field)]}
-          onChange={key => setParams({ field: key })}
+          onChange={key => setParams({ field: key, statistic: view.statistic in COUNTS ? null : view.statistic })}
         />
-        {field && (
+        <Select
+          label={t('Statistic')}
+          value={view.statistic}
+          options={Object.entries(field ? STATISTICS : COUNTS)}
+          onChange={statistic => (statistic === 'share' ? setEditing('share') : setParams({ statistic }))}
+        />
+        {view.distinct && (
           <Select
-            label={t('Statistic')}
-            value={view.statistic}
-            options={Object.entries(STATISTICS)}
-            onChange={statistic => setParams({ statistic })}
+            label={t('Values of')}
+            value={view.distinct}
+            options={keyOptions(keys, view.distinct)}
+            onChange={distinct => setParams({ distinct })}
           />
         )}
         <Select
           label={t('Interval')}
           value={view.bucket}
-          options={Object.entries(BUCKETS)}
+          options={Object.entries(availableBuckets())}
           onChange={bucket => setParams({ bucket })}
         />
         {slots.map((group, i) => (
@@ -51,16 +65,35 @@ export function Controls({ view, fields }: { view: View; fields: Schema<'SeenFie
           />
         ))}
       </div>
-      {Object.keys(view.filters).length > 0 && (
-        <div class="row">
-          {Object.entries(view.filters).map(([key, value]) => (
-            <a key={key} class="button" href={filterUrl(view, key)}>
-              <span class="visually-hidden">{t('Remove')}</span>
-              <bdi>{`${keyName(key)} = ${value}`}</bdi>
-              <Icon name="close" />
-            </a>
-          ))}
-        </div>
+      <div class="row">
+        {share.length > 0 && (
+          <button type="button" onClick={() => setEditing('share')}>
+            <bdi>{t('Share with {filter}', { filter: share.map(describeFilter).join(', ') })}</bdi>
+          </button>
+        )}
+        {filters.map(filter => (
+          <a
+            key={filterText(filter)}
+            class="button"
+            href={currentUrl({ filter: writeFilters(filters.filter(other => other !== filter)) })}
+          >
+            <span class="visually-hidden">{t('Remove')}</span>
+            <bdi>{describeFilter(filter)}</bdi>
+            <Icon name="close" />
+          </a>
+        ))}
+        <button type="button" onClick={() => setEditing('filter')}>
+          {t('Add a filter')}
+        </button>
+      </div>
+      {editing && (
+        <FilterDialog
+          title={editing === 'share' ? t('Show the share of the events that match') : t('Add a filter')}
+          keys={keys.filter(key => key !== 'user_id' && key !== 'project_id')}
+          numbers={numbers}
+          onSubmit={apply}
+          onClose={() => setEditing(undefined)}
+        />
       )}
     </>
   );
@@ -68,30 +101,4 @@ export function Controls({ view, fields }: { view: View; fields: Schema<'SeenFie
 
 function fieldKeys(fields: Schema<'SeenField'>[]): string[] {
   return fields.map(({ name }) => `data.${name}`).sort(compareText);
-}
-
-/** The selected key stays in the list, even if no event of this period has it. */
-function keyOptions(keys: string[], selected?: string): Option[] {
-  return [...new Set(keys.concat(selected || []))].map(key => [key, keyName(key)]);
-}
-
-interface SelectProps {
-  label: string;
-  value: string;
-  options: Option[];
-  onChange: (value: string) => void;
-}
-
-function Select({ label, value, options, onChange }: SelectProps): VNode {
-  return (
-    <Field label={label}>
-      <select value={value} onChange={e => onChange(e.currentTarget.value)}>
-        {options.map(([option, text]) => (
-          <option key={option} value={option}>
-            {text}
-          </option>
-        ))}
-      </select>
-    </Field>
-  );
 }

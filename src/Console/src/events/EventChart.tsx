@@ -4,34 +4,60 @@ import { Chart, type Series } from '../ui/Chart';
 import { formatSignificant } from '../ui/chartScale';
 import { formatDate } from '../ui/format';
 import { Empty } from '../ui/Messages';
+import { type Filter, withFilter } from './filters';
 import { groupId, largestFirst, type Report, type Row, valueName } from './groups';
+import type { Selection } from './RowsDialog';
 import { STATISTICS, type View } from './view';
 
 const COLORS: Series['color'][] = ['accent', 'series-2', 'series-3', 'series-4', 'muted'];
 
 const DATE_PARTS: Record<View['bucket'], Intl.DateTimeFormatOptions> = {
+  minute: { year: undefined, month: undefined, day: undefined, hour: '2-digit', minute: '2-digit' },
   hour: { year: undefined, hour: '2-digit', minute: '2-digit' },
   day: { year: undefined },
   week: {},
   month: { year: 'numeric', day: undefined },
 };
 
-/** `totals` has one row for each group. */
-export function EventChart({ view, report, totals }: { view: View; report: Report; totals: Row[] }): VNode {
+interface EventChartProps {
+  view: View;
+  report: Report;
+  /** One row for each group. */
+  totals: Row[];
+  onSelect: (selection: Selection) => void;
+}
+
+export function EventChart({ view, report, totals, onSelect }: EventChartProps): VNode {
   const { statistic, groups } = view;
   if (totals.length === 0)
     return <Empty title={t('No events in this period')}>{t('Change the period or the filters.')}</Empty>;
 
+  const shown = largestFirst(totals).slice(0, COLORS.length);
+  const labels = report.buckets.map(start => formatDate(start, DATE_PARTS[view.bucket]));
+  const isCount = ['count', 'distinct_count'].includes(statistic);
+  const [factor, unit] = statistic === 'share' ? [100, '%'] : [1, ''];
+
+  /** No filter selects a missing value or the group (other), so such a point lists all groups of that key. */
+  function select(bucket: number, series: number): void {
+    const ofGroup = Object.entries(shown[series]?.group ?? {}).flatMap(([key, value]): Filter[] =>
+      value == null ? [] : [[key, '=', value]],
+    );
+    onSelect({
+      title: labels[bucket] ?? '',
+      window: { from: report.buckets[bucket], to: report.buckets[bucket + 1] ?? report.window.to ?? undefined },
+      filters: [...ofGroup, ...view.share].reduce(withFilter, view.filters),
+    });
+  }
+
   function toSeries(group: Row, index: number): Series {
     const id = groupId(group);
-    const values = new Map(report.rows.filter(row => groupId(row) === id).map(row => [row.start, row[statistic]]));
+    const rows = report.rows.filter(row => groupId(row) === id);
+    const values = new Map(rows.map(row => [row.start, row[statistic] && factor * row[statistic]]));
     return {
       label: groups.map(key => valueName(report, group, key)).join(' · ') || STATISTICS[statistic],
-      kind: totals.length === 1 && ['count', 'sum'].includes(statistic) ? 'bars' : 'line',
+      kind: totals.length === 1 && (isCount || statistic === 'sum') ? 'bars' : 'line',
       color: COLORS[index],
-      values: report.buckets.map(
-        start => values.get(start) ?? (statistic === 'count' && Date.parse(start) < Date.now() ? 0 : null),
-      ),
+      values: report.buckets.map(start => values.get(start) ?? (isCount && Date.parse(start) < Date.now() ? 0 : null)),
     };
   }
 
@@ -40,9 +66,11 @@ export function EventChart({ view, report, totals }: { view: View; report: Repor
       <Chart
         description={t('{name} over time', { name: view.name })}
         dates={report.buckets}
-        labels={report.buckets.map(start => formatDate(start, DATE_PARTS[view.bucket]))}
-        series={largestFirst(totals).slice(0, COLORS.length).map(toSeries)}
-        format={formatSignificant}
+        labels={labels}
+        series={shown.map(toSeries)}
+        format={value => formatSignificant(value) + unit}
+        unit={unit}
+        onSelect={select}
       />
       {totals.length > COLORS.length && (
         <p class="muted small">{t('The chart shows the {count, number} largest groups.', { count: COLORS.length })}</p>

@@ -1,5 +1,5 @@
 import type { VNode } from 'preact';
-import { useLayoutEffect } from 'preact/hooks';
+import { useLayoutEffect, useState } from 'preact/hooks';
 import { download, type Schema } from '../api/client';
 import { me } from '../api/identity';
 import { useLiveQuery } from '../api/useLiveQuery';
@@ -12,13 +12,16 @@ import { Page } from '../shell/Page';
 import { selectedProject, selectedWindow } from '../shell/selection';
 import { Card, Code } from '../ui/Card';
 import { ActionButton } from '../ui/Form';
+import { formatList } from '../ui/format';
 import { Icon } from '../ui/Icon';
-import { Empty, Load } from '../ui/Messages';
+import { Banner, Empty, Load } from '../ui/Messages';
 import { type Column, Table } from '../ui/Table';
 import { Controls } from './Controls';
+import { CopyAs } from './CopyAs';
 import { EventChart } from './EventChart';
 import { GroupTable } from './GroupTable';
-import { valueName } from './groups';
+import { keyName, valueName } from './groups';
+import { RowsDialog, type Selection } from './RowsDialog';
 import { readView, SERIES, toQuery, type View } from './view';
 import './events.css';
 
@@ -90,6 +93,14 @@ function Explorer({ list, view }: { list: Schema<'EventList'>; view: View }): VN
   const series = useLiveQuery(SERIES, { query });
   // The percentiles of the whole window can't be computed from those of its buckets.
   const totals = useLiveQuery(SERIES, { query: toQuery(view) });
+  const [selection, setSelection] = useState<Selection>();
+  const missing = totals.data?.missing_fields ?? [];
+  const whole = { title: t('Whole period'), window: selectedWindow(), filters: view.filters };
+  const listButton = (
+    <button key="list" type="button" class="quiet" onClick={() => setSelection(whole)}>
+      <Icon name="menu" /> {t('List events')}
+    </button>
+  );
   const downloads = (['csv', 'xlsx'] as const).map(format => (
     <ActionButton
       key={format}
@@ -102,6 +113,11 @@ function Explorer({ list, view }: { list: Schema<'EventList'>; view: View }): VN
   return (
     <>
       <Incomplete title={t('Some events may be missing.')} reasons={totals.data?.incomplete_reasons ?? []} />
+      {event && missing.length > 0 && (
+        <Banner tone="warn">
+          {t('No event in this period has {fields}.', { fields: formatList(missing.map(keyName)) })}
+        </Banner>
+      )}
       <div class="events">
         <Table
           title={t('All events')}
@@ -111,19 +127,25 @@ function Explorer({ list, view }: { list: Schema<'EventList'>; view: View }): VN
           pageSize={8}
           empty={<p class="muted">{t('No events in this period')}</p>}
         />
-        <Card title={view.name} actions={downloads}>
+        <Card title={view.name} actions={[listButton, <CopyAs key="copy" route={SERIES} query={query} />, downloads]}>
           <Controls view={view} fields={event?.fields ?? []} />
           <Load query={totals}>
             {({ rows }) => (
-              <Load query={series}>{report => <EventChart view={view} report={report} totals={rows} />}</Load>
+              <Load query={series}>
+                {report => <EventChart view={view} report={report} totals={rows} onSelect={setSelection} />}
+              </Load>
             )}
           </Load>
           {event?.has_hidden_texts && (
             <p class="muted small">{t('Text fields are hidden until an operator makes them readable.')}</p>
           )}
+          {event?.needs_replay && (
+            <p class="muted small">{t('Nested fields of older events appear after an operator runs a replay.')}</p>
+          )}
         </Card>
       </div>
       {totals.data && totals.data.rows.length > 0 && <GroupTable view={view} report={totals.data} />}
+      {selection && <RowsDialog name={view.name} selection={selection} onClose={() => setSelection(undefined)} />}
     </>
   );
 }

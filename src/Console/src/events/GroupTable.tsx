@@ -1,10 +1,9 @@
 import type { VNode } from 'preact';
 import { t } from '../i18n/messages';
-import { formatSignificant } from '../ui/chartScale';
 import { formatWindow } from '../ui/format';
 import { type Column, Table } from '../ui/Table';
 import { groupId, keyName, largestFirst, type Report, type Row, valueName } from './groups';
-import { filterUrl, STATISTICS, type Statistic, type View } from './view';
+import { FIELD_STATISTICS, filterUrl, formatStatistic, STATISTICS, type Statistic, type View } from './view';
 
 const UNMEASURED: Column<Row>[] = [
   { label: t('field::Missing'), isNumber: true, value: row => row.missing },
@@ -31,11 +30,11 @@ export function GroupTable({ view, report }: { view: View; report: Report }): VN
     isNumber: true,
     isAnswer: view.groups.length > 0 && statistic === view.statistic,
     value: row => row[statistic],
-    cell: row => formatSignificant(row[statistic]),
+    cell: row => formatStatistic(statistic, row[statistic]),
   });
-  const numbers = view.field
-    ? [...(Object.keys(STATISTICS) as Statistic[]).map(statisticColumn), ...UNMEASURED]
-    : [statisticColumn('count')];
+  const measured = view.field ? (Object.keys(FIELD_STATISTICS) as Statistic[]) : [];
+  const statistics = new Set<Statistic>(['count', ...measured, view.statistic]);
+  const numbers = [...[...statistics].map(statisticColumn), ...(view.field ? UNMEASURED : [])];
   return (
     <Table
       title={t('Whole period')}

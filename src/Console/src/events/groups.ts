@@ -8,6 +8,9 @@ export const ATTRIBUTES = new Map([
   ['user_id', t('Person')],
   ['project_id', t('Project')],
   ['tool', t('Tool')],
+  ['version', t('Version')],
+  ['task_id', t('Task')],
+  ['session_id', t('Session')],
   ['event_type', t('Event type')],
 ]);
 
@@ -20,6 +23,10 @@ export function valueName(report: Report, row: Row, key: string): string {
   const value = row.group[key];
   if (value == null) return row.is_other ? t('(other)') : t('(none)');
   const names = key === 'user_id' ? report.user_names : key === 'project_id' ? report.project_names : {};
+  return displayName(names, value);
+}
+
+export function displayName(names: Record<string, string>, value: string): string {
   return (Object.hasOwn(names, value) && names[value]) || (value.trim() ? value : `“${value}”`);
 }
 

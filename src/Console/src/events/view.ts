@@ -3,87 +3,113 @@ import type { Input } from '../api/client';
 import { t } from '../i18n/messages';
 import { currentUrl, type Params, param } from '../shell/location';
 import { selectedProject, selectedWindow } from '../shell/selection';
+import { formatSignificant } from '../ui/chartScale';
+import { escapeKey, type Filter, filterText, readFilters, withFilter, writeFilters } from './filters';
 
 export const SERIES = '/api/v1/stats/events/series';
+export const ROWS = '/api/v1/stats/events/rows';
 
-export const STATISTICS = {
-  count: t('result::Count'),
+export const FIELD_STATISTICS = {
   sum: t('Sum'),
   mean: t('Mean'),
   min: t('Minimum'),
   p50: t('Median'),
   p95: 'p95',
+  p99: 'p99',
   max: t('Maximum'),
 };
 
-export const BUCKETS = { hour: t('Hourly'), day: t('Daily'), week: t('Weekly'), month: t('Monthly') };
+/** These need no field. */
+export const COUNTS = { count: t('result::Count'), distinct_count: t('Different values'), share: t('Share') };
+
+export const STATISTICS = { ...COUNTS, ...FIELD_STATISTICS };
+
+const LONG_BUCKETS = { hour: t('Hourly'), day: t('Daily'), week: t('Weekly'), month: t('Monthly') };
+const BUCKETS = { minute: t('Every minute'), ...LONG_BUCKETS };
 
 export const GROUP_PARAMS = ['group', 'group2', 'group3'];
 
 export type Statistic = keyof typeof STATISTICS;
 
-/** A key is data.FIELD, or an attribute of the event such as user_id. */
+export type SeriesQuery = NonNullable<Input<'get', typeof SERIES>['query']>;
+export type RowsQuery = NonNullable<Input<'get', typeof ROWS>['query']>;
+
 export interface View {
   name: string;
   field?: string;
   statistic: Statistic;
+  /** The key whose different values are counted, if that is the statistic. */
+  distinct?: string;
+  /** What an event must match to count toward the share, if that is the statistic. */
+  share: Filter[];
   bucket: keyof typeof BUCKETS;
   groups: string[];
-  filters: Record<string, string>;
+  filters: Filter[];
 }
 
 export function readView(name: string): View {
-  const field = param('field');
-  const { period, from, to } = selectedWindow();
-  const isOneDay = period ? ['today', 'yesterday'].includes(period) : from === to;
+  const [field, share] = [param('field'), readFilters(param('share'))];
+  const chosen = readChoice('statistic', field ? STATISTICS : COUNTS) as Statistic | undefined;
+  const statistic = chosen && (chosen !== 'share' || share.length > 0) ? chosen : field ? 'mean' : 'count';
   return {
     name,
     field,
-    statistic: field ? (readChoice('statistic', STATISTICS) ?? 'mean') : 'count',
-    bucket: readChoice('bucket', BUCKETS) ?? (isOneDay ? 'hour' : 'day'),
+    statistic,
+    distinct: statistic === 'distinct_count' ? (param('distinct') ?? 'user_id') : undefined,
+    share: statistic === 'share' ? share : [],
+    bucket: (readChoice('bucket', availableBuckets()) as View['bucket']) ?? (isOneDay() ? 'hour' : 'day'),
     groups: [...new Set(GROUP_PARAMS.flatMap(group => param(group) ?? []))],
-    filters: readFilters(),
+    filters: readFilters(param('filter')),
   };
+}
+
+export function availableBuckets(): Record<string, string> {
+  return isOneDay() ? BUCKETS : LONG_BUCKETS;
+}
+
+/** A share is a percentage with as many digits as other numbers, so that a rare error doesn't show as 0%. */
+export function formatStatistic(statistic: Statistic, value: number | null): string {
+  return statistic === 'share' && value != null ? `${formatSignificant(100 * value)}%` : formatSignificant(value);
 }
 
 export function groupParams(groups: string[]): Params {
   return Object.fromEntries(GROUP_PARAMS.map((name, i) => [name, groups[i]]));
 }
 
-/** Without a value, the address removes the filter. */
-export function filterUrl({ filters }: View, key: string, value?: string): string {
+/** The address that shows only the events with this value. */
+export function filterUrl({ filters }: View, key: string, value: string): string {
   if (key === 'project_id') return currentUrl({ project: value });
-  const filter = JSON.stringify({ ...filters, [key]: value });
-  return currentUrl({ filter: filter === '{}' ? null : filter });
+  return currentUrl({ filter: writeFilters(withFilter(filters, [key, '=', value])) });
 }
 
-/** The API's parameters for the whole window. */
-export function toQuery({ name, field, groups, filters }: View): Input<'get', typeof SERIES>['query'] {
-  const { user_id, ...others } = filters;
+/** The API's parameters that select the events. The API takes the person and the project apart from the filters. */
+export function selectEvents(name: string, filters: Filter[]): Pick<RowsQuery, keyof RowsQuery & keyof SeriesQuery> {
+  const isSeparate = ([key, operator]: Filter): boolean => operator === '=' && ['user_id', 'project_id'].includes(key);
   return {
-    ...selectedWindow(),
-    project_id: selectedProject(),
-    user_id,
     name,
-    value: field,
-    group_by: groups.map(escapeKey).join() || undefined,
-    filter: Object.entries(others).map(([key, value]) => `${escapeKey(key)}=${value}`),
+    project_id: selectedProject(),
+    ...Object.fromEntries(filters.filter(isSeparate).map(([key, , value]) => [key, value])),
+    filter: filters.filter(filter => !isSeparate(filter)).map(filterText),
   };
 }
 
-function escapeKey(key: string): string {
-  return key.replace(/[\\,=]/g, '\\$&');
+/** The API's parameters for the whole window. */
+export function toQuery({ name, field, distinct, share, groups, filters }: View): SeriesQuery {
+  return {
+    ...selectEvents(name, filters),
+    value: field,
+    distinct,
+    share: share.map(filterText),
+    group_by: groups.map(escapeKey).join() || undefined,
+    ...selectedWindow(),
+  };
 }
 
-function readChoice<Key extends string>(name: string, choices: Record<Key, string>): Key | undefined {
-  return Object.keys(choices).find((key): key is Key => key === param(name));
+function isOneDay(): boolean {
+  const { period, from, to } = selectedWindow();
+  return period ? ['today', 'yesterday'].includes(period) : from === to;
 }
 
-function readFilters(): View['filters'] {
-  try {
-    const entries = Object.entries(JSON.parse(param('filter') ?? '{}'));
-    return Object.fromEntries(entries.map(([key, value]) => [key, `${value}`]));
-  } catch {
-    return {};
-  }
+function readChoice(name: string, choices: Record<string, string>): string | undefined {
+  return Object.keys(choices).find(key => key === param(name));
 }

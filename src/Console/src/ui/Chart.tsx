@@ -30,10 +30,18 @@ interface ChartProps {
   /** A labeled vertical line, such as a deadline. */
   marker?: { date: string; label: string };
   format?: (value: number) => string;
+  /** Follows each number on the axis. */
+  unit?: string;
+  /** Gets the indexes of the date and the series that are nearest to a click. */
+  onSelect?: (date: number, series: number) => void;
 }
 
 const HEIGHT_PX = 260;
 const DAY_S = 86_400;
+
+/** The distances between labels on the axis. Only minutes and hours have hundreds of labeled dates. */
+const DAY_STEPS = [1, 2, 4, 7, 14, 28, 56, 91, 182, 364, 1820];
+const MINUTE_STEPS = [60, 120, 240, 360, 720];
 
 const toSeconds = (date: string): number => Date.parse(date) / 1000;
 const toDate = (seconds: number): string => new Date(seconds * 1000).toISOString().slice(0, 10);
@@ -44,6 +52,9 @@ const positions = ({ dates, labels }: ChartProps): number[] =>
 /** A chart of values over time. */
 export function Chart(props: ChartProps): VNode {
   const container = useRef<HTMLDivElement>(null);
+  // The plot outlives a render, so it must not keep that render's handler.
+  const onSelect = useRef(props.onSelect);
+  onSelect.current = props.onSelect;
 
   useEffect(() => {
     const element = container.current as HTMLElement;
@@ -60,6 +71,7 @@ export function Chart(props: ChartProps): VNode {
         ...lines.map(line => line.map(value => value && value / scale.unit)),
       ];
       plot = new uPlot(options(props, scale, element), data, element);
+      if (onSelect.current) selectOnClick(plot, (date, series) => onSelect.current?.(date, series));
     };
     const observer = new ResizeObserver(() => plot?.setSize({ width: element.clientWidth, height: HEIGHT_PX }));
     draw();
@@ -75,8 +87,21 @@ export function Chart(props: ChartProps): VNode {
   return <div ref={container} class="chart" role="img" aria-label={props.description} />;
 }
 
+function selectOnClick(plot: uPlot, onSelect: (date: number, series: number) => void): void {
+  plot.over.style.cursor = 'pointer';
+  plot.over.addEventListener('click', event => {
+    const { left, top } = plot.over.getBoundingClientRect();
+    const date = plot.posToIdx(event.clientX - left);
+    const distances = plot.data.slice(1).map(values => {
+      const value = values[date];
+      return value == null ? Number.POSITIVE_INFINITY : Math.abs(top + plot.valToPos(value, 'y') - event.clientY);
+    });
+    onSelect(date, distances.indexOf(Math.min(...distances)));
+  });
+}
+
 function options(props: ChartProps, scale: Scale, element: HTMLElement): uPlot.Options {
-  const { labels, series, band, marker, format = formatNumber } = props;
+  const { labels, series, band, marker, format = formatNumber, unit = '' } = props;
   const style = getComputedStyle(element);
   const color = (name = 'accent'): string => style.getPropertyValue(`--${name}`);
   const axis: uPlot.Axis = { stroke: color('muted'), font: `12px ${style.fontFamily}`, ticks: { show: false } };
@@ -103,7 +128,7 @@ function options(props: ChartProps, scale: Scale, element: HTMLElement): uPlot.O
         gap: 10,
         space: isLong ? 120 : 70,
         grid: { show: false },
-        incrs: [1, 2, 4, 7, 14, 28, 56, 91, 182, 364, 1820].map(days => days * DAY_S),
+        incrs: (xs.length > 500 && labels ? MINUTE_STEPS : DAY_STEPS).map(step => step * DAY_S),
         values: (_, ticks) => ticks.map(tick => formatX(tick, isLong ? { year: 'numeric' } : { year: undefined })),
       },
       {
@@ -112,7 +137,7 @@ function options(props: ChartProps, scale: Scale, element: HTMLElement): uPlot.O
         size: (_, texts) => Math.max(40, ...(texts ?? []).map(text => 12 + 8 * text.length)),
         space: 48,
         grid: { stroke: color('border'), width: 1 },
-        values: (_, ticks) => scale.formatTicks(ticks),
+        values: (_, ticks) => scale.formatTicks(ticks).map(tick => tick + unit),
       },
     ],
     series: [

@@ -1,0 +1,42 @@
+import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import { t } from '../i18n/messages';
+import { Dialog } from '../ui/Dialog';
+import { Field, Form } from '../ui/Form';
+import { NumberInput } from '../ui/NumberInput';
+import { type Filter, OPERATORS } from './filters';
+import { keyOptions, Select } from './Select';
+
+interface FilterDialogProps {
+  title: string;
+  keys: string[];
+  /** The keys that can be compared with a number. */
+  numbers: string[];
+  onSubmit: (filter: Filter) => void;
+  onClose: () => void;
+}
+
+export function FilterDialog({ title, keys, numbers, onSubmit, onClose }: FilterDialogProps): VNode {
+  const [key, setKey] = useState(keys[0] ?? '');
+  const [chosen, setChosen] = useState('=');
+  const operators = Object.entries(OPERATORS).slice(0, numbers.includes(key) ? undefined : 2);
+  const operator = (operators.some(([option]) => option === chosen) ? chosen : '=') as Filter[1];
+  const isComparison = !['=', '!='].includes(operator);
+
+  function submit({ value = '' }: Record<string, string>): void {
+    onSubmit([key, operator, value]);
+    onClose();
+  }
+
+  return (
+    <Dialog title={title} onClose={onClose}>
+      <Form submitLabel={t('Apply')} onSubmit={submit} onCancel={onClose}>
+        <Select label={t('Field')} value={key} options={keyOptions(keys)} onChange={setKey} />
+        <Select label={t('Comparison')} value={operator} options={operators} onChange={setChosen} />
+        <Field label={t('Value')} hint={operator === '!=' && t('Events without this field match too.')}>
+          {isComparison ? <NumberInput name="value" required /> : <input name="value" />}
+        </Field>
+      </Form>
+    </Dialog>
+  );
+}

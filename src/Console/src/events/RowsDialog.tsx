@@ -1,0 +1,102 @@
+import type { VNode } from 'preact';
+import { ApiError } from '../api/ApiError';
+import { download, type Schema } from '../api/client';
+import { lacksOperationsApi } from '../api/identity';
+import { useQuery } from '../api/useQuery';
+import { t } from '../i18n/messages';
+import { Incomplete } from '../shell/Incomplete';
+import { Dialog } from '../ui/Dialog';
+import { formatDate } from '../ui/format';
+import { Empty, Load } from '../ui/Messages';
+import { type Column, Table } from '../ui/Table';
+import { CopyAs } from './CopyAs';
+import { describeFilter, type Filter } from './filters';
+import { displayName, keyName } from './groups';
+import { ROWS, type RowsQuery, selectEvents } from './view';
+
+const ROWS_MAX = 500;
+
+// Not translated
+const OPEN_ROWS = 'PUT ops/custom-event-rows';
+
+type Row = Schema<'SingleEvent'>;
+
+/** The events behind a point of the chart, or behind the whole chart. */
+export interface Selection {
+  title: string;
+  window: Pick<RowsQuery, 'from' | 'to' | 'period' | 'tz'>;
+  filters: Filter[];
+}
+
+interface RowsDialogProps {
+  name: string;
+  selection: Selection;
+  onClose: () => void;
+}
+
+export function RowsDialog({ name, selection: { title, window, filters }, onClose }: RowsDialogProps): VNode {
+  const query = { ...selectEvents(name, filters), ...window };
+  const events = useQuery(ROWS, { query: { ...query, limit: ROWS_MAX } });
+  if (events.error instanceof ApiError && events.error.code === 'scope_missing' && !lacksOperationsApi())
+    return (
+      <Dialog title={name} onClose={onClose}>
+        <Empty title={t('Only operators can list single events')}>
+          {t('An operator can open custom events to everyone with {request}.', { request: OPEN_ROWS })}
+        </Empty>
+      </Dialog>
+    );
+  return (
+    <Dialog title={name} isWide onClose={onClose}>
+      <Load query={events}>
+        {page => (
+          <>
+            <Incomplete title={t('Some events may be missing.')} reasons={page.incomplete_reasons} />
+            <Table
+              title={title}
+              subtitle={<bdi>{filters.map(describeFilter).join(', ')}</bdi>}
+              actions={<CopyAs route={ROWS} query={query} />}
+              columns={columns(page)}
+              rows={page.rows}
+              empty={<p class="muted">{t('No events in this period')}</p>}
+              onDownload={() => download(ROWS, { query }, `${name}.csv`)}
+              footer={
+                page.next_cursor && (
+                  <p class="muted small">
+                    {t('These are the newest {count, number}. The CSV file has all.', { count: page.rows.length })}
+                  </p>
+                )
+              }
+            />
+          </>
+        )}
+      </Load>
+    </Dialog>
+  );
+}
+
+function columns({ rows, user_names, project_names }: Schema<'EventRows'>): Column<Row>[] {
+  const optional = (['tool', 'version', 'task_id'] as const).filter(key => rows.some(row => row[key]));
+  return [
+    {
+      label: t('Time'),
+      value: row => row.timestamp,
+      cell: row => formatDate(row.timestamp, { hour: '2-digit', minute: '2-digit', second: '2-digit' }),
+    },
+    { label: keyName('user_id'), value: row => displayName(user_names, row.user_id) },
+    { label: keyName('project_id'), value: row => displayName(project_names, row.project_id) },
+    ...optional.map(key => ({ label: keyName(key), value: (row: Row) => row[key] })),
+    { label: t('Fields'), wraps: true, cell: row => <Fields data={row.data as Record<string, unknown>} /> },
+  ];
+}
+
+function Fields({ data }: { data: Record<string, unknown> }): VNode {
+  return (
+    <span class="event-fields">
+      {Object.entries(data).map(([key, value]) => (
+        <span key={key}>
+          <bdi class="muted">{key}</bdi> <bdi>{`${value}`}</bdi>
+        </span>
+      ))}
+    </span>
+  );
+}

@@ -1,0 +1,45 @@
+import { keyName } from './groups';
+
+export const OPERATORS = { '=': '=', '!=': '≠', '>': '>', '>=': '≥', '<': '<', '<=': '≤' };
+
+/** A key is data.FIELD, or an attribute of the event such as user_id. */
+export type Filter = [key: string, operator: keyof typeof OPERATORS, value: string];
+
+export function describeFilter([key, operator, value]: Filter): string {
+  return `${keyName(key)} ${OPERATORS[operator]} ${value}`;
+}
+
+export function escapeKey(key: string): string {
+  return key.replace(/[\\,=<>!]/g, '\\$&');
+}
+
+/** The filter as the API takes it. */
+export function filterText([key, operator, value]: Filter): string {
+  return escapeKey(key) + operator + value;
+}
+
+/** Adds a filter. It replaces one with the same key and operator, unless both exclude a value. */
+export function withFilter(filters: Filter[], added: Filter): Filter[] {
+  const [key, operator, value] = added;
+  const isReplaced = (old: Filter): boolean =>
+    old[0] === key && old[1] === operator && (operator !== '!=' || old[2] === value);
+  return [...filters.filter(old => !isReplaced(old)), added];
+}
+
+/** The value of a URL parameter. */
+export function writeFilters(filters: Filter[]): string | null {
+  return filters.length > 0 ? JSON.stringify(filters) : null;
+}
+
+/** Links of release 0.4.0 have an object with the value of each key. */
+export function readFilters(text = '[]'): Filter[] {
+  try {
+    const parsed = JSON.parse(text);
+    const list: unknown[][] = Array.isArray(parsed) ? parsed : Object.entries(parsed).map(([k, v]) => [k, '=', v]);
+    return list
+      .filter(([, operator]) => Object.hasOwn(OPERATORS, `${operator}`))
+      .map(([key, operator, value]) => [`${key}`, `${operator}`, `${value}`] as Filter);
+  } catch {
+    return [];
+  }
+}
