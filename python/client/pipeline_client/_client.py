@@ -29,11 +29,19 @@ class Client:
     Args:
         url: Ingest's address. The default is the environment variable INGEST_URL.
         api_key: The default is the environment variable PIPELINE_API_KEY.
+        tenant: The tenant to use, for a key that covers all tenants.
         request_timeout: How many seconds to wait for each response.
     """
 
-    def __init__(self, url: str | None = None, api_key: str | None = None, *, request_timeout: float = 60) -> None:
-        self._transport, self._timeout = Transport(url, api_key), request_timeout
+    def __init__(
+        self,
+        url: str | None = None,
+        api_key: str | None = None,
+        *,
+        tenant: str | None = None,
+        request_timeout: float = 60,
+    ) -> None:
+        self._transport, self._timeout = Transport(url, api_key, tenant), request_timeout
 
     def series(
         self,

@@ -44,7 +44,7 @@ class Response:
 class Transport:
     """Opens a connection for each request, so it is safe across threads and forks."""
 
-    def __init__(self, url: str | None, api_key: str | None) -> None:
+    def __init__(self, url: str | None, api_key: str | None, tenant: str | None = None) -> None:
         url = os.environ.get("INGEST_URL", "") if url is None else url
         api_key = (os.environ.get("PIPELINE_API_KEY", "") if api_key is None else api_key).strip()
         parts = urlsplit(url)
@@ -55,6 +55,11 @@ class Transport:
         self._host = parts.netloc
         self._base = f"{parts.scheme}://{parts.netloc}{parts.path.rstrip('/')}/api/v1/"
         self._headers = {"User-Agent": "pipeline-client", **({"X-API-Key": api_key} if api_key else {})}
+        if tenant is not None:
+            if not tenant or not tenant.isprintable():
+                raise ValueError("A tenant's name can't be empty or have control characters.")
+            # Python sends headers as Latin-1, and Ingest reads them as UTF-8.
+            self._headers["X-Tenant"] = tenant.encode().decode("latin-1")
         # There is no handler for redirects, which would pass the API key to another server.
         self._opener = urllib.request.OpenerDirector()
         for handler in (urllib.request.ProxyHandler(), urllib.request.UnknownHandler(), _Handler()):

@@ -28,6 +28,7 @@ class Producer:
     Args:
         url: Ingest's address. The default is the environment variable INGEST_URL.
         api_key: A key with the scope events. The default is the environment variable PIPELINE_API_KEY.
+        tenant: The tenant to use, for a key that covers all tenants.
         tool: The name of your application, which is the default for its events.
         version: The version of your application.
         on_failure: Receives each rejected or dropped event, on any thread. The default logs a warning.
@@ -43,6 +44,7 @@ class Producer:
         url: str | None = None,
         api_key: str | None = None,
         *,
+        tenant: str | None = None,
         tool: str | None = None,
         version: str | None = None,
         on_failure: Callable[[Failure], object] | None = None,
@@ -52,7 +54,7 @@ class Producer:
         retry_timeout: float = 600,
         close_timeout: float = 10,
     ) -> None:
-        transport = Transport(url, api_key)
+        transport = Transport(url, api_key, tenant)
         metadata = {name: value for name, value in (("tool", tool), ("version", version)) if value is not None}
         self._create_queue: Callable[[], EventQueue] = lambda: EventQueue(
             BatchSender(transport, metadata, request_timeout, retry_timeout), Reporter(on_failure), max_queue_bytes

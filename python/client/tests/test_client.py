@@ -47,6 +47,14 @@ def test_series_returns_flat_rows_with_a_column_for_each_group_key(client, loads
     ]
 
 
+def test_a_key_for_all_tenants_sends_to_and_reads_the_chosen_one(client, name):
+    with Producer(tenant="队 a") as producer:
+        producer.send("custom", {"name": name}, user_id="ada", project_id="p")
+
+    assert len(Client(tenant="队 a").rows(name, wait=120)) == 1
+    assert client.rows(name, wait=120) == []
+
+
 def test_rows_follows_the_pages_and_retries_a_failed_one(proxy, loads):
     proxy.faults = [forward, respond(503)]
     rows = Client(proxy.url).rows(loads, filter="data.ms>=1000", days=2, page_size=3)
