@@ -6,12 +6,16 @@ using Pipeline.Cli.Demo.Simulation;
 
 namespace Pipeline.Benchmarks.Postgres;
 
-/// <summary>Stores a backlog of only custom events. Then queries a database in which every 11th event is one.</summary>
+/// <summary>
+/// Stores a backlog of only custom events. Then queries and exports a database in which every 11th event is one. The
+/// build that is given by <c>--before</c> gets the same backlogs and the queries that release 0.4.0 has.
+/// </summary>
 static class CustomEventsBenchmark
 {
     const int Share = 11,
         WarmUpRounds = 2,
-        Rounds = 7;
+        Rounds = 7,
+        StoringPairs = 5;
 
     const string Series = "/series?name=lidar_frame_loaded&value=data.points&days=120";
 
@@ -25,6 +29,12 @@ static class CustomEventsBenchmark
         ("names and fields", "?days=120", "events"),
     ];
 
+    static readonly (string Name, string Path, string List)[] NewerQueries =
+    [
+        ("people and share per day", $"{Series}&bucket=day&distinct=user_id&share=data.cached=true", "rows"),
+        ("p95 per day in a range", $"{Series}&bucket=day&filter=data.points>=50000&filter=data.points<150000", "rows"),
+    ];
+
     public static async Task RunAsync(Servers servers, Report report, bool quick)
     {
         var (count, random) = (quick ? 100_000 : 1_000_000, new Random(1));
@@ -35,7 +45,8 @@ static class CustomEventsBenchmark
             Until = DateTimeOffset.UtcNow,
         };
         var custom = await Backlog.OfTeamAsync(servers, team, count, (e, number) => ToCustom(e, number, random));
-        report.Line($"  {custom.Count:N0} custom events: {await ProcessorRun.MeasureAsync(servers, custom)}");
+        var earlier = servers.Before is { } repository ? new Servers { Repository = repository } : null;
+        await StoreAsync(report, custom, servers, earlier);
         await servers.DropTopicAsync(custom.Topic);
 
         var mixed = await Backlog.OfTeamAsync(servers, team, Share * count, (e, number) =>
@@ -43,32 +54,84 @@ static class CustomEventsBenchmark
         );
         await using var database = await BenchDatabase.CreateAsync(servers);
         report.Line($"  {mixed.Count:N0} mixed events: {await AnswersBenchmark.StoreAsync(servers, mixed, database)}");
+        await using var earlierDatabase = earlier is null ? null : await BenchDatabase.CreateAsync(servers);
+        if (earlier is not null)
+            report.Line($"  before: {await AnswersBenchmark.StoreAsync(earlier, mixed, earlierDatabase!)}");
         await using (var ingest = AnswersBenchmark.StartIngest(servers, mixed, database))
-            await QueryAsync(report, await ingest.ListeningAsync());
+        await using (
+            var earlierIngest = earlier is null ? null : AnswersBenchmark.StartIngest(earlier, mixed, earlierDatabase!)
+        )
+        {
+            foreach (var query in Queries)
+                await QueryAsync(report, query, earlierIngest is null ? [ingest] : [ingest, earlierIngest]);
+            foreach (var query in NewerQueries)
+                await QueryAsync(report, query, [ingest]);
+            foreach (var format in (string[])["csv", "ndjson"])
+                await ExportAsync(report, ingest, format);
+        }
         await servers.DropTopicAsync(mixed.Topic);
     }
 
-    static async Task QueryAsync(Report report, Uri ingest)
+    static async Task StoreAsync(Report report, Backlog backlog, Servers now, Servers? earlier)
     {
-        using var http = new HttpClient { BaseAddress = ingest };
-        foreach (var (name, path, list) in Queries)
+        List<(ProcessorRun Now, ProcessorRun Before)> pairs = [];
+        do
         {
-            var (times, events) = (new List<double>(), 0L);
-            for (var round = -WarmUpRounds; round < Rounds; round++)
+            var run = await ProcessorRun.MeasureAsync(now, backlog);
+            report.Line($"  {backlog.Count:N0} custom events: {run}");
+            if (earlier is null)
+                return;
+            pairs.Add((run, await ProcessorRun.MeasureAsync(earlier, backlog)));
+            report.Line($"  before: {pairs[^1].Before}");
+        } while (pairs.Count < StoringPairs);
+        report.Ratio("events/s, now / before", [.. pairs.Select(pair => pair.Now.Rate / pair.Before.Rate)]);
+    }
+
+    /// <param name="builds">This build's Ingest, and optionally the earlier one's. They take turns.</param>
+    static async Task QueryAsync(Report report, (string Name, string Path, string List) query, HostProcess[] builds)
+    {
+        using var http = new HttpClient();
+        var (times, events) = (Array.ConvertAll(builds, _ => new List<double>()), new HashSet<long>());
+        for (var round = -WarmUpRounds; round < Rounds; round++)
+            foreach (var (build, host) in builds.Index())
             {
+                var url = new Uri(await host.ListeningAsync(), $"/api/v1/stats/events{query.Path}");
                 var clock = Stopwatch.StartNew();
-                using var response = await http.GetAsync(new Uri($"/api/v1/stats/events{path}", UriKind.Relative));
+                using var response = await http.GetAsync(url);
                 if (round < 0)
                 {
                     await Task.Delay(TimeSpan.FromSeconds(2));
                     continue;
                 }
-                times.Add(clock.Elapsed.TotalMilliseconds);
+                times[build].Add(clock.Elapsed.TotalMilliseconds);
                 var body = await response.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonElement>();
-                events = body.GetProperty(list).EnumerateArray().Sum(row => row.GetProperty("count").GetInt64());
+                events.Add(
+                    body.GetProperty(query.List).EnumerateArray().Sum(row => row.GetProperty("count").GetInt64())
+                );
             }
-            report.Figure(name, Report.Median(times), $"ms ({times.Min():N0} to {times.Max():N0}), {events:N0} events");
-        }
+        var now = times[0];
+        report.Figure(
+            query.Name,
+            Report.Median(now),
+            $"ms ({now.Min():N0} to {now.Max():N0}), {events.Single():N0} events"
+        );
+        if (times is [_, var before])
+            report.Ratio($"{query.Name}, now / before", [.. now.Zip(before, (n, b) => n / b)]);
+    }
+
+    static async Task ExportAsync(Report report, HostProcess ingest, string format)
+    {
+        using var http = new HttpClient();
+        var path = $"/api/v1/stats/events/rows?name=lidar_frame_loaded&days=120&format={format}";
+        var (startMiB, clock, lines) = (ingest.ResidentMiB, Stopwatch.StartNew(), 0);
+        using var file = new StreamReader(await http.GetStreamAsync(new Uri(await ingest.ListeningAsync(), path)));
+        while (await file.ReadLineAsync() is not null)
+            lines++;
+        report.Figure(
+            $"export as {format}",
+            clock.Elapsed.TotalSeconds,
+            $"s, {lines:N0} lines. Ingest had {startMiB:N0} MiB, and its peak is {ingest.PeakResidentMiB:N0} MiB"
+        );
     }
 
     static byte[] ToCustom(SimulatedEvent original, int number, Random random)

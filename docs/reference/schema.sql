@@ -633,6 +633,12 @@ CREATE TABLE control.rated_questions (
     PRIMARY KEY (tenant, project_id, question)
 );
 
+-- The tenants whose readers can list single custom events.
+CREATE TABLE control.readable_custom_events (
+    tenant text COLLATE "C" NOT NULL,
+    PRIMARY KEY (tenant)
+);
+
 -- The tenants whose interactions' texts can be queried.
 CREATE TABLE control.readable_interactions (
     tenant text COLLATE "C" NOT NULL,
@@ -1279,6 +1285,10 @@ CREATE TABLE rev_1.named_events (
     user_id text COLLATE "C" NOT NULL,
     project_id text COLLATE "C" NOT NULL,
     tool text COLLATE "C",
+    has_all_fields boolean,
+    version text COLLATE "C",
+    task_id text COLLATE "C",
+    session_id text COLLATE "C",
     PRIMARY KEY (logged_at, "offset", log_id, event_type)
 ) PARTITION BY LIST (event_type);
 CREATE INDEX named_events_name ON ONLY rev_1.named_events (tenant, name, bucket);

@@ -151,6 +151,8 @@ public sealed class BoundKeyTests
             query.Add(Window);
         if (route == "stats/events/series")
             query.Add("name=loaded&group_by=user_id,project_id,data.by");
+        if (route == "stats/events/rows")
+            query.Add("name=loaded");
         var path = route
             .Replace("{user_id}", user, StringComparison.Ordinal)
             .Replace("{project_id}", project, StringComparison.Ordinal)
@@ -190,6 +192,7 @@ public sealed class BoundKeyTests
                 INSERT INTO rev_1.activity (log_id, tenant, user_id, project_id, bucket, event_type, tool, annotation_type, events, succeeded, durations, duration_us, duration_outliers, completed, slots, first_at, last_at)
                 SELECT 1, $1, u, p, at, 1, '', 'box', n, n, n, n * 1000000, 0, n, rpad(repeat('1', n), 270, '0')::bit(270), at, at
                 FROM pairs, LATERAL (SELECT timestamptz '2024-01-01T00:00Z' + n * interval '1 hour' AS at) t
+            ), opened AS (INSERT INTO control.readable_custom_events VALUES ($1)
             ), named AS (
                 INSERT INTO rev_1.named_events (bucket, occurred_at, received_at, logged_at, "offset", shape, log_id, event_type, numbers, texts, tenant, name, user_id, project_id)
                 SELECT '2024-01-01T12:00Z', '2024-01-01T12:00Z', now(), now(), n, n, hashtext($1), 9, '{}', jsonb_build_object('by', u, p, true), $1, 'loaded', u, p FROM pairs

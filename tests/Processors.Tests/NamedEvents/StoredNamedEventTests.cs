@@ -128,6 +128,25 @@ public sealed class StoredNamedEventTests : IAsyncLifetime
         Assert.Equal("ann/ /bob /", await IdsAsync());
     }
 
+    [Fact]
+    public async Task An_erased_id_is_removed_from_nested_fields_even_after_a_replay()
+    {
+        await StoreAsync(
+            July.AddDays(1),
+            Event("ann", fields: ""","a":{"assignee":"eve","b":{"userId":"eve","user_id":"bob"}}""")
+        );
+        async Task<string> DataAsync() =>
+            Assert.Single((await Reader.ReadRowsAsync(Query, 10, null, default)).Rows).Data;
+
+        await _store.EraseAsync("eve");
+        Assert.Equal("""{"action":"n","a.b.user_id":"bob"}""", await DataAsync());
+
+        var replay = await _store.BeginAsync(new ReplayRequest("again"));
+        await _store.StoreAsync(replay.Revision);
+        await _store.PromoteAsync(replay);
+        Assert.Equal("""{"action":"n","a.b.user_id":"bob"}""", await DataAsync());
+    }
+
     static SourceEvent Event(string user, string type = "custom", string fields = "") =>
         SourceEvent.Of(
             $"{user} {type}",

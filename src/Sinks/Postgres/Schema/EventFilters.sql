@@ -1,4 +1,4 @@
--- Turns the keys and filters of a query of named events into SQL. See src/Sinks/NamedEvents/README.md.
+-- Turns the keys and filters of a query of named events into SQL. See "Named events" in src/Sinks/README.md.
 -- The functions internal_event_* take any tenant, so they run with the caller's rights, which Grafana's roles lack.
 -- They are not a public interface. Event type 4 is user_interaction, and 9 is custom.
 

@@ -1,46 +1,14 @@
 using System.Text.Json;
-using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Pipeline.Features.Tests.Imports.Uploads;
 using Pipeline.Features.Tests.Pay.Statements;
 using Pipeline.Support;
+using static Pipeline.Features.Tests.Statistics.CustomEvents.EventCalls;
 
 namespace Pipeline.Features.Tests.Statistics.CustomEvents;
 
 public sealed class EventApiTests
 {
-    static object Custom(string data, string user = "ada", int minute = 0, string type = "custom") =>
-        PayCalls.Event(user, "p", PayCalls.At("11-03T09:00").AddMinutes(minute), type, JsonElement.Parse(data));
-
-    static Task<JsonNode> SeriesAsync(Team team, string query) => team.OkAsync("GET", $"stats/events/series?{query}");
-
-    static async Task<string[]> RowsAsync(Team team, string query, string fields = "count") =>
-        [
-            .. (await SeriesAsync(team, query))["rows"]!
-                .AsArray()
-                .Select(row =>
-                    string.Join(
-                        ' ',
-                        [
-                            .. row!["group"]!.AsObject().Select(key => (string?)key.Value ?? "null"),
-                            Team.Fields(row, fields),
-                        ]
-                    )
-                ),
-        ];
-
-    static async Task<string[]> NamesAsync(Team team) =>
-        [
-            .. (await team.OkAsync("GET", "stats/events"))["events"]!
-                .AsArray()
-                .Select(e =>
-                    $"{Team.Fields(e, "name count")}: {string.Join(", ", e!["fields"]!.AsArray().Select(f => Team.Fields(f, "name kind count")))}"
-                ),
-        ];
-
-    static string[] Reasons(JsonNode response) =>
-        [.. response["incomplete_reasons"]!.AsArray().Select(r => (string)r!["code"]!)];
-
     [Fact, Smoke]
     public async Task A_timer_is_measured_and_earns_no_hours()
     {
@@ -112,6 +80,7 @@ public sealed class EventApiTests
     [InlineData("=1,\"a\"\\,{b}\\")]
     [InlineData("雷达 😀")]
     [InlineData("NULL")]
+    [InlineData("a!=b>c<=d!")]
     public async Task Names_fields_and_values_are_treated_as_plain_text(string text)
     {
         var team = await Team.CreateAsync();
@@ -120,10 +89,22 @@ public sealed class EventApiTests
             Custom($$"""{"name":{{json}},{{json}}:{{json}}}"""),
             Custom($$"""{"name":{{json}},{{json}}:5}""")
         );
-        var (escaped, key) = (Uri.EscapeDataString(text), Uri.EscapeDataString(Regex.Replace(text, @"[\\,=]", @"\$0")));
+        var (escaped, key) = (
+            Uri.EscapeDataString(text),
+            Uri.EscapeDataString(Regex.Replace(text, @"[\\,=<>!]", @"\$0"))
+        );
         var query = $"name={escaped}&value=data.{escaped}&group_by=data.{key}";
 
         Assert.Equal(["5 5"], await RowsAsync(team, $"{query}&filter=data.{key}=5", "sum"));
+        Assert.Equal(
+            ["5 1"],
+            await RowsAsync(team, $"{query}&filter=data.{key}!={escaped}&share=data.{key}>4", "share")
+        );
+        Assert.Single(
+            (await team.OkAsync("GET", $"stats/events/rows?name={escaped}&filter=data.{key}={escaped}"))[
+                "rows"
+            ]!.AsArray()
+        );
         query += $"&filter=data.{key}={escaped}";
         Assert.Equal([$"{text} 1"], await RowsAsync(team, query, "non_numeric"));
         var csv = Csv.Read((await team.SendAsync("GET", $"stats/events/series?{query}&format=csv")).Text);
@@ -197,6 +178,17 @@ public sealed class EventApiTests
     [InlineData("name=n&filter=data.a=%00", "filter")]
     [InlineData("name=n&filter=data.a=1&filter=data.a=2", "filter")]
     [InlineData("name=n&filter=user_id=ben", "filter")]
+    [InlineData("name=n&filter=data.a~1", "filter")]
+    [InlineData("name=n&filter=>1", "filter")]
+    [InlineData("name=n&filter=data.a>x", "filter")]
+    [InlineData("name=n&filter=data.a<>1", "filter")]
+    [InlineData("name=n&filter=data.a>NaN", "filter")]
+    [InlineData("name=n&filter=data.a>1e999", "filter")]
+    [InlineData("name=n&filter=data.a>1,000", "filter")]
+    [InlineData("name=n&filter=version>=2", "filter")]
+    [InlineData("name=n&share=data.failed", "share")]
+    [InlineData("name=n&share=failed=true", "share")]
+    [InlineData("name=n&distinct=people", "distinct")]
     [InlineData("name=n&bucket=day", "bucket")]
     public async Task An_invalid_query_names_its_parameter(string query, string parameter)
     {
@@ -204,6 +196,35 @@ public sealed class EventApiTests
 
         response.AssertProblem(400, "invalid_parameter");
         Assert.Equal(parameter, response.Json.GetProperty("parameter").GetString());
+    }
+
+    [Theory]
+    [InlineData("bucket=minute&days=2", "too_many_buckets")]
+    [InlineData("from=2025-11-03T09:01:30Z", "unaligned_time")]
+    public async Task A_window_needs_whole_minutes_and_at_most_a_day_of_them(string query, string code) =>
+        (await (await Team.CreateAsync()).SendAsync("GET", $"stats/events/series?name=n&{query}")).AssertProblem(
+            400,
+            code
+        );
+
+    [Fact]
+    public async Task A_response_names_the_fields_that_no_event_of_the_window_has()
+    {
+        var team = await Team.CreateAsync();
+        await team.TrackAsync(
+            Custom("""{"name":"n","ms":"9000","ok":true}"""),
+            Custom("""{"name":"n","late":1}""", minute: 1),
+            Custom("""{"name":"other","sensor":"front"}""")
+        );
+        const string Query =
+            "name=n&to=2025-11-03T09:01:00Z&value=data.late&group_by=data.ok,version&filter=data.ms>5&distinct=data.sensor&share=data.雷!=x";
+
+        Assert.Equal(
+            ["data.late", "version", "data.ms", "data.sensor", "data.雷"],
+            (await SeriesAsync(team, Query))["missing_fields"]!.AsArray().Select(key => (string?)key)
+        );
+        var file = await team.SendAsync("GET", $"stats/events/series?{Query}&format=csv");
+        Assert.Equal("data.late,version,data.ms,data.sensor,data.%E9%9B%B7", file.Header("X-Missing-Fields"));
     }
 
     [Fact]
@@ -218,7 +239,14 @@ public sealed class EventApiTests
 
         await team.TrackAsync(Custom("""{"action":"雷","达":1,"text":"😀"}""", type: "user_interaction"));
 
-        Assert.Equal(["%E9%9B%B7 1: %E8%BE%BE number 1"], await NamesAsync(team));
+        await team.OkAsync(
+            "POST",
+            "events/batch",
+            new { metadata = new { version = "2β" }, events = new[] { Custom("""{"name":"v"}""") } }
+        );
+
+        Assert.Equal(["%E9%9B%B7 1: %E8%BE%BE number 1", "v 1: "], await NamesAsync(team));
+        Assert.Equal(["2%CE%B2 1"], await RowsAsync(team, "name=v&group_by=version"));
     }
 
     [Fact]

@@ -94,6 +94,18 @@ public sealed class PseudonymTests
         """{"input":{"events":{"user_id":"p_vusc3ws3737uh6pgebbjnvfxrv"}}}""",
         """{"input":{"events":{"user_id":"p_vusc3ws3737uh6pgebbjnvfxrv"}}}"""
     )]
+    [InlineData(
+        """{"input":{"events":{"share":"data.assignee!=ada"}}}""",
+        """{"input":{"events":{"share":"data.assignee!=p_vusc3ws3737uh6pgebbjnvfxrv"}}}"""
+    )]
+    [InlineData(
+        """{"input":{"events":{"filter":["data.review.userId=ada","data.by=ada"]}}}""",
+        """{"input":{"events":{"filter":["data.review.userId=p_vusc3ws3737uh6pgebbjnvfxrv","data.by=ada"]}}}"""
+    )]
+    [InlineData(
+        """{"input":{"events":{"filter":{"data.review.assignee":"ada"}}}}""",
+        """{"input":{"events":{"filter":{"data.review.assignee":"p_vusc3ws3737uh6pgebbjnvfxrv"}}}}"""
+    )]
     [InlineData("""{"user_id": """, """{"user_id": """)]
     public void The_user_id_in_an_analysis_request_is_replaced_with_its_pseudonym(string request, string expected) =>
         Assert.Equal(
