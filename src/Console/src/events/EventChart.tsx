@@ -11,6 +11,8 @@ import { STATISTICS, type View } from './view';
 
 const COLORS: Series['color'][] = ['accent', 'series-2', 'series-3', 'series-4', 'muted'];
 
+const MINUTE_STEPS = [5, 15, 30, 60, 120, 240, 360, 720];
+
 const DATE_PARTS: Record<View['bucket'], Intl.DateTimeFormatOptions> = {
   minute: { year: undefined, month: undefined, day: undefined, hour: '2-digit', minute: '2-digit' },
   hour: { year: undefined, hour: '2-digit', minute: '2-digit' },
@@ -67,6 +69,7 @@ export function EventChart({ view, report, totals, onSelect }: EventChartProps):
         description={t('{name} over time', { name: view.name })}
         dates={report.buckets}
         labels={labels}
+        steps={view.bucket === 'minute' ? MINUTE_STEPS : undefined}
         series={shown.map(toSeries)}
         format={value => formatSignificant(value) + unit}
         unit={unit}

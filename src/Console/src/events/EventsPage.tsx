@@ -145,7 +145,7 @@ function Explorer({ list, view }: { list: Schema<'EventList'>; view: View }): VN
         </Card>
       </div>
       {totals.data && totals.data.rows.length > 0 && <GroupTable view={view} report={totals.data} />}
-      {selection && <RowsDialog name={view.name} selection={selection} onClose={() => setSelection(undefined)} />}
+      {selection && <RowsDialog view={view} selection={selection} onClose={() => setSelection(undefined)} />}
     </>
   );
 }

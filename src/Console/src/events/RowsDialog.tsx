@@ -5,6 +5,7 @@ import { lacksOperationsApi } from '../api/identity';
 import { useQuery } from '../api/useQuery';
 import { t } from '../i18n/messages';
 import { Incomplete } from '../shell/Incomplete';
+import { formatSignificant } from '../ui/chartScale';
 import { Dialog } from '../ui/Dialog';
 import { formatDate } from '../ui/format';
 import { Empty, Load } from '../ui/Messages';
@@ -12,7 +13,7 @@ import { type Column, Table } from '../ui/Table';
 import { CopyAs } from './CopyAs';
 import { describeFilter, type Filter } from './filters';
 import { displayName, keyName } from './groups';
-import { ROWS, type RowsQuery, selectEvents } from './view';
+import { ROWS, type RowsQuery, selectEvents, type View } from './view';
 
 const ROWS_MAX = 500;
 
@@ -20,6 +21,8 @@ const ROWS_MAX = 500;
 const OPEN_ROWS = 'PUT ops/custom-event-rows';
 
 type Row = Schema<'SingleEvent'>;
+
+const dataOf = (row: Row): Record<string, unknown> => row.data as Record<string, unknown>;
 
 /** The events behind a point of the chart, or behind the whole chart. */
 export interface Selection {
@@ -29,12 +32,13 @@ export interface Selection {
 }
 
 interface RowsDialogProps {
-  name: string;
+  view: View;
   selection: Selection;
   onClose: () => void;
 }
 
-export function RowsDialog({ name, selection: { title, window, filters }, onClose }: RowsDialogProps): VNode {
+export function RowsDialog({ view, selection: { title, window, filters }, onClose }: RowsDialogProps): VNode {
+  const { name, field } = view;
   const query = { ...selectEvents(name, filters), ...window };
   const events = useQuery(ROWS, { query: { ...query, limit: ROWS_MAX } });
   if (events.error instanceof ApiError && events.error.code === 'scope_missing' && !lacksOperationsApi())
@@ -55,7 +59,7 @@ export function RowsDialog({ name, selection: { title, window, filters }, onClos
               title={title}
               subtitle={<bdi>{filters.map(describeFilter).join(', ')}</bdi>}
               actions={<CopyAs route={ROWS} query={query} />}
-              columns={columns(page)}
+              columns={columns(page, field)}
               rows={page.rows}
               empty={<p class="muted">{t('No events in this period')}</p>}
               onDownload={() => download(ROWS, { query }, `${name}.csv`)}
@@ -74,18 +78,27 @@ export function RowsDialog({ name, selection: { title, window, filters }, onClos
   );
 }
 
-function columns({ rows, user_names, project_names }: Schema<'EventRows'>): Column<Row>[] {
+/** The measured field has a column of its own, so that sorting finds the events behind a spike. */
+function columns({ rows, user_names, project_names }: Schema<'EventRows'>, field?: string): Column<Row>[] {
   const optional = (['tool', 'version', 'task_id'] as const).filter(key => rows.some(row => row[key]));
+  const measured = (field ? [field] : []).map((label): Column<Row> => {
+    const value = (row: Row): number | null => {
+      const found = dataOf(row)[label.slice('data.'.length)];
+      return typeof found === 'number' ? found : null;
+    };
+    return { label, isNumber: true, isAnswer: true, value, cell: row => formatSignificant(value(row)) };
+  });
   return [
     {
       label: t('Time'),
       value: row => row.timestamp,
       cell: row => formatDate(row.timestamp, { hour: '2-digit', minute: '2-digit', second: '2-digit' }),
     },
+    ...measured,
     { label: keyName('user_id'), value: row => displayName(user_names, row.user_id) },
     { label: keyName('project_id'), value: row => displayName(project_names, row.project_id) },
     ...optional.map(key => ({ label: keyName(key), value: (row: Row) => row[key] })),
-    { label: t('Fields'), wraps: true, cell: row => <Fields data={row.data as Record<string, unknown>} /> },
+    { label: t('Fields'), wraps: true, cell: row => <Fields data={dataOf(row)} /> },
   ];
 }
 

@@ -24,6 +24,8 @@ interface ChartProps {
   dates: string[];
   /** One for each date. With labels, the dates are spaced evenly, and can be the starts of hours or months. */
   labels?: string[];
+  /** How many dates apart the labels on the axis can be. The default suits days. */
+  steps?: number[];
   series: Series[];
   /** A shaded range, with one entry in the legend. */
   band?: { label: string; low: Series['values']; high: Series['values'] };
@@ -38,10 +40,10 @@ interface ChartProps {
 
 const HEIGHT_PX = 260;
 const DAY_S = 86_400;
+const STEPS = [1, 2, 4, 7, 14, 28, 56, 91, 182, 364, 1820];
 
-/** The distances between labels on the axis. Only minutes and hours have hundreds of labeled dates. */
-const DAY_STEPS = [1, 2, 4, 7, 14, 28, 56, 91, 182, 364, 1820];
-const MINUTE_STEPS = [60, 120, 240, 360, 720];
+/** Several dates can share a pixel, so a click also considers those that are this close. */
+const CLICK_RADIUS_PX = 4;
 
 const toSeconds = (date: string): number => Date.parse(date) / 1000;
 const toDate = (seconds: number): string => new Date(seconds * 1000).toISOString().slice(0, 10);
@@ -91,12 +93,16 @@ function selectOnClick(plot: uPlot, onSelect: (date: number, series: number) => 
   plot.over.style.cursor = 'pointer';
   plot.over.addEventListener('click', event => {
     const { left, top } = plot.over.getBoundingClientRect();
-    const date = plot.posToIdx(event.clientX - left);
-    const distances = plot.data.slice(1).map(values => {
-      const value = values[date];
-      return value == null ? Number.POSITIVE_INFINITY : Math.abs(top + plot.valToPos(value, 'y') - event.clientY);
-    });
-    onSelect(date, distances.indexOf(Math.min(...distances)));
+    const [x, y] = [event.clientX - left, event.clientY - top];
+    const [xs, ...lines] = plot.data;
+    let nearest = { distance: Number.POSITIVE_INFINITY, date: plot.posToIdx(x), series: 0 };
+    for (let date = plot.posToIdx(x - CLICK_RADIUS_PX); date <= plot.posToIdx(x + CLICK_RADIUS_PX); date++)
+      for (const [series, { [date]: value }] of lines.entries()) {
+        if (value == null) continue;
+        const distance = Math.hypot(plot.valToPos(xs[date] ?? 0, 'x') - x, plot.valToPos(value, 'y') - y);
+        if (distance < nearest.distance) nearest = { distance, date, series };
+      }
+    onSelect(nearest.date, nearest.series);
   });
 }
 
@@ -128,7 +134,7 @@ function options(props: ChartProps, scale: Scale, element: HTMLElement): uPlot.O
         gap: 10,
         space: isLong ? 120 : 70,
         grid: { show: false },
-        incrs: (xs.length > 500 && labels ? MINUTE_STEPS : DAY_STEPS).map(step => step * DAY_S),
+        incrs: (props.steps ?? STEPS).map(step => step * DAY_S),
         values: (_, ticks) => ticks.map(tick => formatX(tick, isLong ? { year: 'numeric' } : { year: undefined })),
       },
       {
