@@ -173,12 +173,15 @@ class Client:
     def _query(self, route: str, query: Mapping[str, object], wait: float) -> dict[str, Any]:
         values = {key: format_time(v) if isinstance(v, date) else v for key, v in query.items() if v is not None}
         path, deadline = f"stats/events/{route}?{urlencode(values, doseq=True)}", time.monotonic() + wait
+        # The delay grows, because a query can be expensive, and each request for rows adds to the audit log.
+        delay = _POLL_INTERVAL_S
         while True:
             response = self._request(path, None, self._timeout)
             is_behind = any(reason["code"] in _BACKLOG_CODES for reason in response["incomplete_reasons"])
             if not is_behind or time.monotonic() >= deadline:
                 return response
-            time.sleep(_POLL_INTERVAL_S)
+            time.sleep(min(delay, _seconds_until(deadline)))
+            delay = min(2 * delay, 5)
 
     def _request(self, path: str, body: bytes | None, timeout: float) -> dict[str, Any]:
         response = self._transport.request(path, body, timeout)
@@ -217,7 +220,7 @@ def _analysis_body(
 
 def _query_warnings(response: dict[str, Any]) -> list[PipelineWarning]:
     return [PipelineWarning(reason["code"], reason["detail"]) for reason in response["incomplete_reasons"]] + [
-        PipelineWarning("missing_field", f"No event in the window has {key}. Check its spelling.")
+        PipelineWarning("missing_fields", f"No event in the window has {key}. Check its spelling.")
         for key in response.get("missing_fields") or ()
     ]
 

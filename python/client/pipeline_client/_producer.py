@@ -132,6 +132,8 @@ class Producer:
         if process_id not in self._queues_by_process:
             # setdefault is atomic, so threads that race here get the same queue.
             self._queues_by_process.setdefault(process_id, self._create_queue())
+            # The parent may have closed the producer, and so removed its handler.
+            atexit.register(self.close)
         if self._finalizer_process_id != process_id and multiprocessing.parent_process() is not None:
             # The children of multiprocessing run its finalizers when they exit, but not atexit handlers.
             self._finalizer_process_id = process_id

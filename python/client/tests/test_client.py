@@ -75,7 +75,7 @@ def test_rows_stops_at_the_limit(client, loads, window):
 def test_a_field_that_no_event_has_causes_a_warning_at_the_callers_line(client, loads, method):
     with pytest.warns(PipelineWarning, match="data.typo") as caught:
         assert method(client, loads, filter="data.typo=1", days=2) == []
-    assert [(warning.message.code, warning.filename) for warning in caught] == [("missing_field", __file__)]
+    assert [(warning.message.code, warning.filename) for warning in caught] == [("missing_fields", __file__)]
 
 
 def test_incomplete_pages_cause_one_warning(proxy, loads):

@@ -59,6 +59,18 @@ def test_a_forked_child_sends_only_its_own_events(run, stored):
     assert stored() == [1, 2, 3]
 
 
+def test_a_child_that_is_forked_after_close_still_flushes_at_exit(run, stored):
+    script = """
+    producer.close()
+    if os.fork() == 0:
+        send(1)
+    else:
+        os.wait()
+    """
+    run(script)
+    assert stored() == [1]
+
+
 @pytest.mark.parametrize("method", ["fork", "forkserver", "spawn"])
 def test_a_multiprocessing_child_sends_its_events_when_it_exits(run, stored, method):
     script = f"""

@@ -31,7 +31,7 @@ sealed class NamedEventInputs(NamedEventReader reader, StoredQueries queries)
         if (input.Metric == NamedEventRequest.Values)
         {
             var values = await queries.RunAsync(
-                token => reader.ReadValuesAsync(query, EventValuesMax + 1, token),
+                token => NamedEventSeries.GroupAsync(reader.ReadValuesAsync(query, EventValuesMax + 1, token)),
                 cancellationToken
             );
             await RequireKnownNamesAsync(hasValues: values.Count > 0);

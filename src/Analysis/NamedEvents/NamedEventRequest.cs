@@ -36,11 +36,14 @@ static class NamedEventRequest
                 $"With name, metric must be one of {string.Join(", ", NamedEventSeries.Metrics)} or {Values}, but is {NearNames.Shown(metric)}."
             );
         if ((metric == "share") != input.Share is not null)
-            throw Invalid("share", "The metric share and the field share, such as data.failed=true, need each other.");
+            throw Invalid(
+                "share",
+                "The metric share requires share, such as data.failed=true. No other metric accepts it."
+            );
         if ((metric == "distinct_count") != input.Distinct is not null)
             throw Invalid(
                 "distinct",
-                "The metric distinct_count and the field distinct, such as user_id, need each other."
+                "The metric distinct_count requires distinct, such as user_id. No other metric accepts it."
             );
         if (NeedsValue(metric) && input.Value is null)
             throw Invalid("value", $"The metric {metric} requires value, such as data.points.");

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using System.Text.Encodings.Web;
 using Pipeline.Sinks.NamedEvents;
 using Pipeline.Sinks.Queries;
@@ -66,31 +67,52 @@ static class NamedEventSeries
                 : Statistics[input.Metric](cells.GetValueOrDefault((group, bucket)));
     }
 
-    /// <summary>Creates one value per event, in one column per group. The columns can differ in length.</summary>
-    public static StoredInput CreateValues(EventsInput input, MetricsQuery scope, List<NamedEventValue> values)
+    /// <summary>Keeps each group's keys only once, and stops when there are too many groups.</summary>
+    public static async Task<Dictionary<string, List<(DateTime Time, double Value)>>> GroupAsync(
+        IAsyncEnumerable<NamedEventValue> values
+    )
     {
-        if (values.Count > EventValuesMax)
+        Dictionary<string, List<(DateTime, double)>> groups = [];
+        await foreach (var (time, keys, value) in values)
+        {
+            (CollectionsMarshal.GetValueRefOrAddDefault(groups, FormatGroup(keys), out _) ??= []).Add((time, value));
+            if (groups.Count > NamedEventQuery.GroupsMax)
+                break;
+        }
+        return groups;
+    }
+
+    /// <summary>Creates one value per event, in one column per group. The columns can differ in length.</summary>
+    public static StoredInput CreateValues(
+        EventsInput input,
+        MetricsQuery scope,
+        Dictionary<string, List<(DateTime Time, double Value)>> groups
+    )
+    {
+        if (groups.Values.Sum(group => group.Count) > EventValuesMax)
             throw TooMany(
                 $"There are more than {EventValuesMax} values. Choose a shorter time range, or add a filter."
             );
         var events = new AnalysedEvents(null, null, scope.UserId) { Event = input };
         if (input.GroupBy is null)
+        {
+            var all = groups.Values.SingleOrDefault([]);
             return new(
-                new ValuesInput(values.Select(value => value.Value).ToArray()),
+                new ValuesInput(all.Select(item => item.Value).ToArray()),
                 events with
                 {
-                    EventTimes = [.. values.Select(value => value.OccurredAt)],
+                    EventTimes = [.. all.Select(item => item.Time)],
                 }
             );
-        var columns = values.ToLookup(value => FormatGroup(value.Keys), value => value.Value);
-        if (columns.Count is 0 or > NamedEventQuery.GroupsMax)
-            throw columns.Count == 0 ? NoGroups() : TooManyGroups(input);
-        List<string> groups = [.. columns.Select(column => column.Key).Order(StringComparer.Ordinal)];
+        }
+        if (groups.Count is 0 or > NamedEventQuery.GroupsMax)
+            throw groups.Count == 0 ? NoGroups() : TooManyGroups(input);
+        List<string> names = [.. groups.Keys.Order(StringComparer.Ordinal)];
         return new(
-            new ColumnsInput(groups, [.. groups.Select(group => columns[group].ToArray())]),
+            new ColumnsInput(names, [.. names.Select(name => groups[name].Select(item => item.Value).ToArray())]),
             events with
             {
-                Groups = groups,
+                Groups = names,
             }
         );
     }

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Security.Cryptography;
 using Pipeline.Analysis.NamedEvents;
+using Pipeline.Hosting.Http.Queries;
 using Pipeline.Metrics;
 using Pipeline.Sinks.AnalysisJobs;
 
@@ -58,9 +59,14 @@ sealed record ScheduleInput(
     public string MetricLabel =>
         Event is null ? Metric
         : Metric == "count" ? $"count of {Event.Name}"
-        : Metric == "share" ? $"share of {string.Join(" and ", Event.Share!)} in {Event.Name}"
+        : Metric == "share"
+            ? $"share of {string.Join(" and ", KeyFilter.ParseAll(Event.Share)!.Select(Describe))} in {Event.Name}"
         : Metric == "distinct_count" ? $"distinct {Event.Distinct} of {Event.Name}"
         : $"{Metric} of {Event.Value} of {Event.Name}";
+
+    /// <summary>Leaves out a value that may be personal data, because an erasure doesn't change the label.</summary>
+    static string Describe(KeyFilter filter) =>
+        filter.IsComparison || filter.Value is "true" or "false" ? filter.ToString() : filter.Key;
 
     /// <summary>Selects a job's named events. A job without the subject of <see cref="Each"/> requests all groups.</summary>
     public EventsInput SelectEvents(string? projectId, string? userId, string? group)

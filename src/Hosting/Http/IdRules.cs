@@ -5,6 +5,8 @@ static class IdRules
     /// <summary>Checks that an id has 1 to 128 characters and no control characters, as in an event.</summary>
     public static bool IsValid(string text)
     {
+        if (text.Length is > 0 and <= EventLimits.KeyCharactersMax && !text.AsSpan().ContainsAnyExceptInRange(' ', '~'))
+            return true;
         var bytes = Encoding.UTF8.GetBytes(text);
         return !JsonStrings
             .CheckKey(new Token(0, bytes.Length, JsonTokenType.String, Escaped: false), bytes, "")

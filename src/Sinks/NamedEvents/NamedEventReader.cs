@@ -71,7 +71,7 @@ sealed class NamedEventReader(NpgsqlDataSource database)
             .ToListAsync<NamedEventGroup>(cancellationToken);
 
     /// <returns>The numbers in the query's field, oldest first.</returns>
-    public Task<List<NamedEventValue>> ReadValuesAsync(
+    public IAsyncEnumerable<NamedEventValue> ReadValuesAsync(
         NamedEventQuery query,
         int limit,
         CancellationToken cancellationToken
@@ -84,7 +84,7 @@ sealed class NamedEventReader(NpgsqlDataSource database)
                 NamedEventQuery.ToConditions(query.Filters),
                 limit
             )
-            .ToListAsync<NamedEventValue>(cancellationToken);
+            .StreamAsync<NamedEventValue>(cancellationToken);
 
     /// <returns>Events, newest first. A page of large events has fewer than <paramref name="limit"/>.</returns>
     public async Task<NamedEventPage> ReadRowsAsync(

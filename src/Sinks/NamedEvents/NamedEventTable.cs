@@ -39,6 +39,7 @@ sealed partial class NamedEventTable(Tombstones tombstones, bool isUtf8) : IDisp
         """
     );
 
+    readonly FieldReader _reader = new();
     readonly ArrayBufferWriter<byte> _bytes = new();
     readonly Utf8JsonWriter _json = new(Stream.Null);
 
@@ -62,7 +63,8 @@ sealed partial class NamedEventTable(Tombstones tombstones, bool isUtf8) : IDisp
 
     void WriteRow(RowBuffer buffer, EventRow row)
     {
-        var fields = row.Named!.ReadFields(out var hasAllFields);
+        var hasAllFields = _reader.Read(row.Named!);
+        var fields = _reader.Fields;
         if (row.IsRedacted)
             fields.Remove(DataField.Assignee.Name());
         if (tombstones.Any)
@@ -77,7 +79,7 @@ sealed partial class NamedEventTable(Tombstones tombstones, bool isUtf8) : IDisp
         buffer.WriteInt(row.LogId);
         buffer.WriteSmallInt((short)row.Type);
         buffer.WriteText(row.Tenant);
-        buffer.WriteText(MakeStorable(row.Named.Name));
+        buffer.WriteText(MakeStorable(row.Named!.Name));
         buffer.WriteText(row.UserId);
         buffer.WriteText(row.ProjectId);
         buffer.WriteText(row.Tool);

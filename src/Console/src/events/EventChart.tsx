@@ -39,15 +39,18 @@ export function EventChart({ view, report, totals, onSelect }: EventChartProps):
   const isCount = ['count', 'distinct_count'].includes(statistic);
   const [factor, unit] = statistic === 'share' ? [100, '%'] : [1, ''];
 
-  /** No filter selects a missing value or the group (other), so such a point lists all groups of that key. */
   function select(bucket: number, series: number): void {
-    const ofGroup = Object.entries(shown[series]?.group ?? {}).flatMap(([key, value]): Filter[] =>
-      value == null ? [] : [[key, '=', value]],
-    );
+    const group = Object.entries(shown[series]?.group ?? {});
+    const ofGroup = group.flatMap(([key, value]): Filter[] => (value == null ? [] : [[key, '=', value]]));
+    const filters = ofGroup.reduce(withFilter, view.filters);
+    // The API takes only one = for a key.
+    const isFree = ([key, operator]: Filter): boolean =>
+      operator !== '=' || !filters.some(other => other[0] === key && other[1] === '=');
     onSelect({
       title: labels[bucket] ?? '',
       window: { from: report.buckets[bucket], to: report.buckets[bucket + 1] ?? report.window.to ?? undefined },
-      filters: [...ofGroup, ...view.share].reduce(withFilter, view.filters),
+      filters: [...filters, ...view.share.filter(isFree)],
+      hasOtherGroups: ofGroup.length < group.length,
     });
   }
 

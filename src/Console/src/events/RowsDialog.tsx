@@ -8,7 +8,7 @@ import { Incomplete } from '../shell/Incomplete';
 import { formatSignificant } from '../ui/chartScale';
 import { Dialog } from '../ui/Dialog';
 import { formatDate } from '../ui/format';
-import { Empty, Load } from '../ui/Messages';
+import { Banner, Empty, Load } from '../ui/Messages';
 import { type Column, Table } from '../ui/Table';
 import { CopyAs } from './CopyAs';
 import { describeFilter, type Filter } from './filters';
@@ -29,6 +29,8 @@ export interface Selection {
   title: string;
   window: Pick<RowsQuery, 'from' | 'to' | 'period' | 'tz'>;
   filters: Filter[];
+  /** Whether the point is of the group (none) or (other). */
+  hasOtherGroups?: boolean;
 }
 
 interface RowsDialogProps {
@@ -37,7 +39,8 @@ interface RowsDialogProps {
   onClose: () => void;
 }
 
-export function RowsDialog({ view, selection: { title, window, filters }, onClose }: RowsDialogProps): VNode {
+export function RowsDialog({ view, selection, onClose }: RowsDialogProps): VNode {
+  const { title, window, filters, hasOtherGroups } = selection;
   const { name, field } = view;
   const query = { ...selectEvents(name, filters), ...window };
   const events = useQuery(ROWS, { query: { ...query, limit: ROWS_MAX } });
@@ -55,6 +58,11 @@ export function RowsDialog({ view, selection: { title, window, filters }, onClos
         {page => (
           <>
             <Incomplete title={t('Some events may be missing.')} reasons={page.incomplete_reasons} />
+            {hasOtherGroups && (
+              <Banner tone="neutral">
+                {t('No filter selects this group, so the list also has the events of other groups.')}
+              </Banner>
+            )}
             <Table
               title={title}
               subtitle={<bdi>{filters.map(describeFilter).join(', ')}</bdi>}

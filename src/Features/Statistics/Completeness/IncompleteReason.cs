@@ -91,7 +91,7 @@ sealed record IncompleteReason(string Code, string Detail, long? Count = null)
         ),
         TooManyFields = Define(
             "too_many_fields",
-            "Some events have more than 1,000 nested fields. The fields beyond that limit count as missing."
+            "Some events have too many nested fields. The fields beyond the limit count as missing."
         ),
         AwaitingReview = Define(
             "awaiting_review",

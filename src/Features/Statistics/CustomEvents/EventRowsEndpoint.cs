@@ -101,7 +101,11 @@ sealed class EventRowsEndpoint(bool servesOperators)
         var lacksInteractions = false;
         if (!IsOperator(http.Caller()))
         {
-            if (query.EventType == "user_interaction" || !await TenantSwitch.CustomEventRows.IsOnAsync(http, database))
+            if (
+                !http.Caller().Scopes.HasFlag(Scope.Figures)
+                || query.EventType == "user_interaction"
+                || !await TenantSwitch.CustomEventRows.IsOnAsync(http, database)
+            )
                 return Forbidden;
             lacksInteractions =
                 query.EventType is null

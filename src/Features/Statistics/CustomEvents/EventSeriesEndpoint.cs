@@ -153,7 +153,7 @@ static class EventSeriesEndpoint
         if (query.Distinct is not null)
             columns.Add((new("distinct_count"), row => row.DistinctCount));
         if (query.Share.Count > 0)
-            columns.Add((new("share", Decimals: 4), row => row.Share));
+            columns.Add((new("share", Decimals: null), row => row.Share));
         var cells = rows.Select(IReadOnlyList<object?> (row) => columns.ConvertAll(column => column.Read(row)));
         return format.StreamAsync(
             "events",

@@ -159,7 +159,7 @@ static class EventRowFactory
             : new NamedEvent(name, field, text.Slice(parsed.DataObject.Start, parsed.DataObject.Length))
             {
                 Version = version,
-                SessionId = ReadString(parsed.SessionId, text, DecodeUncached),
+                SessionId = ReadString(parsed.SessionId, text, decode),
             };
     }
 

@@ -57,10 +57,12 @@ public sealed class NestedFieldTests
         string Wide(int count) => string.Join(',', Enumerable.Range(1, count).Select(i => $"\"f{i}\":{i}"));
         await team.TrackAsync(
             Custom($$"""{"name":"fits","wide":{ {{Wide(1000)}} } }"""),
-            Custom($$"""{"name":"cut","wide":{ {{Wide(1001)}} },"top":1 }""")
+            Custom($$"""{"name":"cut","wide":{ {{Wide(1001)}} },"top":1 }"""),
+            Custom($$"""{"name":"long","{{new string('x', 100)}}":{ {{Wide(400)}} } }""")
         );
 
         Assert.Contains("too_many_fields", Reasons(await SeriesAsync(team, "name=cut&value=data.wide.f1001")));
+        Assert.Contains("too_many_fields", Reasons(await team.OkAsync("GET", "stats/events/rows?name=long")));
         foreach (
             var query in (string[])["fits&value=data.wide.f1001", "cut&value=data.wide.f1000", "cut&value=data.top"]
         )
