@@ -154,6 +154,14 @@ public sealed class RestoreTests
             (3.5, "undoing"),
             (await team.HoursAsync(), Fields(await team.OkAsync("GET", $"imports/{correction}"), "state"))
         );
+        // Another tenant that imports the same file has the same event ids. Its pending undo must not matter.
+        await stores.Database.RowsAsync(
+            """
+            INSERT INTO control.undos (undo_id, tenant, source, event_ids)
+            SELECT gen_random_uuid(), 'other', 'table', event_ids FROM control.corrected_rows
+            """,
+            _ => 0
+        );
 
         await stores.StartProcessorsAsync();
         await team.UndoAsync($"{correction}");

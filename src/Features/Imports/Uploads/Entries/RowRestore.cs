@@ -41,7 +41,8 @@ sealed class RowRestore(NpgsqlConnection session, string tenant, Guid correction
             AND c.event_ids <@ ARRAY(SELECT unnest(r.event_ids) FROM {RemainingVersions})
             AND EXISTS (SELECT FROM control.undone_events t
                 WHERE t.event_id = ANY (c.event_ids) AND t.tenant = $1 AND t.received_until > c.undone_after)
-            AND NOT EXISTS (SELECT FROM control.undos u WHERE u.state = 'pending' AND u.event_ids && c.event_ids)
+            AND NOT EXISTS (SELECT FROM control.undos u
+                WHERE u.tenant = $1 AND u.state = 'pending' AND u.event_ids && c.event_ids)
             AND NOT EXISTS (SELECT FROM control.imports i JOIN control.import_events e USING (import_id)
                 WHERE i.tenant = $1 AND i.import_id <> ALL (c.uploads) AND {UploadSql.Remains("i.import_id")}
                     AND (c.row_id IN (i.corrects, i.original)
