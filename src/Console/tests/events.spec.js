@@ -198,7 +198,9 @@ test('a filter, a share and a click on a point lead to the events behind it @jou
   await expect(dialog.getByRole('row')).toHaveText([/Time/, /ms 1500/, /ms 700/]);
   await expect(dialog).toContainText(`browser.name ${MARKUP}`);
   await expectAccessible(page);
-  expect((await downloadedText(page, button(dialog, 'CSV'))).trim().split('\n')).toHaveLength(3);
+  expect((await downloadedText(page, dialog.getByRole('button', { name: /as CSV/ }))).trim().split('\n')).toHaveLength(
+    3,
+  );
 });
 
 test('the page names a field that no event has, and says who may list events', async ({ page }) => {

@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using System.Text.RegularExpressions;
-using Pipeline.Hosting.Privacy;
 using Pipeline.Sinks.Postgres.Events;
 using Pipeline.Sinks.Postgres.Events.Aggregates;
 using Pipeline.Sinks.Postgres.Events.Rows;
@@ -67,9 +66,13 @@ sealed partial class NamedEventTable(Tombstones tombstones, bool isUtf8) : IDisp
         var fields = _reader.Fields;
         if (row.IsRedacted)
             fields.Remove(DataField.Assignee.Name());
-        if (tombstones.Any)
+        if (tombstones.MayCover(row))
             foreach (var (name, value) in fields)
-                if (value.Text is { } id && PersonFields.HoldsId(name) && tombstones.IsErasedIn(row, id))
+                if (
+                    value.Text is { } id
+                    && PersonIdFields.MayHoldId(name, value.Kind, id)
+                    && tombstones.IsErasedIn(row, id)
+                )
                     fields.Remove(name);
         buffer.WriteTimestamp(ActivityBuckets.GetBucketStart(row.OccurredAtUs));
         buffer.WriteTimestamp(row.OccurredAtUs);

@@ -3,7 +3,7 @@ using Pipeline.Hosting.Privacy;
 namespace Pipeline.Sinks.Redaction;
 
 /// <summary>
-/// Removes an erased id from the fields of <c>named_events</c> that hold a person's id, at any depth, so that no query
+/// Removes an erased id from the fields of <c>named_events</c> that may hold one, so that no query
 /// returns it. The stored event keeps its bytes, except for <see cref="Assignees"/>.
 /// </summary>
 static class PersonIdFields
@@ -12,8 +12,11 @@ static class PersonIdFields
 
     const string Fields = "jsonb_each_text(numbers || texts) AS f";
 
-    /// <summary>The same test as <see cref="PersonFields.HoldsId"/>.</summary>
-    const string HoldsId = "split_part(f.key, '.', -1) = ANY ($5)";
+    /// <summary>The same test as <see cref="MayHoldId"/>.</summary>
+    const string HoldsId = """
+        (split_part(f.key, '.', -1) = ANY ($5)
+            OR f.key LIKE '%.%' AND jsonb_typeof(texts -> f.key) = 'string' AND f.value !~ '^[0-9]*$')
+        """;
 
     /// <summary>Rows with the same shape must have the same fields.</summary>
     const string Update = $"""
@@ -22,6 +25,14 @@ static class PersonIdFields
             FROM (SELECT array_agg(f.key) FROM {Fields} WHERE {HoldsId} AND f.value = ANY ($6)) AS erased (keys))
         WHERE {Covered} AND EXISTS (SELECT FROM {Fields} WHERE {HoldsId} AND f.value = ANY ($6))
         """;
+
+    /// <summary>
+    /// Besides the fields that are named for it, any nested text may be an id, because tools put their context into
+    /// objects such as <c>metadata</c>. Digits alone are too common to be taken for a person.
+    /// </summary>
+    public static bool MayHoldId(string name, JsonTokenType kind, string text) =>
+        PersonFields.HoldsId(name)
+        || kind == JsonTokenType.String && name.Contains('.') && text.AsSpan().ContainsAnyExceptInRange('0', '9');
 
     /// <summary>
     /// Scans the session's revision. First wait until all batches that started before the tombstone have committed.

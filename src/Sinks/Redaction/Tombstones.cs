@@ -50,6 +50,7 @@ sealed class Tombstones
     byte[] _key = [];
     long _version;
     long _undoneUntilUs = long.MinValue;
+    long _erasedUntilUs = long.MinValue;
 
     /// <summary>The version of the last refresh.</summary>
     public long Version => _version;
@@ -92,6 +93,7 @@ sealed class Tombstones
         await AddNextResultAsync(reader, _tombstones, cancellationToken);
         _erasures.Clear();
         await AddNextResultAsync(reader, _erasures, cancellationToken);
+        _erasedUntilUs = _erasures.Values.SelectMany(list => list).Max(t => (long?)t.ReceivedUntilUs) ?? long.MinValue;
         _version = version;
         return true;
     }
@@ -179,6 +181,9 @@ sealed class Tombstones
     /// <summary>Whether an erasure covers this user's id in another person's event.</summary>
     public bool IsErasedIn(EventRow row, string userId) =>
         _erasures.Count > 0 && IsErased(row.Tenant, row.ReceivedAtUs, row.OccurredAtUs)(userId);
+
+    /// <summary>False if the event arrived after every erasure, so that none of its texts needs to be hashed.</summary>
+    public bool MayCover(EventRow row) => row.ReceivedAtUs <= _erasedUntilUs;
 
     Func<string, bool> IsErased(string tenant, long receivedUs, long? occurredUs) =>
         assignee => Find(_erasures, tenant, assignee)?.Exists(t => t.Covers(receivedUs, occurredUs)) == true;

@@ -72,6 +72,7 @@ public sealed partial class EndpointAccessTests
         path switch
         {
             "/api/v1/stats/projects" or "/api/v1/projects/1/forecast" => Scope.Progress,
+            "/api/v1/stats/events/rows" => Scope.Operations,
             _ when path.StartsWith("/api/v1/imports", StringComparison.Ordinal) => Scope.Operations,
             _ => null,
         };

@@ -185,6 +185,8 @@ public sealed class TenantRoleTests(LoadedQuarter quarter)
             "p_value" => "'data.points'",
             "p_group_by" => "'{data.sensor}'",
             "p_filters" => "'{}'",
+            "p_conditions" or "p_share" => "'{data.points>0}'",
+            "p_distinct" => "'user_id'",
             "p_project" or "p_person" or "p_tool" => "''",
             _ => throw new InvalidOperationException($"{argument}: add a test value for this argument here"),
         };

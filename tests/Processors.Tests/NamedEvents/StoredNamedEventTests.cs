@@ -133,7 +133,7 @@ public sealed class StoredNamedEventTests : IAsyncLifetime
     {
         await StoreAsync(
             July.AddDays(1),
-            Event("ann", fields: ""","a":{"assignee":"eve","b":{"userId":"eve","user_id":"bob"}}""")
+            Event("ann", fields: ""","a":{"assignee":"eve","by":"eve","b":{"userId":"eve","user_id":"bob"}}""")
         );
         async Task<string> DataAsync() =>
             Assert.Single((await Reader.ReadRowsAsync(Query, 10, null, default)).Rows).Data;

@@ -79,6 +79,7 @@ public sealed class MergedReportTests(TeamHost host)
             .. SteadyTeam.Repeat(6, i => FrameLoaded(ids[i % ids.Length], i)),
         ]);
         await team.SucceedAsync("PUT", "team/people/ben", new { user_name = "Benjamin" });
+        await team.SucceedAsync("PUT", "ops/custom-event-rows");
         // The server caches for a second whether any tasks exist.
         await Until.DoneAsync(
             "tasks are counted",
@@ -113,7 +114,9 @@ public sealed class MergedReportTests(TeamHost host)
             : ""
             from user in names.Contains("user_id") ? ["", "&user_id=ben"] : (string[])[""]
             let path = route.Name["/api/v1/".Length..].Replace("{user_id}", "ben").Replace("{project_id}", "streets")
-            let series = path == "stats/events/series" ? "&name=loaded&value=data.points&group_by=user_id" : ""
+            let series = path == "stats/events/series" ? "&name=loaded&value=data.points&group_by=user_id"
+            : path == "stats/events/rows" ? "&name=loaded"
+            : ""
             select $"{path.Replace("{task_id}", "ben-3-1")}?{window}{user}{series}",
         ];
 

@@ -69,7 +69,8 @@ public sealed class FailedQueryTests(FailedQueryTests.Host shared) : IClassFixtu
     Task<List<int>> ReplaceListAsync(string statement) =>
         Ingest.Database!.RowsAsync(
             $$"""
-            CREATE OR REPLACE FUNCTION pipeline.internal_event_filter(p_tenant text, p_filters jsonb) RETURNS text
+            CREATE OR REPLACE FUNCTION pipeline.internal_event_filter(p_tenant text, p_filters jsonb,
+                p_conditions text[] DEFAULT '{}') RETURNS text
             LANGUAGE plpgsql AS $$ BEGIN {{statement}}; END $$
             """,
             _ => 0
