@@ -5,7 +5,6 @@ from __future__ import annotations
 import mmap
 import os
 import struct
-import sys
 import threading
 import time
 import traceback
@@ -16,7 +15,7 @@ from typing import Any, NoReturn
 import numpy as np
 
 from pipeline_algorithms import Input, InvalidInput, InvalidParameters, TooFewValues
-from pipeline_runtime import results, schema, system, tracing
+from pipeline_runtime import output, results, schema, system, tracing
 from pipeline_runtime.frames import Connection, Frame, Header, Type, encode
 from pipeline_runtime.modules import Changed, Modules, fault
 
@@ -77,6 +76,8 @@ class Server:
         except SoftDeadline as error:
             # The alarm found us between the algorithm's own exception and the line that disarms it.
             return encode(Type.FAILURE, {**_described(error), **self._measured(call, started)})
+        finally:
+            output.stop()
 
     def _tried(self, frame: Frame, call: int, started: float) -> bytes:
         try:
@@ -105,6 +106,7 @@ class Server:
         kind = "texts" if "texts" in header else "columns" if given.columns else "values"
         if kind not in algorithm.reads:
             raise InvalidInput(f"{algorithm.name} accepts {' or '.join(algorithm.reads)}, not {kind}.")
+        output.start()
         leave = tracing.enter(given.traceparent)
         try:
             result = algorithm.function(given, parameters)
@@ -140,6 +142,8 @@ class Server:
         if elapsed > _RESIDENT_BEYOND_S or self._calls % _RESIDENT_EVERY_CALLS == 0:
             self._resident = self._resident_bytes()
         measured: Header = {"call": call, "elapsed_us": round(elapsed * 1e6), "resident": self._resident}
+        if text := output.read():
+            measured["output"] = text
         if threading.active_count() > 1:
             measured["retire"] = "threads"
         return measured
@@ -177,9 +181,3 @@ def _described(error: BaseException) -> Header:
 
 def _trace(error: BaseException) -> str:
     return "".join(traceback.format_exception(error, limit=-8))[-_TRACE_CHARACTERS:]
-
-
-def quiet_streams() -> None:
-    """What an algorithm prints goes to the zygote line by line, so that the end of it survives a crash."""
-    sys.stdout = open(1, "w", buffering=1, encoding="utf-8", errors="replace", closefd=False)
-    sys.stderr = open(2, "w", buffering=1, encoding="utf-8", errors="replace", closefd=False)

@@ -37,12 +37,12 @@ def serve(
         sock.sendall(token.encode("ascii"))
         # 2. All that calls shall find loaded.
         versions = libraries.import_all()
-        from pipeline_runtime import calls
+        from pipeline_runtime import calls, output
         from pipeline_runtime.modules import Modules
 
         sys.path.append(folder)
         sys.stdin = open(os.devnull, encoding="utf-8")
-        calls.quiet_streams()
+        output.install()
         if sys.platform == "linux":
             from pipeline_runtime import cell
 

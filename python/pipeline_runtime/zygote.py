@@ -214,10 +214,10 @@ def _become_worker(
         # descriptor of ours.
         os.closerange(3, own)
         os.closerange(own + 1, 4096)
-        from pipeline_runtime import calls
+        from pipeline_runtime import calls, output
         from pipeline_runtime.modules import Modules
 
-        calls.quiet_streams()
+        output.install()
         cell.lock(isolation, limits.memory_bytes)
         calls.Server(
             Connection(socket.socket(fileno=own)), mapping, limits.array_bytes, Modules(folder), cell.resident_bytes

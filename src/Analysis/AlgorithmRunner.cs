@@ -219,6 +219,7 @@ sealed class AlgorithmRunner(
             metadata = metadata with
             {
                 Worker = outcome.Worker,
+                Output = outcome.Output,
                 AlgorithmVersion = outcome.Version ?? metadata.AlgorithmVersion,
             };
             return outcome.Error is { } error

@@ -74,6 +74,10 @@ sealed class AnalysisEngine(
             var metadata = new AnalysisMetadata(chosen.Engine, chosen.Description.Version, TimeSpan.Zero, valueCount)
             {
                 Events = events,
+                EmptyBuckets =
+                    chosen.Native is null && events?.Rows is { } rows
+                        ? CountEmptyBuckets(request.Input, rows.Count)
+                        : 0,
             };
             // 2. Look for a cached result.
             var cacheSlot = cache.GetSlot(chosen, request, valueCount);
@@ -181,6 +185,15 @@ sealed class AnalysisEngine(
             LabelSet project => project.Votes.Answers.Length,
             _ => 0,
         };
+
+    static int CountEmptyBuckets(AnalysisInput? input, int buckets) =>
+        Enumerable
+            .Range(0, buckets)
+            .Count(i =>
+                input is ValuesInput series
+                    ? double.IsNaN(series.Values.Span[i])
+                    : input is ColumnsInput table && table.Columns.Any(column => double.IsNaN(column.Span[i]))
+            );
 
     static void CheckInput(AlgorithmDescription algorithm, AnalysisRequest request)
     {

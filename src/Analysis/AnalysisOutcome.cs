@@ -17,6 +17,12 @@ sealed record AnalysisMetadata(
 {
     /// <summary>Set only if the input was read from stored events or labels.</summary>
     public AnalysedEvents? Events { get; init; }
+
+    /// <summary>What a Python algorithm printed or logged. It can quote personal data, so never store it.</summary>
+    public string? Output { get; init; }
+
+    /// <summary>The number of time buckets in which a Python algorithm's input has NaN.</summary>
+    public int EmptyBuckets { get; init; }
 }
 
 /// <summary>
@@ -106,6 +112,20 @@ sealed record AnalysisOutcome(ReadOnlyMemory<byte> Result, AnalysisFault? Fault,
                 Metadata = Metadata with { Events = events with { IndexRows = null, IndexDates = null } },
             }
             : this;
+
+    public AnalysisOutcome WithEmptyBucketsWarning()
+    {
+        if (Metadata is not { EmptyBuckets: > 0 and var count, Events: { Rows: { } rows } events })
+            return this;
+        var warning = new AnalysisWarning(
+            "empty_buckets",
+            $"A value is missing in {count} of {rows.Count} buckets. The algorithm gets NaN instead."
+        );
+        return this with
+        {
+            Metadata = Metadata with { Events = events with { Warnings = [.. events.Warnings, warning] } },
+        };
+    }
 }
 
 /// <summary>Executes analyses in this process.</summary>

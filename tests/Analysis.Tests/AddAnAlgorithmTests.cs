@@ -39,6 +39,7 @@ public sealed partial class AddAnAlgorithmTests
         var (python, json) = (Blocks("python"), Blocks("json"));
         Assert.Equal((2, 2), (python.Count, json.Count));
         await using var folder = new PythonFolder(misbehaving: false);
+        folder.Write("plain.py", "def plain(data, params):\n    return {}\n");
         var workers = await folder.StartOrSkipAsync();
         var settings = new AnalysisSettings { CacheFrom = TimeSpan.Zero };
         var engine = Engines.New(settings, workers);
@@ -74,6 +75,17 @@ public sealed partial class AddAnAlgorithmTests
         folder.Write("mean_step.py", python[1].Replace(".mean()", ".max()", StringComparison.Ordinal));
         await RunUntilAsync(engine, json[0], o =>
             JsonDocument.Parse(o.Result).RootElement.GetProperty("value").GetDouble() == 6
+        );
+        var columns = Guide.Split("### Read several columns")[1];
+        folder.Write("shares.py", columns.Split("```")[1]["python".Length..]);
+        var quoted = columns.Split('`').Where(text => text.StartsWith('{')).ToList();
+        var shares = await RunUntilAsync(engine, $$"""{"algorithm":"shares","input":{{quoted[0]}}}""", o =>
+            o.Fault is null
+        );
+        Assert.True(JsonElement.DeepEquals(JsonElement.Parse(quoted[1]), JsonElement.Parse(shares.Result.Span)));
+        Assert.Equal(
+            "invalid_input",
+            (await RunAsync(engine, $$"""{"algorithm":"plain","input":{{quoted[0]}}}""")).Fault!.Code
         );
         folder.Write("strange.py", "def strange(data, params):\n    return {'$array': 7}\n");
         Assert.Contains(

@@ -13,6 +13,8 @@ static class AnalysisEndpoints
 
     const int MaxBatchTimestampBytes = 8 * 1024 * 1024;
 
+    const int MaxBatchOutputCharacters = 1_000_000;
+
     static readonly JsonSerializerOptions JsonOptions = new()
     {
         PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower,
@@ -170,8 +172,14 @@ static class AnalysisEndpoints
                 {
                     json.WriteStartObject();
                     json.WriteStartArray("results");
+                    var outputCharacters = 0L;
                     foreach (var (id, outcome, withMetadata) in responses)
-                        AnalysisResponseWriter.Write(json, id, outcome, withMetadata);
+                    {
+                        var output = outcome.Metadata?.Output;
+                        if (output is not null && (outputCharacters += output.Length) > MaxBatchOutputCharacters)
+                            output = "[The batch has too much output. Send this request on its own.]\n";
+                        AnalysisResponseWriter.Write(json, id, outcome, withMetadata, output);
+                    }
                     json.WriteEndArray();
                     json.WriteEndObject();
                 });
@@ -189,24 +197,32 @@ static class AnalysisEndpoints
             ? (null, new AnalysisOutcome(default, fault, null), false)
             : (
                 request!.RequestId,
-                await engine.ExecuteAsync(request with { Tenant = tenant }, cancellationToken),
+                (
+                    await engine.ExecuteAsync(request with { Tenant = tenant }, cancellationToken)
+                ).WithEmptyBucketsWarning(),
                 request.Options.IncludeMetadata
             );
 
     static Task WriteOutcomeAsync(HttpContext http, string? id, AnalysisOutcome outcome, bool withMetadata) =>
         outcome.Fault is { } fault
-            ? WriteFaultAsync(http, fault, id: id)
+            ? WriteFaultAsync(http, fault, id: id, output: outcome.Metadata?.Output)
             : WriteAsync(http, StatusCodes.Status200OK, json =>
-                AnalysisResponseWriter.Write(json, id, outcome, withMetadata)
+                AnalysisResponseWriter.Write(json, id, outcome, withMetadata, outcome.Metadata?.Output)
             );
 
-    static Task WriteFaultAsync(HttpContext http, AnalysisFault fault, int? status = null, string? id = null)
+    static Task WriteFaultAsync(
+        HttpContext http,
+        AnalysisFault fault,
+        int? status = null,
+        string? id = null,
+        string? output = null
+    )
     {
         var code = status ?? AnalysisResponseWriter.GetStatusCode(fault);
         return WriteAsync(
             http,
             code,
-            json => AnalysisResponseWriter.WriteProblem(json, code, id, fault),
+            json => AnalysisResponseWriter.WriteProblem(json, code, id, fault, output),
             "application/problem+json"
         );
     }

@@ -8,7 +8,14 @@ namespace Pipeline.Analysis.Http;
 /// </summary>
 static class AnalysisResponseWriter
 {
-    public static void Write(Utf8JsonWriter json, string? requestId, AnalysisOutcome outcome, bool withMetadata)
+    /// <param name="output">The algorithm's output. Pass it only for a response that isn't stored.</param>
+    public static void Write(
+        Utf8JsonWriter json,
+        string? requestId,
+        AnalysisOutcome outcome,
+        bool withMetadata,
+        string? output = null
+    )
     {
         json.WriteStartObject();
         if (requestId is not null)
@@ -33,11 +40,19 @@ static class AnalysisResponseWriter
         // A result for stored events always includes the metadata, which identifies its users and time buckets.
         if ((withMetadata || outcome.Metadata?.Events is not null) && outcome.Metadata is { } metadata)
             Write(json, metadata);
+        if (output is not null)
+            json.WriteString("output", output);
         json.WriteEndObject();
     }
 
     /// <summary>Writes problem details in Ingest's format, plus the <c>error</c> object that batches use.</summary>
-    public static void WriteProblem(Utf8JsonWriter json, int status, string? requestId, AnalysisFault fault)
+    public static void WriteProblem(
+        Utf8JsonWriter json,
+        int status,
+        string? requestId,
+        AnalysisFault fault,
+        string? output
+    )
     {
         json.WriteStartObject();
         json.WriteString("type", $"urn:pipeline:problem:{fault.Code}");
@@ -50,6 +65,8 @@ static class AnalysisResponseWriter
         if (requestId is not null)
             json.WriteString("request_id", requestId);
         Write(json, fault);
+        if (output is not null)
+            json.WriteString("output", output);
         json.WriteEndObject();
     }
 

@@ -138,6 +138,8 @@ sealed record Reply
 
     public string? Trace { get; init; }
 
+    public string? Output { get; init; }
+
     public string? Digest { get; init; }
 
     public AlgorithmDescription[]? Algorithms { get; init; }

@@ -86,7 +86,7 @@ sealed record PythonError(PythonErrorCode Code, string Message)
     /// <summary>The end of the algorithm's traceback.</summary>
     public string? Trace { get; init; }
 
-    /// <summary>The last 4 KiB of a crashed worker's output.</summary>
+    /// <summary>The last 4 KiB of a crashed worker's uncaptured output, which can come from earlier calls.</summary>
     public string? Output { get; init; }
 
     /// <summary>The signal that terminated the worker.</summary>
@@ -112,6 +112,9 @@ sealed record PythonOutcome(PythonResult? Result, PythonError? Error)
 
     /// <summary>The running time in the worker, including reading the arrays and serializing the result.</summary>
     public TimeSpan Elapsed { get; init; }
+
+    /// <summary>The end of what the algorithm printed or logged during this call.</summary>
+    public string? Output { get; init; }
 
     public static PythonOutcome Failed(PythonErrorCode code, string message) =>
         new(null, new PythonError(code, message));

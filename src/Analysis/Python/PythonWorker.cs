@@ -235,7 +235,7 @@ sealed class PythonWorker(int id, Socket socket, SharedMemory memory, IWorkerPro
         (_bufferedBytes, RetireReason, ResidentBytes) = (0, reply.Retire, reply.Resident);
         if (_buffer.Length > 1024 * 1024)
             _buffer = new byte[80 * 1024];
-        return outcome with { Elapsed = TimeSpan.FromMicroseconds(reply.ElapsedUs) };
+        return outcome with { Elapsed = TimeSpan.FromMicroseconds(reply.ElapsedUs), Output = reply.Output };
     }
 
     List<PythonArray> ReadArrays(Reply reply, FramePrefix prefix)

@@ -146,7 +146,13 @@ sealed class SchedulePreview(
         var (id, outcome, _) = await AnalysisEndpoints.ExecuteAsync(_engine, tenant, request, cancellationToken);
         var buffer = new ArrayBufferWriter<byte>();
         using (var json = new Utf8JsonWriter(buffer))
-            AnalysisResponseWriter.Write(json, id, JobLimits.EnforceSizeLimit(outcome), withMetadata: true);
+            AnalysisResponseWriter.Write(
+                json,
+                id,
+                JobLimits.EnforceSizeLimit(outcome),
+                withMetadata: true,
+                outcome.Metadata?.Output
+            );
         return JsonElement.Parse(buffer.WrittenSpan);
     }
 }

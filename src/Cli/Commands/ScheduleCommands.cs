@@ -57,6 +57,8 @@ static class ScheduleCommands
                 + (job["group"] is { } group ? $", {group}" : "");
             foreach (var warning in response["metadata"]?["warnings"]?.AsArray() ?? [])
                 yield return $"  Warning: {warning!["message"]}";
+            foreach (var line in ((string?)response["output"])?.TrimEnd('\n').Split('\n') ?? [])
+                yield return $"  Output: {line}";
             if ((response["metadata"]?["index_dates"] ?? response["metadata"]?["index_rows"]) is JsonArray times)
                 yield return $"  Anomalies: {(times.Count == 0 ? "none" : string.Join(", ", times))}";
             yield return response["error"] is { } error

@@ -62,6 +62,8 @@ public sealed class EmbeddedWorkerTests
     {
         await using var folder = new PythonFolder();
         var engine = await folder.StartOrSkipAsync(UseOneEmbeddedWorker);
+        Assert.Matches("(?s)^out .*INFO:root:info.*careful", (await CallAsync(engine, "talks", [1])).Output);
+        Assert.Null((await CallAsync(engine, "echo", [1])).Output);
         foreach (
             var (algorithm, code, exitCode) in ((string, PythonErrorCode, int?)[])
                 [

@@ -97,7 +97,42 @@ public sealed class MisbehaviourTests : IClassFixture<MisbehaviourTests.Running>
     }
 
     [Fact]
-    public async Task A_crash_error_includes_the_last_output_of_the_worker()
+    public async Task A_call_returns_only_its_own_output()
+    {
+        await using var others = StartOtherCalls();
+        // With three rounds and two workers, one worker runs the algorithms twice.
+        for (var i = 0; i < 3; i++)
+        {
+            Assert.Equal("buffered\n", (await CallAsync("replaces_stdout", LongTimeout)).Output);
+            var failed = await CallAsync("talks", LongTimeout);
+            Assert.Equal(PythonErrorCode.AlgorithmFailed, failed.Error?.Code);
+            Assert.Matches(@"^out \\ud800\x00\n\uFFFD\nINFO:root:info\n.*UserWarning: careful\n", failed.Output);
+        }
+        Assert.Null((await CallAsync("prints_from_a_thread", LongTimeout)).Error);
+        Assert.Null((await CallAsync("echo", LongTimeout)).Output);
+    }
+
+    [Fact]
+    public async Task Output_that_exceeds_the_memory_limit_is_cut_to_its_last_8_KiB() =>
+        Assert.Equal(
+            $"[Earlier output was cut.]\n{new string('x', 8188)}end\n",
+            (await CallAsync("prints_2_gb", LongTimeout)).Output
+        );
+
+    [Fact]
+    public async Task A_call_that_times_out_returns_its_output()
+    {
+        var outcome = await CallAsync("prints_and_sleeps", TimeSpan.FromSeconds(2));
+        Assert.Equal(PythonErrorCode.Timeout, outcome.Error?.Code);
+        Assert.SkipWhen(
+            outcome.Error!.Trace is null,
+            "the machine is so busy that the worker missed its soft deadline"
+        );
+        Assert.Equal("waiting\n", outcome.Output);
+    }
+
+    [Fact]
+    public async Task A_crash_error_includes_the_last_uncaptured_output_of_the_worker()
     {
         Assert.Contains(
             "about to read address 0",
@@ -105,12 +140,10 @@ public sealed class MisbehaviourTests : IClassFixture<MisbehaviourTests.Running>
             StringComparison.Ordinal
         );
         // The worker may also have printed output during earlier calls.
-        Assert.Equal(
-            ("good bye", 3),
-            (await CallAsync("exits", LongTimeout)).Error is { } error
-                ? (error.Output!.Trim().Split('\n')[^1], error.ExitCode)
-                : default
-        );
+        var error = (await CallAsync("exits", LongTimeout)).Error!;
+        Assert.Equal(("good bye", 3), (error.Output!.Trim().Split('\n')[^1], error.ExitCode));
+        // The host may log this text, so it must not include what a call printed.
+        Assert.DoesNotContain("captured", error.Output, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -245,8 +278,11 @@ public sealed class MisbehaviourTests : IClassFixture<MisbehaviourTests.Running>
                         PythonCall.Create("echo", new double[] { n, 1 }, LongTimeout),
                         CancellationToken.None
                     );
-                    if (outcome.Error is not null || outcome.Result!.Json.GetProperty("sum").GetDouble() != n + 1)
-                        wrong.Add($"{outcome.Error}");
+                    if (
+                        outcome is not { Error: null, Output: null }
+                        || outcome.Result!.Json.GetProperty("sum").GetDouble() != n + 1
+                    )
+                        wrong.Add($"{outcome.Error} {outcome.Output}");
                     await Task.Delay(5);
                 }
                 Assert.Empty(wrong);

@@ -1,12 +1,15 @@
 """Everything that an algorithm ought not to do, one function each. Only tests load it."""
 
 import ctypes
+import io
+import logging
 import os
 import signal
 import socket
 import sys
 import threading
 import time
+import warnings
 
 import numpy as np
 
@@ -20,6 +23,42 @@ def prints(data, params):
     sys.stderr.write("and this\n")
     os.write(1, b"\x00PLPY raw bytes\n" * 1000)
     return {"n": len(data)}
+
+
+def talks(data, params):
+    print("out \ud800\0")
+    sys.stderr.buffer.write(b"\xff\n")
+    logging.debug("hidden")
+    logging.info("info")
+    warnings.warn("careful")
+    raise ValueError("bad")
+
+
+def prints_2_gb(data, params):
+    for _ in range(2048):
+        print("x" * 2**20, end="")
+    print("end")
+    return {}
+
+
+def prints_and_sleeps(data, params):
+    print("waiting")
+    time.sleep(600)
+
+
+def replaces_stdout(data, params):
+    sys.stdout = io.TextIOWrapper(sys.stdout.detach())
+    print("buffered")
+    return {}
+
+
+def prints_from_a_thread(data, params):
+    def chatter():
+        while True:
+            print("late")
+
+    threading.Thread(target=chatter, daemon=True).start()
+    return {}
 
 
 def leaves_a_child(data, params):
@@ -138,7 +177,8 @@ def removes_a_file(data, params):
 
 
 def exits(data, params):
-    sys.stderr.write("good bye\n")
+    print("captured")
+    os.write(2, b"good bye\n")
     os._exit(3)
 
 
@@ -147,7 +187,7 @@ def raises_exit(data, params):
 
 
 def segfaults(data, params):
-    sys.stderr.write("about to read address 0\n")
+    os.write(2, b"about to read address 0\n")
     ctypes.string_at(0)
     return {}
 
