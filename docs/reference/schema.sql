@@ -777,6 +777,33 @@ CREATE TABLE control.retention (
     PRIMARY KEY (revision)
 );
 
+-- The state of each project, user or group of a schedule.
+CREATE TABLE control.schedule_groups (
+    tenant text COLLATE "C" NOT NULL,
+    schedule text COLLATE "C" NOT NULL,
+    project_id text COLLATE "C",
+    user_id text COLLATE "C",
+    group_label text COLLATE "C",
+    state smallint NOT NULL,
+    reason text NOT NULL,
+    alert text,
+    alert_since timestamp with time zone,
+    alert_until timestamp with time zone,
+    last_event_at timestamp with time zone,
+    chart json
+);
+CREATE INDEX schedule_groups_schedule_idx ON control.schedule_groups (tenant, schedule);
+
+-- The changes of each schedule's state.
+CREATE TABLE control.schedule_history (
+    tenant text COLLATE "C" NOT NULL,
+    schedule text COLLATE "C" NOT NULL,
+    at timestamp with time zone NOT NULL DEFAULT clock_timestamp(),
+    state smallint NOT NULL,
+    reason text NOT NULL
+);
+CREATE INDEX schedule_history_schedule_idx ON control.schedule_history (tenant, schedule, at);
+
 -- The analysis jobs that schedules created.
 CREATE TABLE control.scheduled_runs (
     tenant text COLLATE "C" NOT NULL,
@@ -798,12 +825,45 @@ CREATE TABLE control.scheduled_runs (
     ahead_points text[],
     group_value text COLLATE "C",
     group_label text COLLATE "C",
+    run_id bigint NOT NULL DEFAULT 0,
+    is_open boolean NOT NULL DEFAULT false,
     PRIMARY KEY (tenant, request_id)
 );
 CREATE INDEX scheduled_runs_due_idx ON control.scheduled_runs (schedule, due_at);
+CREATE INDEX scheduled_runs_open_idx ON control.scheduled_runs (due_at) WHERE is_open;
 CREATE INDEX scheduled_runs_points_idx ON control.scheduled_runs (due_at) WHERE points_at IS NULL;
 CREATE INDEX scheduled_runs_unproduced_idx ON control.scheduled_runs (claimed_at) WHERE produced_at IS NULL;
 CREATE INDEX scheduled_runs_user_idx ON control.scheduled_runs (tenant, user_id);
+
+-- The current run and the state of each schedule.
+CREATE TABLE control.schedules (
+    tenant text COLLATE "C" NOT NULL,
+    name text COLLATE "C" NOT NULL,
+    digest bytea NOT NULL,
+    is_stored boolean NOT NULL,
+    is_personal boolean NOT NULL,
+    algorithm text,
+    metric text NOT NULL,
+    bucket text,
+    is_urgent boolean NOT NULL,
+    seen_at timestamp with time zone NOT NULL DEFAULT now(),
+    version bigint NOT NULL DEFAULT 0,
+    phase smallint NOT NULL DEFAULT 0,
+    due_at timestamp with time zone,
+    run_id bigint NOT NULL DEFAULT 0,
+    is_complete boolean NOT NULL DEFAULT true,
+    is_erased boolean NOT NULL DEFAULT false,
+    failures integer NOT NULL DEFAULT 0,
+    retry_at timestamp with time zone,
+    next_run_at timestamp with time zone,
+    last_run_at timestamp with time zone,
+    judged_due_at timestamp with time zone,
+    previous_due_at timestamp with time zone,
+    state smallint NOT NULL DEFAULT 0,
+    state_since timestamp with time zone NOT NULL DEFAULT now(),
+    reason text NOT NULL DEFAULT 'The schedule has not run yet.'::text,
+    PRIMARY KEY (tenant, name)
+) WITH (fillfactor=50);
 
 -- What each process measured about itself.
 CREATE TABLE control.snapshots (
@@ -812,6 +872,15 @@ CREATE TABLE control.snapshots (
     process text NOT NULL,
     snapshot json NOT NULL,
     PRIMARY KEY (at, version, process)
+);
+
+-- The schedules that were saved through the API.
+CREATE TABLE control.stored_schedules (
+    tenant text COLLATE "C" NOT NULL,
+    name text COLLATE "C" NOT NULL,
+    definition json NOT NULL,
+    user_ids text[] NOT NULL,
+    PRIMARY KEY (tenant, name)
 );
 
 -- Traffic rules.
@@ -1565,6 +1634,12 @@ ALTER TABLE control.erasure_steps
 
 ALTER TABLE control.request_replay_logs
     ADD FOREIGN KEY (replay) REFERENCES control.request_replays(name) ON DELETE CASCADE;
+
+ALTER TABLE control.schedule_groups
+    ADD FOREIGN KEY (tenant, schedule) REFERENCES control.schedules(tenant, name) ON DELETE CASCADE;
+
+ALTER TABLE control.schedule_history
+    ADD FOREIGN KEY (tenant, schedule) REFERENCES control.schedules(tenant, name) ON DELETE CASCADE;
 
 CREATE OR REPLACE FUNCTION rev_1.advance_position(p_log_id integer, p_epoch bigint, p_from bigint, p_to bigint, OUT o_noted_before timestamp with time zone, OUT o_duration_max_ms integer)
  RETURNS record

@@ -26,8 +26,10 @@ route:
     # An anomaly in hourly buckets resolves after a few hours, so it would be lost if it waited for the morning.
     - matchers: [alertname="AnalysisAnomaly", bucket="hour"]
       group_by: [tenant, schedule]
+    - matchers: [alertname="AnalysisAnomaly", notify="now"]
+      group_by: [tenant, schedule]
     # These are about the annotation work, and there can be many, so they stay out of the operator's tickets.
-    - matchers: [alertname="AnalysisAnomaly"]
+    - matchers: [alertname=~"AnalysisAnomaly|ScheduleFailing"]
       group_by: [tenant, schedule]
       active_time_intervals: [working-hours]
     - matchers: [severity="ticket"]
@@ -38,7 +40,7 @@ inhibit_rules:
   - source_matchers: [alertname="IngestDown"]
     target_matchers: [alertname=~"IngestRefuses|EventsNotStored|NoEvents"]
   - source_matchers: [alertname="EventsNotStored"]
-    target_matchers: [alertname="EventsStoredLate"]
+    target_matchers: [alertname=~"EventsStoredLate|ScheduleFailing"]
   # Handling the cause also covers the escalations of its consequences.
   - source_matchers: [alertname="IngestDown"]
     target_matchers: [alertname="Unanswered", cause=~"IngestRefuses|EventsNotStored"]

@@ -51,7 +51,7 @@ static class AnalysisHost
         services
             .AddSingleton<AnalysisEngine>()
             .AddSingleton<IAnalysisEngine>(p => p.GetRequiredService<AnalysisEngine>());
-        services.AddSingleton<SchedulePreview>().TryAddSingleton<ScheduledRuns>();
+        services.AddSingleton<SchedulePreview>().AddScheduleJudges();
         services.AddSingleton<JsonBodyReader>().AddSingleton<BinaryBodyBudget>().AddSingleton<Float64BodyReader>();
     }
 

@@ -106,7 +106,7 @@ public sealed class AnalysisSettings : PythonOptions, IValidatableObject
 
     /// <summary>
     /// How long a scheduled run waits for its events to be stored. After that, it runs anyway, is marked incomplete and
-    /// raises no alert. Default 1 hour.
+    /// is tried again. Default 1 hour.
     /// </summary>
     [Range(typeof(TimeSpan), "00:00:01", "06:00:00")]
     public TimeSpan ScheduleWaitMax { get; set; } = TimeSpan.FromHours(1);

@@ -1,4 +1,5 @@
 using Pipeline.Analysis;
+using Pipeline.Features.Alerts;
 using Pipeline.Features.Connectors;
 using Pipeline.Features.Imports;
 using Pipeline.Features.Imports.Uploads.Api;
@@ -39,6 +40,7 @@ static class AllFeatures
         services.AddConnectors();
         services.AddLabels();
         services.AddProgress();
+        services.AddAlerts();
     }
 
     public static void MapFeatures(this RouteGroupBuilder api, bool servesOperators)
@@ -60,5 +62,6 @@ static class AllFeatures
         routes.MapConnectors();
         routes.MapLabels();
         routes.MapProgress();
+        routes.MapAlerts();
     }
 }

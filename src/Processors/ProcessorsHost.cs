@@ -121,7 +121,7 @@ static class ProcessorsHost
             services.AddInflux();
         services.AddHealth();
         services.AddAdvisor(ProcessorSnapshots.Describe);
-        services.AddHostedService<AlertWorker>();
+        services.AddSingleton<AlertWorker>().AddHostedService(p => p.GetRequiredService<AlertWorker>());
         services.AddTelemetry("System.Runtime");
         builder.WebHost.ConfigureKestrel(kestrel => kestrel.AddServerHeader = false);
     }

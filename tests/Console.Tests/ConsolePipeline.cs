@@ -14,6 +14,7 @@ public sealed class ConsolePipeline : IAsyncDisposable
     const int Partitions = 2;
 
     PipelineUnderTest? _pipeline;
+    OwnAlertmanager? _alertmanager;
 
     /// <summary>The simulator's arguments.</summary>
     public string Team { get; init; } = "--users 9 --projects 3 --days 63 --rate 45";
@@ -29,11 +30,14 @@ public sealed class ConsolePipeline : IAsyncDisposable
         _pipeline = await PipelineUnderTest.CreateAsync(Partitions);
         await _pipeline.WithAnalysisAsync(Partitions);
         var key = await CreateAdminKeyAsync(_pipeline);
+        _alertmanager = await OwnAlertmanager.StartAsync();
         var processors = await _pipeline.StartProcessorsAsync(
             ("Pipeline__Auth__Mode", "Keys"),
             ("Pipeline__Kafka__EventTopics__0__TrustHeaders", "true"),
             ("Pipeline__Kafka__RequestTopics__0__TrustHeaders", "true"),
-            ("Pipeline__Processors__Roles", "events-postgres,analysis,results-postgres"),
+            ("Pipeline__Processors__Roles", "events-postgres,analysis,results-postgres,schedules"),
+            ("Pipeline__Analysis__SchedulesFile", "/dev/null"),
+            ("Pipeline__Advisor__AlertmanagerUrl", _alertmanager.Url),
             ("Pipeline__Analysis__PythonFolder", Path.Combine(Repository.Root, "python"))
         );
         using var signingKey = RSA.Create(2048);
@@ -58,6 +62,7 @@ public sealed class ConsolePipeline : IAsyncDisposable
             + $"TOKEN_SIGNING_KEY={Convert.ToBase64String(signingKey.ExportPkcs8PrivateKey())} "
             + $"PROCESSORS_URL={processors.Url.GetLeftPart(UriPartial.Authority)} "
             + $"DATABASE_URL='{_pipeline.Database.Uri}' "
+            + $"ALERTMANAGER_URL='{_alertmanager.Url}' "
             + $"KAFKA={_pipeline.Topic.Servers} TOPIC={_pipeline.Topic.Name} DEVTOOL={HostBuild.Program("DevTool")}";
     }
 
@@ -82,5 +87,9 @@ public sealed class ConsolePipeline : IAsyncDisposable
         return path;
     }
 
-    public ValueTask DisposeAsync() => _pipeline?.DisposeAsync() ?? default;
+    public async ValueTask DisposeAsync()
+    {
+        await (_pipeline?.DisposeAsync() ?? default);
+        await (_alertmanager?.DisposeAsync() ?? default);
+    }
 }

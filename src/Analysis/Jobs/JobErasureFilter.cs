@@ -1,4 +1,5 @@
 using Pipeline.Analysis.NamedEvents;
+using Pipeline.Hosting.Http.Queries;
 using Pipeline.Sinks.AnalysisJobs;
 using Pipeline.Sinks.Redaction;
 
@@ -8,8 +9,8 @@ namespace Pipeline.Analysis.Jobs;
 sealed class JobErasureFilter
 {
     /// <summary>
-    /// Stands for every user of the tenant. A job that groups or filters named events, or reads their single values,
-    /// has field values, which can be anyone's personal data.
+    /// Stands for every user of the tenant. A job that groups or filters named events by a field, or reads their
+    /// single values, has field values, which can be anyone's personal data.
     /// </summary>
     public const string AnyUser = "";
 
@@ -46,15 +47,14 @@ sealed class JobErasureFilter
     /// <summary>Returns the user whose erasure covers a request, if any.</summary>
     public static string? GetUser(AnalysisRequest request) =>
         request.Input is not EventsInput events ? null
-        : events is { Filter: null, Conditions: null, Share: null, GroupBy: null, Metric: not NamedEventRequest.Values }
-            ? events.UserId
-        : AnyUser;
+        : NamedEventRequest.HasFieldValues(events) ? AnyUser
+        : events.UserId;
 
     /// <summary>Returns the users whose events a result was computed from, according to its metadata.</summary>
     public static List<string> GetUsers(JsonElement metadata)
     {
         if (
-            metadata.TryGetProperty("group", out _)
+            metadata.TryGetProperty("group", out var group) && !IsImpersonal($"{group}")
             || metadata.TryGetProperty("event", out var named)
                 && named.ValueKind == JsonValueKind.Object
                 && named.EnumerateObject().Any(HasFieldValues)
@@ -69,9 +69,19 @@ sealed class JobErasureFilter
     }
 
     static bool HasFieldValues(JsonProperty field) =>
-        field.Name is "filter" or "group_by" or "share"
-        || field is { Name: "metric", Value.ValueKind: JsonValueKind.String }
-            && field.Value.ValueEquals(NamedEventRequest.Values);
+        (field.Name, field.Value.ValueKind) switch
+        {
+            ("metric", JsonValueKind.String) => field.Value.ValueEquals(NamedEventRequest.Values),
+            (not ("filter" or "group_by" or "share"), _) => false,
+            (_, JsonValueKind.Object) => !field
+                .Value.EnumerateObject()
+                .All(pair => NamedEventRequest.IsImpersonal(pair.Name)),
+            (_, JsonValueKind.Array) => !field.Value.EnumerateArray().All(item => IsImpersonal($"{item}")),
+            _ => true,
+        };
+
+    static bool IsImpersonal(string keyOrFilter) =>
+        NamedEventRequest.IsImpersonal(KeyFilter.Parse(keyOrFilter)?.Key ?? keyOrFilter);
 
     /// <summary>
     /// Abandons each result that names a user who was erased during or after the job's submission. Call it in the

@@ -9,6 +9,9 @@ sealed class NamedEventInputs(NamedEventReader reader, StoredQueries queries)
     /// <summary>How many event names, and fields of each, are searched for one that the window lacks.</summary>
     const int KnownNamesMax = 10_000;
 
+    public const string HiddenTexts =
+        "The texts of user_interaction events are hidden, so they can't be grouped or filtered. Add \"event_type\": \"custom\" to filter, or ask an operator to allow it with PUT ops/interaction-texts.";
+
     /// <param name="allTime">The input's query, without its window.</param>
     /// <param name="edges">The edges of the window's buckets, or its start and end.</param>
     public async Task<StoredInput> ReadAsync(
@@ -22,10 +25,11 @@ sealed class NamedEventInputs(NamedEventReader reader, StoredQueries queries)
     {
         var query = allTime with { Scope = allTime.Scope with { Edges = edges } };
         var gaps = await queries.RunAsync(token => reader.ReadGapsAsync(query, token), cancellationToken);
-        if (gaps.HasHiddenTexts)
+        // Anyone with a public key can send an interaction, which must not stop a schedule.
+        if (gaps.HasHiddenTexts && requireKnown)
             throw Invalid(
                 input.GroupBy is null ? query.KeyUses.First(use => !use.NeedsNumber).Parameter : "group_by",
-                "The texts of user_interaction events are hidden, so they can't be grouped or filtered. Add \"event_type\": \"custom\" to filter, or ask an operator to allow it with PUT ops/interaction-texts."
+                HiddenTexts
             );
         StoredInput result;
         if (input.Metric == NamedEventRequest.Values)
@@ -68,6 +72,11 @@ sealed class NamedEventInputs(NamedEventReader reader, StoredQueries queries)
             );
         if (gaps.MissingKeys.Count > 0)
             yield return new("missing_fields", $"No event in the window has {string.Join(", ", gaps.MissingKeys)}.");
+        if (gaps.HasHiddenTexts)
+            yield return new(
+                "hidden_texts",
+                "Some interactions have this name, but their texts are hidden, so they are left out."
+            );
         if (gaps.ExpiredBefore is not null)
             yield return new("events_expired", "Retention has removed the oldest events of the window.");
         if (gaps.ReplayNeededBefore is not null)

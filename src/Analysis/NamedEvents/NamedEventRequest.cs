@@ -53,6 +53,23 @@ static class NamedEventRequest
 
     public static bool NeedsValue(string metric) => metric is not ("count" or "share" or "distinct_count");
 
+    /// <summary>Whether no value of the key is personal data. The erasure of <c>control.tasks</c> lists these keys too.</summary>
+    public static bool IsImpersonal(string key) => key is "event_type" or "tool" or "project_id";
+
+    /// <summary>Whether a result can hold the value of a field, which can be anyone's personal data.</summary>
+    public static bool HasFieldValues(EventsInput input) =>
+        input.Metric == Values
+        || !ReadConditions(input).Select(c => c.Key).Concat(input.GroupBy ?? []).All(IsImpersonal);
+
+    /// <summary>Returns the filters and the conditions of the share. One that can't be parsed has no key.</summary>
+    public static IEnumerable<KeyFilter> ReadConditions(EventsInput input) =>
+        [
+            .. (input.Conditions ?? [])
+                .Concat(input.Share ?? [])
+                .Select(text => KeyFilter.Parse(text) ?? new("", "=", text)),
+            .. input.Filter?.Select(pair => new KeyFilter(pair.Key, "=", pair.Value)) ?? [],
+        ];
+
     /// <summary>A schedule adds its job's group to <see cref="EventsInput.Filter"/>, so that value wins.</summary>
     static List<KeyFilter> ReadFilters(EventsInput input)
     {

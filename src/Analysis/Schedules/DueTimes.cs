@@ -18,8 +18,17 @@ sealed class DueTimes
     readonly IReadOnlyList<CronExpression> _alternatives;
     readonly TimeZoneInfo _zone;
 
-    DueTimes(IReadOnlyList<CronExpression> alternatives, TimeZoneInfo zone) =>
+    /// <summary>Whether a time that the clocks repeat is due twice, and whether one that they skip is left out.</summary>
+    readonly bool _isInterval,
+        _isEveryHour;
+
+    DueTimes(IReadOnlyList<CronExpression> alternatives, TimeZoneInfo zone, string[] fields)
+    {
         (_alternatives, _zone) = (alternatives, zone);
+        _isEveryHour =
+            fields is [_, "*", ..] || fields[0].ToLowerInvariant() is "@hourly" or "@every_minute" or "@every_second";
+        _isInterval = _isEveryHour || fields.Take(2).Any(field => field.AsSpan().ContainsAny("*-/"));
+    }
 
     /// <summary>The time zone of the fields.</summary>
     public TimeZoneInfo Zone => _zone;
@@ -53,7 +62,7 @@ sealed class DueTimes
         }
         return alternatives.TrueForAll(e => e.GetNextOccurrence(SearchStart) is null)
             ? throw new FormatException($"\"{text}\" never matches a date.")
-            : new DueTimes(alternatives, zone ?? TimeZoneInfo.Utc);
+            : new DueTimes(alternatives, zone ?? TimeZoneInfo.Utc, fields);
     }
 
     /// <summary>
@@ -83,10 +92,54 @@ sealed class DueTimes
     static string WithWildcard(string[] fields, int index) =>
         string.Join(' ', fields.Select((f, i) => i == index ? "*" : f));
 
+    /// <summary>Returns the first due time after this time, or null if there is none.</summary>
+    /// <remarks>
+    /// Cronos (0.13.0) only matches local times here. With a time zone, it dates a skipped midnight an hour too early, and
+    /// can return the given time itself in Europe/Dublin.
+    /// </remarks>
+    public DateTime? GetNextOccurrence(DateTime time)
+    {
+        DateTime? first = null;
+        var local = time + GetOffsetsAround(time).Min();
+        while (
+            _alternatives.Min(e => e.GetNextOccurrence(local)) is { } next
+            && !(next - GetOffsetsAround(next).Max() >= first)
+        )
+            first = ToUtc(local = next).Where(due => due > time).Cast<DateTime?>().Append(first).Min();
+        return first;
+    }
+
+    /// <summary>The offsets before and after a change of the clocks near this time. Mostly, they are equal.</summary>
+    TimeSpan[] GetOffsetsAround(DateTime time) =>
+        [_zone.GetUtcOffset(time.AddDays(-1)), _zone.GetUtcOffset(time.AddDays(1))];
+
+    IEnumerable<DateTime> ToUtc(DateTime local)
+    {
+        var offsets = GetOffsetsAround(local);
+        var times = offsets
+            .Select(offset => local - offset)
+            .Where(utc => utc + _zone.GetUtcOffset(utc) == local)
+            .ToList();
+        if (times.Count > 0 || _isEveryHour)
+            return _isInterval ? times : times.Take(1);
+        // The clocks skip this time, so it is due when they change.
+        var change = local - offsets[1];
+        while (_zone.GetUtcOffset(change) == offsets[0])
+            change = change.AddMinutes(1);
+        return [change];
+    }
+
+    /// <summary>Enumerates the due times after this time.</summary>
+    public IEnumerable<DateTime> After(DateTime time)
+    {
+        while (GetNextOccurrence(time) is { } next)
+            yield return time = next;
+    }
+
     /// <summary>Returns the latest due time at or before this time, or null if there is none.</summary>
     /// <remarks>
     /// A binary search with Cronos' forward search. Its backward search (0.13.0) ignores the month field when it steps
-    /// back from the first day of a month, and returns wrong times in the hour that daylight saving time skips.
+    /// back from the first day of a month.
     /// </remarks>
     public DateTime? GetPreviousOccurrence(DateTime time)
     {
@@ -96,7 +149,7 @@ sealed class DueTimes
         while (end - start >= TimeSpan.FromSeconds(1))
         {
             var middle = start + ((end - start) / 2);
-            if (_alternatives.Min(e => e.GetNextOccurrence(middle, _zone)) is { } due && due <= time)
+            if (GetNextOccurrence(middle) is { } due && due <= time)
                 latest = start = due;
             else
                 end = middle;

@@ -5,8 +5,8 @@ namespace Pipeline.Analysis.Schedules;
 /// <summary>Writes the requests of schedules to Kafka. The host implements it.</summary>
 interface IScheduledJobProducer
 {
-    /// <exception cref="InvalidOperationException">No topic accepts this tenant's requests.</exception>
-    string GetTopic(string tenant);
+    /// <summary>Returns the topic that accepts this tenant's requests, if there is one.</summary>
+    string? FindTopic(string tenant);
 
     /// <summary>Returns the topics that may hold events of this tenant.</summary>
     IEnumerable<string> GetEventTopics(string tenant);

@@ -1,99 +1,39 @@
 using System.Buffers;
 using System.Security.Cryptography;
 using Pipeline.Analysis.NamedEvents;
-using Pipeline.Hosting.Http.Queries;
 using Pipeline.Metrics;
 using Pipeline.Sinks.AnalysisJobs;
+using Pipeline.Sinks.Schedules;
 
 namespace Pipeline.Analysis.Schedules;
-
-/// <summary>Whether a schedule runs once, or once for each project, user or group.</summary>
-enum ScheduleFanOut
-{
-    /// <summary>Once, for the named project or user.</summary>
-    None,
-    Project,
-
-    /// <summary>Each user of each project.</summary>
-    User,
-
-    /// <summary>Each value of a named event's field, tool, version, task or session.</summary>
-    Group,
-}
-
-/// <summary>Selects the stored events that a schedule analyzes.</summary>
-/// <param name="Window">The length of the time range. See <see cref="Schedule.GetWindow"/>.</param>
-/// <param name="MinDays">Skips users or projects with fewer days of annotation work in the window.</param>
-/// <param name="MinUsers">Skips projects with fewer annotators.</param>
-sealed record ScheduleInput(
-    string Metric,
-    string? Bucket,
-    TimeSpan Window,
-    ScheduleFanOut Each,
-    string? ProjectId,
-    string? UserId,
-    int MinDays,
-    int MinUsers
-)
-{
-    /// <summary>Whether the input has one value per event or one row per user, instead of time buckets.</summary>
-    public bool HasNoBuckets => !StoredInputs.HasBuckets(Metric);
-
-    /// <summary>The named event to analyze, without a window. Null for a work metric.</summary>
-    public EventsInput? Event { get; init; }
-
-    /// <summary>The key of <see cref="ScheduleFanOut.Group"/>, such as <c>data.sensor</c>.</summary>
-    public string? GroupKey { get; init; }
-
-    /// <summary>The keys that split named events into jobs.</summary>
-    public string[] EachKeys =>
-        Each switch
-        {
-            ScheduleFanOut.Project => ["project_id"],
-            ScheduleFanOut.User => ["project_id", "user_id"],
-            ScheduleFanOut.Group => [GroupKey!],
-            _ => [],
-        };
-
-    /// <summary>The metric in alerts and charts, such as <c>p95 of data.points of lidar_frame_loaded</c>.</summary>
-    public string MetricLabel =>
-        Event is null ? Metric
-        : Metric == "count" ? $"count of {Event.Name}"
-        : Metric == "share"
-            ? $"share of {string.Join(" and ", KeyFilter.ParseAll(Event.Share)!.Select(Describe))} in {Event.Name}"
-        : Metric == "distinct_count" ? $"distinct {Event.Distinct} of {Event.Name}"
-        : $"{Metric} of {Event.Value} of {Event.Name}";
-
-    /// <summary>Leaves out a value that may be personal data, because an erasure doesn't change the label.</summary>
-    static string Describe(KeyFilter filter) =>
-        filter.IsComparison || filter.Value is "true" or "false" ? filter.ToString() : filter.Key;
-
-    /// <summary>Selects a job's named events. A job without the subject of <see cref="Each"/> requests all groups.</summary>
-    public EventsInput SelectEvents(string? projectId, string? userId, string? group)
-    {
-        var events = Event!;
-        if (Each == ScheduleFanOut.Group && group is not null)
-            return events with
-            {
-                Filter = new Dictionary<string, string>(events.Filter?.AsEnumerable() ?? []) { [GroupKey!] = group },
-            };
-        var lacksSubject = Each switch
-        {
-            ScheduleFanOut.Group => true,
-            ScheduleFanOut.Project => projectId is null,
-            ScheduleFanOut.User => userId is null,
-            _ => false,
-        };
-        return lacksSubject ? events with { GroupBy = EachKeys } : events;
-    }
-}
 
 /// <summary>Selects the arrays of the result that Grafana charts and InfluxDB stores.</summary>
 /// <param name="Rows">Arrays with one value per time bucket or user in the input.</param>
 /// <param name="Ahead">Arrays with one value per bucket after the window, such as a forecast.</param>
 sealed record SchedulePoints(IReadOnlyList<string> Rows, IReadOnlyList<string> Ahead);
 
+/// <summary>One job of a run.</summary>
+/// <param name="ProjectId">Null for all of a user's projects.</param>
+/// <param name="UserId">Null for all of a project's users.</param>
+/// <param name="GroupValue">The value of <see cref="ScheduleInput.GroupKey"/>.</param>
+/// <param name="GroupLabel">The key and the value, such as <c>data.sensor=front</c>.</param>
+sealed record ScheduledRun(
+    string Schedule,
+    DateTime DueAt,
+    string? ProjectId,
+    string? UserId,
+    string? GroupValue = null,
+    string? GroupLabel = null
+)
+{
+    /// <summary>0 for the run that the cron expression starts.</summary>
+    public long RunId { get; init; }
+
+    public Subject Subject => new(ProjectId, UserId, GroupLabel);
+}
+
 /// <summary>An analysis of stored events that runs at fixed times.</summary>
+/// <param name="Algorithm">Empty if the input has <see cref="ScheduleInput.SilentFor"/>.</param>
 sealed record Schedule(
     string Name,
     string Tenant,
@@ -112,27 +52,64 @@ sealed record Schedule(
     /// <summary>The line numbers of these fields in the file.</summary>
     public (long Algorithm, long Metric) Lines { get; init; }
 
-    BucketUnit Unit =>
-        Input.Bucket switch
-        {
-            "hour" => BucketUnit.Hour,
-            "week" => BucketUnit.Week,
-            _ => BucketUnit.Day,
-        };
+    /// <summary>How many complete buckets can fire. Null for the default of the bucket's length.</summary>
+    public int? RecentBuckets { get; init; }
+
+    /// <summary>Whether the schedule was saved through the API.</summary>
+    public bool IsStored { get; init; }
+
+    /// <summary>Identifies the definition.</summary>
+    public byte[] Digest { get; init; } = [];
+
+    /// <summary>Why no run can work, although the definition is valid. Earlier releases loaded such files.</summary>
+    public string? Fault { get; init; }
+
+    /// <summary>Identifies the schedule among those of all tenants. A name has no slash.</summary>
+    public string Key => $"{Tenant}/{Name}";
+
+    /// <summary>The length of the buckets, as alerts and charts name it.</summary>
+    public string? BucketName => Input.HasNoBuckets ? null : Input.Bucket ?? "day";
+
+    BucketUnit Unit => Input.Unit;
 
     /// <summary>
-    /// Returns the time range to analyze. It ends with the last complete bucket in the schedule's time zone, because a
-    /// partial day would look unproductive.
+    /// Returns the time range to analyze. By default, it ends with the last complete bucket in the schedule's time zone,
+    /// because a partial day would look unproductive.
     /// </summary>
     public (DateTime From, DateTime To) GetWindow(DateTime due)
     {
-        var to = TimeBuckets.Begin(due, Unit, Due.Zone);
-        if (Unit == BucketUnit.Hour || Input.Window.Ticks % TimeSpan.TicksPerDay != 0)
-            return (to - Input.Window, to);
+        var end = TimeBuckets.Begin(due, Unit, Due.Zone);
+        var to = Input.IncludesCurrent ? TimeBuckets.Next(end, Unit, Due.Zone) : end;
+        if (Unit is BucketUnit.Hour or BucketUnit.Minute || Input.Window.Ticks % TimeSpan.TicksPerDay != 0)
+            return (end - Input.Window, to);
         // Count calendar days, which may have 23 or 25 hours.
-        var date = DateOnly.FromDateTime(TimeZoneInfo.ConvertTimeFromUtc(to, Due.Zone));
-        return (TimeBuckets.Begin(date.AddDays(-(int)Input.Window.TotalDays), Due.Zone), to);
+        return (TimeBuckets.DaysBefore(end, (int)Input.Window.TotalDays, Due.Zone), to);
     }
+
+    /// <summary>
+    /// Returns the time from which an anomaly fires. Four days keep an unusual Friday firing on Monday, when
+    /// notifications resume. Buckets that ended after the previous run count too, because no run has judged them.
+    /// </summary>
+    public DateTime GetRecentFrom(DateTime due, DateTime? previousDue)
+    {
+        var from = (RecentBuckets, Unit) switch
+        {
+            ({ } count, _) => GetBucketBefore(due, count),
+            (_, BucketUnit.Minute) => GetBucketBefore(due, 15),
+            (_, BucketUnit.Hour) => GetBucketBefore(due, 4),
+            (_, BucketUnit.Week) => GetBucketBefore(due, 1),
+            _ => due.AddDays(-4),
+        };
+        return previousDue is { } previous && GetBucketBefore(previous, 0) is var start && start < from ? start : from;
+    }
+
+    /// <summary>Returns the start of the bucket that is this many buckets before the one with the time.</summary>
+    public DateTime GetBucketBefore(DateTime time, int count) =>
+        Enumerable
+            .Range(0, count)
+            .Aggregate(TimeBuckets.Begin(time, Unit, Due.Zone), (start, _) =>
+                TimeBuckets.Begin(start.AddTicks(-1), Unit, Due.Zone)
+            );
 
     /// <summary>Enumerates the start times of the buckets, beginning at <paramref name="from"/>.</summary>
     public IEnumerable<DateTime> EnumerateBuckets(DateTime from)
@@ -142,10 +119,16 @@ sealed record Schedule(
     }
 
     public (NewJob Job, byte[] Request) Request(ScheduledRun run) =>
-        Request(run.DueAt, run.ProjectId, run.UserId, run.GroupValue);
+        Request(run.DueAt, run.ProjectId, run.UserId, run.GroupValue, run.RunId);
 
     /// <summary>Creates the job and request for one run. Every process computes the same bytes.</summary>
-    public (NewJob Job, byte[] Request) Request(DateTime due, string? projectId, string? userId, string? group = null)
+    public (NewJob Job, byte[] Request) Request(
+        DateTime due,
+        string? projectId,
+        string? userId,
+        string? group = null,
+        long runId = 0
+    )
     {
         // Hash the ids, because a request id is limited in length and must not reveal the user.
         var ids = group is null ? $"{projectId}\n{userId}" : $"{projectId}\n{userId}\n{group}";
@@ -154,6 +137,8 @@ sealed record Schedule(
             CultureInfo.InvariantCulture,
             $"{Topics.ScheduledRequests}{Name}/{due:yyyyMMdd'T'HHmm'Z'}/{subject}"
         );
+        if (runId != 0)
+            id += $"/{runId}";
         var request = SerializeRequest(id, due, projectId, userId, group);
         return (new NewJob(new JobKey(Tenant, id), SHA256.HashData(request), Algorithm, Priority), request);
     }

@@ -1,3 +1,5 @@
+using Pipeline.Sinks.Schedules;
+
 namespace Pipeline.Analysis.Schedules;
 
 static partial class ScheduleLog
@@ -11,18 +13,8 @@ static partial class ScheduleLog
     [LoggerMessage(67, LogLevel.Warning, "Schedule {Schedule} could not be run and will be retried. Error: {Reason}")]
     public static partial void ScheduleFailed(this ILogger log, string schedule, string reason);
 
-    [LoggerMessage(
-        68,
-        LogLevel.Information,
-        "Schedule {Schedule}, due at {Due:u}: submitted {Runs} jobs; {Subjects} projects, users or groups have enough data"
-    )]
-    public static partial void ScheduleSubmitted(
-        this ILogger log,
-        string schedule,
-        DateTime due,
-        int runs,
-        int subjects
-    );
+    [LoggerMessage(68, LogLevel.Information, "Schedule {Schedule}, due at {Due:u}: the state is {State}")]
+    public static partial void ScheduleJudged(this ILogger log, string schedule, DateTime due, ScheduleState state);
 
     [LoggerMessage(
         70,
@@ -37,11 +29,4 @@ static partial class ScheduleLog
         "The schedules file is invalid, so the previous schedules stay in use: {Reason}"
     )]
     public static partial void SchedulesInvalid(this ILogger log, string reason);
-
-    [LoggerMessage(
-        74,
-        LogLevel.Warning,
-        "Schedule {Schedule}, due at {Due:u}: its events were not stored within Pipeline:Analysis:ScheduleWaitMax, so the run is incomplete and raises no alert. Run pipeline doctor to find the cause"
-    )]
-    public static partial void ScheduleIncomplete(this ILogger log, string schedule, DateTime due);
 }

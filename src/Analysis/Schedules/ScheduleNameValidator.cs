@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Options;
 using Pipeline.Analysis.Native;
 using Pipeline.Analysis.Python;
+using Pipeline.Analysis.Schedules.Running;
 
 namespace Pipeline.Analysis.Schedules;
 
@@ -44,7 +45,7 @@ static class ScheduleNameValidator
     {
         var (python, warnings) = (new AlgorithmFiles(settings).GuessNames(), new List<string>());
         List<string> algorithms = [.. NativeAlgorithms.ByName.Keys, .. python];
-        foreach (var schedule in schedules)
+        foreach (var schedule in schedules.Where(s => s.Input.SilentFor is null))
         {
             // Skip the algorithm check if no Python files were found, because the list of names is then incomplete.
             if (

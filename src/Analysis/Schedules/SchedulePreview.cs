@@ -1,6 +1,9 @@
 using System.Buffers;
 using Pipeline.Analysis.Http;
 using Pipeline.Analysis.Jobs;
+using Pipeline.Analysis.NamedEvents;
+using Pipeline.Analysis.Schedules.Judging;
+using Pipeline.Analysis.Schedules.Running;
 using Pipeline.Hosting.Http;
 using Pipeline.Metrics;
 using Pipeline.Sinks.Queries;
@@ -11,6 +14,9 @@ namespace Pipeline.Analysis.Schedules;
 sealed class SchedulePreview(
     AnalysisSettings settings,
     ScheduledRuns runs,
+    ScheduleRegistry stored,
+    RunJudge judge,
+    SilenceJudge silence,
     AlgorithmRegistry registry,
     AlgorithmRunner runner,
     StoredInputs inputs,
@@ -52,13 +58,17 @@ sealed class SchedulePreview(
                     : "The schedules file is invalid. To see the error, use a key for all tenants, or ask an operator to run pipeline doctor."
             );
         }
+        schedules.AddRange(
+            from row in await stored.ReadStoredAsync(tenant, cancellationToken)
+            select StoredSchedule.Read(tenant, row.Name, JsonElement.Parse(row.Definition))
+        );
         if (schedules.Find(s => s.Name == name) is not { } schedule)
         {
-            var names = string.Join(", ", schedules.Select(s => s.Name).DefaultIfEmpty("none"));
+            var names = string.Join(", ", schedules.Select(s => s.Name).Distinct().DefaultIfEmpty("none"));
             return new Problem(
                 404,
                 "unknown_schedule",
-                $"There is no schedule {NearNames.Shown(name)}. This tenant's schedules in the engine's Pipeline:Analysis:SchedulesFile: {names}."
+                $"There is no schedule {NearNames.Shown(name)}. This tenant's schedules in the database and in the engine's Pipeline:Analysis:SchedulesFile: {names}."
             );
         }
         if (ParseDue(at, schedule.Due.Zone) is not { } due)
@@ -67,13 +77,17 @@ sealed class SchedulePreview(
         var (from, to) = schedule.GetWindow(due);
         if (await FindUnknownNameAsync(schedule, from, to, cancellationToken) is { } fault)
             return new Problem(422, fault.Code, fault.Message);
-        var subjects = await runs.FindSubjectsAsync(schedule, due, cancellationToken);
+        var subjects = schedule.Input.SilentFor is null
+            ? await runs.FindSubjectsAsync(schedule, due, cancellationToken)
+            : [];
         subjects.RemoveAll(s => projectId is not null && s.ProjectId != projectId);
         List<object> jobs = [];
+        List<JobOutcome> outcomes = [];
         var started = clock.GetTimestamp();
         foreach (var run in subjects.Take(MaxJobs).TakeWhile(_ => clock.GetElapsedTime(started) < StartWithin))
         {
             var response = await ExecuteAsync(tenant, schedule.Request(run).Request, cancellationToken);
+            outcomes.Add(ToOutcome(run, response));
             jobs.Add(
                 new
                 {
@@ -84,6 +98,11 @@ sealed class SchedulePreview(
                 }
             );
         }
+        var verdict =
+            ScheduleFaults.Find(schedule, due) is { } reason ? Verdict.Failure(reason)
+            : schedule.Input.SilentFor is not null
+                ? await silence.JudgeAsync(schedule, due, due, [], null, cancellationToken)
+            : await judge.JudgeAsync(schedule, due, null, outcomes.ToAsyncEnumerable(), cancellationToken);
         return TypedResults.Json(
             new
             {
@@ -92,10 +111,27 @@ sealed class SchedulePreview(
                 metric = schedule.Input.MetricLabel,
                 from,
                 to,
+                state = verdict.State,
+                reason = (verdict with { ShouldRetry = false }).Reason,
                 total_jobs = subjects.Count,
                 jobs,
             }
         );
+    }
+
+    static JobOutcome ToOutcome(ScheduledRun run, JsonElement response)
+    {
+        var error = JudgedInput.Get(response, "error");
+        return new(
+            run.Subject,
+            GetText(response, "result"),
+            GetText(response, "metadata"),
+            GetText(error, "code"),
+            GetText(error, "message")
+        );
+
+        static string? GetText(JsonElement json, string name) =>
+            $"{JudgedInput.Get(json, name)}" is { Length: > 0 } text ? text : null;
     }
 
     /// <summary>Checks a named event like a direct request. Scheduled jobs accept names that no event has.</summary>
@@ -127,7 +163,9 @@ sealed class SchedulePreview(
         catch (AnalysisException e)
         {
             // The jobs report the other errors.
-            return e.Fault.Reason == AnalysisFaultCode.InvalidInput ? e.Fault : null;
+            return e.Fault is { Reason: AnalysisFaultCode.InvalidInput, Message: not NamedEventInputs.HiddenTexts }
+                ? e.Fault
+                : null;
         }
     }
 

@@ -1,6 +1,11 @@
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
+using Pipeline.Analysis.Schedules.Judging;
+using Pipeline.Analysis.Schedules.Points;
+using Pipeline.Analysis.Schedules.Running;
 using Pipeline.Sinks.Influx;
+using Pipeline.Sinks.NamedEvents;
+using Pipeline.Sinks.Schedules;
 
 namespace Pipeline.Analysis.Schedules;
 
@@ -22,8 +27,11 @@ static class ScheduleServices
         services
             .AddSingleton<IValidateOptions<AnalysisSettings>, FileValidation>()
             .AddSingleton(p => ActivatorUtilities.CreateInstance<ScheduleList>(p, runsAnalyses));
-        services.TryAddSingleton<ScheduledRuns>();
-        services.AddSingleton<EventBacklog>().AddSingleton<ScheduledJobSubmitter>().AddHostedService<ScheduleWorker>();
+        services.AddHostedService(p => p.GetRequiredService<ScheduleList>());
+        services.AddScheduleJudges();
+        services.AddScheduleMonitor();
+        services.AddSingleton<EventBacklog>().AddSingleton<ScheduledJobSubmitter>().AddSingleton<ScheduleStore>();
+        services.AddSingleton<ScheduleRunner>().AddHostedService<ScheduleWorker>();
         services.AddHostedService<ScheduledRunCleanupWorker>();
         if (!withInflux)
             return;
@@ -33,6 +41,24 @@ static class ScheduleServices
             p.GetRequiredService<InfluxOptions>().Timeout
         ));
         services.AddHostedService<ScheduledPointWorker>();
+    }
+
+    /// <summary>Registers what runs and previews share.</summary>
+    public static void AddScheduleJudges(this IServiceCollection services)
+    {
+        services.TryAddSingleton<NamedEventReader>();
+        services.TryAddSingleton<ScheduleRegistry>();
+        services.TryAddSingleton<ScheduledRuns>();
+        services.TryAddSingleton<FieldCheck>();
+        services.TryAddSingleton<RunJudge>();
+        services.TryAddSingleton<SilenceJudge>();
+    }
+
+    public static void AddScheduleMonitor(this IServiceCollection services)
+    {
+        services.TryAddSingleton<ScheduleStates>();
+        services.TryAddSingleton<RunJobs>();
+        services.AddHostedService<ScheduleMonitor>();
     }
 
     /// <summary>Validates the schedule file, even the default one, as part of options validation.</summary>

@@ -54,6 +54,11 @@ sealed class YamlFields
             ? value
         : throw Error(name, $"{name} must be a whole number from 1 to {max}.");
 
+    public bool GetBoolean(string name) =>
+        bool.TryParse(GetString(name) ?? "false", out var value)
+            ? value
+            : throw Error(name, $"{name} must be true or false.");
+
     public IReadOnlyList<string>? GetStrings(string name) =>
         Find(name) switch
         {

@@ -3,7 +3,7 @@ namespace Pipeline.Cli.Commands;
 /// <summary><c>pipeline schedules run</c>: previews a run of a scheduled analysis.</summary>
 static class ScheduleCommands
 {
-    static readonly Argument<string> Name = new("name") { Description = "The schedule's name in the schedules file" };
+    static readonly Argument<string> Name = new("name") { Description = "The schedule's name" };
 
     static readonly Option<string> At =
             new("--at")
@@ -40,7 +40,9 @@ static class ScheduleCommands
         else
             foreach (var line in Describe(preview))
                 Console.WriteLine(TerminalText.Escape(line));
-        return preview["jobs"]!.AsArray().Any(job => job!["response"]!["error"] is not null)
+        return
+            (string?)preview["state"] == "failing"
+            || preview["jobs"]!.AsArray().Any(job => job!["response"]!["error"] is not null)
             ? CommandLine.Failure
             : CommandLine.Success;
     }
@@ -65,9 +67,9 @@ static class ScheduleCommands
                 ? $"  Error: {error["message"]} ({error["code"]})"
                 : $"  Result: {response["result"]!.ToJsonString()}";
         }
-        if (total == 0)
-            yield return "The run has no jobs, because no matching project, user or group has enough data in this window.";
-        else if (total > jobs.Count)
+        if (total > jobs.Count)
             yield return $"These are the first {jobs.Count} of {total} jobs. Use --project-id to see another project.";
+        if (preview["state"] is { } state)
+            yield return $"State: {state}. {preview["reason"]}";
     }
 }

@@ -7,6 +7,7 @@ using Pipeline.Operations.TrafficRules;
 using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.Influx;
 using Pipeline.Sinks.Postgres;
+using Pipeline.Sinks.Schedules;
 
 namespace Pipeline.Ingest.Health;
 
@@ -31,6 +32,7 @@ sealed class DeliveryHealthReader(
     DeadLetterReader deadLetters,
     ConnectorStore connectors,
     IncidentStore incidents,
+    ScheduleStates schedules,
     PerformanceReader? influx = null
 )
 {
@@ -65,6 +67,14 @@ sealed class DeliveryHealthReader(
                     c.IsBehind,
                     c.OwnWorkOnly,
                     c.Error,
+                }),
+            failing_schedules = (await schedules.ListAsync(null, cancellationToken))
+                .Where(s => s.State == ScheduleState.Failing)
+                .Select(s => new
+                {
+                    s.Name,
+                    s.Tenant,
+                    s.Reason,
                 }),
             incidents = await incidents.ListAsync(all: false, cancellationToken),
             influxdb_error = await influxError,

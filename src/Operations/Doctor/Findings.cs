@@ -49,6 +49,12 @@ static class Findings
                     "cannot read traffic rules and dead letters, although PostgreSQL responds",
                     "check the load on PostgreSQL, and run pipeline migrate if the schema is not up to date"
                 );
+            foreach (var schedule in delivery?["failing_schedules"] as JsonArray ?? [])
+                yield return new Finding(
+                    "schedules",
+                    $"schedule {Text(schedule, "name")} of tenant {Text(schedule, "tenant")} is failing: {Text(schedule, "reason")}",
+                    "it raises no new alerts until you fix the cause; see docs/alerts.md, \"ScheduleFailing\""
+                );
             foreach (var engine in health["engines"] as JsonArray ?? [])
                 if (Text(engine, "last_error") is { Length: > 0 } error)
                     yield return new Finding(
@@ -143,6 +149,12 @@ static class Findings
                     Processors,
                     $"uses its previous schedules, because the file is invalid: {schedulesError}",
                     $"correct {Text(health, "schedules.file")}; until then, this processor can't be restarted"
+                );
+            if (Text(health, "alerts.error") is { Length: > 0 } alertsError)
+                yield return new Finding(
+                    Processors,
+                    $"cannot send alerts, so nobody is notified of what schedules find: {alertsError}",
+                    "start Alertmanager, or correct Pipeline:Advisor:AlertmanagerUrl"
                 );
             var isKafkaDown = (bool?)health["dependencies"]?["kafka"]?["healthy"] == false;
             foreach (var (consumer, group) in health["groups"] as JsonObject ?? [])

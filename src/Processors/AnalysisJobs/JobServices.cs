@@ -83,7 +83,7 @@ static class JobServices
                 p.GetRequiredService<JobMetrics>().Observe(cleanup);
                 return cleanup;
             });
-        services.AddHostedService<CacheCleanupWorker>();
+        services.AddHostedService<CacheCleanupWorker>().AddScheduleMonitor();
     }
 
     /// <summary>Adds the part of the failures role that produces the errors of dead-lettered jobs.</summary>

@@ -70,9 +70,17 @@ sealed class JobTriage
         else if (RanOutOfTime(outcome, timeout) && request.Request!.Options.TimeoutMs > timeout?.TotalMilliseconds)
             // The job was wrongly estimated to be short and didn't get its full timeout, so no attempt is counted.
             LongJobs.Add(request);
+        else if (IsReportedBySchedule(request, fault))
+            Results.Add(ToResult(request, outcome));
         else if (fault.Reason != AnalysisFaultCode.Cancelled)
             Failed.Add((request, JobOutcomes.ToCause(fault, request.Request)));
     }
+
+    /// <summary>A schedule reports and retries the failures of its jobs, so they need no retry queue or dead letter.</summary>
+    public static bool IsReportedBySchedule(JobRecord request, AnalysisFault fault) =>
+        request.Fault is null
+        && fault.Reason != AnalysisFaultCode.Cancelled
+        && request.Job.Key.RequestId.StartsWith(Topics.ScheduledRequests, StringComparison.Ordinal);
 
     /// <summary>The engine reports a job as unavailable if it spent its time waiting for Python to restart.</summary>
     static bool RanOutOfTime(AnalysisOutcome outcome, TimeSpan? timeout) =>

@@ -1,9 +1,10 @@
 using System.Text.Json.Serialization;
 using Pipeline.Analysis;
-using Pipeline.Analysis.Schedules;
+using Pipeline.Analysis.Schedules.Running;
 using Pipeline.Hosting.Access;
 using Pipeline.Hosting.Health;
 using Pipeline.Hosting.Kafka.Watchdog;
+using Pipeline.Operations.Advisor.Alerts;
 using Pipeline.Operations.Instances;
 using Pipeline.Operations.Retention;
 using Pipeline.Processors.Consuming;
@@ -75,6 +76,7 @@ sealed class HealthDetails(
             retention = services.GetService<RetentionStatus>()?.State,
             point_troubles = services.GetService<BucketFailures>()?.All,
             schedules = services.GetService<ScheduleList>()?.State,
+            alerts = services.GetService<AlertWorker>()?.Delivery,
             analysis,
         };
         return (details.status, details);

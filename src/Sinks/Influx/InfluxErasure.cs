@@ -10,7 +10,7 @@ sealed class InfluxErasure(InfluxOptions options) : IDisposable
     public const string EventsMeasurement = "efficiency_events",
         AnalysesMeasurement = "scheduled_analyses";
 
-    /// <summary>Marks the analysis points with a group, because a delete can only test a tag for equality.</summary>
+    /// <summary>Marks the analysis points with a group.</summary>
     public const string HasGroupTag = "has_group";
 
     /// <summary>The approximate range of InfluxDB's 64-bit nanosecond timestamps.</summary>
@@ -59,15 +59,56 @@ sealed class InfluxErasure(InfluxOptions options) : IDisposable
         await DeleteAsync(bucket, AnalysesMeasurement, ("user_id", userId), (MinTime, MaxTime), cancellationToken);
     }
 
-    /// <summary>Deletes the analysis points of all groups, whose values can be any user's personal data.</summary>
+    /// <summary>Deletes the analysis points of groups other than tools, whose values can be any user's personal data.</summary>
     public async Task DeleteGroupsAsync(string tenant, CancellationToken cancellationToken)
     {
-        var (bucket, tag) = (options.GetBucket(tenant), (HasGroupTag, "true"));
-        if (
-            await HasBucketAsync(tenant, cancellationToken)
-            && await CountAsync(bucket, AnalysesMeasurement, tag, (MinTime, MaxTime), cancellationToken) > 0
-        )
-            await DeleteAsync(bucket, AnalysesMeasurement, tag, (MinTime, MaxTime), cancellationToken);
+        var bucket = options.GetBucket(tenant);
+        if (await HasBucketAsync(tenant, cancellationToken))
+            // A delete can't test a prefix, so it selects whole schedules.
+            foreach (var schedule in await ListGroupedSchedulesAsync(bucket, cancellationToken))
+                await DeleteAsync(
+                    bucket,
+                    AnalysesMeasurement,
+                    ("schedule", schedule),
+                    (MinTime, MaxTime),
+                    cancellationToken
+                );
+    }
+
+    async Task<List<string>> ListGroupedSchedulesAsync(string bucket, CancellationToken cancellationToken)
+    {
+        if (options.Api != InfluxApi.V1)
+            return await _connection.V2.QueryAsync<string>(
+                $"""
+                from(bucket: bucket) |> range(start: since, stop: until)
+                  |> filter(fn: (r) => r._measurement == "{AnalysesMeasurement}" and r.{HasGroupTag} == "true" and r._field == "count")
+                  |> first() |> filter(fn: (r) => r.group !~ /^tool=/) |> group() |> distinct(column: "schedule")
+                """,
+                new()
+                {
+                    ["bucket"] = bucket,
+                    ["since"] = MinTime,
+                    ["until"] = MaxTime,
+                },
+                cancellationToken
+            );
+        const string Statement = $"""
+            SELECT count("count") FROM "{AnalysesMeasurement}"
+            WHERE "{HasGroupTag}" = $tag_value AND "group" !~ /^tool=/ AND time >= $since AND time < $until GROUP BY "schedule"
+            """;
+        var response = await _connection.ReadAsync(
+            CreateQueryRequest(bucket, Statement, "true", (MinTime, MaxTime)),
+            cancellationToken
+        );
+        ThrowIfError(response);
+        return InfluxResponse.Read(response, json =>
+            json.GetProperty("results")[0].TryGetProperty("series", out var series)
+                ? series
+                    .EnumerateArray()
+                    .Select(one => one.GetProperty("tags").GetProperty("schedule").GetString()!)
+                    .ToList()
+                : []
+        );
     }
 
     /// <summary>Deletes the event points of all users in [from, to).</summary>

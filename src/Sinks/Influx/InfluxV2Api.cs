@@ -134,7 +134,14 @@ sealed class InfluxV2Api : IDisposable
     /// <param name="parameters">
     /// Strings and times. They are sent as literals in a syntax tree (<c>extern</c>), so they are never parsed as Flux.
     /// </param>
-    public Task<long> CountAsync(
+    public async Task<long> CountAsync(
+        string script,
+        Dictionary<string, object> parameters,
+        CancellationToken cancellationToken
+    ) => (await QueryAsync<long>(script, parameters, cancellationToken)).Sum();
+
+    /// <summary>Runs a Flux script with these options, and returns the column <c>_value</c>.</summary>
+    public Task<List<T>> QueryAsync<T>(
         string script,
         Dictionary<string, object> parameters,
         CancellationToken cancellationToken
@@ -162,7 +169,7 @@ sealed class InfluxV2Api : IDisposable
                 var tables = await _client.GetQueryApi().QueryAsync(query, _org, token);
                 // After a cancellation, the client returns the rows it has parsed so far.
                 token.ThrowIfCancellationRequested();
-                return tables.SelectMany(table => table.Records).Sum(record => (long)record.GetValue());
+                return tables.SelectMany(table => table.Records).Select(record => (T)record.GetValue()).ToList();
             },
             cancellationToken
         );

@@ -86,6 +86,27 @@ sealed class NamedEventReader(NpgsqlDataSource database)
             )
             .StreamAsync<NamedEventValue>(cancellationToken);
 
+    /// <returns>The time of each group's newest event, in no order.</returns>
+    public Task<List<(string?[] Keys, DateTime OccurredAt)>> ReadLastTimesAsync(
+        NamedEventQuery query,
+        int limit,
+        CancellationToken cancellationToken
+    ) =>
+        Call(
+                "internal_event_last_times($1, $2, $3, $4, $5::jsonb, $6, $7, $8)",
+                query,
+                query.GroupBy.ToArray(),
+                NamedEventQuery.ToConditions(query.Filters),
+                limit
+            )
+            .ToListAsync<(string?[], DateTime)>(cancellationToken);
+
+    /// <summary>Whether any stored custom event has the query's name.</summary>
+    public Task<bool> IsCustomAsync(NamedEventQuery query, CancellationToken cancellationToken) =>
+        database
+            .Command("SELECT pipeline.internal_event_is_custom($1, $2)", query.Scope.Tenant, query.Name)
+            .SingleAsync<bool>(cancellationToken);
+
     /// <returns>Events, newest first. A page of large events has fewer than <paramref name="limit"/>.</returns>
     public async Task<NamedEventPage> ReadRowsAsync(
         NamedEventQuery query,

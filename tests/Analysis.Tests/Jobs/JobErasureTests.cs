@@ -59,6 +59,55 @@ public sealed class JobErasureTests
         );
     }
 
+    [Fact]
+    public async Task An_erasure_spares_results_that_select_only_by_event_type_tool_or_project()
+    {
+        await using var store = await Store.MigratedAsync();
+        string[] spared =
+        [
+            """{"filter":{"event_type":"custom","tool":"a"}}""",
+            """{"filter":["tool!=a"],"share":["event_type=custom"]}""",
+            """{"group_by":["project_id","tool"]}""",
+            """{"filter":{}}""",
+        ];
+        string[] erased =
+        [
+            """{"filter":{"tool":"a","data.k":"tool"}}""",
+            """{"filter":["tool=a","version=1"]}""",
+            """{"group_by":["tool","user_id"]}""",
+            """{"share":["data.tool=a"]}""",
+            """{"metric":"values"}""",
+        ];
+        foreach (var named in spared.Concat(erased))
+        {
+            var (key, metadata) = (new JobKey("default", named), $$"""{"event":{{named}}}""");
+            await new JobExecutionStore(store.Pool, "one", Within).AdmitAsync(
+                [(new NewJob(key, [1], "sum", AnalysisPriority.Normal), true)],
+                Cancellation
+            );
+            await new JobResultStore(store.Pool).WriteAsync(
+                [new JobResult(key, TaskState.Completed, "{}", null, metadata)],
+                Cancellation
+            );
+            Assert.Equal(
+                erased.Contains(named),
+                JobErasureFilter.GetUsers(System.Text.Json.JsonElement.Parse(metadata)) is [JobErasureFilter.AnyUser]
+            );
+        }
+        var requests = new ErasureRequests(store.Pool);
+        await requests.CreateAsync("default", "nobody", null, null, Cancellation);
+
+        await new PostgresErasure(store.Sessions, AllFeatures.Catalog).EraseAsync(
+            (await requests.PendingAsync(ErasureRequests.Postgres, Cancellation)).Single(),
+            Cancellation
+        );
+
+        Assert.Equal(
+            spared.Order(),
+            (await store.Database.RowsAsync("SELECT request_id FROM control.tasks", r => r.GetString(0))).Order()
+        );
+    }
+
     static JobResult Result(string id, string user) =>
         new(new JobKey("default", id), TaskState.Completed, """{"labels":[1]}""", null, $$"""{"users":["{{user}}"]}""");
 

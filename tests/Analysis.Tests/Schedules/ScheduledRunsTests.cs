@@ -1,5 +1,7 @@
 using Pipeline.Analysis.Jobs;
 using Pipeline.Analysis.Schedules;
+using Pipeline.Analysis.Schedules.Points;
+using Pipeline.Analysis.Schedules.Running;
 using Pipeline.Contracts.Analysis;
 using Pipeline.Features;
 using Pipeline.Operations.Erasure;
@@ -83,7 +85,7 @@ public sealed class ScheduledRunsTests
         await ExecuteAsync(store, "UPDATE control.scheduled_runs SET claimed_at = now() - interval '2 minutes'");
         Assert.Equal(
             job.Digest,
-            schedule.Request(Assert.Single(await runs.ClaimUnproducedAsync(["s"], Cancellation)).Run).Job.Digest
+            schedule.Request(Assert.Single(await runs.ClaimUnproducedAsync(["default/s"], Cancellation)).Run).Job.Digest
         );
 
         var result = new JobResult(job.Key, TaskState.Completed, "{}", null, """{"event":{"filter":{"data.k":"v"}}}""");
@@ -118,19 +120,19 @@ public sealed class ScheduledRunsTests
         Assert.Equal(["a", "b"], seen.SelectMany(t => t!.Select(k => k.RequestId)).Order(StringComparer.Ordinal));
         await runs.MarkProducedAsync([Task("a").Key], Cancellation);
         // A run can be claimed only after a minute, and then by one process per minute.
-        Assert.Empty(await runs.ClaimUnproducedAsync(["styles"], Cancellation));
+        Assert.Empty(await runs.ClaimUnproducedAsync(["default/styles"], Cancellation));
         await ExecuteAsync(store, "UPDATE control.scheduled_runs SET claimed_at = now() - interval '2 minutes'");
         Assert.Empty(await runs.ClaimUnproducedAsync(["others"], Cancellation));
-        var (key, run, digest) = Assert.Single(await runs.ClaimUnproducedAsync(["styles"], Cancellation));
+        var (key, run, digest) = Assert.Single(await runs.ClaimUnproducedAsync(["default/styles"], Cancellation));
         Assert.Equal((Task("b").Key, Run(project: "q"), 1), (key, run, digest.Single()));
-        Assert.Empty(await runs.ClaimUnproducedAsync(["styles"], Cancellation));
+        Assert.Empty(await runs.ClaimUnproducedAsync(["default/styles"], Cancellation));
         // A processor read the request, so it was in the topic after all.
         await ExecuteAsync(store, "UPDATE control.scheduled_runs SET claimed_at = now() - interval '2 minutes'");
         await new JobExecutionStore(store.Pool, "one", TimeSpan.FromMinutes(1)).AdmitAsync(
             [(Task("b"), false)],
             Cancellation
         );
-        Assert.Empty(await runs.ClaimUnproducedAsync(["styles"], Cancellation));
+        Assert.Empty(await runs.ClaimUnproducedAsync(["default/styles"], Cancellation));
         Assert.Equal(2, await store.Database.ValueAsync<long>("SELECT count(*) FROM control.tasks"));
     }
 
@@ -171,7 +173,7 @@ public sealed class ScheduledRunsTests
             await EndAsync(store, id);
         await EndAsync(store, "failed", TaskState.Abandoned);
         await Assert.ThrowsAsync<TimeoutException>(() =>
-            finished.WriteAsync(["styles"], (_, _) => throw new TimeoutException(), Cancellation)
+            finished.WriteAsync(["default/styles"], (_, _) => throw new TimeoutException(), Cancellation)
         );
         var written = new List<FinishedRun>();
         Task<string?> Write(FinishedRun run, CancellationToken cancellationToken)
@@ -190,7 +192,7 @@ public sealed class ScheduledRunsTests
             ),
             written.Single(w => w.Key.RequestId == "done")
         );
-        Assert.Equal(0, await finished.WriteAsync(["styles"], Write, Cancellation));
+        Assert.Equal(0, await finished.WriteAsync(["default/styles"], Write, Cancellation));
         await EndAsync(store, "running");
         Assert.Equal(1, await WrittenAsync(finished, Write));
         Assert.Equal(
@@ -207,7 +209,7 @@ public sealed class ScheduledRunsTests
         Until.TrueAsync(
             "runs are written",
             TimeSpan.FromSeconds(20),
-            () => finished.WriteAsync(["styles"], write, Cancellation),
+            () => finished.WriteAsync(["default/styles"], write, Cancellation),
             written => written > 0
         );
 
@@ -226,7 +228,7 @@ public sealed class ScheduledRunsTests
             Assert.Equal(
                 0,
                 await new FinishedRuns(store.Work, TimeSpan.FromSeconds(5)).WriteAsync(
-                    ["styles"],
+                    ["default/styles"],
                     (_, _) => throw new InvalidOperationException(),
                     cancellationToken
                 )

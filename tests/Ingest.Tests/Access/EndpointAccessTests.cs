@@ -68,14 +68,18 @@ public sealed partial class EndpointAccessTests
         };
 
     /// <summary>The scope that is accepted in place of the expected one.</summary>
-    static Scope? Alternative(string path) =>
+    static Scope? Alternative(string method, string path) =>
         path switch
         {
             "/api/v1/stats/projects" or "/api/v1/projects/1/forecast" => Scope.Progress,
             "/api/v1/stats/events/rows" => Scope.Operations,
             _ when path.StartsWith("/api/v1/imports", StringComparison.Ordinal) => Scope.Operations,
+            _ when ChangesSchedule(method, path) => Scope.Operations,
             _ => null,
         };
+
+    static bool ChangesSchedule(string method, string path) =>
+        (method, path) is ("PUT" or "DELETE", "/api/v1/schedules/1") or ("POST", "/api/v1/schedules/1/run");
 
     static bool IsOwnPay(string path) => $"{path}/".StartsWith("/api/v1/pay/me/", StringComparison.Ordinal);
 
@@ -134,13 +138,14 @@ public sealed partial class EndpointAccessTests
                 ("PUT", "/api/v1/names") => Scope.Operations,
                 ("PUT" or "DELETE", "/api/v1/projects/1/plan") => Scope.Analyses,
                 ("PUT" or "DELETE", "/api/v1/connectors/1") => Rights.All,
+                _ when ChangesSchedule(method, path) => Scope.Team,
                 _ => Expected(Pattern(endpoint)),
             };
             Assert.Equal((path, expected), (path, needs.Scope));
             Assert.Equal((path, IsOwnPay(path)), (path, endpoint.Metadata.GetMetadata<ShowsOwnPay>() is not null));
             foreach (var (scope, (unbound, bound)) in keys)
             {
-                var isAllowed = expected == Scope.None || scope == expected || scope == Alternative(path);
+                var isAllowed = expected == Scope.None || scope == expected || scope == Alternative(method, path);
                 var code = isAllowed ? null : "scope_missing";
                 Assert.Equal((method, path, scope, code), (method, path, scope, await RejectionCodeAsync(unbound)));
                 code ??= needs.ForAllTenants ? "tenant_bound" : null;

@@ -27,7 +27,7 @@ public sealed class CustomEventScheduleTests : IDisposable
     public void Dispose() => File.Delete(_file);
 
     [Fact]
-    public async Task Only_the_sensor_over_the_limit_raises_an_alert_and_an_erasure_removes_the_groups()
+    public async Task Only_the_sensor_over_the_limit_raises_an_alert_and_an_erasure_removes_the_users_groups()
     {
         await using var alertmanager = await OwnAlertmanager.StartAsync();
         await using var pipeline = await (await PipelineUnderTest.CreateAsync(1, withInflux: true)).WithAnalysisAsync(
@@ -51,7 +51,7 @@ public sealed class CustomEventScheduleTests : IDisposable
         await AssertRequestsAsync(api);
         await AssertPreviewsAsync(api);
 
-        await EndedAsync(pipeline, 9);
+        await EndedAsync(pipeline, 8);
         var alerts = await alertmanager.UntilAsync("both fire", all =>
             all.Count(a => a.Name == "AnalysisAnomaly") >= 2
         );
@@ -72,11 +72,17 @@ public sealed class CustomEventScheduleTests : IDisposable
         );
         Assert.Equal(2, await pipeline.CountAsync("pipeline.panel_anomalies WHERE user_id IS NOT NULL"));
         Assert.Equal(
-            ["hidden invalid_input", "many too_large"],
+            ["many too_large"],
             await pipeline.Database.RowsAsync(
                 "SELECT schedule || ' ' || error_code FROM pipeline.scheduled_results WHERE state <> 'completed' ORDER BY 1",
                 r => r.GetString(0)
             )
+        );
+        await alertmanager.UntilAsync("the schedules that can't judge their data are reported", all =>
+            all.Where(a => a.Name == "ScheduleFailing")
+                .Select(a => a.Labels["schedule"])
+                .Order()
+                .SequenceEqual(["hidden", "many", "misspelled"])
         );
         await AssertErasureAsync(pipeline, api);
 
@@ -133,10 +139,12 @@ public sealed class CustomEventScheduleTests : IDisposable
         Assert.Equal(3, await pipeline.CountAsync(Jobs));
         var (status, _) = await SendAsync(HttpMethod.Delete, new Uri(api, "api/v1/events/events/bob"));
         Assert.Equal(202, (int)status);
-        await HasPointsAsync(0);
+        // The run is repeated for the other two sensors.
+        await HasPointsAsync(2);
         Assert.Equal(0, await pipeline.CountAsync(Jobs));
         Assert.Equal(0, await pipeline.CountAsync("control.scheduled_runs r WHERE r::text LIKE '%bob%'"));
-        Assert.Equal(2, await pipeline.CountAsync("pipeline.panel_latest_runs"));
+        Assert.Equal(0, await pipeline.CountAsync("control.schedule_groups g WHERE g::text LIKE '%bob%'"));
+        Assert.Equal(2, await pipeline.CountAsync("pipeline.panel_latest_runs WHERE schedule = 'large-frames'"));
         Assert.Single(await pipeline.Influx!.AnalysesAsync("silent", "run", "count"));
 
         Task HasPointsAsync(int count) =>

@@ -1,8 +1,5 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Npgsql;
-using Pipeline.Operations.Advisor;
-using Pipeline.Operations.Advisor.Alerts;
 using Pipeline.Pipeline.Tests.Dashboards;
 using Pipeline.Pipeline.Tests.ServerSettings;
 using Pipeline.Support;
@@ -168,12 +165,11 @@ public sealed class ScheduleGuideTests : IDisposable
         await pipeline.StartProcessorsAsync(("Pipeline__Processors__TaskTimesInterval", "00:00:06"));
         await CompletedAsync(pipeline, "waits", jobs: 1);
         await CompletedAsync(pipeline, "task-times", jobs: 1);
-        await using var database = NpgsqlDataSource.Create(
-            TestServers.PostgresSettings(new Uri(pipeline.Database.Uri).AbsolutePath[1..])
+        await Until.TrueAsync("the runs are judged", Within, async () =>
+            await pipeline.CountAsync("control.schedules WHERE name IN ('waits', 'hurried') AND state = 2") == 2
         );
-        Assert.Empty(
-            await new AnomalyAlerts(database, new AdvisorOptions()).ReadAsync(TestContext.Current.CancellationToken)
-        );
+        Assert.Equal(0, await pipeline.CountAsync("control.schedule_history WHERE state = 3"));
+        Assert.Equal(1, await pipeline.CountAsync("control.schedule_history WHERE schedule = 'hurried' AND state = 4"));
     }
 
     /// <summary>Returns a file of the example, and checks that the guide shows the same text.</summary>

@@ -1,12 +1,15 @@
 using System.Globalization;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 using Pipeline.Analysis;
 using Pipeline.Analysis.Schedules;
+using Pipeline.Analysis.Schedules.Running;
 using Pipeline.Contracts;
 using Pipeline.Hosting;
 using Pipeline.Hosting.Health;
 using Pipeline.Processors.AnalysisJobs;
 using Pipeline.Processors.AnalysisJobs.Adapters;
+using Pipeline.Sinks.Postgres;
 using Pipeline.Sinks.Postgres.Schema;
 using Pipeline.Support;
 
@@ -61,27 +64,31 @@ public sealed class ScheduleWorkerTests
             Breaker.NeverOpen(Dependencies.Kafka),
             NullLogger<TopicProducer>.Instance
         );
+        var services = new ServiceCollection()
+            .AddLogging()
+            .AddSingleton(store.Pool)
+            .AddSingleton(settings)
+            .AddSingleton(SchemaReady.Completed);
         var clock = new ManualClock(new DateTimeOffset(now).AddDays(daysAhead));
-        var requests = new ScheduledJobSubmitter(
-            new ScheduledRuns(store.Pool),
-            new ScheduledJobProducer(producer, kafka, clock),
-            Breaker.NeverOpen(Dependencies.Postgres)
-        );
-        using var analyses = new ScheduleWorker(
-            new ScheduleList(settings, runsAnalyses: false, NullLogger<ScheduleList>.Instance),
-            new EventBacklog(null!, new ScheduledJobProducer(producer, kafka, clock), store.Pool),
-            requests,
-            settings,
-            SchemaReady.Completed,
-            clock,
-            NullLogger<ScheduleWorker>.Instance
-        );
+        var requests = new ScheduledJobProducer(producer, kafka, clock);
+        services
+            .AddSingleton<TimeProvider>(clock)
+            .AddSingleton<IScheduledJobProducer>(requests)
+            .AddSingleton<WorkPoller>();
+        services.AddKeyedSingleton(Dependencies.Postgres, Breaker.NeverOpen(Dependencies.Postgres));
+        services.AddSchedules(withInflux: false, runsAnalyses: false);
+        services.AddSingleton(new EventBacklog(null!, requests, store.Pool, NullLogger<EventBacklog>.Instance));
+        await using var provider = services.BuildServiceProvider();
+        var list = provider.GetRequiredService<ScheduleList>();
+        using var worker = ActivatorUtilities.CreateInstance<ScheduleWorker>(provider);
 
-        await analyses.StartAsync(Cancellation);
+        await list.StartAsync(Cancellation);
+        await Until.TrueAsync("the schedule is loaded", Within, () => list.ByKey.Count > 0);
+        await worker.StartAsync(Cancellation);
         await Until.TrueAsync("a run is in the topic", Within, async () =>
             await store.CountAsync("control.scheduled_runs WHERE produced_at IS NOT NULL") > 0
         );
-        await analyses.StopAsync(Cancellation);
+        await Task.WhenAll(list.StopAsync(Cancellation), worker.StopAsync(Cancellation));
         File.Delete(settings.SchedulesFile);
 
         var (dueAt, id, state) = Assert.Single(

@@ -182,6 +182,23 @@ public sealed class InfluxErasureTests : IAsyncLifetime
         Assert.Equal(new Dictionary<string, long> { ["u"] = 2, ["v"] = 1 }, await CountsAsync());
     }
 
+    [Theory]
+    [MemberData(nameof(Apis))]
+    internal async Task Deleting_groups_spares_tools_and_schedules_without_groups(InfluxApi api)
+    {
+        await WriteAsync(
+            @"scheduled_analyses,schedule=a,has_group=true,group=data.tool\=x,user_id=field count=1i 1",
+            @"scheduled_analyses,schedule=b,has_group=true,group=tool\=x,user_id=tool count=1i 1",
+            "scheduled_analyses,schedule=c,user_id=none count=1i 1"
+        );
+        using var influx = new InfluxErasure(Settings(api));
+
+        await RetryDeleteAsync(() => influx.DeleteGroupsAsync(Topics.DefaultTenant, Cancellation));
+
+        foreach (var (user, points) in ((string, long)[])[("field", 0), ("tool", 1), ("none", 1)])
+            Assert.Equal(points, await influx.CountAsync(Topics.DefaultTenant, user, First, Last, Cancellation));
+    }
+
     /// <summary>The points just outside the deleted range are written immediately before the delete.</summary>
     [Theory]
     [MemberData(nameof(Apis))]

@@ -329,6 +329,28 @@ export interface paths {
         };
         post: operations["ResubmitTask"];
     };
+    "/api/v1/schedules/{name}": {
+        parameters: {
+        };
+        get: operations["GetSchedule"];
+        put: operations["SaveSchedule"];
+        delete: operations["DeleteSchedule"];
+    };
+    "/api/v1/schedules/{name}/run": {
+        parameters: {
+        };
+        post: operations["RunSchedule"];
+    };
+    "/api/v1/schedules": {
+        parameters: {
+        };
+        get: operations["ListSchedules"];
+    };
+    "/api/v1/schedules/{name}/details": {
+        parameters: {
+        };
+        get: operations["GetScheduleDetails"];
+    };
     "/api/v1/ops/dead-letters": {
         parameters: {
         };
@@ -1255,6 +1277,7 @@ export interface components {
             at: string;
         };
         JsonElement: unknown;
+        JsonObject: Record<string, never>;
         KnownProject: {
             project_id: string;
             project_name: null | string;
@@ -1495,6 +1518,11 @@ export interface components {
             answers: number;
             reason: string;
             detail: string;
+        };
+        Notifications: {
+            is_set_up: boolean;
+            is_failing: boolean;
+            includes_users: boolean;
         };
         Objective: {
             name: string;
@@ -1930,6 +1958,48 @@ export interface components {
         SavedBaseline: {
             saved_at: string;
         };
+        ScheduleChart: {
+            times: string[];
+            values: (null | number)[];
+            anomalies: string[];
+            low: null | number;
+            high: null | number;
+        };
+        ScheduleDetails: {
+            charts: components["schemas"]["ScheduleGroupChart"][];
+            history: components["schemas"]["StateChange"][];
+        };
+        ScheduleGroup: {
+            project_id: null | string;
+            user_id: null | string;
+            group: null | string;
+            state: components["schemas"]["ScheduleState"];
+            reason: string;
+        };
+        ScheduleGroupChart: {
+            group: components["schemas"]["ScheduleGroup"];
+            chart: components["schemas"]["ScheduleChart"];
+        };
+        ScheduleListResponse: {
+            schedules: components["schemas"]["ScheduleResponse"][];
+            notifications: components["schemas"]["Notifications"];
+        };
+        ScheduleResponse: {
+            name: string;
+            source: string;
+            algorithm: null | string;
+            metric: string;
+            bucket: null | string;
+            state: components["schemas"]["ScheduleState"];
+            reason: string;
+            state_since: string;
+            last_run_at: null | string;
+            next_run_at: null | string;
+            is_running: boolean;
+            groups: components["schemas"]["ScheduleGroup"][];
+            definition: null | components["schemas"]["JsonObject"];
+        };
+        ScheduleState: "new" | "no_data" | "ok" | "firing" | "failing";
         SeenEvent: {
             name: string;
             count: number;
@@ -1971,6 +2041,11 @@ export interface components {
             to: string;
             is_working?: boolean;
             name?: null | string;
+        };
+        StateChange: {
+            at: string;
+            state: components["schemas"]["ScheduleState"];
+            reason: string;
         };
         Statement: {
             month: string;
@@ -3894,6 +3969,97 @@ export interface operations {
             202: {
                 content: {
                     "application/json": components["schemas"]["JobAccepted"];
+                };
+            };
+        };
+    };
+    GetSchedule: {
+        parameters: {
+            path: {
+                name: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["ScheduleResponse"];
+                };
+            };
+        };
+    };
+    SaveSchedule: {
+        parameters: {
+            path: {
+                name: string;
+            };
+        };
+        requestBody: {
+            content: {
+                "application/json": unknown;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["ScheduleResponse"];
+                };
+            };
+            201: {
+                content: {
+                    "application/json": components["schemas"]["ScheduleResponse"];
+                };
+            };
+        };
+    };
+    DeleteSchedule: {
+        parameters: {
+            path: {
+                name: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["ScheduleResponse"];
+                };
+            };
+        };
+    };
+    RunSchedule: {
+        parameters: {
+            path: {
+                name: string;
+            };
+        };
+        responses: {
+            202: {
+                content: {
+                    "application/json": components["schemas"]["ScheduleResponse"];
+                };
+            };
+        };
+    };
+    ListSchedules: {
+        parameters: {
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["ScheduleListResponse"];
+                };
+            };
+        };
+    };
+    GetScheduleDetails: {
+        parameters: {
+            path: {
+                name: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["ScheduleDetails"];
                 };
             };
         };

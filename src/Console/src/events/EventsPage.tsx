@@ -1,7 +1,7 @@
 import type { VNode } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { download, type Schema } from '../api/client';
-import { me } from '../api/identity';
+import { can, canCorrect, me } from '../api/identity';
 import { useLiveQuery } from '../api/useLiveQuery';
 import { useQuery } from '../api/useQuery';
 import { t } from '../i18n/messages';
@@ -16,6 +16,7 @@ import { formatList } from '../ui/format';
 import { Icon } from '../ui/Icon';
 import { Banner, Empty, Load } from '../ui/Messages';
 import { type Column, Table } from '../ui/Table';
+import { AlertDialog } from './AlertDialog';
 import { Controls } from './Controls';
 import { CopyAs } from './CopyAs';
 import { EventChart } from './EventChart';
@@ -94,11 +95,17 @@ function Explorer({ list, view }: { list: Schema<'EventList'>; view: View }): VN
   // The percentiles of the whole window can't be computed from those of its buckets.
   const totals = useLiveQuery(SERIES, { query: toQuery(view) });
   const [selection, setSelection] = useState<Selection>();
+  const [isAlerting, setIsAlerting] = useState(false);
   const missing = totals.data?.missing_fields ?? [];
   const whole = { title: t('Whole period'), window: selectedWindow(), filters: view.filters };
   const listButton = (
     <button key="list" type="button" class="quiet" onClick={() => setSelection(whole)}>
       <Icon name="menu" /> {t('List events')}
+    </button>
+  );
+  const alertButton = canCorrect() && can('analyses') && (
+    <button key="alert" type="button" class="quiet" onClick={() => setIsAlerting(true)}>
+      <Icon name="bell" /> {t('Alert when…')}
     </button>
   );
   const downloads = (['csv', 'xlsx'] as const).map(format => (
@@ -127,7 +134,10 @@ function Explorer({ list, view }: { list: Schema<'EventList'>; view: View }): VN
           pageSize={8}
           empty={<p class="muted">{t('No events in this period')}</p>}
         />
-        <Card title={view.name} actions={[listButton, <CopyAs key="copy" route={SERIES} query={query} />, downloads]}>
+        <Card
+          title={view.name}
+          actions={[alertButton, listButton, <CopyAs key="copy" route={SERIES} query={query} />, downloads]}
+        >
           <Controls view={view} fields={event?.fields ?? []} />
           <Load query={totals}>
             {({ rows }) => (
@@ -145,6 +155,9 @@ function Explorer({ list, view }: { list: Schema<'EventList'>; view: View }): VN
         </Card>
       </div>
       {totals.data && totals.data.rows.length > 0 && <GroupTable view={view} report={totals.data} />}
+      {isAlerting && series.data && totals.data && (
+        <AlertDialog view={view} report={series.data} totals={totals.data.rows} onClose={() => setIsAlerting(false)} />
+      )}
       {selection && <RowsDialog view={view} selection={selection} onClose={() => setSelection(undefined)} />}
     </>
   );

@@ -17,6 +17,7 @@ import type { Params } from './location';
 import { periodParams } from './selection';
 
 const AccessPage = lazy(async () => (await import('../access/AccessPage')).AccessPage);
+const AlertsPage = lazy(async () => (await import('../alerts/AlertsPage')).AlertsPage);
 const AnalysesPage = lazy(async () => (await import('../analyses/AnalysesPage')).AnalysesPage);
 const CalendarPage = lazy(async () => (await import('../calendar/CalendarPage')).CalendarPage);
 const ClientPage = lazy(async () => (await import('../access/ClientPage')).ClientPage);
@@ -86,6 +87,7 @@ export const PAGES: PageEntry[] = [
   { name: 'tools', component: ToolsPage, isAllowed: canSeeTeam, menu: more(t('Tools'), 'gauge') },
   { name: 'events', component: EventsPage, isAllowed: canSeeTeam, menu: more(t('Events'), 'pulse') },
   { name: 'analyses', component: AnalysesPage, isAllowed: () => can('analyses'), menu: more(t('Analyses'), 'chart') },
+  { name: 'alerts', component: AlertsPage, isAllowed: () => can('analyses'), menu: more(t('Alerts'), 'bell') },
   {
     name: 'calendar',
     component: CalendarPage,

@@ -15,6 +15,7 @@ export interface Series {
   kind: 'line' | 'dashed' | 'bars' | 'points';
   /** A color of base.css. The default is the accent. */
   color?: 'accent' | 'accent-fill' | 'muted' | 'faint' | 'bad' | `series-${2 | 3 | 4}`;
+  hasLegend?: boolean;
 }
 
 interface ChartProps {
@@ -149,9 +150,9 @@ function options(props: ChartProps, scale: Scale, element: HTMLElement): uPlot.O
     series: [
       { label: t('Day'), value: (_, seconds) => (seconds == null ? '' : formatX(seconds)) },
       ...series.map(
-        ({ label, kind, values, color: name }): uPlot.Series => ({
+        ({ label, kind, values, color: name, hasLegend = true }): uPlot.Series => ({
           label,
-          class: `legend-${kind}`,
+          class: hasLegend ? `legend-${kind}` : 'legend-hidden',
           stroke: color(name),
           fill: kind === 'bars' ? color(name) : undefined,
           width: kind === 'bars' || kind === 'points' ? 0 : kind === 'dashed' ? 1.5 : 2,

@@ -7,6 +7,7 @@ const circle = (x: number, y: number, r: number): string =>
 const PATHS = {
   alert: 'M8 2l6.5 11.5h-13zM8 6.5v3M8 11.5v.1',
   back: 'M9.5 4l-4 4 4 4',
+  bell: 'M2.5 11.5c1-1 1.5-2 1.5-5a4 4 0 0 1 8 0c0 3 .5 4 1.5 5zM6.7 13.7h2.6',
   calendar: 'M2.5 3.5h11v10h-11zM2.5 7h11M5.5 2v3M10.5 2v3',
   chart: 'M2.5 2.5v11h11M6 10.5v-3M9 10.5v-6M12 10.5v-4',
   check: `${circle(8, 8, 6)}M5.5 8.2l1.8 1.8 3.2-3.7`,

@@ -6,6 +6,9 @@ namespace Pipeline.Operations.Advisor.Alerts;
 /// </param>
 sealed record Alert(string Name, string Summary, string Description, params (string Name, string? Value)[] Labels)
 {
+    /// <summary>Equal for alerts that Alertmanager treats as one.</summary>
+    public string Identity => string.Join('\0', Labels.Select(label => label.Value).Prepend(Name));
+
     /// <summary>The chart that shows the finding, if there is one.</summary>
     public string? DashboardUrl { get; init; }
 }

@@ -7,11 +7,8 @@ namespace Pipeline.Processors.AnalysisJobs.Adapters;
 sealed class ScheduledJobProducer(TopicProducer producer, KafkaOptions kafka, TimeProvider clock)
     : IScheduledJobProducer
 {
-    public string GetTopic(string tenant) =>
-        kafka.Requests.FirstOrDefault(t => t.TrustHeaders || t.Tenant == tenant)?.Name
-        ?? throw new InvalidOperationException(
-            $"No request topic belongs to the tenant {tenant}, and none trusts headers. Check Pipeline:Kafka:RequestTopics."
-        );
+    public string? FindTopic(string tenant) =>
+        kafka.Requests.FirstOrDefault(t => t.TrustHeaders || t.Tenant == tenant)?.Name;
 
     public IEnumerable<string> GetEventTopics(string tenant) =>
         kafka.Events.Where(t => t.TrustHeaders || t.Tenant == tenant).Select(t => t.Name);

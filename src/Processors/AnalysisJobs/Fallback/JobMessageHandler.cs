@@ -66,10 +66,10 @@ sealed class JobMessageHandler(
             var outcome = request.Fault is { } fault
                 ? new AnalysisOutcome(default, fault, null)
                 : await executor.RunAsync(request, settings.JobTimeoutMax, waitForCapacity: false, cancellationToken);
-            if (outcome.Fault is null)
-                await results.ProduceAsync([JobTriage.ToResult(request, outcome)], cancellationToken);
-            else if (outcome.Fault.Reason == AnalysisFaultCode.Overloaded)
+            if (outcome.Fault?.Reason == AnalysisFaultCode.Overloaded)
                 throw new NotTriedException(outcome.Fault.Message, JobExecutor.EngineFullDelay);
+            if (outcome.Fault is null || JobTriage.IsReportedBySchedule(request, outcome.Fault))
+                await results.ProduceAsync([JobTriage.ToResult(request, outcome)], cancellationToken);
             else if (outcome.Fault.Reason != AnalysisFaultCode.Cancelled)
             {
                 var cause = JobOutcomes.ToCause(outcome.Fault, request.Request);

@@ -109,6 +109,22 @@ BEGIN
     USING p_from, p_to, substr(p_value, 6), p_limit;
 END $$;
 
+-- The time of each group's newest event.
+CREATE FUNCTION internal_event_last_times(p_tenant text, p_from timestamptz, p_to timestamptz, p_name text, p_filters jsonb,
+    p_group_by text[], p_conditions text[], p_limit int)
+RETURNS TABLE (keys text[], occurred_at timestamptz)
+LANGUAGE plpgsql STABLE SET jit = off SET work_mem = '32MB' AS $$
+BEGIN
+    RETURN QUERY EXECUTE format('SELECT ARRAY[%s]::text[] COLLATE "default", max(e.occurred_at) FROM %s GROUP BY 1 LIMIT $3',
+        array_to_string(ARRAY(SELECT pipeline.internal_event_key(p_tenant, key) FROM unnest(p_group_by) AS key), ', '),
+        pipeline.internal_event_source(p_tenant, p_name, p_filters, p_conditions))
+    USING p_from, p_to, p_limit;
+END $$;
+
+CREATE FUNCTION internal_event_is_custom(p_tenant text, p_name text) RETURNS boolean LANGUAGE sql STABLE SET enable_seqscan = off AS $$
+    SELECT EXISTS (SELECT FROM {revision}.named_events_custom WHERE tenant = p_tenant AND name = p_name)
+$$;
+
 -- A page of events, newest first. It has up to p_limit rows, and about 4 MB of data. If more events follow, it ends with
 -- an extra row. The next page starts after the row with the given four values, which are null for the first page.
 CREATE FUNCTION internal_event_rows(p_tenant text, p_from timestamptz, p_to timestamptz, p_name text, p_filters jsonb,
@@ -147,4 +163,4 @@ BEGIN
 END $$;
 
 REVOKE ALL ON FUNCTION internal_event_part, internal_event_groups, internal_event_series, internal_event_values,
-    internal_event_rows FROM PUBLIC;
+    internal_event_last_times, internal_event_is_custom, internal_event_rows FROM PUBLIC;

@@ -1,4 +1,4 @@
--- The results of scheduled analyses, for Grafana and the alerts. docs/analyze/schedules.md defines the fields that these
+-- The results of scheduled analyses, for Grafana. docs/analyze/schedules.md defines the fields that these
 -- views read. An algorithm may return any JSON, so a field of another shape is ignored and never fails the query.
 
 -- PostgreSQL rejects a whole document for one character that it can't store, such as NUL.
@@ -26,9 +26,10 @@ SELECT r.tenant, r.schedule, r.project_id, r.user_id, r.request_id, r.due_at, r.
        r.ahead_points, r.previous_due_at, panel_jsonb(t.result) AS result, panel_jsonb(t.metadata) AS metadata, r.group_label
 FROM (SELECT DISTINCT ON (tenant, schedule, project_id, user_id, group_label)
           tenant, schedule, project_id, user_id, group_label, request_id, due_at, metric, bucket, time_zone, row_points, ahead_points,
-          lead(due_at) OVER (PARTITION BY tenant, schedule, project_id, user_id, group_label ORDER BY due_at DESC) AS previous_due_at
+          first_value(due_at) OVER (PARTITION BY tenant, schedule, project_id, user_id, group_label ORDER BY due_at DESC
+              GROUPS BETWEEN 1 FOLLOWING AND 1 FOLLOWING) AS previous_due_at
       FROM control.scheduled_runs JOIN control.tasks USING (tenant, request_id, digest)
-      WHERE state = 7 AND is_complete AND {own} ORDER BY tenant, schedule, project_id, user_id, group_label, due_at DESC) AS r
+      WHERE state = 7 AND is_complete AND {own} ORDER BY tenant, schedule, project_id, user_id, group_label, due_at DESC, run_id DESC) AS r
 JOIN control.tasks t USING (tenant, request_id);
 
 -- The analyzed metric (part 'input') and the arrays that the schedule's points name (parts 'row' and 'ahead'). If the
@@ -53,6 +54,7 @@ FROM panel_latest_runs r, LATERAL (
     WHERE i < row_count
     UNION ALL
     SELECT 'ahead', name, NULL, CASE r.bucket
+               WHEN 'minute' THEN ends + (n - 1) * interval '1 minute'
                WHEN 'hour' THEN ends + (n - 1) * interval '1 hour'
                ELSE panel_midnight((ends AT TIME ZONE zone)::date + (n - 1)::int * CASE r.bucket WHEN 'week' THEN 7 ELSE 1 END, zone) END, value
     FROM unnest(r.ahead_points) AS name, panel_zone(r.time_zone) AS zone, CAST(r.metadata #>> '{window,to}' AS timestamptz) AS ends,

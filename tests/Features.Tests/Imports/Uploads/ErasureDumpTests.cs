@@ -44,6 +44,10 @@ public sealed class ErasureDumpTests
         "control.pay_lines.user_id",
         "control.pay_rates.user_id",
         "control.people.team",
+        "control.schedule_groups.group_label",
+        "control.schedule_history.reason",
+        "control.schedules.reason",
+        "control.stored_schedules.definition",
         "control.tasks.result",
         "control.uncounted_work.detail",
         "control.uncounted_work.project_id",
@@ -69,7 +73,7 @@ public sealed class ErasureDumpTests
         );
         var engine = await stores.StartProcessorsAsync([
             .. queues.Settings,
-            ("Pipeline__Processors__Roles", "events-postgres,analysis,results-postgres,failures"),
+            ("Pipeline__Processors__Roles", "events-postgres,analysis,results-postgres,failures,schedules"),
             ("Pipeline__Processors__DaysInterval", "00:00:01"),
             ("Pipeline__Analysis__Python", "off"),
             ("Pipeline__Analysis__CacheFrom", "00:00:00"),
@@ -230,6 +234,26 @@ public sealed class ErasureDumpTests
 
     static async Task AnalyzeAsync(Team team)
     {
+        foreach (
+            var (name, each, userId) in ((string, string?, string?)[])
+                [("handovers", "data.assignee", null), ("own", null, Eve)]
+        )
+        {
+            var input = new
+            {
+                name = "handed_over",
+                each,
+                user_id = userId,
+                silent_for = "1m",
+                window = "9000d",
+            };
+            await team.OkAsync("PUT", $"schedules/{name}", new { cron = "0 0 29 2 *", input });
+        }
+        await Until.DoneAsync(
+            "the schedule fires",
+            () => team.OkAsync("GET", "schedules/handovers"),
+            s => $"{s["state"]}" == "firing"
+        );
         await team.AgreementAsync();
         var request = new { algorithm = "dawid_skene", input = new { labels = new { project_id = "p" } } };
         await team.OkAsync("GET", $"task/{(await team.OkAsync("POST", "compute", request))["task_id"]}?wait=30");

@@ -1,30 +1,23 @@
 using Pipeline.Operations.Advisor;
 using Pipeline.Operations.Advisor.Alerts;
+using Pipeline.Sinks.Schedules;
 using Pipeline.Support;
 
 namespace Pipeline.Operations.Tests.Advisor.Alerts;
 
 public sealed class AlertSelectionTests
 {
+    static readonly DateTimeOffset Now = DateTimeOffset.UtcNow;
+
     [Fact]
-    public async Task Only_recent_anomalies_of_the_newest_run_are_alerts()
+    public async Task An_alert_links_to_its_chart()
     {
         await using var store = await Store.MigratedAsync();
-        var database = store.Database;
-        await database.AddRunAsync("yesterday", [0, 8, 9]);
-        await database.AddRunAsync("friday-on-monday", [7]);
-        await database.AddRunAsync("last-week", [9], bucketDays: 7);
-        await database.AddRunAsync("native", [9], algorithm: "anomalies");
-        await database.AddRunAsync("old-bucket", [0, 6]);
-        await database.AddRunAsync("old-week", [8], bucketDays: 7);
-        await database.AddRunAsync("old-run", [9], hoursAgo: 66);
-        await database.AddRunAsync("other-algorithm", [9], algorithm: "kmeans");
-        await database.AddRunAsync("corrected", [9], hoursAgo: 24);
-        await database.AddRunAsync("corrected", []);
+        await store.Database.AddFiringAsync("a&b");
 
         Assert.Equal(
-            ["friday-on-monday", "last-week", "native", "other-algorithm", "yesterday"],
-            (await ReadAsync(store)).Select(a => Label(a, "project_id")).Order()
+            "http://127.0.0.1/grafana/d/pipeline-schedules?var-schedule=unusual&var-project=a%26b&from=1774479600000&to=now",
+            Assert.Single(await ReadAsync(store)).DashboardUrl
         );
     }
 
@@ -32,28 +25,44 @@ public sealed class AlertSelectionTests
     public async Task Anomalies_of_people_are_alerts_only_on_request()
     {
         await using var store = await Store.MigratedAsync();
-        await store.Database.AddRunAsync("streets", [9], user: "ada");
-        await store.Database.AddRunAsync("streets", [1], users: ["ada", "grace"]);
+        await store.Database.AddFiringAsync("streets", user: "ada");
 
         Assert.Empty(await ReadAsync(store));
-        Assert.Equal(
-            ["ada", "grace"],
-            (await ReadAsync(store, onUsers: true)).Select(a => Label(a, "user_id")).Order()
-        );
+        Assert.Equal("ada", Label(Assert.Single(await ReadAsync(store, onUsers: true)), "user_id"));
     }
 
     [Fact]
-    public async Task Too_many_anomalies_are_limited_to_the_newest_and_counted()
+    public async Task The_limit_applies_to_each_schedule_keeps_the_oldest_alerts_and_counts_the_rest()
     {
         await using var store = await Store.MigratedAsync();
-        await store.Database.AddRunAsync("older", [8]);
-        for (var i = 0; i < AnomalyAlerts.AlertsMax; i++)
-            await store.Database.AddRunAsync($"p{i}", [9]);
+        await store.Database.AddFiringAsync("z-oldest");
+        for (var i = 0; i <= ScheduleAlerts.AlertsMax; i++)
+            await store.Database.AddFiringAsync($"p{i}");
+        await store.Database.AddFiringAsync("other-tenant", tenant: "zeta");
+        await store.Database.AddFiringAsync("other-schedule", schedule: "z");
 
         var alerts = await ReadAsync(store);
-        Assert.Equal(AnomalyAlerts.AlertsMax, alerts.Count);
-        Assert.DoesNotContain(alerts, a => Label(a, "project_id") == "older");
-        Assert.Contains($"of {AnomalyAlerts.AlertsMax + 1} ", alerts[0].Description, StringComparison.Ordinal);
+
+        Assert.Equal(ScheduleAlerts.AlertsMax + 3, alerts.Count);
+        Assert.Subset(
+            alerts.Select(a => Label(a, "project_id")).ToHashSet(),
+            new HashSet<string?> { "z-oldest", "other-tenant", "other-schedule" }
+        );
+        Assert.EndsWith(": 2", Assert.Single(alerts, a => Label(a, "overflow") == "true").Summary);
+    }
+
+    [Fact]
+    public async Task Alerts_are_held_for_some_hours_while_an_erasure_has_deleted_their_groups()
+    {
+        await using var store = await Store.MigratedAsync();
+        await store.Database.AddFiringAsync("streets");
+        var alerts = new ScheduleAlerts(new ScheduleStates(store.Pool), new AdvisorOptions());
+        Assert.Single(await alerts.ReadAsync(Now, default));
+
+        await store.ExecuteAsync("DELETE FROM control.schedule_groups; UPDATE control.schedules SET is_erased = true");
+
+        Assert.Single(await alerts.ReadAsync(Now.AddHours(3), default));
+        Assert.Empty(await alerts.ReadAsync(Now.AddHours(5), default));
     }
 
     [Theory]
@@ -68,7 +77,10 @@ public sealed class AlertSelectionTests
     }
 
     static Task<List<Alert>> ReadAsync(Store store, bool onUsers = false) =>
-        new AnomalyAlerts(store.Pool, new AdvisorOptions { AlertOnUsers = onUsers }).ReadAsync(default);
+        new ScheduleAlerts(
+            new ScheduleStates(store.Pool),
+            new AdvisorOptions { AlertOnUsers = onUsers, GrafanaUrl = "http://127.0.0.1/grafana/" }
+        ).ReadAsync(Now, default);
 
     static string? Label(Alert alert, string name) => alert.Labels.Single(l => l.Name == name).Value;
 }

@@ -17,7 +17,7 @@ public sealed class AlertWorkerTests
         await using var store = await Store.MigratedAsync();
         await using var alertmanager = await OwnAlertmanager.StartAsync();
         await store.Database.AddTroubleAsync(process: Text);
-        await store.Database.AddRunAsync(Text, [9]);
+        await store.Database.AddFiringAsync(Text);
         await using var one = await Sender.StartAsync(store, alertmanager.Url);
         await using var other = await Sender.StartAsync(store, alertmanager.Url);
 
@@ -50,11 +50,27 @@ public sealed class AlertWorkerTests
     }
 
     [Fact]
+    public async Task The_alert_of_a_schedule_starts_and_ends_long_before_the_next_interval()
+    {
+        await using var store = await Store.MigratedAsync();
+        await using var alertmanager = await OwnAlertmanager.StartAsync();
+        await store.Database.AddFiringAsync("streets");
+        await using var sender = await Sender.StartAsync(store, alertmanager.Url, intervalS: 900);
+        await alertmanager.UntilAsync("the alert fires", all => all.Count == 1);
+
+        await store.ExecuteAsync("UPDATE control.schedule_groups SET project_id = 'fields'");
+
+        await alertmanager.UntilAsync("only the other alert fires", all =>
+            all is [var one] && one.Labels["project_id"] == "fields"
+        );
+    }
+
+    [Fact]
     public async Task An_id_cannot_put_a_link_or_a_control_character_into_an_alerts_text()
     {
         await using var store = await Store.MigratedAsync();
         await using var alertmanager = await OwnAlertmanager.StartAsync();
-        await store.Database.AddRunAsync("[pay](x)\u202e\u009b", [9]);
+        await store.Database.AddFiringAsync("[pay](x)\u202e\u009b");
         await using var sender = await Sender.StartAsync(store, alertmanager.Url);
 
         var alerts = await alertmanager.UntilAsync("the alert is sent", all =>
@@ -71,7 +87,7 @@ public sealed class AlertWorkerTests
         await using var store = await Store.MigratedAsync();
         await using var alertmanager = await OwnAlertmanager.StartAsync();
         await store.Database.AddTroubleAsync();
-        await store.Database.AddRunAsync("streets", [9]);
+        await store.Database.AddFiringAsync("streets");
         await using var sender = await Sender.StartAsync(store, alertmanager.Url, intervalS: 900);
 
         // The anomaly is the last alert of the request.
@@ -87,7 +103,7 @@ public sealed class AlertWorkerTests
     {
         await using var store = await Store.MigratedAsync();
         await using var alertmanager = await OwnAlertmanager.StartAsync();
-        await store.Database.AddRunAsync("streets", [9]);
+        await store.Database.AddFiringAsync("streets");
         await using var other = await OwnAlertmanager.StartAsync();
         await alertmanager.StopAsync();
         await using var sender = await Sender.StartAsync(store, $"{alertmanager.Url}, {other.Url}");
@@ -108,7 +124,7 @@ public sealed class AlertWorkerTests
         await using var sender = await Sender.StartAsync(store, OwnAlertmanager.UrlAt(relay.Port));
 
         await sender.LoggedAsync("Timeout");
-        await store.Database.AddRunAsync("streets", [9]);
+        await store.Database.AddFiringAsync("streets");
         relay.Resume();
         await alertmanager.UntilAsync("the alert fires", a => a.Count == 1);
     }
@@ -120,6 +136,7 @@ public sealed class AlertWorkerTests
         await using var alertmanager = await OwnAlertmanager.StartAsync();
         await using var sender = await Sender.StartAsync(store, OwnAlertmanager.UrlAt(alertmanager.Port, "p-wrong"));
         await sender.LoggedAsync("401");
+        Assert.Contains("401", sender.Delivery.Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -153,7 +170,7 @@ public sealed class AlertWorkerTests
         const string setting = "Pipeline__Advisor__AlertmanagerUrl";
         await using var alertmanager = await OwnAlertmanager.StartAsync();
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
-        await pipeline.Database.AddRunAsync("streets", [9]);
+        await pipeline.Database.AddFiringAsync("streets");
 
         // HostProcess fails the test if a host prints the password.
         var (exitCode, output) = await pipeline.CommandAsync("Processors", [], (setting, alertmanager.Url + "?a"));
@@ -203,6 +220,8 @@ public sealed class AlertWorkerTests
             await worker.StartAsync(default);
             return new Sender(worker, log);
         }
+
+        public AlertDelivery Delivery => worker.Delivery;
 
         public async Task LoggedAsync(string text)
         {

@@ -1,11 +1,8 @@
-using System.Text.Json;
-using Pipeline.Operations.Advisor;
-using Pipeline.Operations.Advisor.Alerts;
 using Pipeline.Support;
 
 namespace Pipeline.Operations.Tests.Advisor.Alerts;
 
-/// <summary>The fields of a result decide what is charted and what alerts, whichever algorithm returned them.</summary>
+/// <summary>The fields of a result decide what is charted, whichever algorithm returned them.</summary>
 public sealed class ScheduledResultTests
 {
     /// <summary>Three days in Berlin, whose clocks change on the day after them.</summary>
@@ -17,82 +14,7 @@ public sealed class ScheduledResultTests
     static DateTime Now => TimeProvider.System.GetUtcNow().UtcDateTime;
 
     [Fact]
-    public async Task An_alert_has_the_value_its_date_the_limit_and_a_link()
-    {
-        await using var store = await Store.MigratedAsync();
-        await AddAsync(store, "a&b", """{"anomalies":[2],"low":null,"high":20}""", Days);
-
-        var alert = Assert.Single(await AlertsAsync(store));
-
-        Assert.Equal("errors in the project \"a&b\" was 31.26 on 2026-03-28, above the limit of 20", alert.Summary);
-        Assert.Equal(
-            "http://127.0.0.1/grafana/d/pipeline-schedules?var-schedule=a%26b&var-project=a%26b&from=1774479600000&to=now",
-            alert.DashboardUrl
-        );
-    }
-
-    [Fact]
-    public async Task Hourly_buckets_alert_for_hours_and_durations_by_the_time_of_their_event()
-    {
-        await using var store = await Store.MigratedAsync();
-        var hours = JsonSerializer.Serialize(new { rows = Enumerable.Range(-24, 24).Select(i => Now.AddHours(i)) });
-        await AddAsync(store, "3 hours ago", """{"anomalies":[21]}""", hours, "hour");
-        await AddAsync(store, "6 hours ago", """{"anomalies":[18]}""", hours, "hour");
-        await AddAsync(store, "6 hours ago", "{}", hours, "hour", hoursAgo: 1);
-        await AddAsync(store, "since the last run", """{"anomalies":[3]}""", hours, "hour");
-        await AddAsync(store, "since the last run", "{}", hours, "hour", hoursAgo: 24);
-        await AddAsync(store, "old run", """{"anomalies":[23]}""", hours, "hour", hoursAgo: 5);
-        foreach (var days in (int[])[1, 9])
-            await AddAsync(
-                store,
-                $"event {days}",
-                """{"anomalies":[700]}""",
-                $$"""{"index_rows":["{{Now.AddDays(-days):O}}"]}""",
-                null
-            );
-
-        Assert.Equal(["3 hours ago", "event 1", "since the last run"], await ProjectsAsync(store));
-    }
-
-    [Fact]
-    public async Task A_weekly_run_alerts_on_any_day_since_the_last_successful_run()
-    {
-        await using var store = await Store.MigratedAsync();
-        var days = JsonSerializer.Serialize(new { rows = Enumerable.Range(-14, 14).Select(i => Now.AddDays(i)) });
-        foreach (var daysAgo in (int[])[6, 9])
-        {
-            await AddAsync(store, $"{daysAgo} days ago", $$"""{"anomalies":[{{14 - daysAgo}}]}""", days);
-            await AddAsync(store, $"{daysAgo} days ago", "{}", days, hoursAgo: 7 * 24);
-            await AddAsync(store, $"{daysAgo} days ago", "null", days, hoursAgo: 24);
-        }
-        await store.Database.RowsAsync(
-            "UPDATE control.tasks SET state = 8, states = '{8}' WHERE result::text = 'null'",
-            _ => 0
-        );
-
-        Assert.Equal(["6 days ago"], await ProjectsAsync(store));
-    }
-
-    [Fact]
-    public async Task A_value_is_not_rounded_to_its_limit()
-    {
-        await using var store = await Store.MigratedAsync();
-        await AddAsync(store, "p", """{"anomalies":[2],"low":31.26}""", Days);
-
-        Assert.Matches(@"31\.256 .* below .* 31\.26$", Assert.Single(await AlertsAsync(store)).Summary);
-    }
-
-    [Fact]
-    public async Task A_huge_limit_is_written_with_an_exponent()
-    {
-        await using var store = await Store.MigratedAsync();
-        await AddAsync(store, "p", """{"anomalies":[2],"low":2.9e280}""", Days);
-
-        Assert.EndsWith("the limit of 2.9E+280", Assert.Single(await AlertsAsync(store)).Summary);
-    }
-
-    [Fact]
-    public async Task An_incomplete_run_neither_raises_nor_resolves_an_alert()
+    public async Task An_incomplete_run_neither_adds_nor_removes_an_anomaly()
     {
         await using var store = await Store.MigratedAsync();
         await AddAsync(store, "backlog", """{"anomalies":[2]}""", Days, isComplete: false);
@@ -103,7 +25,7 @@ public sealed class ScheduledResultTests
     }
 
     [Fact]
-    public async Task Fields_of_other_shapes_break_no_view_and_raise_no_alert()
+    public async Task Fields_of_other_shapes_break_no_view_and_chart_no_anomaly()
     {
         await using var store = await Store.MigratedAsync();
         string[] values =
@@ -165,13 +87,8 @@ public sealed class ScheduledResultTests
         );
     }
 
-    static Task<List<Alert>> AlertsAsync(Store store) =>
-        new AnomalyAlerts(store.Pool, new AdvisorOptions { GrafanaUrl = "http://127.0.0.1/grafana/" }).ReadAsync(
-            default
-        );
-
-    static async Task<IEnumerable<string?>> ProjectsAsync(Store store) =>
-        (await AlertsAsync(store)).Select(a => a.Labels.Single(l => l.Name == "project_id").Value).Order();
+    static Task<List<string>> ProjectsAsync(Store store) =>
+        store.Database.RowsAsync("SELECT DISTINCT project_id FROM pipeline.panel_anomalies", r => r.GetString(0));
 
     /// <param name="name">The schedule and its project.</param>
     static async Task AddAsync(

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text.Json;
 using Pipeline.Operations.Advisor.Snapshots;
 using Pipeline.Support;
@@ -36,41 +35,26 @@ static class StoredFindings
         );
     }
 
-    /// <summary>A completed run over 10 buckets, or over <paramref name="users"/>.</summary>
-    public static Task AddRunAsync(
+    /// <summary>Stores a firing group of a schedule that stays active for an hour.</summary>
+    public static Task AddFiringAsync(
         this TestDatabase database,
         string project,
-        int[] anomalies,
         string? user = null,
-        int hoursAgo = 0,
-        int bucketDays = 1,
-        string algorithm = "anomaly_detection",
-        string[]? users = null
-    )
-    {
-        var due = TimeProvider.System.GetUtcNow().AddHours(-hoursAgo);
-        var rows = Enumerable
-            .Range(-10, 10)
-            .Select(i => due.AddDays(i * bucketDays).AddHours(-4).ToString("u", CultureInfo.InvariantCulture));
-        return database.RowsAsync(
+        string tenant = "default",
+        string schedule = "unusual"
+    ) =>
+        database.RowsAsync(
             """
-            WITH task AS (
-                INSERT INTO control.tasks
-                    (tenant, request_id, digest, algorithm, priority, state, states, entered, submitted_at, result, metadata)
-                VALUES ('default', gen_random_uuid(), '', $1, 3, 7, '{7}', ARRAY[now()], now(), $2::json, $3::json)
-                RETURNING tenant, request_id, digest)
-            INSERT INTO control.scheduled_runs (tenant, request_id, digest, schedule, due_at, project_id, user_id)
-            SELECT *, 'unusual', $4, $5, nullif($6, '') FROM task
+            WITH schedule AS (
+                INSERT INTO control.schedules (tenant, name, digest, is_stored, is_personal, is_urgent, algorithm, metric, state, seen_at)
+                VALUES ($1, $2, '', false, false, false, 'own', 'errors', 3, now() + interval '1 hour') ON CONFLICT DO NOTHING)
+            INSERT INTO control.schedule_groups (tenant, schedule, project_id, user_id, state, reason, alert, alert_since, chart)
+            VALUES ($1, $2, $3, nullif($4, ''), 3, '', 'errors in ' || $3, now(), '{"Times": ["2026-03-25T23:00:00Z"]}')
             """,
             _ => 0,
-            algorithm,
-            JsonSerializer.Serialize<object>(
-                algorithm == "anomalies" ? new { indexes = anomalies } : new { anomalies }
-            ),
-            JsonSerializer.Serialize<object>(users is null ? new { rows } : new { users }),
-            due,
+            tenant,
+            schedule,
             project,
             user ?? ""
         );
-    }
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Pipeline.Analysis.Schedules;
+using Pipeline.Metrics;
 
 namespace Pipeline.Unit.Tests.Analysis.Schedules;
 
@@ -78,6 +79,38 @@ public sealed class DueTimesTests
                 .Parse("30 2 * * *", TimeZoneInfo.FindSystemTimeZoneById("Europe/Berlin"))
                 .GetPreviousOccurrence(Time(now))
         );
+
+    [Theory]
+    [InlineData("Africa/Cairo")]
+    [InlineData("America/Santiago")]
+    [InlineData("America/Havana")]
+    [InlineData("Europe/Dublin")]
+    public void A_run_at_midnight_is_due_at_the_start_of_each_day_even_if_the_clocks_skip_it(string name)
+    {
+        var zone = TimeZoneInfo.FindSystemTimeZoneById(name);
+        var daily = DueTimes.Parse("0 0 * * *", zone);
+        var starts = Enumerable
+            .Range(0, 366)
+            .Select(i => TimeBuckets.Begin(new DateOnly(2027, 1, 1).AddDays(i), zone))
+            .ToList();
+
+        Assert.Equal(starts.Skip(1), daily.After(starts[0]).Take(365));
+        foreach (var (start, next) in starts.Zip(starts.Skip(1)))
+            Assert.All([start, next.AddMinutes(-30)], now => Assert.Equal(start, daily.GetPreviousOccurrence(now)));
+    }
+
+    [Theory]
+    [InlineData("Europe/Berlin")]
+    [InlineData("Africa/Cairo")]
+    [InlineData("Europe/Dublin")]
+    public void An_hourly_schedule_is_due_once_in_every_hour(string name)
+    {
+        var start = Time("2027-01-01 00:05");
+        Assert.Equal(
+            Enumerable.Range(1, 8760).Select(hours => start.AddHours(hours)),
+            DueTimes.Parse("5 * * * *", TimeZoneInfo.FindSystemTimeZoneById(name)).After(start).Take(8760)
+        );
+    }
 
     /// <summary>Compares with the definition: the latest minute that matches every field.</summary>
     [Fact]

@@ -1,5 +1,6 @@
 using System.Text;
 using Pipeline.Analysis.Schedules;
+using Pipeline.Analysis.Schedules.Points;
 using Pipeline.Contracts.Analysis;
 using Pipeline.Sinks.AnalysisJobs;
 using Pipeline.Sinks.Influx;

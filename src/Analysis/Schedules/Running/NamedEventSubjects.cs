@@ -1,0 +1,60 @@
+using Pipeline.Analysis.NamedEvents;
+using Pipeline.Metrics;
+using Pipeline.Sinks.NamedEvents;
+
+namespace Pipeline.Analysis.Schedules.Running;
+
+/// <summary>Finds the projects, users or groups that get a job from a schedule of a named event.</summary>
+sealed class NamedEventSubjects(NamedEventReader reader)
+{
+    public async Task<List<ScheduledRun>> FindAsync(
+        Schedule schedule,
+        DateTime due,
+        CancellationToken cancellationToken
+    )
+    {
+        var input = schedule.Input;
+        var query = NamedEventRequest.CreateQuery(schedule.Tenant, input.Event!) with
+        {
+            Value = null,
+            Distinct = null,
+            Share = [],
+            GroupBy = input.EachKeys,
+        };
+        var whole = CreateRun(schedule, due, query, []);
+        // A user who never sent the event may have been erased, so the id must not be stored.
+        if (input.Each == ScheduleFanOut.None)
+            return whole.UserId is null || await HasEventsAsync(query, cancellationToken) ? [whole] : [];
+
+        var (from, to) = schedule.GetWindow(due);
+        List<DateTime> days = [from];
+        var day = TimeBuckets.Begin(from, BucketUnit.Day, schedule.Due.Zone);
+        while ((day = TimeBuckets.Next(day, BucketUnit.Day, schedule.Due.Zone)) < to)
+            days.Add(day);
+        query = query with { Scope = query.Scope with { Edges = [.. days, to] } };
+        var rows = await reader.ReadSeriesAsync(query, cancellationToken);
+        var runs = rows.Where(row => row.Keys is [not null, ..])
+            .CountBy(row => CreateRun(schedule, due, query, row.Keys!))
+            .Where(run => run.Value >= input.MinDays)
+            .Select(run => run.Key);
+        // If groups are missing, one more job requests all of them. It fails, and its error gives the reason.
+        return rows.Exists(row => row.IsOther) ? [.. runs.Append(whole).Distinct()] : [.. runs];
+    }
+
+    /// <param name="keys">The values of <see cref="ScheduleInput.EachKeys"/>, or none for the job of all events.</param>
+    public static ScheduledRun CreateRun(Schedule schedule, DateTime due, NamedEventQuery query, string?[] keys)
+    {
+        var whole = new ScheduledRun(schedule.Name, due, query.Scope.ProjectId, query.Scope.UserId);
+        return keys is [] ? whole
+            : schedule.Input.GroupKey is { } key
+                ? whole with
+                {
+                    GroupValue = keys[0],
+                    GroupLabel = $"{key}={NamedEventSeries.FormatValue(keys[0])}",
+                }
+            : whole with { ProjectId = keys[0], UserId = keys.ElementAtOrDefault(1) };
+    }
+
+    async Task<bool> HasEventsAsync(NamedEventQuery query, CancellationToken cancellationToken) =>
+        (await reader.ReadSeriesAsync(new(query.Scope, query.Name), cancellationToken)).Count > 0;
+}

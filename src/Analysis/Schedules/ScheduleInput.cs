@@ -1,0 +1,109 @@
+using Pipeline.Analysis.NamedEvents;
+using Pipeline.Hosting.Http.Queries;
+using Pipeline.Metrics;
+
+namespace Pipeline.Analysis.Schedules;
+
+/// <summary>Whether a schedule runs once, or once for each project, user or group.</summary>
+enum ScheduleFanOut
+{
+    /// <summary>Once, for the named project or user.</summary>
+    None,
+    Project,
+
+    /// <summary>Each user of each project.</summary>
+    User,
+
+    /// <summary>Each value of a named event's field, tool, version, task or session.</summary>
+    Group,
+}
+
+/// <summary>Selects the stored events that a schedule analyzes.</summary>
+/// <param name="Window">The length of the time range. See <see cref="Schedule.GetWindow"/>.</param>
+/// <param name="MinDays">Skips users or projects with fewer days of annotation work in the window.</param>
+/// <param name="MinUsers">Skips projects with fewer annotators.</param>
+sealed record ScheduleInput(
+    string Metric,
+    string? Bucket,
+    TimeSpan Window,
+    ScheduleFanOut Each,
+    string? ProjectId,
+    string? UserId,
+    int MinDays,
+    int MinUsers
+)
+{
+    /// <summary>Whether the input has one value per event or one row per user, instead of time buckets.</summary>
+    public bool HasNoBuckets => !StoredInputs.HasBuckets(Metric);
+
+    public BucketUnit Unit =>
+        Bucket switch
+        {
+            "minute" => BucketUnit.Minute,
+            "hour" => BucketUnit.Hour,
+            "week" => BucketUnit.Week,
+            _ => BucketUnit.Day,
+        };
+
+    /// <summary>Whether the unfinished bucket follows the window.</summary>
+    public bool IncludesCurrent { get; init; }
+
+    /// <summary>If set, the schedule has no algorithm, and fires for each group that has had no event for this long.</summary>
+    public TimeSpan? SilentFor { get; init; }
+
+    /// <summary>Whether the results can hold a user's id or the value of a field.</summary>
+    public bool IsPersonal =>
+        UserId is not null
+        || Each == ScheduleFanOut.User
+        || Metric == StoredInputs.UserFeatures
+        || Event is not null && NamedEventRequest.HasFieldValues(SelectEvents(null, null, null));
+
+    /// <summary>The named event to analyze, without a window. Null for a work metric.</summary>
+    public EventsInput? Event { get; init; }
+
+    /// <summary>The key of <see cref="ScheduleFanOut.Group"/>, such as <c>data.sensor</c>.</summary>
+    public string? GroupKey { get; init; }
+
+    /// <summary>The keys that split named events into jobs.</summary>
+    public string[] EachKeys =>
+        Each switch
+        {
+            ScheduleFanOut.Project => ["project_id"],
+            ScheduleFanOut.User => ["project_id", "user_id"],
+            ScheduleFanOut.Group => [GroupKey!],
+            _ => [],
+        };
+
+    /// <summary>The metric in alerts and charts, such as <c>p95 of data.points of lidar_frame_loaded</c>.</summary>
+    public string MetricLabel =>
+        Event is null ? Metric
+        : SilentFor is not null ? $"minutes since the last {Event.Name}"
+        : Metric == "count" ? $"count of {Event.Name}"
+        : Metric == "share"
+            ? $"share of {string.Join(" and ", KeyFilter.ParseAll(Event.Share)!.Select(Describe))} in {Event.Name}"
+        : Metric == "distinct_count" ? $"distinct {Event.Distinct} of {Event.Name}"
+        : $"{Metric} of {Event.Value} of {Event.Name}";
+
+    /// <summary>Leaves out a value that may be personal data, because an erasure doesn't change the label.</summary>
+    static string Describe(KeyFilter filter) =>
+        filter.IsComparison || filter.Value is "true" or "false" ? filter.ToString() : filter.Key;
+
+    /// <summary>Selects a job's named events. A job without the subject of <see cref="Each"/> requests all groups.</summary>
+    public EventsInput SelectEvents(string? projectId, string? userId, string? group)
+    {
+        var events = Event!;
+        if (Each == ScheduleFanOut.Group && group is not null)
+            return events with
+            {
+                Filter = new Dictionary<string, string>(events.Filter?.AsEnumerable() ?? []) { [GroupKey!] = group },
+            };
+        var lacksSubject = Each switch
+        {
+            ScheduleFanOut.Group => true,
+            ScheduleFanOut.Project => projectId is null,
+            ScheduleFanOut.User => userId is null,
+            _ => false,
+        };
+        return lacksSubject ? events with { GroupBy = EachKeys } : events;
+    }
+}

@@ -1,0 +1,87 @@
+using System.Security.Cryptography;
+using Pipeline.Analysis.NamedEvents;
+using Pipeline.Hosting.Privacy;
+using YamlDotNet.Core;
+using YamlDotNet.RepresentationModel;
+
+namespace Pipeline.Analysis.Schedules;
+
+/// <summary>Reads a schedule of the API. It is a file's entry as JSON, with limits that protect other tenants.</summary>
+static class StoredSchedule
+{
+    public const int PerTenantMax = 50,
+        TimeoutSecondsMax = 60;
+
+    static readonly TimeSpan IntervalMin = TimeSpan.FromMinutes(5);
+
+    /// <param name="definition">A JSON object without duplicate properties. It may repeat the tenant and the name.</param>
+    /// <exception cref="ScheduleException"/>
+    public static Schedule Read(string tenant, string name, JsonElement definition)
+    {
+        // PostgreSQL can't store this character, so every run would fail.
+        if (definition.GetRawText().Contains(@"\u0000", StringComparison.Ordinal))
+            throw Invalid("it must not contain the character NUL.");
+        var entry = ToEntry(definition);
+        foreach (var (field, value) in ((string, string)[])[("name", name), ("tenant", tenant), ("priority", "low")])
+            if (!entry.Children.TryAdd(field, value) && entry[field].ToString() != value)
+                throw Invalid($"{field} must be {NearNames.Shown(value)}, or be left out.");
+        entry.Children.TryAdd("timeout_seconds", $"{TimeoutSecondsMax}");
+        var schedule = ScheduleEntry.Read(name, entry);
+        if (schedule.TimeoutMs > TimeoutSecondsMax * 1000)
+            throw Invalid($"timeout_seconds must be at most {TimeoutSecondsMax}. The schedules file allows more.");
+        // In UTC, no change of the clocks shortens a gap. An expression repeats its minutes in every hour.
+        var times = DueTimes
+            .Parse(entry["cron"].ToString())
+            .After(new DateTime(2001, 1, 1, 0, 0, 0, DateTimeKind.Utc))
+            .Take(300)
+            .ToList();
+        if (times.Zip(times.Skip(1), (one, next) => next - one).Any(gap => gap < IntervalMin))
+            throw Invalid("cron must leave at least five minutes between runs, as */5 * * * * does.");
+        return schedule with { IsStored = true, Digest = SHA256.HashData(schedule.Digest) };
+
+        ScheduleException Invalid(string problem) => new(name, 0, problem);
+    }
+
+    /// <summary>
+    /// Returns the values for which an erasure deletes the schedule. Any field can hold a user's id, but in most, a short
+    /// number is far more likely a setting or a code.
+    /// </summary>
+    public static string[] GetUserIds(Schedule schedule) =>
+        [
+            .. (schedule.Input.Event is { } named ? NamedEventRequest.ReadConditions(named) : [])
+                .Where(filter => !filter.IsComparison && !NamedEventRequest.IsImpersonal(filter.Key))
+                .Where(filter =>
+                    PersonFields.HoldsId(filter.Key) || filter.Value.Length > 4 || !filter.Value.All(char.IsAsciiDigit)
+                )
+                .Select(filter => filter.Value)
+                .Append(schedule.Input.UserId)
+                .OfType<string>()
+                .Select(IdText.Normal)
+                .Where(id => id.Length > 0),
+        ];
+
+    /// <summary>Leaves out the fields that are null, which YAML would read as the text "null".</summary>
+    static YamlMappingNode ToEntry(JsonElement json) =>
+        new(
+            from field in json.EnumerateObject()
+            where field.Value.ValueKind != JsonValueKind.Null
+            select KeyValuePair.Create<YamlNode, YamlNode>(
+                field.Name,
+                field is { Name: "input", Value.ValueKind: JsonValueKind.Object }
+                    ? ToEntry(field.Value)
+                    : ToYaml(field.Value)
+            )
+        );
+
+    static YamlNode ToYaml(JsonElement json) =>
+        json.ValueKind switch
+        {
+            JsonValueKind.Object => new YamlMappingNode(
+                json.EnumerateObject()
+                    .Select(field => KeyValuePair.Create<YamlNode, YamlNode>(field.Name, ToYaml(field.Value)))
+            ),
+            JsonValueKind.Array => new YamlSequenceNode(json.EnumerateArray().Select(ToYaml)),
+            JsonValueKind.String => new YamlScalarNode(json.GetString()) { Style = ScalarStyle.DoubleQuoted },
+            _ => new YamlScalarNode(json.GetRawText()) { Style = ScalarStyle.Plain },
+        };
+}

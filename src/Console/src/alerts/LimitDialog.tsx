@@ -1,0 +1,86 @@
+import type { VNode } from 'preact';
+import { request } from '../api/client';
+import { t } from '../i18n/messages';
+import { Dialog } from '../ui/Dialog';
+import { Field, Form } from '../ui/Form';
+import { NumberInput } from '../ui/NumberInput';
+import { SCHEDULE, type Schedule } from './states';
+
+interface Definition {
+  parameters?: Record<string, unknown>;
+  input: Record<string, unknown>;
+}
+
+interface Limit {
+  label: string;
+  value: number;
+  isMinutes?: boolean;
+  /** Returns the definition with another limit. */
+  change: (value: number) => Definition;
+}
+
+const UNIT_MINUTES: Record<string, number> = { m: 1, h: 60, d: 1440 };
+
+/** The API takes up to 10,000 of each unit. */
+export const SILENCE_MINUTES_MAX = 10_000;
+
+export function limitLabel(side: 'max' | 'min', isShare: boolean): string {
+  if (isShare) return side === 'max' ? t('Upper limit in percent') : t('Lower limit in percent');
+  return side === 'max' ? t('Upper limit') : t('Lower limit');
+}
+
+/** The limit of a saved schedule, if it has exactly one. */
+export function readLimit(schedule: Schedule): Limit | undefined {
+  const definition = schedule.definition as Definition | null;
+  if (!definition) return undefined;
+  const { parameters, input } = definition;
+  if (typeof input.silent_for === 'string')
+    return {
+      label: t('Minutes without an event'),
+      value: Number.parseInt(input.silent_for, 10) * (UNIT_MINUTES[input.silent_for.slice(-1)] ?? 1),
+      isMinutes: true,
+      change: minutes => ({ ...definition, input: { ...input, silent_for: `${minutes}m` } }),
+    };
+  const [side, other] = (['max', 'min'] as const).filter(name => typeof parameters?.[name] === 'number');
+  if (schedule.algorithm !== 'threshold' || !side || other) return undefined;
+  const factor = input.share ? 100 : 1;
+  return {
+    label: limitLabel(side, factor > 1),
+    value: Number((factor * Number(parameters?.[side])).toPrecision(15)),
+    change: value => ({
+      ...definition,
+      parameters: { ...parameters, [side]: Number((value / factor).toPrecision(15)) },
+    }),
+  };
+}
+
+export function LimitDialog({
+  schedule,
+  onSaved,
+  onClose,
+}: {
+  schedule: Schedule;
+  onSaved: () => void;
+  onClose: () => void;
+}): VNode | null {
+  const limit = readLimit(schedule);
+  if (!limit) return null;
+  const save = ({ value }: Record<string, string>): Promise<void> =>
+    request('put', SCHEDULE, { path: { name: schedule.name }, body: limit.change(Number(value)) })
+      .then(onSaved)
+      .then(onClose);
+  return (
+    <Dialog title={schedule.name} onClose={onClose}>
+      <Form submitLabel={t('Save')} onSubmit={save} onCancel={onClose}>
+        <Field label={limit.label}>
+          <NumberInput
+            name="value"
+            value={limit.value}
+            required
+            {...(limit.isMinutes && { min: 1, max: SILENCE_MINUTES_MAX, isInteger: true })}
+          />
+        </Field>
+      </Form>
+    </Dialog>
+  );
+}

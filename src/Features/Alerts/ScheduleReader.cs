@@ -1,0 +1,117 @@
+using Pipeline.Analysis.Schedules.Running;
+using Pipeline.Operations.Doctor;
+using Pipeline.Operations.Instances;
+using Pipeline.Sinks.Schedules;
+
+namespace Pipeline.Features.Alerts;
+
+/// <param name="Schedules">Those with a firing group first, then failing ones.</param>
+sealed record ScheduleListResponse(IReadOnlyList<ScheduleResponse> Schedules, Notifications Notifications);
+
+/// <param name="IsSetUp">Whether a processor has the address of an Alertmanager.</param>
+/// <param name="IsFailing">Whether a processor can't reach it.</param>
+/// <param name="IncludesUsers">Whether alerts about single people are sent.</param>
+sealed record Notifications(bool IsSetUp, bool IsFailing, bool IncludesUsers);
+
+/// <param name="Source">file or api. A schedule from the file can't be changed through the API.</param>
+/// <param name="Algorithm">Null for a schedule with silent_for.</param>
+/// <param name="LastRunAt">When the last run ended.</param>
+/// <param name="Groups">The first 1,000 projects, users or groups that aren't ok, firing ones first.</param>
+/// <param name="Definition">As it was saved. Null for a schedule from the file.</param>
+sealed record ScheduleResponse(
+    string Name,
+    string Source,
+    string? Algorithm,
+    string Metric,
+    string? Bucket,
+    ScheduleState State,
+    string Reason,
+    DateTime StateSince,
+    DateTime? LastRunAt,
+    DateTime? NextRunAt,
+    bool IsRunning,
+    IReadOnlyList<ScheduleGroup> Groups,
+    JsonObject? Definition
+);
+
+/// <param name="Group">A key and its value, such as data.sensor=front.</param>
+sealed record ScheduleGroup(string? ProjectId, string? UserId, string? Group, ScheduleState State, string Reason);
+
+sealed record ScheduleGroupChart(ScheduleGroup Group, ScheduleChart Chart);
+
+/// <param name="Charts">The newest values of the first 10 groups, firing ones first.</param>
+/// <param name="History">The last 50 changes of the state, newest first.</param>
+sealed record ScheduleDetails(IReadOnlyList<ScheduleGroupChart> Charts, IReadOnlyList<StateChange> History);
+
+sealed class ScheduleReader(ScheduleStates states, ScheduleRegistry registry, InstanceStore instances)
+{
+    const int GroupsMax = 1000,
+        ChartsMax = 10;
+
+    public async Task<List<ScheduleResponse>> ListAsync(string tenant, CancellationToken cancellationToken)
+    {
+        var definitions = (await registry.ReadStoredAsync(tenant, cancellationToken)).ToDictionary(
+            row => row.Name,
+            row => row.Definition
+        );
+        var schedules = await states.ListAsync(tenant, cancellationToken);
+        var groups = await states.ReadGroupsNotOkAsync(tenant, cancellationToken);
+        return
+        [
+            .. from s in schedules
+            let own = s.IsActive ? groups[(tenant, s.Name)] : []
+            orderby s.State == ScheduleState.Firing
+                || own.Any(g => g.State == ScheduleState.Firing) descending, s.State descending
+            select new ScheduleResponse(
+                s.Name,
+                s.IsStored ? "api" : "file",
+                s.Algorithm,
+                s.Metric,
+                s.Bucket,
+                s.State,
+                s.Reason,
+                s.StateSince,
+                s.LastRunAt,
+                s.NextRunAt,
+                s.IsRunning,
+                [.. own.Where(g => g.Subject != Subject.Whole).Take(GroupsMax).Select(Describe)],
+                s.IsStored ? JsonNode.Parse(definitions.GetValueOrDefault(s.Name, "null"))?.AsObject() : null
+            ),
+        ];
+    }
+
+    public async Task<ScheduleResponse?> FindAsync(string tenant, string name, CancellationToken cancellationToken) =>
+        (await ListAsync(tenant, cancellationToken)).Find(schedule => schedule.Name == name);
+
+    public async Task<ScheduleDetails> ReadDetailsAsync(
+        string tenant,
+        string name,
+        CancellationToken cancellationToken
+    ) =>
+        new(
+            [
+                .. (await states.ReadGroupsAsync(tenant, name, cancellationToken))
+                    .Where(group => group.Chart is not null)
+                    .Take(ChartsMax)
+                    .Select(group => new ScheduleGroupChart(Describe(group), group.Chart!)),
+            ],
+            await states.ReadHistoryAsync(tenant, name, cancellationToken)
+        );
+
+    public async Task<Notifications> ReadNotificationsAsync(CancellationToken cancellationToken)
+    {
+        var senders = (await instances.ListAsync(cancellationToken))
+            .Where(instance => instance.IsLive)
+            .Select(instance => instance.Heartbeat.Health["alerts"])
+            .Where(alerts => JsonFields.Text(alerts, "is_configured") == "true")
+            .ToList();
+        return new(
+            senders.Count > 0,
+            senders.Exists(alerts => JsonFields.Text(alerts, "error").Length > 0),
+            senders.Exists(alerts => JsonFields.Text(alerts, "includes_users") == "true")
+        );
+    }
+
+    static ScheduleGroup Describe(GroupState group) =>
+        new(group.Subject.ProjectId, group.Subject.UserId, group.Subject.Group, group.State, group.Reason);
+}
