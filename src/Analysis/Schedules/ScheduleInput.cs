@@ -56,7 +56,10 @@ sealed record ScheduleInput(
         UserId is not null
         || Each == ScheduleFanOut.User
         || Metric == StoredInputs.UserFeatures
-        || Event is not null && NamedEventRequest.HasFieldValues(SelectEvents(null, null, null));
+        || Event is not null && NamedEventRequest.HasFieldValues(EventsWithAllKeys);
+
+    /// <summary>The named event, grouped by the keys that split it into jobs or columns.</summary>
+    public EventsInput EventsWithAllKeys => Event! with { GroupBy = [.. EachKeys.Union(Event.GroupBy ?? [])] };
 
     /// <summary>The named event to analyze, without a window. Null for a work metric.</summary>
     public EventsInput? Event { get; init; }

@@ -12,7 +12,7 @@ test('every page opens without signing in, and the console names the setting for
   const pages = ['Projects', 'People', 'Quality', 'Timesheet', 'Sources', 'Tools', 'Events'];
   await page.goto('/');
   // This pipeline has no engine, so Analyses has a test of its own.
-  await expect(menu).toHaveText([...pages, 'Analyses']);
+  await expect(menu).toHaveText([...pages, 'Analyses', 'Alerts']);
   for (const name of pages) {
     await chooseFromMenu(page, name);
     await expect(page.getByRole('heading', { level: 1 })).toHaveText(name);

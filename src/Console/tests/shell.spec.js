@@ -76,17 +76,34 @@ const ROLES = [
       'Tools',
       'Events',
       'Analyses',
+      'Alerts',
       'Calendar',
       'Access',
     ],
     'Projects',
   ],
   ['producer', {}, ['Sources'], 'Sources'],
-  ['operator', {}, [...WORK, 'Analyses', 'Dead letters', 'Analysis jobs', 'Live tail', 'Search'], 'Dead letters'],
+  [
+    'operator',
+    {},
+    [...WORK, 'Analyses', 'Alerts', 'Dead letters', 'Analysis jobs', 'Live tail', 'Search'],
+    'Dead letters',
+  ],
   [
     'operator',
     { tenant: '*' },
-    [...WORK, 'Analyses', 'Status', 'Performance', 'Dead letters', 'Analysis jobs', 'Replays', 'Live tail', 'Search'],
+    [
+      ...WORK,
+      'Analyses',
+      'Alerts',
+      'Status',
+      'Performance',
+      'Dead letters',
+      'Analysis jobs',
+      'Replays',
+      'Live tail',
+      'Search',
+    ],
     'Status',
   ],
 ];
@@ -110,7 +127,17 @@ test('the menu shows the pages for daily work, and folds the others', async ({ p
   const shown = page.getByRole('navigation').locator('a:not([target]), summary').filter({ visible: true });
   const daily = ['Projects', 'People', 'Quality', 'Timesheet', 'Pay', 'Sources'];
   await open(page, adminKey, 'calendar');
-  await expect(shown).toHaveText([...daily, 'More', 'Tools', 'Events', 'Analyses', 'Calendar', 'Access', 'Operations']);
+  await expect(shown).toHaveText([
+    ...daily,
+    'More',
+    'Tools',
+    'Events',
+    'Analyses',
+    'Alerts',
+    'Calendar',
+    'Access',
+    'Operations',
+  ]);
   await chooseFromMenu(page, 'Quality');
   await expect(shown).toHaveText([...daily, 'More', 'Operations']);
 });

@@ -42,10 +42,12 @@ sealed class ScheduleStates(NpgsqlDataSource database)
     const string ListSql = $"""
         SELECT tenant, name, is_stored, algorithm, metric, bucket, is_urgent, last_run_at, least(retry_at, next_run_at) AS next_run_at,
             is_active, is_erased, is_active AND phase <> 0 AS is_running,
-            CASE WHEN is_active THEN state ELSE 4 END::smallint AS state,
-            CASE WHEN is_active THEN state_since ELSE seen_at END AS state_since,
-            CASE WHEN is_active THEN reason ELSE 'No processor with the role schedules runs this schedule.' END AS reason
-        FROM (SELECT *, {IsActive} AS is_active FROM control.schedules s WHERE {IsListed}) AS listed
+            CASE WHEN NOT is_active OR is_late THEN 4 ELSE state END::smallint AS state,
+            CASE WHEN NOT is_active THEN seen_at WHEN is_late THEN next_run_at ELSE state_since END AS state_since,
+            CASE WHEN NOT is_active THEN 'No processor with the role schedules runs this schedule.'
+                WHEN is_late THEN 'No processor has started the run that is due.' ELSE reason END AS reason
+        FROM (SELECT *, {IsActive} AS is_active, phase = 0 AND next_run_at < now() - interval '10 minutes' AS is_late
+            FROM control.schedules s WHERE {IsListed}) AS listed
         WHERE $1::text IS NULL OR tenant = $1 ORDER BY tenant, name
         """;
 

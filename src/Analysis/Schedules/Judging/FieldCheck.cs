@@ -19,7 +19,10 @@ sealed class FieldCheck(NamedEventReader reader)
     public async Task<FieldFindings> CheckAsync(Schedule schedule, DateTime due, CancellationToken cancellationToken)
     {
         var (from, to) = schedule.GetWindow(due);
-        var all = NamedEventRequest.CreateQuery(schedule.Tenant, schedule.Input.SelectEvents(null, null, null));
+        var all = NamedEventRequest.CreateQuery(schedule.Tenant, schedule.Input.Event!) with
+        {
+            GroupBy = schedule.Input.EventsWithAllKeys.GroupBy!,
+        };
         List<DateTime> edges = schedule.Input.SilentFor is null
             ? [.. schedule.EnumerateBuckets(schedule.GetBucketBefore(from, 0)).TakeWhile(start => start < to), to]
             : [from, due];
@@ -79,9 +82,12 @@ sealed class FieldCheck(NamedEventReader reader)
         var last = buckets[lastWithField];
         if (use.NeedsNumber && 2 * last.NonNumeric >= last.Count - last.Missing)
             return $"{use.Key} isn't a number in the newest events. Send it as a number, or use share for true and false.";
-        // A field that most events never had is optional, so a bucket without it is normal.
-        var wasUsual = buckets[..(lastWithField + 1)].Sum(bucket => bucket.Count - (2 * bucket.Missing)) > 0;
-        return wasUsual && lastWithField < buckets.Count - 1
+        // A field that most events never had is optional. For another, a few events without it can be chance.
+        var earlier = buckets[..(lastWithField + 1)];
+        var missingShare = (double)earlier.Sum(bucket => bucket.Missing!.Value) / earlier.Sum(bucket => bucket.Count);
+        return
+            missingShare < 0.5
+            && Math.Pow(missingShare, buckets[(lastWithField + 1)..].Sum(bucket => bucket.Count)) < 0.001
             ? $"The newest events don't have {use.Key}. It may have been renamed."
             : null;
     }

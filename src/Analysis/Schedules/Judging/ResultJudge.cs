@@ -21,8 +21,10 @@ sealed record JobOutcome(Subject Subject, string? Result, string? Metadata, stri
         "cancelled",
     ];
 
-    /// <summary>A timeout without metadata happened while the job read its input.</summary>
-    public bool IsTemporary => TemporaryErrors.Contains(ErrorCode) || this is { ErrorCode: Timeout, Metadata: null };
+    /// <summary>A timeout whose metadata names no engine happened while the job read its input.</summary>
+    public bool IsTemporary =>
+        TemporaryErrors.Contains(ErrorCode)
+        || ErrorCode == Timeout && !JsonElement.Parse(Metadata ?? "{}").TryGetProperty("engine", out _);
 }
 
 /// <summary>Turns the outcome of a job into the state of its subject. It does no I/O.</summary>
@@ -90,6 +92,10 @@ sealed class ResultJudge(Schedule schedule, DateTime due, DateTime? previousDue,
         var isEmpty = input.Values is [_, ..] values && Array.TrueForAll(values, value => value is null);
         var (state, reason) = job.ErrorCode switch
         {
+            "too_few_values" when input.Values is [_, ..] all && !Array.Exists(all, value => value is null or 0) => (
+                ScheduleState.Failing,
+                $"The window is too short for the algorithm. {job.ErrorMessage}"
+            ),
             "too_few_values" => (ScheduleState.NoData, $"There is too little history. {job.ErrorMessage}"),
             "invalid_input" when isEmpty => (ScheduleState.NoData, "There are no recent values to check."),
             _ when job.IsTemporary => (

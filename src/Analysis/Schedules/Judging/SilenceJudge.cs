@@ -30,6 +30,17 @@ sealed class SilenceJudge(NamedEventReader reader, RunJudge runs)
         query = query with { Scope = query.Scope with { Edges = [from, now] } };
         var read = await reader.ReadLastTimesAsync(query, GroupsMax + 2, cancellationToken);
 
+        // Without groups, nothing is forgotten, also if a change or an erasure has removed what was known.
+        if (read is [] && knownAt is null && input.Each == ScheduleFanOut.None)
+            read = await reader.ReadLastTimesAsync(
+                query with
+                {
+                    Scope = query.Scope with { Edges = [from.AddDays(-90), from] },
+                },
+                1,
+                cancellationToken
+            );
+
         var charts = known.ToDictionary(group => group.Subject, group => group.Chart);
         var groups = known
             .Where(group =>

@@ -88,7 +88,7 @@ sealed class ScheduleRunner(
             return await ReportIfStalledAsync(row, wait.Since, reason, cancellationToken);
         }
         if (isSilence)
-            return await JudgeAsync(schedule, row, cancellationToken);
+            return await JudgeAsync(schedule, row, hasTimeout: false, cancellationToken);
         var mayHang = !NativeAlgorithms.ByName.ContainsKey(schedule.Algorithm);
         return await SubmitAsync(schedule, row, limit: mayHang ? 1 : int.MaxValue, cancellationToken);
     }
@@ -132,7 +132,7 @@ sealed class ScheduleRunner(
         }
         return row.Phase == RunPhase.Probing && progress is { HasTimeout: false, HasTemporaryError: false }
             ? await SubmitAsync(schedule, row, int.MaxValue, cancellationToken)
-            : await JudgeAsync(schedule, row, cancellationToken);
+            : await JudgeAsync(schedule, row, progress.HasTimeout, cancellationToken);
     }
 
     async Task<ScheduleRow?> ReportIfStalledAsync(
@@ -155,7 +155,12 @@ sealed class ScheduleRunner(
         return null;
     }
 
-    async Task<ScheduleRow?> JudgeAsync(Schedule schedule, ScheduleRow row, CancellationToken cancellationToken)
+    async Task<ScheduleRow?> JudgeAsync(
+        Schedule schedule,
+        ScheduleRow row,
+        bool hasTimeout,
+        CancellationToken cancellationToken
+    )
     {
         if (!row.IsComplete)
         {
@@ -182,7 +187,7 @@ sealed class ScheduleRunner(
                     : null,
                 cancellationToken
             );
-        if (!verdict.ShouldRetry && verdict.Groups.Any(group => group.State != ScheduleState.Failing))
+        if (!hasTimeout && !verdict.ShouldRetry && verdict.Groups.Any(group => group.State != ScheduleState.Failing))
             row = row with { PreviousDueAt = row.EarlierDueAt, JudgedDueAt = due };
         return await FinishAsync(schedule, row, verdict, cancellationToken);
     }

@@ -155,11 +155,11 @@ sealed class ScheduleStore(NpgsqlDataSource database)
         return row with { Version = row.Version + 1 };
     }
 
-    /// <summary>Starts a run that is due now, unless one is in progress.</summary>
+    /// <summary>Starts a run that is due now, unless one is in progress and the schedule isn't failing.</summary>
     public Task RunNowAsync(string tenant, string name, CancellationToken cancellationToken) =>
         database
             .Command(
-                $"UPDATE control.schedules SET {StartAgain}, due_at = date_trunc('minute', now()) WHERE tenant = $1 AND name = $2 AND phase = 0",
+                $"UPDATE control.schedules SET {StartAgain}, due_at = date_trunc('minute', now()) WHERE tenant = $1 AND name = $2 AND (phase = 0 OR state = 4)",
                 tenant,
                 name
             )

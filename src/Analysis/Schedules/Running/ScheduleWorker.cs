@@ -15,6 +15,9 @@ sealed class ScheduleWorker(
     ILogger<ScheduleWorker> log
 ) : PeriodicWorker(clock, log), IUpkeep
 {
+    /// <summary>After this, a tenant's other schedules wait for the next pass, so that slow ones don't delay every tenant.</summary>
+    static readonly TimeSpan TimePerTenant = TimeSpan.FromSeconds(10);
+
     protected override TimeSpan Interval => TimeSpan.FromSeconds(2);
 
     protected override string FailureMessage => "Scheduled analyses could not be run and will be retried.";
@@ -27,12 +30,16 @@ sealed class ScheduleWorker(
     protected override async Task RunOnceAsync(CancellationToken cancellationToken)
     {
         var schedules = list.ByKey;
-        foreach (var row in await store.ReadWorkAsync(cancellationToken))
-            if (
-                schedules.GetValueOrDefault($"{row.Tenant}/{row.Name}") is { } schedule
-                && schedule.Digest.SequenceEqual(row.Digest)
-            )
-                await runner.AdvanceAsync(schedule, row, cancellationToken);
+        foreach (var tenant in (await store.ReadWorkAsync(cancellationToken)).GroupBy(row => row.Tenant))
+        {
+            var started = Clock.GetTimestamp();
+            foreach (var row in tenant.TakeWhile(_ => Clock.GetElapsedTime(started) < TimePerTenant))
+                if (
+                    schedules.GetValueOrDefault($"{row.Tenant}/{row.Name}") is { } schedule
+                    && schedule.Digest.SequenceEqual(row.Digest)
+                )
+                    await runner.AdvanceAsync(schedule, row, cancellationToken);
+        }
         await submitter.ProducePendingAsync(schedules, cancellationToken);
     }
 }

@@ -193,7 +193,7 @@ sealed class ScheduledRuns(NpgsqlDataSource database)
         // Named events have no member rows to lock.
         if (
             isNamedEvent
-            && runs.Any(r => r.Run is not { UserId: null, GroupValue: null })
+            && schedule.Input.IsPersonal
             && await WasErasedSinceAsync(session, schedule.Tenant, readAt, cancellationToken)
         )
             return null;

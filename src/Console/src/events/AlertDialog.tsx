@@ -8,6 +8,7 @@ import { t } from '../i18n/messages';
 import { navigate, pageUrl } from '../shell/location';
 import { Dialog } from '../ui/Dialog';
 import { Choice, Field, Form } from '../ui/Form';
+import { sentences } from '../ui/format';
 import { Banner } from '../ui/Messages';
 import { NumberInput } from '../ui/NumberInput';
 import { type Condition, chooseName, findObstacle, includesCurrent, toSchedule } from './alertRule';
@@ -109,7 +110,11 @@ function describe(view: View, condition: Condition): string {
       : includesCurrent(view, condition)
         ? t('It is checked every five minutes, including the current interval.')
         : t('Each interval is checked after it has ended.');
-  return key ? `${when} ${t('Each value of {key} gets its own alert.', { key: keyName(key) })}` : when;
+  return sentences(
+    when,
+    key && t('Each value of {key} gets its own alert.', { key: keyName(key) }),
+    key && condition === 'min' && t('A group that stays silent is no longer checked. For that, use “Events stop”.'),
+  );
 }
 
 interface Rule {

@@ -1,6 +1,6 @@
 // Turns a chart and a limit into a schedule.
 import { t } from '../i18n/messages';
-import { timeZone } from '../shell/selection';
+import { selectedProject, timeZone } from '../shell/selection';
 import { filterText } from './filters';
 import { keyName } from './groups';
 import { selectEvents, type View } from './view';
@@ -20,6 +20,11 @@ export function findObstacle({ groups, filters, bucket }: View, condition: Condi
     return t('An alert cannot leave out values of {key}. Remove that filter.', { key: keyName(excluded[0]) });
   if (groups.length > 1 || groups[0] === 'event_type')
     return t('An alert can watch one grouping, other than the event type. Change the chart.');
+  const isFiltered = (name: string): boolean => filters.some(([key]) => key === name);
+  if (groups[0] === 'user_id' && !selectedProject() && !isFiltered('project_id'))
+    return t('An alert checks each person within a project. Choose a project first.');
+  if (groups[0] === 'project_id' && isFiltered('user_id'))
+    return t('An alert for one person cannot be split by project. Remove the grouping.');
   if (bucket === 'month' && condition !== 'stops')
     return t('An alert needs an interval of at most a week. Change the chart.');
   return undefined;
@@ -39,7 +44,7 @@ export function toSchedule(view: View, condition: Condition, limit: number): unk
   const events = {
     ...selected,
     filter: selected.filter?.length ? selected.filter : undefined,
-    each: selected.user_id && ['user', 'project'].includes(each ?? '') ? undefined : each,
+    each: selected.user_id && each === 'user' ? undefined : each,
   };
   if (condition === 'stops') return { cron: '*/5 * * * *', input: { ...events, silent_for: `${limit}m` } };
   const isCurrent = includesCurrent(view, condition);

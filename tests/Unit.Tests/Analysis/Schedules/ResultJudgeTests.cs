@@ -116,8 +116,10 @@ public sealed class ResultJudgeTests
     [InlineData("too_few_values", null, "NoData", false)]
     [InlineData("invalid_input", """{"values":[null,null]}""", "NoData", false)]
     [InlineData("invalid_input", """{"values":[1,null]}""", "Failing", false)]
-    [InlineData("timeout", "{}", "Failing", false)]
-    [InlineData("timeout", null, "Failing", true)]
+    [InlineData("too_few_values", """{"values":[0,2]}""", "NoData", false)]
+    [InlineData("too_few_values", """{"values":[1,2]}""", "Failing", false)]
+    [InlineData("timeout", """{"engine":"python"}""", "Failing", false)]
+    [InlineData("timeout", """{"schedule":"s"}""", "Failing", true)]
     [InlineData("unavailable", null, "Failing", true)]
     public void An_error_is_a_failure_unless_data_is_missing(
         string code,

@@ -97,6 +97,7 @@ public sealed class StoredScheduleTests
         true
     )]
     [InlineData("'each':'data.sensor'", "", true)]
+    [InlineData("'each':'tool','group_by':['user_id']", "", true)]
     [InlineData("'each':'tool','filter':['event_type=custom'],'project_id':'p'", "", false)]
     public void An_erasure_covers_the_values_that_may_be_a_person(string input, string ids, bool isPersonal)
     {
