@@ -36,7 +36,18 @@ public sealed class ProjectTests
     [Fact]
     public void Features_use_only_the_features_before_them()
     {
-        List<string> order = ["Common", "People", "Statistics", "Pay", "Imports", "Connectors", "Labels", "Progress"];
+        List<string> order =
+        [
+            "Common",
+            "People",
+            "Statistics",
+            "Pay",
+            "Imports",
+            "Connectors",
+            "Labels",
+            "Progress",
+            "Alerts",
+        ];
         var files = SourceTree.Files(["src/Features"], ".cs").Where(f => f.Path.Count('/') > 2).ToList();
         Assert.Equal(order.Order(), files.Select(f => f.Path.Split('/')[2]).Distinct().Order());
 

@@ -53,7 +53,9 @@ static class NamedEventRequest
 
     public static bool NeedsValue(string metric) => metric is not ("count" or "share" or "distinct_count");
 
-    /// <summary>Whether no value of the key is personal data. The erasure of <c>control.tasks</c> lists these keys too.</summary>
+    /// <summary>
+    /// Whether no value of the key is personal data. The erasure of <c>control.tasks</c> lists these keys too.
+    /// </summary>
     public static bool IsImpersonal(string key) => key is "event_type" or "tool" or "project_id";
 
     /// <summary>Whether a result can hold the value of a field, which can be anyone's personal data.</summary>

@@ -18,7 +18,9 @@ sealed class DueTimes
     readonly IReadOnlyList<CronExpression> _alternatives;
     readonly TimeZoneInfo _zone;
 
-    /// <summary>Whether a time that the clocks repeat is due twice, and whether one that they skip is left out.</summary>
+    /// <summary>
+    /// Whether a time that the clocks repeat is due twice, and whether one that they skip is left out.
+    /// </summary>
     readonly bool _isInterval,
         _isEveryHour;
 
@@ -94,8 +96,8 @@ sealed class DueTimes
 
     /// <summary>Returns the first due time after this time, or null if there is none.</summary>
     /// <remarks>
-    /// Cronos (0.13.0) only matches local times here. With a time zone, it dates a skipped midnight an hour too early, and
-    /// can return the given time itself in Europe/Dublin.
+    /// Cronos (0.13.0) only matches local times here. With a time zone, it dates a skipped midnight an hour too early,
+    /// and can return the given time itself in Europe/Dublin.
     /// </remarks>
     public DateTime? GetNextOccurrence(DateTime time)
     {

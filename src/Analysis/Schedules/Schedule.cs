@@ -73,8 +73,8 @@ sealed record Schedule(
     BucketUnit Unit => Input.Unit;
 
     /// <summary>
-    /// Returns the time range to analyze. By default, it ends with the last complete bucket in the schedule's time zone,
-    /// because a partial day would look unproductive.
+    /// Returns the time range to analyze. By default, it ends with the last complete bucket in the schedule's time
+    /// zone, because a partial day would look unproductive.
     /// </summary>
     public (DateTime From, DateTime To) GetWindow(DateTime due)
     {

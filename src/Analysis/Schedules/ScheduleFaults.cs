@@ -2,7 +2,9 @@ using Pipeline.Metrics;
 
 namespace Pipeline.Analysis.Schedules;
 
-/// <summary>Finds settings under which no run can judge its data. They aren't invalid, because earlier releases load them.</summary>
+/// <summary>
+/// Finds settings under which no run can judge its data. They aren't invalid, because earlier releases load them.
+/// </summary>
 static class ScheduleFaults
 {
     /// <summary>Enough runs to leave the first hour of a day, even if they are a minute apart.</summary>

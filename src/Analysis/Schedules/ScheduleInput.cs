@@ -48,7 +48,9 @@ sealed record ScheduleInput(
     /// <summary>Whether the unfinished bucket follows the window.</summary>
     public bool IncludesCurrent { get; init; }
 
-    /// <summary>If set, the schedule has no algorithm, and fires for each group that has had no event for this long.</summary>
+    /// <summary>
+    /// If set, the schedule has no algorithm, and fires for each group that has had no event for this long.
+    /// </summary>
     public TimeSpan? SilentFor { get; init; }
 
     /// <summary>Whether the results can hold a user's id or the value of a field.</summary>
@@ -91,7 +93,9 @@ sealed record ScheduleInput(
     static string Describe(KeyFilter filter) =>
         filter.IsComparison || filter.Value is "true" or "false" ? filter.ToString() : filter.Key;
 
-    /// <summary>Selects a job's named events. A job without the subject of <see cref="Each"/> requests all groups.</summary>
+    /// <summary>
+    /// Selects a job's named events. A job without the subject of <see cref="Each"/> requests all groups.
+    /// </summary>
     public EventsInput SelectEvents(string? projectId, string? userId, string? group)
     {
         var events = Event!;

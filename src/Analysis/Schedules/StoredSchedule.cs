@@ -6,7 +6,9 @@ using YamlDotNet.RepresentationModel;
 
 namespace Pipeline.Analysis.Schedules;
 
-/// <summary>Reads a schedule of the API. It is a file's entry as JSON, with limits that protect other tenants.</summary>
+/// <summary>
+/// Reads a schedule of the API. It is a file's entry as JSON, with limits that protect other tenants.
+/// </summary>
 static class StoredSchedule
 {
     public const int PerTenantMax = 50,
@@ -14,7 +16,9 @@ static class StoredSchedule
 
     static readonly TimeSpan IntervalMin = TimeSpan.FromMinutes(5);
 
-    /// <param name="definition">A JSON object without duplicate properties. It may repeat the tenant and the name.</param>
+    /// <param name="definition">
+    /// A JSON object without duplicate properties. It may repeat the tenant and the name.
+    /// </param>
     /// <exception cref="ScheduleException"/>
     public static Schedule Read(string tenant, string name, JsonElement definition)
     {
@@ -43,8 +47,8 @@ static class StoredSchedule
     }
 
     /// <summary>
-    /// Returns the values for which an erasure deletes the schedule. Any field can hold a user's id, but in most, a short
-    /// number is far more likely a setting or a code.
+    /// Returns the values for which an erasure deletes the schedule. Any field can hold a user's id, but in most, a
+    /// short number is far more likely a setting or a code.
     /// </summary>
     public static string[] GetUserIds(Schedule schedule) =>
         [

@@ -76,7 +76,9 @@ sealed class JobTriage
             Failed.Add((request, JobOutcomes.ToCause(fault, request.Request)));
     }
 
-    /// <summary>A schedule reports and retries the failures of its jobs, so they need no retry queue or dead letter.</summary>
+    /// <summary>
+    /// A schedule reports and retries the failures of its jobs, so they need no retry queue or dead letter.
+    /// </summary>
     public static bool IsReportedBySchedule(JobRecord request, AnalysisFault fault) =>
         request.Fault is null
         && fault.Reason != AnalysisFaultCode.Cancelled

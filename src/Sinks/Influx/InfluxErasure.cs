@@ -59,7 +59,9 @@ sealed class InfluxErasure(InfluxOptions options) : IDisposable
         await DeleteAsync(bucket, AnalysesMeasurement, ("user_id", userId), (MinTime, MaxTime), cancellationToken);
     }
 
-    /// <summary>Deletes the analysis points of groups other than tools, whose values can be any user's personal data.</summary>
+    /// <summary>
+    /// Deletes the analysis points of groups other than tools, whose values can be any user's personal data.
+    /// </summary>
     public async Task DeleteGroupsAsync(string tenant, CancellationToken cancellationToken)
     {
         var bucket = options.GetBucket(tenant);

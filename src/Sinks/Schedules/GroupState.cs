@@ -37,10 +37,14 @@ sealed record Subject(string? ProjectId, string? UserId, string? Group)
 }
 
 /// <summary>The state of one subject after a schedule's latest run.</summary>
-/// <param name="Reason">It names the subject only if the state is firing, because other reasons reach health checks.</param>
+/// <param name="Reason">
+/// It names the subject only if the state is firing, because other reasons reach health checks.
+/// </param>
 sealed record GroupState(Subject Subject, ScheduleState State, string Reason)
 {
-    /// <summary>The summary of the subject's alert. A subject that was firing keeps it for a while if it fails.</summary>
+    /// <summary>
+    /// The summary of the subject's alert. A subject that was firing keeps it for a while if it fails.
+    /// </summary>
     public string? Alert { get; init; }
 
     public DateTime? AlertSince { get; init; }

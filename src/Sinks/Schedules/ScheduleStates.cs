@@ -89,7 +89,9 @@ sealed class ScheduleStates(NpgsqlDataSource database)
             )
             .ToListAsync<StateChange>(cancellationToken);
 
-    /// <returns>Groups with an alert first, and among them the oldest alerts, so that a new one displaces none.</returns>
+    /// <returns>
+    /// Groups with an alert first, and among them the oldest alerts, so that a new one displaces none.
+    /// </returns>
     async Task<ILookup<(string Tenant, string Name), GroupState>> ReadAsync(
         string chart,
         string condition,

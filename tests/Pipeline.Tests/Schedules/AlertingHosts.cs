@@ -121,7 +121,9 @@ sealed class AlertingHosts : IAsyncDisposable
 
     public async Task<string> StateAsync(string name) => $"{(await JudgedAsync(name)).GetProperty("state")}";
 
-    /// <summary>Waits until Alertmanager has exactly these alerts of schedules, each as its name, schedule and group.</summary>
+    /// <summary>
+    /// Waits until Alertmanager has exactly these alerts of schedules, each as its name, schedule and group.
+    /// </summary>
     public Task<List<ReceivedAlert>> AlertsAreAsync(params IEnumerable<string> expected) =>
         Alertmanager.UntilAsync($"the alerts are {string.Join(", ", expected)}", alerts =>
             alerts

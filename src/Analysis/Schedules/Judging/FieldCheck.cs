@@ -7,12 +7,14 @@ using Pipeline.Sinks.Schedules;
 namespace Pipeline.Analysis.Schedules.Judging;
 
 /// <param name="HasEvents">Whether the window has events with the name, whatever their fields.</param>
-/// <param name="Faults">Why a subject's events can't be judged. <see cref="Subject.Whole"/> stands for all subjects.</param>
+/// <param name="Faults">
+/// Why a subject's events can't be judged. <see cref="Subject.Whole"/> stands for all subjects.
+/// </param>
 sealed record FieldFindings(bool HasEvents, Dictionary<Subject, string> Faults);
 
 /// <summary>
-/// Checks that named events still have the fields that a schedule reads. Its jobs can't tell: to an algorithm, a renamed
-/// field looks like a quiet day.
+/// Checks that named events still have the fields that a schedule reads. Its jobs can't tell: to an algorithm, a
+/// renamed field looks like a quiet day.
 /// </summary>
 sealed class FieldCheck(NamedEventReader reader)
 {

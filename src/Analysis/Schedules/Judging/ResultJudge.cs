@@ -10,7 +10,9 @@ sealed record JobOutcome(Subject Subject, string? Result, string? Metadata, stri
 {
     public const string Timeout = "timeout";
 
-    /// <summary>The errors after which the same job may succeed. A timeout isn't one: its retry would delay other jobs.</summary>
+    /// <summary>
+    /// The errors after which the same job may succeed. A timeout isn't one: its retry would delay other jobs.
+    /// </summary>
     public static readonly string[] TemporaryErrors =
     [
         "unavailable",
@@ -36,7 +38,9 @@ sealed class ResultJudge(Schedule schedule, DateTime due, DateTime? previousDue,
 
     readonly DateTime _recentFrom = schedule.GetRecentFrom(due, previousDue);
 
-    /// <returns>The state of the job's subject, followed by one for each user who is unusual among the others.</returns>
+    /// <returns>
+    /// The state of the job's subject, followed by one for each user who is unusual among the others.
+    /// </returns>
     public IEnumerable<GroupState> Judge(JobOutcome job)
     {
         var input = new JudgedInput(Parse(job.Metadata));
@@ -114,7 +118,9 @@ sealed class ResultJudge(Schedule schedule, DateTime due, DateTime? previousDue,
         return new(job.Subject, state, reason.TrimEnd());
     }
 
-    /// <summary>One empty bucket can be chance, but two are a night or a weekend. A count of 0 needs other events.</summary>
+    /// <summary>
+    /// One empty bucket can be chance, but two are a night or a weekend. A count of 0 needs other events.
+    /// </summary>
     bool HasRecentData(JudgedInput input)
     {
         if (input.Values is not { } values)
@@ -128,7 +134,9 @@ sealed class ResultJudge(Schedule schedule, DateTime due, DateTime? previousDue,
             .Any(row => row.First >= from && row.Second is { } value && (hasEvents || value != 0));
     }
 
-    /// <summary>For example: <c>errors in the project "streets" was 31 on 2026-03-02, above the limit of 20</c>.</summary>
+    /// <summary>
+    /// For example: <c>errors in the project "streets" was 31 on 2026-03-02, above the limit of 20</c>.
+    /// </summary>
     string Summarize(Subject subject, InputRow row, double? low, double? high)
     {
         var what = schedule.Input.MetricLabel + subject.Describe();

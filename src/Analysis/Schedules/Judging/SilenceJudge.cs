@@ -12,7 +12,9 @@ sealed class SilenceJudge(NamedEventReader reader, RunJudge runs)
 
     /// <param name="now">Events up to this time count. It isn't before <paramref name="due"/>.</param>
     /// <param name="known">The groups of the previous run.</param>
-    /// <param name="knownAt">The time up to which <paramref name="known"/> is complete, or null to read the whole window.</param>
+    /// <param name="knownAt">
+    /// The time up to which <paramref name="known"/> is complete, or null to read the whole window.
+    /// </param>
     public async Task<Verdict> JudgeAsync(
         Schedule schedule,
         DateTime due,

@@ -41,7 +41,9 @@ sealed class NamedEventSubjects(NamedEventReader reader)
         return rows.Exists(row => row.IsOther) ? [.. runs.Append(whole).Distinct()] : [.. runs];
     }
 
-    /// <param name="keys">The values of <see cref="ScheduleInput.EachKeys"/>, or none for the job of all events.</param>
+    /// <param name="keys">
+    /// The values of <see cref="ScheduleInput.EachKeys"/>, or none for the job of all events.
+    /// </param>
     public static ScheduledRun CreateRun(Schedule schedule, DateTime due, NamedEventQuery query, string?[] keys)
     {
         var whole = new ScheduledRun(schedule.Name, due, query.Scope.ProjectId, query.Scope.UserId);

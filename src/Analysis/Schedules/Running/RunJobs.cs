@@ -28,7 +28,9 @@ sealed class RunJobs(NpgsqlDataSource database)
         FROM {Jobs} AND t.state >= 7 ORDER BY r.project_id, r.user_id, r.group_label
         """;
 
-    /// <summary>It never waits for a lock, so it can't deadlock with an erasure. The next call gets the skipped rows.</summary>
+    /// <summary>
+    /// It never waits for a lock, so it can't deadlock with an erasure. The next call gets the skipped rows.
+    /// </summary>
     static readonly string CancelSql = $"""
         WITH ended AS (
             SELECT tenant, request_id FROM control.scheduled_runs r WHERE is_open AND NOT EXISTS (
@@ -70,7 +72,9 @@ sealed class RunJobs(NpgsqlDataSource database)
                 job.Message
             ));
 
-    /// <summary>Cancels the unfinished jobs of runs that have ended or were replaced, and of removed schedules.</summary>
+    /// <summary>
+    /// Cancels the unfinished jobs of runs that have ended or were replaced, and of removed schedules.
+    /// </summary>
     public Task CancelOthersAsync(CancellationToken cancellationToken) =>
         database.Command(CancelSql).RunAsync(cancellationToken);
 }

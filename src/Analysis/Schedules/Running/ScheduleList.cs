@@ -9,8 +9,8 @@ namespace Pipeline.Analysis.Schedules.Running;
 sealed record ScheduleListState(string File, IReadOnlyList<string> Names, string? Error);
 
 /// <summary>
-/// The schedules of this process: those in the last valid content of the schedules file, and the stored ones. It has its
-/// own worker, because a slow run must not make the schedules look removed.
+/// The schedules of this process: those in the last valid content of the schedules file, and the stored ones. It has
+/// its own worker, because a slow run must not make the schedules look removed.
 /// </summary>
 /// <param name="runsAnalyses">Whether this process also has an engine.</param>
 sealed class ScheduleList(
@@ -29,7 +29,9 @@ sealed class ScheduleList(
     string? _loadedText,
         _error;
 
-    /// <summary>A reload replaces the dictionary, so other threads can keep using the one that they have read.</summary>
+    /// <summary>
+    /// A reload replaces the dictionary, so other threads can keep using the one that they have read.
+    /// </summary>
     public Dictionary<string, Schedule> ByKey { get; private set; } = [];
 
     public ScheduleListState State => new(settings.SchedulesPath, [.. _inFile.Select(s => s.Name)], _error);

@@ -6,8 +6,8 @@ using Pipeline.Sinks.Schedules;
 namespace Pipeline.Analysis.Schedules.Running;
 
 /// <summary>
-/// Publishes the states as a metric, and cancels the jobs of removed schedules. The role <c>results-postgres</c> runs it
-/// too, because both are needed most when no process has the role <c>schedules</c>.
+/// Publishes the states as a metric, and cancels the jobs of removed schedules. The role <c>results-postgres</c> runs
+/// it too, because both are needed most when no process has the role <c>schedules</c>.
 /// </summary>
 sealed class ScheduleMonitor(
     ScheduleStates states,

@@ -10,7 +10,9 @@ enum SaveOutcome
     TooMany,
 }
 
-/// <summary>Records which schedules exist: the definitions of the API, and a row with a state for every schedule.</summary>
+/// <summary>
+/// Records which schedules exist: the definitions of the API, and a row with a state for every schedule.
+/// </summary>
 sealed class ScheduleRegistry(NpgsqlDataSource database)
 {
     /// <summary>A schedule that is new in the file still gets its latest run if that isn't older than this.</summary>
@@ -83,7 +85,9 @@ sealed class ScheduleRegistry(NpgsqlDataSource database)
             .ToListAsync<string>(cancellationToken);
 
     /// <summary>Adds a schedule's row, or gives it the new definition and starts a run.</summary>
-    /// <param name="isJustLoaded">Whether this process has just got the definition, which then replaces that of others.</param>
+    /// <param name="isJustLoaded">
+    /// Whether this process has just got the definition, which then replaces that of others.
+    /// </param>
     public async Task RegisterAsync(Schedule schedule, bool isJustLoaded, CancellationToken cancellationToken)
     {
         await using var session = await database.OpenConnectionAsync(cancellationToken);

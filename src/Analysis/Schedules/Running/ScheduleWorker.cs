@@ -15,7 +15,9 @@ sealed class ScheduleWorker(
     ILogger<ScheduleWorker> log
 ) : PeriodicWorker(clock, log), IUpkeep
 {
-    /// <summary>After this, a tenant's other schedules wait for the next pass, so that slow ones don't delay every tenant.</summary>
+    /// <summary>
+    /// After this, a tenant's other schedules wait for the next pass, so that slow ones don't delay every tenant.
+    /// </summary>
     static readonly TimeSpan TimePerTenant = TimeSpan.FromSeconds(10);
 
     protected override TimeSpan Interval => TimeSpan.FromSeconds(2);

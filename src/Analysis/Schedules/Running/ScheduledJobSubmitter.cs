@@ -3,7 +3,9 @@ using Pipeline.Sinks.AnalysisJobs;
 
 namespace Pipeline.Analysis.Schedules.Running;
 
-/// <summary>Creates one job for each subject (project, user or group) of a schedule, and produces its request.</summary>
+/// <summary>
+/// Creates one job for each subject (project, user or group) of a schedule, and produces its request.
+/// </summary>
 sealed class ScheduledJobSubmitter(
     ScheduledRuns runs,
     IScheduledJobProducer producer,

@@ -227,7 +227,9 @@ sealed class ScheduledRuns(NpgsqlDataSource database)
         return inserted.ToHashSet();
     }
 
-    /// <summary>Takes a lock, so that an erasure is either reported here or starts after the session's transaction.</summary>
+    /// <summary>
+    /// Takes a lock, so that an erasure is either reported here or starts after the session's transaction.
+    /// </summary>
     public static async Task<bool> WasErasedSinceAsync(
         NpgsqlConnection session,
         string tenant,

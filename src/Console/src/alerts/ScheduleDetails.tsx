@@ -16,6 +16,8 @@ export function ScheduleDetails({ schedule }: { schedule: Schedule }): VNode {
   const { name, groups } = schedule;
   const details = useQuery('/api/v1/schedules/{name}/details', { path: { name } });
   useEffect(details.reload, [schedule.last_run_at, schedule.state]);
+  // The card already shows the schedule's reason.
+  const isNews = (reason: string): boolean => !schedule.reason.startsWith(reason);
   return (
     <Load query={details}>
       {({ charts, history }) => (
@@ -27,7 +29,7 @@ export function ScheduleDetails({ schedule }: { schedule: Schedule }): VNode {
                 <li key={groupName(group)}>
                   <StateBadge state={group.state} />
                   <span class="strong">{groupName(group)}</span>
-                  <span>{apiText(group.reason)}</span>
+                  {isNews(group.reason) && <span>{apiText(group.reason)}</span>}
                 </li>
               ))}
               {groups.length > GROUPS_MAX && (
@@ -43,7 +45,7 @@ export function ScheduleDetails({ schedule }: { schedule: Schedule }): VNode {
                   <li key={at}>
                     <StateBadge state={state} />
                     <span class="muted">{formatDateTime(at)}</span>
-                    <span>{apiText(reason)}</span>
+                    {isNews(reason) && <span>{apiText(reason)}</span>}
                   </li>
                 ))}
               </ul>

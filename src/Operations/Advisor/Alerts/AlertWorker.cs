@@ -21,7 +21,9 @@ sealed class AlertWorker(
     ILogger<AlertWorker> log
 ) : PeriodicWorker(clock, log), IUpkeep
 {
-    /// <summary>After PostgreSQL was unavailable this long, schedules look removed until their processors reconnect.</summary>
+    /// <summary>
+    /// After PostgreSQL was unavailable this long, schedules look removed until their processors reconnect.
+    /// </summary>
     static readonly TimeSpan OutageMin = TimeSpan.FromSeconds(45),
         ReconnectTime = TimeSpan.FromSeconds(30);
 

@@ -8,7 +8,9 @@ sealed class ScheduleAlerts(ScheduleStates states, AdvisorOptions options)
     /// <summary>For each schedule. One more alert counts the rest.</summary>
     public const int AlertsMax = 50;
 
-    /// <summary>A repeated run that takes longer than this no longer holds the alerts from before the erasure.</summary>
+    /// <summary>
+    /// A repeated run that takes longer than this no longer holds the alerts from before the erasure.
+    /// </summary>
     static readonly TimeSpan HoldMax = TimeSpan.FromHours(4);
 
     Dictionary<(string Tenant, string Name), (DateTimeOffset At, List<Alert> Alerts)> _confirmed = [];
