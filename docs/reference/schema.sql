@@ -781,6 +781,7 @@ CREATE TABLE control.retention (
 CREATE TABLE control.schedule_groups (
     tenant text COLLATE "C" NOT NULL,
     schedule text COLLATE "C" NOT NULL,
+    "position" integer NOT NULL,
     project_id text COLLATE "C",
     user_id text COLLATE "C",
     group_label text COLLATE "C",
@@ -790,9 +791,9 @@ CREATE TABLE control.schedule_groups (
     alert_since timestamp with time zone,
     alert_until timestamp with time zone,
     last_event_at timestamp with time zone,
-    chart json
+    chart json,
+    PRIMARY KEY (tenant, schedule, "position")
 );
-CREATE INDEX schedule_groups_schedule_idx ON control.schedule_groups (tenant, schedule);
 
 -- The changes of each schedule's state.
 CREATE TABLE control.schedule_history (
@@ -800,9 +801,9 @@ CREATE TABLE control.schedule_history (
     schedule text COLLATE "C" NOT NULL,
     at timestamp with time zone NOT NULL DEFAULT clock_timestamp(),
     state smallint NOT NULL,
-    reason text NOT NULL
+    reason text NOT NULL,
+    PRIMARY KEY (tenant, schedule, at)
 );
-CREATE INDEX schedule_history_schedule_idx ON control.schedule_history (tenant, schedule, at);
 
 -- The analysis jobs that schedules created.
 CREATE TABLE control.scheduled_runs (

@@ -45,6 +45,8 @@ public sealed class AlertmanagerTests
         await RaiseAsync(alertmanager, "NoEvents", "ticket");
         await RaiseAnomaliesAsync(alertmanager, "daily", "ada", bucket: "day");
         await RaiseAnomaliesAsync(alertmanager, "hourly", "ada");
+        await RaiseAnomaliesAsync(alertmanager, "urgent", "ada", bucket: "", notify: "now");
+        await ReadSlackTextAsync(receiver, "urgent");
         Assert.Contains($"\nChart: {Chart}ada\n", (await ReadSlackTextAsync(receiver, "hourly")).GetString());
         if (isSent)
         {
@@ -265,7 +267,8 @@ public sealed class AlertmanagerTests
         string project,
         int count = 1,
         string bucket = "hour",
-        string chart = Chart
+        string chart = Chart,
+        string notify = ""
     )
     {
         var alerts = Enumerable
@@ -278,6 +281,7 @@ public sealed class AlertmanagerTests
                     severity = "ticket",
                     schedule,
                     bucket,
+                    notify,
                     user_id = $"{i}",
                 },
                 annotations = new

@@ -189,7 +189,10 @@ public sealed class EventRecipeTests : IDisposable
             await PreviewAsync("slowest", "--at", $"{_recent.AddDays(1):yyyy-MM-dd}"),
             StringComparison.Ordinal
         );
-        Assert.Contains("Warning:", await PreviewAsync("counted"), StringComparison.Ordinal);
+        var counted = await PipelineCommand.RunAsync(["schedules", "run", "counted"], ("INGEST_URL", $"{_api}"));
+        Assert.Contains("Warning:", counted.Output, StringComparison.Ordinal);
+        Assert.Contains("State: failing", counted.Output, StringComparison.Ordinal);
+        Assert.Equal(1, counted.ExitCode);
 
         async Task<string> PreviewAsync(params string[] arguments)
         {

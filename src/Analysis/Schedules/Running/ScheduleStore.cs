@@ -80,11 +80,13 @@ sealed class ScheduleStore(NpgsqlDataSource database)
         SELECT is_personal FROM saved
         """;
 
-    const string ReplaceGroupsSql = """
-        WITH deleted AS (DELETE FROM control.schedule_groups WHERE tenant = $1 AND schedule = $2)
+    const string DeleteGroupsSql = "DELETE FROM control.schedule_groups WHERE tenant = $1 AND schedule = $2";
+
+    const string InsertGroupsSql = """
         INSERT INTO control.schedule_groups (tenant, schedule, project_id, user_id, group_label, state, reason, alert,
-            alert_since, alert_until, last_event_at, chart)
-        SELECT $1, $2, * FROM unnest($3, $4, $5, $6, $7, $8, $9::timestamptz[], $10::timestamptz[], $11::timestamptz[], $12::json[])
+            alert_since, alert_until, last_event_at, chart, position)
+        SELECT $1, $2, * FROM unnest($3, $4, $5, $6, $7, $8, $9::timestamptz[], $10::timestamptz[], $11::timestamptz[],
+            $12::json[]) WITH ORDINALITY
         """;
 
     const string DeleteOldSql = """
@@ -134,9 +136,11 @@ sealed class ScheduleStore(NpgsqlDataSource database)
         )
             return null;
         if (groups is not null)
+        {
+            await session.Command(DeleteGroupsSql, row.Tenant, row.Name).RunAsync(cancellationToken);
             await session
                 .Command(
-                    ReplaceGroupsSql,
+                    InsertGroupsSql,
                     row.Tenant,
                     row.Name,
                     groups.Column(g => g.Subject.ProjectId),
@@ -151,6 +155,7 @@ sealed class ScheduleStore(NpgsqlDataSource database)
                     groups.Column(g => JsonSerializer.Serialize(g.Chart))
                 )
                 .RunAsync(cancellationToken);
+        }
         await transaction.CommitAsync(cancellationToken);
         return row with { Version = row.Version + 1 };
     }

@@ -48,8 +48,8 @@ static class StoredFindings
             WITH schedule AS (
                 INSERT INTO control.schedules (tenant, name, digest, is_stored, is_personal, is_urgent, algorithm, metric, state, seen_at)
                 VALUES ($1, $2, '', false, false, false, 'own', 'errors', 3, now() + interval '1 hour') ON CONFLICT DO NOTHING)
-            INSERT INTO control.schedule_groups (tenant, schedule, project_id, user_id, state, reason, alert, alert_since, chart)
-            VALUES ($1, $2, $3, nullif($4, ''), 3, '', 'errors in ' || $3, now(), '{"Times": ["2026-03-25T23:00:00Z"]}')
+            INSERT INTO control.schedule_groups (tenant, schedule, position, project_id, user_id, state, reason, alert, alert_since, chart)
+            VALUES ($1, $2, (SELECT count(*) FROM control.schedule_groups), $3, nullif($4, ''), 3, '', 'errors in ' || $3, now(), '{"Times": ["2026-03-25T23:00:00Z"]}')
             """,
             _ => 0,
             tenant,

@@ -46,6 +46,7 @@ CREATE TABLE schedules (
 CREATE TABLE schedule_groups (
     tenant        text COLLATE "C" NOT NULL,
     schedule      text COLLATE "C" NOT NULL,
+    position      int NOT NULL,
     project_id    text COLLATE "C",
     user_id       text COLLATE "C",
     group_label   text COLLATE "C",
@@ -56,9 +57,9 @@ CREATE TABLE schedule_groups (
     alert_until   timestamptz,
     last_event_at timestamptz,
     chart         json,
+    PRIMARY KEY (tenant, schedule, position),
     FOREIGN KEY (tenant, schedule) REFERENCES schedules ON DELETE CASCADE
 );
-CREATE INDEX schedule_groups_schedule_idx ON schedule_groups (tenant, schedule);
 
 CREATE TABLE schedule_history (
     tenant   text COLLATE "C" NOT NULL,
@@ -66,9 +67,9 @@ CREATE TABLE schedule_history (
     at       timestamptz NOT NULL DEFAULT clock_timestamp(),
     state    smallint NOT NULL,
     reason   text NOT NULL,
+    PRIMARY KEY (tenant, schedule, at),
     FOREIGN KEY (tenant, schedule) REFERENCES schedules ON DELETE CASCADE
 );
-CREATE INDEX schedule_history_schedule_idx ON schedule_history (tenant, schedule, at);
 
 -- is_open is true until the job is known to have ended.
 ALTER TABLE scheduled_runs

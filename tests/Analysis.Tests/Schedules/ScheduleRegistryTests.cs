@@ -1,0 +1,53 @@
+using Pipeline.Analysis.Schedules;
+using Pipeline.Analysis.Schedules.Running;
+using Pipeline.Support;
+
+namespace Pipeline.Analysis.Tests.Schedules;
+
+public sealed class ScheduleRegistryTests
+{
+    readonly DateTime _due = DateTime.UtcNow.Date.AddHours(DateTime.UtcNow.Hour - 12);
+
+    Schedule Read(string name, string algorithm = "sum") =>
+        ScheduleFile.Parse(
+            $"- {{ name: {name}, algorithm: {algorithm}, cron: '0 {_due.Hour} * * *', input: {{ name: e, window: 7d }} }}",
+            "schedules.yaml"
+        )[0];
+
+    [Fact]
+    public async Task An_old_run_is_judged_only_if_an_earlier_release_made_its_jobs()
+    {
+        await using var store = await Store.MigratedAsync();
+        await store.Database.RowsAsync(
+            "INSERT INTO control.scheduled_runs (tenant, request_id, digest, schedule, due_at) VALUES ('default', 'id', '', 'upgraded', $1)",
+            _ => 0,
+            _due
+        );
+
+        foreach (var name in (string[])["upgraded", "added"])
+            await new ScheduleRegistry(store.Pool).RegisterAsync(Read(name), isJustLoaded: true, default);
+
+        var row = Assert.Single(await new ScheduleStore(store.Pool).ReadWorkAsync(default));
+        Assert.Equal(("upgraded", _due, 0), (row.Name, row.DueAt, row.RunId));
+    }
+
+    [Fact]
+    public async Task The_definition_that_was_loaded_last_wins_until_its_process_is_gone()
+    {
+        await using var store = await Store.MigratedAsync();
+        var (registry, runs) = (new ScheduleRegistry(store.Pool), new ScheduleStore(store.Pool));
+        var (old, changed) = (Read("s"), Read("s", "max"));
+        await registry.RegisterAsync(old, isJustLoaded: true, default);
+        await registry.RegisterAsync(changed, isJustLoaded: true, default);
+        var started = Assert.Single(await runs.ReadWorkAsync(default));
+
+        await registry.RegisterAsync(old, isJustLoaded: false, default);
+        Assert.Empty(await registry.TouchAsync([old], default));
+
+        await store.Database.RowsAsync("UPDATE control.schedules SET seen_at = now() - interval '31 seconds'", _ => 0);
+        await registry.RegisterAsync(old, isJustLoaded: false, default);
+        Assert.Equal([old.Key], await registry.TouchAsync([old], default));
+        // The other definition's run can no longer set the state.
+        Assert.Null(await runs.SaveAsync(started, [], default));
+    }
+}
