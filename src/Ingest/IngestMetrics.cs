@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Pipeline.Hosting.Privacy;
+using Pipeline.Ingest.Backlog;
 using Pipeline.Ingest.Events;
 using Pipeline.Ingest.Limits;
 using Pipeline.Operations.Advisor.Snapshots;
@@ -53,6 +54,7 @@ sealed class IngestMetrics
     readonly Histogram<long> _batchEvents;
     readonly IngestCounts _counts;
     readonly TenantCounter _tenants;
+    readonly TopicBacklog _backlog;
     RedactionCounts _removed;
 
     public IngestMetrics(
@@ -61,10 +63,11 @@ sealed class IngestMetrics
         TenantByteLimiter byteLimiter,
         FloodedTenantMonitor floods,
         IngestCounts counts,
-        TenantCounter tenants
+        TenantCounter tenants,
+        TopicBacklog backlog
     )
     {
-        (_counts, _tenants) = (counts, tenants);
+        (_counts, _tenants, _backlog) = (counts, tenants, backlog);
         var meter = meters.Create(MeterName);
         _events = meter.CreateCounter<long>(
             "pipeline_ingest_events",
@@ -168,6 +171,7 @@ sealed class IngestMetrics
                 retry++;
         }
         CountEvents("accepted", accepted);
+        _backlog.AddAccepted(accepted);
         CountEvents("retry", retry);
         CountEvents("rejected", batch.Count - accepted - retry);
         // Skip the client's drop count if any event must be retried, because the resent batch repeats the count.

@@ -66,14 +66,16 @@ static class DoctorCommand
                     deadAddresses.Add(processorsUrl);
                 InstanceFindings.RemoveEngines(await ingestHealth, deadAddresses);
                 findings.AddRange(
-                    Findings.OfIngest(await ingestHealth, await delivery, ConnectorFindings.Of(await delivery))
+                    IngestFindings.Of(await ingestHealth, await delivery, ConnectorFindings.Of(await delivery))
                 );
                 findings.AddRange(
                     GetProcessorFindings(await processorsHealth, await servers, await instances, givenUrl)
                 );
                 Listing.Write(
                     parsed,
-                    findings.Select(f => ToRow(f, parsed.GetValue(Listing.Json))),
+                    parsed.GetValue(Listing.Json)
+                        ? findings.Select(ToJson)
+                        : FindingGroup.Of(findings).Select(group => ToRow(group, IngestApi.GetAddress(parsed))),
                     ("host", "host"),
                     ("finding", "finding"),
                     ("fix", "mend")
@@ -104,15 +106,19 @@ static class DoctorCommand
             JsonFields.Text(f, "host"),
             JsonFields.Text(f, "finding"),
             JsonFields.Text(f, "fix"),
-            (string?)f!["processor"]
-        ));
+            Causes.Parse(JsonFields.Text(f, "cause")),
+            JsonFields.Text(f, "subject")
+        )
+        {
+            Processor = (string?)f!["processor"],
+        });
         if (!MustRespond(givenUrl, instances) && health?["roads"] is null)
             return heartbeatFindings;
         if (health is null && IsReportedAsDead(givenUrl ?? DefaultUrl, instances))
             return heartbeatFindings;
         List<Finding> directFindings =
         [
-            .. Findings.OfProcessors(health, servers),
+            .. ProcessorFindings.Of(health, servers),
             .. ServerFindings.Of(servers?["servers"] as JsonArray),
         ];
         var name = JsonFields.Text(health, "instance");
@@ -160,13 +166,25 @@ static class DoctorCommand
     static List<string> GetStrings(JsonObject? response, string field) =>
         [.. (response?[field] as JsonArray ?? []).Select(item => $"{item}")];
 
-    static JsonNode ToRow(Finding finding, bool asJson) =>
-        new JsonObject
+    static JsonObject ToJson(Finding finding) =>
+        new()
         {
-            ["host"] = asJson ? finding.Host : $"{finding.Host} {finding.Processor}".TrimEnd(),
+            ["host"] = finding.Host,
             ["finding"] = finding.What,
             ["mend"] = finding.Fix,
             ["processor"] = finding.Processor,
+            ["cause"] = finding.Cause,
+            ["subject"] = finding.Subject,
+        };
+
+    static JsonObject ToRow(FindingGroup group, string ingestUrl) =>
+        new()
+        {
+            ["host"] = string.Join(", ", group.Reporters),
+            ["finding"] = group.Main.What,
+            ["mend"] = Causes.PageOf(group.Main.Cause) is { } page
+                ? $"{group.Fix}; in the console: {TerminalText.RedactUrl(ingestUrl).TrimEnd('/')}/console/{page}"
+                : group.Fix,
         };
 
     static int ListServers(ParseResult parsed, string processorsUrl, JsonObject? response)

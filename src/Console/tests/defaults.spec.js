@@ -9,10 +9,10 @@ test('every page opens without signing in, and the console names the setting for
   const failures = [];
   page.on('response', response => response.status() >= 400 && failures.push(response.url()));
   const menu = page.getByRole('navigation').locator('a:not([target])');
-  const pages = ['Projects', 'People', 'Quality', 'Timesheet', 'Sources', 'Tools', 'Events'];
+  const pages = ['Projects', 'People', 'Quality', 'Timesheet', 'Sources', 'Events', 'Tools'];
   await page.goto('/');
   // This pipeline has no engine, so Analyses has a test of its own.
-  await expect(menu).toHaveText([...pages, 'Analyses', 'Alerts']);
+  await expect(menu).toHaveText(pages.toSpliced(-1, 0, 'Analyses', 'Alerts'));
   for (const name of pages) {
     await chooseFromMenu(page, name);
     await expect(page.getByRole('heading', { level: 1 })).toHaveText(name);

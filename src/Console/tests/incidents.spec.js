@@ -1,4 +1,4 @@
-import { adminKey, api, createKey, expect, expectAccessible, loaded, open, readTable, sql, test } from './support.js';
+import { adminKey, api, createKey, expect, expectAccessible, expectRows, loaded, open, sql, test } from './support.js';
 
 test.afterEach(() => sql('DELETE FROM control.incidents'));
 
@@ -20,8 +20,8 @@ test('reports warn about lost records until an operator acknowledges the inciden
   await open(page, adminKey, 'timesheet');
   await page.getByRole('link', { name: 'Open status' }).first().click();
   await loaded(page);
-  await expect(page.locator('.banner-title')).toContainText('what Kafka lost');
-  expect(await readTable(page, 'Incidents')).toMatchObject([
+  await expect(page.locator('.banner-title')).toContainText('Kafka has lost records');
+  await expectRows(page, 'Incidents', [
     {
       Topic: 'restored.events',
       Partitions: '0, 1 (stopped)',

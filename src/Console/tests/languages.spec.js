@@ -13,7 +13,9 @@ test("the console follows the first of the browser's languages that it has", asy
   }
 });
 
-test("the switch downloads a language and remembers it, and the operator's pages stay English", async ({ page }) => {
+test("the switch downloads a language and remembers it, and an English page keeps the menu's language", async ({
+  page,
+}) => {
   const catalogs = [];
   page.on('request', request => request.url().includes('zh-CN') && catalogs.push(request.url()));
   await open(page, adminKey, 'people?from=2024-03-01&to=2024-03-05');
@@ -26,7 +28,9 @@ test("the switch downloads a language and remembers it, and the operator's pages
 
   await chooseFromMenu(page, '搜索');
   await expect(title(page)).toHaveText('Search');
-  await expect(page.locator('html')).toHaveAttribute('lang', 'en');
+  await expect(page.locator('html')).toHaveAttribute('lang', 'zh-CN');
+  await expect(page.getByRole('main')).toHaveAttribute('lang', 'en');
+  await expect(page.locator('nav [aria-current=page]')).toHaveText('搜索');
   await page.goBack();
   await expect(title(page)).toHaveText('人员');
   await page.getByLabel('语言').selectOption('en');

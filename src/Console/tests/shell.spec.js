@@ -53,57 +53,19 @@ test('an annotator signs in with a token, but not with one that has expired', as
   await expect(page.getByRole('alert')).toHaveCount(0);
 });
 
-const WORK = ['Projects', 'People', 'Quality', 'Timesheet', 'Sources', 'Tools', 'Events'];
+const TEAM = ['Projects', 'People', 'Quality', 'Timesheet'];
+const DATA = ['Events', 'Live tail', 'Analyses', 'Alerts', 'Tools'];
 const ROLES = [
-  ['reader', {}, WORK, 'Projects'],
-  [
-    'reader',
-    { project_id: 'sim-street-pilot-001' },
-    ['Projects', 'People', 'Quality', 'Timesheet', 'Tools', 'Events'],
-    'Projects',
-  ],
+  ['reader', {}, [...TEAM, 'Sources', 'Events', 'Tools'], 'Projects'],
+  ['reader', { project_id: 'sim-street-pilot-001' }, [...TEAM, 'Events', 'Tools'], 'Projects'],
   ['reader', { user_id: 'sim-user-0001' }, ['My work', 'Timesheet'], 'My work'],
-  [
-    'lead',
-    {},
-    [
-      'Projects',
-      'People',
-      'Quality',
-      'Timesheet',
-      'Pay',
-      'Sources',
-      'Tools',
-      'Events',
-      'Analyses',
-      'Alerts',
-      'Calendar',
-      'Access',
-    ],
-    'Projects',
-  ],
+  ['lead', {}, [...TEAM, 'Pay', 'Sources', 'Events', 'Analyses', 'Alerts', 'Tools', 'Calendar', 'Access'], 'Projects'],
   ['producer', {}, ['Sources'], 'Sources'],
-  [
-    'operator',
-    {},
-    [...WORK, 'Analyses', 'Alerts', 'Dead letters', 'Analysis jobs', 'Live tail', 'Search'],
-    'Dead letters',
-  ],
+  ['operator', {}, [...TEAM, 'Sources', ...DATA, 'Dead letters', 'Analysis jobs', 'Search'], 'Dead letters'],
   [
     'operator',
     { tenant: '*' },
-    [
-      ...WORK,
-      'Analyses',
-      'Alerts',
-      'Status',
-      'Performance',
-      'Dead letters',
-      'Analysis jobs',
-      'Replays',
-      'Live tail',
-      'Search',
-    ],
+    [...TEAM, 'Sources', ...DATA, 'Status', 'Dead letters', 'Replays', 'Analysis jobs', 'Performance', 'Search'],
     'Status',
   ],
 ];
@@ -123,23 +85,30 @@ for (const [role, limits, pages, home] of ROLES)
     expect(failures).toEqual([]);
   });
 
-test('the menu shows the pages for daily work, and folds the others', async ({ page }) => {
-  const shown = page.getByRole('navigation').locator('a:not([target]), summary').filter({ visible: true });
-  const daily = ['Projects', 'People', 'Quality', 'Timesheet', 'Pay', 'Sources'];
-  await open(page, adminKey, 'calendar');
-  await expect(shown).toHaveText([
-    ...daily,
+test('the menu groups the pages by job, and folds those that are rarely needed', async ({ page }) => {
+  const shown = page
+    .getByRole('navigation')
+    .locator('a:not([target]), summary, .menu-heading')
+    .filter({ visible: true });
+  const groups = [
+    'Team',
+    ...TEAM,
+    'Pay',
+    'Sources',
+    'Data',
+    ...DATA,
+    'Pipeline',
+    'Status',
+    'Dead letters',
+    'Replays',
     'More',
-    'Tools',
-    'Events',
-    'Analyses',
-    'Alerts',
-    'Calendar',
-    'Access',
-    'Operations',
-  ]);
+  ];
+  await open(page, adminKey, 'calendar');
+  await expect(shown).toHaveText([...groups, 'Calendar', 'Access', 'Analysis jobs', 'Performance', 'Search']);
   await chooseFromMenu(page, 'Quality');
-  await expect(shown).toHaveText([...daily, 'More', 'Operations']);
+  await expect(shown).toHaveText(groups);
+  await open(page, await createKey('reader', { user_id: 'sim-user-0001' }), '');
+  await expect(shown).toHaveText(['My work', 'Timesheet']);
 });
 
 test('a forbidden or unknown page says so, and a revoked key leads back to signing in', async ({ page }) => {

@@ -1,164 +1,178 @@
 import { randomUUID } from 'node:crypto';
+import { discardDeadLetters, event, expectOpenDeadLetters, produce } from './records.js';
 import {
   adminKey,
   api,
+  button,
   createKey,
   createTenant,
-  downloadedText,
   expect,
   expectAccessible,
+  expectRows,
   MARKUP,
   number,
   open,
   readTable,
-  stat,
   test,
 } from './support.js';
 
-/** On a busy machine, a server may miss a probe, which makes the state unknown for a moment. */
-async function readStatus() {
-  let status;
-  await expect(async () => {
-    status = await api(adminKey, 'GET', 'ops/status');
-    expect(status.state).not.toBe('unknown');
-  }).toPass();
-  return status;
-}
+const readOverview = () => api(adminKey, 'GET', 'ops/overview');
+const headline = page => page.locator('.banner-title');
+const part = (page, id) => page.locator(`[data-part="${id}"]`);
+const connection = (page, from, to) => page.locator(`[data-connection="${from} ${to}"]`);
+const send = (key, count) =>
+  api(key, 'POST', 'events/batch', { batch_id: randomUUID(), events: Array.from({ length: count }, () => event()) });
 
-const consumerState = async () => (await readStatus()).consumers[0].state;
-const verdict = page => page.locator('.banner-title');
+const STORED = /^Everything is stored\.$|^Events are stored as they arrive\.$/;
 
-/** The sentence for a pipeline without a backlog. Other specs may have left dead letters. */
-async function storedSentence() {
-  const count = (await readStatus()).open_dead_letters;
-  return `Everything is stored${count ? `, except ${number(count)} dead letter${count === 1 ? '' : 's'}` : ''}`;
+/** Other specs may have left a warning, such as a failing schedule. */
+async function expectStored(page) {
+  await expect(part(page, 'events-postgres')).toContainText('Running');
+  await expect(connection(page, 'events-topic', 'events-postgres')).toContainText('0 waiting');
+  if ((await readOverview()).problems.length === 0) await expect(headline(page)).toHaveText(STORED);
+  else await expect(page.locator('.banner.warn .banner-title')).toBeVisible();
 }
 
 test.beforeEach(() =>
-  expect.poll(async () => `${(await readStatus()).state} ${await consumerState()}`).toBe('stored running'),
+  expect.poll(readOverview).toMatchObject({ state: 'stored', consumers: [{ state: 'running' }, {}, {}] }),
 );
+test.afterEach(discardDeadLetters);
 
-test('the page shows the status, the findings and the instances of the API', async ({ page }) => {
-  // Tabs that aren't visible don't refresh, so the page keeps the responses that are compared.
-  await page.addInitScript(() => Object.defineProperty(document, 'hidden', { value: true }));
-  const key = await createKey('operator', { tenant: '*' });
-  const response = async path => (await page.waitForResponse(`**/api/v1/ops/${path}`)).json();
-  let status;
-  let list;
-  let instances;
-  let engines;
-  await expect(async () => {
-    [status, list, { instances, engines }] = await Promise.all([
-      response('status'),
-      response('findings'),
-      response('instances'),
-      open(page, key, 'status'),
-    ]);
-    expect([status.state, list.is_complete, engines[0].state]).toEqual(['stored', true, 'ready']);
-  }).toPass();
-  const { findings } = list;
-
-  await expect(verdict(page)).toHaveText(await storedSentence());
-  await expect(stat(page, 'Waiting')).toHaveText('0');
-  await expect(stat(page, 'Arriving')).toHaveText(number(status.topics[0].rate_per_s, 1));
-  await expect(stat(page, 'Storing')).toHaveText(number(status.consumers[0].rate_per_s, 1));
-  await expect(stat(page, 'Dead letters')).toHaveText(number(status.open_dead_letters));
-  const flow = row => ({ 'Per second': number(row.rate_per_s, 1), Lag: number(row.lag) });
-  expect(status.consumers.map(c => c.consumer)).toEqual(['events-postgres', 'analysis', 'results-postgres']);
-  expect(await readTable(page, 'Consumers')).toMatchObject(
-    status.consumers.map(c => ({ Consumer: c.consumer, Partitions: number(c.partitions), ...flow(c) })),
-  );
-  expect(await readTable(page, 'Topics')).toEqual(
-    status.topics.map(t => ({ Topic: t.topic, Partitions: number(t.partitions), ...flow(t) })),
-  );
-  expect(await readTable(page, 'Stores')).toMatchObject(
-    ['Kafka', 'PostgreSQL'].map((name, i) => ({
-      Store: name,
-      Breaker: 'Closed',
-      'Latency (ms)': number(status.stores[i].latency_ms, 1),
-      ...flow(status.stores[i]),
-    })),
-  );
-  expect(instances.map(i => i.roles.includes('ingest')).sort()).toEqual([false, true]);
-  expect(await readTable(page, 'Instances')).toMatchObject(
-    instances.map(i => ({
-      Process: i.name,
-      State: i.is_live ? 'Running' : 'Not responding',
-      Roles: i.roles.join(', '),
-      Address: i.address,
-    })),
-  );
-  expect(await readTable(page, 'Analysis engines')).toEqual([
-    {
-      Engine: `${process.env.PROCESSORS_URL}/`,
-      State: 'Ready',
-      Source: 'static',
-      Weight: '1',
-      Pending: number(engines[0].pending),
-      Responses: number(engines[0].responses),
-    },
-  ]);
-  for (const text of findings.length ? findings.map(f => f.finding) : ['no problems'])
-    await expect(page.getByRole('region', { name: 'Findings' })).toContainText(text);
-
-  const csv = await downloadedText(page, page.getByRole('button', { name: 'Download Topics as CSV' }));
-  expect(csv).toContain(process.env.TOPIC);
+test('the picture shows what flows and what is absent, and each part opens its tables', async ({ page }) => {
+  const { key } = await createTenant();
+  await open(page, await createKey('operator', { tenant: '*' }), 'status');
+  await expectStored(page);
+  for (const id of ['influxdb', 'events-influx', 'rabbitmq']) await expect(part(page, id)).toContainText('Not set up');
+  await expect(part(page, 'events-topic')).toContainText(process.env.TOPIC);
+  for (const ends of [
+    ['ingest', 'events-topic'],
+    ['events-postgres', 'postgres'],
+  ])
+    await expect(async () => {
+      await send(key, 5);
+      await expect(connection(page, ...ends)).toContainText(/[1-9]\d*\/s/, { timeout: 1000 });
+    }).toPass();
+  for (const name of ['Events per second', 'Events waiting', 'Failures'])
+    await expect(page.getByRole('img', { name }).locator('canvas')).toBeVisible();
+  const day = page.waitForResponse('**/overview/history?hours=24');
+  await button(page, 'Last 24 hours').click();
+  expect((await day).ok()).toBe(true);
   await expectAccessible(page);
+
+  const { topics, consumers } = await readOverview();
+  const { instances } = await api(adminKey, 'GET', 'ops/instances');
+  const tables = {
+    kafka: {
+      Topics: topics.map(t => ({ Topic: t.topic, Partitions: number(t.partitions) })),
+      Servers: ['Kafka', 'PostgreSQL'].map(Server => ({ Server, State: 'Available', Breaker: 'Closed' })),
+    },
+    processors: { Instances: instances.map(i => ({ Process: i.name, State: 'Running', Roles: i.roles.join(', ') })) },
+    analysis: {
+      Consumers: consumers.map(c => ({ Consumer: c.consumer, State: 'Running', Partitions: number(c.partitions) })),
+      'Analysis engines': [{ Engine: `${process.env.PROCESSORS_URL}/`, State: 'Ready', Source: 'static' }],
+    },
+    influxdb: {},
+  };
+  for (const [id, expected] of Object.entries(tables)) {
+    await part(page, id).getByRole('link').first().click();
+    for (const [name, rows] of Object.entries(expected)) await expectRows(page, name, rows);
+    if (id === 'influxdb') await expect(page.getByRole('dialog')).toContainText('Pipeline:Influx:Url');
+    if (id === 'processors') await expectAccessible(page);
+    await page.keyboard.press('Escape');
+    await expect(page).not.toHaveURL(/part=/);
+  }
 });
 
-test('an operator sees that events are behind, finds the pause and ends it @journey', async ({ page }) => {
+test('an operator sees that events wait, finds the pause and ends it @journey', async ({ page }) => {
   const { key } = await createTenant();
   const pause = new URLSearchParams({ kind: 'pause', consumer: 'events-postgres', minutes: 10, reason: MARKUP });
   const rule = await api(adminKey, 'POST', `ops/switches?${pause}`);
   try {
-    await expect.poll(consumerState).toBe('paused');
-    const events = [1, 2, 3, 4, 5, 6, 7].map(duration => ({
-      event_type: 'annotation',
-      timestamp: new Date().toISOString(),
-      user_id: 'ada',
-      project_id: 'streets',
-      data: { type: 'create', annotationType: 'box', duration, success: true },
-    }));
-    await api(key, 'POST', 'events/batch', { batch_id: randomUUID(), events });
+    await expect.poll(async () => (await readOverview()).consumers[0].state).toBe('paused');
+    await send(key, 7);
 
     await open(page, adminKey, 'status?tz=Asia/Kathmandu');
-    const since = new Date((await readStatus()).behind_since);
+    await expect(headline(page)).toHaveText(
+      'An operator has paused the consumer events-postgres. 7 events are waiting.',
+    );
+    const since = new Date((await readOverview()).waiting_since);
     const time = since.toLocaleTimeString('en-GB', { timeZone: 'Asia/Kathmandu', timeStyle: 'short' });
-    await expect(verdict(page)).toHaveText(new RegExp(`^7 events are behind since .*${time}$`));
-    await expect(page.getByRole('table', { name: 'Findings' })).toContainText('events-postgres is paused');
-    await expect.poll(async () => (await readTable(page, 'Consumers'))[0]).toMatchObject({ State: 'Paused', Lag: '7' });
-    await expect
-      .poll(() => readTable(page, 'Traffic rules'))
-      .toContainEqual(expect.objectContaining({ Reason: MARKUP }));
+    await expect(page.getByRole('alert')).toContainText(new RegExp(`The oldest arrived at .*${time}`));
+    await expect(part(page, 'events-postgres')).toContainText('Paused');
+    await expect(connection(page, 'events-topic', 'events-postgres')).toContainText('7 waiting');
+    await expect(page.getByRole('listitem').filter({ hasText: 'events-postgres is paused' })).toHaveCount(1);
 
+    await page.getByRole('alert').getByRole('link', { name: 'See the traffic rules' }).click();
+    await expect(page.getByRole('table', { name: 'Traffic rules' })).toBeInViewport();
+    expect(await readTable(page, 'Traffic rules')).toContainEqual(expect.objectContaining({ Reason: MARKUP }));
     await page.getByRole('button', { name: `End pause rule ${rule.id}` }).press('Enter');
     await expectAccessible(page);
     await page.getByRole('button', { name: 'End rule' }).press('Enter');
-    await expect(verdict(page)).toHaveText(await storedSentence());
+    await expectStored(page);
   } finally {
     await api(adminKey, 'DELETE', `ops/switches/${rule.id}`);
   }
 });
 
-test('the sentence mentions a rule that drops events', async ({ page }) => {
+test('the headline names a rule that drops events', async ({ page }) => {
   const { tenant } = await createTenant();
   const rule = await api(adminKey, 'POST', `ops/switches?kind=drop&minutes=10&tenant=${tenant}`);
   try {
     await open(page, adminKey, 'status');
-    await expect(verdict(page)).toHaveText(/^Everything is stored, except .*what traffic rules drop$/);
+    await expect(headline(page)).toHaveText(`Traffic rule ${rule.id} is active. The events it matches aren't stored.`);
     await expect(page.getByRole('table', { name: 'Traffic rules' })).toContainText(`tenant ${tenant}`);
   } finally {
     await api(adminKey, 'DELETE', `ops/switches/${rule.id}`);
   }
 });
 
+test('a few dead letters are one finding for operators and one quiet line for leads', async ({ page }) => {
+  const { tenant, key } = await createTenant();
+  const [lead, bound] = [
+    await createKey('lead', { tenant }),
+    await createKey('reader', { tenant, project_id: 'streets' }),
+  ];
+  const reasons = async reader => (await api(reader, 'GET', 'stats/projects')).incomplete_reasons;
+  await send(key, 397);
+  await produce(tenant, 'ada', ['junk', 'junk', 'junk']);
+  await expect
+    .poll(() => reasons(lead))
+    .toMatchObject([{ code: 'open_dead_letters', count: 3, total: 400, is_minor: true }]);
+  expect((await api(lead, 'GET', 'stats/projects')).is_complete).toBe(false);
+  expect(await reasons(bound)).toEqual([
+    { code: 'open_dead_letters', detail: expect.any(String), count: null, is_minor: true },
+  ]);
+
+  for (const [reader, line] of [
+    [lead, "3 of 400 events couldn't be read."],
+    [bound, "A few events couldn't be read."],
+  ]) {
+    await open(page, reader, 'projects');
+    await expect(page.getByText(line)).toHaveCount(1);
+    await expect(page.getByRole('main')).not.toContainText(/Provisional|incomplete|dead letter|may be missing/);
+  }
+
+  await produce(tenant, 'ada', ['junk', 'junk']);
+  await expectOpenDeadLetters(key, 5);
+  await open(page, lead, 'projects');
+  await expect(headline(page)).toContainText('Provisional');
+  await expect(page.getByText("5 of 402 events couldn't be read.")).toHaveCount(1);
+
+  await open(page, adminKey, 'status');
+  await expect(part(page, 'events-postgres')).toContainText(/\d+ dead letters/);
+  const finding = page.getByRole('listitem').filter({ hasText: "couldn't be processed" });
+  await expect(finding).not.toContainText('pipeline dlq');
+  await finding.getByRole('link', { name: 'Open dead letters' }).click();
+  await expect(page.getByRole('heading', { level: 1 })).toHaveText('Dead letters');
+});
+
 test('the page stops saying that everything is stored when it cannot reach Ingest', async ({ page, context }) => {
   await open(page, adminKey, 'status');
-  await expect(verdict(page)).toContainText('Everything is stored');
+  await expectStored(page);
   await context.setOffline(true);
-  await expect(verdict(page)).toHaveCount(0);
-  await expect(page.getByRole('alert')).toContainText("isn't responding");
+  await expect(headline(page)).toContainText("Ingest isn't responding");
+  await expect(part(page, 'postgres')).toHaveCount(0);
 
   await context.setOffline(false);
-  await expect(verdict(page)).toContainText('Everything is stored');
+  await expectStored(page);
 });

@@ -18,19 +18,25 @@ static class ConnectorFindings
                 yield return new Finding(
                     Host,
                     $"{subject} is failing (last sync: {lastSync}): {error}",
-                    "fix the cause, and the connector catches up; see docs/import/connectors.md, \"Troubleshooting\""
+                    "fix the cause, and the connector catches up; see docs/import/connectors.md, \"Troubleshooting\"",
+                    Causes.Connector,
+                    $"{tenant}/{name}"
                 );
             else if (JsonFields.Text(connector, "is_behind") == "true")
                 yield return new Finding(
                     Host,
                     $"{subject} is behind (last sync: {lastSync})",
-                    "pipeline connect list shows its progress; check the load on the tool, and pipeline lag"
+                    "pipeline connect list shows its progress; check the load on the tool, and pipeline lag",
+                    Causes.Connector,
+                    $"{tenant}/{name}"
                 );
             if (JsonFields.Text(connector, "own_work_only") == "true")
                 yield return new Finding(
                     Host,
                     $"the account of {subject} sees only its own work",
-                    "connect again with the token of an administrator, or of an owner or maintainer of the organization"
+                    "connect again with the token of an administrator, or of an owner or maintainer of the organization",
+                    Causes.Connector,
+                    $"{tenant}/{name}/account"
                 );
         }
     }

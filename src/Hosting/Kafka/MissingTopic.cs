@@ -21,6 +21,10 @@ sealed record MissingTopic(string Name, string Setting, ErrorCode Code)
     /// <summary>Recognizes <see cref="Message"/> in a dependency's last error.</summary>
     public static bool MatchesMessage(string? error) => error?.StartsWith(Prefix, StringComparison.Ordinal) == true;
 
+    /// <summary>Returns the topic's name from a <see cref="Message"/>.</summary>
+    public static string NameIn(string message) =>
+        MatchesMessage(message) ? message[Prefix.Length..].Split(' ')[0] : message;
+
     public string Message =>
         $"{Prefix}{Name} (Pipeline:Kafka:{Setting}) "
         + (Code == ErrorCode.TopicAuthorizationFailed ? "is denied by the broker's ACLs" : "does not exist");

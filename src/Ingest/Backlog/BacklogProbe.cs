@@ -1,4 +1,5 @@
 using Confluent.Kafka;
+using Pipeline.Operations.Instances;
 using Pipeline.Sinks.Offsets;
 
 namespace Pipeline.Ingest.Backlog;
@@ -20,6 +21,7 @@ sealed class BacklogProbe(
     static readonly TimeSpan PostgresTimeout = TimeSpan.FromSeconds(3);
 
     readonly BacklogAgeTracker _ageTracker = new(clock);
+    readonly RateMeter _accepted = new(clock, intervals: 1);
     StoredOffsets _stored = StoredOffsets.Unknown("");
     Task<StoredOffsets?>? _pendingRead;
     List<OpenTransaction> _previouslyOpen = [];
@@ -57,6 +59,7 @@ sealed class BacklogProbe(
         if (!IsDue(_ageMeasuredAt, AgeRefreshInterval))
             return;
         backlog.RecordsPerSecond = _ageTracker.GetAppendRate(ranges);
+        backlog.AcceptedPerSecond = _accepted.Add(backlog.AcceptedTotal);
         (backlog.Unstored, backlog.StoreDeadline) = await _ageTracker.MeasureAsync(
             topic,
             backlog.Retention!.TimeMs,

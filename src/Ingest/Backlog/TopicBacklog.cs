@@ -4,13 +4,14 @@ namespace Pipeline.Ingest.Backlog;
 
 /// <summary>
 /// The latest measurements of the events topic's retention and backlog (the events that are not in PostgreSQL yet).
-/// Ingest uses these values for back-pressure. Only <see cref="BacklogMonitor"/> updates them.
+/// Ingest uses these values for back-pressure. Only <see cref="BacklogMonitor"/> takes measurements.
 /// </summary>
 sealed class TopicBacklog
 {
     readonly TaskCompletionSource _firstProbe = new(TaskCreationOptions.RunContinuationsAsynchronously);
     readonly TimeProvider _clock;
     volatile TopicCapacity? _capacity;
+    long _acceptedTotal;
 
     public TopicBacklog(IMeterFactory meters, TimeProvider clock)
     {
@@ -60,6 +61,11 @@ sealed class TopicBacklog
     /// <summary>Records appended per second, over about 10 seconds. Null until it is measured.</summary>
     public double? RecordsPerSecond { get; set; }
 
+    /// <summary>The part of <see cref="RecordsPerSecond"/> that this Ingest accepted.</summary>
+    public double? AcceptedPerSecond { get; set; }
+
+    public long AcceptedTotal => Interlocked.Read(ref _acceptedTotal);
+
     /// <summary>The last known offsets of each partition. Null until a broker has responded.</summary>
     public SeenLogs? Offsets { get; set; }
 
@@ -95,6 +101,8 @@ sealed class TopicBacklog
 
     /// <summary>Whether the first probe has finished, successfully or not.</summary>
     public bool HasBeenProbed => _firstProbe.Task.IsCompleted;
+
+    public void AddAccepted(int events) => Interlocked.Add(ref _acceptedTotal, events);
 
     public void MarkProbed() => _firstProbe.TrySetResult();
 

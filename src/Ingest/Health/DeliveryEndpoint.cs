@@ -4,7 +4,6 @@ using Pipeline.Features.Statistics.Performance;
 using Pipeline.Operations.DeadLetters;
 using Pipeline.Operations.Incidents;
 using Pipeline.Operations.TrafficRules;
-using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.Influx;
 using Pipeline.Sinks.Postgres;
 using Pipeline.Sinks.Schedules;
@@ -36,13 +35,11 @@ sealed class DeliveryHealthReader(
     PerformanceReader? influx = null
 )
 {
-    const int MaxGroups = 500;
-
     public async Task<object> ReadAsync(CancellationToken cancellationToken)
     {
         var influxError = CheckInfluxAsync(influx, cancellationToken);
         var activeRules = await rules.ListAsync(all: false, cancellationToken);
-        var (groups, _) = await deadLetters.GroupAsync(new DeadLetterFilter(), MaxGroups, cancellationToken);
+        var groups = await deadLetters.CountOpenAsync(cancellationToken);
         return new
         {
             traffic_rules = activeRules

@@ -14,7 +14,13 @@ sealed record FindingList(IReadOnlyList<FindingResponse> Findings, bool IsComple
 /// <param name="Host">ingest, processors, instances, or a server such as kafka.</param>
 /// <param name="Processor">The name of the processor that the finding is about, or null.</param>
 /// <param name="Fix">The action that the operator should take.</param>
-sealed record FindingResponse(string Host, string? Processor, string Finding, string Fix);
+/// <param name="Cause">A stable code for the kind of problem, such as server_down.</param>
+/// <param name="Subject">What the cause applies to, such as influxdb. It may be empty.</param>
+sealed record FindingResponse(string Host, string? Processor, string Finding, string Fix, string Cause, string Subject)
+{
+    public static FindingResponse Of(Finding finding) =>
+        new(finding.Host, finding.Processor, finding.What, finding.Fix, finding.Cause, finding.Subject);
+}
 
 /// <param name="Processors">The names of the registered processors.</param>
 /// <param name="Addresses">The addresses of the registered processors.</param>
@@ -38,15 +44,16 @@ sealed class FindingsReader(
 {
     static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
-    public async Task<FindingList> ReadAsync(CancellationToken cancellationToken)
+    /// <returns>The findings, and whether all checks could run.</returns>
+    public async Task<(List<Finding> Findings, bool IsComplete)> ReadAsync(CancellationToken cancellationToken)
     {
-        InstanceHealth? instances = null;
+        List<Instance>? instances = null;
         JsonObject? delivery = null;
         try
         {
             if (monitor.IsHealthy(Dependencies.Postgres))
             {
-                instances = await CheckInstancesAsync(cancellationToken).WaitAsync(Timeout, clock, cancellationToken);
+                instances = await store.ListAsync(cancellationToken).WaitAsync(Timeout, clock, cancellationToken);
                 delivery = ToJson(
                     await deliveryHealth.ReadAsync(cancellationToken).WaitAsync(Timeout, clock, cancellationToken)
                 );
@@ -61,10 +68,12 @@ sealed class FindingsReader(
             delivery = new JsonObject { ["code"] = "store_unavailable" };
         }
         var ownHealth = ToJson(health.Describe());
-        InstanceFindings.RemoveEngines(ownHealth, instances?.DeadAddresses ?? []);
-        var findings = Findings.OfIngest(ownHealth, delivery, ConnectorFindings.Of(delivery)).Select(Describe);
-        return new FindingList(
-            [.. findings, .. instances?.Findings ?? []],
+        InstanceFindings.RemoveEngines(ownHealth, DeadAddresses(instances ?? []));
+        return (
+            [
+                .. IngestFindings.Of(ownHealth, delivery, ConnectorFindings.Of(delivery)),
+                .. instances is null ? [] : Check(instances),
+            ],
             delivery is not null && !delivery.ContainsKey("code")
         );
     }
@@ -72,22 +81,20 @@ sealed class FindingsReader(
     public async Task<InstanceHealth> CheckInstancesAsync(CancellationToken cancellationToken)
     {
         var instances = await store.ListAsync(cancellationToken);
-        var findings = InstanceFindings.Of(instances, monitor.Dependencies.Select(d => d.Name), engines.UsesRegistered);
         var processors = instances.Select(i => i.Heartbeat).Where(h => !h.IsIngest).ToList();
         return new InstanceHealth(
             [.. processors.Select(h => h.Name)],
             [.. processors.Select(h => h.Address).OfType<string>()],
-            [
-                .. instances
-                    .Where(i => !i.IsLive && !i.Heartbeat.IsIngest)
-                    .Select(i => i.Heartbeat.Address)
-                    .OfType<string>(),
-            ],
-            [.. findings.Select(Describe)]
+            DeadAddresses(instances),
+            [.. Check(instances).Select(FindingResponse.Of)]
         );
     }
 
-    static FindingResponse Describe(Finding finding) => new(finding.Host, finding.Processor, finding.What, finding.Fix);
+    IEnumerable<Finding> Check(List<Instance> instances) =>
+        InstanceFindings.Of(instances, monitor.Dependencies.Select(d => d.Name), engines.UsesRegistered);
+
+    static List<string> DeadAddresses(List<Instance> instances) =>
+        [.. instances.Where(i => !i.IsLive && !i.Heartbeat.IsIngest).Select(i => i.Heartbeat.Address).OfType<string>()];
 
     static JsonObject ToJson(object value) => JsonSerializer.SerializeToNode(value, ApiJson.Options)!.AsObject();
 }

@@ -1,3 +1,4 @@
+using Pipeline.Ingest.Backlog;
 using Pipeline.Operations.Instances;
 using Pipeline.Sinks.Postgres.Schema;
 
@@ -6,6 +7,7 @@ namespace Pipeline.Ingest.Status;
 sealed class IngestHeartbeat(
     InstanceStore store,
     Registration registration,
+    TopicBacklog backlog,
     SchemaReady schema,
     TimeProvider clock,
     ILogger<IngestHeartbeat> log
@@ -24,6 +26,7 @@ sealed class IngestHeartbeat(
             [],
             [],
             new() { ["roads"] = new JsonObject() },
-            []
+            [],
+            AcceptedPerS: backlog.AcceptedPerSecond
         );
 }

@@ -31,7 +31,7 @@ sealed class StatusBuilder(
     static readonly string[] StatesWorstFirst = ["stopped", "paused", "waiting", "acquiring", Running],
         BreakersWorstFirst = ["open", "half_open", "closed"];
 
-    IReadOnlyList<Instance> Instances => database?.Instances ?? [];
+    List<Instance> Instances => field ??= [.. database?.Instances.Where(i => !i.Heartbeat.IsIngest) ?? []];
 
     bool IsTopicMissing =>
         probes.GetValueOrDefault(Dependencies.Kafka) is { Healthy: false } probe
@@ -67,7 +67,7 @@ sealed class StatusBuilder(
             cause,
             eventsBehind,
             eventsBehind > 0 ? behindSince : null,
-            database?.OpenDeadLetters,
+            database?.DeadLetters.Sum(d => d.Count),
             [.. topics.Select(DescribeTopic)],
             consumers,
             [.. Dependencies.All.Select(name => DescribeStore(name, consumers)).OfType<StoreStatus>()],

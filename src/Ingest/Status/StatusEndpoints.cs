@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Http.HttpResults;
 using Pipeline.Features.Statistics.Completeness;
+using Pipeline.Ingest.Status.Overview;
 using Pipeline.Operations.Discovery;
 using Pipeline.Sinks.Postgres;
 
@@ -15,6 +16,7 @@ static class StatusEndpoints
     {
         services.AddSingleton<StatusReader>().AddSingleton<FindingsReader>().AddRegistration<IngestHeartbeat>();
         services.AddSingleton<BacklogSampler>().AddSingleton<IPendingWork, PendingWork>();
+        services.AddOverview();
     }
 
     /// <summary>Maps a route for <c>pipeline doctor</c> that needs neither the operations API nor its scope.</summary>
@@ -35,13 +37,21 @@ static class StatusEndpoints
             .Produces<PipelineStatus>()
             .ProducesProblems(400);
         operations
-            .MapLazyGet("findings", async (FindingsReader reader, CancellationToken cancellationToken) =>
-                TypedResults.Json(await reader.ReadAsync(cancellationToken), ApiJson.Options)
-            )
+            .MapLazyGet("findings", ListFindingsAsync)
             .WithName("ListFindings")
             .WithSummary("List the problems that pipeline doctor finds, each with a fix")
             .Produces<FindingList>()
             .ProducesProblems(400);
+        operations.MapOverview();
+    }
+
+    static async Task<JsonHttpResult<FindingList>> ListFindingsAsync(
+        FindingsReader reader,
+        CancellationToken cancellationToken
+    )
+    {
+        var (findings, isComplete) = await reader.ReadAsync(cancellationToken);
+        return TypedResults.Json(new FindingList(findings.ConvertAll(FindingResponse.Of), isComplete), ApiJson.Options);
     }
 
     static async Task<JsonHttpResult<PipelineStatus>> GetStatusAsync(

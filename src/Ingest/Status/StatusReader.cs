@@ -3,6 +3,7 @@ using Npgsql;
 using Pipeline.Hosting.Health;
 using Pipeline.Hosting.Kafka;
 using Pipeline.Ingest.Backlog;
+using Pipeline.Operations.DeadLetters;
 using Pipeline.Operations.Instances;
 using Pipeline.Sinks.Offsets;
 using Pipeline.Sinks.Postgres;
@@ -10,7 +11,11 @@ using Pipeline.Sinks.Postgres;
 namespace Pipeline.Ingest.Status;
 
 /// <param name="HasOtherTopics">Whether events-postgres has also read topics that Ingest doesn't write to.</param>
-sealed record DatabaseSnapshot(IReadOnlyList<Instance> Instances, long OpenDeadLetters, bool HasOtherTopics);
+sealed record DatabaseSnapshot(
+    IReadOnlyList<Instance> Instances,
+    IReadOnlyList<OpenDeadLetters> DeadLetters,
+    bool HasOtherTopics
+);
 
 /// <summary>The measured state of the events topic.</summary>
 /// <param name="EndOffsets">The end offset of each partition.</param>
@@ -30,7 +35,11 @@ sealed record TopicSnapshot(IReadOnlyDictionary<int, long> EndOffsets, double? R
 
 /// <param name="Status">The status before the completeness check.</param>
 /// <param name="Topic">Null if Kafka is unavailable.</param>
-sealed record StatusReading(PipelineStatus Status, TopicSnapshot? Topic, bool IsBacklogUnknown);
+sealed record StatusReading(PipelineStatus Status, TopicSnapshot? Topic, bool IsBacklogUnknown)
+{
+    /// <summary>Null if PostgreSQL is unavailable.</summary>
+    public DatabaseSnapshot? Database { get; init; }
+}
 
 /// <summary>
 /// Measures the backlog for each request. It can't rely on <see cref="TopicBacklog"/>, which is up to 10 seconds old
@@ -47,10 +56,9 @@ sealed class StatusReader(
     TimeProvider clock
 )
 {
-    const string CountsSql = """
-        SELECT (SELECT count(*) FROM pipeline.dead_letters WHERE closed_at IS NULL),
-            EXISTS (SELECT FROM pipeline.offsets
-                WHERE consumer = 'events-postgres' AND closed_at IS NULL AND topic <> $1)
+    const string HasOtherTopicsSql = """
+        SELECT EXISTS (SELECT FROM pipeline.offsets
+            WHERE consumer = 'events-postgres' AND closed_at IS NULL AND topic <> $1)
         """;
 
     static readonly TimeSpan PostgresTimeout = TimeSpan.FromSeconds(4),
@@ -69,17 +77,16 @@ sealed class StatusReader(
         var probes = monitor.Dependencies.Where(d => d.State is not null).ToDictionary(d => d.Name, d => d.State!);
         var builder = new StatusBuilder(kafka.EventsTopic, await topic, databaseSnapshot, probes);
         var status = builder.Build(now);
-        return new(status, await topic, builder.IsBacklogUnknown(status));
+        return new(status, await topic, builder.IsBacklogUnknown(status)) { Database = databaseSnapshot };
     }
 
-    async Task<DatabaseSnapshot> ReadDatabaseAsync(CancellationToken cancellationToken)
-    {
-        var (deadLetters, hasOtherTopics) = await database
-            .Command(CountsSql, kafka.EventsTopic)
-            .SingleAsync<(long, bool)>(cancellationToken);
-        var processors = (await instances.ListAsync(cancellationToken)).FindAll(i => !i.Heartbeat.IsIngest);
-        return new DatabaseSnapshot(processors, deadLetters, hasOtherTopics);
-    }
+    async Task<DatabaseSnapshot> ReadDatabaseAsync(CancellationToken cancellationToken) =>
+        new(
+            await instances.ListAsync(cancellationToken),
+            // The registered reader uses the pool of the statistics, which slow queries can exhaust.
+            await new DeadLetterReader(database).CountOpenAsync(cancellationToken),
+            await database.Command(HasOtherTopicsSql, kafka.EventsTopic).SingleAsync<bool>(cancellationToken)
+        );
 
     async Task<TopicSnapshot> ReadTopicAsync(CancellationToken cancellationToken)
     {

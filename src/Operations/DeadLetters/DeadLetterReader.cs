@@ -38,6 +38,8 @@ sealed record DeadLetterGroup(
 
 sealed record DeadLetterExample(string Consumer, string Topic, string TopicId, int Partition, long Offset);
 
+sealed record OpenDeadLetters(string Consumer, string Reason, long Count);
+
 /// <summary>Reads the dead letters of all consumers.</summary>
 sealed class DeadLetterReader(NpgsqlDataSource database, DeadLetterCipher? cipher = null)
 {
@@ -60,6 +62,17 @@ sealed class DeadLetterReader(NpgsqlDataSource database, DeadLetterCipher? ciphe
                 topic, topic_id, partition::text, "offset"::text]) AS newest
         FROM pipeline.dead_letters
         """;
+
+    /// <summary>Counts the open dead letters of all tenants, the most frequent first.</summary>
+    public Task<List<OpenDeadLetters>> CountOpenAsync(CancellationToken cancellationToken) =>
+        database
+            .Command(
+                """
+                SELECT consumer, reason, count(*) FROM pipeline.dead_letters WHERE closed_at IS NULL
+                GROUP BY 1, 2 ORDER BY 3 DESC, 1, 2
+                """
+            )
+            .ToListAsync<OpenDeadLetters>(cancellationToken);
 
     /// <summary>Lists dead letters, newest first.</summary>
     public async Task<DeadLetterPage> ListAsync(

@@ -34,12 +34,15 @@ static class InstanceFindings
         [
             .. processors
                 .Where(i => !i.IsLive)
-                .Select(i => new Finding(Processors, "is not responding", Start, i.Heartbeat.Name)),
+                .Select(i => new Finding(Processors, "is not responding", Start, Causes.ProcessorsDown)
+                {
+                    Processor = i.Heartbeat.Name,
+                }),
             .. MissingRoles([.. processors.Select(i => i.Heartbeat)], ingestServers),
             .. MixedVersions(instances),
             .. engines.Where(h => usesRegistered && h.ReachableAddress() is null).Select(UnusableEngine),
             .. live.SelectMany(
-                h => Findings.OfProcessors(h.Health, null),
+                h => ProcessorFindings.Of(h.Health, null),
                 (h, found) => found with { Processor = h.Name }
             ),
             .. ServerFindings.Of([.. servers.Select(s => s?.DeepClone())]),
@@ -77,12 +80,19 @@ static class InstanceFindings
             ),
         ];
         if (!roles.Contains("events-postgres"))
-            yield return new Finding(Processors, "no processor with the role events-postgres is running", Start);
+            yield return new Finding(
+                Processors,
+                "no processor with the role events-postgres is running",
+                Start,
+                Causes.ProcessorsDown
+            );
         foreach (var (role, _, effect) in rules.Where(r => r.IsNeeded && roles.Count > 0 && !roles.Contains(r.Role)))
             yield return new Finding(
                 Processors,
                 $"no processor with the role {role} is running, so {effect}",
-                $"start one, or add {role} to Pipeline:Processors:Roles of a processor"
+                $"start one, or add {role} to Pipeline:Processors:Roles of a processor",
+                Causes.RoleMissing,
+                role
             );
     }
 

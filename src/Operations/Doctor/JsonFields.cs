@@ -17,6 +17,9 @@ static class JsonFields
         };
     }
 
+    public static double? Number(JsonNode? node, string field) =>
+        double.TryParse(Text(node, field), CultureInfo.InvariantCulture, out var number) ? number : null;
+
     static string ShortenTime(string text) =>
         text.Length > 19
         && text[10] == 'T'

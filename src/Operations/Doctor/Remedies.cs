@@ -19,6 +19,9 @@ static partial class Remedies
             _ => $"start {server}, or correct its address in the host's settings; the host recovers by itself",
         };
 
+    /// <summary>Whether the error shows that the server is running.</summary>
+    public static bool IsRejection(string error) => Rejection().IsMatch(error) || ConnectionLimit().IsMatch(error);
+
     /// <summary>HTTP statuses, PostgreSQL error codes and the AMQP reply of a server that is up but denies access.</summary>
     [GeneratedRegex(@"(?:^|\s)(?:40[134] |(?:28P01|28000|3D000):)|ACCESS_REFUSED|database not found")]
     private static partial Regex Rejection();

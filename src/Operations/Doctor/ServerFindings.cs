@@ -27,10 +27,16 @@ static class ServerFindings
                 );
             // Without an address the server is unreachable, which /health reports.
             if (kind == "influxdb" && address.Length > 0 && JsonFields.Text(server, "problem") is { Length: > 0 } error)
-                yield return new Finding(kind, $"{address} rejects writes: {error}", Remedies.For(kind, error));
-            if (Number(server, "free_bytes") is not { } free)
+                yield return new Finding(
+                    kind,
+                    $"{address} rejects writes: {error}",
+                    Remedies.For(kind, error),
+                    Causes.ServerFailing,
+                    kind
+                );
+            if (JsonFields.Number(server, "free_bytes") is not { } free)
             {
-                // Kafka's brokers may keep it to themselves. The address of RabbitMQ's API was given to be asked.
+                // Kafka's brokers don't have to report it. RabbitMQ's API is configured only for this purpose.
                 if (kind == "rabbitmq" && JsonFields.Text(server, "problem") is { Length: > 0 } problem)
                     yield return address.Length > 0
                         // The API answers, and says it of one of its nodes.
@@ -38,15 +44,17 @@ static class ServerFindings
                         : new Finding(
                             kind,
                             $"cannot read the free disk space: {problem}",
-                            "correct Pipeline:RabbitMq:ManagementUrl, or give its user the monitoring tag"
+                            "correct Pipeline:RabbitMq:ManagementUrl, or give its user the monitoring tag",
+                            Causes.DiskUnknown,
+                            kind
                         );
             }
-            else if (free < Number(server, "total_bytes") * FreeShareMin)
+            else if (free < JsonFields.Number(server, "total_bytes") * FreeShareMin)
                 yield return new Finding(kind, $"{address} has {Size(free)} of free disk space", Disk);
-            else if (free < Number(server, "free_bytes_min") * NearMin)
+            else if (free < JsonFields.Number(server, "free_bytes_min") * NearMin)
                 yield return new Finding(
                     kind,
-                    $"{address} has {Size(free)} of free disk space; below {Size(Number(server, "free_bytes_min")!.Value)} it blocks publishers",
+                    $"{address} has {Size(free)} of free disk space; below {Size(JsonFields.Number(server, "free_bytes_min")!.Value)} it blocks publishers",
                     Disk
                 );
         }
@@ -69,9 +77,6 @@ static class ServerFindings
         Version.TryParse(version.Split('-', '+')[0], out var has)
         && Version.TryParse(least, out var needed)
         && has < needed;
-
-    static double? Number(JsonNode? server, string field) =>
-        double.TryParse(JsonFields.Text(server, field), CultureInfo.InvariantCulture, out var number) ? number : null;
 
     static string Size(double bytes) => string.Create(CultureInfo.InvariantCulture, $"{bytes / 1e9:0.##} GB");
 }

@@ -46,7 +46,9 @@ static class IncidentFindings
         return new Finding(
             "kafka",
             $"topic {topic} {what} ({string.Join("; ", ranges)}). {lost} that were accepted {period} and not yet stored may be missing",
-            $"{firstStep}{resend}, then run pipeline incidents acknowledge {string.Join(' ', Values("id"))}{effect}; see {guide}"
+            $"{firstStep}{resend}, then run pipeline incidents acknowledge {string.Join(' ', Values("id"))}{effect}; see {guide}",
+            Causes.RecordsLost,
+            $"{topic} {kind}"
         );
     }
 }

@@ -12,6 +12,8 @@ namespace Pipeline.Operations.Instances;
 /// <param name="Servers">The list in the response of <c>/health/servers</c>.</param>
 /// <param name="Address">Its base URL. Earlier builds register none.</param>
 /// <param name="IsEventTopicMissing">Whether Kafka lacks or denies one of its event topics.</param>
+/// <param name="AcceptedPerS">The rate at which an Ingest accepts events.</param>
+/// <param name="RabbitMq">Null for Ingest and earlier builds.</param>
 sealed record Heartbeat(
     string Name,
     string Version,
@@ -23,7 +25,9 @@ sealed record Heartbeat(
     JsonArray Servers,
     string? Address = null,
     int Weight = 1,
-    bool IsEventTopicMissing = false
+    bool IsEventTopicMissing = false,
+    double? AcceptedPerS = null,
+    RabbitMqLoad? RabbitMq = null
 )
 {
     public const string IngestRole = "ingest";
@@ -61,6 +65,11 @@ sealed record PartitionProgress(
     double? ProcessedPerS = null,
     double? AppendedPerS = null
 );
+
+/// <param name="RatePerS">Messages published per second, over about 10 seconds.</param>
+/// <param name="Retries">Failed records that wait in RabbitMQ for their next attempt.</param>
+/// <param name="Waiting">Dead letters that are in PostgreSQL but not published yet, counted up to 100,000.</param>
+sealed record RabbitMqLoad(double? RatePerS, long Retries, long Waiting);
 
 /// <param name="IsLive">Whether the heartbeat is recent.</param>
 sealed record Instance(Heartbeat Heartbeat, DateTime SeenAt, bool IsLive);

@@ -13,4 +13,8 @@ public enum PartitionState
 }
 
 /// <param name="Last">The message of the most recent failure.</param>
-public sealed record PartitionFailures(long Count, string? Last, DateTimeOffset? LastAt);
+public sealed record PartitionFailures(long Count, string? Last, DateTimeOffset? LastAt)
+{
+    /// <summary>The server that caused the most recent failure, if a retry can succeed.</summary>
+    public string? Dependency { get; init; }
+}

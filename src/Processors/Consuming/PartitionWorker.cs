@@ -301,11 +301,14 @@ sealed class PartitionWorker(
         LastError = code is null ? e.Message : $"{e.Message} ({code})";
         _batchTimestampMs = null;
         _failingSince ??= settings.Clock.GetTimestamp();
-        Failures = new PartitionFailures(Failures.Count + 1, e.Message, settings.Clock.GetUtcNow());
+        var failure = FailureClassifier.Classify(e);
+        Failures = new PartitionFailures(Failures.Count + 1, e.Message, settings.Clock.GetUtcNow())
+        {
+            Dependency = failure.Kind == FailureKind.Transient ? failure.Dependency : null,
+        };
         if (e is RecordsChangedException)
             processor.Verifier?.InvalidateAnchor();
         _batchLimit.OnFailed(e);
-        var failure = FailureClassifier.Classify(e);
         settings.Metrics.CountFailure(settings.Consumer, failure);
         switch (failure.Kind)
         {

@@ -1,5 +1,7 @@
 using Pipeline.Analysis.Grpc;
 using Pipeline.Operations.Instances;
+using Pipeline.Processors.Retries;
+using Pipeline.Processors.Retries.RabbitMq;
 using Pipeline.Processors.Servers;
 using Pipeline.Sinks.Postgres.Schema;
 
@@ -12,6 +14,7 @@ sealed class ProcessorHeartbeat(
     HealthDetails health,
     KafkaProbe kafka,
     ProgressMeter progress,
+    RetryMetrics retries,
     ServerStateMonitor servers,
     ProcessorsOptions options,
     SchemaReady schema,
@@ -20,6 +23,8 @@ sealed class ProcessorHeartbeat(
     GrpcListener? grpc = null
 ) : HeartbeatWorker(store, registration, schema, clock, log)
 {
+    readonly RateMeter _published = new(clock, intervals: 3);
+
     protected override int? GrpcPort => grpc?.Options?.IPEndPoint?.Port;
 
     protected override Heartbeat? Describe()
@@ -37,7 +42,12 @@ sealed class ProcessorHeartbeat(
             progress.Measure(consumers),
             JsonSerializer.SerializeToNode(health.Describe().Details, HealthDetails.Json)!.AsObject(),
             JsonSerializer.SerializeToNode(servers.States, HealthDetails.Json)!.AsArray(),
-            IsEventTopicMissing: kafka.IsEventTopicMissing
+            IsEventTopicMissing: kafka.IsEventTopicMissing,
+            RabbitMq: new RabbitMqLoad(
+                _published.Add(retries.PublishedTotal),
+                retries.QueueLengths.Where(q => RabbitMqNames.IsRetryQueue(q.Key)).Sum(q => q.Value),
+                retries.OutboxBacklog
+            )
         );
     }
 }

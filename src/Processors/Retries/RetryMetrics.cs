@@ -14,7 +14,8 @@ sealed class RetryMetrics
         _workerRestarts,
         _retries;
     volatile IReadOnlyDictionary<string, long> _queueLengths = new Dictionary<string, long>();
-    long _outboxBacklog;
+    long _outboxBacklog,
+        _publishedTotal;
 
     public RetryMetrics(IMeterFactory meters)
     {
@@ -58,7 +59,7 @@ sealed class RetryMetrics
         );
         meter.CreateObservableGauge(
             "pipeline_outbox_backlog",
-            () => Interlocked.Read(ref _outboxBacklog),
+            () => OutboxBacklog,
             description: "Dead letters waiting in the outbox at this process's last poll, counted up to 100,000."
         );
     }
@@ -72,7 +73,15 @@ sealed class RetryMetrics
             _retries.Add(0, Label("consumer", consumer), Label("attempt", $"{attempt}"));
     }
 
-    public void RecordPublished(int messages) => _published.Add(messages);
+    public long PublishedTotal => Interlocked.Read(ref _publishedTotal);
+
+    public long OutboxBacklog => Interlocked.Read(ref _outboxBacklog);
+
+    public void RecordPublished(int messages)
+    {
+        _published.Add(messages);
+        Interlocked.Add(ref _publishedTotal, messages);
+    }
 
     public void RecordForwarded(string consumer, string outcome) =>
         _forwarded.Add(1, Label("road", consumer), Label("outcome", outcome));

@@ -87,13 +87,19 @@ public sealed class DoctorCommandTests
         var token = ("Pipeline__Influx__Token", "not-the-right-token");
         var processors = await pipeline.StartProcessorsAsync(token);
         var ingest = await pipeline.StartIngestAsync(token);
+        string[] doctor = ["doctor", "--processors-url", $"{processors.Url}"];
         await Until.DoneAsync(
             "both hosts report the 401",
-            () => CommandLineTests.RunAsync(ingest.Url, "doctor", "--processors-url", $"{processors.Url}"),
+            () => CommandLineTests.RunAsync(ingest.Url, [.. doctor, "--json"]),
             result =>
-                result.Code == 1
-                && Regex.IsMatch(result.Output, "rejects writes: 401 .*Pipeline:Influx:Token")
-                && Regex.IsMatch(result.Output, "cannot query InfluxDB: 401 .*Pipeline:Influx:Token")
+                result.Output.Contains("rejects writes: 401 ", StringComparison.Ordinal)
+                && result.Output.Contains("cannot query InfluxDB: 401 ", StringComparison.Ordinal)
+        );
+        var (code, output) = await CommandLineTests.RunAsync(ingest.Url, doctor);
+        Assert.Equal(1, code);
+        Assert.Matches(
+            "^ingest, influxdb.*: 401 .*Pipeline:Influx:Token",
+            Assert.Single(output.Trim().Split('\n')[1..])
         );
     }
 
@@ -120,7 +126,7 @@ public sealed class DoctorCommandTests
                     ["doctor", "--url", $"{ingest.Url}", "--processors-url", $"{processors.Url}"],
                     ("PIPELINE_API_KEY", Hosting.Access.NewKeyText.Make().Text)
                 ),
-            result => Regex.Count(result.Output, "PostgreSQL is unavailable") == 2
+            result => Regex.IsMatch(result.Output, "\ningest, processors\t[^\t]*PostgreSQL is unavailable")
         );
         Assert.Equal(1, code);
         Assert.DoesNotContain("PIPELINE_API_KEY", output, StringComparison.Ordinal);
@@ -138,8 +144,9 @@ public sealed class DoctorCommandTests
                 """
                 {"status":"healthy","in_flight_bytes":0,"dependencies":{"postgres":{"healthy":true}},
                 "engines":[{"address":"a","last_error":"refused"},{"address":"b","last_error":null}],
-                "breakers":{"postgres":{"state":"open","last_error":"28P01: wrong password"},"influxdb":{"state":"closed"}},
-                "roads":{"events-postgres":[{"state":"running"},{"state":"waiting","last_error":"disk full"}]}}
+                "breakers":{"influxdb":{"state":"open","last_error":"401 Unauthorized"},"postgres":{"state":"closed"}},
+                "roads":{"events-influx":[{"state":"running"},{"state":"waiting","last_error":"disk full"}],
+                "events-postgres":[{"state":"waiting","last_error":"timeout","failures":{"dependency":"postgres"}}]}}
                 """
             ));
         hosts.MapGet("/health/delivery", () => Results.Text("""{"code":"store_unavailable"}""", statusCode: 503));
@@ -149,10 +156,14 @@ public sealed class DoctorCommandTests
         Assert.Equal(1, code);
         Assert.Collection(
             output.Trim().Split('\n')[1..],
-            line => Assert.Matches("cannot read traffic rules and dead letters.*pipeline migrate", line),
-            line => Assert.Matches("engine a is unavailable: refused.*Pipeline:Analysis:Engines", line),
-            line => Assert.Matches("breaker of postgres is open.*28P01.*check the user, password", line),
-            line => Assert.Matches("events-postgres is retrying.*disk full", line)
+            line =>
+                Assert.Matches(
+                    "^ingest, processors\tcannot read traffic rules and dead letters.*pipeline migrate",
+                    line
+                ),
+            line => Assert.Matches("breaker of influxdb is open.*401 .*Pipeline:Influx:Token", line),
+            line => Assert.Matches("events-influx is retrying.*disk full", line),
+            line => Assert.Matches("engine a is unavailable: refused.*Pipeline:Analysis:Engines", line)
         );
     }
 

@@ -137,7 +137,7 @@ public sealed class StuckClientTests : IAsyncLifetime
         };
         Assert.Contains(
             "consumer could not join",
-            Assert.Single(Findings.OfProcessors(health, null)).What,
+            Assert.Single(ProcessorFindings.Of(health, null)).What,
             StringComparison.Ordinal
         );
     }

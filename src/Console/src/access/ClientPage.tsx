@@ -16,6 +16,7 @@ import {
   statusOf,
   workHeadline,
 } from '../projects/progress';
+import { isNearlyComplete } from '../shell/incompleteReasons';
 import { pageUrl, param } from '../shell/location';
 import { Page } from '../shell/Page';
 import { timeZone } from '../shell/selection';
@@ -42,12 +43,13 @@ export function ClientPage(): VNode {
   );
 }
 
-function Overview({ projects, is_complete }: Schema<'ProjectOverview'>): VNode {
+function Overview({ projects, incomplete_reasons }: Schema<'ProjectOverview'>): VNode {
+  const isComplete = isNearlyComplete(incomplete_reasons);
   if (projects.length === 0)
     return <Empty title={t('No current projects')}>{t('Ask the team which projects are shared with you.')}</Empty>;
   return (
     <>
-      {!is_complete && <Provisional />}
+      {!isComplete && <Provisional />}
       <div class="columns">
         {projects.map(project => {
           const { project_id, status, done, total, plan } = project;
@@ -57,7 +59,7 @@ function Overview({ projects, is_complete }: Schema<'ProjectOverview'>): VNode {
                 <h2>
                   <a href={pageUrl('progress', { project: project_id })}>{projectName(project)}</a>
                 </h2>
-                <Badge tone={is_complete ? STATUSES[status]?.[1] : 'neutral'}>{statusOf(project)}</Badge>
+                <Badge tone={isComplete ? STATUSES[status]?.[1] : 'neutral'}>{statusOf(project)}</Badge>
               </div>
               <p class="row">
                 {!!total && showsProgress(project) && (
@@ -89,10 +91,11 @@ function Details({ id }: { id: string }): VNode {
         const { status, plan, data_until } = data.project;
         const deadline = t('The deadline is {due}.', { due: formatDate(plan.due_date) });
         const [label, tone] = STATUSES[status] ?? [status, 'neutral'];
+        const isComplete = isNearlyComplete(data.incomplete_reasons);
         return (
           <>
             <Banner
-              tone={data.is_complete ? tone : 'neutral'}
+              tone={isComplete ? tone : 'neutral'}
               title={showsProgress(data.project) ? outlook(data.project) : amountDone(data.project)}
             >
               {!showsProgress(data.project) && <p>{outlook(data.project)}</p>}
@@ -102,7 +105,7 @@ function Details({ id }: { id: string }): VNode {
                 <p>{formatDataUntil(data_until)}</p>
               )}
             </Banner>
-            {!data.is_complete && <Provisional />}
+            {!isComplete && <Provisional />}
             <ProgressStats {...data.project} />
             {data.history.length > 0 && <BurnUp forecast={data} />}
           </>

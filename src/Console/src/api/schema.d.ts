@@ -403,31 +403,6 @@ export interface paths {
         };
         get: operations["GetIdentity"];
     };
-    "/api/v1/access": {
-        parameters: {
-        };
-        get: operations["ListGrants"];
-    };
-    "/api/v1/access/annotators": {
-        parameters: {
-        };
-        post: operations["InviteAnnotator"];
-    };
-    "/api/v1/access/clients": {
-        parameters: {
-        };
-        post: operations["InviteClient"];
-    };
-    "/api/v1/access/{id}": {
-        parameters: {
-        };
-        delete: operations["RevokeGrant"];
-    };
-    "/api/v1/access/redemption": {
-        parameters: {
-        };
-        post: operations["RedeemInvitation"];
-    };
     "/api/v1/ops/trail/{event_id}": {
         parameters: {
         };
@@ -464,15 +439,15 @@ export interface paths {
         };
         get: operations["ListInstances"];
     };
-    "/api/v1/ops/status": {
+    "/api/v1/ops/overview": {
         parameters: {
         };
-        get: operations["GetStatus"];
+        get: operations["GetOverview"];
     };
-    "/api/v1/ops/findings": {
+    "/api/v1/ops/overview/history": {
         parameters: {
         };
-        get: operations["ListFindings"];
+        get: operations["GetOverviewHistory"];
     };
     "/api/v1/ops/advice": {
         parameters: {
@@ -1045,15 +1020,13 @@ export interface components {
             steps: components["schemas"]["TrailStep"][];
             dead_letters: components["schemas"]["DeadLetterPosition"][];
         };
-        FindingList: {
-            findings: components["schemas"]["FindingResponse"][];
-            is_complete: boolean;
-        };
         FindingResponse: {
             host: string;
             processor: null | string;
             finding: string;
             fix: string;
+            cause: string;
+            subject: string;
         };
         Forecast: {
             code: string;
@@ -1068,21 +1041,6 @@ export interface components {
             done_p50: number;
             done_p90: number;
         };
-        Grant: {
-            id: string;
-            state: string;
-            name: string;
-            user_id: null | string;
-            person_id: null | string;
-            project_ids: string[];
-            made_by: string;
-            made_at: string;
-            expires_at: null | string;
-            last_used_at: null | string;
-        };
-        GrantList: {
-            grants: components["schemas"]["Grant"][];
-        };
         Headroom: {
             factor: number;
             resource: string;
@@ -1094,6 +1052,15 @@ export interface components {
             value: number;
             baseline: number;
             tasks: number;
+        };
+        HistoryStep: {
+            at: string;
+            postgres_per_s: null | number;
+            influxdb_per_s: null | number;
+            postgres_waiting: null | number;
+            influxdb_waiting: null | number;
+            failures: number;
+            dead_letters: number;
         };
         Identity: {
             name: null | string;
@@ -1198,6 +1165,8 @@ export interface components {
             code: string;
             detail: string;
             count?: null | number;
+            total?: null | number;
+            is_minor?: null | boolean;
         };
         InstanceList: {
             instances: null | components["schemas"]["InstanceStatus"][];
@@ -1213,10 +1182,6 @@ export interface components {
             is_live: boolean;
             started_at: string;
             seen_at: string;
-        };
-        Invitation: {
-            grant: components["schemas"]["Grant"];
-            secret: string;
         };
         JobAccepted: {
             task_id: string;
@@ -1493,10 +1458,6 @@ export interface components {
             review_time_p90_s?: null | number;
             review_time_mean_s?: null | number;
         };
-        NewClient: {
-            name: string;
-            project_ids: string[];
-        };
         NewEntry: {
             user_id: null | string;
             project_id: null | string;
@@ -1530,6 +1491,11 @@ export interface components {
             target: number;
             actual: null | number;
             holds?: null | boolean;
+        };
+        OpenDeadLetters: {
+            consumer: string;
+            reason: string;
+            count: number;
         };
         OpenTask: {
             project_id: string;
@@ -1644,19 +1610,33 @@ export interface components {
             tasks: number;
             new: null | components["schemas"]["WorkTotal"];
         };
-        PipelineStatus: {
+        PipelineHistory: {
+            step_s: number;
+            steps: components["schemas"]["HistoryStep"][];
+        };
+        PipelineOverview: {
             at: string;
             state: string;
-            cause: null | string;
-            events_behind: null | number;
-            behind_since: null | string;
-            open_dead_letters: null | number;
+            events_waiting: null | number;
+            waiting_since: null | string;
+            problems: components["schemas"]["PipelineProblem"][];
+            are_all_checked: boolean;
+            accepted_per_s: null | number;
+            requests_topic: string;
             topics: components["schemas"]["TopicStatus"][];
             consumers: components["schemas"]["ConsumerStatus"][];
             stores: components["schemas"]["StoreStatus"][];
-            processors: components["schemas"]["ProcessorStatus"][];
-            is_complete: boolean;
-            incomplete_reasons: components["schemas"]["IncompleteReason"][];
+            processors: null | components["schemas"]["ProcessorStatus"][];
+            dead_letters: null | components["schemas"]["OpenDeadLetters"][];
+            rabbitmq: null | components["schemas"]["RabbitMqLoad"];
+        };
+        PipelineProblem: {
+            cause: string;
+            subject: string;
+            is_critical: boolean;
+            fix: string;
+            page: null | string;
+            findings: components["schemas"]["FindingResponse"][];
         };
         Plan: {
             total_tasks?: null | number;
@@ -1855,6 +1835,11 @@ export interface components {
             people: components["schemas"]["PersonQuality"][];
             review: components["schemas"]["ReviewTask"][];
         };
+        RabbitMqLoad: {
+            rate_per_s: null | number;
+            retries: number;
+            waiting: number;
+        };
         RateList: {
             currency: null | string;
             currency_decimals: number;
@@ -1868,12 +1853,6 @@ export interface components {
             counted: components["schemas"]["WorkAmount"];
             people: number;
             left_out: components["schemas"]["LeftOutWork"][];
-        };
-        RedeemedKey: {
-            key: string;
-        };
-        Redemption: {
-            secret: string;
         };
         ReplayList: {
             replays: components["schemas"]["ReplayResponse"][];
@@ -4319,81 +4298,6 @@ export interface operations {
             };
         };
     };
-    ListGrants: {
-        parameters: {
-            query?: {
-                user_id?: string;
-            };
-        };
-        responses: {
-            200: {
-                content: {
-                    "application/json": components["schemas"]["GrantList"];
-                };
-            };
-        };
-    };
-    InviteAnnotator: {
-        parameters: {
-            query?: {
-                user_id?: string;
-                days?: number;
-            };
-        };
-        responses: {
-            201: {
-                content: {
-                    "application/json": components["schemas"]["Invitation"];
-                };
-            };
-        };
-    };
-    InviteClient: {
-        parameters: {
-            query?: {
-                days?: number;
-            };
-        };
-        requestBody: {
-            content: {
-                "application/json": components["schemas"]["NewClient"];
-            };
-        };
-        responses: {
-            201: {
-                content: {
-                    "application/json": components["schemas"]["Invitation"];
-                };
-            };
-        };
-    };
-    RevokeGrant: {
-        parameters: {
-            path: {
-                id: string;
-            };
-        };
-        responses: {
-            204: {
-            };
-        };
-    };
-    RedeemInvitation: {
-        parameters: {
-        };
-        requestBody: {
-            content: {
-                "application/json": components["schemas"]["Redemption"];
-            };
-        };
-        responses: {
-            200: {
-                content: {
-                    "application/json": components["schemas"]["RedeemedKey"];
-                };
-            };
-        };
-    };
     GetTrail: {
         parameters: {
             query?: {
@@ -4527,24 +4431,27 @@ export interface operations {
             };
         };
     };
-    GetStatus: {
+    GetOverview: {
         parameters: {
         };
         responses: {
             200: {
                 content: {
-                    "application/json": components["schemas"]["PipelineStatus"];
+                    "application/json": components["schemas"]["PipelineOverview"];
                 };
             };
         };
     };
-    ListFindings: {
+    GetOverviewHistory: {
         parameters: {
+            query?: {
+                hours?: number;
+            };
         };
         responses: {
             200: {
                 content: {
-                    "application/json": components["schemas"]["FindingList"];
+                    "application/json": components["schemas"]["PipelineHistory"];
                 };
             };
         };

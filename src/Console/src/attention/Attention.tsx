@@ -3,7 +3,7 @@ import { useEffect, useState } from 'preact/hooks';
 import type { Schema } from '../api/client';
 import { useQuery } from '../api/useQuery';
 import { t } from '../i18n/messages';
-import { Incomplete } from '../shell/Incomplete';
+import { isNearlyComplete } from '../shell/incompleteReasons';
 import { lazy } from '../shell/lazy';
 import { selectedProject, timeZone } from '../shell/selection';
 import { formatDate, sentences } from '../ui/format';
@@ -30,12 +30,16 @@ export function Attention({ isBehind }: AttentionProps): VNode {
   return (
     <div class="attention stack">
       <Load query={attention}>
-        {list => (
-          <>
-            <Incomplete title={warningOf(list, isBehind)} reasons={list.incomplete_reasons} />
-            {list.items.length > 0 ? <Findings {...list} /> : list.is_complete && !isBehind && <AllClear {...list} />}
-          </>
-        )}
+        {list => {
+          const isComplete = isNearlyComplete(list.incomplete_reasons);
+          return (
+            <>
+              {/* The page's main answer lists the reasons. */}
+              {!isComplete && <p class="muted">{warningOf(list, isBehind)}</p>}
+              {list.items.length > 0 ? <Findings {...list} /> : isComplete && !isBehind && <AllClear {...list} />}
+            </>
+          );
+        }}
       </Load>
     </div>
   );

@@ -1,10 +1,10 @@
 import type { VNode } from 'preact';
 import { Icon } from '../ui/Icon';
-import { chooseLanguage, isTranslatedPage, LANGUAGES, languageName } from './language';
+import { chooseLanguage, LANGUAGES, languageName } from './language';
 import { language, t } from './messages';
 
-export function LanguageSwitch(): VNode | null {
-  return isTranslatedPage() ? (
+export function LanguageSwitch(): VNode {
+  return (
     <label class="language-switch">
       <Icon name="globe" />
       <select aria-label={t('Language')} value={language} onChange={e => chooseLanguage(e.currentTarget.value)}>
@@ -15,5 +15,5 @@ export function LanguageSwitch(): VNode | null {
         ))}
       </select>
     </label>
-  ) : null;
+  );
 }

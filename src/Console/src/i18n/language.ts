@@ -1,11 +1,7 @@
 import { catalogs } from 'virtual:catalogs';
-import { pageName } from '../shell/location';
 import { ENGLISH, setLanguage } from './messages';
 
 const STORAGE_KEY = 'pipeline.language';
-
-/** These pages stay English, like the logs, settings and commands that they refer to. */
-const OPERATOR_PAGES = ['status', 'performance', 'dead-letters', 'jobs', 'replays', 'tail', 'search'];
 
 export const LANGUAGES = [ENGLISH, ...Object.keys(catalogs)];
 
@@ -15,14 +11,12 @@ const preferred =
   navigator.languages.map(closestLanguage).find(Boolean) ??
   ENGLISH;
 
-const requested = languageOfPage();
-
 /** If the messages can't be downloaded, the page is shown in English. */
 export async function loadLanguage(): Promise<void> {
-  const messages = await catalogs[requested]?.pages().catch(() => undefined);
+  const messages = await catalogs[preferred]?.pages().catch(() => undefined);
   if (!messages) return;
-  setLanguage(requested, messages.default);
-  document.documentElement.lang = requested;
+  setLanguage(preferred, messages.default);
+  document.documentElement.lang = preferred;
 }
 
 export function chooseLanguage(tag: string): void {
@@ -30,23 +24,10 @@ export function chooseLanguage(tag: string): void {
   location.reload();
 }
 
-export function isTranslatedPage(): boolean {
-  return !OPERATOR_PAGES.includes(pageName());
-}
-
-/** Whether the user has moved between a translated page and an operator's page. */
-export function needsOtherLanguage(): boolean {
-  return languageOfPage() !== requested;
-}
-
 /** A language's name in that language, such as Deutsch. Chinese is named by its script, as in 简体中文. */
 export function languageName(tag: string): string {
   const name = new Intl.DisplayNames(tag, { type: 'language' });
   return name.of(tag.startsWith('zh') ? writtenForm(tag) : tag) ?? tag;
-}
-
-function languageOfPage(): string {
-  return isTranslatedPage() ? preferred : ENGLISH;
 }
 
 function closestLanguage(wanted: string): string | undefined {

@@ -40,7 +40,7 @@ export function Warnings({ statement, isOnePerson }: { statement: Statement; isO
   return (
     <>
       <Restore statement={statement} />
-      <Incomplete title={t('This month may be incomplete')} reasons={statement.incomplete_reasons} />
+      <Incomplete title={t('This month may be incomplete')} reasons={statement.incomplete_reasons} isStrict />
       {!closed_at && !me.time_zone && timeZone() !== 'UTC' && canManage('team') && (
         <Banner tone="warn">
           {t('This month is cut at midnight UTC, so its hours can differ from your timesheet.')}{' '}

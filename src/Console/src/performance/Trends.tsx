@@ -1,7 +1,7 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { request, type Schema } from '../api/client';
-import { number } from '../status/Parts';
+import { number } from '../status/columns';
 import { Dialog } from '../ui/Dialog';
 import { Form } from '../ui/Form';
 import { formatDateTime } from '../ui/format';

@@ -1,6 +1,7 @@
 import type { VNode } from 'preact';
 import type { Schema } from '../api/client';
-import { number, serverName } from '../status/Parts';
+import { number } from '../status/columns';
+import { serverName } from '../status/names';
 import { formatCode, formatDate, formatDateTime, formatNumber, NONE } from '../ui/format';
 import { Badge, Empty } from '../ui/Messages';
 import { type Column, Table } from '../ui/Table';

@@ -3,6 +3,7 @@ import type { ComponentProps, VNode } from 'preact';
 import type { Schema } from '../api/client';
 import { t } from '../i18n/messages';
 import { Incomplete } from '../shell/Incomplete';
+import { isNearlyComplete } from '../shell/incompleteReasons';
 import { formatDate, formatDateTime, formatNumber, formatPercent } from '../ui/format';
 import { Banner, type Tone } from '../ui/Messages';
 
@@ -121,7 +122,7 @@ export function Outlook({ data, ...banner }: OutlookProps): VNode {
   const from = data.tasks_complete_from;
   return (
     <>
-      {data.is_complete ? (
+      {isNearlyComplete(data.incomplete_reasons) ? (
         <Banner {...banner} />
       ) : (
         <Banner {...banner} tone="neutral" title={t('Provisional · {title}', { title: banner.title })} />

@@ -8,14 +8,13 @@ import { useAsync } from '../api/useQuery';
 import { loadCompanySignIn } from '../company/load';
 import { companySettings, REDIRECT_PAGE } from '../company/settings';
 import { API_TEXT_LOADED } from '../i18n/apiText';
-import { needsOtherLanguage } from '../i18n/language';
-import { t } from '../i18n/messages';
+import { ENGLISH, t } from '../i18n/messages';
 import { Banner, Empty, ErrorMessage } from '../ui/Messages';
 import { currentUrl, followLink, NAVIGATED, navigate, pageName, pageUrl, param } from './location';
 import { Navigation } from './Navigation';
 import { OperationsHint } from './OperationsHint';
 import { Page } from './Page';
-import { homePage, PAGES } from './pages';
+import { homePage, needsOperationsApi, PAGES } from './pages';
 import { SignIn } from './SignIn';
 import { timeZone } from './selection';
 import './shell.css';
@@ -53,13 +52,6 @@ export function App(): VNode | null {
         .then(restart, fail);
   }, []);
 
-  // Reloading must not interrupt a request to the identity provider, or hide why it failed.
-  const mustReload =
-    needsOtherLanguage() && !session.progress && (!session.rejection || session.rejection.code === 'no_key');
-  useLayoutEffect(() => {
-    if (mustReload) location.reload();
-  }, [mustReload]);
-
   function signOut(): void {
     const companySession = readCompanySession();
     forgetCredential();
@@ -72,7 +64,6 @@ export function App(): VNode | null {
     } else restart();
   }
 
-  if (mustReload) return null;
   if (session.progress)
     return (
       <main class="centered" aria-busy="true">
@@ -122,7 +113,7 @@ function Main(): VNode {
   }, [location.href]);
 
   return (
-    <main id="main" ref={main} tabIndex={-1}>
+    <main id="main" ref={main} tabIndex={-1} lang={entry?.isEnglish && entry.isAllowed() ? ENGLISH : undefined}>
       {error ? (
         <Page title={t('This page failed')}>
           <Banner tone="bad">
@@ -137,7 +128,7 @@ function Main(): VNode {
         </Page>
       ) : entry?.isAllowed() ? (
         <entry.component key={entry.name} />
-      ) : entry?.menu?.section === 'operations' && lacksOperationsApi() ? (
+      ) : entry?.menu && needsOperationsApi(entry) && lacksOperationsApi() ? (
         <Page title={entry.menu.label}>
           <Empty title={t('The operations API is off')}>
             <OperationsHint />

@@ -9,8 +9,18 @@ import { Field, Form } from '../ui/Form';
 import { Icon } from '../ui/Icon';
 import { navigate, pageName, pageUrl, rootUrl } from './location';
 import { OperationsHint } from './OperationsHint';
-import { PAGES, type Section } from './pages';
+import { PAGES, type PageEntry, type Section } from './pages';
 import { toggleTheme } from './theme';
+
+const SECTIONS: Record<Section, string> = {
+  team: t('menu::Team'),
+  data: t('menu::Data'),
+  pipeline: t('menu::Pipeline'),
+  more: t('menu::More'),
+};
+
+const pagesOf = (section: Section): PageEntry[] =>
+  PAGES.filter(page => page.menu?.section === section && page.isAllowed());
 
 export function Brand(): VNode {
   return (
@@ -26,6 +36,7 @@ export function Navigation({ onSignOut }: { onSignOut: () => void }): VNode {
   useEffect(() => setIsOpen(false), [location.href]);
   // The API and the names of keys mean nothing to clients.
   const isTeam = !isClient();
+  const sections = (Object.keys(SECTIONS) as Section[]).filter(section => pagesOf(section).length > 0);
 
   return (
     <header class="sidebar">
@@ -39,9 +50,9 @@ export function Navigation({ onSignOut }: { onSignOut: () => void }): VNode {
         </button>
       </div>
       <nav aria-label={t('Pages')} data-open={isOpen}>
-        <MenuSection section="work" />
-        <MenuSection section="more" label={t('menu::More')} />
-        <MenuSection section="operations" label={t('Operations')} />
+        {sections.map(section => (
+          <MenuSection key={section} section={section} hasLabel={sections.length > 1} />
+        ))}
         <div class="account">
           {lacksOperationsApi() && (
             <p class="menu-section">
@@ -72,9 +83,9 @@ export function Navigation({ onSignOut }: { onSignOut: () => void }): VNode {
   );
 }
 
-/** A section with a label is folded, unless it has the current page or only one. */
-function MenuSection({ section, label }: { section: Section; label?: string }): VNode {
-  const pages = PAGES.filter(page => page.menu?.section === section && page.isAllowed());
+/** More is folded, unless it has the current page. */
+function MenuSection({ section, hasLabel }: { section: Section; hasLabel: boolean }): VNode {
+  const [pages, label] = [pagesOf(section), SECTIONS[section]];
   const links = pages.map(
     ({ name, menu, params }) =>
       menu && (
@@ -83,7 +94,13 @@ function MenuSection({ section, label }: { section: Section; label?: string }): 
         </a>
       ),
   );
-  if (!label || pages.length < 2) return <div>{links}</div>;
+  if (section !== 'more')
+    return (
+      <div>
+        {hasLabel && <p class="menu-heading">{label}</p>}
+        {links}
+      </div>
+    );
   return (
     <details open={pages.some(page => page.name === pageName())}>
       <summary>

@@ -24,9 +24,6 @@ const REASONS: Record<string, string> = {
     'Kafka may have removed events from a compacted topic before they were stored. An operator needs to run pipeline doctor.',
   ),
   events_dropped: t('A traffic rule dropped events that may count here. An operator can tell what it matched.'),
-  open_dead_letters: t(
-    "Some events that may count here couldn't be stored. An operator can redrive or discard these dead letters.",
-  ),
   uncounted_work: t("Some imported rows that may belong here don't count. A team lead can correct or dismiss them."),
   import_unfinished: t(
     "An import or a correction hasn't finished. If it has stopped, a team lead can send it again or undo it.",
@@ -37,6 +34,11 @@ const REASONS: Record<string, string> = {
   erasure_in_progress: t("A person's data is being erased, so adjustments may be wrong. Check again in a few minutes."),
   awaiting_review: t('Some submissions have no verdict yet. Once accepted, they count for this period.'),
 };
+
+/** Whether nothing is missing but a few unreadable events, which is no reason to doubt a page's answer. */
+export function isNearlyComplete(reasons: Schema<'IncompleteReason'>[]): boolean {
+  return reasons.every(reason => reason.is_minor);
+}
 
 export function describeReason({ code, detail }: Schema<'IncompleteReason'>): string {
   // For an operator, the text can include why an undo failed.

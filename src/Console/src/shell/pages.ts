@@ -41,8 +41,8 @@ const TaskPage = lazy(async () => (await import('../tasks/TaskPage')).TaskPage);
 const TimesheetPage = lazy(async () => (await import('../timesheet/TimesheetPage')).TimesheetPage);
 const ToolsPage = lazy(async () => (await import('../tools/ToolsPage')).ToolsPage);
 
-/** Only the pages for daily work are always in view. The other sections open on demand. */
-export type Section = 'work' | 'more' | 'operations';
+/** The menu groups pages by job. Those that are rarely needed are folded under More. */
+export type Section = 'team' | 'data' | 'pipeline' | 'more';
 
 export interface PageEntry {
   /** The last segment of the URL. */
@@ -54,40 +54,72 @@ export interface PageEntry {
   menu?: { section: Section; label: string; icon: IconName };
   /** URL parameters that the menu's link sets. */
   params?: Params;
+  /** The page isn't translated, like the logs, settings and commands that it quotes. */
+  isEnglish?: boolean;
 }
 
-const work = (label: string, icon: IconName): PageEntry['menu'] => ({ section: 'work', label, icon });
-const more = (label: string, icon: IconName): PageEntry['menu'] => ({ section: 'more', label, icon });
-const operations = (label: string, icon: IconName): PageEntry['menu'] => ({ section: 'operations', label, icon });
+const inSection =
+  (section: Section) =>
+  (label: string, icon: IconName): PageEntry['menu'] => ({ section, label, icon });
+const [team, data, pipeline, more] = [inSection('team'), inSection('data'), inSection('pipeline'), inSection('more')];
 const canRead = (): boolean => can('figures');
 const isAnnotator = (): boolean => canRead() && me.user_id !== null;
 const canSeeSources = (): boolean =>
   can('events') || canCorrect() || canOperate() || (canSeeTeam() && me.project_id === null);
 
 export const PAGES: PageEntry[] = [
-  { name: 'my-work', component: PersonPage, isAllowed: isAnnotator, menu: work(t('My work'), 'person') },
-  { name: 'projects', component: ProjectsPage, isAllowed: canSeeTeam, menu: work(t('Projects'), 'folder') },
-  { name: 'people', component: PeoplePage, isAllowed: canSeeTeam, menu: work(t('People'), 'people') },
-  { name: 'quality', component: QualityPage, isAllowed: canSeeTeam, menu: work(t('Quality'), 'check') },
+  { name: 'my-work', component: PersonPage, isAllowed: isAnnotator, menu: team(t('My work'), 'person') },
+  { name: 'projects', component: ProjectsPage, isAllowed: canSeeTeam, menu: team(t('Projects'), 'folder') },
+  { name: 'people', component: PeoplePage, isAllowed: canSeeTeam, menu: team(t('People'), 'people') },
+  { name: 'quality', component: QualityPage, isAllowed: canSeeTeam, menu: team(t('Quality'), 'check') },
   {
     name: 'timesheet',
     component: TimesheetPage,
     isAllowed: canRead,
-    menu: work(t('Timesheet'), 'clock'),
+    menu: team(t('Timesheet'), 'clock'),
     params: periodParams('last_month'),
   },
   {
     name: 'pay',
     component: PayPage,
     isAllowed: () => canManage('pay') || (canRead() && me.has_statements),
-    menu: work(t('Pay'), 'money'),
+    menu: team(t('Pay'), 'money'),
   },
   { name: 'rates', component: RatesPage, isAllowed: () => canManage('pay') },
-  { name: 'sources', component: SourcesPage, isAllowed: canSeeSources, menu: work(t('Sources'), 'upload') },
-  { name: 'tools', component: ToolsPage, isAllowed: canSeeTeam, menu: more(t('Tools'), 'gauge') },
-  { name: 'events', component: EventsPage, isAllowed: canSeeTeam, menu: more(t('Events'), 'pulse') },
-  { name: 'analyses', component: AnalysesPage, isAllowed: () => can('analyses'), menu: more(t('Analyses'), 'chart') },
-  { name: 'alerts', component: AlertsPage, isAllowed: () => can('analyses'), menu: more(t('Alerts'), 'bell') },
+  { name: 'sources', component: SourcesPage, isAllowed: canSeeSources, menu: team(t('Sources'), 'upload') },
+  {
+    name: 'progress',
+    component: ClientPage,
+    isAllowed: isClient,
+    menu: team(t('Progress'), 'folder'),
+    params: { project: null },
+  },
+  { name: 'person', component: PersonPage, isAllowed: canRead },
+  { name: 'manage-people', component: ManagePeoplePage, isAllowed: () => canManage('team') },
+  { name: 'task', component: TaskPage, isAllowed: canRead },
+
+  { name: 'events', component: EventsPage, isAllowed: canSeeTeam, menu: data(t('Events'), 'pulse') },
+  { name: 'tail', component: TailPage, isAllowed: canOperate, menu: data(t('Live tail'), 'layers') },
+  { name: 'analyses', component: AnalysesPage, isAllowed: () => can('analyses'), menu: data(t('Analyses'), 'chart') },
+  { name: 'alerts', component: AlertsPage, isAllowed: () => can('analyses'), menu: data(t('Alerts'), 'bell') },
+  { name: 'tools', component: ToolsPage, isAllowed: canSeeTeam, menu: data(t('Tools'), 'gauge') },
+
+  { name: 'status', component: StatusPage, isAllowed: canOperateAllTenants, menu: pipeline(t('Status'), 'flow') },
+  {
+    name: 'dead-letters',
+    component: DeadLettersPage,
+    isAllowed: canOperate,
+    menu: pipeline(t('Dead letters'), 'inbox'),
+    isEnglish: true,
+  },
+  {
+    name: 'replays',
+    component: ReplaysPage,
+    isAllowed: canOperateAllTenants,
+    menu: pipeline(t('Replays'), 'replay'),
+    isEnglish: true,
+  },
+
   {
     name: 'calendar',
     component: CalendarPage,
@@ -96,41 +128,28 @@ export const PAGES: PageEntry[] = [
   },
   { name: 'access', component: AccessPage, isAllowed: canManageAccess, menu: more(t('Access'), 'key') },
   {
-    name: 'progress',
-    component: ClientPage,
-    isAllowed: isClient,
-    menu: work(t('Progress'), 'folder'),
-    params: { project: null },
+    name: 'jobs',
+    component: JobsPage,
+    isAllowed: canOperate,
+    menu: more(t('Analysis jobs'), 'chart'),
+    isEnglish: true,
   },
-  { name: 'person', component: PersonPage, isAllowed: canRead },
-  { name: 'manage-people', component: ManagePeoplePage, isAllowed: () => canManage('team') },
-  { name: 'task', component: TaskPage, isAllowed: canRead },
-  { name: 'status', component: StatusPage, isAllowed: canOperateAllTenants, menu: operations(t('Status'), 'pulse') },
   {
     name: 'performance',
     component: PerformancePage,
     isAllowed: canOperateAllTenants,
-    menu: operations(t('Performance'), 'gauge'),
+    menu: more(t('Performance'), 'gauge'),
+    isEnglish: true,
   },
-  {
-    name: 'dead-letters',
-    component: DeadLettersPage,
-    isAllowed: canOperate,
-    menu: operations(t('Dead letters'), 'inbox'),
-  },
-  { name: 'jobs', component: JobsPage, isAllowed: canOperate, menu: operations(t('Analysis jobs'), 'chart') },
-  {
-    name: 'replays',
-    component: ReplaysPage,
-    isAllowed: canOperateAllTenants,
-    menu: operations(t('Replays'), 'replay'),
-  },
-  { name: 'tail', component: TailPage, isAllowed: canOperate, menu: operations(t('Live tail'), 'layers') },
-  { name: 'search', component: SearchPage, isAllowed: canOperate, menu: operations(t('Search'), 'search') },
+  { name: 'search', component: SearchPage, isAllowed: canOperate, menu: more(t('Search'), 'search'), isEnglish: true },
 ];
 
-/** The role operator starts with operations. Everyone else, including an admin, starts with the team's work. */
+export function needsOperationsApi({ isAllowed }: PageEntry): boolean {
+  return isAllowed === canOperate || isAllowed === canOperateAllTenants;
+}
+
+/** The role operator starts with the pipeline. Everyone else, including an admin, starts with the team's work. */
 export function homePage(): PageEntry | undefined {
   const pages = PAGES.filter(page => page.menu && page.isAllowed());
-  return (!can('keys') && pages.find(page => page.menu?.section === 'operations')) || pages[0];
+  return (!can('keys') && pages.find(page => page.menu?.section === 'pipeline')) || pages[0];
 }

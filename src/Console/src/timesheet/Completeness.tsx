@@ -40,7 +40,7 @@ export function Completeness({ summary }: { summary: Schema<'TimesheetSummary'> 
       </Banner>
     );
   return (
-    <Incomplete title={t('This timesheet may be incomplete')} reasons={summary.incomplete_reasons} isHeadline>
+    <Incomplete title={t('This timesheet may be incomplete')} reasons={summary.incomplete_reasons} isHeadline isStrict>
       {uncounted.rows > 0 && (
         <p class="strong">
           {uncounted.hours > 0

@@ -35,17 +35,19 @@ interface ChartProps {
   format?: (value: number) => string;
   /** Follows each number on the axis. */
   unit?: string;
+  /** For several charts side by side. */
+  isSmall?: boolean;
   /** Gets the indexes of the date and the series that are nearest to a click. */
   onSelect?: (date: number, series: number) => void;
 }
 
-const HEIGHT_PX = 260;
 const DAY_S = 86_400;
 const STEPS = [1, 2, 4, 7, 14, 28, 56, 91, 182, 364, 1820];
 
 /** Several dates can share a pixel, so a click also considers those that are this close. */
 const CLICK_RADIUS_PX = 4;
 
+const heightOf = ({ isSmall }: ChartProps): number => (isSmall ? 130 : 260);
 const toSeconds = (date: string): number => Date.parse(date) / 1000;
 const toDate = (seconds: number): string => new Date(seconds * 1000).toISOString().slice(0, 10);
 
@@ -76,7 +78,7 @@ export function Chart(props: ChartProps): VNode {
       plot = new uPlot(options(props, scale, element), data, element);
       if (onSelect.current) selectOnClick(plot, (date, series) => onSelect.current?.(date, series));
     };
-    const observer = new ResizeObserver(() => plot?.setSize({ width: element.clientWidth, height: HEIGHT_PX }));
+    const observer = new ResizeObserver(() => plot?.setSize({ width: element.clientWidth, height: heightOf(props) }));
     draw();
     observer.observe(element);
     addEventListener(THEME_CHANGED, draw);
@@ -87,7 +89,14 @@ export function Chart(props: ChartProps): VNode {
     };
   }, [JSON.stringify(props)]);
 
-  return <div ref={container} class="chart" role="img" aria-label={props.description} />;
+  return (
+    <div
+      ref={container}
+      class={props.isSmall ? 'chart chart-small' : 'chart'}
+      role="img"
+      aria-label={props.description}
+    />
+  );
 }
 
 function selectOnClick(plot: uPlot, onSelect: (date: number, series: number) => void): void {
@@ -120,7 +129,7 @@ function options(props: ChartProps, scale: Scale, element: HTMLElement): uPlot.O
     labels?.[x / DAY_S] ?? formatDate(toDate(x), parts);
   return {
     width: element.clientWidth,
-    height: HEIGHT_PX,
+    height: heightOf(props),
     padding: [20, isLong ? 48 : 26, 0, 0],
     legend: { markers: { width: 0, fill: (_, index) => color(series[index - 1]?.color) } },
     cursor: { y: false, drag: { x: false } },
@@ -142,7 +151,7 @@ function options(props: ChartProps, scale: Scale, element: HTMLElement): uPlot.O
         ...axis,
         // The labels are null until uPlot has chosen them.
         size: (_, texts) => Math.max(40, ...(texts ?? []).map(text => 12 + 8 * text.length)),
-        space: 48,
+        space: props.isSmall ? 24 : 48,
         grid: { stroke: color('border'), width: 1 },
         values: (_, ticks) => scale.formatTicks(ticks).map(tick => tick + unit),
       },

@@ -15,6 +15,7 @@ const PATHS = {
   close: 'M4 4l8 8M12 4l-8 8',
   code: 'M5.5 4.5L2 8l3.5 3.5M10.5 4.5L14 8l-3.5 3.5',
   download: 'M8 2.5v8M4.8 7.5L8 10.7l3.2-3.2M2.5 13.5h11',
+  flow: 'M1.5 6h4v4h-4zM10.5 2h4v4h-4zM10.5 10h4v4h-4zM5.5 8H8M10.5 4H8v8h2.5',
   folder: 'M2 3.5h4.3L8 5.5h6v7.5H2z',
   gauge: 'M3.4 13a6 6 0 1 1 9.2 0M8 9.5l2.7-3.2',
   globe: `${circle(8, 8, 6)}M2 8h12M8 2c-3 3-3 9 0 12c3-3 3-9 0-12`,

@@ -45,12 +45,8 @@ sealed class CompletenessCheck(
                 Query = recent with { Edges = [TimeLimits.Beginning, scope.Until] },
             }
             : scope;
-        if (await missingWork.CountDeadLettersAsync(deadLetterScope, cancellationToken) is > 0 and var deadLetters)
-        {
-            // Some may belong to projects that the caller must not learn about.
-            var isCountVisible = scope.Http.Caller().SeesAllProjects;
-            reasons.Add(IncompleteReason.OpenDeadLetters with { Count = isCountVisible ? deadLetters : null });
-        }
+        if (await missingWork.FindDeadLettersAsync(deadLetterScope, cancellationToken) is { } deadLetters)
+            reasons.Add(deadLetters);
         if (
             scope is { IsPeriodTotal: true, Query: { } period }
             && await imports.ReadUncountedAsync(period, cancellationToken) is { Rows: > 0 } uncounted

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Pipeline.Features.Statistics.Completeness;
 
 /// <summary>A reason why a response may lack work.</summary>
@@ -97,6 +99,14 @@ sealed record IncompleteReason(string Code, string Detail, long? Count = null)
             "awaiting_review",
             "Some submissions have no verdict yet. Once accepted, they count for this period."
         );
+
+    /// <summary>For dead letters, the number of all the tenant's events. Omitted for keys bound to a user or project.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? Total { get; init; }
+
+    /// <summary>For dead letters, whether they are at most 25, and at most 1% of the tenant's events.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? IsMinor { get; init; }
 
     /// <summary>Whether <see cref="OldWork"/> may be on its way, so that its absence says nothing about the team.</summary>
     internal bool MayHideOldWork { get; init; }

@@ -7,7 +7,8 @@ namespace Pipeline.Features.Statistics.Completeness;
 /// <summary>Finds work that was sent, but that a response doesn't count until someone acts.</summary>
 sealed class MissingWorkReader(NpgsqlDataSource database, DeadLetterCipher? cipher = null)
 {
-    const int InspectedMax = 2000;
+    const int InspectedMax = 2000,
+        MinorDeadLettersMax = 25;
 
     /// <summary>An event's duration, or a correction of its clock, can move its work into the window.</summary>
     static readonly TimeSpan Margin = TimeSpan.FromHours(1);
@@ -66,11 +67,36 @@ sealed class MissingWorkReader(NpgsqlDataSource database, DeadLetterCipher? ciph
         return sql.Command(database, text).SingleAsync<long>(cancellationToken);
     }
 
+    /// <returns>Null if no open dead letter may hold work of the scope.</returns>
+    public async Task<IncompleteReason?> FindDeadLettersAsync(
+        CompletenessScope scope,
+        CancellationToken cancellationToken
+    )
+    {
+        const string totalSql = """
+            SELECT coalesce(sum(n), 0)::bigint FROM pipeline.outcomes
+            WHERE consumer = 'events-postgres' AND outcome IN ('stored', 'dead_lettered')
+                AND (tenant = $1::text) IS NOT FALSE
+            """;
+        var count = await CountDeadLettersAsync(scope, cancellationToken);
+        if (count == 0)
+            return null;
+        var total = await database.Command(totalSql, scope.Tenant).SingleAsync<long>(cancellationToken);
+        // The counts may include projects and people that the caller must not learn about.
+        var caller = scope.Http.Caller();
+        return IncompleteReason.OpenDeadLetters with
+        {
+            Count = caller.SeesAllProjects ? count : null,
+            Total = caller is { SeesAllProjects: true, UserId: null } ? Math.Max(count, total) : null,
+            IsMinor = count <= MinorDeadLettersMax && count * 100 <= total,
+        };
+    }
+
     /// <summary>
     /// Events can arrive months late, so an open dead letter counts unless it is older than the window or its content
     /// rules it out. Those beyond the first <see cref="InspectedMax"/> count without being read.
     /// </summary>
-    public async Task<long> CountDeadLettersAsync(CompletenessScope scope, CancellationToken cancellationToken)
+    async Task<long> CountDeadLettersAsync(CompletenessScope scope, CancellationToken cancellationToken)
     {
         // An event's time can be up to a day after its receipt.
         var filter = new DeadLetterFilter(

@@ -19,13 +19,8 @@ sealed class EventCompletenessCheck(IPendingWork pendingWork, MissingWorkReader 
         reasons.AddRange(await missingWork.FindIncidentsAsync(cancellationToken));
         if (await missingWork.HasDroppedAsync(scope, cancellationToken))
             reasons.Add(IncompleteReason.EventsDropped);
-        if (await missingWork.CountDeadLettersAsync(scope, cancellationToken) is > 0 and var deadLetters)
-            reasons.Add(
-                IncompleteReason.OpenDeadLetters with
-                {
-                    Count = http.Caller().SeesAllProjects ? deadLetters : null,
-                }
-            );
+        if (await missingWork.FindDeadLettersAsync(scope, cancellationToken) is { } deadLetters)
+            reasons.Add(deadLetters);
 
         var gaps = await reader.ReadGapsAsync(query, cancellationToken);
         if (gaps.ExpiredBefore is not null)

@@ -5,6 +5,8 @@ namespace Pipeline.Processors.Retries.RabbitMq;
 /// </summary>
 sealed class RabbitMqNames(string prefix)
 {
+    const string RetryInfix = "pipeline.retry.";
+
     /// <summary>The direct exchange that routes retries back to their consumer after the delay.</summary>
     public string WorkExchange { get; } = prefix + "pipeline.work";
 
@@ -30,5 +32,7 @@ sealed class RabbitMqNames(string prefix)
     /// the consumer's name.
     /// </summary>
     public string RetryQueue(TimeSpan delay) =>
-        string.Create(CultureInfo.InvariantCulture, $"{prefix}pipeline.retry.{(long)delay.TotalMilliseconds}");
+        string.Create(CultureInfo.InvariantCulture, $"{prefix}{RetryInfix}{(long)delay.TotalMilliseconds}");
+
+    public static bool IsRetryQueue(string name) => name.Contains(RetryInfix, StringComparison.Ordinal);
 }

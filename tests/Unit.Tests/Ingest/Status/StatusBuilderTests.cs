@@ -70,8 +70,8 @@ public sealed class StatusBuilderTests
         var other = Partition(0) with { Topic = "other", End = null };
 
         Assert.Equal("unknown", Build(Nothing, Processor(Partition(0), Partition(1), other)).State);
-        Assert.Equal("unknown", Build(Nothing, new DatabaseSnapshot([], 0, HasOtherTopics: true)).State);
-        Assert.Equal("stored", Build(Nothing, new DatabaseSnapshot([], 0, HasOtherTopics: false)).State);
+        Assert.Equal("unknown", Build(Nothing, new DatabaseSnapshot([], [], HasOtherTopics: true)).State);
+        Assert.Equal("stored", Build(Nothing, new DatabaseSnapshot([], [], HasOtherTopics: false)).State);
     }
 
     [Theory]
@@ -83,7 +83,7 @@ public sealed class StatusBuilderTests
     public void Events_in_flight_do_not_hide_an_unknown_backlog(long? otherEnd, bool isTruncated, bool isUnknown)
     {
         var processor = Processor(Partition(0), Partition(1), Partition(0) with { Topic = "other", End = otherEnd });
-        var builder = Builder(new UnstoredSummary(1, Now), new([processor], 0, HasOtherTopics: true), isTruncated);
+        var builder = Builder(new UnstoredSummary(1, Now), new([processor], [], HasOtherTopics: true), isTruncated);
 
         var status = builder.Build(Now);
 
@@ -138,7 +138,7 @@ public sealed class StatusBuilderTests
     }
 
     static PipelineStatus Build(UnstoredSummary unstored, params Instance[] instances) =>
-        Build(unstored, new DatabaseSnapshot(instances, 0, HasOtherTopics: false));
+        Build(unstored, new DatabaseSnapshot(instances, [], HasOtherTopics: false));
 
     static PipelineStatus Build(UnstoredSummary unstored, DatabaseSnapshot database) =>
         Builder(unstored, database).Build(Now);

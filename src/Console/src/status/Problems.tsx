@@ -1,0 +1,80 @@
+import type { VNode } from 'preact';
+import { t } from '../i18n/messages';
+import { currentUrl, pageUrl } from '../shell/location';
+import { sentences } from '../ui/format';
+import { Badge } from '../ui/Messages';
+import type { Overview, Problem } from './names';
+import { partOf } from './parts';
+import { describeProblem, hostName } from './wording';
+
+const PAGES: Record<string, string> = {
+  'dead-letters': t('Open dead letters'),
+  alerts: t('Open alerts'),
+  sources: t('Open sources'),
+};
+
+function pageLink({ page, cause }: Problem): { href: string; label: string } | undefined {
+  if (page !== 'status') return page ? { href: pageUrl(page), label: PAGES[page] ?? page } : undefined;
+  return cause === 'records_lost'
+    ? { href: '#incidents', label: t('See the incidents') }
+    : { href: '#traffic-rules', label: t('See the traffic rules') };
+}
+
+/** Leads to the page that fixes a problem, or else to its details. */
+export function FixLink({ problem }: { problem: Problem }): VNode {
+  const part = partOf(problem);
+  const details = { href: part ? currentUrl({ part }) : '#findings', label: t('What to do') };
+  const { href, label } = pageLink(problem) ?? details;
+  return (
+    <a class="button" href={href}>
+      {label}
+    </a>
+  );
+}
+
+/** One entry for each cause. The hosts' own words are English, like their logs and settings. */
+export function Problems({ problems, overview }: { problems: Problem[]; overview: Overview }): VNode {
+  return (
+    <ul class="problems">
+      {problems.map(problem => {
+        const { cause, effect } = describeProblem(problem, overview);
+        const [main, ...related] = problem.findings;
+        const link = pageLink(problem);
+        return (
+          <li key={`${problem.cause} ${problem.subject || main?.finding}`}>
+            <p class="row">
+              <Badge tone={problem.is_critical ? 'bad' : 'warn'}>
+                {problem.is_critical ? t('Critical') : t('Warning')}
+              </Badge>
+              <strong>{sentences(cause, effect)}</strong>
+            </p>
+            <p class="muted" lang="en">
+              {main?.finding}
+            </p>
+            {link ? (
+              <p>
+                <a href={link.href}>{link.label}</a>
+              </p>
+            ) : (
+              <p>
+                {t('What to do:')} <span lang="en">{problem.fix}</span>
+              </p>
+            )}
+            {related.length > 0 && (
+              <details>
+                <summary>
+                  {t('{n, plural, one {# related report} other {# related reports}}', { n: related.length })}
+                </summary>
+                {related.map((finding, i) => (
+                  <p key={i} class="muted small">
+                    {hostName(finding)}: <span lang="en">{finding.finding}</span>
+                  </p>
+                ))}
+              </details>
+            )}
+          </li>
+        );
+      })}
+    </ul>
+  );
+}
