@@ -12,6 +12,9 @@ public sealed class ComposeRunTests
 {
     const string Guide = "docs/install/compose.md";
 
+    /// <summary>What the tutorial's query returns for its first event.</summary>
+    const string OneEvent = "\"count\":1,";
+
     static readonly string[] Scripts =
     [
         "compose/manage-service",
@@ -172,7 +175,7 @@ public sealed class ComposeRunTests
         await Until.DoneAsync(
             "the statistics count the tutorial's event",
             () => RunAsync("Read the statistics"),
-            statistics => statistics.Contains("\"total_annotations\":1", StringComparison.Ordinal)
+            statistics => statistics.Contains(OneEvent, StringComparison.Ordinal)
         );
         Assert.Contains("\"count\":8", await RunAsync("Run an analysis"), StringComparison.Ordinal);
     }
@@ -225,7 +228,7 @@ public sealed class ComposeRunTests
                 StringComparison.Ordinal
             );
         Assert.Contains(
-            "\"total_annotations\":1",
+            OneEvent,
             await compose.RunAsync(Documentation.Commands("docs/start/tutorial.md", "Read the statistics")),
             StringComparison.Ordinal
         );
@@ -235,16 +238,11 @@ public sealed class ComposeRunTests
     static async Task AssertKeysAreRequiredAsync(ComposeCopy compose)
     {
         await compose.RunAsync(Documentation.Commands("docs/secure/api-keys.md", "With Docker Compose"));
+        var query = Documentation.Commands("docs/start/tutorial.md", "Read the statistics").TrimEnd();
+        Assert.Contains("no_key", await compose.RunAsync(query), StringComparison.Ordinal);
         Assert.Contains(
-            "no_key",
-            await compose.RunAsync("curl -s \"$INGEST_URL/api/v1/events/stats/user123\""),
-            StringComparison.Ordinal
-        );
-        Assert.Contains(
-            "\"total_annotations\":1",
-            await compose.RunAsync(
-                "curl -s \"$INGEST_URL/api/v1/events/stats/user123\" -H \"X-API-Key: $(cat admin.key)\""
-            ),
+            OneEvent,
+            await compose.RunAsync($"{query} -H \"X-API-Key: $(cat admin.key)\""),
             StringComparison.Ordinal
         );
         await Until.DoneAsync(

@@ -20,25 +20,34 @@ public sealed partial class ExampleTests
         "./dev down",
     ];
 
+    /// <summary>The README's replay counts these 45 minutes, which the default limit leaves out.</summary>
+    const string SendLongAnnotation = """
+        echo '{"event_type":"annotation","timestamp":"'"$(date -u +%FT%TZ)"'","user_id":"ben","project_id":"streets",' \
+          '"data":{"type":"create","annotationType":"mask","duration":2700000,"success":true}}' |
+          kcat -P -b "$KAFKA" -t efficiency.events -k ben
+        """;
+
     [Fact]
-    public async Task The_examples_of_the_README_work()
+    public async Task The_examples_of_the_README_work_when_the_replay_changes_the_statistics()
     {
-        var (output, outcomes) = await FollowAsync("README.md");
+        var (output, outcomes) = await FollowAsync("README.md", setup: SendLongAnnotation);
 
         Assert.Matches("\"request_id\":\"job-1\".*\"value\":520", output);
+        Assert.Matches(@"total_time\s.*ben\s+0\s+2700000", output);
         Assert.Matches(@"two-hours\s+rev_2\s+live", output);
-        Assert.Equal(new Outcomes(Stored: 2), outcomes);
+        Assert.Equal(new Outcomes(Stored: 3), outcomes);
     }
 
     [Fact]
     public async Task Each_step_of_the_tutorial_returns_the_output_that_it_shows()
     {
-        var (_, outcomes) = await FollowAsync("docs/start/tutorial.md");
+        var (output, outcomes) = await FollowAsync("docs/start/tutorial.md");
 
+        Assert.Contains("The page shows 840.", output, StringComparison.Ordinal);
         Assert.Equal(new Outcomes(Stored: 4, Duplicate: 1, DeadLettered: 1), outcomes);
     }
 
-    static async Task<(string Output, Outcomes Outcomes)> FollowAsync(string page)
+    static async Task<(string Output, Outcomes Outcomes)> FollowAsync(string page, string? setup = null)
     {
         Assert.SkipUnless((await Bash.RunAsync("command -v kcat", Deadline)).ExitCode == 0, "apt-get install kcat");
         Chromium.Require();
@@ -55,19 +64,21 @@ public sealed partial class ExampleTests
         );
         var url = ingest.Url.ToString().TrimEnd('/');
 
-        var output = "";
+        var output = setup is null ? "" : await RunAsync(pipeline, url, setup, shown: "");
         foreach (Match block in Block().Matches(File.ReadAllText(Repository.PathOf(page))))
         {
             var code = block.Groups["code"].Value;
-            if (block.Groups["language"].Value == "html")
+            // The tutorial has the reader send its batch twice.
+            if (code.StartsWith("batch=", StringComparison.Ordinal))
+                code += code[code.LastIndexOf('\n')..];
+            if (block.Groups["chart"].Success)
+                output += await OpenChartAsync(url + block.Groups["chart"].Value);
+            else if (block.Groups["language"].Value == "html")
                 await OpenPageAsync(code.Replace("http://127.0.0.1:8080", url, StringComparison.Ordinal));
             else if (block.Groups["language"].Value == "sql")
                 await AssertPanelHasRowsAsync(pipeline, code);
             else if (!NotRunHere.Contains(code))
                 output += await RunAsync(pipeline, url, code, block.Groups["shown"].Value);
-            // The tutorial has the reader send this batch twice.
-            if (code.Contains("older-client-batch.json", StringComparison.Ordinal))
-                await RunAsync(pipeline, url, code, block.Groups["shown"].Value);
             await pipeline.WaitUntilStoredAsync();
         }
         return (output, await pipeline.Database.OutcomesAsync());
@@ -116,8 +127,19 @@ public sealed partial class ExampleTests
         Assert.True(exitCode == 0, output);
     }
 
+    /// <summary>Waits until the page shows the duration of the tutorial's first event.</summary>
+    static async Task<string> OpenChartAsync(string url)
+    {
+        var (exitCode, output) = await Bash.RunAsync(
+            $"node tests/Tracker.Tests/Browser/waitForText.js {Chromium.HeadlessShell} '{url}' 840",
+            Deadline
+        );
+        Assert.True(exitCode == 0, output);
+        return output;
+    }
+
     /// <summary>
-    /// Grafana's macros are replaced as for the range "Last 6 hours". Both pages send 840 and 310 ms.
+    /// Grafana's macros are replaced as for the range "Last 6 hours". The README sends 840 and 310 ms.
     /// </summary>
     static async Task AssertPanelHasRowsAsync(PipelineUnderTest pipeline, string query)
     {
@@ -129,6 +151,10 @@ public sealed partial class ExampleTests
         Assert.InRange(values.Max(), 800, 840);
     }
 
-    [GeneratedRegex(@"(?ms)^```(?<language>sh|html|sql)\n(?<code>.*?)\n```$(\n\n```text\n(?<shown>.*?)\n```$)?")]
+    /// <summary>A code block with the output that follows it, or the address of a chart in the console.</summary>
+    [GeneratedRegex(
+        @"(?ms)^```(?<language>sh|html|sql)\n(?<code>.*?)\n```$(\n\n```text\n(?<shown>.*?)\n```$)?"
+            + @"|<http://127\.0\.0\.1:8080(?<chart>/console/events\?[^>]+)>"
+    )]
     private static partial Regex Block();
 }
