@@ -45,7 +45,7 @@ export const deadlineStatus = captioned({
 export const finishDate = captioned({
   ...shared,
   title: 'When will it be finished?',
-  description: `The expected finish date and its 80% range, based on the pace of the whole project and of the last week. ${source}`,
+  description: `The expected finish date, based on the pace of the whole project and of the last week. Its range holds about 70% of the time. ${source}`,
   query: table(`
     SELECT CASE code WHEN 'nothing_left' THEN 'Finished' WHEN 'no_total' THEN 'Needs a plan' WHEN 'no_progress' THEN 'No recent progress'
       WHEN 'not_imported' THEN 'Not imported yet' WHEN 'too_little_history' THEN 'Too little history' ELSE ${date('finish_p50')} END AS "Value", ${caption(

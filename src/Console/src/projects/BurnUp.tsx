@@ -48,9 +48,11 @@ export function BurnUp({ forecast, namesProject }: BurnUpProps): VNode {
       subtitle={
         pace &&
         future.size > 0 &&
-        t('The band is the 80% range, based on {days, plural, one {# working day} other {# working days}}.', {
-          days: pace.working_days,
-        })
+        t(
+          'The band holds about 70% of the time, and is based on ' +
+            '{days, plural, one {# working day} other {# working days}}.',
+          { days: pace.working_days },
+        )
       }
     >
       <Chart

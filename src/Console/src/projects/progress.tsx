@@ -33,7 +33,7 @@ export const MEANINGS = {
   waiting: t('Tasks that are submitted and have no verdict yet.'),
   pace: t('The mean number finished on a working day, over the last four weeks. Today and days off are left out.'),
   finish: t(
-    'An estimate from the pace of the whole project and of the last week. In tests on past projects, about 3 in 4 ' +
+    'An estimate from the pace of the whole project and of the last week. In tests on past projects, about 70% ' +
       'finished within the range. It assumes the same team and the same total, and skips the days off in the calendar.',
   ),
   work: t('Since the project began.'),

@@ -55,9 +55,11 @@ sealed record Pace(double PerDay, double? NeededPerDay, int WorkingDays, IReadOn
 /// <param name="Code">
 /// ok, or why there are no dates: nothing_left, no_total, no_progress, not_imported or too_little_history.
 /// </param>
-/// <param name="FinishP10">The start of the 80 % range.</param>
+/// <param name="FinishP10">
+/// The start of the range. It aims at 80 %, but holds the true date about 70 % of the time.
+/// </param>
 /// <param name="FinishP50">The expected finish date.</param>
-/// <param name="FinishP90">The end of the 80 % range.</param>
+/// <param name="FinishP90">The end of that range.</param>
 /// <param name="OnTimeChance">
 /// The chance of finishing by the end of the due date, from 0.1 to 0.9, or 0 once it has passed.
 /// </param>
@@ -72,7 +74,7 @@ sealed record Forecast(
 /// <summary>The tasks or objects that were done at the end of a day. Today's number is still growing.</summary>
 sealed record PastDay(DateOnly Date, long Done);
 
-/// <summary>The tasks or objects that are expected to be done at the end of a day, with their 80 % range.</summary>
+/// <summary>The tasks or objects that are expected to be done at the end of a day, with their likely range.</summary>
 sealed record FutureDay(DateOnly Date, long DoneP10, long DoneP50, long DoneP90);
 
 /// <param name="Today">The first day that isn't over.</param>
