@@ -6,7 +6,7 @@ using static Pipeline.Features.Tests.Labels.LabelCalls;
 
 namespace Pipeline.Features.Tests.Labels;
 
-/// <summary>The rules under "Which labels count" in docs/team/label-quality.md.</summary>
+/// <summary>The rules under "Which labels count" in docs/rules/labels.md.</summary>
 public class CountingRuleTests
 {
     const string Settings = "projects/p/label-settings";
