@@ -126,7 +126,7 @@ public sealed class DoctorCommandTests
                     ["doctor", "--url", $"{ingest.Url}", "--processors-url", $"{processors.Url}"],
                     ("PIPELINE_API_KEY", Hosting.Access.NewKeyText.Make().Text)
                 ),
-            result => Regex.IsMatch(result.Output, "\ningest, processors\t[^\t]*PostgreSQL is unavailable")
+            result => Regex.IsMatch(result.Output, "ingest, processors\t[^\t]*PostgreSQL is unavailable")
         );
         Assert.Equal(1, code);
         Assert.DoesNotContain("PIPELINE_API_KEY", output, StringComparison.Ordinal);

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Http.Json;
 using Pipeline.Hosting.Http;
-using Pipeline.Ingest.Status.Overview;
 using Pipeline.Pipeline.Tests.Commands;
 using Pipeline.Support;
 using Pipeline.Support.Oracle;
@@ -93,4 +92,26 @@ public sealed class OverviewTests
                 Cancellation
             )
         )!;
+
+    sealed record PipelineOverview(
+        string State,
+        long? EventsWaiting,
+        Problem[] Problems,
+        bool AreAllChecked,
+        ConsumerStatus[] Consumers,
+        object[]? Processors,
+        DeadLetterCount[]? DeadLetters
+    );
+
+    sealed record Problem(string Cause, string Subject, bool IsCritical, FindingResponse[] Findings);
+
+    sealed record FindingResponse(string Finding);
+
+    sealed record ConsumerStatus(string Consumer, string State, long? Lag);
+
+    sealed record DeadLetterCount(string Consumer, long Count);
+
+    sealed record PipelineHistory(HistoryStep[] Steps);
+
+    sealed record HistoryStep(long DeadLetters);
 }

@@ -403,6 +403,31 @@ export interface paths {
         };
         get: operations["GetIdentity"];
     };
+    "/api/v1/access": {
+        parameters: {
+        };
+        get: operations["ListGrants"];
+    };
+    "/api/v1/access/annotators": {
+        parameters: {
+        };
+        post: operations["InviteAnnotator"];
+    };
+    "/api/v1/access/clients": {
+        parameters: {
+        };
+        post: operations["InviteClient"];
+    };
+    "/api/v1/access/{id}": {
+        parameters: {
+        };
+        delete: operations["RevokeGrant"];
+    };
+    "/api/v1/access/redemption": {
+        parameters: {
+        };
+        post: operations["RedeemInvitation"];
+    };
     "/api/v1/ops/trail/{event_id}": {
         parameters: {
         };
@@ -1041,6 +1066,21 @@ export interface components {
             done_p50: number;
             done_p90: number;
         };
+        Grant: {
+            id: string;
+            state: string;
+            name: string;
+            user_id: null | string;
+            person_id: null | string;
+            project_ids: string[];
+            made_by: string;
+            made_at: string;
+            expires_at: null | string;
+            last_used_at: null | string;
+        };
+        GrantList: {
+            grants: components["schemas"]["Grant"][];
+        };
         Headroom: {
             factor: number;
             resource: string;
@@ -1182,6 +1222,10 @@ export interface components {
             is_live: boolean;
             started_at: string;
             seen_at: string;
+        };
+        Invitation: {
+            grant: components["schemas"]["Grant"];
+            secret: string;
         };
         JobAccepted: {
             task_id: string;
@@ -1457,6 +1501,10 @@ export interface components {
             review_time_p50_s?: null | number;
             review_time_p90_s?: null | number;
             review_time_mean_s?: null | number;
+        };
+        NewClient: {
+            name: string;
+            project_ids: string[];
         };
         NewEntry: {
             user_id: null | string;
@@ -1853,6 +1901,12 @@ export interface components {
             counted: components["schemas"]["WorkAmount"];
             people: number;
             left_out: components["schemas"]["LeftOutWork"][];
+        };
+        RedeemedKey: {
+            key: string;
+        };
+        Redemption: {
+            secret: string;
         };
         ReplayList: {
             replays: components["schemas"]["ReplayResponse"][];
@@ -4294,6 +4348,81 @@ export interface operations {
             200: {
                 content: {
                     "application/json": components["schemas"]["Identity"];
+                };
+            };
+        };
+    };
+    ListGrants: {
+        parameters: {
+            query?: {
+                user_id?: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["GrantList"];
+                };
+            };
+        };
+    };
+    InviteAnnotator: {
+        parameters: {
+            query?: {
+                user_id?: string;
+                days?: number;
+            };
+        };
+        responses: {
+            201: {
+                content: {
+                    "application/json": components["schemas"]["Invitation"];
+                };
+            };
+        };
+    };
+    InviteClient: {
+        parameters: {
+            query?: {
+                days?: number;
+            };
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["NewClient"];
+            };
+        };
+        responses: {
+            201: {
+                content: {
+                    "application/json": components["schemas"]["Invitation"];
+                };
+            };
+        };
+    };
+    RevokeGrant: {
+        parameters: {
+            path: {
+                id: string;
+            };
+        };
+        responses: {
+            204: {
+            };
+        };
+    };
+    RedeemInvitation: {
+        parameters: {
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["Redemption"];
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["RedeemedKey"];
                 };
             };
         };
