@@ -18,6 +18,18 @@ static class DemoCommands
         return 0;
     }
 
+    public static async Task<int> AddExamplesAsync(Arguments arguments, CancellationToken cancellationToken)
+    {
+        await DemoExamples.AddAsync(arguments.Url("url"), arguments.Text("kafka"), cancellationToken);
+        return 0;
+    }
+
+    public static async Task<int> SendLiveAsync(Arguments arguments, CancellationToken cancellationToken)
+    {
+        await DemoLiveEvents.SendAsync(arguments.Url("url"), arguments.Text("kafka"), cancellationToken);
+        return 0;
+    }
+
     public static async Task<int> SummarizeAsync(Arguments arguments, CancellationToken cancellationToken)
     {
         await using var books = arguments.Has("postgres") ? arguments.OpenBooks() : null;

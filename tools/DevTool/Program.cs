@@ -23,6 +23,8 @@ static class Program
           demo-setup   --url URL --postgres URI                              give the simulated people and projects names and plans
           demo-jobs    --kafka ADDRESS --processors-url URL
                        [--has-rabbitmq yes] [--crash-pipe FILE]              run the demo's analysis jobs and print their results
+          demo-examples --url URL --kafka ADDRESS                            add alerts, dead letters and a replay
+          demo-live    --url URL --kafka ADDRESS                             send two custom events per second until SIGTERM
           report       --postgres URI --kafka ADDRESS [--topic NAME] [--consumer NAME] [--wait-for N] [--timeout-s N]
                        [--influx-url URL --influx-api v1|v2 --influx-bucket NAME --influx-org NAME --influx-token TOKEN
                         --influx-group NAME]                                 wait until N events are stored and none is in flight;
@@ -59,6 +61,8 @@ static class Program
                 "demo-send" => await DemoCommands.SendAsync(arguments, stop.Token),
                 "demo-setup" => await DemoCommands.SetUpAsync(arguments, stop.Token),
                 "demo-jobs" => await DemoJobsCommand.RunAsync(arguments, stop.Token),
+                "demo-examples" => await DemoCommands.AddExamplesAsync(arguments, stop.Token),
+                "demo-live" => await DemoCommands.SendLiveAsync(arguments, stop.Token),
                 "report" => await Report.Run(arguments, stop.Token),
                 "ping-postgres" => await PingPostgres.Run(arguments, stop.Token),
                 "prepare-postgres" => await PreparePostgres.Run(arguments, stop.Token),

@@ -21,6 +21,8 @@ demo_command() {
   [ -z "$keep" ] || (telemetry_up) || true
   load_addresses "${DEMO_SERVERS[@]}"
   demo_add_algorithm
+  # The charts on Status come from the snapshots.
+  [ -z "$keep" ] || export Pipeline__Advisor__SnapshotInterval=${Pipeline__Advisor__SnapshotInterval:-10s}
   hosts_up
   eval "$(host_addresses)"
   demo_run "$keep"
@@ -116,6 +118,10 @@ report() {
 }
 
 demo_keep() {
+  local addresses=(--url "$INGEST_URL" --kafka "$KAFKA")
+  # stop_all ends it with the environment's other processes.
+  spawn live-events dotnet "$(built tools/DevTool)/Pipeline.DevTool.dll" demo-live "${addresses[@]}"
+  devtool demo-examples "${addresses[@]}"
   host_addresses
   server_addresses "${DEMO_SERVERS[@]}"
   say

@@ -105,13 +105,21 @@ static class DemoCommand
             var exitCode = await LoadAsync(ingest, hosts.Kafka, database, hosts.Stopping);
             if (exitAfterSummary || exitCode != CommandLine.Success)
                 return exitCode;
+            await DemoExamples.AddAsync(ingest, hosts.Kafka, hosts.Stopping);
             Console.WriteLine("To try other commands in a second terminal:");
             Console.WriteLine(
                 $"  export INGEST_URL=http://{ingest.Authority} PROCESSORS_URL=http://{processors.Authority}"
             );
             Console.WriteLine($"Open the console in your browser: {new Uri(ingest, "console")}");
             Console.WriteLine("Press Ctrl-C to stop the demo and remove its data.");
-            await Task.Delay(Timeout.Infinite, hosts.Stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            try
+            {
+                await DemoLiveEvents.SendAsync(ingest, hosts.Kafka, hosts.Stopping);
+            }
+            catch (Exception) when (hosts.Stopping.IsCancellationRequested)
+            {
+                // From here on, Ctrl-C is the normal way to exit.
+            }
             return hosts.HasCrashed ? CommandLine.Failure : CommandLine.Success;
         }
         catch (Exception) when (hosts.Stopping.IsCancellationRequested)

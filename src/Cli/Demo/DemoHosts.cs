@@ -59,6 +59,8 @@ sealed class DemoHosts(string postgres, CancellationToken cancellationToken) : I
             {
                 ["Pipeline:Processors:Roles"] = "events-postgres,failures,analysis,results-postgres,schedules",
                 ["Pipeline:Processors:TaskTimesInterval"] = "0s",
+                // The charts on Status come from the snapshots.
+                ["Pipeline:Advisor:SnapshotInterval"] = "10s",
                 ["Pipeline:Analysis:GrpcAddress"] = "",
                 ["Pipeline:Analysis:Python"] = OperatingSystem.IsLinux() ? "on" : "off",
             }

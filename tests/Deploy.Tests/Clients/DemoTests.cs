@@ -62,7 +62,9 @@ public sealed class DemoTests
                 output +=
                     (await demo.StandardOutput.ReadLineAsync(deadline.Token) ?? throw new IOException(output)) + "\n";
             Assert.Contains(Conserved, output, StringComparison.Ordinal);
-            await AssertTeamAsync(new Uri(Regex.Match(output, @"http://127.0.0.1:\d+/console").Value));
+            var console = new Uri(Regex.Match(output, @"http://127.0.0.1:\d+/console").Value);
+            await AssertTeamAsync(console);
+            await RunningDemo.AssertEveryPageHasDataAsync(console);
         }
         finally
         {

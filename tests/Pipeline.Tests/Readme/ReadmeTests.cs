@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Pipeline.Support;
@@ -29,6 +30,37 @@ public sealed class ReadmeTests
     [Release]
     public Task The_demo_also_works_on_a_machine_without_servers_and_Python() =>
         RunDemoAsync("PIPELINE_SERVERS=bare PIPELINE_PYTHON=/nonexistent ");
+
+    [Fact]
+    [Release]
+    public async Task The_kept_demo_has_data_for_every_page_and_leaves_no_process_behind()
+    {
+        var start = new ProcessStartInfo("bash", ["-c", "exec ./dev demo --keep 2>&1"])
+        {
+            WorkingDirectory = Repository.Root,
+            RedirectStandardOutput = true,
+        };
+        using var demo = TestCosts.StartProcess(start);
+        using var deadline = new CancellationTokenSource(2 * DemoDeadline);
+        var output = "";
+        try
+        {
+            while (!output.Contains("Press Ctrl-C", StringComparison.Ordinal))
+                output +=
+                    (await demo.StandardOutput.ReadLineAsync(deadline.Token) ?? throw new IOException(output)) + "\n";
+            await RunningDemo.AssertEveryPageHasDataAsync(new Uri(Regex.Match(output, @"http://\S+/console").Value));
+        }
+        finally
+        {
+            await Bash.RunAsync($"kill {demo.Id}", DemoDeadline);
+            CurrentTest.Log(output + await demo.StandardOutput.ReadToEndAsync(deadline.Token));
+            await demo.WaitForExitAsync(deadline.Token);
+        }
+
+        Assert.Equal(0, demo.ExitCode);
+        var left = await Bash.RunAsync("STATE=$(pwd -P)/.dev/demo; . tools/dev.d/process.sh; strays", DemoDeadline);
+        Assert.Equal((0, ""), left);
+    }
 
     static async Task RunDemoAsync(string servers)
     {

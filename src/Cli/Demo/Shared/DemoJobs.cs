@@ -44,9 +44,7 @@ static class DemoJobs
                 options = new { prefer_native = false },
             }
         );
-        using var producer = new ProducerBuilder<string, string>(new ProducerConfig { BootstrapServers = kafka })
-            .SetLogHandler((_, _) => { })
-            .Build();
+        using var producer = DemoSetup.CreateProducer(kafka);
         await producer.ProduceAsync(Topics.AnalysisRequests, new() { Key = id, Value = request }, cancellationToken);
 
         var job = await ReadResultAsync(kafka, id, cancellationToken);

@@ -1,6 +1,7 @@
 using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json.Nodes;
+using Confluent.Kafka;
 using Pipeline.Cli.Demo.Simulation;
 
 namespace Pipeline.Cli.Demo.Shared;
@@ -22,7 +23,7 @@ static class DemoSetup
     static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5),
         PollInterval = TimeSpan.FromMilliseconds(200);
 
-    static readonly string[] People =
+    public static readonly string[] People =
     [
         "Ada Okafor",
         "Ben Larsen",
@@ -53,7 +54,7 @@ static class DemoSetup
         };
         var counts = new SendCounts();
         var work = new DemoLabels(team.Seed).AddTo(new SimulatedWork(team).Events());
-        var events = counts.Track(new DemoCustomEvents(team.Seed).AddTo(work));
+        var events = counts.Track(new DemoCustomEvents(team.Seed, team.Until).AddTo(work));
         await KafkaEventSender.SendAsync(
             events,
             kafka,
@@ -90,7 +91,7 @@ static class DemoSetup
             .ToList();
 
         var names = People
-            .Select((name, user) => new NameRow("user", Encoding.UTF8.GetString(SimulatedWork.UserId(user)), name))
+            .Select((name, user) => new NameRow("user", UserId(user), name))
             .Concat(projects.Select(p => new NameRow("project", p.Id, ToDisplayName(p.Id))));
         await PutAsync("names", names);
         var due = DateOnly.FromDateTime(TimeProvider.System.GetUtcNow().UtcDateTime).AddDays(DaysUntilDeadline);
@@ -121,14 +122,35 @@ static class DemoSetup
         async Task<JsonNode> GetAsync(string path) =>
             (await http.GetFromJsonAsync<JsonNode>($"/api/v1/{path}", cancellationToken))!;
 
-        async Task PutAsync(string path, object body)
-        {
-            using var response = await http.PutAsJsonAsync($"/api/v1/{path}", body, cancellationToken);
-            if (!response.IsSuccessStatusCode)
-                throw new FailureException(
-                    $"PUT {path} returned {(int)response.StatusCode}: {await response.Content.ReadAsStringAsync(cancellationToken)}"
-                );
-        }
+        Task PutAsync(string path, object body) =>
+            CheckAsync(http.PutAsJsonAsync($"/api/v1/{path}", body, cancellationToken), cancellationToken);
+    }
+
+    public static string UserId(int user) => Encoding.UTF8.GetString(SimulatedWork.UserId(user));
+
+    /// <returns>The id of one of the team's projects.</returns>
+    public static async Task<string> FindProjectAsync(HttpClient http, CancellationToken cancellationToken)
+    {
+        var list = await http.GetFromJsonAsync<JsonNode>($"/api/v1/projects?user_id={UserId(0)}", cancellationToken);
+        return (string)list!["projects"]![0]!["project_id"]!;
+    }
+
+    public static IProducer<string, string> CreateProducer(string kafka) =>
+        new ProducerBuilder<string, string>(
+            new ProducerConfig { BootstrapServers = kafka, Partitioner = Partitioner.Murmur2Random }
+        )
+            .SetLogHandler((_, _) => { })
+            .Build();
+
+    /// <summary>Throws unless the request succeeds.</summary>
+    public static async Task CheckAsync(Task<HttpResponseMessage> sending, CancellationToken cancellationToken)
+    {
+        using var response = await sending;
+        if (response is { IsSuccessStatusCode: false, RequestMessage: var request })
+            throw new FailureException(
+                $"{request!.Method} {request.RequestUri!.AbsolutePath} returned {(int)response.StatusCode}: "
+                    + await response.Content.ReadAsStringAsync(cancellationToken)
+            );
     }
 
     /// <param name="failure">The start of the error message after a timeout.</param>
