@@ -38,6 +38,17 @@ async function upload(key, file_name, rows) {
   return response.json();
 }
 
+test('a preview has one box of doubts, and the column choices on its first screen', async ({ page }) => {
+  const { key } = await createTenant();
+  await open(page, key, 'sources');
+  await choose(page, 'hours.csv', 'Wer,Date,Hours,Boxen\nAnna Schmidt,03/04/2024,8,35\nanna schmidt,04/04/2024,7,41\n');
+  const dialog = page.getByRole('dialog');
+  await expect(dialog).toContainText('All of it will count.');
+  await expect(dialog.locator('.banner.warn')).toHaveText([/look alike.*Some settings are guesses/]);
+  await expect(page.getByLabel('Use Wer as')).toBeInViewport();
+  await expectAccessible(page);
+});
+
 test('a lead imports a sheet, corrects 12 hours to 2 by replacing it, and undoes it @journey', async ({ page }) => {
   const { tenant, key } = await createTenant();
   const dialog = page.getByRole('dialog');

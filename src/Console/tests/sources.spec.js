@@ -86,7 +86,7 @@ test('a team lead corrects how a table is read, and exactly the previewed bytes 
   await page.getByLabel('Choose a file').setInputFiles(path);
   // The suggestion is preselected, and its guesses are listed until they are changed.
   await expect(page.getByLabel('Use Wer as')).toHaveValue('user_id');
-  const guesses = page.locator('.doubts li');
+  const guesses = page.getByRole('list', { name: 'Some settings are guesses.' }).getByRole('listitem');
   await expect(guesses).toHaveText([/^Rows without a project/, /^The date 03\/04\/2024 00:30 is read as 2024-04-03/]);
   await page.getByLabel('Use Wer as').selectOption('Not used');
   await expect(page.getByText('Which column is “Person”?')).toBeVisible();

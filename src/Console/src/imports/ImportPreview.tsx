@@ -11,13 +11,13 @@ import { Banner, ErrorMessage } from '../ui/Messages';
 import { formatZone } from '../ui/timeZones';
 import { Changes, ReplaceEffect } from './Changes';
 import { CorrectionHint } from './CorrectionHint';
+import { Doubts } from './Doubts';
 import { describeWork } from './describe';
 import { ImportSettings } from './ImportSettings';
 import { hasOnlyLabels, hasUnusedLabels, LABELS_OFF, LabelOffer, LabelSummary } from './LabelPreview';
 import { PersonTotals } from './PersonTotals';
 import { Reconciliation } from './Reconciliation';
 import { SheetColumns } from './SheetColumns';
-import { Doubts } from './Suggestion';
 import { FIELDS, LABELS, type Settings } from './settings';
 import { TemplateLink } from './TemplateLink';
 import { type ChosenFile, type Report, useDryRun, usePreview } from './usePreview';
@@ -52,6 +52,7 @@ export function ImportPreview({ file, onConfirm, onClose }: ImportPreviewProps):
   const missing = error?.problem.parameter as string | undefined;
   const warns = (reason: string): boolean => !!report?.warnings.some(warning => warning.reason === reason);
   const lacksProject = warns(MISSING_PROJECT);
+  const warnings = report?.warnings.filter(({ reason }) => reason !== MISSING_PROJECT && reason !== LABELS_OFF) ?? [];
   const hasEffect =
     report && (isReplacing || report.accepted || report.names || report.refused || report.labels?.accepted);
   const advice = report ? [...report.warnings, ...report.refusals].map(m => m.detail) : [error?.message ?? ''];
@@ -99,19 +100,10 @@ export function ImportPreview({ file, onConfirm, onClose }: ImportPreviewProps):
             </button>
           </div>
         )}
-        {suggestion && <Doubts suggestion={suggestion} settings={settings} />}
+        <Doubts warnings={warnings} suggestion={suggestion} settings={settings} />
         {report?.labels && <LabelSummary labels={report.labels} isHeadline={hasOnlyLabels(report)} />}
         {report && hasUnusedLabels(report) && (
           <LabelOffer source={report.source} isRequired={false} onChange={preview.reload} />
-        )}
-        {report?.warnings.map(
-          ({ reason, detail }) =>
-            reason !== MISSING_PROJECT &&
-            reason !== LABELS_OFF && (
-              <Banner key={detail} tone="warn">
-                {reword(detail)}
-              </Banner>
-            ),
         )}
       </div>
       {!sheet && (advice.join().includes('default_project_id') || 'default_project_id' in settings) && (
@@ -124,10 +116,10 @@ export function ImportPreview({ file, onConfirm, onClose }: ImportPreviewProps):
           />
         </Field>
       )}
+      {sheet && <SheetColumns sheet={sheet} onReset={reset} {...editing} />}
       {changes && differs && <Changes changes={changes} isReplacing={isReplacing} />}
       {differs && !canCorrect() && <CorrectionHint />}
       {report?.totals[0] && <PersonTotals totals={report.totals} />}
-      {sheet && <SheetColumns sheet={sheet} onReset={reset} {...editing} />}
       {/* The key clears the text inputs when the settings start over, or a column replaces a suggested default. */}
       <ImportSettings
         key={JSON.stringify([
@@ -188,14 +180,15 @@ export function ImportPreview({ file, onConfirm, onClose }: ImportPreviewProps):
 
 function Headline({ report, zone }: { report: Report; zone?: string }): VNode {
   const { in_file, counted, left_out, people } = report.reconciliation;
-  const needsAttention =
-    report.warnings.some(({ reason }) => reason !== LABELS_OFF) || left_out.some(work => work.needs_attention);
+  const needsAttention = left_out.some(work => work.needs_attention);
+  // The warnings have their own box below, and green would contradict it.
+  const isFine = report.accepted > 0 && report.warnings.every(({ reason }) => reason === LABELS_OFF);
   const whole = describeWork({ ...in_file, people: Math.max(people, report.totals.length) });
   const isPartial = report.accepted > 0 && left_out.length > 0;
   const [rejected] = report.refusals;
   return (
     <Banner
-      tone={needsAttention ? 'warn' : report.accepted ? 'good' : 'neutral'}
+      tone={needsAttention ? 'warn' : isFine ? 'good' : 'neutral'}
       title={isPartial ? t('{work} will count', { work: describeWork(counted) }) : whole}
     >
       <strong>
