@@ -26,10 +26,16 @@ const chartFont = {
   transform: (code, id) => (id.endsWith('uPlot.min.css') ? code.replace(/font-family:[^;]*;/, '') : null),
 };
 
+/** uPlot fails to load if the browser's language isn't a valid tag, such as C. The charts format their own numbers. */
+const chartLanguage = {
+  name: 'chart-language',
+  transform: (code, id) => (id.endsWith('uPlot.esm.js') ? code.replace('nav.language', "'en'") : null),
+};
+
 export default defineConfig(({ command }) => ({
   // Relative links also work behind a proxy that adds a path prefix.
   base: command === 'build' ? './' : '/console/',
-  plugins: [licenses, chartFont, messages],
+  plugins: [licenses, chartFont, chartLanguage, messages],
   server: { proxy: { '/api': process.env.INGEST_URL ?? 'http://127.0.0.1:8080' } },
   build: {
     // The Content-Security-Policy allows no data: URLs.

@@ -146,7 +146,7 @@ static class OrderAlgorithms
                     new Parameter(
                         "threshold",
                         ParameterType.Number,
-                        "Default: 3 for zscore, 3.5 for mad (Iglewicz and Hoaglin 1993), 1.5 for iqr (Tukey 1977)."
+                        "A lower number finds more outliers. Default: 3 for zscore, 3.5 for mad, 1.5 for iqr."
                     )
                     {
                         ExclusiveMinimum = 0,

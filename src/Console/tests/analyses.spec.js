@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { readColumns, readLabels } from '../src/analyses/form/pasted.ts';
 import { learnWorkingDays } from '../src/analyses/trend/workingDays.ts';
+import { bridgeDaysOff } from '../src/ui/chartGaps.ts';
 import {
   api,
   button,
@@ -130,7 +131,7 @@ test('a threshold marks days on the chart, and an incomplete result has a warnin
   await setting(page, 'max').fill('5');
   await button(page, 'Run analysis').click();
   await expectRows(page, 'Unusual values', [{ Date: shown(9), Value: '7.989' }]);
-  await expect(result(page).locator('.u-legend')).toContainText('Unusual values');
+  await expect(result(page).locator('.u-legend')).toContainText(/Unusual values.*Lower limit.*Upper limit/);
   const warning = page.getByText('before all its events were stored');
   await expect(warning).toHaveCount(0);
 
@@ -173,6 +174,28 @@ test("the form offers every algorithm's inputs and parameters, and runs pasted d
   await expect(page.getByRole('alert')).toContainText("isn't valid JSON");
   await run(page, 'std', 'json', '{"values":[]}');
   await expect(page.getByRole('alert')).toContainText("There isn't enough data");
+});
+
+test('the form groups the algorithms by purpose, and shows no ids or citations', async ({ page }) => {
+  await open(page, lead, 'analyses');
+  const first = setting(page, 'Algorithm').locator('optgroup').first();
+  await expect(first.locator('option')).toHaveText(['Unusual values', 'Values outside limits', 'Anomaly scores']);
+  const metrics = setting(page, 'Metric');
+  await expect(metrics.locator('[value=fps_p5]')).toHaveText('Frame rate, slowest 5%');
+  const names = await metrics.locator('option').allTextContents();
+  expect(names.filter(name => !/^[A-Z][^_]+$/.test(name))).toEqual([]);
+  expect(new Set(names).size).toBe(names.length);
+  await expect(page.locator('main form')).not.toContainText(/zscore|1993/, { useInnerText: true });
+});
+
+test('a daily line continues across days off, but not across longer gaps or missing hours', () => {
+  const times = (hours, count) =>
+    Array.from({ length: count }, (_, i) => new Date(i * hours * 3_600_000).toISOString());
+  const weekend = [null, 1, null, null, 0, null];
+  expect(bridgeDaysOff(weekend, times(24, 6))).toStrictEqual([null, 1, undefined, undefined, 0, null]);
+  for (const hours of [1, 7 * 24]) expect(bridgeDaysOff(weekend, times(hours, 6))).toStrictEqual(weekend);
+  const vacation = [1, null, null, null, null, null, 2];
+  expect(bridgeDaysOff(vacation, times(24, 7))).toStrictEqual(vacation);
 });
 
 test('pasted numbers are read as a spreadsheet shows them', () => {

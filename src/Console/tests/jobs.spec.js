@@ -45,8 +45,8 @@ test('an operator finds jobs, reads their arguments and results, and resubmits o
   await expect(stat(page, 'Completed')).toHaveText('16');
   await expect(stat(page, 'Failed')).toHaveText('1');
   expect(await readTable(page, 'Algorithms')).toMatchObject([
-    { Algorithm: 'median', Completed: '16', Failed: '0' },
-    { Algorithm: 'no_such_algorithm', Completed: '0', Failed: '1' },
+    { Algorithm: 'Median', Completed: '16', Failed: '0' },
+    { Algorithm: 'No such algorithm', Completed: '0', Failed: '1' },
   ]);
   const ids = (await api(key, 'GET', 'ops/tasks')).tasks.map(job => job.task_id);
   const shownIds = async () => (await readTable(page, 'Jobs')).map(row => row.Job);

@@ -13,6 +13,14 @@ test("the console follows the first of the browser's languages that it has", asy
   }
 });
 
+test("charts are drawn although the browser's language isn't a valid tag", async ({ page }) => {
+  await page.addInitScript(() => {
+    Object.defineProperties(navigator, { language: { value: 'C' }, languages: { value: ['C'] } });
+  });
+  await open(page, adminKey, 'tools');
+  await expect(page.locator('.chart canvas')).toBeVisible();
+});
+
 test("the switch downloads a language and remembers it, and an English page keeps the menu's language", async ({
   page,
 }) => {

@@ -8,10 +8,12 @@ import { Page } from '../shell/Page';
 import { formatDateTime } from '../ui/format';
 import { Load } from '../ui/Messages';
 import { type Column, Table } from '../ui/Table';
+import { algorithmName } from './algorithms';
 import { type AnalysisRequest, listAlgorithms, submitJob } from './engine';
 import { AnalysisForm } from './form/AnalysisForm';
 import { forgetJob, JOBS_MAX, type RememberedJob, rememberedJobs, rememberJob } from './history';
-import { algorithmName, metricName, useProjectNames } from './names';
+import { metricName } from './metrics';
+import { useProjectNames } from './names';
 
 const JobOutcome = lazy(async () => (await import('./JobOutcome')).JobOutcome);
 

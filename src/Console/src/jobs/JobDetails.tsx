@@ -1,5 +1,6 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
+import { algorithmName } from '../analyses/algorithms';
 import type { AnalysisRequest, Outcome } from '../analyses/engine';
 import { JsonText } from '../analyses/result/JsonText';
 import { ResultView } from '../analyses/result/ResultView';
@@ -47,7 +48,7 @@ export function JobDetails({ id }: { id: string }): VNode {
 
   return (
     <Page
-      title={job.data?.algorithm || 'Analysis job'}
+      title={algorithmName(job.data?.algorithm ?? '') || 'Analysis job'}
       subtitle={<bdi>{id}</bdi>}
       parent={{ label: 'Analysis jobs', href: currentUrl({ job: null }) }}
       controls={
@@ -128,6 +129,7 @@ function Summary({ job, analysis }: { job: Schema<'JobDetails'>; analysis?: Anal
       <Card title="Details">
         <Properties
           entries={[
+            ['Algorithm id', job.algorithm],
             ['Submitted', formatInstant(job.submitted_at)],
             ['Ended', job.finished_at && formatInstant(job.finished_at)],
             ['Run time', duration_ms != null && formatDuration(duration_ms / 1000)],

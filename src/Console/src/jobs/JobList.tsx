@@ -1,4 +1,5 @@
 import type { VNode } from 'preact';
+import { algorithmName } from '../analyses/algorithms';
 import { request, type Schema } from '../api/client';
 import { can, me } from '../api/identity';
 import { useQuery } from '../api/useQuery';
@@ -21,7 +22,7 @@ const COLUMNS: Column<Job>[] = [
     value: job => describeState(job.status)[0],
     cell: job => <StateBadge state={job.status} />,
   },
-  { label: 'Algorithm', value: job => job.algorithm, cell: job => <bdi>{job.algorithm}</bdi> },
+  { label: 'Algorithm', value: job => job.algorithm, cell: job => <bdi>{algorithmName(job.algorithm)}</bdi> },
   { label: 'Tenant', value: job => job.tenant },
   { label: 'Submitted', value: job => job.submitted_at, cell: job => formatDateTime(job.submitted_at) },
   { label: 'Error', value: job => job.error_code, cell: job => formatCode(job.error_code ?? '') },
@@ -68,7 +69,7 @@ export function JobList({ algorithms }: { algorithms: string[] }): VNode {
         actions={
           <>
             <Filter name="state" options={Object.keys(STATES).map(code => [code, describeState(code)[0]])} />
-            <Filter name="algorithm" options={names.map(name => [name, name])} />
+            <Filter name="algorithm" options={names.map(name => [name, algorithmName(name)])} />
           </>
         }
         empty={

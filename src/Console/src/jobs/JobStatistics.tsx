@@ -1,4 +1,5 @@
 import type { VNode } from 'preact';
+import { algorithmName } from '../analyses/algorithms';
 import type { Schema } from '../api/client';
 import { type Query, useQuery } from '../api/useQuery';
 import { formatDuration, formatNumber } from '../ui/format';
@@ -23,7 +24,7 @@ const TIMES = [
 ] as const;
 
 const COLUMNS: Column<Algorithm>[] = [
-  { label: 'Algorithm', value: row => row.algorithm, cell: row => <bdi>{row.algorithm}</bdi> },
+  { label: 'Algorithm', value: row => row.algorithm, cell: row => <bdi>{algorithmName(row.algorithm)}</bdi> },
   ...COUNTS.map(
     ([field, label, definition]): Column<Algorithm> => ({
       label,

@@ -5,12 +5,13 @@ import 'uplot/dist/uPlot.min.css';
 import { t } from '../i18n/messages';
 import { THEME_CHANGED } from '../shell/theme';
 import './chart.css';
+import { bridgeDaysOff } from './chartGaps';
 import { chooseScale, type Scale } from './chartScale';
 import { formatDate, formatNumber } from './format';
 
 export interface Series {
   label: string;
-  /** One value for each date. Null leaves a gap. */
+  /** One value for each date. Null leaves a gap, except that a line continues across a few days off. */
   values: (number | null)[];
   kind: 'line' | 'dashed' | 'bars' | 'points';
   /** A color of base.css. The default is the accent. */
@@ -73,7 +74,7 @@ export function Chart(props: ChartProps): VNode {
       const scale = chooseScale(lines.flat());
       const data: uPlot.AlignedData = [
         positions(props),
-        ...lines.map(line => line.map(value => value && value / scale.unit)),
+        ...lines.map(line => bridgeDaysOff(line, props.dates).map(value => value && value / scale.unit)),
       ];
       plot = new uPlot(options(props, scale, element), data, element);
       if (onSelect.current) selectOnClick(plot, (date, series) => onSelect.current?.(date, series));
@@ -183,8 +184,10 @@ function options(props: ChartProps, scale: Scale, element: HTMLElement): uPlot.O
 
 /** A value between two gaps has no line, so it needs a point to be visible. */
 function isolatedPoints(plot: uPlot, index: number): number[] {
-  const values = plot.data[index] as Series['values'];
-  return values.flatMap((value, i) => (value != null && values[i - 1] == null && values[i + 1] == null ? [i] : []));
+  const values = [null, ...(plot.data[index] as Series['values']), null];
+  return values.flatMap((value, i) =>
+    value != null && values[i - 1] === null && values[i + 1] === null ? [i - 1] : [],
+  );
 }
 
 function bandEdges(

@@ -1,12 +1,10 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import { apiText } from '../../i18n/apiText';
 import { t } from '../../i18n/messages';
 import { Card } from '../../ui/Card';
 import { Field, Form } from '../../ui/Form';
-import { compareText } from '../../ui/format';
+import { algorithmName, describeAlgorithm, groupByPurpose } from '../algorithms';
 import type { Algorithm, AnalysisRequest } from '../engine';
-import { algorithmName } from '../names';
 import { INPUTS } from './inputs';
 import { ParameterFields, readParameters } from './parameters';
 import '../analyses.css';
@@ -21,7 +19,6 @@ export function AnalysisForm({ algorithms, onSubmit }: AnalysisFormProps): VNode
   const [name, setName] = useState('anomalies');
   const [inputId, setInputId] = useState('');
   const algorithm = (algorithms.find(one => one.name === name) ?? algorithms[0]) as Algorithm;
-  const sorted = algorithms.toSorted((a, b) => compareText(algorithmName(a.name), algorithmName(b.name)));
   const inputs = INPUTS.filter(({ provides }) => provides.some(kind => algorithm.reads.includes(kind)));
   const input = inputs.find(({ id }) => id === inputId) ?? inputs[0];
 
@@ -38,10 +35,14 @@ export function AnalysisForm({ algorithms, onSubmit }: AnalysisFormProps): VNode
         <div class="analysis-fields">
           <Field label={t('Algorithm')}>
             <select value={algorithm.name} onChange={event => setName(event.currentTarget.value)}>
-              {sorted.map(one => (
-                <option key={one.name} value={one.name}>
-                  {algorithmName(one.name)}
-                </option>
+              {groupByPurpose(algorithms.map(one => one.name)).map(([purpose, names]) => (
+                <optgroup key={purpose} label={purpose}>
+                  {names.map(one => (
+                    <option key={one} value={one}>
+                      {algorithmName(one)}
+                    </option>
+                  ))}
+                </optgroup>
               ))}
             </select>
           </Field>
@@ -57,7 +58,7 @@ export function AnalysisForm({ algorithms, onSubmit }: AnalysisFormProps): VNode
             </Field>
           )}
         </div>
-        <p class="muted">{apiText(algorithm.summary)}</p>
+        <p class="muted">{describeAlgorithm(algorithm)}</p>
         {input && <input.Fields algorithm={algorithm} />}
         <ParameterFields key={algorithm.name} algorithm={algorithm} />
       </Form>

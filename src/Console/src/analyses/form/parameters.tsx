@@ -15,6 +15,10 @@ const fieldName = (name: string): string => `parameters.${name}`;
 const listOf = (algorithm: Algorithm): [string, Parameter][] => Object.entries(algorithm.parameters.properties ?? {});
 const hasPreset = (name: string, parameter: Parameter): boolean => parameter.enum?.includes(PRESETS[name]) ?? false;
 
+/** The default of `threshold` depends on the method, so the schema can't state it. */
+const hasDefault = (name: string, parameter: Parameter): boolean =>
+  parameter.default !== undefined || name === 'threshold';
+
 export function acceptsMissingValues(algorithm: Algorithm): boolean {
   return listOf(algorithm).some(([name, parameter]) => hasPreset(name, parameter));
 }
@@ -22,9 +26,9 @@ export function acceptsMissingValues(algorithm: Algorithm): boolean {
 /** Parameters with a default are folded away. */
 export function ParameterFields({ algorithm }: { algorithm: Algorithm }): VNode {
   const { required = [], additionalProperties } = algorithm.parameters;
-  const [main, more] = [false, true].map(hasDefault =>
+  const [main, more] = [false, true].map(isFolded =>
     listOf(algorithm)
-      .filter(([, parameter]) => (parameter.default !== undefined) === hasDefault)
+      .filter(([name, parameter]) => (hasDefault(name, parameter) && !required.includes(name)) === isFolded)
       .map(([name, parameter]) => (
         <Field key={name} label={name} hint={parameter.description && apiText(parameter.description)}>
           <Control name={name} parameter={parameter} isRequired={required.includes(name)} />

@@ -7,10 +7,11 @@ import { apiText } from '../../i18n/apiText';
 import { t } from '../../i18n/messages';
 import { selectedProject, timeZone } from '../../shell/selection';
 import { Field } from '../../ui/Form';
-import { projectName } from '../../ui/format';
+import { compareText, projectName } from '../../ui/format';
 import { NumberInput } from '../../ui/NumberInput';
 import type { Algorithm, AnalysisInput } from '../engine';
-import { COMMON_METRICS, metricName, usePersonNames, useProjectNames } from '../names';
+import { COMMON_METRICS, metricName } from '../metrics';
+import { usePersonNames, useProjectNames } from '../names';
 import { acceptsMissingValues } from './parameters';
 
 /** The only stored input with several columns. */
@@ -31,6 +32,8 @@ export function EventFields({ algorithm }: { algorithm: Algorithm }): VNode {
   const metrics = [...new Set([...COMMON_METRICS.keys(), ...definitions.map(({ name }) => name)])].filter(name =>
     algorithm.reads.includes(name === FEATURES ? 'columns' : 'values'),
   );
+  const named = metrics.map((name): [string, string] => [name, metricName(name)]);
+  const others = named.filter(([name]) => !COMMON_METRICS.has(name)).sort((a, b) => compareText(a[1], b[1]));
   const metric = metrics.includes(chosen) ? chosen : metrics[0];
   const definition = definitions.find(({ name }) => name === metric);
   const hint = definition?.over_nothing === 0 ? t('Days without work count as 0.') : apiText(definition?.text ?? '');
@@ -38,7 +41,8 @@ export function EventFields({ algorithm }: { algorithm: Algorithm }): VNode {
     <div class="analysis-fields">
       <Field label={t('Metric')} hint={HINTS[metric ?? ''] ?? hint}>
         <select name="metric" value={metric} onChange={event => setChosen(event.currentTarget.value)}>
-          {options(metrics.map(name => [name, metricName(name)]))}
+          <optgroup label={t('Most used')}>{options(named.filter(([name]) => COMMON_METRICS.has(name)))}</optgroup>
+          {others[0] && <optgroup label={t('More metrics')}>{options(others)}</optgroup>}
         </select>
       </Field>
       <ProjectField names={projects} isRequired={metric === FEATURES} />

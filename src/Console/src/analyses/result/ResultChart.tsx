@@ -1,12 +1,13 @@
 import type { VNode } from 'preact';
 import { t } from '../../i18n/messages';
 import { Chart, type Series } from '../../ui/Chart';
+import { algorithmName } from '../algorithms';
 import type { Numbers } from '../engine';
-import { algorithmName, metricName } from '../names';
+import { metricName } from '../metrics';
 import type { Analysis, Group, Layout } from './layout';
-import { formatValue, isNumbers } from './values';
+import { fieldName, formatValue, isNumbers } from './values';
 
-/** A stored series with its outliers, its smoothed values or its forecast. */
+/** A stored series with its outliers and their limits, its smoothed values or its forecast. */
 export function ResultChart({ analysis, layout }: { analysis: Analysis; layout: Layout }): VNode | null {
   const { dates: past, values, forecast_dates: ahead = [] } = analysis.metadata;
   if (!past || !values || past.length < 2) return null;
@@ -32,6 +33,11 @@ export function ResultChart({ analysis, layout }: { analysis: Analysis; layout: 
   ];
   if (smoothed) series.push({ label: algorithmName(analysis.algorithm), kind: 'line', values: smoothed });
   if (outliers) series.push({ label: t('Unusual values'), kind: 'points', color: 'bad', values: outliers });
+  for (const side of layout.outliers ? ['low', 'high'] : []) {
+    const limit = analysis.result[side];
+    if (typeof limit === 'number')
+      series.push({ label: fieldName(side), kind: 'dashed', color: 'bad', values: dates.map(() => limit) });
+  }
   if (forecast) series.push({ label: t('Forecast'), kind: 'dashed', values: forecast });
   return (
     <Chart
