@@ -213,6 +213,33 @@ test('the page names a field that no event has, and says who may list events', a
   await expect(page.getByRole('dialog')).toContainText('ops/custom-event-rows');
 });
 
+test('choosing minutes shortens the period, and a phone shows the chart before the names', async ({ page }) => {
+  const team = await createTenant();
+  await track(page, team, (tracker, [fields]) => tracker.trackCustom('load', fields), [{ ms: 1 }]);
+  await page.setViewportSize({ width: 375, height: 812 });
+  await open(page, team.key, 'events?name=load');
+  const top = async locator => (await locator.boundingBox()).y;
+  expect(await top(page.locator('.chart'))).toBeLessThan(await top(page.getByRole('table', { name: 'All events' })));
+  await expect(page.locator('.chart')).toBeInViewport();
+
+  await setting(page, 'Interval').selectOption('Every minute (today)');
+  await expect(page.getByLabel('Period', { exact: true })).toHaveValue('today');
+  await expect(setting(page, 'Interval')).toHaveValue('minute');
+  // The chart leaves out the empty hours, so it has at most 90 minutes.
+  await page.setViewportSize({ width: 1360, height: 900 });
+  async function minuteAt(share) {
+    await readChart(page, share);
+    const label = await page.locator('.u-series .u-value').first().textContent();
+    return Date.parse(`1970-01-01T${label}Z`) / 60_000;
+  }
+  await expect.poll(async () => (await minuteAt(0.99)) - (await minuteAt(0.01))).toBeLessThan(90);
+
+  await open(page, team.key, `events?name=load&from=${day(7)}&to=${day(1)}`);
+  await setting(page, 'Interval').selectOption('Every minute (last day)');
+  await expect(setting(page, 'Interval')).toHaveValue('minute');
+  expect(Object.fromEntries(new URL(page.url()).searchParams)).toMatchObject({ from: day(1), to: day(1) });
+});
+
 test('the axis covers negative and very small values', async ({ page }) => {
   const team = await createTenant();
   await track(page, team, (tracker, [fields]) => tracker.trackCustom('drift', fields), [

@@ -9,7 +9,7 @@ import { FilterDialog } from './FilterDialog';
 import { describeFilter, type Filter, filterText, withFilter, writeFilters } from './filters';
 import { ATTRIBUTES } from './groups';
 import { keyOptions, Select } from './Select';
-import { availableBuckets, COUNTS, GROUP_PARAMS, groupParams, STATISTICS, type View } from './view';
+import { availableBuckets, bucketParams, COUNTS, GROUP_PARAMS, groupParams, STATISTICS, type View } from './view';
 
 export function Controls({ view, fields }: { view: View; fields: Schema<'SeenField'>[] }): VNode {
   const { field, groups, filters, share } = view;
@@ -50,7 +50,7 @@ export function Controls({ view, fields }: { view: View; fields: Schema<'SeenFie
           label={t('Interval')}
           value={view.bucket}
           options={Object.entries(availableBuckets())}
-          onChange={bucket => setParams({ bucket })}
+          onChange={bucket => setParams(bucketParams(bucket))}
         />
         {slots.map((group, i) => (
           <Select

@@ -13,6 +13,8 @@ const COLORS: Series['color'][] = ['accent', 'series-2', 'series-3', 'series-4',
 
 const MINUTE_STEPS = [5, 15, 30, 60, 120, 240, 360, 720];
 
+const MARGIN_MINUTES = 30;
+
 const DATE_PARTS: Record<View['bucket'], Intl.DateTimeFormatOptions> = {
   minute: { year: undefined, month: undefined, day: undefined, hour: '2-digit', minute: '2-digit' },
   hour: { year: undefined, hour: '2-digit', minute: '2-digit' },
@@ -35,7 +37,9 @@ export function EventChart({ view, report, totals, onSelect }: EventChartProps):
     return <Empty title={t('No events in this period')}>{t('Change the period or the filters.')}</Empty>;
 
   const shown = largestFirst(totals).slice(0, COLORS.length);
-  const labels = report.buckets.map(start => formatDate(start, DATE_PARTS[view.bucket]));
+  const [first, end] = view.bucket === 'minute' ? findBusyMinutes(report) : [0, undefined];
+  const buckets = report.buckets.slice(first, end);
+  const labels = buckets.map(start => formatDate(start, DATE_PARTS[view.bucket]));
   const isCount = ['count', 'distinct_count'].includes(statistic);
   const [factor, unit] = statistic === 'share' ? [100, '%'] : [1, ''];
 
@@ -48,7 +52,7 @@ export function EventChart({ view, report, totals, onSelect }: EventChartProps):
       operator !== '=' || !filters.some(other => other[0] === key && other[1] === '=');
     onSelect({
       title: labels[bucket] ?? '',
-      window: { from: report.buckets[bucket], to: report.buckets[bucket + 1] ?? report.window.to ?? undefined },
+      window: { from: buckets[bucket], to: report.buckets[first + bucket + 1] ?? report.window.to ?? undefined },
       filters: [...filters, ...view.share.filter(isFree)],
       hasOtherGroups: ofGroup.length < group.length,
     });
@@ -62,7 +66,7 @@ export function EventChart({ view, report, totals, onSelect }: EventChartProps):
       label: groups.map(key => valueName(report, group, key)).join(' · ') || STATISTICS[statistic],
       kind: totals.length === 1 && (isCount || statistic === 'sum') ? 'bars' : 'line',
       color: COLORS[index],
-      values: report.buckets.map(start => values.get(start) ?? (isCount && Date.parse(start) < Date.now() ? 0 : null)),
+      values: buckets.map(start => values.get(start) ?? (isCount && Date.parse(start) < Date.now() ? 0 : null)),
     };
   }
 
@@ -70,7 +74,7 @@ export function EventChart({ view, report, totals, onSelect }: EventChartProps):
     <>
       <Chart
         description={t('{name} over time', { name: view.name })}
-        dates={report.buckets}
+        dates={buckets}
         labels={labels}
         steps={view.bucket === 'minute' ? MINUTE_STEPS : undefined}
         series={shown.map(toSeries)}
@@ -83,4 +87,12 @@ export function EventChart({ view, report, totals, onSelect }: EventChartProps):
       )}
     </>
   );
+}
+
+/** The range of indexes around the events. Among the 1,440 minutes of a day, a short burst would be one thin bar. */
+function findBusyMinutes({ buckets, rows }: Report): [first: number, end: number] {
+  const starts = new Set(rows.map(row => row.start));
+  const isBusy = buckets.map(start => starts.has(start));
+  const first = (Math.floor(isBusy.indexOf(true) / MARGIN_MINUTES) - 1) * MARGIN_MINUTES;
+  return [Math.max(0, first), isBusy.lastIndexOf(true) + MARGIN_MINUTES];
 }

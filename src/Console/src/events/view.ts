@@ -2,7 +2,7 @@
 import type { Input } from '../api/client';
 import { t } from '../i18n/messages';
 import { currentUrl, type Params, param } from '../shell/location';
-import { selectedProject, selectedWindow } from '../shell/selection';
+import { periodParams, rangeParams, selectedProject, selectedWindow } from '../shell/selection';
 import { formatSignificant } from '../ui/chartScale';
 import { escapeKey, type Filter, filterText, readFilters, withFilter, writeFilters } from './filters';
 
@@ -57,14 +57,23 @@ export function readView(name: string): View {
     statistic,
     distinct: statistic === 'distinct_count' ? (param('distinct') ?? 'user_id') : undefined,
     share: statistic === 'share' ? share : [],
-    bucket: (readChoice('bucket', availableBuckets()) as View['bucket']) ?? (isOneDay() ? 'hour' : 'day'),
+    bucket:
+      (readChoice('bucket', isOneDay() ? BUCKETS : LONG_BUCKETS) as View['bucket']) ?? (isOneDay() ? 'hour' : 'day'),
     groups: [...new Set(GROUP_PARAMS.flatMap(group => param(group) ?? []))],
     filters: readFilters(param('filter')),
   };
 }
 
 export function availableBuckets(): Record<string, string> {
-  return isOneDay() ? BUCKETS : LONG_BUCKETS;
+  if (isOneDay()) return BUCKETS;
+  return { ...BUCKETS, minute: selectedWindow().to ? t('Every minute (last day)') : t('Every minute (today)') };
+}
+
+/** The API has minutes for one day at most, so choosing them also shortens the period. */
+export function bucketParams(bucket: string): Params {
+  if (bucket !== 'minute' || isOneDay()) return { bucket };
+  const { to } = selectedWindow();
+  return { bucket, ...(to ? rangeParams(to, to) : periodParams('today')) };
 }
 
 /** A share is a percentage with as many digits as other numbers, so that a rare error doesn't show as 0%. */
