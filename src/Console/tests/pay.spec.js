@@ -267,7 +267,10 @@ test('the first closing names the months that it skips, and an entry says that i
   const { key } = await createTeam();
   const dialog = page.getByRole('dialog');
   await api(key, 'PUT', 'pay/rates?start_date=2019-11-01', { amount: 20 });
+  await open(page, key, `pay?month=${new Date().toISOString().slice(0, 7)}`);
+  await expect(button(page, 'Close month')).not.toHaveClass('primary');
   await open(page, key, 'pay?month=2019-12');
+  await expect(button(page, 'Close month')).toHaveClass('primary');
   await button(page, 'Close month').click();
   await expect(dialog).toContainText('€430.00 for November 2019');
   await dialog.getByRole('button', { name: /^Close (month|anyway)$/ }).click();

@@ -121,6 +121,9 @@ test('a team lead sets a plan and learns whether the project is late @journey', 
   await expect(answer).toHaveText(`On track: expected to finish on ${shown(day(9))}`);
 
   await expect(page.getByText(/ is at least 90%\.$/)).toBeVisible();
+  await open(page, lead, `projects?${inZone}`);
+  await expect(answer).toHaveText('1 project is on track');
+  await page.getByRole('table', { name: 'Progress' }).getByRole('link', { name: MARKUP }).click();
 
   const rule = page.getByLabel('A task is done when it is');
   await page.getByRole('button', { name: 'Edit plan' }).click();

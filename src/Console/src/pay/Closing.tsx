@@ -35,6 +35,7 @@ function Close({ statement, nextMonth, onChange }: ClosingProps): VNode {
   const [isOpen, setIsOpen] = useState(false);
   const { month, total, unpriced, unpaid } = statement;
   const confirm = needsConfirmation(statement);
+  const isOver = Date.parse(statement.to) <= Date.now();
   const close = (): Promise<unknown> =>
     request('post', '/api/v1/pay/months/{month}/close', {
       path: { month },
@@ -42,7 +43,7 @@ function Close({ statement, nextMonth, onChange }: ClosingProps): VNode {
     }).finally(onChange);
   return (
     <>
-      <button type="button" class="primary" onClick={() => setIsOpen(true)}>
+      <button type="button" class={isOver ? 'primary' : undefined} onClick={() => setIsOpen(true)}>
         {t('Close month')}
       </button>
       {isOpen && (

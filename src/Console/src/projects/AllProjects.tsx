@@ -117,10 +117,8 @@ function Summary(data: Schema<'ProjectOverview'>): VNode {
         'without a forecast',
       values,
     ),
-    on_track: t(
-      '{n, number} of {all, plural, one {# project} other {# projects}} {n, plural, one {is} other {are}} on track',
-      values,
-    ),
+    // "1 of 5" would suggest that the others are behind, but they are finished or have no deadline.
+    on_track: t('{n, plural, one {# project is} other {# projects are}} on track', { n: values.n }),
     no_deadline: can('analyses')
       ? t('Set a deadline to see whether a project is on time')
       : t('No current project has a deadline'),
