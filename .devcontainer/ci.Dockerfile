@@ -1,9 +1,9 @@
 # The dev container plus everything that ./dev test --all needs and doesn't install itself, so that no test is skipped.
 # Build Dockerfile with the tag pipeline-dev first, as .github/workflows/test.yml does.
 FROM pipeline-dev
-# Kafka needs Java, and the embedded Python workers need libpython.
+# Kafka needs Java, the embedded Python workers need libpython, and the release tier needs Firefox.
 RUN apt-get update \
- && apt-get install -y --no-install-recommends libpython3.11 mount openjdk-17-jre-headless python3-venv \
+ && apt-get install -y --no-install-recommends firefox-esr libpython3.11 mount openjdk-17-jre-headless python3-venv \
  && rm -rf /var/lib/apt/lists/*
 # ./dev uses micromamba to get PostgreSQL 18, Helm and Docker Compose from conda-forge.
 COPY --from=mambaorg/micromamba:2.9.0 /bin/micromamba /usr/local/bin/micromamba

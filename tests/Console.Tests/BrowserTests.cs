@@ -2,13 +2,14 @@ using Pipeline.Support;
 
 namespace Pipeline.Console.Tests;
 
-/// <summary>Runs each Playwright spec of src/Console/tests in Chromium, one at a time, against a real pipeline.</summary>
+/// <summary>Runs each Playwright spec of src/Console/tests, one at a time, against a real pipeline.</summary>
 [Slow]
 public sealed class BrowserTests
 {
     const string SmallTeam = "--users 3 --projects 1 --days 7 --rate 10",
         CompanySpec = "company.spec.js",
         DefaultsSpec = "defaults.spec.js",
+        FirefoxSpec = "firefox.spec.js",
         PerformanceSpec = "performance.spec.js",
         ReplaysSpec = "replays.spec.js";
 
@@ -20,7 +21,9 @@ public sealed class BrowserTests
         string.Join(
             ' ',
             from path in Directory.GetFiles(Path.Combine(Repository.Root, "src/Console/tests"), "*.spec.js")
-            where Path.GetFileName(path) is not (CompanySpec or DefaultsSpec or PerformanceSpec or ReplaysSpec)
+            where
+                Path.GetFileName(path)
+                    is not (CompanySpec or DefaultsSpec or FirefoxSpec or PerformanceSpec or ReplaysSpec)
             select $"tests/{Path.GetFileName(path)}"
         );
 
@@ -38,6 +41,19 @@ public sealed class BrowserTests
     [Release]
     public Task The_console_runs_replays() =>
         RunAsync(new ConsolePipeline { Team = SmallTeam }, $"tests/{ReplaysSpec}");
+
+    [Fact]
+    [Release]
+    public async Task The_console_and_the_tracker_work_in_Firefox()
+    {
+        await Npm.RequireAsync();
+        Firefox.Require();
+        await using var pipeline = new ConsolePipeline { Team = SmallTeam };
+        await Npm.RunAsync(
+            $"test -- tests/{FirefoxSpec}",
+            $"{await pipeline.StartAsync()} PIPELINE_FIREFOX={Firefox.Executable}"
+        );
+    }
 
     static async Task RunAsync(ConsolePipeline pipeline, string arguments)
     {

@@ -47,6 +47,7 @@ public sealed class ConsolePipeline : IAsyncDisposable
             ("Pipeline__Auth__JwtAudience", "pipeline"),
             ("Pipeline__Auth__JwtUserClaim", "sub"),
             ("Pipeline__Auth__JwtKeys", await WriteKeySetAsync(signingKey)),
+            ("Pipeline__Ingest__AllowedOrigins__0", "http://127.0.0.2:*"),
             ("Pipeline__Connectors__KeyFile", Path.Combine(AppContext.BaseDirectory, "connector.key")),
             ("Pipeline__Analysis__Engines__0", processors.Url.ToString())
         );

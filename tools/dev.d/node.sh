@@ -36,12 +36,15 @@ node_from_conda() {
   export PATH=$folder/path:$PATH
 }
 
-# Provides Chromium for the browser tests. Call it after node_ensure, because Node.js drives the browser. Never fails.
+# Provides the browsers for the tests. Call it after node_ensure, because Node.js drives them. Never fails.
 browser_ensure() {
   node_is_usable || return 0
   if ! chromium_path >/dev/null && is_root; then
     (need_package chromium -- "Chromium is missing (the tracker is tested in it)") || say "note: no Chromium"
     (need_package chromium-headless-shell -- "optional; it runs the console's specs faster") || true
+  fi
+  if [ "${tier:-}" != ci ] && ! command -v "${PIPELINE_FIREFOX:-firefox-esr}" firefox >/dev/null && is_root; then
+    (need_package firefox-esr -- "Firefox is missing (the release tier uses it)") || say "note: no Firefox"
   fi
   PIPELINE_CHROMIUM=$(chromium_path) || { unset PIPELINE_CHROMIUM && return 0; }
   export PIPELINE_CHROMIUM
