@@ -5,6 +5,7 @@ using Pipeline.Operations.Erasure;
 using Pipeline.Operations.Incidents;
 using Pipeline.Operations.Instances;
 using Pipeline.Operations.Keys;
+using Pipeline.Operations.Rejections;
 using Pipeline.Operations.Replays;
 using Pipeline.Operations.Tail;
 using Pipeline.Operations.TrafficRules;
@@ -26,6 +27,7 @@ static class OperationsApi
             .AddDeadLetters()
             .AddTrail()
             .AddTail()
+            .AddRejections()
             .AddTrafficRules()
             .AddReplayApi()
             .AddErasureApi()
@@ -52,6 +54,7 @@ static class OperationsApi
         var anyTenant = MapAuditedGroup(strict).CheckQuery();
         anyTenant.MapTenantQueries().MapTrail();
         anyTenant.MapTenantQueries().MapTail();
+        anyTenant.MapTenantQueries().MapRejections();
         if (auth.IsOn)
             anyTenant.MapGroup("").Needs(Scope.Keys).MapKeys();
 

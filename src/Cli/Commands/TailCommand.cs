@@ -19,6 +19,7 @@ static class TailCommand
         new("--user-id", "--user") { Description = "Only this person" },
         new("--project-id", "--project") { Description = "Only this project" },
         new("--event-type", "--type") { Description = "Only this type of event, such as custom" },
+        new("--name") { Description = "Only this name of a custom event, or this action of another event" },
         new("--last", "-n") { Description = "How many recent entries to start with, 0 to 500. Default: 10" },
         IngestApi.Tenant,
     ];

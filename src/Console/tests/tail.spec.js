@@ -1,5 +1,5 @@
 import { discardDeadLetters, event, expectOpenDeadLetters, produce } from './records.js';
-import { button, createTenant, expect, expectAccessible, expectRows, MARKUP, open, test } from './support.js';
+import { api, button, createTenant, expect, expectAccessible, expectRows, MARKUP, open, test } from './support.js';
 
 const TABLE = 'Latest events';
 
@@ -35,11 +35,28 @@ test('an operator watches events arrive, pauses, filters and opens a dead letter
   await page.goBack();
   await page.goBack();
   await expect(page.getByLabel('User id')).toHaveValue('');
+  await page.getByLabel('Event name').fill(data.name);
+  await page.keyboard.press('Enter');
+  await expectRows(page, TABLE, [custom]);
+  await page.goBack();
   await page.getByLabel('Event type').selectOption('annotation');
   await page.reload();
   await expectRows(page, TABLE, [failed, annotation]);
   await page.getByRole('table').getByRole('link').first().click();
   await expect(page).toHaveURL(/dead-letters.*offset=/);
+});
+
+test('what HTTP rejects appears beside the tail, by reason and field', async ({ page }) => {
+  const { key } = await createTenant();
+  await open(page, key, 'tail');
+  const card = page.getByRole('region', { name: 'Rejected over HTTP' });
+  await expect(card).toContainText('Nothing in the last 15 minutes.');
+
+  const wrong = event({ event_type: 'frame_loaded' });
+  await api(key, 'POST', 'events/batch', { events: [event(), wrong, wrong] });
+
+  await expect(card.getByRole('listitem')).toHaveText([/^Invalid value2 eventsevent_type/]);
+  await expectAccessible(page);
 });
 
 test('the tail continues after an outage, and says if it skipped ahead', async ({ page }) => {

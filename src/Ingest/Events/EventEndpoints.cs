@@ -32,6 +32,7 @@ static class EventEndpoints
         EventProducer producer,
         TenantByteLimiter byteLimiter,
         IngestMetrics metrics,
+        RejectionCounter rejections,
         KeyRateLimiter rateLimiter,
         EventPrivacy privacy,
         [FromKeyedServices(ParseLimiterKey)] ConcurrencyLimiter parseLimiter,
@@ -59,6 +60,7 @@ static class EventEndpoints
             }
         if (problem is not null)
         {
+            rejections.AddRequest(http.Tenant(), problem);
             await RejectRequestAsync(http, problem, metrics, options.Value);
             return;
         }
@@ -73,6 +75,8 @@ static class EventEndpoints
         rateLimiter.Refund(http, batch);
         // 5. Respond. An event is reported as accepted only if Kafka has acknowledged it.
         metrics.RecordBatch(batch, http.Tenant(), clock.GetElapsedTime(started));
+        var response = BatchAnswer.Create(batch, clock.GetUtcNow(), delivery.LastError);
+        rejections.AddEvents(http.Tenant(), response);
         if (retryAfter is not null)
             await WriteProblemAsync(
                 http,
@@ -84,10 +88,10 @@ static class EventEndpoints
                 {
                     RetryAfter = retryAfter,
                 },
-                BatchAnswer.Create(batch, clock.GetUtcNow(), null)
+                response
             );
         else
-            await WriteResponseAsync(http, batch, delivery.LastError, clock.GetUtcNow(), options.Value);
+            await WriteResponseAsync(http, response, options.Value);
     }
 
     /// <summary>Validates the timestamps, and applies rate limits, privacy rules and load shedding.</summary>
@@ -109,15 +113,8 @@ static class EventEndpoints
         return retryAfter;
     }
 
-    static Task WriteResponseAsync(
-        HttpContext http,
-        EventBatch batch,
-        string? deliveryError,
-        DateTimeOffset now,
-        IngestOptions options
-    )
+    static Task WriteResponseAsync(HttpContext http, BatchAnswer response, IngestOptions options)
     {
-        var response = BatchAnswer.Create(batch, now, deliveryError);
         if (
             response.ProcessedCount > 0
             || response.Results.Any(r => r.Verdict == "retry") && response.Results.Any(r => r.Verdict == "rejected")

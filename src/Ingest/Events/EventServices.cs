@@ -15,6 +15,7 @@ static class EventServices
         services.AddSingleton<EventProducer>().AddSingleton<RecordProducer>().AddSingleton<IngestMetrics>();
         services.AddSingleton<IngestCountWriter>().AddSingleton<IngestCounts>();
         services.AddHostedService(p => p.GetRequiredService<IngestCounts>());
+        services.AddSingleton<RejectionCounter>().AddHostedService(p => p.GetRequiredService<RejectionCounter>());
         services.AddSingleton<AcceptedOffsets>().AddHostedService(p => p.GetRequiredService<AcceptedOffsets>());
         services.AddSingleton<FloodReader>().AddSingleton<FloodedTenantMonitor>();
         services.AddHostedService(p => p.GetRequiredService<FloodedTenantMonitor>());

@@ -23,6 +23,7 @@ static class TailEndpoint
         [FromQuery(Name = "user_id"), Description("Only this person, under any of their ids.")] string? userId,
         [FromQuery(Name = "project_id"), Description("Only this project.")] string? projectId,
         [FromQuery(Name = "event_type"), Description("Only this type, such as custom.")] string? eventType,
+        [Description("Only this name of a custom event, or this action of another event.")] string? name,
         [MaxLength(256), Description("Default: the tenant of this request.")] string? tenant,
         [Range(0, TailReader.EntriesMax), Description("Without a cursor: how many entries, 0 to 500. Default 10.")]
             int? last,
@@ -36,10 +37,13 @@ static class TailEndpoint
     {
         if ((IdRules.Check(userId, projectId) ?? DeadLetterQuery.CheckTenant(http, tenant)) is { } problem)
             return problem;
+        if (name is not null && !IdRules.IsValid(name))
+            return Problem.InvalidParameter("name", "must have 1 to 128 characters and no control characters.");
         var filter = new TailFilter(tenant ?? http.Tenant(), http.Caller().Tenant is not null)
         {
             ProjectId = projectId is null ? null : IdText.Normal(projectId),
             Type = eventType is null ? null : EventTypes.Parse(Encoding.UTF8.GetBytes(eventType)),
+            Name = name,
         };
         if (filter.Type == EventType.None)
             return Problem.InvalidParameter(
@@ -77,6 +81,8 @@ static class TailEndpoint
             new("user_id", hash is null ? null : Convert.ToHexStringLower(hash)),
             new("project_id", filter.ProjectId),
             new("event_type", filter.Type?.Name()),
+            // The name is free text, so it might identify the user whose id is hashed.
+            new("name", filter.Name is not null && hash is not null ? "…" : filter.Name),
         ];
         var query = QueryString.Create(parameters.Where(p => p.Value is not null)).ToString();
         var entry = new NewAuditEntry(AuditFilter.Operator(http), HttpMethods.Get, "/api/v1/ops/tail", query)

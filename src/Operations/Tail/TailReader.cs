@@ -11,13 +11,22 @@ sealed record TailFilter(
     bool IsTenantBound = false,
     string[]? UserIds = null,
     string? ProjectId = null,
-    EventType? Type = null
+    EventType? Type = null,
+    string? Name = null
 )
 {
     public bool Matches(TailEntry entry) =>
         (UserIds is null || (entry.UserId is { } user && UserIds.Contains(user)))
         && (ProjectId is null || ProjectId == entry.ProjectId)
-        && (Type is not { } type || type.Name() == entry.EventType);
+        && (Type is not { } type || type.Name() == entry.EventType)
+        && (Name is null || Name == entry.Name);
+
+    /// <summary>The types whose events may spell the name differently, such as added for create.</summary>
+    public int[] TypesWithAliases =>
+        [
+            .. EventWords.Annotation.Names.Contains(Name) ? [(int)EventType.Annotation] : (int[])[],
+            .. EventWords.Task.Names.Contains(Name) ? [(int)EventType.TaskStatus] : (int[])[],
+        ];
 }
 
 /// <summary>
@@ -56,6 +65,16 @@ sealed class TailReader(NpgsqlDataSource database, DeadLetterCipher? cipher = nu
             WHERE (consumer, topic_id, partition, "offset") = (o.consumer, o.topic_id, o.partition, p."offset") LIMIT 1) d
         """;
 
+    /// <summary>
+    /// Rules out most events of other names than $9 without parsing them. A backslash may start an escape in the name,
+    /// and packing doubles percent signs.
+    /// </summary>
+    const string MayHaveName = """
+        ($9 = '' OR event_type = ANY ($10) OR coalesce(
+            strpos(packed, replace($9, '%', '%%')) + strpos(packed, chr(92)),
+            position(convert_to($9, 'UTF8') IN value) + position(decode('5c', 'hex') IN value)) > 0)
+        """;
+
     /// <summary>How many of the newest offsets a request searches, in all partitions together.</summary>
     internal long OffsetsMax { get; init; } = 50_000;
 
@@ -86,7 +105,7 @@ sealed class TailReader(NpgsqlDataSource database, DeadLetterCipher? cipher = nu
         List<Position> page = cursor is null
             ? [.. found.Intersect(found.GroupBy(p => p.IsDeadLetter).SelectMany(TakePage))]
             : TakePage(found);
-        // Dead letters have no columns for the filters, so they can only be filtered after they are loaded.
+        // Dead letters have no columns for the filters, and no record has one for its name, so filter again.
         var entries = (page.Count == 0 ? [] : await LoadAsync(session, page, cancellationToken)).Where(filter.Matches);
 
         var remaining = (cursor is null ? [] : found.Skip(page.Count)).ToLookup(p => p.LogId, p => p.Offset);
@@ -142,7 +161,7 @@ sealed class TailReader(NpgsqlDataSource database, DeadLetterCipher? cipher = nu
                 (SELECT "offset", logged_at, false AS is_dead_letter,
                     coalesce(octet_length(value), octet_length(packed)) AS bytes FROM events
                 WHERE log_id = r.log_id AND (cardinality($5) = 0 OR user_id = ANY ($5))
-                    AND $6 IN ('', project_id) AND $7 IN (0, event_type) AND {inRange})
+                    AND $6 IN ('', project_id) AND $7 IN (0, event_type) AND {MayHaveName} AND {inRange})
                 UNION ALL
                 (SELECT "offset", logged_at, true, {DeadLetterRow.SizeSql} FROM dead_letters
                 WHERE (consumer, topic_id, partition) = (o.consumer, o.topic_id, o.partition)
@@ -159,7 +178,9 @@ sealed class TailReader(NpgsqlDataSource database, DeadLetterCipher? cipher = nu
                 filter.UserIds ?? [],
                 filter.ProjectId ?? "",
                 (int)(filter.Type ?? EventType.None),
-                filter.IsTenantBound
+                filter.IsTenantBound,
+                filter.Name ?? "",
+                filter.TypesWithAliases
             )
             .ToListAsync<Position>(cancellationToken);
     }

@@ -20,7 +20,7 @@ public sealed class TailAccessTests
             Assert.Equal(403, (await ingest.GetAsync($"{Route}?user_id=u&project_id=p", bound)).Status);
         foreach (
             var query in (string[])
-                ["cursor=x", "cursor=MQphIDA6LTE", "event_type=x", "last=501", "user_id=%00", "tenant=%00"]
+                ["cursor=x", "cursor=MQphIDA6LTE", "event_type=x", "last=501", "user_id=%00", "name=%00", "tenant=%00"]
         )
             Assert.Equal((query, 400), (query, (await ingest.GetAsync($"{Route}?{query}", key)).Status));
     }

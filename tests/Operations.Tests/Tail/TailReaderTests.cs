@@ -4,6 +4,7 @@ using Pipeline.Contracts.Events;
 using Pipeline.Hosting.Http;
 using Pipeline.Hosting.Http.Queries;
 using Pipeline.Operations.Tail;
+using Pipeline.Sinks.Postgres.Events;
 using Pipeline.Support;
 using static Pipeline.Helpers.Samples.Rows;
 
@@ -142,5 +143,42 @@ public sealed class TailReaderTests
         var page = await ReadAsync(new TailReader(store.Pool), All with { UserIds = ["only"] });
 
         Assert.Equal(0, Assert.Single(page.Entries).Offset);
+    }
+
+    [Fact]
+    public async Task A_name_is_found_behind_a_flood_of_other_events_in_any_spelling()
+    {
+        (string Type, string Data)[] events =
+        [
+            ("custom", """{"name":"100%"}"""),
+            ("custom", """{"name":"\u003100%"}"""),
+            ("custom", $$"""{"name":"100%","unpacked":"{{new string('x', 3000)}}"}"""),
+            ("custom", """{"name":"other","text":"100%"}"""),
+            ("annotation", """{"type":"Added","annotationType":"box","duration":1,"success":true}"""),
+            .. Enumerable.Repeat(("custom", """{"name":"other"}"""), 600),
+        ];
+        await using var store = await Store.MigratedAsync();
+        await (await store.AcquireWriterAsync()).WriteAsync(
+            Batch(0, events.Length, events.Select(ToRow)),
+            Cancellation
+        );
+
+        Assert.Equal([0, 1, 2], await FindAsync("100%"));
+        Assert.Equal([4], await FindAsync("create"));
+        Assert.Empty(await FindAsync("100"));
+
+        async Task<IEnumerable<long>> FindAsync(string name) =>
+            (await ReadAsync(new TailReader(store.Pool), All with { Name = name })).Entries.Select(e => e.Offset);
+
+        static EventRow ToRow((string Type, string Data) e, int offset)
+        {
+            var value = Encoding.UTF8.GetBytes(
+                $$"""{"event_type":"{{e.Type}}","timestamp":"2024-01-01T00:00:00Z","user_id":"u","project_id":"p","data":{{e.Data}}}"""
+            );
+            ParsedEvent parsed = default;
+            Assert.False(EventParser.Parse(value, ref parsed).Exists);
+            var context = new EventContext(offset, Id(offset), Monday, Monday, Monday, "default", null, default);
+            return EventRowFactory.Create(parsed, value, context, Encoding.UTF8.GetString);
+        }
     }
 }

@@ -71,6 +71,8 @@ public sealed class TailCommandTests
         Assert.DoesNotMatch("SECRET|[\u001b\u009b\u202e]", text + await RunAsync("--json"));
 
         Assert.Equal("3 4", await OffsetsAsync("--type", "label"));
+        Assert.Equal("0 1 5", await OffsetsAsync("--name", "create"));
+        Assert.Equal("2", await OffsetsAsync("--name", "雷达\u202e"));
         Assert.Equal("1", await OffsetsAsync("--project", "rivers"));
         Assert.Equal("4 5", await OffsetsAsync("--user", "ada", "-n", "2"));
         Assert.Equal("0", await OffsetsAsync("--user", "bo"));

@@ -1,9 +1,10 @@
 import type { VNode } from 'preact';
 import type { Schema } from '../api/client';
 import { t } from '../i18n/messages';
-import { formatCode, formatNumber } from '../ui/format';
+import { formatNumber } from '../ui/format';
 import { Stat, Stats } from '../ui/Stat';
 import { type Column, Table } from '../ui/Table';
+import { causeName } from './causes';
 import type { Project } from './LatestWork';
 
 type Quality = Schema<'QualityResponse'>;
@@ -13,23 +14,6 @@ interface Problem {
   cause: string;
   count: number;
 }
-
-/** The common mistakes of senders. Other causes are for operators, who look up their codes. */
-const CAUSES: Record<string, string> = {
-  malformed_json: t('Malformed JSON'),
-  missing_field: t('Missing field'),
-  duplicate_field: t('Duplicate field'),
-  wrong_type: t('Wrong type'),
-  invalid_value: t('Invalid value'),
-  invalid_length: t('Invalid length'),
-  invalid_label: t('Invalid label'),
-  invalid_event_id: t('Invalid event id'),
-  invalid_timestamp: t('Invalid timestamp'),
-  timestamp_out_of_range: t('Timestamp out of range'),
-  number_out_of_range: t('Number out of range'),
-  conflicting_duplicate: t('Conflicting duplicate'),
-  too_large: t('Too large'),
-};
 
 const PROBLEMS: Column<Problem>[] = [
   { label: t('Problem'), value: p => p.what },
@@ -76,7 +60,7 @@ export function EventCounts({ received, duplicates }: Quality): VNode {
 
 function listProblems(quality: Quality, nameOf: (projectId: string) => string): Problem[] {
   const byCause = (what: string, counts?: Record<string, number> | null): Problem[] =>
-    Object.entries(counts ?? {}).map(([code, count]) => ({ what, cause: CAUSES[code] ?? formatCode(code), count }));
+    Object.entries(counts ?? {}).map(([code, count]) => ({ what, cause: causeName(code), count }));
   return [
     ...byCause(t('Event rejected'), quality.rejected),
     ...byCause(t('Request rejected'), quality.refused_batches),

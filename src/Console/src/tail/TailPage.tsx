@@ -1,11 +1,13 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { me } from '../api/identity';
+import { t } from '../i18n/messages';
 import { param, setParams } from '../shell/location';
 import { Page } from '../shell/Page';
 import { Banner, Empty, Load } from '../ui/Messages';
 import { Table } from '../ui/Table';
 import { COLUMNS } from './columns';
+import { Rejections } from './Rejections';
 import { ENTRIES_MAX, type Filter, useTail } from './useTail';
 import './tail.css';
 
@@ -23,38 +25,49 @@ const TYPES = [
 
 export function TailPage(): VNode {
   const [isPaused, setIsPaused] = useState(false);
-  const filter = { user_id: param('user'), project_id: param('project'), event_type: param('type') };
+  const filter = {
+    user_id: param('user'),
+    project_id: param('project'),
+    event_type: param('type'),
+    name: param('name'),
+  };
   return (
     <Page
-      title="Live tail"
-      subtitle={`Events and dead letters of tenant ${me.tenant}, as they are stored.`}
+      title={t('Live tail')}
+      subtitle={t('Events and dead letters of tenant {tenant}, as they are stored.', { tenant: me.tenant })}
       controls={
         <button type="button" onClick={() => setIsPaused(!isPaused)}>
-          {isPaused ? 'Resume' : 'Pause'}
+          {isPaused ? t('tail::Resume') : t('tail::Pause')}
         </button>
       }
     >
       <search class="row">
-        <IdFilter name="user" label="User id" />
-        <IdFilter name="project" label="Project id" />
+        <TextFilter name="name" label={t('Event name')} />
+        <TextFilter name="user" label={t('User id')} />
+        <TextFilter name="project" label={t('Project id')} />
         <select
-          aria-label="Event type"
+          aria-label={t('Event type')}
           value={filter.event_type ?? ''}
           onChange={e => setParams({ type: e.currentTarget.value })}
         >
-          <option value="">All types</option>
+          <option value="">{t('All types')}</option>
           {TYPES.map(type => (
             <option key={type}>{type}</option>
           ))}
         </select>
       </search>
-      <Entries key={JSON.stringify([me.tenant, filter])} filter={filter} isPaused={isPaused} />
+      <div class="tail">
+        <Rejections />
+        <div class="stack">
+          <Entries key={JSON.stringify([me.tenant, filter])} filter={filter} isPaused={isPaused} />
+        </div>
+      </div>
     </Page>
   );
 }
 
-/** Takes any id, because the person or project may not have an event yet. */
-function IdFilter({ name, label }: { name: string; label: string }): VNode {
+/** Takes any text, because the event may not have arrived yet. */
+function TextFilter({ name, label }: { name: string; label: string }): VNode {
   return (
     <input
       aria-label={label}
@@ -72,18 +85,20 @@ function Entries({ filter, isPaused }: { filter: Filter; isPaused: boolean }): V
       {({ entries, skipped }) => (
         <>
           {skipped && (
-            <Banner tone="warn">The tail fell behind and skipped ahead, so some events weren't shown.</Banner>
+            <Banner tone="warn">{t("The tail fell behind and skipped ahead, so some events weren't shown.")}</Banner>
           )}
           <Table
-            title="Latest events"
+            title={t('Latest events')}
             subtitle={
-              isPaused ? 'Paused. Resume to see what has arrived since.' : `Newest first, up to ${ENTRIES_MAX}.`
+              isPaused
+                ? t('Paused. Resume to see what has arrived since.')
+                : t('Newest first, up to {count, number}.', { count: ENTRIES_MAX })
             }
             columns={COLUMNS}
             rows={entries}
             rowKey={e => `${e.topic_id}/${e.partition}/${e.offset}`}
             pageSize={ENTRIES_MAX}
-            empty={<Empty title="Waiting for events">Send an event, or change the filters.</Empty>}
+            empty={<Empty title={t('Waiting for events')}>{t('Send an event, or change the filters.')}</Empty>}
           />
         </>
       )}

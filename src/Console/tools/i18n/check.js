@@ -4,7 +4,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { catalogPath, compileMessage, languages, messageId, readCatalog } from './catalogs.js';
 import { scan } from './sources.js';
 
-const OPERATOR_FOLDERS = /^src\/(deadLetters|jobs|performance|replays|search|tail)\//;
+const OPERATOR_FOLDERS = /^src\/(deadLetters|jobs|performance|replays|search)\//;
 
 /** src/i18n/templates.ts defines them. */
 const API_TAGS = ['text', 'phrase', 'code', 'control'];
