@@ -20,6 +20,7 @@ const ROLES = {
   ],
   operator: [() => createKey('operator', { tenant: '*' }), 'status status?part=kafka status?part=analysis'],
   analyst: [() => createKey('analyst'), 'analyses'],
+  operator: [() => createKey('operator'), 'tail tools?errors=list'],
   annotator: [() => createKey('reader', { user_id: USER }), 'my-work timesheet invitation#secret'],
   client: [clientKey, 'progress'],
 };

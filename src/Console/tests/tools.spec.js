@@ -1,4 +1,16 @@
-import { api, button, createTenant, expect, expectRows, MARKUP, open, stat, test } from './support.js';
+import {
+  api,
+  button,
+  createKey,
+  createTenant,
+  expect,
+  expectAccessible,
+  expectRows,
+  MARKUP,
+  open,
+  stat,
+  test,
+} from './support.js';
 
 const event = (tool, day, event_type, data) => ({
   event_type,
@@ -48,4 +60,45 @@ test('the tool that slowed down comes first, and each tool has a page', async ({
   await expect(page.locator('.stat-value')).toHaveText(['2.0 s', '0']);
   await page.getByRole('link', { name: 'All tools' }).click();
   await expect(stat(page, 'Errors')).toHaveText('1');
+});
+
+test("an operator opens a tool's errors, which leave with their erased user", async ({ page }) => {
+  const { tenant, key } = await createTenant();
+  const error = (tool, day, message) => event(tool, day, 'error', { type: 'TypeError', message });
+  const events = [
+    error('editor', 11, MARKUP),
+    error('editor', 12, MARKUP),
+    { ...error('editor', 12, 'Timeout'), user_id: 'bo' },
+    error(undefined, 13, 'Crash'),
+  ];
+  await api(key, 'POST', 'events/batch', { events });
+  await expect.poll(async () => (await api(key, 'GET', 'stats/projects/streets')).events).toBe(events.length);
+  const path = 'tools?from=2024-03-11&to=2024-03-17&tz=UTC';
+  await open(page, key, path);
+  await expectAccessible(page);
+
+  await page.getByRole('link', { name: '3 errors' }).click();
+  await expect(page.locator('h1')).toHaveText('Errors of editor');
+  const [markup, timeout, crash] = [
+    { Message: MARKUP, Count: '2', 'Last time': expect.stringMatching(/12 Mar 2024.*09:00/) },
+    { Message: 'Timeout', Count: '1' },
+    { Message: 'Crash', Count: '1' },
+  ];
+  await expectRows(page, 'By message', [markup, timeout]);
+  await page.goBack();
+  await page.getByRole('row', { name: 'Unnamed tool' }).getByRole('link', { name: '1' }).click();
+  await expectRows(page, 'By message', [crash]);
+  await page.getByRole('link', { name: 'All tools' }).click();
+  await stat(page, 'Errors').getByRole('link').click();
+  await expectRows(page, 'By message', [markup, { ...crash, Tool: 'Unnamed tool' }, timeout]);
+  await expectAccessible(page);
+
+  await api(key, 'DELETE', 'events/events/ada');
+  await expect
+    .poll(() => api(key, 'GET', 'ops/tool-errors?from=2024-03-11&to=2024-03-17'))
+    .toMatchObject({ errors: 1, unlisted: 0, messages: [{ message: 'Timeout' }] });
+
+  await open(page, await createKey('lead', { tenant }), `${path}&errors=list`);
+  await expect(page.locator('.banner')).toContainText('editor reported 1 error.');
+  await expect(page.locator('.banner a, .stat a')).toHaveCount(0);
 });

@@ -15,7 +15,7 @@ static class ProgressFeature
             .AddReader<OpenTaskReader>()
             .AddReader<VerdictCommentReader>();
         services.AddOnQueryPool<PlanStore>().AddReader<ProgressReader>().AddReader<OutlookReader>();
-        services.AddReader<TeamHistoryReader>().AddReader<ErrorMessageReader>().AddReader<AttentionFinder>();
+        services.AddReader<TeamHistoryReader>().AddReader<AttentionFinder>();
     }
 
     public static void MapProgress(this FeatureRoutes routes)

@@ -7,6 +7,7 @@ using Pipeline.Features.Statistics.Performance;
 using Pipeline.Features.Statistics.Quality;
 using Pipeline.Features.Statistics.Reports;
 using Pipeline.Features.Statistics.Timesheets;
+using Pipeline.Features.Statistics.ToolErrors;
 using Pipeline.Features.Statistics.UserActivity;
 using Pipeline.Features.Statistics.Workloads;
 using Pipeline.Sinks.NamedEvents;
@@ -45,6 +46,7 @@ static class StatisticsFeature
         services.AddReader<QualityReader>();
         services.AddReader<WorkPatternReader>();
         services.AddReader<TimelineReader>();
+        services.AddReader<ErrorMessageReader>();
         services.AddReader<NamedEventReader>().AddReader<EventCompletenessCheck>();
         services.AddPerformance(configuration);
     }
@@ -66,6 +68,7 @@ static class StatisticsFeature
         {
             TenantSwitch.InteractionTexts.Map(routes.Audited);
             TenantSwitch.CustomEventRows.Map(routes.Audited);
+            ToolErrorsEndpoint.Map(routes.Audited);
         }
     }
 }

@@ -4,7 +4,7 @@ import { TrendChart } from '../analyses/TrendChart';
 import { t } from '../i18n/messages';
 import { Definition } from '../ui/Definition';
 import { Choice } from '../ui/Form';
-import { formatMeasure, labelWithUnit, type Measure, Notes } from './measure';
+import { labelWithUnit, type Measure, Notes, Value } from './measure';
 import type { Report, Values } from './report';
 
 interface TrendsProps {
@@ -33,7 +33,9 @@ export function Trends({ report, measures, preferred }: TrendsProps): VNode {
               )}
               <Definition label={measure.label} definition={measure.definition} metric={measure.metric} />
             </dt>
-            <dd class="stat-value">{formatMeasure(measure, report.current)}</dd>
+            <dd class="stat-value">
+              <Value measure={measure} values={report.current} />
+            </dd>
             <dd>
               <Notes measure={measure} periods={report} />
             </dd>

@@ -21,6 +21,8 @@ export interface Measure extends Meaning {
   /** The same measure for the slowest 5% of the measurements. */
   slow?: Measure;
   note?: (values: Values) => string;
+  /** The page that lists what the value counts, for a group or for the whole report. */
+  listUrl?: (group?: string) => string | undefined;
 }
 
 export type Periods = Pick<Group, 'current' | 'previous'>;
@@ -58,6 +60,26 @@ export function describeWindows({ window, previous_window, previous }: Report, m
   return previous_window && previous && measures.some(({ read }) => read(previous))
     ? t('{period}, compared with {previous}', { period, previous: formatWindow(previous_window) })
     : period;
+}
+
+/** The current value, as a link if there is something to list. */
+export function Value({
+  measure,
+  values,
+  group,
+}: {
+  measure: Measure;
+  values: Values;
+  group?: string;
+}): VNode | string {
+  const [text, href] = [formatMeasure(measure, values), measure.read(values) && measure.listUrl?.(group)];
+  return href ? (
+    <a class="measure-link" href={href}>
+      {text}
+    </a>
+  ) : (
+    text
+  );
 }
 
 /** The lines below a value. */
@@ -98,7 +120,7 @@ export function measureColumns(measures: Measure[], groups: Group[], answer?: Me
             NONE
           ) : (
             <>
-              {formatMeasure(measure, group.current)}
+              <Value measure={measure} values={group.current} group={group.name} />
               <Notes measure={measure} periods={group} />
             </>
           ),

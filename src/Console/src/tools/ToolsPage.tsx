@@ -1,4 +1,5 @@
 import type { VNode } from 'preact';
+import { canOperate } from '../api/identity';
 import { describeWindows, measureColumns } from '../efficiency/measure';
 import { describeOmitted, type Group, type Report, useReport } from '../efficiency/report';
 import { Trends } from '../efficiency/Trends';
@@ -7,9 +8,9 @@ import { Filters } from '../shell/Filters';
 import { currentUrl, param } from '../shell/location';
 import { Page } from '../shell/Page';
 import { Card } from '../ui/Card';
-import { sentences } from '../ui/format';
 import { Banner, Empty, Load } from '../ui/Messages';
 import { type Column, Table } from '../ui/Table';
+import { ErrorsPage } from './ErrorsPage';
 import { findings } from './findings';
 import { ERRORS, SPEEDS, toolMeasures, toolName } from './toolMeasures';
 
@@ -27,6 +28,10 @@ const TOOL: Column<Group> = {
 };
 
 export function ToolsPage(): VNode {
+  return param('errors') && canOperate() ? <ErrorsPage /> : <Overview />;
+}
+
+function Overview(): VNode {
   const tool = param('tool');
   const query = useReport(tool ? { tool } : { group_by: 'tool' });
   return (
@@ -57,12 +62,10 @@ function Performance({ report, name }: { report: Report; name?: string }): VNode
   return (
     <>
       <Banner tone={main.before ? 'warn' : 'accent'} title={main.text}>
-        {sentences(
-          main.before
-            ? t('That is much slower than in the previous period ({before}).', { before: main.before })
-            : tools.length > 1 && main.measure !== ERRORS && t('That is the slowest of the tools that report it.'),
-          others.find(finding => finding.measure === ERRORS)?.text,
-        )}
+        {main.before
+          ? t('That is much slower than in the previous period ({before}).', { before: main.before })
+          : tools.length > 1 && main.measure !== ERRORS && t('That is the slowest of the tools that report it.')}{' '}
+        {others.find(finding => finding.measure === ERRORS)?.text}
       </Banner>
       <Card
         title={tools.length > 1 ? t('All tools') : t('Speed and errors')}

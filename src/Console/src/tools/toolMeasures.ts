@@ -1,6 +1,8 @@
+import { canOperate } from '../api/identity';
 import { duration, isSupplied, type Measure, type Periods } from '../efficiency/measure';
 import type { Group } from '../efficiency/report';
 import { t } from '../i18n/messages';
+import { currentUrl, param } from '../shell/location';
 import { formatNumber } from '../ui/format';
 
 const formatFps = (fps: number): string => t('{n} fps', { n: formatNumber(fps) });
@@ -14,12 +16,17 @@ export const LOAD = actionTime('load', t('Load time'));
 export const SAVE = actionTime('save', t('Save time'));
 export const FRAME_SWITCH = actionTime('frame_switch', t('Frame switch'));
 
+/** The URL can't hold an empty tool name, so this value of its parameter `errors` stands for one. */
+export const UNNAMED = 'unnamed';
+
 export const ERRORS: Measure = {
   label: t('Errors'),
   metric: 'errors',
   read: values => values.errors,
   format: formatNumber,
   isTotal: true,
+  listUrl: (tool = param('tool')) =>
+    canOperate() ? currentUrl({ tool, errors: tool === '' ? UNNAMED : 'list' }) : undefined,
 };
 
 export const SPEEDS = [LOAD, SAVE, FRAME_SWITCH, FRAME_RATE];
@@ -30,7 +37,7 @@ export function toolMeasures(periods: Periods): Measure[] {
   return speeds.length > 0 || periods.current.errors > 0 ? [...speeds, ERRORS] : [];
 }
 
-export function toolName({ name }: Group): string {
+export function toolName({ name }: Pick<Group, 'name'>): string {
   return name || t('Unnamed tool');
 }
 

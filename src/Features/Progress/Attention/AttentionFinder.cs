@@ -1,6 +1,7 @@
 using Pipeline.Features.Labels.Agreement;
 using Pipeline.Features.Statistics.Completeness;
 using Pipeline.Features.Statistics.Timesheets;
+using Pipeline.Features.Statistics.ToolErrors;
 
 namespace Pipeline.Features.Progress.Attention;
 
@@ -50,7 +51,9 @@ sealed class AttentionFinder(TeamHistoryReader histories, ErrorMessageReader err
                     UserName = item.UserName ?? history.UserNames.GetValueOrDefault(item.UserId ?? ""),
                     ErrorMessage =
                         item.Kind == ToolCheck.Failing
-                            ? await errors.ReadAsync(ofItem, item.Tool, cancellationToken)
+                            ? (await errors.ReadAsync(ofItem, item.Tool, cancellationToken))
+                                .Messages.Select(error => error.Message)
+                                .FirstOrDefault(message => message.Length > 0)
                             : null,
                 }
             );

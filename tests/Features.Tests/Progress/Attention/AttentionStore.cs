@@ -6,6 +6,7 @@ using Pipeline.Contracts.Events;
 using Pipeline.Features.People.Names;
 using Pipeline.Features.Progress.Attention;
 using Pipeline.Features.Progress.Plans;
+using Pipeline.Features.Statistics.ToolErrors;
 using Pipeline.Helpers.Samples;
 using Pipeline.Sinks.Postgres.AnnotationTasks.Following;
 using Pipeline.Sinks.Postgres.Events;

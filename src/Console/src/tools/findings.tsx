@@ -1,11 +1,12 @@
+import type { ComponentChildren } from 'preact';
 import { formatMeasure, isSupplied, type Measure } from '../efficiency/measure';
 import type { Group } from '../efficiency/report';
-import { t } from '../i18n/messages';
+import { rich, t } from '../i18n/messages';
 import { ERRORS, FRAME_RATE, LOAD, SAVE, SPEEDS, toolName } from './toolMeasures';
 
 export interface Finding {
   measure: Measure;
-  text: string;
+  text: ComponentChildren;
   /** The previous period's value, if the tool has become much slower. */
   before?: string;
 }
@@ -37,7 +38,7 @@ function slowdown(measure: Measure, { current, previous }: Group): number {
   return factor >= SLOWDOWN_FACTOR_MIN ? factor : 0;
 }
 
-function describe(measure: Measure, group: Group): string {
+function describe(measure: Measure, group: Group): ComponentChildren {
   const [tool, value, count] = [toolName(group), formatMeasure(measure, group.current), group.current.errors];
   switch (measure) {
     case LOAD:
@@ -46,10 +47,16 @@ function describe(measure: Measure, group: Group): string {
       return t('{tool} typically takes {value} to save.', { tool, value });
     case FRAME_RATE:
       return t('{tool} typically runs at {value}.', { tool, value });
-    case ERRORS:
+    case ERRORS: {
+      const href = ERRORS.listUrl?.(group.name);
       return count > 0
-        ? t('{tool} reported {count, plural, one {# error} other {# errors}}.', { tool, count })
+        ? rich('{tool} reported <link>{count, plural, one {# error} other {# errors}}</link>.', {
+            tool,
+            count,
+            link: text => (href ? <a href={href}>{text}</a> : text),
+          })
         : t('No errors were reported.');
+    }
     default:
       return t('{tool} typically takes {value} to switch frames.', { tool, value });
   }
