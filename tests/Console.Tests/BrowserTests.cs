@@ -124,7 +124,8 @@ public sealed class BrowserTests
 
         await Npm.RunAsync(
             $"test -- tests/{DefaultsSpec}",
-            $"INGEST_URL={ingest.Url.GetLeftPart(UriPartial.Authority)} PIPELINE_CHROMIUM={Chromium.HeadlessShell}"
+            $"INGEST_URL={ingest.Url.GetLeftPart(UriPartial.Authority)} KAFKA={own.Topic.Servers} TOPIC={own.Topic.Name} "
+                + $"PIPELINE_CHROMIUM={Chromium.HeadlessShell}"
         );
     }
 }

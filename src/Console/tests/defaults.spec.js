@@ -1,4 +1,5 @@
 // This spec gets an empty pipeline with the default settings: no keys and no operations API.
+import { copySnippet, hasKcat, runSnippet } from './snippets.js';
 import { chooseFromMenu, expect, expectAccessible, loaded, test } from './support.js';
 
 const SETTING = 'Pipeline__Ingest__Operations=true';
@@ -27,6 +28,13 @@ test('every page opens without signing in, and the console names the setting for
   await expect(page.getByRole('main')).toContainText(SETTING);
   await expectAccessible(page);
   expect(failures).toEqual([]);
+});
+
+test('the snippets need no key, and the one for Kafka leads to a chart', async ({ page }) => {
+  await page.goto('/console/events');
+  for (const sender of ['Browser', 'curl', 'Python']) expect(await copySnippet(page, sender)).not.toContain('YOUR_');
+  test.skip(!(await hasKcat()), 'apt-get install kcat');
+  await runSnippet(page, 'Kafka', { YOUR_BROKER: process.env.KAFKA, 'efficiency.events': process.env.TOPIC });
 });
 
 test("a table is read in the browser's time zone, unless a column in use says UTC", async ({ page, request }) => {

@@ -61,7 +61,7 @@ async function readChart(page, share) {
 test('one line in a web page gives the p95 per day and sensor @journey', async ({ page }) => {
   const team = await createTenant();
   await open(page, team.key, '');
-  await link(page, 'See custom events').click();
+  await link(page, 'Send a first event').click();
   await expect(page.getByText('tracker.trackCustom(')).toBeVisible();
 
   const days = [day(3), day(2), day(1)];

@@ -1,5 +1,6 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { recording, startLabelStudio, TOKEN } from './labelStudio.js';
+import { event } from './records.js';
 import {
   api,
   button,
@@ -219,9 +220,7 @@ test.describe('in Chinese on a phone', () => {
 
 test('a reader sees what arrived, and what was rejected or not understood', async ({ page }) => {
   const { tenant, key } = await createTenant();
-  await open(page, key, 'sources');
-  await page.getByText('Show an example').click();
-  const example = JSON.parse(/-d '(.*)'/s.exec(await page.locator('.code').textContent())[1]).events[0];
+  const example = event({ event_id: undefined });
   const unknown = { ...example, project_id: MARKUP, data: { ...example.data, type: 'doodle' } };
   const events = [example, unknown, { ...example, user_id: undefined }];
   // A failed preview is not a problem of a sender.

@@ -4,13 +4,14 @@ import { download, type Schema } from '../api/client';
 import { can, canCorrect, me } from '../api/identity';
 import { useLiveQuery } from '../api/useLiveQuery';
 import { useQuery } from '../api/useQuery';
+import { FirstEvent } from '../firstEvent/FirstEvent';
 import { t } from '../i18n/messages';
 import { PeriodFilter, ProjectFilter, TimeZoneFilter } from '../shell/Filters';
 import { Incomplete } from '../shell/Incomplete';
 import { currentUrl, navigate, pageUrl, param } from '../shell/location';
 import { Page } from '../shell/Page';
 import { selectedProject, selectedWindow } from '../shell/selection';
-import { Card, Code } from '../ui/Card';
+import { Card } from '../ui/Card';
 import { ActionButton } from '../ui/Form';
 import { formatList } from '../ui/format';
 import { Icon } from '../ui/Icon';
@@ -25,9 +26,6 @@ import { keyName, valueName } from './groups';
 import { RowsDialog, type Selection } from './RowsDialog';
 import { readView, SERIES, toQuery, type View } from './view';
 import './events.css';
-
-// Not translated
-const EXAMPLE = "tracker.trackCustom('frame_loaded', { points: 120000, sensor: 'front' });";
 
 const NAME_COLUMNS: Column<Schema<'SeenEvent'>>[] = [
   {
@@ -58,12 +56,16 @@ export function EventsPage(): VNode {
           ) : (
             <>
               <Incomplete title={t('Some events may be missing.')} reasons={list.incomplete_reasons} />
-              <Empty title={t('No events in this period')}>
-                <div class="stack">
-                  {t('Send one with the browser tracker. Any name and fields work.')}
-                  <Code value={EXAMPLE} />
-                </div>
-              </Empty>
+              {me.project_id ? (
+                <Empty title={t('No events in this period')}>{t('Choose another period.')}</Empty>
+              ) : (
+                <Card
+                  title={t('Send your first event')}
+                  subtitle={t('There are no events in this period. Choose another period, or run an example.')}
+                >
+                  <FirstEvent onArrival={names.reload} />
+                </Card>
+              )}
             </>
           )
         }

@@ -3,7 +3,7 @@ import { param, rootUrl } from '../shell/location';
 
 type Query = Record<string, unknown>;
 
-const shellText = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;
+export const shellText = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;
 
 /** Leaves out the parameters without a value. */
 function given(query: Query): [string, unknown][] {

@@ -31,6 +31,7 @@ import { usePlanEditor } from './usePlanEditor';
 
 const BurnUp = lazy(async () => (await import('./BurnUp')).BurnUp);
 const Setup = lazy(async () => (await import('./Setup')).Setup);
+const DeveloperLink = lazy(async () => (await import('../firstEvent/DeveloperLink')).DeveloperLink);
 const Efficiency = lazy(async () => (await import('../efficiency/Efficiency')).Efficiency);
 
 export function AllProjects(): VNode {
@@ -53,6 +54,7 @@ export function AllProjects(): VNode {
         {data =>
           data.projects.length === 0 ? (
             <>
+              {!me.project_id && <DeveloperLink />}
               {canManage('team') && <Setup hasWork={false} storageKey={setupKey} />}
               <Incomplete title={t('Projects may be missing')} reasons={data.incomplete_reasons} />
               <Empty title={t('No projects yet')}>
@@ -60,9 +62,6 @@ export function AllProjects(): VNode {
                   'Projects appear with their first event. <link>Connect a tool or import a file</link> to get started.',
                   { link: text => <a href={pageUrl('sources')}>{text}</a> },
                 )}
-                <p>
-                  <a href={pageUrl('events')}>{t('See custom events')}</a>
-                </p>
               </Empty>
             </>
           ) : (

@@ -1,7 +1,7 @@
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { Schema } from '../api/client';
-import { can, canCorrect, canManage, canOperate, canSeeTeam, lacksOperationsApi, me } from '../api/identity';
+import { can, canCorrect, canManage, canOperate, canSeeTeam, lacksOperationsApi } from '../api/identity';
 import { useLive } from '../api/useLiveQuery';
 import { useQuery } from '../api/useQuery';
 import { t } from '../i18n/messages';
@@ -9,11 +9,12 @@ import { CorrectionHint } from '../imports/CorrectionHint';
 import { FileImport } from '../imports/FileImport';
 import { ImportList } from '../imports/ImportList';
 import { listProjects } from '../shell/Filters';
+import { lazy } from '../shell/lazy';
 import { rootUrl } from '../shell/location';
 import { OperationsHint } from '../shell/OperationsHint';
 import { Page } from '../shell/Page';
 import { timeZone } from '../shell/selection';
-import { Card, Code } from '../ui/Card';
+import { Card } from '../ui/Card';
 import { formatLatest } from '../ui/format';
 import { Banner, ErrorMessage, Load } from '../ui/Messages';
 import { Connectors, needsAttention } from './Connectors';
@@ -21,6 +22,8 @@ import { EventCounts, EventProblems } from './IncomingEvents';
 import { LabelSources } from './LabelSources';
 import { byLatestWork, LatestWork, type Project, workUrl } from './LatestWork';
 import './sources.css';
+
+const FirstEvent = lazy(async () => (await import('../firstEvent/FirstEvent')).FirstEvent);
 
 const [CONNECTORS_REFRESH_MS, EVENTS_REFRESH_MS] = [3000, 30_000];
 
@@ -94,18 +97,9 @@ function nextStep(tools: Schema<'ConnectorStatus'>[]): string {
     : t('Import a file, or ask an admin to connect Label Studio or CVAT.');
 }
 
-const EXAMPLE_TIME = new Date().toISOString();
-
+/** Leads see no code until they ask for it. A key that can only send belongs to a developer. */
 function SendEvents(): VNode {
-  const key = me.requires_key ? `\n  -H "X-API-Key: $PIPELINE_API_KEY" \\` : '';
-  // Not translated: it is a shell command.
-  const command = `curl "${rootUrl}api/v1/events/batch" \\${key}
-  -H 'Content-Type: application/json' -d '{"events": [{
-    "user_id": "ada", "project_id": "streets",
-    "timestamp": "${EXAMPLE_TIME}",
-    "event_type": "annotation",
-    "data": {"type": "create", "annotationType": "box",
-      "duration": 5000, "success": true}}]}'`;
+  const [isOpen, setIsOpen] = useState(!canSeeTeam());
   return (
     <Card
       title={t('Send events')}
@@ -116,10 +110,15 @@ function SendEvents(): VNode {
         </a>
       }
     >
-      <details class="source-details">
-        <summary>{t('Show an example')}</summary>
-        <Code value={command} />
-      </details>
+      {isOpen ? (
+        <FirstEvent />
+      ) : (
+        <div>
+          <button type="button" onClick={() => setIsOpen(true)}>
+            {t('Send a first event')}
+          </button>
+        </div>
+      )}
     </Card>
   );
 }
