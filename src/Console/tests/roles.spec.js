@@ -18,9 +18,11 @@ const ROLES = {
     () => createKey('lead'),
     `projects projects?project=${PROJECT} people person?user=${USER} task?in=${PROJECT}&task=sim-task-1-13 manage-people quality timesheet pay rates sources tools events calendar access`,
   ],
-  operator: [() => createKey('operator', { tenant: '*' }), 'status status?part=kafka status?part=analysis'],
+  operator: [
+    () => createKey('operator', { tenant: '*' }),
+    'status status?part=kafka status?part=analysis tail tools?errors=list',
+  ],
   analyst: [() => createKey('analyst'), 'analyses'],
-  operator: [() => createKey('operator'), 'tail tools?errors=list'],
   annotator: [() => createKey('reader', { user_id: USER }), 'my-work timesheet invitation#secret'],
   client: [clientKey, 'progress'],
 };

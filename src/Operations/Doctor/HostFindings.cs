@@ -32,7 +32,9 @@ static class HostFindings
     /// <summary>A host shows only its status to a caller without the scope <c>metrics</c>.</summary>
     public static bool HidesDetails(JsonObject? health) => health is { Count: 1 } && health.ContainsKey("status");
 
-    /// <param name="problem">The error from a protected route. Unlike <c>/health</c>, it says why access is denied.</param>
+    /// <param name="problem">
+    /// The error from a protected route. Unlike <c>/health</c>, it says why access is denied.
+    /// </param>
     public static Finding NoAccess(string host, JsonObject health, JsonObject? problem) =>
         Text(problem, "code") == "keys_unavailable"
             ? new(

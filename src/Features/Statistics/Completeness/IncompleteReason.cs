@@ -100,7 +100,9 @@ sealed record IncompleteReason(string Code, string Detail, long? Count = null)
             "Some submissions have no verdict yet. Once accepted, they count for this period."
         );
 
-    /// <summary>For dead letters, the number of all the tenant's events. Omitted for keys bound to a user or project.</summary>
+    /// <summary>
+    /// For dead letters, the number of all the tenant's events. Omitted for keys bound to a user or project.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? Total { get; init; }
 

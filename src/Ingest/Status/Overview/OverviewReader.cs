@@ -4,7 +4,9 @@ using Pipeline.Operations.Instances;
 
 namespace Pipeline.Ingest.Status.Overview;
 
-/// <summary>Combines the status and the findings. It leaves out the completeness check, which waits for events.</summary>
+/// <summary>
+/// Combines the status and the findings. It leaves out the completeness check, which waits for events.
+/// </summary>
 sealed class OverviewReader(
     StatusReader statusReader,
     FindingsReader findingsReader,
