@@ -645,6 +645,18 @@ CREATE TABLE control.readable_interactions (
     PRIMARY KEY (tenant)
 );
 
+-- Counts of recently rejected events, by reason and field.
+CREATE TABLE control.recent_rejections (
+    minute timestamp with time zone NOT NULL,
+    last_at timestamp with time zone NOT NULL,
+    n bigint NOT NULL,
+    is_request boolean NOT NULL,
+    tenant text COLLATE "C" NOT NULL,
+    reason text COLLATE "C" NOT NULL,
+    field text COLLATE "C" NOT NULL,
+    PRIMARY KEY (tenant, minute, is_request, reason, field)
+) WITH (fillfactor=70);
+
 -- Checksums of the records that were read, to detect a loss.
 CREATE TABLE control.record_checksums (
     first_offset bigint NOT NULL,

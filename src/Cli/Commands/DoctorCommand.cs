@@ -166,8 +166,8 @@ static class DoctorCommand
     static List<string> GetStrings(JsonObject? response, string field) =>
         [.. (response?[field] as JsonArray ?? []).Select(item => $"{item}")];
 
-    static JsonObject ToJson(Finding finding) =>
-        new()
+    static JsonNode ToJson(Finding finding) =>
+        new JsonObject
         {
             ["host"] = finding.Host,
             ["finding"] = finding.What,

@@ -428,6 +428,11 @@ export interface paths {
         };
         post: operations["RedeemInvitation"];
     };
+    "/api/v1/ops/tool-errors": {
+        parameters: {
+        };
+        get: operations["GetToolErrors"];
+    };
     "/api/v1/ops/trail/{event_id}": {
         parameters: {
         };
@@ -447,6 +452,11 @@ export interface paths {
         parameters: {
         };
         get: operations["GetTail"];
+    };
+    "/api/v1/ops/rejections": {
+        parameters: {
+        };
+        get: operations["GetRejections"];
     };
     "/api/v1/ops/switches": {
         parameters: {
@@ -978,6 +988,12 @@ export interface components {
         EntryList: {
             entries: components["schemas"]["ImportEntry"][];
             is_truncated: boolean;
+        };
+        ErrorMessage: {
+            message: string;
+            count: number;
+            last_at: string;
+            tools: string[];
         };
         EventList: {
             window: components["schemas"]["ReportWindow"];
@@ -1908,6 +1924,17 @@ export interface components {
         Redemption: {
             secret: string;
         };
+        Rejection: {
+            is_request: boolean;
+            reason: string;
+            field: null | string;
+            count: number;
+            last_at: string;
+        };
+        RejectionList: {
+            minutes: number;
+            rejections: components["schemas"]["Rejection"][];
+        };
         ReplayList: {
             replays: components["schemas"]["ReplayResponse"][];
         };
@@ -2378,6 +2405,12 @@ export interface components {
             name: string;
             version: null | string;
             own_work_only: boolean;
+        };
+        ToolErrorList: {
+            window: components["schemas"]["ReportWindow"];
+            errors: number;
+            messages: components["schemas"]["ErrorMessage"][];
+            unlisted: number;
         };
         ToolProject: {
             id: string;
@@ -4427,6 +4460,26 @@ export interface operations {
             };
         };
     };
+    GetToolErrors: {
+        parameters: {
+            query?: {
+                from?: string;
+                to?: string;
+                days?: number;
+                period?: string;
+                tz?: string;
+                project_id?: string;
+                tool?: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["ToolErrorList"];
+                };
+            };
+        };
+    };
     GetTrail: {
         parameters: {
             query?: {
@@ -4483,6 +4536,7 @@ export interface operations {
                 user_id?: string;
                 project_id?: string;
                 event_type?: string;
+                name?: string;
                 tenant?: string;
                 last?: number;
                 cursor?: string;
@@ -4492,6 +4546,17 @@ export interface operations {
             200: {
                 content: {
                     "application/json": components["schemas"]["TailPage"];
+                };
+            };
+        };
+    };
+    GetRejections: {
+        parameters: {
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["RejectionList"];
                 };
             };
         };
