@@ -102,7 +102,7 @@ test('an operator sees that events wait, finds the pause and ends it @journey', 
     await expect(connection(page, 'events-topic', 'events-postgres')).toContainText('7 waiting');
     await expect(page.getByRole('listitem').filter({ hasText: 'events-postgres is paused' })).toHaveCount(1);
 
-    await page.getByRole('alert').getByRole('link', { name: 'See the traffic rules' }).click();
+    await page.getByRole('alert').getByRole('link', { name: 'See why, or resume' }).click();
     await expect(page.getByRole('table', { name: 'Traffic rules' })).toBeInViewport();
     expect(await readTable(page, 'Traffic rules')).toContainEqual(expect.objectContaining({ Reason: MARKUP }));
     await page.getByRole('button', { name: `End pause rule ${rule.id}` }).press('Enter');
@@ -119,7 +119,9 @@ test('the headline names a rule that drops events', async ({ page }) => {
   const rule = await api(adminKey, 'POST', `ops/switches?kind=drop&minutes=10&tenant=${tenant}`);
   try {
     await open(page, adminKey, 'status');
-    await expect(headline(page)).toHaveText(`Traffic rule ${rule.id} is active. The events it matches aren't stored.`);
+    await expect(headline(page)).toHaveText(
+      `Traffic rule ${rule.id} is active. Some or all of the events it matches aren't stored.`,
+    );
     await expect(page.getByRole('table', { name: 'Traffic rules' })).toContainText(`tenant ${tenant}`);
   } finally {
     await api(adminKey, 'DELETE', `ops/switches/${rule.id}`);
@@ -151,6 +153,9 @@ test('a few dead letters are one finding for operators and one quiet line for le
     await expect(page.getByText(line)).toHaveCount(1);
     await expect(page.getByRole('main')).not.toContainText(/Provisional|incomplete|dead letter|may be missing/);
   }
+
+  const ofNewProject = await api(lead, 'GET', 'stats/events?project_id=new');
+  expect(ofNewProject.incomplete_reasons).toMatchObject([{ count: 3, is_minor: false }]);
 
   await produce(tenant, 'ada', ['junk', 'junk']);
   await expectOpenDeadLetters(key, 5);

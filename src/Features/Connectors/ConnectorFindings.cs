@@ -36,7 +36,7 @@ static class ConnectorFindings
                     $"the account of {subject} sees only its own work",
                     "connect again with the token of an administrator, or of an owner or maintainer of the organization",
                     Causes.Connector,
-                    $"{tenant}/{name}/account"
+                    $"{tenant}/{name} account"
                 );
         }
     }

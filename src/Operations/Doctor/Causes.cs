@@ -72,6 +72,8 @@ static class Causes
         "failures",
         "analysis",
         "results-postgres",
+        "schedules",
+        "engine",
     ];
 
     /// <returns><see cref="Other"/> for a code of another release, or none.</returns>
@@ -95,10 +97,13 @@ static class Causes
             (ServerFailing or DiskUnknown, ServerDown) => finding.Subject == worse.Subject,
             (ServerFailing, TopicMissing) => finding.Subject == Dependencies.Kafka,
             (UnderReplicated or BatchesWaiting, ServerDown) => worse.Subject == Dependencies.Kafka,
-            (EngineDown or RoleMissing, ProcessorsDown) => true,
+            (ProcessorsDown, ProcessorsDown) => true,
+            // After a clean shutdown, no heartbeat shows that the engine was in that processor.
+            (EngineDown, ProcessorsDown) => Rank(worse).Tier == 0,
             (DeadLetters, DeadLetterFlood) => true,
+            (Retention, ServerDown or ServerFailing) => Rank(worse).Tier == 0,
             // Retention waits for events that aren't stored.
-            (Retention, ServerDown or ServerFailing or Paused or PartitionStopped) => Rank(worse).Tier == 0,
+            (Retention, Paused or PartitionStopped) => Rank(worse).Tier == 0 && finding.Subject != "last_error",
             _ => (finding.Cause, finding.Subject) == (worse.Cause, worse.Subject),
         };
 

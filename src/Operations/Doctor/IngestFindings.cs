@@ -1,4 +1,3 @@
-using Pipeline.Hosting.Health;
 using static Pipeline.Operations.Doctor.JsonFields;
 
 namespace Pipeline.Operations.Doctor;
@@ -40,9 +39,7 @@ static class IngestFindings
             yield return new Finding(
                 Host,
                 "cannot read traffic rules and dead letters, although PostgreSQL responds",
-                "check the load on PostgreSQL, and run pipeline migrate if the schema is not up to date",
-                Causes.ServerFailing,
-                Dependencies.Postgres
+                "check the load on PostgreSQL, and run pipeline migrate if the schema is not up to date"
             );
         foreach (var engine in health["engines"] as JsonArray ?? [])
             if (Text(engine, "last_error") is { Length: > 0 } error)
@@ -69,7 +66,7 @@ static class IngestFindings
                 Causes.BacklogFull
             );
         if (Text(health["backlog"], "warning") is { Length: > 0 } warning)
-            yield return new Finding(Host, warning, "change the topic's settings");
+            yield return new Finding(Host, $"the events topic: {warning}", "change the topic's settings");
         if (health["backlog"]?["open_transactions"] is JsonArray { Count: > 0 } transactions)
             yield return new Finding(
                 "kafka",

@@ -32,12 +32,7 @@ static class InstanceFindings
         );
         return
         [
-            .. processors
-                .Where(i => !i.IsLive)
-                .Select(i => new Finding(Processors, "is not responding", Start, Causes.ProcessorsDown)
-                {
-                    Processor = i.Heartbeat.Name,
-                }),
+            .. processors.Where(i => !i.IsLive).Select(i => NotResponding(i.Heartbeat, live)),
             .. MissingRoles([.. processors.Select(i => i.Heartbeat)], ingestServers),
             .. MixedVersions(instances),
             .. engines.Where(h => usesRegistered && h.ReachableAddress() is null).Select(UnusableEngine),
@@ -61,6 +56,17 @@ static class InstanceFindings
 
     static string Normalize(string address) =>
         address.TrimEnd('/').Replace("//localhost:", "//127.0.0.1:", StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>The subject is the most important role that no live processor has.</summary>
+    static Finding NotResponding(Heartbeat dead, List<Heartbeat> live)
+    {
+        string[] roles = ["events-postgres", "events-influx", "analysis", "results-postgres", "failures", "schedules"];
+        var role = roles.Intersect(dead.Roles).Except(live.SelectMany(h => h.Roles)).FirstOrDefault("engine");
+        return new Finding(Processors, "is not responding", Start, Causes.ProcessorsDown, role)
+        {
+            Processor = dead.Name,
+        };
+    }
 
     /// <summary>The same rules as in <c>pipeline deploy check</c>. A silent processor has its own finding.</summary>
     static IEnumerable<Finding> MissingRoles(List<Heartbeat> processors, IEnumerable<string> ingestServers)

@@ -39,9 +39,9 @@ public sealed class HistoryReaderTests
         Assert.Equal((60, 60, 900), (hour.Steps.Count, hour.StepS, day.StepS));
         Assert.Equal(
             [
-                new(start.AddMinutes(1), 200, 0, 20, null, 0, 0),
+                new(start.AddMinutes(1), 200, null, 20, null, 0, 0),
                 new(start.AddMinutes(2), 300, 0, 20, 548, 0, 0),
-                new(start.AddMinutes(3), 0, 0, 900, null, 4, 0),
+                new(start.AddMinutes(3), 0, null, 900, null, 4, 0),
                 new HistoryStep(start.AddMinutes(4), null, null, null, null, 0, 0),
             ],
             hour.Steps.SkipWhile(step => step.At <= start).Take(4)

@@ -144,7 +144,8 @@ public sealed class DoctorCommandTests
                 """
                 {"status":"healthy","in_flight_bytes":0,"dependencies":{"postgres":{"healthy":true}},
                 "engines":[{"address":"a","last_error":"refused"},{"address":"b","last_error":null}],
-                "breakers":{"influxdb":{"state":"open","last_error":"401 Unauthorized"},"postgres":{"state":"closed"}},
+                "breakers":{"influxdb":{"state":"open","last_error":"401 Unauthorized"},"kafka":{"state":"closed"},
+                "postgres":{"state":"open","last_error":"28P01: wrong password"}},
                 "roads":{"events-influx":[{"state":"running"},{"state":"waiting","last_error":"disk full"}],
                 "events-postgres":[{"state":"waiting","last_error":"timeout","failures":{"dependency":"postgres"}}]}}
                 """
@@ -156,14 +157,11 @@ public sealed class DoctorCommandTests
         Assert.Equal(1, code);
         Assert.Collection(
             output.Trim().Split('\n')[1..],
-            line =>
-                Assert.Matches(
-                    "^ingest, processors\tcannot read traffic rules and dead letters.*pipeline migrate",
-                    line
-                ),
+            line => Assert.Matches("breaker of postgres is open.*28P01.*check the user, password", line),
             line => Assert.Matches("breaker of influxdb is open.*401 .*Pipeline:Influx:Token", line),
             line => Assert.Matches("events-influx is retrying.*disk full", line),
-            line => Assert.Matches("engine a is unavailable: refused.*Pipeline:Analysis:Engines", line)
+            line => Assert.Matches("engine a is unavailable: refused.*Pipeline:Analysis:Engines", line),
+            line => Assert.Matches("cannot read traffic rules and dead letters.*pipeline migrate", line)
         );
     }
 

@@ -59,7 +59,9 @@ static class CodeNames
             .. Constants<int>(ProductAssemblies.Type("CommandLine")).Select(code => $"pipeline exit code {code}"),
             // With --json, most commands print the HTTP response. These are the fields that commands set themselves.
             .. from assignment in All<AssignmentExpressionSyntax>()
-            where IsInCli(assignment)
+            where
+                IsInCli(assignment) && !IsInType(assignment, "DemoLiveEvents") && !IsInType(assignment, "DemoExamples")
+            where !IsInType(assignment, "DemoCustomEvents")
             from field in Strings(
                 assignment switch
                 {

@@ -16,7 +16,8 @@ export function Headline({ overview }: { overview: Overview }): VNode {
   const problem = backlog ? undefined : worst;
   const { cause, effect, explanation } = backlog ?? (problem ? describeProblem(problem, overview) : allClear(overview));
   const tone: Tone = problem?.is_critical ? 'bad' : problem || backlog || !overview.are_all_checked ? 'warn' : 'good';
-  const stillStored = problem?.cause === 'dead_letters' ? t('Other events are stored.') : t('Events are being stored.');
+  const stillStored =
+    problem?.cause === 'dead_letters' ? t('All other events are stored.') : t('Events are being stored.');
   const others = overview.problems.length - (problem ? 1 : 0);
   const since = overview.state !== 'storing' && !!overview.events_waiting && overview.waiting_since;
   return (

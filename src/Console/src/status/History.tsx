@@ -12,8 +12,10 @@ import { Load } from '../ui/Messages';
 import { consumerOf, type Overview, serverName } from './names';
 
 type Step = Schema<'HistoryStep'>;
+type Point = Pick<Step, 'at'> & Partial<Step>;
 
 const REFRESH_MS = 60_000;
+const STEPS_MIN = 10;
 
 /** The rate, the backlog and the failures of the last hour or day. */
 export function History({ overview }: { overview: Overview }): VNode {
@@ -37,7 +39,7 @@ export function History({ overview }: { overview: Overview }): VNode {
       {hasPostgres ? (
         <Load query={history}>{({ steps }) => <Charts steps={steps} overview={overview} />}</Load>
       ) : (
-        <p class="muted">{t('The history is in PostgreSQL. It will show this outage when PostgreSQL is back.')}</p>
+        <p class="muted">{t('The history is stored in PostgreSQL, so it is unavailable.')}</p>
       )}
     </Card>
   );
@@ -45,16 +47,16 @@ export function History({ overview }: { overview: Overview }): VNode {
 
 function Charts({ steps: past, overview }: { steps: Step[]; overview: Overview }): VNode {
   const [postgres, influx] = [overview.consumers[0], consumerOf(overview, 'events-influx')];
-  const now: Step = {
+  const now: Point = {
     at: overview.at,
     postgres_per_s: postgres?.rate_per_s ?? 0,
     influxdb_per_s: influx?.rate_per_s ?? 0,
     postgres_waiting: overview.events_waiting,
     influxdb_waiting: influx?.lag ?? null,
-    failures: 0,
-    dead_letters: 0,
   };
-  const steps = [...past, now];
+  // A new installation's first minutes would be only a few pixels wide.
+  const first = past.findIndex(step => step.postgres_waiting !== null || step.dead_letters > 0);
+  const steps: Point[] = [...past.slice(-Math.max(STEPS_MIN, first < 0 ? 0 : past.length - first)), now];
   const hasInflux = steps.some(step => step.influxdb_waiting !== null);
   const stores = (first: keyof Step, second: keyof Step): Series[] => [
     { label: serverName('postgres'), values: values(first), kind: 'line' },
@@ -62,7 +64,8 @@ function Charts({ steps: past, overview }: { steps: Step[]; overview: Overview }
       ? [{ label: serverName('influxdb'), values: values(second), kind: 'dashed', color: 'series-2' } as const]
       : []),
   ];
-  const values = (field: keyof Step): Series['values'] => steps.map(step => step[field] as number | null);
+  const values = (field: keyof Step): Series['values'] =>
+    steps.map(step => (step[field] as number | null | undefined) ?? null);
   const charts: [string, Series[]][] = [
     [t('Events per second'), stores('postgres_per_s', 'influxdb_per_s')],
     [t('Events waiting'), stores('postgres_waiting', 'influxdb_waiting')],
@@ -70,7 +73,7 @@ function Charts({ steps: past, overview }: { steps: Step[]; overview: Overview }
       t('Failures'),
       [
         { label: t('Dead letters'), values: values('dead_letters'), kind: 'bars', color: 'bad' },
-        { label: t('Failed attempts'), values: values('failures'), kind: 'line', color: 'series-2' },
+        { label: t('Failed attempts'), values: values('failures'), kind: 'line', color: 'muted' },
       ],
     ],
   ];
@@ -83,7 +86,7 @@ function Charts({ steps: past, overview }: { steps: Step[]; overview: Overview }
             description={title}
             dates={steps.map(step => step.at)}
             labels={steps.map(step => formatTime(step.at))}
-            steps={[5, 10, 15, 20, 24, 30, 48]}
+            steps={[2, 5, 10, 15, 20, 24, 30, 48]}
             series={series}
             format={formatSignificant}
             isSmall

@@ -80,7 +80,8 @@ function Frame({ id, part, stage }: { id: PartId; part: Part; stage: number }): 
     <>
       <div class={`picture-frame ${toneOf(part)}`} style={place(stage)} />
       <p class={`picture-heading framed ${toneOf(part)}`} style={place(stage)} data-part={id}>
-        <a href={currentUrl({ part: id })}>{part.title}</a> <State {...part} />
+        <a href={currentUrl({ part: id })}>{part.title}</a>{' '}
+        {part.state ? <State {...part} /> : <span class="picture-state">{part.detail}</span>}
       </p>
     </>
   );

@@ -1,4 +1,5 @@
 import type { VNode } from 'preact';
+import { me } from '../api/identity';
 import { t } from '../i18n/messages';
 import { currentUrl, pageUrl } from '../shell/location';
 import { sentences } from '../ui/format';
@@ -13,11 +14,14 @@ const PAGES: Record<string, string> = {
   sources: t('Open sources'),
 };
 
-function pageLink({ page, cause }: Problem): { href: string; label: string } | undefined {
-  if (page !== 'status') return page ? { href: pageUrl(page), label: PAGES[page] ?? page } : undefined;
-  return cause === 'records_lost'
-    ? { href: '#incidents', label: t('See the incidents') }
-    : { href: '#traffic-rules', label: t('See the traffic rules') };
+function pageLink({ page, cause, subject }: Problem): { href: string; label: string } | undefined {
+  if (!page) return undefined;
+  if (cause === 'records_lost') return { href: '#incidents', label: t('See the incidents') };
+  if (page === 'status')
+    return { href: '#traffic-rules', label: cause === 'paused' ? t('See why, or resume') : t('See the traffic rules') };
+  // The subject of a schedule or a connector is TENANT/NAME, and their pages show one tenant.
+  const tenant = page === 'dead-letters' ? me.tenant : subject.slice(0, subject.lastIndexOf('/'));
+  return { href: pageUrl(page, tenant === me.tenant ? {} : { tenant }), label: PAGES[page] ?? page };
 }
 
 /** Leads to the page that fixes a problem, or else to its details. */

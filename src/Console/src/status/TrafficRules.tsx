@@ -24,7 +24,7 @@ const COLUMNS: Column<Rule>[] = [
   { label: t('Rule'), value: r => formatCode(ruleName(r)) },
   { label: t('Applies to'), value: scopeOf, wraps: true },
   { label: t('Reason'), value: r => r.reason, wraps: true },
-  { label: t('Added by'), value: r => r.made_by, isDownloadOnly: true },
+  { label: t('Added by'), value: r => r.made_by },
   { label: t('Until'), value: r => r.expires_at, cell: r => formatDateTime(r.expires_at) },
   { label: t('Events'), value: r => r.events, isNumber: true, definition: t('Events that it dropped or redirected.') },
 ];

@@ -107,7 +107,9 @@ export function describeParts(overview: Overview): Record<PartId, Part> {
     'jobs-topic': { title: t('Analysis jobs'), detail: overview.requests_topic },
     processors: {
       title: t('Processors'),
-      state: live === undefined ? 'unknown' : !causeIn('processors') ? 'running' : live ? 'failing' : 'down',
+      // A green state here would contradict a consumer that is broken.
+      state: live === undefined ? 'unknown' : causeIn('processors') && (live ? 'faulty' : 'down'),
+      detail: live ? t('{n, plural, one {# process} other {# processes}}', { n: live }) : undefined,
     },
     'events-postgres': { title: t('Store events'), detail: 'events-postgres', ...consumer('events-postgres') },
     'events-influx': { title: t('Write points'), detail: 'events-influx', ...consumer('events-influx') },
@@ -121,7 +123,7 @@ export function describeParts(overview: Overview): Record<PartId, Part> {
     influxdb: { title: serverName('influxdb'), detail: t('Time series'), state: server('influxdb') },
     rabbitmq: {
       title: serverName('rabbitmq'),
-      detail: t('Retries, dead letters'),
+      detail: t('Retries of failed jobs'),
       state: server('rabbitmq'),
       note: !!retries && t('{n, plural, one {# job} other {# jobs}} to retry', { n: retries }),
     },
@@ -131,7 +133,8 @@ export function describeParts(overview: Overview): Record<PartId, Part> {
 export function describeConnections(overview: Overview, parts: Record<PartId, Part>): Connection[] {
   const connect = (from: PartId, to: PartId, rate?: number | null, waiting?: number | null): Connection => {
     const ends = [from, to].map(id => parts[id.endsWith('-topic') ? 'kafka' : id].state ?? '');
-    const isBlocked = ends.some(end => BLOCKING.includes(end)) && !rate;
+    // A consumer also advances over records that it doesn't write, so its rate says nothing about a store that is down.
+    const isBlocked = parts[to].state === 'down' || (!rate && ends.some(end => BLOCKING.includes(end)));
     return { from, to, rate, waiting, state: ends.includes('absent') ? 'absent' : isBlocked ? 'blocked' : 'open' };
   };
   const { accepted_per_s: accepted, topics, rabbitmq } = overview;

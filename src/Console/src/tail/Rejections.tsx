@@ -14,7 +14,7 @@ export function Rejections(): VNode {
   const { minutes = 0, rejections = [] } = data ?? {};
   const subtitle =
     rejections.length > 0
-      ? t("In the last {minutes, number} minutes, whatever the filters. Only the sender's response has the values.", {
+      ? t("In the last {minutes, number} minutes. The filters don't apply, and rejected values aren't stored.", {
           minutes,
         })
       : t('Nothing in the last {minutes, number} minutes.', { minutes });

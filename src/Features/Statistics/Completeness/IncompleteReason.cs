@@ -106,7 +106,9 @@ sealed record IncompleteReason(string Code, string Detail, long? Count = null)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? Total { get; init; }
 
-    /// <summary>For dead letters, whether they are at most 25, and at most 1% of the tenant's events.</summary>
+    /// <summary>
+    /// For dead letters, whether they are at most 25, and at most 1% of the project's or tenant's events.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? IsMinor { get; init; }
 

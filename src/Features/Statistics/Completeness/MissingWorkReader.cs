@@ -78,6 +78,12 @@ sealed class MissingWorkReader(NpgsqlDataSource database, DeadLetterCipher? ciph
             WHERE consumer = 'events-postgres' AND outcome IN ('stored', 'dead_lettered')
                 AND (tenant = $1::text) IS NOT FALSE
             """;
+        // Each row has at least one event, so the limit doesn't change the result.
+        const string hasEventsSql = """
+            SELECT coalesce(sum(events), 0) >= $3 FROM (SELECT events FROM pipeline.quality
+                WHERE (tenant = $1::text) IS NOT FALSE AND (project_id = $2::text) IS NOT FALSE
+                    AND outcome = 'stored' AND events > 0 LIMIT $3) AS q
+            """;
         var count = await CountDeadLettersAsync(scope, cancellationToken);
         if (count == 0)
             return null;
@@ -88,7 +94,11 @@ sealed class MissingWorkReader(NpgsqlDataSource database, DeadLetterCipher? ciph
         {
             Count = caller.SeesAllProjects ? count : null,
             Total = caller is { SeesAllProjects: true, UserId: null } ? Math.Max(count, total) : null,
-            IsMinor = count <= MinorDeadLettersMax && count * 100 <= total,
+            IsMinor =
+                count <= MinorDeadLettersMax
+                && await database
+                    .Command(hasEventsSql, scope.Tenant, scope.Query?.ProjectId, count * 99)
+                    .SingleAsync<bool>(cancellationToken),
         };
     }
 

@@ -31,7 +31,8 @@ sealed class HistoryReader(NpgsqlDataSource database, AdvisorOptions options)
 {
     /// <summary>
     /// The hosts take their snapshots at different moments. So each full minute is measured by the snapshots whose
-    /// intervals contain it, which counts every process once, also across a restart.
+    /// intervals contain it, which counts every process once, also across a restart. Without a processor's
+    /// snapshot, the rate is 0 if events wait, and otherwise unknown.
     /// </summary>
     const string Sql = """
         WITH loads AS MATERIALIZED (
@@ -45,8 +46,9 @@ sealed class HistoryReader(NpgsqlDataSource database, AdvisorOptions options)
             WHERE s.at > $1),
         minutes AS (
             SELECT minute,
-                coalesce(sum(records / seconds) FILTER (WHERE consumer = 'events-postgres'), 0) AS postgres_rate,
-                coalesce(sum(records / seconds) FILTER (WHERE consumer = 'events-influx'), 0) AS influx_rate,
+                coalesce(sum(records / seconds) FILTER (WHERE consumer = 'events-postgres'),
+                    max(0) FILTER (WHERE unstored > 0)) AS postgres_rate,
+                sum(records / seconds) FILTER (WHERE consumer = 'events-influx') AS influx_rate,
                 greatest(max(unstored), sum(lag) FILTER (WHERE consumer = 'events-postgres')) AS postgres_lag,
                 sum(lag) FILTER (WHERE consumer = 'events-influx') AS influx_lag
             FROM loads, generate_series(

@@ -15,6 +15,9 @@ public sealed class FindingGroupTests
     )]
     [InlineData("engine_down:a processors_down: processors_down:", "processors_down:*3")]
     [InlineData("dead_letters: dead_letter_flood:a dead_letter_flood:b", "dead_letter_flood:a*2 dead_letter_flood:b*1")]
+    [InlineData("processors_down:engine paused:events-postgres", "paused:events-postgres*1 processors_down:engine*1")]
+    [InlineData("role_missing:failures processors_down:", "processors_down:*1 role_missing:failures*1")]
+    [InlineData("retention:last_error paused:events-postgres", "paused:events-postgres*1 retention:last_error*1")]
     [InlineData("paused:analysis paused:events-postgres", "paused:events-postgres*1 paused:analysis*1")]
     [InlineData("dead_letters: other:disk other:clock other:disk", "other:disk*2 other:clock*1 dead_letters:*1")]
     [InlineData(

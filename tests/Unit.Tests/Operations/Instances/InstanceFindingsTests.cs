@@ -36,7 +36,7 @@ public sealed class InstanceFindingsTests
         );
         Assert.Collection(
             findings,
-            f => Assert.Equal(("processors", "c:1"), (f.Host, f.Processor)),
+            f => Assert.Equal(("processors", "c:1", "failures"), (f.Host, f.Processor, f.Subject)),
             f => Assert.EndsWith("1 (b:1, ingest:1); 2 (a:1)", f.What, StringComparison.Ordinal)
         );
     }
