@@ -154,7 +154,7 @@ public sealed partial class ExampleTests
     /// <summary>A code block with the output that follows it, or the address of a chart in the console.</summary>
     [GeneratedRegex(
         @"(?ms)^```(?<language>sh|html|sql)\n(?<code>.*?)\n```$(\n\n```text\n(?<shown>.*?)\n```$)?"
-            + @"|<http://127\.0\.0\.1:8080(?<chart>/console/events\?[^>]+)>"
+            + @"|<http://\S+:8080(?<chart>/console/events\?[^>]+)>"
     )]
     private static partial Regex Block();
 }
