@@ -159,10 +159,11 @@ test('while PostgreSQL is unavailable, the advice is withdrawn and Status lists 
   context,
 }) => {
   const status = await context.newPage();
-  await status.goto('/console/status');
-  await expect(status.getByRole('table', { name: 'Instances' })).toContainText('ingest');
-  await expect(card(status, 'Instances')).toContainText('No processor is reporting');
+  await status.goto('/console/status?part=analysis');
   await expect(card(status, 'Analysis engines').locator('.empty')).toBeVisible();
+  await status.goto('/console/status?part=processors');
+  await expect(status.getByRole('table', { name: 'Instances' })).toContainText('ingest');
+  await expect(status.getByRole('dialog')).toContainText('No processor is running');
   insert('snapshots', 0, snapshot());
   await page.clock.install();
   await show(page);
@@ -179,6 +180,7 @@ test('while PostgreSQL is unavailable, the advice is withdrawn and Status lists 
     await expect(page.getByRole('alert')).toBeVisible();
     await expect(page.locator('.banner-title')).toHaveCount(0);
     await expect(card(status, 'Instances')).toContainText('PostgreSQL is unavailable');
+    await expect(status.locator('.banner-title')).toContainText('PostgreSQL');
     await expectAccessible(status);
   } finally {
     allow(true);

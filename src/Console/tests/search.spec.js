@@ -3,6 +3,7 @@ import { discardDeadLetters, event, expectOpenDeadLetters, produce } from './rec
 import {
   adminKey,
   api,
+  chooseFromMenu,
   createKey,
   createTenant,
   downloadedText,
@@ -66,7 +67,7 @@ test("an operator finds a person's missing work by name, and follows it to the d
   await page.getByRole('link', { name: 'Missing field' }).click();
   await expect(title(page)).toHaveText('1 open dead letter');
 
-  await page.getByRole('navigation').getByText('Search').click();
+  await chooseFromMenu(page, 'Search');
   for (const [text, answer] of [
     [bob, 'Every accepted event from Adam is stored'],
     ['only-failures', "Some events from only-failures aren't stored"],

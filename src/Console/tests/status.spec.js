@@ -134,7 +134,7 @@ test('a few dead letters are one finding for operators and one quiet line for le
     await createKey('lead', { tenant }),
     await createKey('reader', { tenant, project_id: 'streets' }),
   ];
-  const reasons = async reader => (await api(reader, 'GET', 'stats/projects')).incomplete_reasons;
+  const reasons = async reader => (await api(reader, 'GET', 'stats/projects?project_id=streets')).incomplete_reasons;
   await send(key, 397);
   await produce(tenant, 'ada', ['junk', 'junk', 'junk']);
   await expect

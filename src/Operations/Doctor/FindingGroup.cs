@@ -19,11 +19,17 @@ sealed record FindingGroup(Finding Main, List<Finding> Related)
     public static List<FindingGroup> Of(IEnumerable<Finding> findings)
     {
         List<FindingGroup> groups = [];
-        foreach (var finding in findings.OrderBy(Causes.Rank))
+        foreach (var finding in findings.OrderBy(Causes.Rank).ThenBy(RankReporter))
             if (groups.Find(group => Causes.IsExplainedBy(finding, group.Main)) is { } known)
                 known.Related.Add(finding);
             else
                 groups.Add(new FindingGroup(finding, []));
         return groups;
     }
+
+    /// <summary>A server's own check says the most about its failure, and Ingest's failed query the least.</summary>
+    static int RankReporter(Finding finding) =>
+        finding.Cause != Causes.ServerFailing || finding.Host == finding.Subject ? 0
+        : finding.Host == "ingest" ? 2
+        : 1;
 }

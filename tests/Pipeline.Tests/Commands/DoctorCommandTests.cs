@@ -98,7 +98,7 @@ public sealed class DoctorCommandTests
         var (code, output) = await CommandLineTests.RunAsync(ingest.Url, doctor);
         Assert.Equal(1, code);
         Assert.Matches(
-            "^ingest, influxdb.*: 401 .*Pipeline:Influx:Token",
+            "^influxdb, .*ingest\t.*rejects writes: 401 .*Pipeline:Influx:Token",
             Assert.Single(output.Trim().Split('\n')[1..])
         );
     }

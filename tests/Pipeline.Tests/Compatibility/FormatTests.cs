@@ -136,13 +136,7 @@ public sealed class FormatTests
             processed => processed >= sent
         );
         await pipeline.WaitForTaskStatesAsync();
-        // Until then, Ingest can't rule out a backlog in that topic, and calls a pay statement incomplete.
-        await Until.DoneAsync(
-            "a heartbeat reports the consumer as running",
-            async () =>
-                $"{(await StatisticsApiTests.QueryAsync(ingest, "ops/status")).GetProperty("consumers")[0].GetProperty("state")}",
-            state => state == "running"
-        );
+        await WaitForRunningConsumerAsync(ingest);
 
         Assert.Equal(before, await pipeline.Database.ValueAsync<string>(counts));
         // The list has every upload, even one that added nothing.
@@ -211,6 +205,7 @@ public sealed class FormatTests
         // The later formats' responses report whether the task metrics are up to date.
         if (format != "format-1")
             await pipeline.WaitForTaskStatesAsync();
+        await WaitForRunningConsumerAsync(ingest);
         await AssertRecordedAsync(ingest, format);
         await pipeline.Conservation.AssertAlwaysZeroAsync();
     }
@@ -258,6 +253,15 @@ public sealed class FormatTests
         );
         await pipeline.Conservation.AssertAlwaysZeroAsync();
     }
+
+    /// <summary>Until then, Ingest can't rule out a backlog in the topic that filled the database.</summary>
+    static Task WaitForRunningConsumerAsync(HostProcess ingest) =>
+        Until.DoneAsync(
+            "a heartbeat reports the consumer as running",
+            async () =>
+                $"{(await StatisticsApiTests.QueryAsync(ingest, "ops/status")).GetProperty("consumers")[0].GetProperty("state")}",
+            state => state == "running"
+        );
 
     /// <summary>Restores and migrates a database, and starts Ingest on it.</summary>
     static async Task<HostProcess> OpenAsync(PipelineUnderTest pipeline, string format)

@@ -9,7 +9,7 @@ import { formatTime } from '../ui/format';
 import { Banner, ErrorMessage } from '../ui/Messages';
 import { EVENT_NAME } from './snippets';
 
-const Chart = lazy(async () => (await import('../ui/Chart')).Chart);
+const Chart = lazy(async () => (await import('./lazyChart')).Chart);
 
 const REFRESH_MS = 2000;
 
