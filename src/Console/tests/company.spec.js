@@ -216,8 +216,8 @@ test('a key replaces a company session, even if that session ends at the same mo
   await advance(page, LIFETIME_S);
   await Promise.all([page.waitForRequest(`${ISSUER}/token`), page.reload()]);
   await button(tab, 'Sign in').click();
-  await expect(tab.getByRole('navigation').getByText('Operations')).toBeVisible();
+  await expect(tab.getByRole('navigation').getByText('Dead letters')).toBeVisible();
   await expect.poll(() => page.evaluate(() => localStorage.getItem('pipeline.key'))).toBe(adminKey);
   release();
-  await expect(page.getByRole('navigation').getByText('Operations')).toBeVisible();
+  await expect(page.getByRole('navigation').getByText('Dead letters')).toBeVisible();
 });

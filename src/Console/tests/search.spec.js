@@ -20,7 +20,7 @@ const title = page => page.locator('.banner-title');
 
 async function search(page, text) {
   await page.getByRole('searchbox').fill(text);
-  await page.keyboard.press('Enter');
+  await page.getByRole('searchbox').press('Enter');
 }
 
 test.afterEach(discardDeadLetters);
