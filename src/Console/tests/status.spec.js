@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { describeParts } from '../src/status/parts.ts';
 import { discardDeadLetters, event, expectOpenDeadLetters, produce } from './records.js';
 import {
   adminKey,
@@ -112,6 +113,17 @@ test('an operator sees that events wait, finds the pause and ends it @journey', 
   } finally {
     await api(adminKey, 'DELETE', `ops/switches/${rule.id}`);
   }
+});
+
+test('a consumer is shown as retrying while its records wait for a store that is down', async () => {
+  const overview = await readOverview();
+  const stateOf = (is_available, lag) =>
+    describeParts({
+      ...overview,
+      stores: [{ store: 'influxdb', is_available }],
+      consumers: [{ consumer: 'events-influx', state: 'running', lag }],
+    })['events-influx'].state;
+  expect([stateOf(false, 424), stateOf(false, 0), stateOf(true, 424)]).toEqual(['waiting', 'running', 'running']);
 });
 
 test('the headline names a rule that drops events', async ({ page }) => {

@@ -113,9 +113,10 @@ interface ArrowProps extends Connection {
 
 function Arrow({ from, to, rate, waiting, state, parts, style }: ArrowProps): VNode {
   const isStuck = !!waiting && waiting > 10 * (rate ?? 0);
+  const isFlowing = !!rate && state === 'open';
   const shownRate = rate == null ? NONE : t('{rate}/s', { rate: formatNumber(rate, rate > 0 && rate < 10 ? 1 : 0) });
   return (
-    <p class={`picture-arrow ${state}`} style={style} data-is-flowing={!!rate} data-connection={`${from} ${to}`}>
+    <p class={`picture-arrow ${state}`} style={style} data-is-flowing={isFlowing} data-connection={`${from} ${to}`}>
       <span class="visually-hidden">{t('From {from} to {to}:', { from: parts[from].title, to: parts[to].title })}</span>
       <span class="picture-rate">{state === 'blocked' ? t('Blocked') : state === 'open' && shownRate}</span>
       <span class="picture-line">{state === 'blocked' && <Icon name="close" />}</span>

@@ -36,6 +36,8 @@ export interface Connection {
   state: 'open' | 'blocked' | 'absent';
 }
 
+const STORE_OF: Partial<Record<PartId, PartId>> = { 'events-postgres': 'postgres', 'events-influx': 'influxdb' };
+
 const BLOCKING = ['down', 'failing', 'paused', 'stopped', 'not_running', 'rejecting'];
 
 /** The part in which a problem's cause lies. */
@@ -78,6 +80,11 @@ export function describeParts(overview: Overview): Record<PartId, Part> {
     if (store) return store.is_available ? 'available' : 'down';
     return live ? 'absent' : 'unknown';
   };
+  // A consumer reports "running" during each new attempt to write.
+  const isHeldUp = (id: PartId): boolean => {
+    const store = STORE_OF[id];
+    return !!store && ['down', 'failing'].includes(server(store)) && consumerOf(overview, id)?.lag !== 0;
+  };
   const consumer = (id: PartId, names: string[] = [id]): Pick<Part, 'state' | 'deadLetters'> => {
     const states = names.flatMap(name => consumerOf(overview, name)?.state ?? []);
     const ofCause = { dead_letter_flood: 'flooded', role_missing: 'not_running', consumer_failing: 'failing' }[
@@ -85,7 +92,8 @@ export function describeParts(overview: Overview): Record<PartId, Part> {
     ];
     const mayBeAbsent = id === 'events-influx' && server('influxdb') === 'unknown';
     const missing = live ? 'absent' : live === undefined || mayBeAbsent ? 'unknown' : 'not_running';
-    const state = states.find(state => state !== 'running') ?? ofCause ?? states[0] ?? missing;
+    const ofStore = states.length > 0 && isHeldUp(id) ? 'waiting' : undefined;
+    const state = states.find(state => state !== 'running') ?? ofCause ?? ofStore ?? states[0] ?? missing;
     return {
       state: server('kafka') === 'down' && ['running', 'acquiring'].includes(state) ? 'disconnected' : state,
       deadLetters: countDeadLetters(overview, names),
