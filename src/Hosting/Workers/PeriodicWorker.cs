@@ -6,6 +6,9 @@ namespace Pipeline.Hosting.Workers;
 /// </summary>
 abstract partial class PeriodicWorker(TimeProvider clock, ILogger log) : BackgroundService
 {
+    /// <summary>It has no timer, so it needs no disposal.</summary>
+    readonly CancellationTokenSource _stopping = new();
+
     protected TimeProvider Clock => clock;
 
     protected ILogger Logger => log;
@@ -33,10 +36,13 @@ abstract partial class PeriodicWorker(TimeProvider clock, ILogger log) : Backgro
 
     protected sealed override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
+        // Cancel on another thread. If PostgreSQL hangs, Npgsql's cancellation callback blocks until the connect timeout,
+        // and the host would wait for it even after its shutdown timeout.
+        using var registration = stoppingToken.Register(() => _ = _stopping.CancelAsync());
         try
         {
-            await PrepareAsync(stoppingToken);
-            await RepeatAsync(stoppingToken);
+            await PrepareAsync(_stopping.Token);
+            await RepeatAsync(_stopping.Token);
         }
         catch (Exception) when (stoppingToken.IsCancellationRequested)
         {

@@ -131,4 +131,29 @@ public sealed class PeriodicWorkerTests
         await Assert.ThrowsAsync<InvalidDataException>(() => worker.ExecuteTask!);
         Assert.Empty(worker.Failures);
     }
+
+    [Fact]
+    public async Task A_blocking_cancellation_callback_does_not_delay_the_host_past_its_shutdown_timeout()
+    {
+        var running = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var hostStopped = new TaskCompletionSource();
+        var hostStoppedFirst = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var worker = new PeriodicLoop(TimeSpan.Zero, "", RunAsync, TimeProvider.System, NullLogger.Instance);
+        await worker.StartAsync(CancellationToken.None);
+        await running.Task;
+
+        await worker.StopAsync(new CancellationToken(canceled: true));
+        hostStopped.SetResult();
+
+        Assert.True(await hostStoppedFirst.Task);
+
+        async Task RunAsync(CancellationToken cancellationToken)
+        {
+            await using var _ = cancellationToken.Register(() =>
+                hostStoppedFirst.SetResult(hostStopped.Task.Wait(TimeSpan.FromSeconds(30)))
+            );
+            running.SetResult();
+            await hostStoppedFirst.Task;
+        }
+    }
 }
