@@ -133,6 +133,8 @@ public sealed class PostgresSettingsTests
         await pipeline.Topic.PublishAsync([RecordOf(Event())]);
 
         await DoctorReportsAsync(ingest, processors, "GRANT TEMPORARY");
+        // Doctor can report the privilege before the schema exists.
+        await pipeline.WaitForStoredOffsetsAsync(1);
         await pipeline.WaitForCountAsync(1, "pipeline.events");
     }
 }
