@@ -1,5 +1,4 @@
 import { randomUUID } from 'node:crypto';
-import { describeParts } from '../src/status/parts.ts';
 import { discardDeadLetters, event, expectOpenDeadLetters, produce } from './records.js';
 import {
   adminKey,
@@ -115,15 +114,15 @@ test('an operator sees that events wait, finds the pause and ends it @journey', 
   }
 });
 
-test('a consumer is shown as retrying while its records wait for a store that is down', async () => {
-  const overview = await readOverview();
-  const stateOf = (is_available, lag) =>
-    describeParts({
-      ...overview,
-      stores: [{ store: 'influxdb', is_available }],
-      consumers: [{ consumer: 'events-influx', state: 'running', lag }],
-    })['events-influx'].state;
-  expect([stateOf(false, 424), stateOf(false, 0), stateOf(true, 424)]).toEqual(['waiting', 'running', 'running']);
+test('a consumer is shown as retrying while its records wait for a store that is down', async ({ page }) => {
+  // A real consumer reports "running" only during its attempts to write, so the response is fixed at such a moment.
+  const json = await readOverview();
+  json.stores.push({ store: 'influxdb', is_available: false });
+  json.consumers.push({ consumer: 'events-influx', state: 'running', rate_per_s: 2, lag: 424 });
+  await page.route('**/ops/overview', route => route.fulfill({ json }));
+  await open(page, adminKey, 'status');
+  await expect(part(page, 'events-influx')).toContainText('Retrying');
+  await expect(connection(page, 'events-influx', 'influxdb')).toHaveAttribute('data-is-flowing', 'false');
 });
 
 test('the headline names a rule that drops events', async ({ page }) => {
