@@ -27,6 +27,8 @@ public sealed class Cluster : IAsyncDisposable
         var (image, version) = (Builds.Image, Builds.CurrentVersion);
         _isOwn |= (await RunAsync($"{Script} status")).Contains("does not run", StringComparison.Ordinal);
         var output = await RunAsync($"{Script} up");
+        if (_isOwn)
+            await PinBridgeAddressAsync();
         await RunAsync(
             $$"""
             eval "$('{{Repository.Toolbox}}/containers/containers' up)"
@@ -46,6 +48,18 @@ public sealed class Cluster : IAsyncDisposable
             output.Split('\n').Where(line => line.StartsWith("export ", StringComparison.Ordinal))
         );
     }
+
+    /// <summary>
+    /// A Linux bridge without its own MAC address takes the lowest one of its ports, so it changes as pods come and go.
+    /// Running pods then send DNS queries to the old address, and their new connections time out.
+    /// </summary>
+    static Task<string> PinBridgeAddressAsync() =>
+        RunAsync(
+            $$"""
+            eval "$('{{Repository.Toolbox}}/containers/containers' up)"
+            podman exec "kubernetes-${KUBERNETES_API_PORT:-16443}" ip link set cni0 address 02:00:00:00:00:01
+            """
+        );
 
     static async Task<string> RunAsync(string script)
     {
