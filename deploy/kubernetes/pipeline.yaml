@@ -66,7 +66,7 @@ metadata:
     app.kubernetes.io/name: pipeline
     app.kubernetes.io/instance: "pipeline"
 data:
-  image: "pipeline:0.5.0"
+  image: "pipeline:0.6.0"
 ---
 apiVersion: v1
 kind: Service
@@ -222,7 +222,7 @@ spec:
               echo "Waiting until all processors run $OWN_IMAGE."
               # Twice, so that one lost DNS response can't end the wait.
               until upgraded && upgraded; do sleep 1; done
-          image: "pipeline:0.5.0"
+          image: "pipeline:0.6.0"
           imagePullPolicy: IfNotPresent
           resources:
             limits:
@@ -235,7 +235,7 @@ spec:
             readOnlyRootFilesystem: true
             capabilities: { drop: [ALL] }
           env:
-            - { name: OWN_IMAGE, value: "pipeline:0.5.0" }
+            - { name: OWN_IMAGE, value: "pipeline:0.6.0" }
             - name: CURRENT_IMAGE
               valueFrom:
                 configMapKeyRef: { name: pipeline-image, key: image }
@@ -245,7 +245,7 @@ spec:
       containers:
         - name: pipeline
           args: [ingest]
-          image: "pipeline:0.5.0"
+          image: "pipeline:0.6.0"
           imagePullPolicy: IfNotPresent
           resources:
             limits:
@@ -368,7 +368,7 @@ spec:
       containers:
         - name: pipeline
           args: [processors]
-          image: "pipeline:0.5.0"
+          image: "pipeline:0.6.0"
           imagePullPolicy: IfNotPresent
           resources:
             limits:
@@ -489,7 +489,7 @@ spec:
       containers:
         - name: pipeline
           args: [processors]
-          image: "pipeline:0.5.0"
+          image: "pipeline:0.6.0"
           imagePullPolicy: IfNotPresent
           resources:
             limits:

@@ -10,7 +10,7 @@ static class Builds
     public const string NextVersion = "77.0.0";
 
     /// <summary>The fixture with a database that the previous release wrote.</summary>
-    public const string PreviousFormat = "format-5";
+    public const string PreviousFormat = "format-6";
 
     /// <summary>The images' repository. Its tags are the three versions and <c>VERSION-slim</c>. The next one has no Python.</summary>
     public const string Image = "pipeline-test";

@@ -3,8 +3,8 @@
 
 TEST_IMAGE=pipeline-test
 NEXT_VERSION=77.0.0
-# Release 0.4.0, from which every upgrade test starts.
-PREVIOUS_COMMIT=e20deaff8e1d6c203a62aeb6f5918a44bf6e3354
+# Release 0.5.0, from which every upgrade test starts.
+PREVIOUS_COMMIT=2d233830c1c8f620e6d27b4cbd8a4e7acf0d3bfd
 
 deploy_test_engine() {
   git -C "$REPO" cat-file -e "$PREVIOUS_COMMIT" ||

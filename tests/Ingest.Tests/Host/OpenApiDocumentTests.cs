@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using Pipeline.Support.Http;
 
 namespace Pipeline.Ingest.Tests.Host;
@@ -9,9 +10,10 @@ public sealed class OpenApiDocumentTests
     /// <summary>These routes exist only if API keys are enabled, and the shared host runs without keys.</summary>
     static readonly string[] KeyRoutes = ["/api/v1/access/", "/api/v1/ops/keys/"];
 
-    static IEnumerable<string> RecordedPaths =>
-        File.ReadLines(Repository.Fixture("offer/http-openapi.txt"))
-            .Select(line => line.Split(' ')[1])
+    static IEnumerable<string> DocumentedPaths =>
+        Regex
+            .Matches(File.ReadAllText(Repository.PathOf("docs/reference/http-routes.md")), @"(?m)^\| `[A-Z]+ (\S+)`")
+            .Select(route => $"/api/v1/{route.Groups[1]}")
             .Distinct()
             .Where(path => !KeyRoutes.Any(route => $"{path}/".StartsWith(route, StringComparison.Ordinal)));
 
@@ -44,7 +46,7 @@ public sealed class OpenApiDocumentTests
     {
         var api = await DocumentAsync();
         Assert.StartsWith("3.", api.GetProperty("openapi").GetString(), StringComparison.Ordinal);
-        Assert.Equal(RecordedPaths.Order(), api.GetProperty("paths").EnumerateObject().Select(p => p.Name).Order());
+        Assert.Equal(DocumentedPaths.Order(), api.GetProperty("paths").EnumerateObject().Select(p => p.Name).Order());
         AssertBatchOperation(api);
         AssertPerformance(api);
         AssertDeadLetters(api);

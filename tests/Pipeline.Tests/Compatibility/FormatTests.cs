@@ -75,6 +75,7 @@ public sealed class FormatTests
     [InlineData("format-3")]
     [InlineData("format-4")]
     [InlineData("format-5")]
+    [InlineData("format-6")]
     [Smoke]
     public async Task A_database_of_each_release_returns_the_recorded_responses(string format)
     {
@@ -103,6 +104,7 @@ public sealed class FormatTests
     [InlineData("format-3")]
     [InlineData("format-4")]
     [InlineData("format-5")]
+    [InlineData("format-6")]
     public async Task Importing_the_files_of_a_database_again_adds_nothing(string format)
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1, isEmpty: true);
@@ -147,7 +149,7 @@ public sealed class FormatTests
     [Fact]
     [Slow]
     public Task A_database_of_the_previous_release_is_migrated_in_place_while_events_arrive() =>
-        MigrateWhileEventsArriveAsync("format-5");
+        MigrateWhileEventsArriveAsync("format-6");
 
     [Theory]
     [Release]
@@ -155,6 +157,7 @@ public sealed class FormatTests
     [InlineData("format-2")]
     [InlineData("format-3")]
     [InlineData("format-4")]
+    [InlineData("format-5")]
     public Task A_database_of_an_older_release_is_migrated_in_place_while_events_arrive(string format) =>
         MigrateWhileEventsArriveAsync(format);
 

@@ -2,7 +2,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
-using Pipeline.Pipeline.Tests.Offer;
+using Pipeline.Pipeline.Tests.Reference;
 using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Errors;

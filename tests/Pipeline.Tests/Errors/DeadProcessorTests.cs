@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 using Pipeline.Pipeline.Tests.Commands;
-using Pipeline.Pipeline.Tests.Offer;
+using Pipeline.Pipeline.Tests.Reference;
 using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Errors;

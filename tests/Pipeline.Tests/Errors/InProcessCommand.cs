@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Completions;
-using Pipeline.Pipeline.Tests.Offer;
+using Pipeline.Pipeline.Tests.Reference;
 using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Errors;

@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Text;
 using System.Text.RegularExpressions;
 using Pipeline.Hosting;
-using Pipeline.Pipeline.Tests.Offer;
 
 namespace Pipeline.Pipeline.Tests.Reference;
 
@@ -22,6 +21,10 @@ static partial class CommandPage
     }
 
     public static Command Root() => ProductAssemblies.Call<Command>("CommandLine", "CreateRoot", [null]);
+
+    /// <summary>The flags that either host lists in its help.</summary>
+    public static IEnumerable<string> HostFlags() =>
+        Hosts.Values.SelectMany(HostRows).Select(row => row.Name.Split(' ')[0]);
 
     public static string Write()
     {

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Text.RegularExpressions;
-using Pipeline.Pipeline.Tests.Offer;
 using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Reference;
@@ -17,7 +16,7 @@ public sealed partial class ReferenceTests
     public async Task The_route_reference_is_up_to_date()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);
-        var page = RoutePage.Write(await HttpNames.OpenApiAsync(pipeline));
+        var page = RoutePage.Write(await UnstartedHost.OpenApiAsync(pipeline));
         GeneratedFile.AssertCurrent("docs/reference/http-routes.md", page, "Reference");
     }
 
@@ -25,11 +24,7 @@ public sealed partial class ReferenceTests
     public void Every_documented_pipeline_command_and_option_exists()
     {
         var root = CommandPage.Root();
-        var hostFlags = CodeNames
-            .Commands()
-            .Where(name => HostFlag().IsMatch(name))
-            .Select(name => name.Split(' ')[^1]);
-        string[] ofHosts = [.. hostFlags, "--urls"];
+        string[] ofHosts = [.. CommandPage.HostFlags(), "--urls", "--processors-urls", "--roles"];
         AssertAllExist(PipelineCommand(), words =>
         {
             var command = root;
@@ -49,29 +44,38 @@ public sealed partial class ReferenceTests
     [Fact]
     public void Every_documented_dev_command_and_option_exists()
     {
-        var offered = FileNames.Dev().ToHashSet();
-        var benchmarks = File.ReadAllText(Repository.PathOf("bench/usage.txt"));
-        AssertAllExist(DevCommand(), words => words switch
+        // A command's line in the help has its name and its options, and then its description after two spaces.
+        var usage = DevUsage()
+            .Matches(File.ReadAllText(Repository.PathOf("dev")))
+            .ToLookup(line => line.Groups["command"].Value, line => line.Value);
+        AssertAllExist(DevCommand(), words =>
+        {
+            var help = words[0] switch
             {
-                ["help"] or ["pipeline", ..] or [_, "--help"] => true,
-                ["bench", ..] => Flags(words).All(flag => benchmarks.Contains(flag, StringComparison.Ordinal)),
-                _ => offered.Contains($"./dev {words[0]}")
+                "bench" => File.ReadAllText(Repository.PathOf("bench/usage.txt")),
+                "simulate" => File.ReadAllText(Repository.PathOf("tools/DevTool/SimulateCommand.cs")),
+                _ => string.Join(' ', usage[words[0]]),
+            };
+            return words is ["help"] or ["pipeline", ..]
+                || usage.Contains(words[0])
                     && Flags([.. words.TakeWhile(word => word != "--")])
-                        .All(flag =>
-                            offered.Contains($"./dev {words[0]} {flag}")
-                            || offered.Contains($"./dev {words[0]} [{flag}")
-                        ),
-            });
+                        .All(flag => flag == "--help" || Regex.IsMatch(help, $@"{flag}(?![\w-])"));
+        });
     }
 
     [Fact]
-    public void Every_route_that_a_documented_command_calls_exists()
+    public async Task Every_route_that_a_documented_command_calls_exists()
     {
-        var routes = File.ReadLines(Repository.Fixture("offer/http-routes.txt"))
-            .Select(line => Regex.Replace(line.Split(' ')[2], @"\{[^}]+\}", "[^/]+"))
-            .Distinct()
-            .ToList();
-        AssertAllExist(RequestedPath(), words => routes.Any(route => Regex.IsMatch(words[0], $"^{route}$")));
+        await using var pipeline = await PipelineUnderTest.CreateAsync(1);
+        var routes = new HashSet<string>();
+        foreach (var (host, settings) in UnstartedHost.Configurations)
+        {
+            await using var app = await UnstartedHost.BuildAsync(host, settings, pipeline);
+            routes.UnionWith(
+                app.Routes().Select(r => Regex.Replace(r.RoutePattern.RawText!.Trim('/'), @"\{[^}]+\}", "[^/]+"))
+            );
+        }
+        AssertAllExist(RequestedPath(), words => routes.Any(route => Regex.IsMatch(words[0], $"^/{route}$")));
     }
 
     static void AssertAllExist(Regex pattern, Func<string[], bool> exists)
@@ -92,8 +96,8 @@ public sealed partial class ReferenceTests
     static IEnumerable<string> Flags(string[] words) =>
         words.Where(word => word is ['-', '-', >= 'a' and <= 'z', ..]).Select(word => word.Split('=')[0]);
 
-    [GeneratedRegex(@"^(Pipeline\.\w+|pipeline host flag) --")]
-    private static partial Regex HostFlag();
+    [GeneratedRegex(@"(?m)^  (?<command>[a-z]+)\b( \S+)*")]
+    private static partial Regex DevUsage();
 
     /// <summary>At the start of a line or of inline code, up to a comment, a pipe or a redirection.</summary>
     [GeneratedRegex(@"(?m)(?<=^ *|`|\./dev )pipeline (?<words>[a-z][^`\n#|>;&)\\]*)")]

@@ -1,10 +1,8 @@
 using System.Reflection;
-using Microsoft.AspNetCore.Routing;
-using Microsoft.Extensions.DependencyInjection;
 using Pipeline.Hosting.Http;
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests.Offer;
+namespace Pipeline.Pipeline.Tests.Reference;
 
 public sealed class HandlerTests
 {
@@ -17,11 +15,8 @@ public sealed class HandlerTests
         {
             await using var app = await UnstartedHost.BuildAsync(host, settings, pipeline);
             // Libraries map the other endpoints, such as those of gRPC and OpenAPI.
-            var endpoints = app
-                .Services.GetRequiredService<EndpointDataSource>()
-                .Endpoints.Where(e =>
-                    ProductAssemblies.All.Contains(e.Metadata.GetMetadata<MethodInfo>()?.Module.Assembly)
-                )
+            var endpoints = app.Routes()
+                .Where(e => ProductAssemblies.All.Contains(e.Metadata.GetMetadata<MethodInfo>()?.Module.Assembly))
                 .ToList();
 
             Assert.NotEmpty(endpoints);

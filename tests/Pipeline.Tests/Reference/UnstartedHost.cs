@@ -1,7 +1,11 @@
+using System.Text.Json;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests.Offer;
+namespace Pipeline.Pipeline.Tests.Reference;
 
 /// <summary>Builds a host in this process and maps its routes, but doesn't start it.</summary>
 static class UnstartedHost
@@ -42,5 +46,22 @@ static class UnstartedHost
             ])
         );
         return built!;
+    }
+
+    public static IEnumerable<RouteEndpoint> Routes(this WebApplication app) =>
+        app.Services.GetRequiredService<EndpointDataSource>().Endpoints.OfType<RouteEndpoint>();
+
+    /// <summary>Ingest's OpenAPI document with authentication on, which has the most routes.</summary>
+    public static async Task<JsonElement> OpenApiAsync(PipelineUnderTest pipeline)
+    {
+        await using var app = await BuildAsync("Ingest", ["--Pipeline:Auth:Mode=Keys"], pipeline);
+        using var body = new MemoryStream();
+        var http = new DefaultHttpContext { RequestServices = app.Services };
+        http.Request.RouteValues["documentName"] = "v1";
+        http.Response.Body = body;
+        var endpoint = app.Routes().Single(e => e.RoutePattern.RawText!.Contains("openapi/", StringComparison.Ordinal));
+        await endpoint.RequestDelegate!(http);
+        await http.Response.CompleteAsync();
+        return JsonElement.Parse(body.ToArray());
     }
 }

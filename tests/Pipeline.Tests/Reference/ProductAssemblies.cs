@@ -3,7 +3,7 @@ using System.Runtime.Loader;
 using Pipeline.Hosting;
 using Pipeline.Support;
 
-namespace Pipeline.Pipeline.Tests.Offer;
+namespace Pipeline.Pipeline.Tests.Reference;
 
 /// <summary>The built product. Types are found by their simple name, so they can move between projects.</summary>
 static class ProductAssemblies
@@ -14,11 +14,7 @@ static class ProductAssemblies
 
     public static ILookup<string, Type> Types { get; } = All.SelectMany(a => a.GetTypes()).ToLookup(t => t.Name);
 
-    public static Assembly Named(string name) => All.Single(a => a.GetName().Name == name);
-
     public static Type Type(string name) => Assert.Single(Types[name]);
-
-    public static T Field<T>(string type, string name) => (T)Type(type).GetField(name, AnyStatic)!.GetValue(null)!;
 
     public static T Call<T>(string type, string name, params object?[] arguments) =>
         (T)Type(type).GetMethod(name, AnyStatic)!.Invoke(null, arguments)!;
