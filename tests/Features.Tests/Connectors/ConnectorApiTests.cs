@@ -63,6 +63,32 @@ public sealed class ConnectorApiTests : IAsyncLifetime
             }
         );
         Assert.Equal("address_changed", moved.Json.GetProperty("warnings")[0].GetProperty("reason").GetString());
+        var second = new
+        {
+            kind = Kind,
+            url = other.Server.Url,
+            token = Token,
+        };
+        (await _pipeline.SendAsync(HttpMethod.Put, "connectors/secret", second)).AssertProblem(409, "connector_exists");
+        Assert.Contains(
+            _tool.Server.Url.Authority,
+            $"{await _pipeline.GetAsync("connectors/secret")}",
+            StringComparison.Ordinal
+        );
+        Assert.Equal(200, (await _pipeline.SendAsync(HttpMethod.Put, "connectors/secret?moved=true", second)).Status);
+        Assert.Equal(
+            200,
+            (
+                await _pipeline.SendAsync(
+                    HttpMethod.Put,
+                    "connectors/secret?moved=true",
+                    second with
+                    {
+                        url = _tool.Server.Url,
+                    }
+                )
+            ).Status
+        );
         var kept = await _pipeline.SendAsync(
             HttpMethod.Put,
             "connectors/secret",

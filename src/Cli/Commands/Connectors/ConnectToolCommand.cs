@@ -49,6 +49,11 @@ static class ConnectToolCommand
         Description = "Only check the token and show what it can see",
     };
 
+    static readonly Option<bool> Moved = new("--moved")
+    {
+        Description = "Confirm that the connector's new --url is the same installation of the tool",
+    };
+
     public static Command Create(ToolKind tool)
     {
         var command = new Command(
@@ -64,6 +69,7 @@ static class ConnectToolCommand
                 Projects,
                 Interval,
                 DryRun,
+                Moved,
                 ConnectCommands.NoWait,
                 IngestApi.IngestUrl,
                 IngestApi.Tenant,
@@ -110,7 +116,13 @@ static class ConnectToolCommand
         {
             await api.SelectTenantAsync(parsed, cancellationToken);
             using var body = JsonContent.Create(request, options: ApiJson.Options);
-            var path = ConnectCommands.GetPath(name) + (parsed.GetValue(DryRun) ? "?dry_run=true" : "");
+            var path =
+                ConnectCommands.GetPath(name)
+                + (
+                    parsed.GetValue(DryRun) ? "?dry_run=true"
+                    : parsed.GetValue(Moved) ? "?moved=true"
+                    : ""
+                );
             var checkResult = await api.PutAsync(path, body, cancellationToken);
             if (!parsed.GetValue(Listing.Json))
                 WriteCheckResult(tool, checkResult);

@@ -36,7 +36,9 @@ export function ConnectDialog({ connector, others, onClose }: ConnectDialogProps
     };
     const settings = JSON.stringify([name, body]);
     const dry_run = checked?.settings !== settings;
-    const result = await request('put', '/api/v1/connectors/{name}', { path: { name }, query: { dry_run }, body });
+    // The check has shown the warning about a changed address, so saving confirms it.
+    const query = { dry_run, moved: connector !== undefined };
+    const result = await request('put', '/api/v1/connectors/{name}', { path: { name }, query, body });
     if (dry_run) setChecked({ settings, result });
     else onClose();
   }

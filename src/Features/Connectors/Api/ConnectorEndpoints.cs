@@ -43,9 +43,14 @@ static class ConnectorEndpoints
                 (
                     [FromRoute] string name,
                     [FromQuery(Name = "dry_run"), Description("If true, only checks the connector.")] bool? dryRun,
+                    [
+                        FromQuery(Name = "moved"),
+                        Description("If true, confirms that a new URL is the same installation of the tool.")
+                    ]
+                        bool? moved,
                     HttpContext http,
                     ConnectorSetup setup
-                ) => SaveAsync(name, dryRun == true, http, setup)
+                ) => SaveAsync(name, dryRun == true, moved == true, http, setup)
             )
             .WithName("SaveConnector")
             .WithSummary("Check a tool's address and token, and create or replace its connector")
@@ -93,7 +98,13 @@ static class ConnectorEndpoints
             ? ConnectorSetup.Configured(name)
             : Respond(await store.RemoveAsync(http.Tenant(), name, http.RequestAborted));
 
-    static async Task<IResult> SaveAsync(string name, bool isDryRun, HttpContext http, ConnectorSetup setup)
+    static async Task<IResult> SaveAsync(
+        string name,
+        bool isDryRun,
+        bool hasMoved,
+        HttpContext http,
+        ConnectorSetup setup
+    )
     {
         if (http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } size)
             size.MaxRequestBodySize = BodyBytesMax;
@@ -132,7 +143,7 @@ static class ConnectorEndpoints
             hasNewToken = token is not null,
         };
         AuditBody.RecordJson(http, change);
-        return await setup.SaveAsync(definition, token, isDryRun, http.RequestAborted);
+        return await setup.SaveAsync(definition, token, isDryRun, hasMoved, http.RequestAborted);
     }
 
     static IResult Respond(ConnectorRow? row, int status = StatusCodes.Status200OK) =>

@@ -18,10 +18,12 @@ sealed class ConnectorSetup(
         new(409, "connector_configured", $"{name} is defined in Pipeline:Connectors:Sources. Change it there.");
 
     /// <param name="token">Null to keep the stored one.</param>
+    /// <param name="hasMoved">Confirms that a new URL is the same installation of the tool.</param>
     public async Task<IResult> SaveAsync(
         ConnectorDefinition definition,
         string? token,
         bool isDryRun,
+        bool hasMoved,
         CancellationToken cancellationToken
     )
     {
@@ -40,6 +42,14 @@ sealed class ConnectorSetup(
             return Problem.InvalidParameter(
                 "token",
                 $"is required for a new connector or a new URL. {definition.Tool.TokenHelp}"
+            );
+        // Both installations number their people and tasks from 1, so the work of two people would become one's.
+        if (existing is not null && existing.Url != definition.Url && !isDryRun && !hasMoved)
+            return new Problem(
+                409,
+                "connector_exists",
+                $"{name} is the connector of {existing.Url}. Choose another name. "
+                    + "If the same installation has a new address, confirm that with --moved or moved=true."
             );
         try
         {
