@@ -23,7 +23,7 @@ sealed class Installation(Servers servers, BenchDatabase database, string bucket
             servers,
             await BenchDatabase.CreateAsync(servers),
             await InfluxBenchmark.NewBucketAsync(servers),
-            await Task.WhenAll(Enumerable.Repeat(name, 3).Select(servers.NewTopicAsync)),
+            await Task.WhenAll(Enumerable.Repeat(name, 3).Select(name => servers.NewTopicAsync(name))),
             $"bench.{name}."
         );
 

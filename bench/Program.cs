@@ -16,6 +16,7 @@ Func<Task> WithServers(Func<Servers, Report, bool, Task> run) =>
 var known = new Dictionary<string, Func<Task>>
 {
     ["ingest"] = WithServers(IngestBenchmark.RunAsync),
+    ["flush"] = WithServers(FlushBenchmark.RunAsync),
     ["latency"] = WithServers(LatencyBenchmark.RunAsync),
     ["live-cost"] = WithServers(LiveCostBenchmark.RunAsync),
     ["distant-postgres"] = WithServers(LiveCostBenchmark.RunDistantAsync),

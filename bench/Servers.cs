@@ -38,7 +38,7 @@ sealed class Servers
             ? process
             : null;
 
-    public async Task<string> NewTopicAsync(string name)
+    public async Task<string> NewTopicAsync(string name, bool flushes = false)
     {
         var topic = $"bench.{name}.{Guid.NewGuid():N}"[..30];
         using var admin = new AdminClientBuilder(new AdminClientConfig { BootstrapServers = Kafka }).Build();
@@ -48,7 +48,11 @@ sealed class Servers
                 Name = topic,
                 NumPartitions = Partitions,
                 ReplicationFactor = -1,
-                Configs = new() { ["message.timestamp.type"] = "LogAppendTime" },
+                Configs = new()
+                {
+                    ["message.timestamp.type"] = "LogAppendTime",
+                    ["flush.messages"] = $"{(flushes ? 1 : long.MaxValue)}",
+                },
             },
         ]);
         return topic;
