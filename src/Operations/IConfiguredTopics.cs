@@ -37,6 +37,13 @@ sealed record TopicSettings(
 
     public string? TimestampType => Values.GetValueOrDefault("message.timestamp.type");
 
+    public bool UsesLogAppendTime => TimestampType == "LogAppendTime";
+
+    /// <summary>
+    /// Only for a managed topic: how long a record stays after it was stored, and a time before which none is left.
+    /// </summary>
+    public (TimeSpan Period, DateTime OldestRecordAt)? Managed { get; init; }
+
     public long? Milliseconds(string name) =>
         long.TryParse(Values.GetValueOrDefault(name), CultureInfo.InvariantCulture, out var ms) ? ms : null;
 }

@@ -23,6 +23,7 @@ using Pipeline.Processors.Consuming;
 using Pipeline.Processors.DeadLetters;
 using Pipeline.Processors.Events;
 using Pipeline.Processors.Health;
+using Pipeline.Processors.Retention;
 using Pipeline.Processors.Retries;
 using Pipeline.Processors.Retries.RabbitMq;
 using Pipeline.Sinks.DeadLetters;
@@ -73,13 +74,16 @@ static class ProcessorsHost
                         services.GetRequiredService<ITopicMetadata>(),
                         accepted
                     ),
+                    ["--manage-topic", .. var topic] => ActivatorUtilities
+                        .CreateInstance<ManageTopicCommand>(services)
+                        .RunAsync(topic),
                     ["--longest-duration", .. var longest] => LongestDurationCommand.RunAsync(
                         services.GetRequiredService<NpgsqlDataSource>(),
                         longest
                     ),
                     _ => null,
                 },
-            Commands = [AcceptCommand.Usage, LongestDurationCommand.Usage],
+            Commands = [AcceptCommand.Usage, ManageTopicCommand.Usage, LongestDurationCommand.Usage],
             LookCloser = ScheduleNameValidator.GetErrors,
             DescribeError = PostgresErrors.Describe,
             AddressSettings = "--urls, ASPNETCORE_URLS and Pipeline:Analysis:GrpcAddress",

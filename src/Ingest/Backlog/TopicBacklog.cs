@@ -85,6 +85,24 @@ sealed class TopicBacklog
     /// </summary>
     public DateTimeOffset? StoreDeadline { get; set; }
 
+    /// <summary>
+    /// Warns from when the oldest unstored event has used half of the topic's retention time. Null before that.
+    /// </summary>
+    public string? ExpiryWarning
+    {
+        get
+        {
+            if ((Retention?.TimeMs, Offsets) is not ({ } retentionMs, { } offsets))
+                return null;
+            var fix = $"Get the processors to store them, or run pipeline process --manage-topic {offsets.Topic}";
+            if (offsets.Partitions.Any(p => p.Stored < p.Start))
+                return $"events have expired before they were stored, and later ones will. {fix}";
+            return Unstored?.Oldest is { } oldest && (_clock.GetUtcNow() - oldest).TotalMilliseconds > retentionMs / 2.0
+                ? $"events that aren't stored will expire from {oldest.AddMilliseconds(retentionMs):u} on. {fix}"
+                : null;
+        }
+    }
+
     /// <summary>The summary that <c>/health</c> shows. Null until the retention settings have been read.</summary>
     public BacklogState? State =>
         Retention is not { } retention
@@ -95,7 +113,7 @@ sealed class TopicBacklog
                 _capacity?.ClosedPartitions ?? 0,
                 StoreDeadline,
                 retention.InMemory ? "in memory, until the embedded broker exits" : "on the broker's disks",
-                retention.Warning,
+                retention.Warning ?? ExpiryWarning,
                 OpenTransactions
             );
 

@@ -31,6 +31,7 @@ sealed class HealthDetails(
         && !floods.ActiveFloods.Any()
         && backlog.State is not { ClosedPartitions: > 0 }
         && backlog.Retention is not { IsCompacted: true }
+        && backlog.ExpiryWarning is null
             ? "healthy"
         : "degraded";
 

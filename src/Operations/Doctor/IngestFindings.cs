@@ -66,7 +66,7 @@ static class IngestFindings
                 Causes.BacklogFull
             );
         if (Text(health["backlog"], "warning") is { Length: > 0 } warning)
-            yield return new Finding(Host, $"the events topic: {warning}", "change the topic's settings");
+            yield return new Finding(Host, $"the events topic: {warning}", "see docs/install/kafka-brokers.md");
         if (health["backlog"]?["open_transactions"] is JsonArray { Count: > 0 } transactions)
             yield return new Finding(
                 "kafka",

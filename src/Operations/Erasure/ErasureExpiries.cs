@@ -6,11 +6,25 @@ namespace Pipeline.Operations.Erasure;
 /// Finds out when the copies in Kafka and RabbitMQ expire, which an erasure can't delete. Settings change, so they are
 /// read when the erasure runs and the result is stored with its receipt.
 /// </summary>
-sealed class ErasureExpiries(IConfiguredTopics topics, IQueueRetention? queues = null)
+sealed class ErasureExpiries(IConfiguredTopics topics, TimeProvider clock, IQueueRetention? queues = null)
 {
     public const string Kafka = "kafka",
         RabbitMq = "rabbitmq",
         AllQueues = "all queues";
+
+    /// <summary>
+    /// Selects the expiries of the erasure $1. A managed topic's time is withdrawn while the topic has records from
+    /// before the request, and deleting them fails or is overdue.
+    /// </summary>
+    public const string SelectSql = $"""
+        SELECT x.store, x.name, CASE WHEN t.topic IS NULL THEN x.expires_by END AS expires_by,
+            CASE WHEN t.topic IS NULL THEN x.note ELSE 'not known: the records are still in the topic, because '
+                || coalesce(t.problem, 'the processors are stopped or behind') END AS note
+        FROM control.erasure_expiries x JOIN control.erasures e USING (erasure_id)
+        LEFT JOIN control.managed_topics t ON (x.store, x.name) = ('{Kafka}', t.topic)
+            AND t.oldest_record_at <= e.requested_at AND (t.problem IS NOT NULL OR x.expires_by < now())
+        WHERE erasure_id = $1 ORDER BY x.store, x.name
+        """;
 
     static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
@@ -27,9 +41,11 @@ sealed class ErasureExpiries(IConfiguredTopics topics, IQueueRetention? queues =
         var names = topics.EventTopics.Union(topics.JobTopics);
         try
         {
+            // A managed topic's period starts when a record is stored, which may be only now after an outage.
+            var now = clock.GetUtcNow().UtcDateTime;
             return (await topics.ReadSettingsAsync(names, Timeout, cancellationToken))
                 .Where(t => !t.IsMissing || topics.EventTopics.Contains(t.Topic))
-                .Select(t => OfTopic(t, until));
+                .Select(t => OfTopic(t, t.Managed is null || now < until ? until : now));
         }
         catch (TopicUnavailableException e)
         {
@@ -46,7 +62,7 @@ sealed class ErasureExpiries(IConfiguredTopics topics, IQueueRetention? queues =
     {
         if (!topic.DeletesByAge)
             return new(Kafka, topic.Topic, null, "without limit: the topic's cleanup.policy doesn't include delete");
-        if (topic.Milliseconds("retention.ms") is not { } retention)
+        if (((long?)topic.Managed?.Period.TotalMilliseconds ?? topic.Milliseconds("retention.ms")) is not { } retention)
             return Unknown(topic.Topic, topic.Error ?? "no retention.ms");
         var segment = topic.Milliseconds("segment.ms") ?? 0;
         var delay = topic.Milliseconds("file.delete.delay.ms") ?? 0;
@@ -60,11 +76,14 @@ sealed class ErasureExpiries(IConfiguredTopics topics, IQueueRetention? queues =
                 $"without limit: retention.ms is {retention} and segment.ms is {segment}, so the records stay until you delete them"
             );
         var byProducers = topic.TimestampType == "CreateTime" ? ", counted from the producers' timestamps" : "";
+        var files = $"plus segment.ms {segment} plus file.delete.delay.ms {delay}";
         return new(
             Kafka,
             topic.Topic,
             until.AddMilliseconds(totalMs),
-            $"retention.ms {retention} plus segment.ms {segment} plus file.delete.delay.ms {delay}{byProducers}; the broker deletes the records at its next retention check"
+            topic.Managed is null
+                ? $"retention.ms {retention} {files}{byProducers}; the broker deletes the records at its next retention check"
+                : $"Pipeline:Retention:Records ({retention} ms) {files}; the processors delete the records, but the bytes of an idle partition stay in the broker's newest file until it gets another record"
         );
     }
 

@@ -108,7 +108,7 @@ sealed class ErasureRequests(NpgsqlDataSource database, Pseudonyms? pseudonyms =
         [
             "SELECT requested_at, occurred_from, occurred_to, finished_at, tenant FROM control.erasures WHERE erasure_id = $1",
             "SELECT store, deleted::text, tries, last_error, verified_at, given_up_at, kept::text FROM control.erasure_steps WHERE erasure_id = $1 ORDER BY store",
-            "SELECT store, name, expires_by, note FROM control.erasure_expiries WHERE erasure_id = $1 ORDER BY store, name",
+            ErasureExpiries.SelectSql,
         ];
         await using var batch = Batch(queries.Select(sql => SqlCommands.BatchCommand(sql, id)));
         await using var reader = await batch.ExecuteReaderAsync(cancellationToken);
@@ -136,7 +136,9 @@ sealed class ErasureRequests(NpgsqlDataSource database, Pseudonyms? pseudonyms =
     /// </param>
     public async Task RegisterAsync(string store, bool isEraser, CancellationToken cancellationToken)
     {
-        var onStore = isEraser ? "(store) DO UPDATE SET seen_at = clock_timestamp()" : "DO NOTHING";
+        var onStore = isEraser
+            ? "(store) DO UPDATE SET seen_at = clock_timestamp(), is_given_up = false"
+            : "DO NOTHING";
         var onStep = isEraser
             ? "(erasure_id, store) DO UPDATE SET given_up_at = NULL WHERE s.given_up_at IS NOT NULL"
             : "DO NOTHING";
@@ -168,14 +170,14 @@ sealed class ErasureRequests(NpgsqlDataSource database, Pseudonyms? pseudonyms =
     {
         // The row lock keeps a returning processor from registering the store in between.
         const string Unseen =
-            "SELECT 1 FROM control.erasing_stores WHERE store = $1 AND seen_at < clock_timestamp() - $2 FOR UPDATE";
+            "UPDATE control.erasing_stores SET is_given_up = true WHERE store = $1 AND seen_at < clock_timestamp() - $2";
         const string GiveUp = """
             UPDATE control.erasure_steps SET given_up_at = clock_timestamp(), last_error = $2 WHERE store = $1
                 AND verified_at IS NULL AND given_up_at IS NULL
             """;
         await using var session = await database.OpenConnectionAsync(cancellationToken);
         await using var transaction = await session.BeginTransactionAsync(cancellationToken);
-        if (await session.Command(Unseen, store, unseenFor).ToListAsync<int>(cancellationToken) is [])
+        if (await session.Command(Unseen, store, unseenFor).RunAsync(cancellationToken) == 0)
             return 0;
         var steps = await session.Command(GiveUp, store, reason).RunAsync(cancellationToken);
         await session.Command(Finish).RunAsync(cancellationToken);

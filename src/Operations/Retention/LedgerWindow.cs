@@ -7,14 +7,28 @@ namespace Pipeline.Operations.Retention;
 /// False if records carry their producer's time. Then log times come from the processor's clock, and don't show how far
 /// a partition is stored.
 /// </param>
-sealed record TopicRetention(string Topic, TimeSpan? Retention, TimeSpan Segment, bool UsesLogAppendTime);
+/// <param name="OldestRecordAt">
+/// Only for a managed topic, which keeps unstored records longer than its retention: no remaining record is older.
+/// </param>
+sealed record TopicRetention(
+    string Topic,
+    TimeSpan? Retention,
+    TimeSpan Segment,
+    bool UsesLogAppendTime,
+    DateTime? OldestRecordAt = null
+)
+{
+    /// <summary>The topic has no record from before the returned time.</summary>
+    public DateTime KeepsFrom(DateTime now) =>
+        now - Retention!.Value - Segment is var expired && OldestRecordAt < expired ? OldestRecordAt.Value : expired;
+}
 
 /// <param name="IsAtEnd">The partition is stored up to its end offset.</param>
 readonly record struct PartitionProgress(PartitionPosition Position, bool IsAtEnd);
 
 /// <summary>
-/// How long ids are kept: as long as a topic can deliver a copy of an event, plus the seven days for which clients keep
-/// events that they couldn't send.
+/// How long ids are kept even without their rows: as long as a topic can deliver a copy of an event, plus seven days
+/// for clients that resend it.
 /// </summary>
 /// <param name="Length">Null means forever.</param>
 /// <param name="Error">Why the configured window is too short; null if it isn't.</param>
@@ -24,20 +38,17 @@ sealed record LedgerWindow(TimeSpan? Length, string? Error, IReadOnlyList<TopicR
 
     public static LedgerWindow Of(TimeSpan? configured, IReadOnlyList<TopicRetention> topics)
     {
-        if (topics.FirstOrDefault(t => t.Retention is null) is { } endless)
-            return new LedgerWindow(
-                null,
-                configured is null
-                    ? null
-                    : $"Pipeline:Retention:Ledger is {Text(configured.Value)}, but topic {endless.Topic} keeps records forever (retention.ms = -1), so event ids must be kept forever too. Set a retention on the topic, or remove the Ledger setting.",
-                topics
-            );
+        if (topics.Any(t => t.Retention is null))
+            return new LedgerWindow(null, null, topics);
         var longest = topics.MaxBy(t => t.Retention)!;
         var needed = longest.Retention!.Value + ClientRetention;
+        var source = longest.OldestRecordAt is null
+            ? $"retention.ms = {(long)longest.Retention.Value.TotalMilliseconds}"
+            : "Pipeline:Retention:Records";
         return new LedgerWindow(
             configured ?? needed,
             configured < needed
-                ? $"Pipeline:Retention:Ledger is {Text(configured.Value)}, but topic {longest.Topic} keeps records for {Text(longest.Retention.Value)} (retention.ms = {(long)longest.Retention.Value.TotalMilliseconds}). Set Ledger to at least {Text(needed)}, which is 7 days more, or remove the setting."
+                ? $"Pipeline:Retention:Ledger is {Text(configured.Value)}, but topic {longest.Topic} keeps records for {Text(longest.Retention.Value)} ({source}). Set Ledger to at least {Text(needed)}, which is 7 days more, or remove the setting."
                 : null,
             topics
         );
@@ -45,8 +56,8 @@ sealed record LedgerWindow(TimeSpan? Length, string? Error, IReadOnlyList<TopicR
 
     /// <summary>
     /// The log time up to which every partition is stored. For a partition that is stored to its end, that is now. For
-    /// any other it is the time of its newest row, but no older than the topic's retention, so that a partition without
-    /// a consumer doesn't block trimming forever.
+    /// any other it is the time of its newest row, but no older than the topic's records, so that a partition without
+    /// a consumer blocks trimming only while it can still deliver them.
     /// </summary>
     /// <returns>The time, and the partition that holds it back, if any.</returns>
     public (DateTime At, PartitionPosition? Slowest) Slowest(DateTime now, IEnumerable<PartitionProgress> partitions)
@@ -55,7 +66,7 @@ sealed record LedgerWindow(TimeSpan? Length, string? Error, IReadOnlyList<TopicR
         foreach (var (position, isAtEnd) in partitions)
         {
             var topic = Topics.FirstOrDefault(t => t.Topic == position.Topic) ?? Topics.MaxBy(t => t.Retention)!;
-            var earliest = now - topic.Retention!.Value - topic.Segment;
+            var earliest = topic.KeepsFrom(now);
             var at =
                 isAtEnd ? now
                 : topic.UsesLogAppendTime && position.NewestLoggedAt > earliest ? position.NewestLoggedAt.Value

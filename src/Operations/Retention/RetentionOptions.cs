@@ -17,8 +17,16 @@ sealed class RetentionOptions
     public TimeSpan? Rows { get; set; }
 
     /// <summary>
-    /// How long event ids are kept to detect duplicates. Default: the longest retention (<c>retention.ms</c>) of the
-    /// event topics plus 7 days, or forever if a topic has no limit. A shorter value is rejected at startup.
+    /// How long a managed topic keeps a record after PostgreSQL has stored it. A restore needs the records since its
+    /// backup, so keep this longer than the time between two backups. Default 7 d.
+    /// </summary>
+    [Range(typeof(TimeSpan), "00:00:01", "36500.00:00:00")]
+    public TimeSpan Records { get; set; } = TimeSpan.FromDays(7);
+
+    /// <summary>
+    /// The shortest time for which event ids are kept to detect duplicates. An id always stays as long as its row, and
+    /// forever if a topic keeps records forever. Default: the longest retention of the event topics plus 7 days. A
+    /// shorter value is rejected at startup.
     /// </summary>
     [Range(typeof(TimeSpan), "1.00:00:00", "36500.00:00:00")]
     public TimeSpan? Ledger { get; set; }

@@ -50,11 +50,19 @@ sealed class RetentionPass(
             var slowest = now;
             foreach (var revision in revisions)
             {
+                await new LedgerRefill(session, revision).RunAsync(cancellationToken);
                 if (window is { Length: not null, Error: null })
                 {
                     var at = await SlowestAsync(store, window, revision, now, cancellationToken);
                     slowest = at < slowest ? at : slowest;
-                    await TrimAsync(session, revision, at - window.Length.Value, window.Step, cancellationToken);
+                    if (options.Rows is not null)
+                    {
+                        // An id stays at least as long as its row.
+                        var oldestWeek = (await store.ReadAsync(revision, cancellationToken)).OldestWeek;
+                        var until = at - window.Length.Value;
+                        until = oldestWeek < until ? oldestWeek.Value : until;
+                        await TrimAsync(session, revision, until, window.Step, cancellationToken);
+                    }
                 }
                 await store.RecordPassAsync(revision, cancellationToken);
             }
@@ -63,7 +71,7 @@ sealed class RetentionPass(
             if (window is { Length: { } length, Error: null })
                 removed += await TombstoneRetention.TrimAsync(
                     session,
-                    slowest - length - window.Topics.Max(t => t.Retention!.Value + t.Segment),
+                    window.Topics.Min(t => t.KeepsFrom(slowest)) - length,
                     cancellationToken
                 );
             metrics.TombstonesTrimmed(removed);

@@ -6,11 +6,11 @@ static class RetentionServices
 {
     public const string Sessions = "retention";
 
-    /// <summary>The settings, metrics and health fields, which every processor has whatever its roles are.</summary>
+    /// <summary>The settings, state and metrics, which every processor has whatever its roles are.</summary>
     public static void AddRetentionStatus(this IServiceCollection services)
     {
         services.AddArea<RetentionOptions>(RetentionOptions.Section);
-        services.AddSingleton<RetentionMetrics>().AddSingleton<RetentionStatus>();
+        services.AddSingleton<RetentionMetrics>().AddSingleton<RetentionStatus>().AddSingleton<ManagedTopics>();
     }
 
     /// <summary>Removes expired data from PostgreSQL.</summary>

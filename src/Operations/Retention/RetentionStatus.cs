@@ -39,7 +39,7 @@ sealed record RetentionHealth
     public double? RowsS { get; init; }
 
     /// <summary>
-    /// The effective ledger window. Null means forever, or that the topics' retention isn't known yet.
+    /// How long ids are kept at least. Null means forever, or that the topics' retention isn't known yet.
     /// </summary>
     public double? LedgerS { get; init; }
 

@@ -91,9 +91,10 @@ sealed class RetentionWorker(
                     options.Ledger,
                     await topics.ReadRetentionAsync(stored, cancellationToken)
                 );
-                status.Update(s => s with { LedgerS = window.Length?.TotalSeconds, LedgerHeldBy = window.Error });
+                var kept = window.Length > options.Rows || window.Length is null ? window.Length : options.Rows;
+                status.Update(s => s with { LedgerS = kept?.TotalSeconds, LedgerHeldBy = window.Error });
                 if (!_isWindowChecked && window.Error is null)
-                    Logger.LedgerWindow(window.Length is { } length ? $"for {length.TotalDays:0.##} days" : "forever");
+                    Logger.LedgerWindow(kept is { } length ? $"for {length.TotalDays:0.##} days" : "forever");
                 return window;
             }
             // This broker never deletes by age, so ids are kept. That is only a problem if a limit is configured.

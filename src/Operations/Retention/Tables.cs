@@ -10,4 +10,17 @@ static partial class OperationsTables
             InUseFilter = null,
             RevisionColumn = "revision",
         };
+
+    static TableDeclaration ManagedTopics =>
+        new("control.managed_topics", TableKind.Decision, "The topics from which Pipeline deletes stored records")
+        {
+            InUseFilter = null,
+        };
+
+    static TableDeclaration StoredMarks =>
+        new("control.stored_marks", TableKind.State, "When each partition of a managed topic was stored how far")
+        {
+            InUseFilter = null,
+            Retention = RetentionRule.InCode("`Retention:Records`"),
+        };
 }

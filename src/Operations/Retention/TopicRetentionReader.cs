@@ -32,12 +32,15 @@ static class TopicRetentionReader
         long Milliseconds(string name) =>
             topic.Milliseconds(name)
             ?? throw new TopicUnavailableException(topic.Error ?? $"Kafka reported no {name} for {topic.Topic}.");
-        var retention = Milliseconds("retention.ms");
+        var retention = topic.Managed?.Period ?? AsPeriod(Milliseconds("retention.ms"));
         return new TopicRetention(
             topic.Topic,
-            topic.DeletesByAge && retention is >= 0 and <= CenturyMs ? TimeSpan.FromMilliseconds(retention) : null,
+            topic.DeletesByAge ? retention : null,
             TimeSpan.FromMilliseconds(Math.Clamp(Milliseconds("segment.ms"), 0, CenturyMs)),
-            topic.TimestampType == "LogAppendTime"
+            topic.UsesLogAppendTime,
+            topic.Managed?.OldestRecordAt
         );
+
+        static TimeSpan? AsPeriod(long ms) => ms is >= 0 and <= CenturyMs ? TimeSpan.FromMilliseconds(ms) : null;
     }
 }

@@ -2,10 +2,16 @@ using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 using Pipeline.Hosting.Kafka;
 using Pipeline.Operations;
+using Pipeline.Operations.Retention;
 
 namespace Pipeline.Processors.Consuming;
 
-sealed class ConfiguredTopics(SharedClient<IAdminClient> admin, KafkaOptions kafka) : IConfiguredTopics
+sealed class ConfiguredTopics(
+    SharedClient<IAdminClient> admin,
+    KafkaOptions kafka,
+    ManagedTopics managed,
+    ITopicCatalog catalog
+) : IConfiguredTopics
 {
     static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
@@ -28,6 +34,27 @@ sealed class ConfiguredTopics(SharedClient<IAdminClient> admin, KafkaOptions kaf
     }
 
     public async Task<IReadOnlyList<TopicSettings>> ReadSettingsAsync(
+        IEnumerable<string> topics,
+        TimeSpan timeout,
+        CancellationToken cancellationToken
+    )
+    {
+        List<TopicSettings> settings = [];
+        foreach (var topic in await DescribeAsync(topics, timeout, cancellationToken))
+            settings.Add(
+                topic.Milliseconds("retention.ms") < 0
+                && (await managed.ListAsync(cancellationToken)).Find(t => t.Topic == topic.Topic) is { } recorded
+                && recorded.TopicId == await catalog.ReadIdAsync(topic.Topic)
+                    ? topic with
+                    {
+                        Managed = (managed.Period, recorded.OldestRecordAt ?? DateTime.UnixEpoch),
+                    }
+                    : topic
+            );
+        return settings;
+    }
+
+    async Task<IReadOnlyList<TopicSettings>> DescribeAsync(
         IEnumerable<string> topics,
         TimeSpan timeout,
         CancellationToken cancellationToken

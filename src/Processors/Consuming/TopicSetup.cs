@@ -1,18 +1,21 @@
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 using Pipeline.Hosting.Kafka;
+using Pipeline.Operations.Retention;
+using Pipeline.Processors.Retention;
 
 namespace Pipeline.Processors.Consuming;
 
 /// <summary>
 /// Creates missing topics. They use LogAppendTime, because the ledger's retention is measured in broker time. With
 /// three or more brokers, they get three replicas and <c>min.insync.replicas=2</c>, so that an accepted record survives
-/// the loss of one broker.
+/// the loss of one broker. Event topics become managed topics.
 /// </summary>
 sealed class TopicSetup(
     SharedClient<IAdminClient> admin,
     TopicDescriber describer,
     RequiredTopics topics,
+    ManagedTopics managed,
     TimeProvider clock,
     ILogger<TopicSetup> log
 )
@@ -30,35 +33,61 @@ sealed class TopicSetup(
     /// <summary>Creates missing topics if enabled, retrying during outages. Warns about unsafe settings.</summary>
     public async Task EnsureAsync(CancellationToken cancellationToken)
     {
-        while (topics.Options.CreateTopics)
+        // Record what was created even if another topic fails, because the next attempt would find it existing.
+        List<string> created = [];
+        for (var isDone = !topics.Options.CreateTopics; !isDone; )
         {
             try
             {
-                await CreateAsync();
-                break;
+                await CreateAsync(created);
+                isDone = true;
             }
             catch (KafkaException e)
             {
-                if (await CanStartAsync(e))
-                    break;
-                log.TopicsNotCreated(e.Error.Reason);
-                await Task.Delay(RetryDelay, clock, cancellationToken);
+                if (!(isDone = await CanStartAsync(e)))
+                    log.TopicsNotCreated(e.Error.Reason);
             }
+            foreach (var name in created.Where(IsEventTopic))
+                await RecordAsync(name, cancellationToken);
+            created.Clear();
+            if (!isDone)
+                await Task.Delay(RetryDelay, clock, cancellationToken);
         }
         await CheckTimestampTypeAsync();
         await CheckReplicasAsync();
+    }
+
+    bool IsEventTopic(string name) => topics.Options.Events.Any(t => t.Name == name);
+
+    /// <summary>Retries, because the brokers learn of a new topic a moment after its creation.</summary>
+    async Task RecordAsync(string name, CancellationToken cancellationToken)
+    {
+        for (var attempt = 1; ; attempt++)
+            try
+            {
+                var ids = await describer.ReadIdsAsync([name], Timeout, CancellationToken.None);
+                await managed.AddAsync(name, ids[name], CancellationToken.None);
+                return;
+            }
+            catch (Exception e) when (e is KafkaException or NpgsqlException)
+            {
+                if (attempt == 10)
+                    log.TopicsNotCreated(e.Message);
+                await Task.Delay(attempt < 10 ? RetryDelay / 10 : RetryDelay, clock, cancellationToken);
+            }
     }
 
     /// <summary>
     /// Creates the topics, lowering the default replication factor until the cluster accepts it. Counting the brokers
     /// wouldn't work, because the metadata omits brokers that are temporarily down.
     /// </summary>
-    async Task CreateAsync()
+    async Task CreateAsync(List<string> created)
     {
         var replicas = topics.Options.ReplicationFactor ?? SafeReplicas;
         while (
             !await TryCreateAsync(
                 replicas,
+                created,
                 isLastAttempt: replicas == 1 || topics.Options.ReplicationFactor is not null
             )
         )
@@ -66,7 +95,7 @@ sealed class TopicSetup(
     }
 
     /// <returns>False if the cluster has too few brokers for this replication factor.</returns>
-    async Task<bool> TryCreateAsync(short replicas, bool isLastAttempt)
+    async Task<bool> TryCreateAsync(short replicas, List<string> created, bool isLastAttempt)
     {
         var configuration = new Dictionary<string, string>
         {
@@ -84,15 +113,19 @@ sealed class TopicSetup(
                         Name = name,
                         NumPartitions = topics.Options.Partitions,
                         ReplicationFactor = replicas,
-                        Configs = configuration,
+                        Configs = IsEventTopic(name)
+                            ? configuration.Concat(ManagedTopicSettings.For(replicas)).ToDictionary()
+                            : configuration,
                     }),
                     new CreateTopicsOptions { RequestTimeout = Timeout }
                 )
             );
+            created.AddRange(topics.Names);
             return true;
         }
         catch (CreateTopicsException e)
         {
+            created.AddRange(e.Results.Where(r => !r.Error.IsError).Select(r => r.Topic));
             // The topics may already exist, for example because another host has just created them.
             var errors = e
                 .Results.Select(r => r.Error.Code)

@@ -4,6 +4,7 @@ using Pipeline.Operations.Retention;
 using Pipeline.Processors.Consuming;
 using Pipeline.Processors.DeadLetters;
 using Pipeline.Processors.Replays;
+using Pipeline.Processors.Retention;
 using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.Influx;
 using Pipeline.Sinks.Postgres.AnnotationTasks.Following;
@@ -37,7 +38,7 @@ static class EventServices
         services.AddDailyRollup(p => p.GetRequiredService<ProcessorsOptions>().DaysInterval);
         services.AddTaskFollower(p => p.GetRequiredService<ProcessorsOptions>().TaskTimesInterval);
         services.AddHostedService<ConservationMonitor>().AddHostedService<ChecksumCleanupWorker>();
-        services.AddRetention();
+        services.AddHostedService<TopicTrimmer>().AddRetention();
         services.AddSingleton<PoisonRecords>().AddSingleton<LiveOutcomes>();
         services.AddHostedService<ReplayConsumers>().AddReplays();
     }

@@ -1,11 +1,17 @@
 using Confluent.Kafka;
 using Pipeline.Hosting.Kafka;
+using Pipeline.Operations.Retention;
 using Pipeline.Processors.Consuming;
 
 namespace Pipeline.Processors.Servers;
 
 /// <summary>Checks the settings of every topic that this process uses.</summary>
-sealed class TopicSettingChecks(TopicConfigReader configs, RequiredTopics topics)
+sealed class TopicSettingChecks(
+    TopicConfigReader configs,
+    RequiredTopics topics,
+    ManagedTopics managed,
+    TimeProvider clock
+)
 {
     const long MinuteMs = 60_000,
         HourMs = 60 * MinuteMs,
@@ -24,17 +30,44 @@ sealed class TopicSettingChecks(TopicConfigReader configs, RequiredTopics topics
     public async Task<IReadOnlyList<SettingProblem>> RunAsync(Metadata cluster, CancellationToken cancellationToken)
     {
         var existing = cluster.Topics.Where(t => topics.Names.Contains(t.Topic) && t.Partitions.Count > 0);
+        var recorded = ReadManagedAsync(cancellationToken);
         var problems = await Task.WhenAll(
             existing.Select(async topic =>
                 Check(
                     topic.Topic,
                     await configs.ReadAsync(topic.Topic, cancellationToken),
                     topic.Partitions.Min(p => p.Replicas.Length),
-                    hasEvents: topics.Options.Events.Any(t => t.Name == topic.Topic)
+                    hasEvents: topics.Options.Events.Any(t => t.Name == topic.Topic),
+                    isRecorded: (await recorded)?.Exists(t => t.Topic == topic.Topic && t.OldestRecordAt is not null)
                 )
             )
         );
-        return [.. problems.SelectMany(p => p), .. await CheckOffsetsTopicAsync(cluster, cancellationToken)];
+        return
+        [
+            .. problems.SelectMany(p => p),
+            .. from topic in await recorded ?? []
+            where topic.Problem is not null
+            select new SettingProblem(
+                $"stored records stay in {topic.Topic} and fill the disk, because {topic.Problem}",
+                "see docs/operate/retention.md, \"Check that it works\""
+            ),
+            .. await CheckOffsetsTopicAsync(cluster, cancellationToken),
+        ];
+    }
+
+    /// <returns>Null if PostgreSQL is unavailable, which must not hide the state of Kafka.</returns>
+    async Task<List<ManagedTopic>?> ReadManagedAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await managed
+                .ListAsync(cancellationToken)
+                .WaitAsync(TimeSpan.FromSeconds(2), clock, cancellationToken);
+        }
+        catch (Exception e) when (e is NpgsqlException or TimeoutException)
+        {
+            return null;
+        }
     }
 
     /// <summary>
@@ -57,7 +90,14 @@ sealed class TopicSettingChecks(TopicConfigReader configs, RequiredTopics topics
         ];
     }
 
-    internal static List<SettingProblem> Check(string topic, TopicConfig config, int replicas, bool hasEvents)
+    /// <param name="isRecorded">Whether Pipeline has recorded the topic as managed. Null if that is unknown.</param>
+    internal static List<SettingProblem> Check(
+        string topic,
+        TopicConfig config,
+        int replicas,
+        bool hasEvents,
+        bool? isRecorded
+    )
     {
         List<SettingProblem> problems = [];
         void Add(string name, string effect, string value, bool isNote) =>
@@ -85,7 +125,21 @@ sealed class TopicSettingChecks(TopicConfigReader configs, RequiredTopics topics
                 "delete once the processors have caught up (docs/install/kafka-brokers.md#compacted-topics)",
                 !hasEvents
             );
-        if (config.GetLimit("retention.ms") is < DayMs and var retentionMs)
+        var retentionMs = config.GetLimit("retention.ms");
+        if (hasEvents && (retentionMs is not null || (isRecorded == false && config.GetText("retention.ms") == "-1")))
+            problems.Add(
+                new(
+                    $"{topic} has retention.ms={config.GetText("retention.ms")} and isn't managed, so "
+                        + (
+                            retentionMs is null
+                                ? "its records are never deleted"
+                                : "its records expire even if they aren't stored"
+                        ),
+                    $"run pipeline process --manage-topic {topic}",
+                    IsNote: retentionMs is not < HourMs
+                )
+            );
+        else if (retentionMs < DayMs)
             Add("retention.ms", "a short outage loses records", "several days", retentionMs >= HourMs);
         if (config.GetLimit("retention.bytes") is not null)
             Add("retention.bytes", "producers other than Ingest can push out unread records", "-1", isNote: true);

@@ -79,7 +79,9 @@ public sealed class ErasureExpiriesTests
     static async Task<List<ErasureExpiry>> ReadAsync(IAdminClient admin, string name) =>
         [
             .. await new ErasureExpiries(
-                new ConfiguredTopics(new(admin), Kafka(name)),
+                // Only a topic without a time limit is looked up among the managed ones.
+                new ConfiguredTopics(new(admin), Kafka(name), managed: null!, catalog: null!),
+                TimeProvider.System,
                 new RabbitMqRetention(new RabbitMqOptions { Prefix = "t." })
             ).ReadAsync(Received, Cancellation),
         ];

@@ -18,6 +18,7 @@ public sealed class TopicRetentionReaderTests
     {
         TestServers.NeedsRealKafka("settings of topics");
         using var admin = Admin();
+        await using var store = await Store.MigratedAsync();
         var prefix = $"memory-{Environment.ProcessId}-";
         await CreateAsync(
             admin,
@@ -60,7 +61,9 @@ public sealed class TopicRetentionReaderTests
         ConfiguredTopics Configured(IAdminClient client, params string[] names) =>
             new(
                 new(client),
-                new KafkaOptions { EventTopics = [.. names.Select(n => new TopicOptions { Name = prefix + n })] }
+                new KafkaOptions { EventTopics = [.. names.Select(n => new TopicOptions { Name = prefix + n })] },
+                new ManagedTopics(store.Pool, new(), TimeProvider.System),
+                catalog: null!
             );
 
         Task<IReadOnlyList<TopicRetention>> ReadAsync(IAdminClient client, params string[] names) =>

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Pipeline.Support;
 using Pipeline.Support.Oracle;
 
@@ -19,15 +18,6 @@ public sealed class RetentionTests
         await pipeline.Topic.PublishAsync(Records(events));
         var first = await pipeline.StartProcessorsAsync();
         await pipeline.WaitUntilStoredAsync();
-        // By default, rows are kept forever, and ids for the topic's seven days of retention plus seven more.
-        using (var health = await HealthAsync(first))
-            Assert.Equal(
-                (TimeSpan.FromDays(14).TotalSeconds, JsonValueKind.Null),
-                (
-                    health.RootElement.GetProperty("retention").GetProperty("ledger_s").GetDouble(),
-                    health.RootElement.GetProperty("retention").GetProperty("rows_s").ValueKind
-                )
-            );
         Assert.Equal(0, await first.StopAsync(TimeSpan.FromSeconds(30)));
         var stored = await pipeline.Database.ValueAsync<long>("SELECT count(*) FROM rev_1.events");
 
@@ -59,7 +49,7 @@ public sealed class RetentionTests
             text =>
                 text.Contains("pipeline_retention_dropped_weeks_total{} 1", StringComparison.Ordinal)
                 && text.Contains($"pipeline_retention_trimmed_ids_total{{}} {old}", StringComparison.Ordinal)
-                && text.Contains("pipeline_retention_ledger_seconds{} 1209600", StringComparison.Ordinal)
+                && text.Contains("pipeline_retention_ledger_seconds{} 1728000", StringComparison.Ordinal)
         );
 
         // Resend everything. Events that are still in the ledger are duplicates, and the older ones count as new.
@@ -77,6 +67,46 @@ public sealed class RetentionTests
         Assert.Equal(0, await second.StopAsync(TimeSpan.FromSeconds(30)));
     }
 
+    [Theory]
+    [InlineData(null)]
+    [InlineData("100d")]
+    public async Task A_resent_event_counts_once_for_as_long_as_it_has_a_row(string? rows)
+    {
+        TestServers.NeedsRealKafka("settings of topics");
+        await using var pipeline = await PipelineUnderTest.CreateAsync(1);
+        var events = RealEvents.Sample(200);
+        await pipeline.Topic.PublishAsync(Records(events));
+        var first = await pipeline.StartProcessorsAsync();
+        await pipeline.WaitUntilStoredAsync();
+        Assert.Equal(0, await first.StopAsync(TimeSpan.FromSeconds(30)));
+        var (stored, _) = await CountsAsync(pipeline);
+        await AgeAsync(pipeline);
+        // A sweep of release 0.5.0 had removed some of the old ids.
+        await pipeline.Database.RowsAsync(
+            """
+            DELETE FROM rev_1.event_ledger WHERE "offset" % 4 = 0;
+            DELETE FROM control.retention;
+            INSERT INTO control.retention (revision, ledger_from) VALUES ('rev_1', now() - interval '20 days')
+            """,
+            _ => 0
+        );
+
+        await pipeline.StartProcessorsAsync(rows is null ? [] : [("Pipeline__Retention__Rows", rows)]);
+        await Until.DoneAsync(
+            "a retention pass has run",
+            () => pipeline.Database.ValueAsync<bool>("SELECT passed_at IS NOT NULL FROM control.retention"),
+            hasRun => hasRun
+        );
+        await pipeline.Topic.PublishAsync(Records(events));
+        await pipeline.WaitUntilStoredAsync();
+
+        Assert.Equal((stored, stored), await CountsAsync(pipeline));
+        Assert.Equal(
+            new Outcomes(Stored: stored, Duplicate: (2L * events.Count) - stored),
+            await pipeline.Database.OutcomesAsync()
+        );
+    }
+
     /// <summary>Backdates half of the events by 40 days, and the rest by 10 days.</summary>
     static Task AgeAsync(PipelineUnderTest pipeline) =>
         pipeline.Database.RowsAsync(
@@ -86,7 +116,6 @@ public sealed class RetentionTests
                 PERFORM ensure_week(now() - interval '40 days'), ensure_week(now() - interval '10 days');
                 UPDATE events SET logged_at = logged_at - CASE WHEN "offset" % 2 = 0 THEN interval '40 days' ELSE interval '10 days' END;
                 UPDATE event_ledger SET logged_at = logged_at - CASE WHEN "offset" % 2 = 0 THEN interval '40 days' ELSE interval '10 days' END;
-                UPDATE control.retention SET ledger_from = ledger_from - interval '40 days';
                 INSERT INTO control.imported_rows
                 SELECT gen_random_uuid(), now() - days * interval '1 day', now(), now(), now(), true, 'default', 'user-' || days
                 FROM unnest(ARRAY[10, 40]) AS days;
@@ -109,19 +138,6 @@ public sealed class RetentionTests
             """,
             r => r.GetString(0)
         );
-
-    static async Task<JsonDocument> HealthAsync(HostProcess processor)
-    {
-        await Until.TrueAsync("/health reports the ledger's retention time", Within, async () =>
-            (await PipelineUnderTest.Http.GetStringIgnoringStatusAsync(new Uri(processor.Url, "health"))).Contains(
-                "\"ledger_s\":1209600",
-                StringComparison.Ordinal
-            )
-        );
-        return JsonDocument.Parse(
-            await PipelineUnderTest.Http.GetStringIgnoringStatusAsync(new Uri(processor.Url, "health"))
-        );
-    }
 
     static IEnumerable<TopicRecord> Records(IEnumerable<RawEvent> events) =>
         events.Select(e => new TopicRecord(e.Key, e.Bytes));

@@ -99,8 +99,8 @@ public sealed class KafkaRestoreTests
             """
             TRUNCATE control.partition_heads, control.record_checksums;
             DELETE FROM rev_1.events WHERE log_id = (SELECT log_id FROM rev_1.offsets WHERE partition = 1);
-            INSERT INTO control.retention (revision, ledger_from) VALUES ('rev_1', now())
-            ON CONFLICT (revision) DO UPDATE SET ledger_from = now()
+            INSERT INTO control.retention (revision, rows_from) VALUES ('rev_1', now())
+            ON CONFLICT (revision) DO UPDATE SET rows_from = now()
             """
         );
     }

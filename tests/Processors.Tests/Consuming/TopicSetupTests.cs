@@ -1,4 +1,5 @@
 using Confluent.Kafka;
+using Pipeline.Operations.Retention;
 using Pipeline.Processors.Consuming;
 using Pipeline.Support;
 
@@ -74,14 +75,44 @@ public sealed class TopicSetupTests : IDisposable
         );
     }
 
-    Task EnsureAsync(string topic, CancellationToken cancellationToken) =>
-        new TopicSetup(
+    [Fact]
+    public async Task Only_an_event_topic_that_this_setup_created_becomes_managed()
+    {
+        TestServers.NeedsRealKafka("creating topics");
+        var prefix = $"setup-managed-{Environment.ProcessId}";
+        await using var existing = await TestTopic.CreateAsync($"{prefix}.old", 1, settings: ("retention.ms", "-1"));
+        await using var events = TestTopic.Expect($"{prefix}.new", TestServers.Kafka);
+        await using var jobs = TestTopic.Expect($"{prefix}.jobs", TestServers.Kafka);
+        _options.EventTopics = [new() { Name = existing.Name }, new() { Name = events.Name }];
+
+        var managed = await EnsureAsync([existing.Name, events.Name, jobs.Name], Cancellation);
+
+        Assert.Equal(events.Name, Assert.Single(managed).Topic);
+        await jobs.WaitUntilCreatedAsync(3);
+        foreach (
+            var (name, value) in ((string, long)[])
+                [("retention.ms", -1), ("retention.bytes", -1), ("flush.messages", 1)]
+        )
+            Assert.Equal((name, value), (name, await events.SettingMsAsync(name)));
+        Assert.Equal(7 * TimeSpan.MillisecondsPerDay, await jobs.SettingMsAsync("retention.ms"));
+    }
+
+    Task EnsureAsync(string topic, CancellationToken cancellationToken) => EnsureAsync([topic], cancellationToken);
+
+    async Task<List<ManagedTopic>> EnsureAsync(string[] topics, CancellationToken cancellationToken)
+    {
+        await using var store = await Store.MigratedAsync();
+        var managed = new ManagedTopics(store.Pool, new(), TimeProvider.System);
+        await new TopicSetup(
             new(_admin),
             _describer,
-            new RequiredTopics(_options, [topic]),
+            new RequiredTopics(_options, topics),
+            managed,
             TimeProvider.System,
             _log
         ).EnsureAsync(cancellationToken);
+        return await managed.ListAsync(cancellationToken);
+    }
 
     public void Dispose()
     {

@@ -31,7 +31,7 @@ static partial class SinkTables
             PersonalData = ["digest"],
             Erasure = ErasureRule.InCode("The digest is emptied"),
             Replay = ReplayRule.InCode("Earlier ids are copied"),
-            Retention = RetentionRule.InCode("`Retention:Ledger`"),
+            Retention = RetentionRule.InCode("`Retention:Rows`, or `Retention:Ledger` if that is longer"),
         };
 
     static TableDeclaration Outcomes =>

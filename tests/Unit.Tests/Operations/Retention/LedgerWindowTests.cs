@@ -34,9 +34,22 @@ public sealed class LedgerWindowTests
     {
         var window = LedgerWindow.Of(null, [Topic(3), Topic(null, "endless")]);
         Assert.Equal((null, null), (window.Length, window.Error));
-        var error = LedgerWindow.Of(TimeSpan.FromDays(1000), [Topic(3), Topic(null, "endless")]).Error!;
-        Assert.Contains("endless", error, StringComparison.Ordinal);
-        Assert.Contains("1000 days", error, StringComparison.Ordinal);
+        window = LedgerWindow.Of(TimeSpan.FromDays(1000), [Topic(3), Topic(null, "endless")]);
+        Assert.Equal((null, null), (window.Length, window.Error));
+    }
+
+    [Fact]
+    public void A_backlog_in_a_managed_topic_holds_trimming_however_old_it_is()
+    {
+        var managed = Topic(7) with { OldestRecordAt = Now.AddDays(-50) };
+        var window = LedgerWindow.Of(null, [managed]);
+        var stopped = new PartitionPosition("events", 0, 5, Now.AddDays(-40));
+
+        Assert.Equal(TimeSpan.FromDays(14), window.Length);
+        Assert.Equal(Now.AddDays(-40), window.Slowest(Now, [new(stopped, false)]).At);
+        Assert.Equal(Now.AddDays(-50), window.Slowest(Now, [new(stopped with { NewestLoggedAt = null }, false)]).At);
+        Assert.Equal(Now.AddDays(-50), managed.KeepsFrom(Now));
+        Assert.Equal(Now.AddDays(-8), (managed with { OldestRecordAt = Now }).KeepsFrom(Now));
     }
 
     [Fact]

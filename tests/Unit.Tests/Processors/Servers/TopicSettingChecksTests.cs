@@ -18,7 +18,28 @@ public sealed class TopicSettingChecksTests
     public void A_setting_is_reported_according_to_its_risk(string settings, int replicas, string expected)
     {
         var config = new TopicConfig(settings.Split(' ').Select(s => s.Split('=')).ToDictionary(s => s[0], s => s[1]));
-        var problems = TopicSettingChecks.Check("events", config, replicas, hasEvents: true);
+        var problems = TopicSettingChecks.Check("events", config, replicas, hasEvents: true, isRecorded: true);
         Assert.Equal(expected, string.Join(' ', problems.Select(p => p.IsNote ? "note" : "finding")));
+    }
+
+    [Theory]
+    [InlineData("604800000", true, false, true)]
+    [InlineData("604800000", true, true, true)]
+    [InlineData("-1", true, false, true)]
+    [InlineData("-1", true, true, false)]
+    [InlineData("-1", true, null, false)]
+    [InlineData("604800000", false, false, false)]
+    public void The_command_is_named_for_an_event_topic_that_is_not_managed(
+        string retentionMs,
+        bool hasEvents,
+        bool? isRecorded,
+        bool isNamed
+    )
+    {
+        var config = new TopicConfig(new Dictionary<string, string> { ["retention.ms"] = retentionMs });
+        Assert.Equal(
+            isNamed ? [("run pipeline process --manage-topic t", true)] : [],
+            TopicSettingChecks.Check("t", config, 1, hasEvents, isRecorded).Select(p => (p.Fix, p.IsNote))
+        );
     }
 }
