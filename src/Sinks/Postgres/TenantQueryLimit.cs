@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Options;
-using Pipeline.Hosting;
 using Pipeline.Hosting.Access;
 using Pipeline.Hosting.Http;
 
@@ -18,7 +17,7 @@ sealed class TenantQueryLimit(PostgresOptions postgres, IOptions<IngestOptions> 
     readonly int _runningMax = Math.Max(1, postgres.Build("").MaxPoolSize * 2 / 5);
 
     /// <summary>Only the tenants that have a running or waiting request.</summary>
-    readonly Dictionary<string, (ConcurrencyLimiter Limiter, int Requests)> _tenants = [];
+    readonly Dictionary<string, (TenantQueries Queries, int Requests)> _tenants = [];
 
     public async ValueTask<object?> InvokeAsync(EndpointFilterInvocationContext context, EndpointFilterDelegate next)
     {
@@ -26,24 +25,29 @@ sealed class TenantQueryLimit(PostgresOptions postgres, IOptions<IngestOptions> 
         if (!HttpMethods.IsGet(http.Request.Method))
             return await next(context);
         var tenant = http.Tenant();
-        var (limiter, requests) = AddRequests(tenant, 1);
+        var (queries, requests) = AddRequests(tenant, 1);
         http.Response.OnCompleted(() => Task.FromResult(AddRequests(tenant, -1)));
-        if (requests <= _runningMax + WaitingMax && await TryEnterAsync(limiter, http))
-            return await next(context);
-        return new Problem(503, "too_many_queries", "Too many of your queries are running. Try again later.")
-        {
-            RetryAfter = ingest.Value.RetryAfter,
-        };
+        var permit = new QueryPermit(queries, http, clock);
+        http.Response.RegisterForDispose(permit);
+        if (requests > _runningMax + WaitingMax || !await TryEnterAsync(permit, http))
+            return new Problem(503, "too_many_queries", "Too many of your queries are running. Try again later.")
+            {
+                RetryAfter = ingest.Value.RetryAfter,
+            };
+        // An export queries while it writes the response, which happens after the filters have returned.
+        http.Features.Set(permit);
+        var result = await next(context);
+        permit.BeginSending();
+        return result;
     }
 
-    async Task<bool> TryEnterAsync(ConcurrencyLimiter limiter, HttpContext http)
+    async Task<bool> TryEnterAsync(QueryPermit permit, HttpContext http)
     {
         using var deadline = new CancellationTokenSource(postgres.CommandTimeout, clock);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, http.RequestAborted);
         try
         {
-            // An export queries while it writes the response, which happens after the filters have returned.
-            http.Response.RegisterForDispose(await limiter.AcquireAsync(exclusive: false, linked.Token));
+            await permit.AcquireAsync(linked.Token);
             return true;
         }
         catch (OperationCanceledException) when (!http.RequestAborted.IsCancellationRequested)
@@ -52,14 +56,14 @@ sealed class TenantQueryLimit(PostgresOptions postgres, IOptions<IngestOptions> 
         }
     }
 
-    (ConcurrencyLimiter, int Requests) AddRequests(string tenant, int change)
+    (TenantQueries, int Requests) AddRequests(string tenant, int change)
     {
         lock (_tenants)
         {
-            var (limiter, requests) = _tenants.Remove(tenant, out var entry) ? entry : (new(_runningMax), 0);
+            var (queries, requests) = _tenants.Remove(tenant, out var entry) ? entry : (new(new(_runningMax), []), 0);
             if (requests + change > 0)
-                _tenants[tenant] = (limiter, requests + change);
-            return (limiter, requests + change);
+                _tenants[tenant] = (queries, requests + change);
+            return (queries, requests + change);
         }
     }
 }

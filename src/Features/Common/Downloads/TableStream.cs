@@ -1,7 +1,8 @@
 namespace Pipeline.Features.Common.Downloads;
 
 /// <summary>
-/// Sends each page before it reads the next. Only one page is in memory, and a slow client slows down the reading.
+/// Sends each page before it reads the next. Only one page is in memory, and a slow client slows down the reading. It
+/// needs the request's <see cref="QueryPermit"/> only while it reads a page.
 /// </summary>
 /// <param name="pages">Already positioned on the first page, if <paramref name="hasPages"/>.</param>
 sealed partial class TableStream(
@@ -12,9 +13,13 @@ sealed partial class TableStream(
     ILogger log
 ) : IResult
 {
+    /// <summary>Sending a page in parts shows whether a slow client still makes progress.</summary>
+    const int PartBytes = 64 << 10;
+
     public async Task ExecuteAsync(HttpContext httpContext)
     {
         var (response, cancellationToken) = (httpContext.Response, httpContext.RequestAborted);
+        var permit = httpContext.Features.Get<QueryPermit>();
         response.ContentType = writer.MediaType;
         response.Headers.ContentDisposition = $"attachment; filename=\"{fileName}{writer.Extension}\"";
         await using (pages)
@@ -24,10 +29,19 @@ sealed partial class TableStream(
                 await writer.BeginAsync(cancellationToken);
                 for (var hasPage = hasPages; hasPage; hasPage = await pages.MoveNextAsync())
                 {
+                    permit?.BeginSending();
                     foreach (var row in pages.Current)
+                    {
                         await writer.WriteAsync(row, cancellationToken);
+                        if (response.BodyWriter.UnflushedBytes < PartBytes)
+                            continue;
+                        await writer.EndPageAsync(cancellationToken);
+                        permit?.BeginSending();
+                    }
                     await writer.EndPageAsync(cancellationToken);
+                    await (permit?.AcquireAsync(cancellationToken) ?? Task.CompletedTask);
                 }
+                permit?.BeginSending();
                 await writer.EndAsync(cancellationToken);
                 await response.BodyWriter.FlushAsync(cancellationToken);
             }
