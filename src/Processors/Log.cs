@@ -164,4 +164,12 @@ static partial class Log
         "InfluxDB rejects the points of tenant {Tenant}, so they are skipped. The events are still stored in PostgreSQL. Error: {Reason}"
     )]
     public static partial void PointsRejected(this ILogger log, string tenant, string reason);
+
+    [LoggerMessage(
+        115,
+        LogLevel.Warning,
+        "Some fields of tenant {Tenant} are stored only in PostgreSQL. A tenant can create {FieldsMax} InfluxDB fields "
+            + "(Pipeline:Influx:FieldsMax), and an event with more than {NewPerEventMax} new fields creates none"
+    )]
+    public static partial void FieldsLeftOut(this ILogger log, string tenant, int fieldsMax, int newPerEventMax);
 }

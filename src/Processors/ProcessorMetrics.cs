@@ -21,6 +21,7 @@ sealed class ProcessorMetrics
         _splitWrites,
         _rejectedPoints,
         _pointsWithoutCustomFields,
+        _limitedPoints,
         _failures,
         _acquisitions,
         _clientErrors,
@@ -66,6 +67,10 @@ sealed class ProcessorMetrics
         _pointsWithoutCustomFields = meter.CreateCounter<long>(
             "pipeline_write_reduced_points",
             description: "Points written without their custom fields because InfluxDB reported a field type conflict."
+        );
+        _limitedPoints = meter.CreateCounter<long>(
+            "pipeline_write_limited_points",
+            description: "Points written without some custom fields because of the limit on InfluxDB fields."
         );
         _untrustedHeaders = meter.CreateCounter<long>(
             "pipeline_process_untrusted_headers",
@@ -193,6 +198,7 @@ sealed class ProcessorMetrics
             return;
         _rejectedPoints.Add(0, consumerLabel);
         _pointsWithoutCustomFields.Add(0, consumerLabel);
+        _limitedPoints.Add(0, consumerLabel);
         _lostOffsets.Add(0, consumerLabel);
         var faults = Enum.GetValues<FaultReason>()
             .Where(r => r != FaultReason.None)
@@ -262,6 +268,8 @@ sealed class ProcessorMetrics
 
     public void CountWithoutCustomFields(string consumer, int points) =>
         _pointsWithoutCustomFields.Add(points, Label("road", consumer));
+
+    public void CountLimitedPoints(string consumer, int points) => _limitedPoints.Add(points, Label("road", consumer));
 
     public void CountRejected(string consumer) => _rejectedPoints.Add(1, Label("road", consumer));
 

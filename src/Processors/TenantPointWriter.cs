@@ -23,6 +23,10 @@ sealed class TenantPointWriter(InfluxWriter influx, PointBuckets buckets, Bucket
 
     readonly ConcurrentDictionary<string, bool> _registeredTenants = new(StringComparer.Ordinal);
 
+    /// <summary>Registers the tenant for a bucket, unless too many tenants have one.</summary>
+    public async Task<bool> IsRegisteredAsync(string tenant, CancellationToken cancellationToken) =>
+        await GetSkipReasonAsync(tenant, cancellationToken) is null || _registeredTenants.ContainsKey(tenant);
+
     /// <returns>The reason to skip this tenant's points, or null if the write should be attempted.</returns>
     public async Task<string?> GetSkipReasonAsync(string tenant, CancellationToken cancellationToken)
     {

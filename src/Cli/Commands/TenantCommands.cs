@@ -189,7 +189,8 @@ static class TenantCommands
                     await PointRewrites.RequestAsync(hostDb.Source, cancellationToken);
                     await hostDb.RecordSuccessAsync(entry);
                     Console.WriteLine(
-                        "Processors with the events-influx role will start the rewrite shortly. Run pipeline replay list to see the progress."
+                        "Processors with the events-influx role will start the rewrite shortly. It spares the points of other programs, "
+                            + "and pipeline doctor reports if outdated points remain among them. After a promotion, pipeline replay list shows the progress."
                     );
                     return CommandLine.Success;
                 }));

@@ -12,8 +12,8 @@ namespace Pipeline.Operations.Replays;
 /// <param name="ReplacedAt">When another revision replaced this one. It is kept for seven days after that.</param>
 /// <param name="Topics">The topics that a partial replay is limited to; null for all.</param>
 /// <param name="Points">
-/// For the live revision, the progress of rewriting InfluxDB's points: waiting, writing, written, kept (InfluxDB can't
-/// delete points, so the old ones stay) or not_configured. Null for other revisions.
+/// For the live revision, the progress of rewriting InfluxDB's points: waiting, writing, written, kept (outdated
+/// points couldn't be deleted) or not_configured. Null for other revisions.
 /// </param>
 /// <param name="PointsFrom">The points from this time on are rewritten. Null if none or all of them are.</param>
 /// <param name="RestatedFrom">

@@ -21,7 +21,7 @@ static class ReplayServices
     {
         // Indexing a week of rows can take long.
         services.AddSessions(PointRewriteWorker.Sessions, commandTimeout: 0);
-        services.AddSingleton<IRowPointWriter, TWriter>().AddSingleton<PointRewriter>();
+        services.AddSingleton<IRowPointWriter, TWriter>().AddSingleton<PointRewriter>().AddSingleton<OwnPointDeleter>();
         services.AddHostedService<PointRewriteWorker>();
     }
 }

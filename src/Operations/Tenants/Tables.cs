@@ -9,4 +9,7 @@ static partial class OperationsTables
 
     static TableDeclaration PointBuckets =>
         new("control.point_buckets", TableKind.State, "The tenants that have an InfluxDB bucket");
+
+    static TableDeclaration PointFields =>
+        new("control.point_fields", TableKind.State, "Hashes of the field names that a tenant's points may have");
 }

@@ -86,6 +86,7 @@ static class EventServices
             .AddSingleton<StoredTimes>()
             .AddSingleton<EventsPostgresState>();
         services.AddSingleton<PointWriter>().AddSingleton<InfluxRound>();
+        services.AddSingleton<PointFields>().AddSingleton<EventPointReader>();
         services.AddConsumer<EventsInfluxProcessor>(InfluxBatchSize.Choose);
         services.AddSingleton<InfluxErasure>().AddErasure<InfluxErasureTarget>();
         services.AddPointRetention();

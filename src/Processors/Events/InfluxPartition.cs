@@ -19,6 +19,7 @@ sealed class InfluxPartition(
     GroupOffsets offsets,
     PartitionVerifier verifier,
     PointWriter points,
+    PointFields fields,
     ConcurrentStack<PointBatch> idleBatches,
     EventsPostgresState postgres,
     ParseGuard parseGuard,
@@ -36,7 +37,8 @@ sealed class InfluxPartition(
     readonly HashSet<int> _erased = [];
     readonly List<DeadLetter> _deadLetters = [];
     readonly List<EventFault> _skipped = [];
-    int _erasedCount;
+    int _erasedCount,
+        _limitedCount;
 
     /// <summary>The indexes of the records whose time must be looked up before their points are written.</summary>
     readonly List<int> _pendingTimeLookups = [];
@@ -70,7 +72,7 @@ sealed class InfluxPartition(
 
     public async Task<long> ProcessAsync(RecordBatch records, CancellationToken cancellationToken)
     {
-        var batch = idleBatches.TryPop(out var idle) ? idle : new PointBatch();
+        var batch = idleBatches.TryPop(out var idle) ? idle : fields.CreateBatch();
         await WriteAsync(records, batch, cancellationToken);
         // A failed batch isn't reused, so an abandoned request can never send another partition's lines.
         batch.Reset([]);
@@ -96,12 +98,17 @@ sealed class InfluxPartition(
                 cancellationToken
             );
         }
+        if (await fields.AdmitAsync(batch.Fields, cancellationToken))
+        {
+            await WriteAsync(records, batch, cancellationToken);
+            return;
+        }
         foreach (var (i, range) in (await FilterAndGroupAsync(batch, cancellationToken)).Index())
         {
             // This write may start long after the refresh above, and an erasure waits for only one write timeout. So
             // restart the batch if the tombstones have changed. Points that are written twice overwrite themselves.
             if (
-                (i > 0 || _pendingTimeLookups.Count > 0)
+                (i > 0 || _pendingTimeLookups.Count + batch.Fields.Requests.Count > 0)
                 && await postgres.RefreshTombstonesAsync(_tombstones, cancellationToken)
             )
             {
@@ -134,8 +141,8 @@ sealed class InfluxPartition(
 
     /// <summary>Builds the points of a round's batch.</summary>
     /// <returns>
-    /// One range per tenant. Null if the batch needs steps of its own: reading new tombstones, looking up times, or
-    /// storing dead letters.
+    /// One range per tenant. Null if the batch needs steps of its own: reading new tombstones, looking up times,
+    /// admitting fields or storing dead letters.
     /// </returns>
     public async Task<IReadOnlyList<PointRange>?> TryBuildAsync(
         RecordBatch records,
@@ -147,7 +154,7 @@ sealed class InfluxPartition(
         if (tombstoneVersion != _tombstones.Version)
             return null;
         await parseGuard.RunAsync(_consumerPartition!.ToString(), () => BuildPoints(records, batch), cancellationToken);
-        return _pendingTimeLookups.Count + _deadLetters.Count > 0
+        return _pendingTimeLookups.Count + _deadLetters.Count + batch.Fields.Requests.Count > 0
             ? null
             : await FilterAndGroupAsync(batch, cancellationToken);
     }
@@ -164,6 +171,7 @@ sealed class InfluxPartition(
     public void OnWritten(RecordBatch records)
     {
         _skipped.ForEach(points.CountSkipped);
+        points.CountLimited(_limitedCount);
         for (var i = 0; i < _erasedCount; i++)
             points.CountErased();
         var untrusted = topic.TrustHeaders ? 0 : records.Records.Count(_reader!.HasUntrustedHeader);
@@ -307,6 +315,8 @@ sealed class InfluxPartition(
             foreach (var i in await postgres.FindUndoneAsync(_maybeUndone.ConvertAll(m => m.Copy), cancellationToken))
                 _erased.Add(_maybeUndone[i].Index);
         _erasedCount += _erased.Count;
+        _limitedCount = batch.Fields.LimitedTenants.Count;
+        fields.LogLimited(batch.Fields);
         return batch.GroupByTenant(_erased);
     }
 }

@@ -5,9 +5,10 @@ using Pipeline.Processors.Verification;
 namespace Pipeline.Processors.Events;
 
 /// <summary>Writes the points of several partitions with one request per bucket.</summary>
-sealed class InfluxRound(RoundVerifier verifier, PointWriter points, EventsPostgresState postgres) : IRoundProcessor
+sealed class InfluxRound(RoundVerifier verifier, PointWriter points, PointFields fields, EventsPostgresState postgres)
+    : IRoundProcessor
 {
-    readonly PointBatch _points = new();
+    readonly PointBatch _points = fields.CreateBatch();
 
     sealed class Request
     {

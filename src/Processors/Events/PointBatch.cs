@@ -10,7 +10,7 @@ namespace Pipeline.Processors.Events;
 /// parsed again only if InfluxDB rejects the point. Keeping each record's objects during a write would make the garbage
 /// collector move all of them.
 /// </summary>
-sealed class PointBatch
+sealed class PointBatch(FieldFilter fields)
 {
     LineProtocol _lines = new(),
         _groupedLines = new();
@@ -22,12 +22,15 @@ sealed class PointBatch
 
     public int Count => _points.Count;
 
+    public FieldFilter Fields => fields;
+
     /// <summary>Empties the batch and sets the records that its next points refer to.</summary>
     public void Reset(IReadOnlyList<ConsumeResult<byte[], byte[]>> records)
     {
         _records = records;
         _lines.Clear();
         _points.Clear();
+        fields.Clear();
     }
 
     public void Add(int recordIndex, EventRecordReader reader) =>
@@ -36,7 +39,9 @@ sealed class PointBatch
     /// <param name="value">The event's bytes, without the record's envelopes.</param>
     public void Add(int recordIndex, ReadOnlySpan<byte> value, in ParsedEvent parsed, in EventOrigin origin)
     {
+        fields.BeginPoint(origin.Tenant);
         WriteLine(value, parsed, origin, omitCustomFields: false);
+        fields.EndPoint(origin.Tenant);
         _lines.WriteRaw(_line.Bytes.Span);
         _points.Add((_lines.Length, recordIndex, origin));
     }
@@ -53,7 +58,8 @@ sealed class PointBatch
             parsed,
             parsed.Text(value),
             new EventPoint.Context(origin.EventId, tool, correctionUs),
-            omitCustomFields
+            omitCustomFields,
+            fields
         );
         _line.WriteRaw("\n"u8);
     }

@@ -143,5 +143,7 @@ sealed class PointWriter(InfluxPoints influx, DeadLetterStore deadLetters, Proce
 
     public void CountSkipped(EventFault fault) => metrics.CountSkipped(Consumer, fault);
 
+    public void CountLimited(int points) => metrics.CountLimitedPoints(Consumer, points);
+
     public void CountErased() => metrics.CountErased(Consumer);
 }

@@ -5,14 +5,17 @@ using Pipeline.Processors.Events;
 namespace Pipeline.Processors.Replays;
 
 /// <summary>Writes events from PostgreSQL to InfluxDB, with the same code as for Kafka records.</summary>
-sealed class RowPointWriter(PointWriter points) : IRowPointWriter
+sealed class RowPointWriter(PointWriter points, PointFields fields) : IRowPointWriter
 {
     /// <summary>A page is written as soon as it reaches either limit.</summary>
     const int MaxPageRows = 5000,
         MaxPageBytes = 4 << 20;
 
-    readonly PointBatch _batch = new();
+    readonly PointBatch _batch = fields.CreateBatch();
     readonly List<ConsumeResult<byte[], byte[]>> _records = [];
+
+    public Task RememberFieldsAsync(string tenant, CancellationToken cancellationToken) =>
+        fields.AdmitAsync(tenant, [], cancellationToken);
 
     public async Task WriteAsync(IAsyncEnumerable<TimedRow> rows, CancellationToken cancellationToken)
     {
@@ -35,10 +38,13 @@ sealed class RowPointWriter(PointWriter points) : IRowPointWriter
     {
         foreach (var partitionRows in page.GroupBy(r => r.Partition))
         {
-            _records.Clear();
-            _batch.Reset(_records);
-            foreach (var row in partitionRows)
-                Add(row);
+            do
+            {
+                _records.Clear();
+                _batch.Reset(_records);
+                foreach (var row in partitionRows)
+                    Add(row);
+            } while (await fields.AdmitAsync(_batch.Fields, cancellationToken));
             foreach (var range in _batch.GroupByTenant(new HashSet<int>()))
                 await points.WriteAsync(partitionRows.Key, _batch, range, _ => { }, cancellationToken);
         }

@@ -13,6 +13,7 @@ sealed class InfluxStateReader(
     KafkaOptions kafka,
     InfluxWriter writer,
     MissingPointCheck points,
+    Npgsql.NpgsqlDataSource database,
     TimeProvider clock
 ) : IServerStateReader
 {
@@ -35,6 +36,7 @@ sealed class InfluxStateReader(
     );
 
     bool _hasMissingPoints;
+    string? _whyKept;
     int _failuresInARow;
 
     public string Server => Dependencies.Influx;
@@ -55,6 +57,8 @@ sealed class InfluxStateReader(
             await CheckPointsAsync(cancellationToken);
         if (_hasMissingPoints)
             return [state with { Settings = [MissingPoints] }];
+        if (_whyKept is not null)
+            return [state with { Settings = [new(_whyKept, PointRewrites.Remedy)] }];
         return [_failuresInARow >= FailuresBeforeNote ? state with { Settings = [NotChecked] } : state];
     }
 
@@ -64,6 +68,7 @@ sealed class InfluxStateReader(
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
         try
         {
+            _whyKept = await PointRewrites.WhyKeptAsync(database, linked.Token);
             _hasMissingPoints = await points.RunAsync(kafka.GroupOf(Roles.EventsInflux), linked.Token);
             _failuresInARow = 0;
         }

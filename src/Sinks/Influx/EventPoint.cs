@@ -17,12 +17,14 @@ static class EventPoint
     /// Omits fields whose type the event contract doesn't enforce, because another client may already have written them
     /// with a different type.
     /// </param>
+    /// <param name="customFields">Chooses among the fields that the contract doesn't define. Null allows all.</param>
     public static void Write(
         LineProtocol lines,
         in ParsedEvent parsed,
         ReadOnlySpan<byte> body,
         in Context context,
-        bool contractOnly = false
+        bool contractOnly = false,
+        FieldFilter? customFields = null
     )
     {
         lines.WriteRaw("efficiency_events"u8);
@@ -44,7 +46,7 @@ static class EventPoint
             lines.WriteRaw(",corrected_ms="u8);
             lines.WriteFloat(correctionUs / 1000.0);
         }
-        WriteFields(lines, parsed.DataObject.Raw(body), contractOnly);
+        WriteFields(lines, parsed.DataObject.Raw(body), contractOnly, customFields);
         lines.WriteRaw(" "u8);
         lines.WriteInteger(GetTimestamp(parsed.TimestampUs + (context.CorrectionUs ?? 0), context.EventId));
     }
@@ -97,7 +99,7 @@ static class EventPoint
     /// stored only in PostgreSQL. The first write to a shard fixes a field's type, so if one client sends 1 and another
     /// sends true, the later client's field is dropped.
     /// </summary>
-    static void WriteFields(LineProtocol lines, ReadOnlySpan<byte> data, bool contractOnly)
+    static void WriteFields(LineProtocol lines, ReadOnlySpan<byte> data, bool contractOnly, FieldFilter? customFields)
     {
         var reader = new Utf8JsonReader(data, EventParser.ReaderOptions);
         reader.Read();
@@ -110,10 +112,15 @@ static class EventPoint
                     : reader.ValueSpan;
             var isText = IsTextField(name);
             reader.Read();
+            var field = DataFields.Parse(name);
+            var isCustom =
+                field == DataField.Unknown
+                && reader.TokenType is JsonTokenType.Number or JsonTokenType.True or JsonTokenType.False
+                && !IsReservedName(name);
             if (
                 contractOnly
-                && DataFields.Parse(name) is var field
-                && (field == DataField.Unknown || field.IsLenient())
+                    ? field == DataField.Unknown || field.IsLenient()
+                    : isCustom && customFields?.Allows(name) == false
             )
             {
                 reader.Skip();

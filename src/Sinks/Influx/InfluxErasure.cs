@@ -4,7 +4,7 @@ namespace Pipeline.Sinks.Influx;
 sealed class InfluxErasure(InfluxOptions options) : IDisposable
 {
     /// <summary>The timeout is long because a request may scan the whole bucket.</summary>
-    static readonly TimeSpan ScanTimeout = TimeSpan.FromMinutes(10);
+    public static readonly TimeSpan ScanTimeout = TimeSpan.FromMinutes(10);
 
     /// <summary>The measurement names. Every point in both measurements has a <c>count</c> field.</summary>
     public const string EventsMeasurement = "efficiency_events",
@@ -53,10 +53,13 @@ sealed class InfluxErasure(InfluxOptions options) : IDisposable
         CancellationToken cancellationToken
     )
     {
-        var bucket = options.GetBucket(tenant);
         if (from < to)
-            await DeleteAsync(bucket, EventsMeasurement, ("user_id", userId), (from, to), cancellationToken);
-        await DeleteAsync(bucket, AnalysesMeasurement, ("user_id", userId), (MinTime, MaxTime), cancellationToken);
+            await DeleteAsync(Select(tenant, from, to, ("user_id", userId)), cancellationToken);
+        await DeleteAsync(
+            AnalysesMeasurement,
+            Select(tenant, MinTime, MaxTime, ("user_id", userId)),
+            cancellationToken
+        );
     }
 
     /// <summary>
@@ -64,20 +67,17 @@ sealed class InfluxErasure(InfluxOptions options) : IDisposable
     /// </summary>
     public async Task DeleteGroupsAsync(string tenant, CancellationToken cancellationToken)
     {
-        var bucket = options.GetBucket(tenant);
         if (await HasBucketAsync(tenant, cancellationToken))
             // A delete can't test a prefix, so it selects whole schedules.
-            foreach (var schedule in await ListGroupedSchedulesAsync(bucket, cancellationToken))
+            foreach (var schedule in await ListGroupedSchedulesAsync(tenant, cancellationToken))
                 await DeleteAsync(
-                    bucket,
                     AnalysesMeasurement,
-                    ("schedule", schedule),
-                    (MinTime, MaxTime),
+                    Select(tenant, MinTime, MaxTime, ("schedule", schedule)),
                     cancellationToken
                 );
     }
 
-    async Task<List<string>> ListGroupedSchedulesAsync(string bucket, CancellationToken cancellationToken)
+    async Task<List<string>> ListGroupedSchedulesAsync(string tenant, CancellationToken cancellationToken)
     {
         if (options.Api != InfluxApi.V1)
             return await _connection.V2.QueryAsync<string>(
@@ -88,21 +88,18 @@ sealed class InfluxErasure(InfluxOptions options) : IDisposable
                 """,
                 new()
                 {
-                    ["bucket"] = bucket,
+                    ["bucket"] = options.GetBucket(tenant),
                     ["since"] = MinTime,
                     ["until"] = MaxTime,
                 },
                 cancellationToken
             );
-        const string Statement = $"""
-            SELECT count("count") FROM "{AnalysesMeasurement}"
-            WHERE "{HasGroupTag}" = $tag_value AND "group" !~ /^tool=/ AND time >= $since AND time < $until GROUP BY "schedule"
-            """;
-        var response = await _connection.ReadAsync(
-            CreateQueryRequest(bucket, Statement, "true", (MinTime, MaxTime)),
+        var points = Select(tenant, MinTime, MaxTime, (HasGroupTag, "true"));
+        var response = await RunV1Async(
+            $"""SELECT count("count") FROM "{AnalysesMeasurement}" WHERE "group" !~ /^tool=/ AND {ToCondition(points)} GROUP BY "schedule" """,
+            points,
             cancellationToken
         );
-        ThrowIfError(response);
         return InfluxResponse.Read(response, json =>
             json.GetProperty("results")[0].TryGetProperty("series", out var series)
                 ? series
@@ -113,53 +110,28 @@ sealed class InfluxErasure(InfluxOptions options) : IDisposable
         );
     }
 
-    /// <summary>Deletes the event points of all users in [from, to).</summary>
+    /// <summary>Selects the points in [from, to) that have these tag values.</summary>
+    public static PointSelection Select(string tenant, DateTime from, DateTime to, params (string, string)[] tags) =>
+        new(tenant, tags, ToUnixNanoseconds(from), ToUnixNanoseconds(to) - 1);
+
+    /// <summary>Deletes event points, whichever program wrote them.</summary>
     /// <exception cref="InfluxUnavailableException">The delete failed, or its outcome is unknown.</exception>
-    public Task DeleteAllAsync(string tenant, DateTime from, DateTime to, CancellationToken cancellationToken) =>
-        DeleteAsync(options.GetBucket(tenant), EventsMeasurement, null, (from, to), cancellationToken);
+    public Task DeleteAsync(PointSelection points, CancellationToken cancellationToken) =>
+        DeleteAsync(EventsMeasurement, points, cancellationToken);
 
-    /// <summary>Deletes the points of one tool's events in [from, to).</summary>
-    public Task DeleteToolAsync(
-        string tenant,
-        string tool,
-        DateTime from,
-        DateTime to,
-        CancellationToken cancellationToken
-    ) => DeleteAsync(options.GetBucket(tenant), EventsMeasurement, ("tool", tool), (from, to), cancellationToken);
-
-    async Task DeleteAsync(
-        string bucket,
-        string measurement,
-        (string Name, string Value)? tag,
-        (DateTime From, DateTime To) range,
-        CancellationToken cancellationToken
-    )
+    Task DeleteAsync(string measurement, PointSelection points, CancellationToken cancellationToken)
     {
         if (options.Api == InfluxApi.V1)
-        {
-            var tagCondition = tag is null ? "" : $"\"{tag?.Name}\" = $tag_value AND ";
-            ThrowIfError(
-                await _connection.ReadAsync(
-                    CreateQueryRequest(
-                        bucket,
-                        $"DELETE FROM \"{measurement}\" WHERE {tagCondition}time >= $since AND time < $until",
-                        tag?.Value ?? "",
-                        range
-                    ),
-                    cancellationToken
-                )
-            );
-            return;
-        }
+            return RunV1Async($"DELETE FROM \"{measurement}\" WHERE {ToCondition(points)}", points, cancellationToken);
         // A predicate takes no parameters. In its strings, only backslashes and quotes need escaping.
-        var andTag = tag is var (name, value)
-            ? $" AND {name}={InfluxBuckets.Quote(LineProtocol.TagAsStored(value))}"
-            : "";
-        await _connection.V2.DeleteAsync(
-            bucket,
-            $"_measurement=\"{measurement}\"{andTag}",
-            range.From,
-            range.To,
+        var tags = points.Tags.Select(tag =>
+            $" AND {tag.Name}={InfluxBuckets.Quote(LineProtocol.TagAsStored(tag.Value))}"
+        );
+        return _connection.V2.DeleteAsync(
+            options.GetBucket(points.Tenant),
+            $"_measurement=\"{measurement}\"{string.Concat(tags)}",
+            points.First,
+            points.Last,
             cancellationToken
         );
     }
@@ -171,78 +143,66 @@ sealed class InfluxErasure(InfluxOptions options) : IDisposable
         DateTime from,
         DateTime to,
         CancellationToken cancellationToken
-    )
-    {
-        var (bucket, tag) = (options.GetBucket(tenant), ("user_id", userId));
-        return (from < to ? await CountAsync(bucket, EventsMeasurement, tag, (from, to), cancellationToken) : 0)
-            + await CountAsync(bucket, AnalysesMeasurement, tag, (MinTime, MaxTime), cancellationToken);
-    }
+    ) =>
+        (from < to ? await CountAsync(tenant, EventsMeasurement, userId, (from, to), cancellationToken) : 0)
+        + await CountAsync(tenant, AnalysesMeasurement, userId, (MinTime, MaxTime), cancellationToken);
 
+    /// <summary>Counts the most frequent field, because another program's points may lack the field <c>count</c>.</summary>
     async Task<long> CountAsync(
-        string bucket,
+        string tenant,
         string measurement,
-        (string Name, string Value) tag,
+        string userId,
         (DateTime From, DateTime To) range,
         CancellationToken cancellationToken
     )
     {
         if (options.Api == InfluxApi.V1)
         {
-            var response = await _connection.ReadAsync(
-                CreateQueryRequest(
-                    bucket,
-                    $"SELECT count(\"count\") FROM \"{measurement}\" WHERE \"{tag.Name}\" = $tag_value AND time >= $since AND time < $until",
-                    tag.Value,
-                    range
-                ),
-                cancellationToken
-            );
-            ThrowIfError(response);
-            return InfluxResponse.Read(response, json =>
+            var points = Select(tenant, range.From, range.To, ("user_id", userId));
+            var statement = $"SELECT count(*) FROM \"{measurement}\" WHERE {ToCondition(points)}";
+            return InfluxResponse.Read(await RunV1Async(statement, points, cancellationToken), json =>
                 json.GetProperty("results")[0].TryGetProperty("series", out var series)
-                    ? series[0].GetProperty("values")[0][1].GetInt64()
+                    ? series[0].GetProperty("values")[0].EnumerateArray().Skip(1).Max(n => n.Deserialize<long?>() ?? 0)
                     : 0
             );
         }
-        var script = $"""
+        const string Script = """
             from(bucket: bucket) |> range(start: since, stop: until)
-              |> filter(fn: (r) => r._measurement == measurement and r.{tag.Name} == tagValue and r._field == "count")
-              |> group() |> count() |> keep(columns: ["_value"])
+              |> filter(fn: (r) => r._measurement == measurement and r.user_id == tagValue)
+              |> count() |> group(columns: ["_field"]) |> sum() |> group() |> max() |> keep(columns: ["_value"])
             """;
         var parameters = new Dictionary<string, object>
         {
-            ["bucket"] = bucket,
+            ["bucket"] = options.GetBucket(tenant),
             ["measurement"] = measurement,
             ["since"] = range.From,
             ["until"] = range.To,
-            ["tagValue"] = LineProtocol.TagAsStored(tag.Value),
+            ["tagValue"] = LineProtocol.TagAsStored(userId),
         };
-        return await _connection.V2.CountAsync(script, parameters, cancellationToken);
+        return await _connection.V2.CountAsync(Script, parameters, cancellationToken);
     }
 
-    static HttpRequestMessage CreateQueryRequest(
-        string bucket,
-        string statement,
-        string tagValue,
-        (DateTime From, DateTime To) range
-    ) =>
-        new(HttpMethod.Post, $"query?db={Uri.EscapeDataString(bucket)}")
+    async Task<byte[]> RunV1Async(string statement, PointSelection points, CancellationToken cancellationToken)
+    {
+        var request = CreateQueryRequest(options.GetInfluxQlTarget(points.Tenant), statement, points);
+        var response = await _connection.ReadAsync(request, cancellationToken);
+        ThrowIfError(response);
+        return response;
+    }
+
+    /// <summary>Returns an InfluxQL condition. <see cref="CreateQueryRequest"/> binds its parameters.</summary>
+    internal static string ToCondition(PointSelection points) =>
+        string.Concat(points.Tags.Select(tag => $"\"{tag.Name}\"::tag = ${tag.Name} AND "))
+        + string.Create(CultureInfo.InvariantCulture, $"time >= {points.First} AND time <= {points.Last}");
+
+    internal static HttpRequestMessage CreateQueryRequest(string target, string statement, PointSelection? points)
+    {
+        var values = (points?.Tags ?? []).ToDictionary(tag => tag.Name, tag => LineProtocol.TagAsStored(tag.Value));
+        return new(HttpMethod.Post, $"query?{target}")
         {
-            Content = new FormUrlEncodedContent(
-                new Dictionary<string, string>
-                {
-                    ["q"] = statement,
-                    ["params"] = JsonSerializer.Serialize(
-                        new
-                        {
-                            tag_value = LineProtocol.TagAsStored(tagValue),
-                            since = ToUnixNanoseconds(range.From),
-                            until = ToUnixNanoseconds(range.To),
-                        }
-                    ),
-                }
-            ),
+            Content = new FormUrlEncodedContent([new("q", statement), new("params", JsonSerializer.Serialize(values))]),
         };
+    }
 
     /// <summary>Throws if the response contains an error. The v1 API returns 200 for a failed statement.</summary>
     internal static void ThrowIfError(byte[] response)

@@ -53,6 +53,12 @@ sealed class InfluxOptions : IValidatableObject
     /// </summary>
     public Dictionary<string, string> TenantBuckets { get; set; } = new(StringComparer.Ordinal);
 
+    /// <summary>
+    /// How many custom fields each tenant can create in InfluxDB. Further fields are stored only in PostgreSQL. Default 400.
+    /// </summary>
+    [Range(0, 5000)]
+    public int FieldsMax { get; set; } = 400;
+
     /// <summary>The timeout for one write, after which the write is retried. Default 30 s.</summary>
     [Range(typeof(TimeSpan), "00:00:00.1", "00:10:00")]
     public TimeSpan Timeout { get; set; } = TimeSpan.FromSeconds(30);

@@ -110,19 +110,19 @@ sealed class InfluxV2Api : IDisposable
         );
     }
 
-    /// <summary>Deletes the points in [from, to) that match the predicate.</summary>
+    /// <summary>Deletes the points from first to last, in Unix nanoseconds, that match the predicate.</summary>
     public Task DeleteAsync(
         string bucket,
         string predicate,
-        DateTime from,
-        DateTime to,
+        long first,
+        long last,
         CancellationToken cancellationToken
     ) =>
         CallAsync(
             token =>
                 CreateService<DeleteService>()
                     .PostDeleteAsyncWithHttpInfo(
-                        new ExclusiveDeleteRequest(from, to, predicate),
+                        new ExactDeleteRequest(first, last, predicate),
                         org: _org,
                         bucket: bucket,
                         cancellationToken: token
@@ -228,16 +228,24 @@ sealed class InfluxV2Api : IDisposable
         }
     }
 
-    /// <summary>
-    /// A delete request with an exclusive end. InfluxDB's <c>stop</c> is inclusive, so it is set 1 ns before the end.
-    /// That requires a string, because <see cref="DateTime"/> has a resolution of 100 ns.
-    /// </summary>
+    /// <summary>Sends the times as strings, because <see cref="DateTime"/> has a resolution of 100 ns.</summary>
     [DataContract]
-    sealed class ExclusiveDeleteRequest(DateTime from, DateTime to, string predicate)
-        : DeletePredicateRequest(from, to, predicate)
+    sealed class ExactDeleteRequest(long first, long last, string predicate)
+        : DeletePredicateRequest(DateTime.UnixEpoch, DateTime.UnixEpoch, predicate)
     {
+        [DataMember(Name = "start")]
+        public new string Start { get; } = Format(first);
+
         [DataMember(Name = "stop")]
-        public new string Stop { get; } =
-            to.AddTicks(-1).ToString("yyyy-MM-dd'T'HH:mm:ss.fffffff'99Z'", CultureInfo.InvariantCulture);
+        public new string Stop { get; } = Format(last);
+
+        static string Format(long time)
+        {
+            var rest = ((time % 100) + 100) % 100;
+            return string.Create(
+                CultureInfo.InvariantCulture,
+                $"{DateTime.UnixEpoch.AddTicks((time - rest) / 100):yyyy-MM-dd'T'HH:mm:ss.fffffff}{rest:00}Z"
+            );
+        }
     }
 }

@@ -57,7 +57,7 @@ public sealed class TenantPointWriterTests : IAsyncLifetime
     {
         using var writer = Writer();
         var points = Points(writer);
-        var batch = new PointBatch();
+        var batch = new PointBatch(new(new Dictionary<string, AdmittedFields>(), TimeProvider.System));
         var record = new EventRecordReader(new TopicOptions { Name = "t" }, "id", TimeProvider.System);
         string[] tenants = ["acme", "default", "other", "acme", "default", "acme", "default"];
         foreach (var (i, tenant) in tenants.Index())

@@ -182,6 +182,23 @@ public sealed class InfluxErasureTests : IAsyncLifetime
         Assert.Equal(new Dictionary<string, long> { ["u"] = 2, ["v"] = 1 }, await CountsAsync());
     }
 
+    /// <summary>An erasure deletes only if it has counted a point.</summary>
+    [Theory]
+    [MemberData(nameof(Apis))]
+    internal async Task A_users_points_are_counted_and_deleted_even_if_another_program_wrote_them(InfluxApi api)
+    {
+        await WriteAsync(
+            "efficiency_events,user_id=u,type=create duration=5,success=true 1",
+            "efficiency_events,user_id=u duration=6 2",
+            "efficiency_events,user_id=v duration=7 3"
+        );
+        using var erasure = new InfluxErasure(Settings(api));
+        Assert.Equal(2, await erasure.CountAsync(Topics.DefaultTenant, "u", First, Last, Cancellation));
+        await RetryDeleteAsync(() => erasure.DeleteAsync(Topics.DefaultTenant, "u", First, Last, Cancellation));
+        Assert.Equal(0, await erasure.CountAsync(Topics.DefaultTenant, "u", First, Last, Cancellation));
+        Assert.Equal(1, await erasure.CountAsync(Topics.DefaultTenant, "v", First, Last, Cancellation));
+    }
+
     [Theory]
     [MemberData(nameof(Apis))]
     internal async Task Deleting_groups_spares_tools_and_schedules_without_groups(InfluxApi api)
@@ -214,7 +231,7 @@ public sealed class InfluxErasureTests : IAsyncLifetime
         );
         using var influx = new InfluxErasure(Settings(api));
         await RetryDeleteAsync(() =>
-            influx.DeleteAllAsync(Topics.DefaultTenant, Noon, Noon.AddMinutes(1), Cancellation)
+            influx.DeleteAsync(InfluxErasure.Select(Topics.DefaultTenant, Noon, Noon.AddMinutes(1)), Cancellation)
         );
         Assert.Equal(new Dictionary<string, long> { ["before"] = 1, ["after"] = 1 }, await CountsAsync());
         Assert.Equal(1, await influx.CountAsync(Topics.DefaultTenant, "first", First, Last, Cancellation));

@@ -44,7 +44,7 @@ public sealed class InfluxV2ApiTests : IAsyncLifetime
             () => api.CountAsync("script", [], cancellationToken),
             () => api.CreateBucketAsync("b", Policy, cancellationToken),
             () => api.SetRetentionAsync("1", TimeSpan.FromDays(2), null, cancellationToken),
-            () => api.DeleteAsync("b", "a=\"b\"", Noon, Noon.AddHours(1), cancellationToken),
+            () => api.DeleteAsync("b", "a=\"b\"", 0, 1, cancellationToken),
         ];
 
     void Respond(int status, string body) =>
@@ -205,7 +205,7 @@ public sealed class InfluxV2ApiTests : IAsyncLifetime
             reader.CountAsync("default", "u", Noon, Noon.AddHours(1), Cancellation)
         );
         await Assert.ThrowsAsync<InfluxUnavailableException>(() =>
-            reader.DeleteAllAsync("acme", Noon, Noon.AddHours(1), Cancellation)
+            reader.DeleteAsync(InfluxErasure.Select("acme", Noon, Noon.AddHours(1)), Cancellation)
         );
     }
 }

@@ -237,7 +237,25 @@ public sealed class InfluxStore : IAsyncDisposable
         ];
     }
 
-    async Task<string> QueryV1Async(string query)
+    /// <summary>Counts the values of each field, whoever wrote them.</summary>
+    public async Task<Dictionary<string, long>> FieldCountsAsync()
+    {
+        using var json = JsonDocument.Parse(await QueryV1Async($"SELECT count(*) FROM \"{Measurement}\""));
+        return json.RootElement.GetProperty("results")[0].TryGetProperty("series", out var series)
+            ? series[0]
+                .GetProperty("columns")
+                .EnumerateArray()
+                .Zip(series[0].GetProperty("values")[0].EnumerateArray())
+                .Skip(1)
+                .Where(column => column.Second.ValueKind == JsonValueKind.Number)
+                .ToDictionary(
+                    column => column.First.GetString()!["count_".Length..],
+                    column => column.Second.GetInt64()
+                )
+            : [];
+    }
+
+    public async Task<string> QueryV1Async(string query)
     {
         using var content = new FormUrlEncodedContent([new("q", query), new("db", Bucket)]);
         return await ReadBodyAsync(await _http.PostAsync("/query", content));

@@ -6,11 +6,12 @@ using Pipeline.Sinks.Influx;
 namespace Pipeline.Features.Imports.Undo;
 
 /// <summary>
-/// Applies to InfluxDB the undos that are finished in PostgreSQL. InfluxDB deletes only by tag and time, so all points
-/// of the source on the affected days are deleted, and those of the remaining rows are written again.
+/// Applies to InfluxDB the undos that are finished in PostgreSQL. InfluxDB deletes only by tag and time, so Pipeline's
+/// points of the source on the affected days are deleted, and those of the remaining rows are written again.
 /// </summary>
 sealed partial class PointUndo(
     InfluxErasure influx,
+    OwnPointDeleter deleter,
     PointRewriter rewriter,
     IRowPointWriter points,
     ILogger<PointUndo> log
@@ -66,6 +67,7 @@ sealed partial class PointUndo(
     {
         var (connection, tenant, source) = (session.Connection, undo.Tenant, undo.Source);
         var rows = new TimedRows(connection, await RevisionSql.LiveAsync(connection, cancellationToken));
+        await rewriter.ProbeDeleteAsync(tenant, cancellationToken);
         await rewriter.WaitForPostgresAsync(rows, cancellationToken);
         // If a step fails, closing the session releases this lock.
         await session.LockErasuresAsync(cancellationToken);
@@ -73,13 +75,19 @@ sealed partial class PointUndo(
         // couldn't all be written again.
         var expired = await ExpiredDays.FindAsync(connection, tenant, source, undo.Days, cancellationToken);
         var days = undo.Days.Except(expired.Select(e => e.Day));
+        string? whyKept = null;
         foreach (var run in days.Index().GroupBy(d => d.Item.AddDays(-d.Index), d => d.Item))
-            await influx.DeleteToolAsync(tenant, source, run.First(), run.Last().AddDays(1), cancellationToken);
+        {
+            var range = InfluxErasure.Select(tenant, run.First(), run.Last().AddDays(1), ("tool", source));
+            whyKept = await deleter.DeleteAsync(range, rows, undo.IsOverdue, cancellationToken) ?? whyKept;
+        }
         // 2. Wait for PostgreSQL again. If events-influx was ahead of events-postgres, step 1 deleted points whose rows
         // aren't stored yet.
         await rewriter.WaitForPostgresAsync(rows, cancellationToken);
         // 3. Write the points of the stored rows. After a crash up to here, all steps are repeated.
         await points.WriteAsync(rows.ReadToolAsync(tenant, source, undo.Days, cancellationToken), cancellationToken);
+        if (whyKept is not null)
+            await session.RecordKeptAsync(whyKept, cancellationToken);
         await session.UnlockErasuresAsync(cancellationToken);
     }
 

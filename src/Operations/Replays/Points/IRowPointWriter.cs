@@ -5,5 +5,8 @@ namespace Pipeline.Operations.Replays.Points;
 /// </summary>
 interface IRowPointWriter
 {
+    /// <summary>Call this before deleting points, so that the bucket's fields stay exempt from the limit on fields.</summary>
+    Task RememberFieldsAsync(string tenant, CancellationToken cancellationToken);
+
     Task WriteAsync(IAsyncEnumerable<TimedRow> rows, CancellationToken cancellationToken);
 }

@@ -12,7 +12,7 @@ enum PointState
 
     Written,
 
-    /// <summary>InfluxDB can't delete points, so they stay unchanged.</summary>
+    /// <summary>Outdated points remain, because they couldn't be deleted.</summary>
     Kept,
 }
 
@@ -22,9 +22,10 @@ sealed record PointRewriteStatus(PointState State, DateTime? From, string? Probl
 
 /// <summary>A pending rewrite.</summary>
 /// <param name="Until">The points from this time on are done.</param>
-/// <param name="IsOverdue">It was requested more than a day ago, and nothing is written yet.</param>
+/// <param name="IsOverdue">It was requested more than a day ago.</param>
+/// <param name="HasProgress">A range is done.</param>
 /// <param name="IsNew">No processor has started it yet.</param>
-sealed record PointRewrite(long Number, string Revision, DateTime Until, bool IsOverdue, bool IsNew);
+sealed record PointRewrite(long Number, string Revision, DateTime Until, bool IsOverdue, bool HasProgress, bool IsNew);
 
 /// <summary>Requests rewrites and reads their status: table <c>control.point_rewrites</c>.</summary>
 static class PointRewrites
@@ -37,6 +38,10 @@ static class PointRewrites
         EXISTS (SELECT FROM control.erasing_stores WHERE store = 'influxdb'
             AND seen_at > clock_timestamp() - interval '1 day')
         """;
+
+    public const string Remedy =
+        "move the points of other programs to another bucket, or give Pipeline a new bucket and a token that can read "
+        + "and write it, and then run pipeline tenants rewrite";
 
     /// <summary>Points from before this event time aren't rewritten, because they may be the only copy.</summary>
     internal const string RowsFrom = $"SELECT max(rows_from) + {EventSql.MaxSkew} FROM control.retention";
@@ -62,6 +67,10 @@ static class PointRewrites
     public static Task<bool> AnyPendingAsync(NpgsqlDataSource database, CancellationToken cancellationToken) =>
         database.Command($"SELECT {IsPending}").SingleAsync<bool>(cancellationToken);
 
+    /// <returns>Why the latest rewrite or a later undo left outdated points, or null.</returns>
+    public static Task<string?> WhyKeptAsync(NpgsqlDataSource database, CancellationToken cancellationToken) =>
+        database.Command("SELECT max(why_kept) FROM control.point_rewrites").SingleAsync<string?>(cancellationToken);
+
     /// <returns>Null if no rewrite was requested for the revision.</returns>
     public static async Task<PointRewriteStatus?> ReadAsync(
         NpgsqlDataSource database,
@@ -70,7 +79,8 @@ static class PointRewrites
     )
     {
         const string Select = $"""
-            SELECT finished_at IS NOT NULL AS is_finished, written_from, problem, {HasInflux} AS is_configured
+            SELECT finished_at IS NOT NULL AS is_finished, written_from, {HasInflux} AS is_configured,
+                coalesce(problem, why_kept || '. To remove them, {Remedy}.') AS problem
             FROM control.point_rewrites WHERE revision = $1
             """;
         if (await database.Command(Select, revision).FirstOrDefaultAsync<Row>(cancellationToken) is not { } row)
@@ -83,5 +93,5 @@ static class PointRewrites
         return new PointRewriteStatus(state, row.WrittenFrom, row.Problem);
     }
 
-    sealed record Row(bool IsFinished, DateTime? WrittenFrom, string? Problem, bool IsConfigured);
+    sealed record Row(bool IsFinished, DateTime? WrittenFrom, bool IsConfigured, string? Problem);
 }

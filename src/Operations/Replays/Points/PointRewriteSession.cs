@@ -23,8 +23,8 @@ sealed class PointRewriteSession(NpgsqlConnection session)
         const string Pending = $"""
             SELECT number, revision, coalesce(written_from, date_trunc('second', clock_timestamp()) + {EventSql.MaxSkew}) AS
                 until,
-                written_from IS NULL AND requested_at < clock_timestamp() - interval '1 day' AS is_overdue,
-                    touched_at IS NULL AS is_new
+                requested_at < clock_timestamp() - interval '1 day' AS is_overdue,
+                written_from IS NOT NULL AS has_progress, touched_at IS NULL AS is_new
             FROM control.point_rewrites WHERE finished_at IS NULL
             """;
         var rewrite = await session.Command(Pending).FirstOrDefaultAsync<PointRewrite>(cancellationToken);
@@ -55,7 +55,8 @@ sealed class PointRewriteSession(NpgsqlConnection session)
     public Task RecordSeparateBucketsAsync(DateTime since, CancellationToken cancellationToken) =>
         session
             .Command(
-                $"UPDATE control.point_buckets SET shared_until = $1 WHERE tenant = '{Topics.DefaultTenant}' AND shared_until > $1",
+                $"UPDATE control.point_buckets SET shared_until = $1 WHERE tenant = '{Topics.DefaultTenant}' AND shared_until > $1 "
+                    + "AND NOT EXISTS (SELECT FROM control.point_rewrites WHERE why_kept IS NOT NULL)",
                 since
             )
             .RunAsync(cancellationToken);
@@ -65,8 +66,30 @@ sealed class PointRewriteSession(NpgsqlConnection session)
     public Task<bool> TouchAsync(PointRewrite rewrite, CancellationToken cancellationToken) =>
         UpdateAsync("touched_at = clock_timestamp()", [rewrite.Number], cancellationToken);
 
-    public Task<bool> RecordProgressAsync(PointRewrite rewrite, DateTime from, CancellationToken cancellationToken) =>
-        UpdateAsync("written_from = $2, problem = NULL", [rewrite.Number, from], cancellationToken);
+    /// <param name="whyKept">Why the range still has outdated points, or null.</param>
+    public Task<bool> RecordProgressAsync(
+        PointRewrite rewrite,
+        DateTime from,
+        string? whyKept,
+        CancellationToken cancellationToken
+    ) =>
+        UpdateAsync(
+            "written_from = $2, problem = NULL, why_kept = coalesce(why_kept, $3)",
+            [rewrite.Number, from, (object?)whyKept ?? DBNull.Value],
+            cancellationToken
+        );
+
+    /// <summary>Records why an undo left outdated points. It is reported until the next rewrite.</summary>
+    public Task RecordKeptAsync(string whyKept, CancellationToken cancellationToken) =>
+        session
+            .Command(
+                """
+                INSERT INTO control.point_rewrites (revision, finished_at, why_kept)
+                SELECT revision, clock_timestamp(), $1 FROM control.live ON CONFLICT (is_one) DO UPDATE SET why_kept = $1
+                """,
+                whyKept
+            )
+            .RunAsync(cancellationToken);
 
     public Task RecordErrorAsync(PointRewrite rewrite, string error, CancellationToken cancellationToken) =>
         UpdateAsync("problem = $2", [rewrite.Number, error], cancellationToken);

@@ -4,12 +4,13 @@ using Pipeline.Sinks.Offsets;
 namespace Pipeline.Operations.Replays.Points;
 
 /// <summary>
-/// Makes InfluxDB match a promoted revision. It deletes the points of one time range after another, newest first, and
-/// writes them again from PostgreSQL's rows. Deleting is necessary because a point whose time or tag changed doesn't
-/// overwrite the old one. The events-influx consumers keep running meanwhile.
+/// Makes InfluxDB match a promoted revision. It deletes Pipeline's points of one time range after another, newest first,
+/// and writes them again from PostgreSQL's rows. Deleting is necessary because a point whose time or tag changed
+/// doesn't overwrite the old one. The events-influx consumers keep running meanwhile.
 /// </summary>
 sealed class PointRewriter(
     InfluxErasure influx,
+    OwnPointDeleter deleter,
     InfluxOptions options,
     IRowPointWriter points,
     IConfiguredTopics topics,
@@ -65,15 +66,15 @@ sealed class PointRewriter(
             await ProbeDeleteAsync(Topics.DefaultTenant, cancellationToken);
             return null;
         }
-        catch (InfluxUnavailableException e) when (rewrite.IsOverdue && IsPermanent(e))
+        catch (InfluxUnavailableException e) when (rewrite is { IsOverdue: true, HasProgress: false } && IsPermanent(e))
         {
             return $"InfluxDB rejected the request to delete points: {e.Message}";
         }
     }
 
-    /// <summary>Deletes a time range that has no points.</summary>
-    Task ProbeDeleteAsync(string tenant, CancellationToken cancellationToken) =>
-        influx.DeleteAllAsync(tenant, InfluxErasure.MinTime, InfluxErasure.MinTime.AddSeconds(1), cancellationToken);
+    /// <summary>Sends a delete that matches no point.</summary>
+    public Task ProbeDeleteAsync(string tenant, CancellationToken cancellationToken) =>
+        influx.DeleteAsync(new(tenant, [("event_type", "pipeline_probe")], 0, 0), cancellationToken);
 
     /// <summary>Retrying doesn't help with status 401, 403, 404 or 405.</summary>
     static bool IsPermanent(InfluxUnavailableException e) => e.Message is ['4', '0', '1' or '3' or '4' or '5', ' ', ..];
@@ -151,9 +152,15 @@ sealed class PointRewriter(
         // 1. Record the start. After a crash from here on, the range is repeated once requests in flight have landed.
         if (!await session.TouchAsync(rewrite, cancellationToken))
             return false;
-        // 2. Delete the range.
+        // 2. Delete Pipeline's points in the range.
+        string? whyKept = null;
         foreach (var tenant in tenants)
-            await influx.DeleteAllAsync(tenant, range.From, range.Until, cancellationToken);
+            whyKept = await deleter.DeleteAsync(
+                InfluxErasure.Select(tenant, range.From, range.Until),
+                rows,
+                rewrite.IsOverdue,
+                cancellationToken
+            ) ?? whyKept;
         // 3. If events-influx was ahead of events-postgres, step 2 deleted points whose rows are still to come.
         var caughtUp = WaitForPostgresAsync(rows, tokens.Refusing);
         await caughtUp.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -162,7 +169,7 @@ sealed class PointRewriter(
         // If events-postgres is stalled, the stored events have their points meanwhile, and the range is repeated.
         await caughtUp;
         // 5. Record the progress. The range is repeated only if the revision is replaced.
-        return await session.RecordProgressAsync(rewrite, range.From, cancellationToken);
+        return await session.RecordProgressAsync(rewrite, range.From, whyKept, cancellationToken);
     }
 
     /// <summary>

@@ -1,5 +1,6 @@
 using Pipeline.Operations.Replays.Reading;
 using Pipeline.Operations.Retention;
+using Pipeline.Sinks.Influx;
 using Pipeline.Sinks.Offsets;
 using Pipeline.Sinks.Postgres.Schema;
 
@@ -12,8 +13,19 @@ sealed record TimedRow(
     StoredRecord Record,
     DateTime OccurredAt,
     string Tenant,
-    string? Tool
-);
+    string? Tool,
+    string UserId,
+    string ProjectId
+)
+{
+    public OwnPoint ToPoint() =>
+        new(
+            (long)EventPoint.GetTimestamp((OccurredAt - DateTime.UnixEpoch).Ticks / 10, Record.EventId!.Value),
+            LineProtocol.TagAsStored(IdText.Normal(UserId)),
+            LineProtocol.TagAsStored(IdText.Normal(ProjectId)),
+            LineProtocol.TagAsStored(Tool ?? "")
+        );
+}
 
 /// <summary>
 /// Reads a revision's rows by event time. The tables are in log order, and an event can be logged days after it
@@ -126,7 +138,7 @@ sealed class TimedRows(NpgsqlConnection session, string revision)
             .Command(
                 $"""
                 SELECT o.topic, o.topic_id, o.partition, e."offset", e.logged_at, e.received_at, e.event_id, e.header,
-                    e.value, e.occurred_at, e.tenant, e.tool
+                    e.value, e.occurred_at, e.tenant, e.tool, e.user_id, e.project_id
                 FROM {revision}.unpacked_events e JOIN {revision}.offsets o USING (log_id)
                 WHERE {EventSql.IsAggregated} AND {filter}
                 """,
@@ -147,7 +159,9 @@ sealed class TimedRows(NpgsqlConnection session, string revision)
                 ),
                 row.OccurredAt,
                 row.Tenant,
-                row.Tool
+                row.Tool,
+                row.UserId,
+                row.ProjectId
             ));
 
     sealed record Row(
@@ -162,7 +176,9 @@ sealed class TimedRows(NpgsqlConnection session, string revision)
         byte[] Value,
         DateTime OccurredAt,
         string Tenant,
-        string? Tool
+        string? Tool,
+        string UserId,
+        string ProjectId
     );
 
     /// <summary>The next offset that events-postgres will store in each partition.</summary>

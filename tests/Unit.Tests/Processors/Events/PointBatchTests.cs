@@ -1,6 +1,7 @@
 using System.Text;
 using Pipeline.Processors;
 using Pipeline.Processors.Events;
+using Pipeline.Sinks.Influx;
 using static Pipeline.Helpers.Samples.Records;
 
 namespace Pipeline.Unit.Tests.Processors.Events;
@@ -24,7 +25,7 @@ public sealed class PointBatchTests
             )
             .ToList();
         var reader = new EventRecordReader(new TopicOptions { Name = "t" }, "id", TimeProvider.System);
-        var batch = new PointBatch();
+        var batch = new PointBatch(new(new Dictionary<string, AdmittedFields>(), TimeProvider.System));
         batch.Reset(records);
         foreach (var index in (int[])[2, 1, 3])
         {

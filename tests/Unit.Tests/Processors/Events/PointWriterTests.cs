@@ -79,7 +79,7 @@ public sealed class PointWriterTests
     static PointBatch Points(int n)
     {
         var record = new EventRecordReader(new TopicOptions { Name = "t" }, "id", TimeProvider.System);
-        var points = new PointBatch();
+        var points = new PointBatch(new(new Dictionary<string, AdmittedFields>(), TimeProvider.System));
         for (var i = 0; i < n; i++)
         {
             var read = Record(
