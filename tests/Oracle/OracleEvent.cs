@@ -71,8 +71,11 @@ sealed record OracleEvent
     /// </summary>
     public bool IsWithoutIdle { get; init; }
 
-    /// <summary>Task management events don't count as working time.</summary>
-    public bool TakesTime => !Is("task_status", "create", "assign", "prefill", "reopen", "delete");
+    /// <summary>Whether the sender marked an interaction or a tool's action as happening without the user.</summary>
+    public bool IsUnattended { get; init; }
+
+    /// <summary>Task management events and unattended events don't count as working time.</summary>
+    public bool TakesTime => !IsUnattended && !Is("task_status", "create", "assign", "prefill", "reopen", "delete");
 
     /// <summary>Whether the event occupies slots of active time.</summary>
     public bool IsWork => TypesWithDuration.Contains(Type) && TakesTime;
@@ -126,6 +129,10 @@ sealed record OracleEvent
                 && fields.TryGetProperty("reset", out var reset)
                 && reset.ValueKind == JsonValueKind.True,
             IsWithoutIdle = type == "annotation" && Number(fields, "idleMs") is not null,
+            IsUnattended =
+                type is "user_interaction" or "tool_efficiency"
+                && fields.TryGetProperty("unattended", out var unattended)
+                && unattended.ValueKind == JsonValueKind.True,
             Succeeded = fields.TryGetProperty("success", out var success) && success.ValueKind == JsonValueKind.True,
             DurationUs =
                 duration is { } d && IsInRange(d, e.DurationMsMax)

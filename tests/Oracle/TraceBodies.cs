@@ -89,6 +89,8 @@ sealed class TraceBodies
     public byte[] Json(Guid id, string user, string timestamp)
     {
         var (type, fields) = Body();
+        if (_random.Next(3) == 0)
+            fields["unattended"] = Pick<JsonNode?>([true, true, true, false, "true", 1, null, new JsonArray(true)]);
         var json = new JsonObject
         {
             ["event_id"] = _random.Next(4) == 0 ? id.ToString("D").ToUpperInvariant() : id.ToString("D"),

@@ -56,11 +56,14 @@ public enum DataField : sbyte
 
     /// <summary>The name of a custom event.</summary>
     Name,
+
+    /// <summary>True if an interaction or a tool's action happened without the user. It then takes no time.</summary>
+    Unattended,
 }
 
 public static class DataFields
 {
-    public const int Count = 32;
+    public const int Count = 33;
 
     static readonly string[] Names =
     [
@@ -96,6 +99,7 @@ public static class DataFields
         "timeUnknown",
         "statedExtraMs",
         "name",
+        "unattended",
     ];
 
     static readonly string[] Paths = [.. Names.Select(n => "data." + n)];
@@ -127,7 +131,8 @@ public static class DataFields
                 or DataField.StatedMs
                 or DataField.TimeUnknown
                 or DataField.StatedExtraMs
-                or DataField.Name;
+                or DataField.Name
+                or DataField.Unattended;
 
     public static DataField Parse(ReadOnlySpan<byte> name)
     {

@@ -127,6 +127,10 @@ public static class EventFields
             (_, DataField.Action) => ("What the user did, as free text.", "\"click\""),
             (_, DataField.Element) => ("The page element that was used.", "\"#save\""),
             (_, DataField.Count) => ("The number of repetitions.", "1"),
+            (_, DataField.Unattended) => (
+                "`true` if it happened without the user, for example on a timer. The event then earns no time. Any other value is ignored.",
+                "true"
+            ),
             (_, DataField.Fps) => ("Frames per second.", "60"),
             (_, DataField.MemoryUsage) => ("Memory in use, in MB.", "512"),
             (_, DataField.CpuUsage) => ("CPU usage, in %.", "35"),

@@ -50,12 +50,14 @@ sealed record FieldRule(DataField Field, FieldKind Kind, bool Required, WordList
             RequiredField(DataField.Action, FieldKind.Key),
             RequiredField(DataField.Duration, FieldKind.Number),
             RequiredField(DataField.Success, FieldKind.Boolean),
+            OptionalField(DataField.Unattended, FieldKind.Boolean),
         ],
         [
             RequiredField(DataField.Action, FieldKind.Key),
             OptionalField(DataField.Element, FieldKind.Text),
             OptionalField(DataField.Duration, FieldKind.Number),
             OptionalField(DataField.Count, FieldKind.Number),
+            OptionalField(DataField.Unattended, FieldKind.Boolean),
         ],
         [
             OptionalField(DataField.Fps, FieldKind.Number),

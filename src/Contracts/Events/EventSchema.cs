@@ -40,7 +40,11 @@ public static class EventSchema
         foreach (var field in EventFields.Own.Where(f => f.Required))
             example[field.Name] = JsonNode.Parse(field.Example);
         example["event_type"] = type.Name();
-        foreach (var field in EventFields.Of(type).Where(f => f.Name is not ("error" or "assignee" or "reset")))
+        foreach (
+            var field in EventFields
+                .Of(type)
+                .Where(f => f.Name is not ("error" or "assignee" or "reset" or "unattended"))
+        )
             example["data"]![field.Name] = JsonNode.Parse(field.Example);
         return example;
     }

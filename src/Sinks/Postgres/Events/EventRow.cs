@@ -53,6 +53,9 @@ sealed class EventRow
     /// </summary>
     public bool ExcludesIdleTime { get; init; }
 
+    /// <summary>Whether the sender marked an interaction or a tool's action as happening without the user.</summary>
+    public bool IsUnattended { get; init; }
+
     public TimeKind TimeKind { get; init; }
 
     /// <summary>The payable time that ends at this event. 0 for a measured event.</summary>
@@ -129,8 +132,8 @@ sealed class EventRow
     /// <summary>The record's value with its envelope, or null if it had none. Only dead letters store it.</summary>
     public byte[]? WrappedValue { get; set; }
 
-    /// <summary>False for creating or assigning a task, and for events of system users.</summary>
-    public bool CountsAsActiveTime => Action != EventAction.Prepare && !SourceIds.IsNobody(UserId);
+    /// <summary>False for creating or assigning a task, for unattended events and for system users.</summary>
+    public bool CountsAsActiveTime => Action != EventAction.Prepare && !IsUnattended && !SourceIds.IsNobody(UserId);
 
     /// <summary>Whether the event added, changed or deleted an object.</summary>
     public bool ChangesObject =>

@@ -93,6 +93,9 @@ static class EventRowFactory
             HasStoredIncrease = context.IncreaseUs is not null,
             ExcludesIdleTime =
                 parsed.Type == EventType.Annotation && parsed[DataField.IdleMs].Kind == JsonTokenType.Number,
+            IsUnattended =
+                parsed.Type is EventType.UserInteraction or EventType.ToolEfficiency
+                && parsed[DataField.Unattended].Kind == JsonTokenType.True,
             TimeKind =
                 statedUs is null ? TimeKind.Measured
                 : parsed[DataField.TimeUnknown].Kind == JsonTokenType.True ? TimeKind.DateOnly
