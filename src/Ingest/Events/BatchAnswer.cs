@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Pipeline.Ingest.Backlog;
 using Pipeline.Ingest.Limits;
 
@@ -35,6 +36,10 @@ sealed record BatchAnswer(
     IReadOnlyCollection<BatchWarning> Warnings
 )
 {
+    /// <summary>The ids in the query parameter <c>other_keys</c> whose keys belong to the caller's tenant.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? SameTenantKeys { get; init; }
+
     /// <summary>Events without an id are deduplicated only if they are resent in the same batch.</summary>
     const string DerivedIdsHint = ". Some have no event_id; they count once if the same body is sent again";
 

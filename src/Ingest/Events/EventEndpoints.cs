@@ -77,6 +77,8 @@ static class EventEndpoints
         metrics.RecordBatch(batch, http.Tenant(), clock.GetElapsedTime(started));
         var response = BatchAnswer.Create(batch, clock.GetUtcNow(), delivery.LastError);
         rejections.AddEvents(http.Tenant(), response);
+        if (response.ProcessedCount > 0 && await OtherKeys.FindOfSameTenantAsync(http, clock) is { } keys)
+            response = response with { SameTenantKeys = keys };
         if (retryAfter is not null)
             await WriteProblemAsync(
                 http,

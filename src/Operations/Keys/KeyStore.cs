@@ -93,6 +93,17 @@ sealed class KeyStore(NpgsqlDataSource database)
             .Command($"SELECT {Columns} FROM control.keys WHERE {IsActive}")
             .ToListAsync<StoredKey>(cancellationToken);
 
+    /// <summary>Returns those ids whose keys belong to the tenant, even if they are no longer active.</summary>
+    public Task<string[]> FindOfTenantAsync(string[] ids, string tenant, CancellationToken cancellationToken) =>
+        database
+            .Command(
+                "SELECT ARRAY(SELECT id FROM control.keys WHERE id = ANY ($1) AND coalesce(tenant, $3) = $2)",
+                ids,
+                tenant,
+                Topics.DefaultTenant
+            )
+            .SingleAsync<string[]>(cancellationToken);
+
     /// <summary>Lists active and recently expired keys, newest first.</summary>
     /// <param name="tenant">Null for all tenants.</param>
     public Task<List<StoredKey>> ListAsync(string? tenant, CancellationToken cancellationToken) =>
