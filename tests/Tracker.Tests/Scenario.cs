@@ -60,10 +60,16 @@ sealed record Scenario(
         Chromium.Require();
     }
 
-    public static async Task<Scenario> RunAsync(string name, string project, Uri ingest, Uri smallIngest)
+    public static async Task<Scenario> RunAsync(
+        string name,
+        string project,
+        Uri ingest,
+        Uri smallIngest,
+        params string[] arguments
+    )
     {
         var (exitCode, output) = await Bash.RunAsync(
-            $"PIPELINE_CHROMIUM={Chromium.Executable} PIPELINE_TRACKER_INGEST={ingest} PIPELINE_TRACKER_SMALL_INGEST={smallIngest} PIPELINE_TRACKER_PROJECT={project} node {Path.Combine(Folder, name)}.js",
+            $"PIPELINE_CHROMIUM={Chromium.Executable} PIPELINE_TRACKER_INGEST={ingest} PIPELINE_TRACKER_SMALL_INGEST={smallIngest} PIPELINE_TRACKER_PROJECT={project} node {Path.Combine(Folder, name)}.js {string.Join(' ', arguments)}",
             Deadline
         );
         Assert.True(exitCode == 0, output);

@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Pipeline.Support;
 
 [assembly: AssemblyFixture(typeof(Pipeline.Tracker.Tests.TrackerFixture))]
@@ -37,7 +38,8 @@ public sealed class TrackerFixture : IAsyncDisposable
     /// Runs a scenario, and asserts that PostgreSQL has exactly the events that reached the pages' storage, minus those
     /// that the pages counted as dropped.
     /// </summary>
-    internal async Task<Scenario> RunAndVerifyAsync(string name, int run)
+    /// <param name="age">How long before the run the pages' events occurred. They may span two hours from then.</param>
+    internal async Task<Scenario> RunAndVerifyAsync(string name, int run, TimeSpan? age = null)
     {
         await Scenario.RequireBrowserAsync();
         var (pipeline, ingest, smallIngest) = await _running.Value;
@@ -59,9 +61,17 @@ public sealed class TrackerFixture : IAsyncDisposable
         Assert.Empty(rows.Select(e => e.Id).Except(result.Stored));
         Assert.Equal(result.Stored.Count - result.Dropped, rows.Count);
         Assert.Equal(rows.Count, rows.DistinctBy(e => e.Id).Count());
-        Assert.All(rows, e => Assert.InRange(e.At, result.Began - Tolerance, result.Ended + Tolerance));
+        var (from, to) = age is { } ago
+            ? (result.Began - ago, result.Ended - ago + TimeSpan.FromHours(2))
+            : (result.Began, result.Ended);
+        Assert.All(rows, e => Assert.InRange(e.At, from - Tolerance, to + Tolerance));
         return result;
     }
+
+    internal async Task<JsonNode> GetAsync(string path) =>
+        JsonNode.Parse(
+            await PipelineUnderTest.Http.GetStringAsync(new Uri((await _running.Value).Ingest.Url, $"/api/v1/{path}"))
+        )!;
 
     /// <summary>
     /// Returns how many dropped events the pages reported. Stops Ingest, so that it flushes its counts to PostgreSQL.

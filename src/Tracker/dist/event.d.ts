@@ -16,5 +16,9 @@ export declare function copyOf(value: unknown, deny?: readonly string[], copies?
  * Adds what the contract requires and the caller may leave out. Ids are never made up: the server says what is missing.
  */
 export declare const complete: (type: EventType | 'custom', data: Fields, options: Partial<Options>, timing?: Timing) => Fields;
-/** The event as it is stored and sent; undefined where the page's own filter leaves it out. */
-export declare function serialise(event: TrackedEvent, { beforeSend, deny }: Partial<Options>): string | undefined;
+/**
+ * The event as it is stored and sent; undefined where the page's own filter leaves it out.
+ *
+ * @param isUnattended `beforeSend` sees this mark, but neither it nor `deny` can remove it.
+ */
+export declare function serialise(event: TrackedEvent, { beforeSend, deny }: Partial<Options>, isUnattended: boolean): string | undefined;

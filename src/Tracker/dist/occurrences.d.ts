@@ -1,7 +1,7 @@
 export interface Occurrences {
     drop: {
         count: number;
-        reason: 'expired' | 'full' | 'opted_out' | 'refused' | 'rejected';
+        reason: 'full' | 'opted_out' | 'refused' | 'rejected';
     };
     error: {
         message: string;

@@ -1,7 +1,7 @@
 import { type Timing } from './event.js';
 import { type EventName } from './names.js';
 import { type Handler, type Occurrences, type Stats } from './occurrences.js';
-import type { Options } from './options.js';
+import { type Options } from './options.js';
 /** Records how efficiently somebody annotates. There is one a page, and no method throws. */
 export declare class EfficiencyTracker {
     #private;
@@ -40,6 +40,9 @@ export declare class EfficiencyTracker {
     /** @returns What ends it. */
     on<Name extends keyof Occurrences>(name: Name, handler: Handler<Name>): () => void;
     getStats(): Stats;
-    /** As {@link getInstance}. What is not named stays, but for the task and session of another user or project. */
-    configure(options: Partial<Options>): void;
+    /**
+     * As {@link getInstance}. What is not named stays, but for the task and session of another user or project, and the
+     * key of another server.
+     */
+    configure(given: Partial<Options>): void;
 }

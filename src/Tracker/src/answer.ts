@@ -14,6 +14,8 @@ export interface Answer {
   results?: Verdict[];
   /** Why our server refused the whole batch; undefined where the answer is no problem of ours. */
   refusal?: string;
+  /** Those of the request's other keys that belong to the same tenant. */
+  sameTenantKeys?: string[];
   retryAfterMs: number;
 }
 
@@ -33,6 +35,7 @@ export async function read(response: Response): Promise<Answer> {
     status: response.status,
     results: isOurs && Array.isArray(json.results) ? json.results : undefined,
     refusal: isProblem ? `${json.detail}` : undefined,
+    sameTenantKeys: json?.same_tenant_keys,
     retryAfterMs: retryAfterMs(response.headers),
   };
 }
@@ -40,15 +43,15 @@ export async function read(response: Response): Promise<Answer> {
 /**
  * - `verdicts`: each event has its own.
  * - `halve`: the batch is too large for the server, or for somebody on the way.
- * - `drop`: the server can never accept it.
+ * - `drop`: the server rejects this one event as too large.
  * - `retry`: the server may accept it later.
- * - `odd`: as `retry`, with a warning. Whoever answered is not our server, or does not let us in.
+ * - `odd`: as `retry`, with a warning. Whoever answered is not our server, or rejects the request itself.
  */
 export type Decision = 'verdicts' | 'halve' | 'drop' | 'retry' | 'odd';
 
 export function decide({ status, results, refusal }: Answer, events: number): Decision {
   if (results && (status === 200 || status === 422)) return 'verdicts';
   if (status === 413 && events > 1) return 'halve';
-  if (refusal && [400, 413, 415, 422].includes(status)) return 'drop';
+  if (status === 413 && refusal) return 'drop';
   return !status || status >= 500 || [408, 425, 429].includes(status) ? 'retry' : 'odd';
 }

@@ -12,11 +12,11 @@ import {
 } from './limits.js';
 import { inTurn } from './locks.js';
 import { countAccepted, fail } from './occurrences.js';
-import type { Options } from './options.js';
+import type { TrackedEvent } from './options.js';
 import { hasOptedOut, type UserId } from './optOut.js';
-import { type Batch, Queue, type QueuedEvent } from './queue.js';
+import type { Batch, Queue, QueuedEvent } from './queue.js';
 import { waitMs } from './retry.js';
-import { Sender } from './sender.js';
+import type { Sender } from './sender.js';
 import { sizeOf } from './sizes.js';
 
 /** Decides when which events are sent, and what follows from the answers. */
@@ -36,12 +36,8 @@ export class Delivery {
   #newEvents = 0;
   #newBytes = 0;
 
-  constructor(
-    readonly options: () => Partial<Options>,
-    sender: Sender = new Sender(options),
-    readonly queuePrefix = '',
-  ) {
-    this.#queue = new Queue(`pipeline-tracker ${queuePrefix}${options().queue ?? ''}`);
+  constructor(queue: Queue, sender: Sender) {
+    this.#queue = queue;
     this.#sender = sender;
     // What earlier visits left.
     this.#wait(WAIT_MS);
@@ -96,7 +92,7 @@ export class Delivery {
       .sort((a, b) => +b.urgent - +a.urgent);
     const events: Entry[] = [];
     // What the envelope takes comes off, too.
-    let room = KEEPALIVE_BYTES_MAX - this.#sender.keptAlive - ENVELOPE_BYTES_MAX;
+    let room = KEEPALIVE_BYTES_MAX - this.#sender.budget.keptAlive - ENVELOPE_BYTES_MAX;
     for (const event of waiting) {
       const bytes = sizeOf(event.text) + 1;
       if (room < EVENT_BYTES_MIN) break;
@@ -124,6 +120,12 @@ export class Delivery {
     });
   }
 
+  /** Sending waits until the events are here. */
+  takeOver(other: Queue, isOwn?: (event: TrackedEvent) => boolean): void {
+    this.#leaving = this.#leaving.then(() => this.#queue.takeOver(other, isOwn)).catch(fail);
+    if (!this.#timer) this.#wait(WAIT_MS);
+  }
+
   async #drain(): Promise<void> {
     while (await inTurn(this.#queue.name, () => this.#sendOne()));
   }
@@ -148,7 +150,7 @@ export class Delivery {
 
   async #attempt(batch: Batch, isLast: boolean): Promise<Answer | undefined> {
     for (const { id } of batch.events) this.#inFlight.add(id);
-    const answer = await this.#sender.send(batch, isLast, !!this.queuePrefix);
+    const answer = await this.#sender.send(batch, isLast, this.#queue.isCustom);
     // Of a beacon nobody hears: it stays under way, or a hidden page that closes would send the same again.
     if (answer) for (const { id } of batch.events) this.#inFlight.delete(id);
     return answer;
@@ -169,8 +171,10 @@ export class Delivery {
       await this.#queue.refuse(batch);
       return true;
     }
-    if (decision === 'odd')
-      fail(`${this.options().apiUrl} returned ${answer.status} and is not Ingest. Events are kept.`, decision);
+    if (decision === 'odd') {
+      const cause = answer.refusal ? `: ${answer.refusal}` : ' and is not Ingest.';
+      fail(`${this.#sender.options.apiUrl} returned ${answer.status}${cause} Events are kept.`, decision);
+    }
     this.#failed = batch;
     return false;
   }

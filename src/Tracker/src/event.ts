@@ -53,14 +53,27 @@ export const complete = (
   return data;
 };
 
-/** The event as it is stored and sent; undefined where the page's own filter leaves it out. */
-export function serialise(event: TrackedEvent, { beforeSend, deny }: Partial<Options>): string | undefined {
+/**
+ * The event as it is stored and sent; undefined where the page's own filter leaves it out.
+ *
+ * @param isUnattended `beforeSend` sees this mark, but neither it nor `deny` can remove it.
+ */
+export function serialise(
+  event: TrackedEvent,
+  { beforeSend, deny }: Partial<Options>,
+  isUnattended: boolean,
+): string | undefined {
+  if (isUnattended) event.data.unattended = true;
   const kept = beforeSend ? beforeSend(event) : event;
   if (kept === false || kept === null) return undefined;
   const sent = { ...(kept ?? event), event_id: event.event_id };
+  // The result of `toJSON` replaces the data, so it needs the mark.
+  if (isUnattended)
+    sent.data = { ...((sent.data as { toJSON?: () => object })?.toJSON?.() ?? sent.data), unattended: true };
   const replacer = function (this: unknown, key: string, value: unknown): unknown {
-    const isOwnName = this === sent.data && key === 'name' && sent.event_type === 'custom';
-    return this !== sent && !isOwnName && deny?.includes(key) ? undefined : value;
+    const isSpared =
+      this === sent.data && (sent.event_type === 'custom' ? key === 'name' : key === 'unattended' && value === true);
+    return this !== sent && !isSpared && deny?.includes(key) ? undefined : value;
   };
   const text = JSON.stringify(sent, deny && replacer);
   if (sizeOf(text) > EVENT_BYTES_MAX) throw new Error(`${event.event_type} is too large`);

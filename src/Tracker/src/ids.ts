@@ -25,7 +25,7 @@ export function newId(): string {
   return `${prefix}-${(0x7000 + counter).toString(16)}-${high.slice(0, 4)}-${high.slice(4)}${low}`;
 }
 
-/** FNV-1a, 32 bits: tells errors apart, protects nothing. `crypto.subtle` is missing on plain http. */
+/** FNV-1a, 32 bits: tells errors and keys apart, protects nothing. `crypto.subtle` is missing on plain http. */
 export const hash = (text: string): string => {
   let sum = 0x811c9dc5;
   for (let i = 0; i < text.length; i++) sum = Math.imul(sum ^ text.charCodeAt(i), 0x01000193);

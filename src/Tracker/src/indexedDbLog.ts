@@ -1,6 +1,6 @@
 import { count, type Entry, type EventLog, isSent, type MarkEnd, type Replaced } from './eventLog.js';
 import { inTime } from './inTime.js';
-import { INDEXED_DB_ENTRIES_MAX, STORAGE_ANSWER_MS } from './limits.js';
+import { STORAGE_ANSWER_MS } from './limits.js';
 
 const ENTRIES = 'entries';
 
@@ -9,13 +9,19 @@ export class IndexedDbLog implements EventLog {
   isUnopened = true;
   #database?: Promise<IDBDatabase>;
 
-  constructor(readonly name: string) {}
+  /** @param entriesMax 0 if only the browser's quota applies. */
+  constructor(
+    readonly name: string,
+    readonly entriesMax = 0,
+  ) {}
 
   put(entries: readonly Entry[]): Promise<number> {
     return this.#run('readwrite', (log, answer) => {
       for (const { id, text } of entries) log.put(text, id);
-      const all = log.count();
-      all.onsuccess = () => answer(all.result - INDEXED_DB_ENTRIES_MAX);
+      if (this.entriesMax) {
+        const all = log.count();
+        all.onsuccess = () => answer(all.result - this.entriesMax);
+      } else answer(0);
       // Without this the browser commits when the page has seen the answers, which a page that closes does not.
       log.transaction.commit?.();
     });

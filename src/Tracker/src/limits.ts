@@ -14,6 +14,8 @@ export const MESSAGE_CHARACTERS_MAX = 300;
 export const SAMPLE_MS = 1_000;
 export const SESSION_MS = 30 * 60_000;
 export const SESSION_SAVE_MS = 60_000;
+/** Periods of input that are remembered, for events that are tracked after they ended. */
+export const INPUT_PERIODS_MAX = 1_000;
 export const TIMERS_MAX = 1_000;
 export const WARNINGS_MAX = 20;
 /** A word that is more similar to an event name is taken for a misspelling: `load` is, `moved` is not. */
@@ -34,19 +36,21 @@ export const EVENT_BYTES_MAX = 512 * 1024;
 export const WRITE_MAX = 100;
 /** Some browsers never answer when their storage is damaged. */
 export const STORAGE_ANSWER_MS = 10_000;
-export const INDEXED_DB_ENTRIES_MAX = 50_000;
-export const LOCAL_STORAGE_CHARACTERS_MAX = 1_000_000;
+/** Browsers allow about 5 million. The rest is left to the page. In IndexedDB, only the browser's quota applies. */
+export const LOCAL_STORAGE_CHARACTERS_MAX = 4_000_000;
+/** Custom events must not take the room that work needs. */
+export const CUSTOM_INDEXED_DB_ENTRIES_MAX = 50_000;
+export const CUSTOM_LOCAL_STORAGE_CHARACTERS_MAX = 1_000_000;
 export const MEMORY_CHARACTERS_MAX = 4_000_000;
 /**
  * How many more of the oldest events are looked at when a log is full. The older half goes, too, so that this is not
  * each event's work from then on. Some of it may be under way, and stays.
  */
 export const ROOM = 80;
-export const KEPT_MS = 7 * 24 * 3_600_000;
 /** Events of this page that are at hand when it closes. */
 export const RECENT_MAX = 10_000;
 /** More than any log holds. */
-export const ALL = 1_000_000;
+export const ALL = 1e9;
 
 // What is sent.
 
@@ -54,6 +58,8 @@ export const BATCH_EVENTS_MAX = 20;
 export const BATCH_BYTES_MAX = 48 * 1024;
 /** Enough for a batch and the counts of dropped events between its events. */
 export const READ_MAX = 2 * BATCH_EVENTS_MAX;
+/** The server compares no more keys than this. */
+export const OTHER_KEYS_MAX = 20;
 /** Events wait so long for others. */
 export const WAIT_MS = 5_000;
 /** After a fault of this code, which no answer explains. */

@@ -1,6 +1,12 @@
 import type { Entry, EventLog, MarkEnd } from './eventLog.js';
 import { IndexedDbLog } from './indexedDbLog.js';
-import { LOCAL_STORAGE_CHARACTERS_MAX, MEMORY_CHARACTERS_MAX, ROOM } from './limits.js';
+import {
+  CUSTOM_INDEXED_DB_ENTRIES_MAX,
+  CUSTOM_LOCAL_STORAGE_CHARACTERS_MAX,
+  LOCAL_STORAGE_CHARACTERS_MAX,
+  MEMORY_CHARACTERS_MAX,
+  ROOM,
+} from './limits.js';
 import { countDropped } from './occurrences.js';
 import { fitting } from './sizes.js';
 import { TextLog } from './textLog.js';
@@ -8,16 +14,22 @@ import { TextLog } from './textLog.js';
 /** IndexedDB, else `localStorage`, else memory. What was written to one before it failed is still read from it. */
 export class Logs {
   readonly #memory: Record<string, string> = {};
-  readonly #local: EventLog;
+  readonly #local: TextLog;
   #logs: EventLog[];
 
   /** @param givesUp Given the oldest entries of a full log, the ids of those that may go. */
   constructor(
     name: string,
     readonly givesUp: (entries: readonly Entry[]) => string[] = idsOf,
+    isCustom = false,
   ) {
-    this.#local = new TextLog(`${name} `, LOCAL_STORAGE_CHARACTERS_MAX, () => localStorage);
-    this.#logs = [new IndexedDbLog(name), this.#local, new TextLog('', MEMORY_CHARACTERS_MAX, () => this.#memory)];
+    const charactersMax = isCustom ? CUSTOM_LOCAL_STORAGE_CHARACTERS_MAX : LOCAL_STORAGE_CHARACTERS_MAX;
+    this.#local = new TextLog(`${name} `, charactersMax, () => localStorage);
+    this.#logs = [
+      new IndexedDbLog(name, isCustom ? CUSTOM_INDEXED_DB_ENTRIES_MAX : 0),
+      this.#local,
+      new TextLog('', MEMORY_CHARACTERS_MAX, () => this.#memory),
+    ];
   }
 
   /**
@@ -27,7 +39,7 @@ export class Logs {
    * it if they arrived.
    */
   putAtOnce(entries: readonly Entry[]): void {
-    const first = fitting(entries, LOCAL_STORAGE_CHARACTERS_MAX / 2);
+    const first = fitting(entries, this.#local.charactersMax / 2);
     const rest = entries.slice(first.length);
     this.#local
       .put(rest[0] ? [...first, { id: rest[0].id, text: `${rest.length}` }] : first)

@@ -3,10 +3,7 @@ import { errorFields } from './errors.js';
 import { BEAT_MS, ERRORS_MAX } from './limits.js';
 import { PerformanceWatch, type Track } from './performanceWatch.js';
 
-/**
- * What a page tells of itself: active time, performance, errors. Of the user's input only the time is noticed, never
- * which key, text or element.
- */
+/** What a page tells of itself: active time, performance, errors. */
 export class Measuring {
   readonly activity: Activity;
   readonly #stopped = new AbortController();
@@ -18,8 +15,6 @@ export class Measuring {
     );
     this.activity = activity;
     const { signal } = this.#stopped;
-    for (const input of ['pointerdown', 'pointermove', 'keydown', 'wheel'])
-      addEventListener(input, () => activity.see(Date.now()), { signal, passive: true, capture: true });
 
     let errors = 0;
     const onError = (thrown: unknown) => {

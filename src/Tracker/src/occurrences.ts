@@ -1,7 +1,7 @@
 import { textOf, warnOnce } from './warnings.js';
 
 export interface Occurrences {
-  drop: { count: number; reason: 'expired' | 'full' | 'opted_out' | 'refused' | 'rejected' };
+  drop: { count: number; reason: 'full' | 'opted_out' | 'refused' | 'rejected' };
   error: { message: string };
   flush: { accepted: number };
 }

@@ -10,7 +10,7 @@ export interface Options {
   taskId?: string | number;
   /** Without it the tracker makes one, anew after 30 minutes without an event. */
   sessionId?: string;
-  /** For a proxy before Ingest that asks for one; sent as `api_key` in the query. */
+  /** A producer's key, or one for a proxy before Ingest; sent as `api_key` in the query. */
   apiKey?: string;
   /** `include` where a proxy before Ingest wants a cookie from another origin. */
   credentials?: RequestCredentials;
@@ -29,8 +29,8 @@ export interface Options {
   /** Addresses of the requests that save the user's work: their times become `save_*` figures. */
   saves?: RegExp;
   /**
-   * Pages of one origin share one queue, and each sends it to its own `apiUrl`. Tools that send to different servers, or
-   * with keys of different tenants, need different names here. It is read once a page.
+   * Each server and key has its own queue. A name here separates queues further, as when a proxy chooses the tenant by
+   * a cookie. It also replaces a proxy's key in the queue's name, so that this key can change.
    */
   queue?: string;
 }
@@ -47,9 +47,9 @@ export interface TrackedEvent {
   data: Record<string, unknown>;
 }
 
-/** The address that takes batches. */
+/** The absolute address that takes batches. It is the same for every spelling of `apiUrl`. */
 export function batchUrl(apiUrl: string): string {
-  const url = apiUrl.replace(/\/+$/, '');
+  const url = new URL(apiUrl, document.baseURI).href.replace(/\/+$/, '');
   if (url.endsWith('/events/batch')) return url;
   if (url.endsWith('/events')) return `${url}/batch`;
   return `${url}${/\/api\/v\d+$/.test(url) ? '' : '/api/v1'}/events/batch`;

@@ -1,8 +1,9 @@
 import { type Entry, isEvent, isSent } from './eventLog.js';
-import { newId, timeOfId } from './ids.js';
-import { ALL, BATCH_BYTES_MAX, BATCH_EVENTS_MAX, KEPT_MS, READ_MAX, RECENT_MAX, WRITE_MAX } from './limits.js';
+import { newId } from './ids.js';
+import { ALL, BATCH_BYTES_MAX, BATCH_EVENTS_MAX, READ_MAX, RECENT_MAX, WRITE_MAX } from './limits.js';
 import { idsOf, Logs } from './logs.js';
 import { countDropped, type Occurrences, stats } from './occurrences.js';
+import type { TrackedEvent } from './options.js';
 import { hasOptedOut, type UserId } from './optOut.js';
 import { fitting } from './sizes.js';
 
@@ -31,8 +32,11 @@ export class Queue {
   #unwritten: QueuedEvent[] = [];
   #writing?: Promise<void>;
 
-  constructor(readonly name: string) {
-    this.#logs = new Logs(name, entries => this.#givesUp(entries));
+  constructor(
+    readonly name: string,
+    readonly isCustom = false,
+  ) {
+    this.#logs = new Logs(name, entries => this.#givesUp(entries), isCustom);
   }
 
   add(event: QueuedEvent): void {
@@ -66,13 +70,14 @@ export class Queue {
     }
 
     const events = entries.filter(isEvent);
-    const expired = events.filter(entry => entry.id < timeOfId(Date.now() - KEPT_MS));
+    // A damaged entry would make the server reject its whole batch.
+    const damaged = events.filter(entry => !parse(entry));
     // The page in which a user opted out may have closed before it had discarded that user's events.
-    const unwanted = expired.length ? expired : events.filter(event => hasOptedOut(this.#userOf(event)));
+    const unwanted = damaged.length ? damaged : events.filter(event => hasOptedOut(this.#userOf(event)));
     const marks = entries.filter(entry => !isEvent(entry));
-    if (unwanted.length) {
+    if (unwanted.length || marks.filter(mark => !isSent(mark.text)).length > BATCH_EVENTS_MAX) {
       // Earlier marks are merged into the new one. Otherwise they would fill the entries that are read.
-      await this.drop([...marks, ...unwanted], expired.length ? 'expired' : 'opted_out');
+      await this.drop([...marks, ...unwanted], damaged.length ? 'rejected' : 'opted_out');
       return this.take(failed, eventsMax);
     }
     const left = failed?.events.filter(event => events.some(entry => entry.id === event.id));
@@ -121,13 +126,20 @@ export class Queue {
     await this.drop((await this.#logs.oldest(ALL)).filter(isEvent).filter(isTheirs), 'opted_out');
   }
 
-  #userOf({ id, text }: Entry): UserId {
-    try {
-      return this.recent.get(id)?.userId ?? JSON.parse(text).user_id;
-    } catch {
-      // A damaged entry must not block the queue. The server rejects it.
-      return undefined;
+  /** Moves events here, with the counts of dropped ones. The other queue keeps them until they are stored. */
+  async takeOver(other: Queue, isOwn: (event: TrackedEvent) => boolean = () => true): Promise<void> {
+    while (other.#writing) await other.#writing;
+    const entries = (await other.#logs.oldest(ALL)).filter(
+      entry => !isEvent(entry) || isOwn({ ...(parse(entry) as TrackedEvent) }),
+    );
+    while (entries.some(isEvent)) {
+      const some = entries.splice(0, WRITE_MAX);
+      if (await this.#logs.put(some)) await other.acknowledge(some);
     }
+  }
+
+  #userOf(entry: Entry): UserId {
+    return this.recent.get(entry.id)?.userId ?? parse(entry)?.user_id;
   }
 
   /**
@@ -154,6 +166,15 @@ export class Queue {
       this.#unwritten.splice(0, events.length);
     }
     this.#writing = undefined;
+  }
+}
+
+/** Undefined if the entry is damaged. */
+function parse({ text }: Entry): TrackedEvent | undefined {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
   }
 }
 

@@ -1,18 +1,23 @@
 import { type Answer, read } from './answer.js';
 import { KEEPALIVE_BYTES_MAX, SERVER_ANSWER_MS } from './limits.js';
-import { batchUrl, type Options } from './options.js';
+import type { Options } from './options.js';
 import type { Batch } from './queue.js';
 import { sizeOf } from './sizes.js';
 import { textOf, warnOnce } from './warnings.js';
 
-/** One attempt to send one batch. */
+/** One attempt to send one batch to one destination. */
 export class Sender {
-  /** Bytes of requests under way that outlive the page. */
-  keptAlive = 0;
+  options: Partial<Options> = {};
+  /** The ids of other keys that this browser used with the server. Batches carry them until it has compared them. */
+  otherKeys: string[] = [];
   /** Attempts in a row that got no answer. */
   #unanswered = 0;
 
-  constructor(readonly options: () => Partial<Options>) {}
+  /** @param budget Counts the bytes of the page's requests under way that outlive the page. */
+  constructor(
+    readonly budget = { keptAlive: 0 },
+    readonly onSameTenant?: (keyId: string) => void,
+  ) {}
 
   /**
    * @param isLast The page may be closing: nobody may be left to try again, or to read the answer.
@@ -20,11 +25,11 @@ export class Sender {
    * @returns Undefined where the browser does not show the answer.
    */
   async send(batch: Batch, isLast: boolean, isSecondary?: boolean): Promise<Answer | undefined> {
-    const { apiUrl, apiKey, tool, version, credentials } = this.options();
-    const url = batchUrl(apiUrl as string);
+    const { apiUrl: url, apiKey, tool, version, credentials } = this.options;
     const query = new URLSearchParams({
       attempt_sent_at: new Date().toISOString(),
       ...(apiKey && { api_key: apiKey }),
+      ...(this.otherKeys[0] && { other_keys: this.otherKeys.join() }),
     });
     const address = `${url}?${query}`;
     const envelope = { batch_id: batch.id, sent_at: batch.sentAt, metadata: { tool, version, dropped: batch.dropped } };
@@ -40,14 +45,17 @@ export class Sender {
     }
     const bytes = sizeOf(body);
     // Other scripts may have taken the room, which looks like a network that fails: the next attempt does without.
-    const keepalive = (isLast || !(isSecondary || this.#unanswered)) && this.keptAlive + bytes <= KEEPALIVE_BYTES_MAX;
-    if (keepalive) this.keptAlive += bytes;
+    const keepalive =
+      (isLast || !(isSecondary || this.#unanswered)) && this.budget.keptAlive + bytes <= KEEPALIVE_BYTES_MAX;
+    if (keepalive) this.budget.keptAlive += bytes;
     const deadline = new AbortController();
     const timer = setTimeout(() => deadline.abort(), SERVER_ANSWER_MS);
     try {
       const { signal } = deadline;
       const answer = await read(await fetch(address, { method: 'POST', body, keepalive, credentials, signal }));
       this.#unanswered = 0;
+      if (answer.sameTenantKeys)
+        for (const id of this.otherKeys.splice(0)) if (answer.sameTenantKeys.includes(id)) this.onSameTenant?.(id);
       return answer;
     } catch {
       if (++this.#unanswered === 2)
@@ -55,25 +63,26 @@ export class Sender {
       return { status: 0, retryAfterMs: 0 };
     } finally {
       clearTimeout(timer);
-      if (keepalive) this.keptAlive -= bytes;
+      if (keepalive) this.budget.keptAlive -= bytes;
     }
   }
 }
 
 /**
  * Browsers do not tell a page why it gets no answer. If the server answers a request whose answer nobody wants to read,
- * and still not this one, the page's origin is not allowed, or the server is a login, which allows none. It is the same
- * batch, so that it does no harm.
+ * and still not this one, the page's origin or the server's name is not allowed, or the server is a login, which allows
+ * none. It is the same batch, so that it does no harm.
  */
 async function explain(address: string, body: string, credentials?: RequestCredentials): Promise<void> {
   const { origin } = location;
-  if (new URL(address, origin).origin === origin) return;
+  const { origin: server, hostname } = new URL(address);
+  if (server === origin) return;
   const ask = (mode?: RequestMode) => fetch(address, { method: 'POST', body, mode, credentials });
   const isThere = await ask('no-cors').catch(() => undefined);
   // Otherwise the server was away and is back.
   if (isThere && !(await ask().catch(() => undefined)))
     warnOnce(
       `cannot read the response from ${address.split('?')[0]}. Sign in again, or ` +
-        `add ${origin} to AllowedOrigins (Pipeline__Ingest__AllowedOrigins__0). Events are kept.`,
+        `add ${origin} to Pipeline:Ingest:AllowedOrigins and ${hostname} to Pipeline:Auth:HostNames. Events are kept.`,
     );
 }

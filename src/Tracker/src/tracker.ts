@@ -1,17 +1,17 @@
 import { Backlog } from './backlog.js';
-import { Delivery } from './delivery.js';
+import { Destinations } from './destinations.js';
 import { errorFields } from './errors.js';
 import { complete, copyOf, serialise, type Timing } from './event.js';
 import { newId } from './ids.js';
+import { watchInput } from './input.js';
 import { DEPTH_MAX, TIMERS_MAX } from './limits.js';
 import { Measuring } from './measuring.js';
 import { warnIfMisspelled } from './misspelling.js';
 import { type EventName, type Fields, type Meaning, meaningOf, translate } from './names.js';
 import { fail, type Handler, type Occurrences, on, type Stats, stats } from './occurrences.js';
-import type { Options } from './options.js';
+import { batchUrl, type Options } from './options.js';
 import { askAgain, hasOptedOut, setOptedOut } from './optOut.js';
 import type { Track } from './performanceWatch.js';
-import { Sender } from './sender.js';
 import { Session } from './session.js';
 import { warnOnce } from './warnings.js';
 
@@ -36,11 +36,10 @@ export class EfficiencyTracker {
   readonly #timers = new Map<string, [start: number, active?: number]>();
   readonly #session = new Session();
   readonly #backlog = new Backlog();
+  readonly #destinations = new Destinations();
+  readonly #hadInput = watchInput(now => this.#measuring?.activity.see(now));
   #options: Partial<Options> = {};
   #missing: readonly string[] = REQUIRED;
-  #delivery?: Delivery;
-  /** Custom events have their own queue, so that a flood of them doesn't displace other events. */
-  #customDelivery?: Delivery;
   #measuring?: Measuring;
   #hiddenAt = Date.now();
 
@@ -71,7 +70,7 @@ export class EfficiencyTracker {
   /** Sends all that waits. Resolves when the server has it, or when an attempt has failed: others follow. */
   async flush(): Promise<void> {
     await this.#backlog.done;
-    await Promise.all([this.#delivery?.flush(), this.#customDelivery?.flush()]);
+    await Promise.all(this.#destinations.deliveries.map(delivery => delivery.flush()));
   }
 
   /**
@@ -92,9 +91,12 @@ export class EfficiencyTracker {
     if (hasOptedOut(this.#options.userId) || !this.#isReady() || this.#backlog.depth >= DEPTH_MAX) return;
     const [type, field, name] = meaning;
     const isCustom = type === 'custom';
+    // Timers cause these two types, as with polling or an autosave. Annotations and tasks report results.
+    const isUnattended = (type === 'user_interaction' || type === 'tool_efficiency') && !this.#hadInput(endedAt);
+    const delivery = this.#destinations.current?.deliveries[+isCustom];
     const timing = type === 'annotation' ? this.#timeOf(meaning, data as Fields) : undefined;
     const options = this.#options;
-    const session = options.sessionId ?? this.#session.at(Date.now(), !isCustom);
+    const session = options.sessionId ?? this.#session.at(Date.now(), !isCustom && !isUnattended);
     const fields = copyOf({ ...data }, options.deny) as Fields;
     stats.recorded++;
     this.#backlog.add(() => {
@@ -102,7 +104,6 @@ export class EfficiencyTracker {
       stats.recorded--;
       if (type === 'user_interaction' && field) warnIfMisspelled(`${name}`);
       const id = newId();
-      const delivery = isCustom ? this.#customDelivery : this.#delivery;
       let text: string | undefined;
       try {
         text = serialise(
@@ -118,6 +119,7 @@ export class EfficiencyTracker {
             data: complete(type, translate(meaning, fields), options, timing),
           },
           options,
+          isUnattended,
         );
       } catch (error) {
         delivery?.countUnsendable(id);
@@ -189,8 +191,7 @@ export class EfficiencyTracker {
   optOut(): void {
     this.#backlog.hurry();
     setOptedOut(true, this.#options.userId);
-    void this.#delivery?.purge(this.#options.userId);
-    void this.#customDelivery?.purge(this.#options.userId);
+    this.#destinations.purge(this.#options);
   }
 
   /** Ends the current user's opt-out, and one that applies to everybody. */
@@ -212,13 +213,24 @@ export class EfficiencyTracker {
     return { ...stats };
   }
 
-  /** As {@link getInstance}. What is not named stays, but for the task and session of another user or project. */
-  configure(options: Partial<Options>): void {
+  /**
+   * As {@link getInstance}. What is not named stays, but for the task and session of another user or project, and the
+   * key of another server.
+   */
+  configure(given: Partial<Options>): void {
     const before = this.#options;
-    const { userId, projectId, taskId } = { ...before, ...options };
-    const isSame = `${before.userId} ${before.projectId}` === `${userId} ${projectId}`;
+    const options = { ...given };
+    const isPage = typeof document !== 'undefined';
+    if (isPage && options.apiUrl) {
+      options.apiUrl = safely(() => batchUrl(options.apiUrl as string));
+      if (before.apiUrl && before.apiUrl !== options.apiUrl) options.apiKey ??= undefined;
+    }
+    const after = { ...before, ...options };
+    const differs = (...names: (keyof Options)[]) => names.some(name => `${before[name]}` !== `${after[name]}`);
+    const isSame = !differs(...REQUIRED);
+    const isElsewhere = !isSame || differs('apiKey', 'queue', 'tool');
     // The time until now belongs to who and what was named until now.
-    if (!isSame || before.taskId !== taskId) this.#measuring?.activity.tell();
+    if (isElsewhere || differs('taskId')) this.#measuring?.activity.tell();
     // What was named before anybody could record belongs to whoever logs in.
     const isOther = !isSame && !this.#missing.length;
     if (isOther) {
@@ -228,11 +240,11 @@ export class EfficiencyTracker {
     }
     this.#options = { ...before, ...(isOther && { taskId: undefined, sessionId: undefined }), ...options };
     this.#missing = REQUIRED.filter(name => !`${this.#options[name] ?? ''}`);
-    if (this.#delivery || !options.apiUrl || typeof document === 'undefined') return;
-    // The queues share a sender, because the browser's keepalive limit applies to the whole page.
-    const sender = new Sender(() => this.#options);
-    this.#delivery = new Delivery(() => this.#options, sender);
-    this.#customDelivery = new Delivery(() => this.#options, sender, 'custom:');
+    if (!isPage || !after.apiUrl) return;
+    const isFirst = !this.#destinations.current;
+    this.#destinations.choose(after);
+    if (isElsewhere) this.#destinations.takeOverShared(after);
+    if (!isFirst) return;
     document.addEventListener('visibilitychange', () => (document.hidden ? this.#leave() : this.#comeBack()));
     addEventListener('pagehide', () => this.#leave());
     // Chromium can end a tab that closes itself without `pagehide` or `visibilitychange`. The microtask runs before
@@ -265,8 +277,7 @@ export class EfficiencyTracker {
       this.#hiddenAt = Date.now();
       this.#measuring?.activity.tell();
       this.#backlog.hurry();
-      this.#delivery?.leave();
-      this.#customDelivery?.leave();
+      for (const delivery of this.#destinations.deliveries) delivery.leave();
     });
   }
 
@@ -278,7 +289,7 @@ export class EfficiencyTracker {
   #isReady(): boolean {
     if (this.#missing.length) warnOnce(`nothing is recorded without ${this.#missing.join(' and ')}`);
     // On a server that renders pages there is nobody to measure, and no delivery.
-    return !this.#missing.length && !!this.#delivery;
+    return !this.#missing.length && !!this.#destinations.current;
   }
 }
 

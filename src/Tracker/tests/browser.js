@@ -9,7 +9,10 @@ const page = new EventTarget();
 define('crypto', globalThis.crypto ?? webcrypto);
 define('navigator', {});
 define('location', { origin: 'https://tool.example' });
-define('document', Object.assign(new EventTarget(), { hidden: false, readyState: 'complete' }));
+define(
+  'document',
+  Object.assign(new EventTarget(), { hidden: false, readyState: 'complete', baseURI: 'https://tool.example/app/' }),
+);
 define('localStorage', {});
 define('sessionStorage', {});
 define('close', () => undefined);
@@ -54,6 +57,12 @@ export async function until(condition) {
     await turn();
   }
   throw new Error(`never came true: ${condition}`);
+}
+
+/** The user's own input, unlike an event that a script dispatches. */
+export function input(type = 'keydown') {
+  const event = new Event(type);
+  dispatchEvent(Object.defineProperty(event, 'isTrusted', { value: true }));
 }
 
 export const hide = hidden => {

@@ -4,7 +4,7 @@ import { beforeEach, test } from 'node:test';
 import { EfficiencyTracker } from '../dist/index.js';
 import { pipelineTracker } from '../dist/vue.js';
 import { createTracker } from '../dist/xtreme1.js';
-import { clock, hide, pass, settle, warnings } from './browser.js';
+import { clock, hide, input, pass, settle, warnings } from './browser.js';
 import { accepted, answerWith, problem, requests, reset } from './server.js';
 
 // The tracker then uses localStorage, which is quick to fill.
@@ -24,6 +24,7 @@ beforeEach(async () => {
   await settle();
   reset();
   warnings.length = 0;
+  input();
 });
 
 test('A custom event has its name and its fields as given, whatever they mean elsewhere', async () => {

@@ -4,14 +4,22 @@ import { Delivery } from '#src/delivery.js';
 import { newId } from '#src/ids.js';
 import { on, stats } from '#src/occurrences.js';
 import { setOptedOut } from '#src/optOut.js';
+import { Queue } from '#src/queue.js';
+import { Sender } from '#src/sender.js';
 import { pass, settle, until, warnings } from './browser.js';
 import { accepted, answerWith, json, problem, requests, reset, verdicts } from './server.js';
 
-const OPTIONS = { apiUrl: 'https://ingest.example/api/v1', apiKey: 'key 1', tool: 'image-tool', version: '2.1' };
+const OPTIONS = {
+  apiUrl: 'https://ingest.example/api/v1/events/batch',
+  apiKey: 'key 1',
+  tool: 'image-tool',
+  version: '2.1',
+};
 let number = 0;
 let delivery;
 
-const create = () => new Delivery(() => ({ ...OPTIONS, queue: `delivery ${number}` }));
+const create = (options = OPTIONS) =>
+  new Delivery(new Queue(`delivery ${number}`), Object.assign(new Sender(), { options }));
 const sizes = () => requests.map(request => request.body.events.length);
 const html = status => new Response('<h1>Sign in</h1>', { status });
 
@@ -238,7 +246,10 @@ test('Answers that cannot be read are explained: AllowedOrigins of the server', 
   await delivery.flush();
   await delivery.flush();
   await settle();
-  assert.match(warnings.at(-1), /add https:\/\/tool\.example to AllowedOrigins/);
+  assert.match(
+    warnings.at(-1),
+    /add https:\/\/tool\.example to Pipeline:Ingest:AllowedOrigins and ingest\.example to Pipeline:Auth:HostNames/,
+  );
 });
 
 test('Whether answers can be read is asked with the cookies that the page sends', async () => {
@@ -306,13 +317,13 @@ test('Without locks every tab sends, and every event arrives', async () => {
 });
 
 test('A fault of the page’s settings holds up, but loses nothing', async () => {
-  let apiUrl;
-  const faulty = new Delivery(() => ({ apiUrl, queue: `delivery ${number}` }));
+  const options = { ...OPTIONS, version: 1n };
+  const faulty = create(options);
   const id = newId();
   faulty.add({ id, text: JSON.stringify({ event_id: id }) });
   faulty.leave();
   await faulty.flush();
-  apiUrl = 'https://ingest.example';
+  options.version = '1';
   await pass(61_000);
   assert.equal(accepted.size, 1);
 });
@@ -330,7 +341,7 @@ test('What storage pushes out while a batch is under way is dropped or accepted,
   );
   add(30, { length: 2_000 });
   await until(() => answer);
-  add(1_000, { length: 2_000 });
+  add(1_000, { length: 8_000 });
   await settle();
   answerWith(() => undefined);
   answer();

@@ -3,6 +3,8 @@ import { beforeEach, test } from 'node:test';
 import { Delivery } from '#src/delivery.js';
 import { newId } from '#src/ids.js';
 import { stats } from '#src/occurrences.js';
+import { Queue } from '#src/queue.js';
+import { Sender } from '#src/sender.js';
 import { pass, settle } from './browser.js';
 import { accepted, answerWith, requests, reset } from './server.js';
 
@@ -21,7 +23,8 @@ const silence = () => new Promise(() => undefined);
 beforeEach(async () => {
   await pass(40_000);
   reset();
-  delivery = new Delivery(() => ({ apiUrl: 'https://ingest.example', queue: `leaving ${number++}` }));
+  const sender = Object.assign(new Sender(), { options: { apiUrl: 'https://ingest.example/api/v1/events/batch' } });
+  delivery = new Delivery(new Queue(`leaving ${number++}`), sender);
 });
 
 test('Everything is handed over before the handler returns, in a request that outlives the page', () => {
@@ -135,7 +138,7 @@ test('What left with the page is not pushed out of a full storage', async () => 
   add(30, { length: 2_000 });
   add(30, { length: 2_000, urgent: true });
   delivery.leave();
-  add(1_000, { length: 2_000 });
+  add(1_000, { length: 8_000 });
   await settle();
   answerWith(() => undefined);
   answer();

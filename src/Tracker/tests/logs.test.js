@@ -121,7 +121,7 @@ test('A page that closes while localStorage is full leaves its events in Indexed
   const logs = new Logs(name);
   await logs.put([event('a')]);
   globalThis.localStorage = new Proxy({}, { set: deny });
-  logs.putAtOnce([event('b'), event('c', 600_000)]);
+  logs.putAtOnce([event('b'), event('c', 2_400_000)]);
   await settle();
   assert.deepEqual(await ids(new Logs(name)), ['a', 'b', 'c']);
 });
@@ -132,7 +132,7 @@ test('What is dropped from a full log is not sent from another', async () => {
   await logs.put([event('a')]);
   logs.putAtOnce([event('a')]);
   breakStore(['put']);
-  const others = Array.from({ length: 60 }, (_, n) => event(`b${n + 10}`, 20_000));
+  const others = Array.from({ length: 60 }, (_, n) => event(`b${n + 10}`, 80_000));
   await logs.put(others);
   const left = (await logs.oldest(100)).filter(entry => entry.text[0] === '{');
   assert.ok(!left.some(entry => entry.id === 'a'));
@@ -170,15 +170,30 @@ test('A database that the user deletes under the open page is made anew', async 
   assert.deepEqual(await ids(logs), ['b']);
 });
 
-test('Beyond 1 MB of localStorage the oldest go, and are counted', async () => {
+test('IndexedDB has no limit of its own for work', async t => {
+  // Counting is much faster than storing that many.
+  const { count } = IDBObjectStore.prototype;
+  t.mock.method(IDBObjectStore.prototype, 'count', function () {
+    return Object.defineProperty(count.call(this), 'result', { get: () => 50_002, set: () => undefined });
+  });
+  const events = [event('a'), event('b'), event('c')];
+  const [work, custom] = [new Logs(`many ${number++}`), new Logs(`many ${number++}`, undefined, true)];
+  await work.put(events);
+  await custom.put(events);
+  assert.deepEqual(await work.oldest(9), events);
+  assert.deepEqual(await custom.oldest(9), [{ id: 'b', text: '2' }, event('c')]);
+});
+
+test('Beyond 4 million characters of localStorage the oldest go, and are counted', async () => {
   globalThis.indexedDB = undefined;
   const name = `crowded ${number++}`;
   const logs = new Logs(name);
   const before = stats.dropped;
   const id = i => `${i}`.padStart(4, '0');
-  for (let i = 0; i < 300; i++) await logs.put([event(id(i), 5_000)]);
+  for (let i = 0; i < 300; i++) await logs.put([event(id(i), 20_000)]);
   const texts = Object.entries(localStorage).filter(([key]) => key.startsWith(name));
-  assert.ok(texts.reduce((sum, [key, text]) => sum + key.length + text.length, 0) <= 1_000_000);
+  const characters = texts.reduce((sum, [key, text]) => sum + key.length + text.length, 0);
+  assert.ok(characters > 3_000_000 && characters <= 4_000_000, `${characters}`);
   const left = await logs.oldest(1000);
   assert.equal(left.at(-1).id, id(299));
   // One count stands for all that went, and the page says the same number.

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { batchUrl } from '#src/options.js';
+import './browser.js';
 
 for (const [apiUrl, url] of [
   ['https://ingest.example', 'https://ingest.example/api/v1/events/batch'],
@@ -10,7 +11,7 @@ for (const [apiUrl, url] of [
   ['https://ingest.example/api/v1/events', 'https://ingest.example/api/v1/events/batch'],
   ['https://ingest.example/api/v1/events/batch', 'https://ingest.example/api/v1/events/batch'],
   ['https://tool.example/track/events', 'https://tool.example/track/events/batch'],
-  ['/api/v1', '/api/v1/events/batch'],
-  ['/', '/api/v1/events/batch'],
+  ['/api/v1', 'https://tool.example/api/v1/events/batch'],
+  ['/', 'https://tool.example/api/v1/events/batch'],
 ])
   test(`${apiUrl} sends to ${url}`, () => assert.equal(batchUrl(apiUrl), url));

@@ -6,7 +6,6 @@ import { setOptedOut } from '#src/optOut.js';
 import { Queue } from '#src/queue.js';
 import { clock, settle } from './browser.js';
 
-const DAY_MS = 24 * 3_600_000;
 let number = 0;
 const create = (name = `queue ${number++}`) => new Queue(name);
 const texts = batch => batch.events.map(event => JSON.parse(event.text).n);
@@ -51,25 +50,20 @@ test('A batch that failed comes again as it was, under its id, without what was 
   assert.deepEqual(texts(again), [1, 2]);
 });
 
-test('Events are kept for 7 days, then dropped and counted', async () => {
+test('A damaged entry is dropped alone', async () => {
   const queue = create();
-  add(queue, 3);
-  clock.tick(DAY_MS * 6);
+  queue.add({ id: newId(), text: '{"n":' });
   add(queue, 2);
-  const before = stats.dropped;
-  assert.equal((await queue.take(undefined, 20)).events.length, 5);
-  clock.tick(DAY_MS + 1_000);
   const batch = await queue.take(undefined, 20);
-  assert.deepEqual([texts(batch), batch.dropped, stats.dropped - before], [[0, 1], 3, 3]);
+  assert.deepEqual([texts(batch), batch.dropped], [[0, 1], 1]);
 });
 
-test('A thousand expired events do not block those behind them', async () => {
+test('A hundred counts of dropped events do not block the events behind them', async () => {
   const queue = create();
-  add(queue, 1_000);
-  clock.tick(DAY_MS * 8);
+  for (let i = 0; i < 100; i++) await queue.addDropped(newId());
   add(queue, 1);
   const batch = await queue.take(undefined, 20);
-  assert.deepEqual([texts(batch), batch.dropped], [[0], 1_000]);
+  assert.deepEqual([texts(batch), batch.dropped], [[0], 100]);
 });
 
 test('Of what an earlier visit left, only the events of a user who opted out are dropped', async () => {
@@ -144,7 +138,7 @@ test('What had to go because storage was full does not leave with the page', asy
   globalThis.indexedDB = undefined;
   const queue = create();
   const before = stats.dropped;
-  add(queue, 100, 11_000);
+  add(queue, 100, 44_000);
   await settle();
   globalThis.indexedDB = real;
   const dropped = stats.dropped - before;
@@ -157,7 +151,7 @@ test('Of large events, too, a full storage keeps the newer half', async () => {
   globalThis.indexedDB = undefined;
   const queue = create();
   const before = stats.dropped;
-  add(queue, 34, 30_000);
+  add(queue, 34, 120_000);
   await settle();
   globalThis.indexedDB = real;
   const left = [...queue.recent.values()].map(event => JSON.parse(event.text).n);
@@ -225,7 +219,7 @@ for (const [what, isAlive, expected] of [
     const real = indexedDB;
     if (!isAlive) globalThis.indexedDB = { open: () => ({}) };
     const closing = create(name);
-    add(closing, 10, 110_000);
+    add(closing, 10, 440_000);
     closing.hurry();
     await settle();
     globalThis.indexedDB = real;

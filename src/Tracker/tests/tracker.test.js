@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { beforeEach, test } from 'node:test';
 import { EfficiencyTracker } from '#src/tracker.js';
-import { clock, hide, pass, settle, warnings } from './browser.js';
+import { clock, hide, input, pass, settle, warnings } from './browser.js';
 import { accepted, answerWith, requests, reset } from './server.js';
 
 const OPTIONS = { apiUrl: 'https://ingest.example', userId: 'ada', projectId: 'streets', tool: 'image-tool' };
@@ -13,12 +13,16 @@ async function sent(tracker) {
   return [...accepted.values()];
 }
 
+/** Those of events and opt-outs. */
+const storedKeys = () => Object.keys(localStorage).filter(key => key.startsWith('pipeline-tracker '));
+
 beforeEach(async () => {
   const tracker = get({ taskId: undefined, beforeSend: undefined, deny: undefined });
   tracker.optIn();
   tracker.stop();
   await settle();
   reset();
+  input();
 });
 
 test('The same identity is the same instance', () => assert.equal(get(), get()));
@@ -111,7 +115,7 @@ test('A page that closes itself stores its events before the task ends', async (
   close();
   tracker.trackEvent('zoomed');
   await Promise.resolve();
-  assert.equal(Object.keys(localStorage).length, 300);
+  assert.equal(storedKeys().length, 300);
   while (accepted.size < 300) await settle();
 });
 
@@ -149,11 +153,11 @@ test('A timer tells how long something took', () => {
 test('A pause that began right before the timer is no work', () => {
   const tracker = get();
   tracker.start();
-  dispatchEvent(new Event('keydown'));
+  input();
   clock.tick(5);
   tracker.startTimer('editor');
   clock.tick(600_000);
-  dispatchEvent(new Event('keydown'));
+  input();
   assert.deepEqual(tracker.endTimer('editor'), { duration: 0, idleMs: 600_000 });
 });
 
@@ -161,7 +165,7 @@ test('Of the time without measuring nobody knows the pauses', () => {
   const tracker = get();
   tracker.start();
   clock.tick(30_000);
-  dispatchEvent(new Event('keydown'));
+  input();
   tracker.startTimer('editor');
   tracker.stop();
   clock.tick(600_000);
@@ -184,7 +188,6 @@ test('A start has no duration, whatever was started before', async () => {
 test('Work on an object lasts from its start, without the pause', async () => {
   const tracker = get();
   tracker.start();
-  const input = () => dispatchEvent(new Event('pointermove'));
   input();
   tracker.trackEvent('annotation_started', { type: 'box' });
   clock.tick(20_000);
@@ -204,7 +207,7 @@ test('Heartbeats tell active time at least each minute, and none while nobody wo
   const tracker = get();
   tracker.start();
   for (let second = 0; second < 180; second++) {
-    dispatchEvent(new Event('keydown'));
+    input();
     await pass(1_000);
   }
   await pass(600_000);
@@ -220,7 +223,7 @@ test('A page that is hidden tells its active time and sends all', async () => {
   const tracker = get();
   tracker.start();
   clock.tick(7_000);
-  dispatchEvent(new Event('keydown'));
+  input();
   tracker.trackEvent('zoomed');
   hide(true);
   assert.deepEqual(
@@ -241,6 +244,7 @@ test('A page that was opened in the background was hidden since then', async () 
   tracker.configure(OPTIONS);
   tracker.start();
   clock.tick(5_000);
+  input();
   hide(false);
   const [shown] = await sent(tracker);
   tracker.stop();
@@ -418,7 +422,7 @@ test('Opting out forgets what waits, records nothing, and holds for the next vis
   await tracker.flush();
   assert.equal(accepted.size, 0);
   assert.equal(tracker.hasOptedOut(), true);
-  assert.equal(Object.keys(localStorage).length, 1);
+  assert.equal(storedKeys().length, 1);
 
   tracker.optIn();
   assert.equal(tracker.hasOptedOut(), false);

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, test } from 'node:test';
 import { createTracker, destroyGlobalTracker, EfficiencyTracker, getGlobalTracker } from '../dist/xtreme1.js';
-import { clock, warnings } from './browser.js';
+import { clock, input, warnings } from './browser.js';
 import { accepted, answerWith, requests, reset, verdicts } from './server.js';
 
 const config = {
@@ -25,6 +25,7 @@ beforeEach(() => {
   reset();
   errors = [];
   tracker = createTracker({ config, onError: error => errors.push(error.message) });
+  input();
 });
 afterEach(destroyGlobalTracker);
 
@@ -115,7 +116,7 @@ test('Nothing is recorded during a pause or after destroy', async () => {
   tracker.pause();
   tracker.trackInteraction('paused');
   clock.tick(1_000);
-  dispatchEvent(new Event('keydown'));
+  input();
   tracker.resume();
   tracker.trackInteraction('click');
   await tracker.destroy();

@@ -15,9 +15,10 @@ const entries = ['index', 'editors', 'vue', 'xtreme1'];
  * public API, of a request or response, or of a browser API that the core uses.
  */
 const INTERNAL_MEMBERS = `
-  acknowledge activity charactersMax depth done drop end events givesUp hasLeft hurry id isIdle isUnopened
-  keptAlive leave mark oldest onStretch options prefix purge putAtOnce recent refusal refuse remove retryAfterMs sample
-  see send sentAt take tell text texts total track until urgent`;
+  acknowledge activity budget charactersMax choose current deliveries depth done drop end entriesMax events givesUp
+  hasLeft hurry id isCustom isIdle isUnopened keptAlive leave mark oldest onSameTenant onStretch options otherKeys
+  prefix purge putAtOnce recent refusal refuse remove retryAfterMs sameTenantKeys sample see send sender sentAt take
+  takeOver takeOverShared tell text texts total track until urgent`;
 
 export async function buildTo(folder) {
   rmSync(folder, { recursive: true, force: true });

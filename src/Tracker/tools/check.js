@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { gzip } from 'pako';
 import { buildTo } from './build.js';
 
-const BYTES_MAX = { 'index.js': 8_300, 'tracker.js': 8_300, 'editors.js': 3_000, 'vue.js': 3_000, 'xtreme1.js': 3_000 };
+const BYTES_MAX = { 'index.js': 9_200, 'tracker.js': 9_200, 'editors.js': 3_000, 'vue.js': 3_000, 'xtreme1.js': 3_000 };
 
 const dist = fileURLToPath(new URL('../dist', import.meta.url));
 const fresh = mkdtempSync(join(tmpdir(), 'tracker-'));

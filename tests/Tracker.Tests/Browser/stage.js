@@ -65,8 +65,9 @@ class Stage {
     this.pages.close();
   }
 
-  /** @param options Of the tracker. */
-  async open(options = {}) {
+  /** @param options Of the tracker. By default those of the previous visit, so that it has the same queue. */
+  async open(options = this.options) {
+    this.options = options;
     const tab = new Tab(this, await this.context.newPage());
     await tab.go(this.address(options));
     this.tabs.push(tab);

@@ -55,6 +55,12 @@ export class Tab {
     }, hidden);
   }
 
+  /** Resolves to a function that sends a command of the DevTools protocol. Its input is trusted, like a user's. */
+  async devTools() {
+    const session = await this.#stage.context.newCDPSession(this.#page);
+    return (method, parameters) => session.send(method, parameters);
+  }
+
   reload() {
     return this.#page.reload();
   }

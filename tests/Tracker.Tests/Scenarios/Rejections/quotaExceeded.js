@@ -28,7 +28,7 @@ await play(async stage => {
   const tab = await stage.open({ apiUrl: proxy.url });
   await tab.track(50);
   // More than the tracker takes in localStorage: the oldest are dropped and counted.
-  await tab.track(1_200, 'zoomed', { view: 'x'.repeat(1_000) });
+  await tab.track(1_200, 'zoomed', { view: 'x'.repeat(4_000) });
   await tab.do(() => tracker.flush());
   await proxy.listen();
   await tab.do(() => void tracker.flush());
@@ -47,7 +47,7 @@ await play(async stage => {
   const before = await tab.do(() => tracker.getStats().dropped);
   await tab.track(100, 'zoomed', { view: 'x'.repeat(1_000) });
   await until('a batch is under way', () => proxy.batches.length > length);
-  await tab.track(1_200, 'zoomed', { view: 'x'.repeat(1_000) });
+  await tab.track(1_200, 'zoomed', { view: 'x'.repeat(4_000) });
   await until(
     'others are dropped',
     () => tab.do(() => tracker.getStats().dropped),

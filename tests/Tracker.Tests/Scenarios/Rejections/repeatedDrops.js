@@ -27,6 +27,7 @@ await play(
     await tab.track(20);
     await until('the second number is told', () => telling().length > 3);
     await tab.close();
+    proxy.answer = () => undefined;
     await stage.open();
   },
   { warning: /the server rejected an event: data\.duration/ },
