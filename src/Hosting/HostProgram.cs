@@ -91,6 +91,9 @@ public sealed record HostProgram(string Name, string Version, string[] Sections)
             .. PipelineConfiguration.Errors(app.Services, app.Configuration),
             .. HttpsServices.GetErrors(app.Configuration, app.Environment.ContentRootPath),
         ];
+        // Commands don't listen.
+        if (!args.Contains(HostCommands.Migrate) && GetCommandArgs(args) is [])
+            errors.AddRange(Exposure.GetErrors(app));
         if (args.Contains(HostCommands.Validate))
             errors.AddRange(LookCloser(app.Services));
         return new SettingsReport(
@@ -146,11 +149,6 @@ public sealed record HostProgram(string Name, string Version, string[] Sections)
         app.UseHstsOnDefaultPort();
         Map(app);
         app.BuildEndpoints();
-        app.Lifetime.ApplicationStarted.Register(() =>
-        {
-            if (app.Services.GetRequiredService<Exposure>().IsOpenToAll)
-                app.Logger.AuthenticationDisabled(Exposure.Warning);
-        });
         (Notifier ?? new ServiceNotifier(hosts: 1)).Register(app.Lifetime);
         using var watchdog = new ShutdownWatchdog(times.Most, TimeProvider.System, app.Lifetime.ApplicationStopping);
         var gracefulStop = app.Services.GetRequiredService<GracefulStop>();

@@ -6,7 +6,7 @@ static partial class Log
     public static partial void ServerNotConfigured(this ILogger log, string effect);
 
     [LoggerMessage(11, LogLevel.Warning, "{Warning}")]
-    public static partial void AuthenticationDisabled(this ILogger log, string warning);
+    public static partial void SourceRejected(this ILogger log, string warning);
 
     [LoggerMessage(
         13,

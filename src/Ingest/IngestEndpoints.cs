@@ -32,8 +32,14 @@ static class IngestEndpoints
         app.Services.GetRequiredService<KafkaState>().InitializeCounters();
         Problem.Map(app);
         app.UseStoreErrorLog();
-        app.RejectUnknownHostNames();
+        app.RejectForeignPages(
+            options.AllowedOrigins,
+            CorsPolicies.IsBatchFromLoopback,
+            "add it to Pipeline:Ingest:AllowedOrigins"
+        );
         app.UseCors();
+        // After CORS, so that an allowed page can read which name is missing.
+        app.RejectUnknownHostNames();
         app.RedirectBrowsersToConsole();
         app.UseAccess();
         app.RejectCrossOriginChanges(
@@ -41,7 +47,8 @@ static class IngestEndpoints
             "To allow it, add the origin to Pipeline:Ingest:AllowedOrigins."
         );
         app.RejectRepeatedParameters();
-        OriginPolicy.WarnAboutBlockedOrigins(app);
+        if (auth.IsOn)
+            OriginPolicy.WarnAboutBlockedOrigins(app);
         app.MapHealth();
         app.MapDeliveryHealth();
         app.MapInstanceHealth();
@@ -56,7 +63,7 @@ static class IngestEndpoints
         var api = app.MapGroup("/api/v1").UseTeamZone();
         api.MapHealth();
         var events = api.MapGroup("").Needs(Scope.Events);
-        // Accept any origin. A page that uses sendBeacon never sees a rejection, so it would lose events unnoticed.
+        // With a key, any origin may send. A page that uses sendBeacon would never notice a rejection.
         events.MapGroup("").AcceptsAnyOrigin().MapEvents();
         api.MapGroup("").Needs(Scope.Analyses).AddEndpointFilter<KeyRateLimiter.AnalysisFilter>().MapEngines();
         var strictQueryApi = api.MapGroup("").CheckQuery();

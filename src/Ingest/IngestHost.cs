@@ -1,4 +1,5 @@
 using System.Reflection;
+using Microsoft.AspNetCore.Cors.Infrastructure;
 using Microsoft.Extensions.Options;
 using Npgsql;
 using Pipeline.Analysis;
@@ -91,7 +92,7 @@ static class IngestHost
         services.AddAdvisor(IngestSnapshots.Describe);
         services.AddTelemetry("System.Runtime", "Microsoft.AspNetCore.Hosting", "Microsoft.AspNetCore.Server.Kestrel");
         services.AddApiDocs();
-        services.AddIngestCors();
+        services.AddCors().AddSingleton<ICorsPolicyProvider, CorsPolicies>();
         builder.AddWebServer();
     }
 

@@ -186,6 +186,7 @@ static class ProcessorsHost
         app.Services.GetRequiredService<RetentionMetrics>();
         app.UseStoreErrorLog();
         app.RejectUnknownHostNames();
+        app.RejectForeignPages([], GrpcEndpoint.IsCalled, "let the page call Ingest instead of the processors");
         app.UseAccess();
         app.RejectCrossOriginChanges(
             [],
@@ -199,6 +200,6 @@ static class ProcessorsHost
             return;
         app.MapAnalysis();
         app.MapGroup("").Needs(Scope.Operations, forAllTenants: true).MapEngineState();
-        app.MapAnalytics();
+        app.MapGroup("").WithMetadata(new GrpcEndpoint()).MapAnalytics();
     }
 }

@@ -30,8 +30,8 @@ TEXT
     # Nobody but this machine reaches it.
     echo "Pipeline__Ingest__Operations=true"
     echo "Pipeline__Ingest__Demo=true"
-    # Pages that somebody develops beside it.
-    printf 'Pipeline__Ingest__AllowedOrigins__%s\n' '0=http://localhost:*' '1=http://127.0.0.1:*'
+    # Ingest would inherit these anyway. They are listed so that a change restarts it.
+    env | sed -n '/^Pipeline__Ingest__AllowedOrigins__/p' | sort
     echo "Pipeline__Analysis__Engines__0=http://127.0.0.1:$(port processors)"
     echo "Pipeline__Discovery__UseRegistered=true"
     return 0

@@ -17,10 +17,7 @@ sealed class GrpcListener
 /// </summary>
 static class GrpcAddresses
 {
-    const string Urls = "urls",
-        HttpPorts = "http_ports",
-        HttpsPorts = "https_ports",
-        DefaultUrl = "http://localhost:5000";
+    const string DefaultUrl = "http://localhost:5000";
 
     public static void AddGrpcAddresses(this WebApplicationBuilder builder)
     {
@@ -49,6 +46,9 @@ static class GrpcAddresses
             : ReadAndClearUrls(builder.Configuration);
         var listener = new GrpcListener();
         builder.Services.AddSingleton(listener);
+        builder.Services.AddSingleton(
+            new AddressesInCode(address is null ? httpUrls : [.. httpUrls, $"http://{address}"])
+        );
         builder.WebHost.ConfigureKestrel(kestrel =>
         {
             foreach (var url in httpUrls)
@@ -61,22 +61,13 @@ static class GrpcAddresses
     }
 
     /// <summary>
-    /// Reads the configured URLs as ASP.NET Core does, and clears the setting so that Kestrel doesn't warn about
-    /// overridden addresses.
+    /// Reads the configured URLs, and clears the setting so that Kestrel doesn't warn about overridden addresses.
     /// </summary>
     static List<string> ReadAndClearUrls(IConfigurationManager configuration)
     {
-        static IEnumerable<string> Split(string? text) =>
-            (text ?? "").Split(';', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-        List<string> urls = [.. Split(configuration[Urls])];
-        if (urls.Count == 0)
-            urls =
-            [
-                .. Split(configuration[HttpPorts]).Select(p => $"http://*:{p}"),
-                .. Split(configuration[HttpsPorts]).Select(p => $"https://*:{p}"),
-            ];
+        var urls = ListenAddresses.ReadUrls(configuration);
         // ";" is an empty list. With an empty string, ASP.NET Core would fall back to other settings.
-        configuration[Urls] = ";";
+        configuration["urls"] = ";";
         return urls.Count > 0 ? urls : [DefaultUrl];
     }
 

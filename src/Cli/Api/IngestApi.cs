@@ -43,7 +43,11 @@ sealed class IngestApi(Uri address, string? key, string urlOption) : IDisposable
         {
             BaseAddress = address,
             Timeout = Timeout.InfiniteTimeSpan,
-            DefaultRequestHeaders = { { AuditFilter.OperatorHeader, OperatorName } },
+            DefaultRequestHeaders =
+            {
+                { AuditFilter.OperatorHeader, OperatorName },
+                { HostNameCheck.ClientHeader, "cli" },
+            },
         };
         if (key is { Length: > 0 })
             http.DefaultRequestHeaders.Add(KeyHeader, key);

@@ -1,6 +1,7 @@
 using Pipeline.Cli.Hosts;
 using Pipeline.Features.Connectors;
 using Pipeline.Hosting;
+using Pipeline.Hosting.Access;
 using Pipeline.Operations.Doctor;
 
 namespace Pipeline.Cli.Commands;
@@ -83,7 +84,7 @@ static class DoctorCommand
                 if (!parsed.GetValue(Listing.Json))
                     foreach (var note in ServerFindings.Notes((await servers)?["servers"] as JsonArray))
                         Console.Error.WriteLine(TerminalText.Escape($"note: {note.Host}: {note.What}; {note.Fix}"));
-                return findings.Count > 0 ? CommandLine.Failure : CommandLine.Success;
+                return findings.Exists(Causes.IsFault) ? CommandLine.Failure : CommandLine.Success;
             }
         );
         return doctor;
@@ -223,6 +224,7 @@ static class DoctorCommand
         if (!Addresses.TryRead($"{address.TrimEnd('/')}/{path}", out var url))
             return null;
         using var http = new HttpClient(new ConnectErrors(new SocketsHttpHandler())) { Timeout = RequestTimeout };
+        http.DefaultRequestHeaders.Add(HostNameCheck.ClientHeader, "cli");
         try
         {
             if (key is { Length: > 0 })

@@ -65,16 +65,15 @@ sealed class DemoHosts(string postgres, CancellationToken cancellationToken) : I
                 ["Pipeline:Analysis:Python"] = OperatingSystem.IsLinux() ? "on" : "off",
             }
         );
+        var environment = new ConfigurationBuilder().AddEnvironmentVariables().Build();
         var ingest = await StartAsync(
             IngestHost.Program("pipeline ingest"),
             ChoosePort(port),
-            new()
+            new(environment.GetSection("Pipeline:Ingest:AllowedOrigins").AsEnumerable())
             {
                 ["Pipeline:Analysis:Engines:0"] = processors.ToString(),
                 ["Pipeline:Ingest:Operations"] = "true",
                 ["Pipeline:Ingest:Demo"] = "true",
-                ["Pipeline:Ingest:AllowedOrigins:0"] = "http://localhost:*",
-                ["Pipeline:Ingest:AllowedOrigins:1"] = "http://127.0.0.1:*",
                 ["Pipeline:Ingest:StopDelay"] = "0s",
             }
         );

@@ -27,7 +27,7 @@ public static class AccessServices
     {
         var services = builder.Services;
         services.AddArea<AuthOptions>(AuthOptions.Section);
-        services.AddSingleton<Exposure>();
+        services.AddSingleton<RejectedSources>();
         if (!AsksForKeys(builder.Configuration))
             return;
         var acceptsTokens =

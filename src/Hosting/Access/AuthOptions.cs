@@ -27,20 +27,20 @@ public sealed class AuthOptions : IValidatableObject
 
     /// <summary>
     /// Confirms that a host without authentication may listen on a network address, because a proxy or firewall
-    /// restricts access. Otherwise the log and <c>/health</c> show a warning. Default false.
+    /// restricts access. Otherwise such a host doesn't start. Default false.
     /// </summary>
     public bool AllowAnonymous { get; set; }
 
     /// <summary>
-    /// The names allowed in the <c>Host</c> header if authentication is off, such as
-    /// <c>pipeline.example,*.internal</c>. This prevents DNS rebinding. <c>localhost</c>, IP addresses and headers with
-    /// another port than this host's are always allowed. Default none: any name is accepted.
+    /// The host names that requests may use if authentication is off, such as <c>pipeline.example,*.internal</c>, or
+    /// <c>*</c> for all. This prevents DNS rebinding. IP addresses, <c>localhost</c> and names without a dot are always
+    /// allowed. Default none.
     /// </summary>
     public string? HostNames { get; set; }
 
     /// <summary>
-    /// Makes it an error if <see cref="Mode"/> is <c>None</c>, so that a host on a network address can't start without
-    /// authentication by mistake. Default false.
+    /// Makes it an error if <see cref="Mode"/> is <c>None</c>, even on a loopback address or with
+    /// <see cref="AllowAnonymous"/>. Default false.
     /// </summary>
     public bool Required { get; set; }
 

@@ -1,22 +1,28 @@
 using System.Net;
-using Microsoft.AspNetCore.Hosting.Server;
-using Microsoft.AspNetCore.Hosting.Server.Features;
 
 namespace Pipeline.Hosting.Access;
 
 /// <summary>
-/// Detects a host that listens on a network address without authentication, unless
-/// <see cref="AuthOptions.AllowAnonymous"/> permits that.
+/// Keeps a host without authentication from listening on a network address, unless
+/// <see cref="AuthOptions.AllowAnonymous"/> permits that. It reads the settings, so that it can fail before the host
+/// migrates the schema or serves a request.
 /// </summary>
-public sealed class Exposure(IServer server, AuthOptions options)
+static class Exposure
 {
-    public const string Warning =
-        "Authentication is off: anyone who can reach this host can read and change everything. Set Pipeline:Auth:Mode=Keys, or AllowAnonymous=true if a proxy or firewall restricts access.";
+    const string AllowAnonymous = $"{AuthOptions.Section}:{nameof(AuthOptions.AllowAnonymous)}";
 
-    public bool IsOpenToAll =>
-        options is { IsOn: false, AllowAnonymous: false }
-        && server.Features.Get<IServerAddressesFeature>() is { } listening
-        && listening.Addresses.Any(IsNetworkAddress);
+    public static IEnumerable<string> GetErrors(WebApplication app) =>
+        AccessServices.AsksForKeys(app.Configuration)
+        || (bool.TryParse(app.Configuration[AllowAnonymous], out var isAllowed) && isAllowed)
+            ? []
+            : ListenAddresses
+                .ReadAll(app)
+                .Where(IsNetworkAddress)
+                .Select(address =>
+                    $"Authentication is off, so anyone who can reach {address} could read and change data. "
+                    + $"Set {AuthOptions.Section}:Mode=Keys, or listen on 127.0.0.1. If a proxy or firewall restricts "
+                    + $"access, set {AllowAnonymous}=true."
+                );
 
     static bool IsNetworkAddress(string address)
     {

@@ -1,39 +1,50 @@
+using System.IO.Enumeration;
 using System.Net;
-using Microsoft.Extensions.Primitives;
-using Pipeline.Hosting.Http;
 
 namespace Pipeline.Hosting.Access;
 
 /// <summary>
-/// Prevents DNS rebinding, in which a website points its own name at this host's address. The attack must use this
-/// host's port. Requests for another port aren't checked: they come through a proxy or tunnel whose name is unknown.
+/// Without keys, prevents DNS rebinding, in which a website points its own name at this host's address. A website can't
+/// own an IP address, localhost or a name without a dot.
 /// </summary>
 static class HostNameCheck
 {
+    /// <summary>
+    /// Ingest sends this header to its engines, and the <c>pipeline</c> command to both hosts, so that they can use any
+    /// name. Browsers don't let a page set a header that starts with <c>Sec-</c>.
+    /// </summary>
+    public const string ClientHeader = "Sec-Pipeline-Client";
+
     public static void RejectUnknownHostNames(this WebApplication app)
     {
         var auth = app.Services.GetRequiredService<AuthOptions>();
-        if (auth.IsOn || string.IsNullOrWhiteSpace(auth.HostNames))
+        if (auth.IsOn)
             return;
-        List<StringSegment> names = ["localhost", "*.localhost"];
-        foreach (var name in auth.HostNames.Split(',', ';'))
-            names.Add(name.Trim());
-        var problem = new Problem(
-            400,
-            "unknown_host",
-            "The Host header has a name that isn't allowed. Use localhost or an IP address, or add the name, without "
-                + "its port, to Pipeline:Auth:HostNames."
+        var patterns = Array.ConvertAll($"localhost,*.localhost,{auth.HostNames}".Split(',', ';'), pattern =>
+            new HostString(pattern.Trim()).Host.TrimEnd('.')
         );
-        app.Use((http, next) => IsUnknown(http, names) ? problem.WriteAsync(http) : next(http));
+        bool IsUnknown(string name) =>
+            name.Contains('.')
+            && !IPAddress.TryParse(name, out _)
+            && !patterns.Any(pattern => FileSystemName.MatchesSimpleExpression(pattern, name.TrimEnd('.')));
+        var rejections = app.Services.GetRequiredService<RejectedSources>();
+        app.Use(
+            (http, next) =>
+                GetHosts(http.Request).Select(host => new HostString(host).Host).FirstOrDefault(IsUnknown) is { } name
+                && !http.Request.Headers.ContainsKey(ClientHeader)
+                && !GrpcEndpoint.IsCalled(http)
+                    ? rejections.RejectNameAsync(http, name)
+                    : next(http)
+        );
     }
 
-    static bool IsUnknown(HttpContext http, List<StringSegment> names)
-    {
-        // Avoid Request.Host, which throws if the name is invalid Punycode.
-        var host = new HostString(http.Request.Headers.Host.ToString());
-        return host.HasValue
-            && (host.Port ?? 80) == http.Connection.LocalPort
-            && !IPAddress.TryParse(host.Host, out _)
-            && !HostString.MatchesAny(host.Host, names);
-    }
+    /// <summary>
+    /// Returns the hosts, with their ports, that the request was sent to. A proxy that rewrites <c>Host</c> may pass the
+    /// browser's in <c>X-Forwarded-Host</c>. This avoids <c>Request.Host</c>, which throws for invalid Punycode.
+    /// </summary>
+    public static string[] GetHosts(HttpRequest request) =>
+        $"{request.Headers.Host},{request.Headers["X-Forwarded-Host"]}".Split(
+            ',',
+            StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries
+        );
 }

@@ -1,3 +1,5 @@
+using Pipeline.Hosting.Access;
+
 namespace Pipeline.Hosting.Engines;
 
 /// <summary>The result of an engine's last probe. The values are ordered from best to worst.</summary>
@@ -50,8 +52,12 @@ sealed class Engine(Uri address, string? host, TimeProvider clock)
     /// <summary>Canceled when the pending requests should go to another engine.</summary>
     public CancellationToken Abandoned => Volatile.Read(ref _abandon).Token;
 
-    public HttpRequestMessage NewRequest(HttpMethod method, string path) =>
-        new(method, new Uri(address, path)) { Headers = { Host = host } };
+    public HttpRequestMessage NewRequest(HttpMethod method, string path)
+    {
+        var request = new HttpRequestMessage(method, new Uri(address, path)) { Headers = { Host = host } };
+        request.Headers.Add(HostNameCheck.ClientHeader, "ingest");
+        return request;
+    }
 
     public void BeginRequest() => Interlocked.Increment(ref _pending);
 

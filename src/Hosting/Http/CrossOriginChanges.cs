@@ -5,7 +5,7 @@ namespace Pipeline.Hosting.Http;
 /// <summary>
 /// Prevents cross-site request forgery. Any web page can send a simple POST without a CORS preflight, so this
 /// middleware checks the request's Origin header. Other modifying requests need a preflight, so they arrive only if
-/// Ingest or a gateway in front of it has allowed the origin.
+/// Ingest or a gateway in front of it has allowed the origin. Without keys, <see cref="ForeignPageCheck"/> is stricter.
 /// </summary>
 static class CrossOriginChanges
 {

@@ -50,7 +50,8 @@ sealed class IngestOptions : IValidatableObject
 
     /// <summary>
     /// The origins of web pages that may call the API (CORS), such as <c>https://label.example</c>.
-    /// <c>http://localhost:*</c> allows any port, and <c>*</c> allows all origins, without credentials. Default none.
+    /// <c>http://localhost:*</c> allows any port, and <c>*</c> allows all origins, without credentials. Without API
+    /// keys, pages on a loopback address can always send events. Default none.
     /// </summary>
     public List<string> AllowedOrigins { get; set; } = [];
 

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Options;
+using Pipeline.Hosting.Access;
 
 namespace Pipeline.Hosting.Http;
 
@@ -23,15 +24,13 @@ sealed class OriginPolicy(IEnumerable<string> allowed)
     /// <summary>Whether the request comes from a web page of another origin that isn't allowed.</summary>
     public bool IsForeign(HttpRequest request) =>
         request.Headers.Origin.ToString() is { Length: > 0 } origin
-        && !(Addresses.TryRead(origin, out var page) && IsOwnHost(page.Authority, request))
-        // Behind a proxy that rewrites the host, the browser still knows whether the origin is the same.
+        // X-Forwarded-Host is trusted, because a cross-origin page can't set it without a preflight.
+        && !(origin.Split("://") is [_, var page] && HostNameCheck.GetHosts(request).Any(host => IsSame(host, page)))
+        // The browser still knows that the origin is the same if a proxy rewrites the host, or if the page's referrer
+        // policy turns its origin into null.
         && request.Headers["Sec-Fetch-Site"] != "same-origin"
         && !_allowed.Contains("*")
         && !Allows(origin);
-
-    /// <remarks>X-Forwarded-Host is trusted, because a cross-origin page can't set it without a preflight.</remarks>
-    static bool IsOwnHost(string host, HttpRequest request) =>
-        host == request.Host.Value || host == request.Headers["X-Forwarded-Host"];
 
     /// <param name="site">The scheme and host.</param>
     static bool MatchesAnyPort(string site, string origin) =>
@@ -42,8 +41,8 @@ sealed class OriginPolicy(IEnumerable<string> allowed)
     static bool IsSame(string a, string b) => a.Equals(b, StringComparison.OrdinalIgnoreCase);
 
     /// <summary>
-    /// Logs a warning when a page from a blocked origin sends events. Browsers send plain text without a preflight
-    /// request, so the problem would otherwise be invisible on the server.
+    /// With keys, logs a warning when a page from a blocked origin sends events. Browsers send plain text without a
+    /// preflight request, so the problem would otherwise be invisible on the server.
     /// </summary>
     public static void WarnAboutBlockedOrigins(WebApplication app)
     {

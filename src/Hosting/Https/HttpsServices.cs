@@ -78,5 +78,8 @@ static class HttpsServices
     /// host name, and a host on a custom port often shares its name with plain HTTP services, such as a dashboard.
     /// </summary>
     public static void UseHstsOnDefaultPort(this WebApplication app) =>
-        app.UseWhen(http => http.Request.Host.Port is null or 443, branch => branch.UseHsts());
+        app.UseWhen(
+            http => new HostString(http.Request.Headers.Host.ToString()).Port is null or 443,
+            branch => branch.UseHsts()
+        );
 }

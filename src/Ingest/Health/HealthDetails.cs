@@ -21,7 +21,7 @@ sealed class HealthDetails(
     EnginePool engines,
     PendingBatchWorker pendingBatches,
     IEnumerable<MissingServer> missingServers,
-    Exposure exposure
+    RejectedSources rejectedSources
 )
 {
     public string Status =>
@@ -39,7 +39,9 @@ sealed class HealthDetails(
         new
         {
             status = Status,
-            open_to_all = exposure.IsOpenToAll,
+            // A documented field. A host for which it would be true doesn't start.
+            open_to_all = false,
+            rejected_sources = rejectedSources.Recent,
             dependencies = monitor.Dependencies.ToDictionary(d => d.Name, d => d.State),
             not_configured = missingServers,
             floods = floods.ActiveFloods.Select(f => new

@@ -28,7 +28,8 @@ static class Causes
         Retention = "retention",
         DiskUnknown = "disk_unknown",
         Other = "other",
-        DeadLetters = "dead_letters";
+        DeadLetters = "dead_letters",
+        SourceRejected = "source_rejected";
 
     /// <summary>The causes that stop or lose records, worst first.</summary>
     static readonly string[] Critical =
@@ -61,6 +62,7 @@ static class Causes
         Other,
         DiskUnknown,
         DeadLetters,
+        SourceRejected,
     ];
 
     /// <summary>Events reach PostgreSQL without these servers and roles.</summary>
@@ -82,6 +84,9 @@ static class Causes
     /// <summary>Queries fall back to the primary, so a replica's outage stops nothing.</summary>
     public static bool IsCritical(Finding finding) =>
         Critical.Contains(finding.Cause) && finding.Subject != Sinks.Postgres.ReadReplica.Key;
+
+    /// <summary>Any website can cause a rejected request, so that must not fail a check.</summary>
+    public static bool IsFault(Finding finding) => finding.Cause != SourceRejected;
 
     /// <summary>A sort key that puts what keeps events out of PostgreSQL first.</summary>
     public static (int Tier, int Index) Rank(Finding finding) =>

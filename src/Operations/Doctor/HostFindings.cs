@@ -27,6 +27,14 @@ static class HostFindings
                 $"its clock differs from PostgreSQL's by {Text(health, "clock_skew_s")} s",
                 "synchronize both clocks with NTP"
             );
+        foreach (var source in health["rejected_sources"] as JsonArray ?? [])
+            yield return new Finding(
+                host,
+                Text(source, "problem"),
+                Text(source, "fix"),
+                Causes.SourceRejected,
+                Text(source, "subject")
+            );
     }
 
     /// <summary>A host shows only its status to a caller without the scope <c>metrics</c>.</summary>

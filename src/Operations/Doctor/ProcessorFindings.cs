@@ -24,7 +24,7 @@ static class ProcessorFindings
                 ),
             ];
         List<Finding> found = [.. HostFindings.Of(Host, health), .. Read(health)];
-        if (found.Count == 0 && Text(health, "status") == "unhealthy")
+        if (!found.Exists(Causes.IsFault) && Text(health, "status") == "unhealthy")
             found.Add(
                 new Finding(
                     Host,

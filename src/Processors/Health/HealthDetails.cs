@@ -52,7 +52,9 @@ sealed class HealthDetails(
         {
             status = isHealthy ? "healthy" : "unhealthy",
             instance = Heartbeat.OwnName,
-            open_to_all = services.GetRequiredService<Exposure>().IsOpenToAll,
+            // A documented field. A host for which it would be true doesn't start.
+            open_to_all = false,
+            rejected_sources = services.GetRequiredService<RejectedSources>().Recent,
             dependencies = dependencyMonitor.Dependencies.ToDictionary(d => d.Name, d => d.State),
             not_configured = missingServers,
             missing_topics = services.GetRequiredService<KafkaProbe>().MissingTopicMessages,

@@ -132,7 +132,7 @@ public sealed class DemoTests
         Assert.Equal(projects.Count, labeled.Count);
         var needHelp = labeled.SelectMany(p => p!["questions"]!.AsArray()).SelectMany(q => q!["people"]!.AsArray());
         Assert.Equal(["Ada Okafor"], needHelp.Select(person => $"{person!["user_name"]}").Distinct());
-        foreach (var (host, status) in new[] { ("localhost", 200), ("host.docker.internal", 200), ("other.test", 400) })
+        foreach (var (host, status) in new[] { ("localhost", 200), ("host.docker.internal", 200), ("other.test", 403) })
         {
             http.DefaultRequestHeaders.Host = $"{host}:{console.Port}";
             using var response = await http.GetAsync("/api/v1/names");

@@ -8,17 +8,26 @@ namespace Pipeline.Ingest.Tests.Access;
 public sealed class CrossOriginTests
 {
     const string Other = "Origin: http://other.example",
-        Proxied = "X-Forwarded-For: 127.0.0.1";
+        Proxied = "X-Forwarded-For: 127.0.0.1",
+        AllowOrigin = "Access-Control-Allow-Origin",
+        BatchPath = "/api/v1/events/batch",
+        TablePath = "/api/v1/sources/table?dry_run=true",
+        Table = "user,project,date,hours\nada,streets,2026-01-05,2\n";
 
-    [Fact]
-    public async Task Every_change_except_a_batch_is_rejected_or_fails_its_preflight()
+    [Theory]
+    [InlineData(Other)]
+    [InlineData("Origin: null")]
+    [InlineData("Origin: http://localhost:3000")]
+    public async Task Without_keys_every_change_and_its_preflight_are_rejected_except_a_batch_from_loopback(
+        string origin
+    )
     {
         var (guarded, open) = (await GuardedIngest.GetAsync(), await SharedHost.GetAsync());
         var changes = (
             from endpoint in guarded.Endpoints
             from method in endpoint.Metadata.GetMetadata<HttpMethodMetadata>()?.HttpMethods ?? []
             let path = Regex.Replace(endpoint.RoutePattern.RawText!, @"\{[^}]*\}", "1")
-            where method is not ("GET" or "HEAD") && path != "/api/v1/events/batch"
+            where method is not ("GET" or "HEAD") && !(path == BatchPath && origin.Contains("localhost"))
             select (method, path)
         ).ToList();
 
@@ -26,14 +35,14 @@ public sealed class CrossOriginTests
         Assert.Contains(("POST", "/api/v1/task/1/resubmit"), changes);
         foreach (var (method, path) in changes)
         {
-            if (method == "POST")
-                (await SendAsync(open.Http, method, path, null, Other)).AssertProblem(403, "foreign_page");
-            using var preflight = new HttpRequestMessage(HttpMethod.Options, path)
-            {
-                Headers = { { "Origin", "http://other.example" }, { "Access-Control-Request-Method", method } },
-            };
-            using var response = await open.Http.SendAsync(preflight);
-            Assert.False(response.Headers.Contains("Access-Control-Allow-Origin"), path);
+            TestResponse[] responses =
+            [
+                await SendAsync(open.Http, method, path, null, origin),
+                await SendAsync(open.Http, method, path, new("{}", null, "application/json"), origin, "X-API-Key: a"),
+                await SendAsync(open.Http, "OPTIONS", path, null, origin, $"Access-Control-Request-Method: {method}"),
+            ];
+            Assert.All(responses, response => response.AssertProblem(403, "foreign_page"));
+            Assert.All(responses, response => Assert.Null(response.Header(AllowOrigin)));
         }
     }
 
@@ -53,38 +62,87 @@ public sealed class CrossOriginTests
     [Theory]
     [InlineData(Other)]
     [InlineData("Origin: null")]
-    public async Task A_beacon_from_any_origin_is_accepted(string origin)
+    [InlineData("Origin: http://localhost:3000")]
+    public async Task With_a_key_a_beacon_from_any_origin_and_to_any_name_is_accepted(string origin)
     {
-        var http = (await SharedHost.GetAsync()).Http;
-        var response = await SendAsync(http, "POST", "/api/v1/events/batch", new(Batch(Performance)), origin);
-        Assert.Equal(200, response.Status);
+        var ingest = await GuardedIngest.GetAsync();
+        var path = $"{BatchPath}?api_key={await ingest.KeyAsync("producer")}";
+        var response = await SendAsync(ingest.Http, "POST", path, new(Batch(Performance)), origin, "Host: any.example");
+        Assert.Equal((200, null), (response.Status, response.Header(AllowOrigin)));
     }
 
     [Theory]
-    [InlineData(200, "text/plain")]
-    [InlineData(200, "text/plain", "Origin: http://tool.example")]
-    [InlineData(200, "text/plain", Other, "Host: other.example")]
-    [InlineData(200, "text/plain", Other, "X-Forwarded-Host: other.example")]
-    [InlineData(200, "text/plain", Other, "Sec-Fetch-Site: same-origin")]
-    [InlineData(200, "text/csv", Other, Proxied)]
-    [InlineData(200, "text/csv", Other, "Sec-Fetch-Site: cross-site")]
-    [InlineData(200, "text/plain", Other, "X-API-Key: a")]
-    [InlineData(200, "text/plain", Other, "Authorization: Bearer a")]
-    [InlineData(403, "text/plain", Other, "Authorization: Basic YTpi")]
-    [InlineData(403, "multipart/form-data", Other)]
-    [InlineData(403, "application/x-www-form-urlencoded", Other)]
-    [InlineData(403, "Text/Plain", Other, Proxied)]
-    [InlineData(403, "text/plain", Other, "Host: other.example:8080", "Sec-Fetch-Site: same-site")]
-    [InlineData(403, "text/plain", "Origin: null")]
-    public async Task Scripts_allowed_pages_and_pages_behind_a_gateway_can_import(
+    [InlineData("http://localhost:3000")]
+    [InlineData("https://tool.localhost")]
+    [InlineData("http://127.0.0.2:8000")]
+    [InlineData("http://[::1]:8000")]
+    public async Task A_loopback_page_can_read_the_response_of_a_batch_and_nothing_else(string origin)
+    {
+        var (http, header) = ((await SharedHost.GetAsync()).Http, $"Origin: {origin}");
+        var preflight = await SendAsync(
+            http,
+            "OPTIONS",
+            BatchPath,
+            null,
+            header,
+            "Access-Control-Request-Method: POST",
+            "Access-Control-Request-Headers: content-type"
+        );
+        var batch = await SendAsync(http, "POST", BatchPath, new(Batch(Performance)), header);
+        var read = await SendAsync(http, "GET", "/api/v1/me", null, header);
+
+        Assert.Equal((204, origin), (preflight.Status, preflight.Header(AllowOrigin)));
+        Assert.Equal("content-type", preflight.Header("Access-Control-Allow-Headers"));
+        Assert.Equal((200, origin), (batch.Status, batch.Header(AllowOrigin)));
+        Assert.All([preflight, batch], r => Assert.Equal("true", r.Header("Access-Control-Allow-Credentials")));
+        Assert.Equal((200, null), (read.Status, read.Header(AllowOrigin)));
+    }
+
+    [Theory]
+    [InlineData(200)]
+    [InlineData(200, "Origin: http://tool.example")]
+    [InlineData(200, "Origin: http://pipeline:8080", "Host: Pipeline:8080")]
+    [InlineData(200, "Origin: https://pipeline", "X-Forwarded-Host: pipeline, inner-proxy")]
+    [InlineData(200, Other, "Sec-Fetch-Site: same-origin")]
+    [InlineData(200, "Origin: null", "Sec-Fetch-Site: same-origin")]
+    [InlineData(403, "Origin: null", "Sec-Fetch-Site: cross-site")]
+    [InlineData(403, Other, "Host: other.example")]
+    [InlineData(403, Other, "X-Forwarded-Host: other.example")]
+    [InlineData(403, "Origin: http://pipeline:3000", "Host: pipeline:8080", "Sec-Fetch-Site: same-site")]
+    [InlineData(403, "Origin: http://localhost.other.example")]
+    [InlineData(403, "Origin: http://127.0.0.1.other.example")]
+    [InlineData(403, "Origin: http://loopback")]
+    [InlineData(403, "Origin: file://")]
+    public async Task Without_keys_only_scripts_own_pages_and_listed_pages_can_add_work(
+        int status,
+        params string[] headers
+    )
+    {
+        var http = (await SharedHost.GetAsync()).Http;
+        var batch = await SendAsync(http, "POST", BatchPath, new(Batch(Performance)), headers);
+        var import = await SendAsync(http, "POST", TablePath, new(Table), headers);
+        Assert.Equal((status, status), (batch.Status, import.Status));
+    }
+
+    [Theory]
+    [InlineData(200, "text/csv", Proxied)]
+    [InlineData(200, "text/csv", "Sec-Fetch-Site: cross-site")]
+    [InlineData(200, "text/plain", "X-Tenant: default")]
+    [InlineData(200, "text/plain", "Host: other.example")]
+    [InlineData(200, "text/plain", "X-Forwarded-Host: other.example")]
+    [InlineData(403, "text/plain", "Authorization: Basic YTpi")]
+    [InlineData(403, "multipart/form-data")]
+    [InlineData(403, "application/x-www-form-urlencoded")]
+    [InlineData(403, "Text/Plain", Proxied)]
+    public async Task With_keys_own_pages_and_pages_behind_a_gateway_can_import(
         int status,
         string type,
         params string[] headers
     )
     {
-        var http = (await SharedHost.GetAsync()).Http;
-        var table = new StringContent("user,project,date,hours\nada,streets,2026-01-05,2\n", null, type);
-        var response = await SendAsync(http, "POST", "/api/v1/sources/table?dry_run=true", table, headers);
+        var ingest = await GuardedIngest.GetAsync();
+        var path = $"{TablePath}&api_key={await ingest.KeyAsync("producer", "default")}";
+        var response = await SendAsync(ingest.Http, "POST", path, new(Table, null, type), [Other, .. headers]);
         Assert.True(response.Status == status, response.Text);
     }
 

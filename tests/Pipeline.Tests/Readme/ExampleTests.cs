@@ -59,8 +59,7 @@ public sealed partial class ExampleTests
         );
         var ingest = await pipeline.StartIngestAsync(
             ("Pipeline__Analysis__Engines__0", processors.Url.ToString()),
-            ("Pipeline__Ingest__Operations", "true"),
-            ("Pipeline__Ingest__AllowedOrigins__0", "http://127.0.0.1:*")
+            ("Pipeline__Ingest__Operations", "true")
         );
         var url = ingest.Url.ToString().TrimEnd('/');
 

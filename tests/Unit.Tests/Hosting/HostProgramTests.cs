@@ -2,7 +2,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Pipeline.Hosting;
-using Pipeline.Hosting.Access;
 
 namespace Pipeline.Unit.Tests.Hosting;
 
@@ -27,7 +26,6 @@ public sealed class HostProgramTests
             {
                 builder.Logging.ClearProviders();
                 builder.Services.AddOpenTelemetry().WithMetrics();
-                builder.Services.AddSingleton(new AuthOptions()).AddSingleton<Exposure>();
                 builder.Services.AddSingleton(afterStart).AddHostedService<Service>();
             },
             Map = _ => { },

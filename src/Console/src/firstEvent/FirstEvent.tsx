@@ -44,11 +44,17 @@ const BROWSER: Sender = {
   steps: () => [
     keyStep(),
     t('Paste this into a web page, and open the page.'),
-    rich(
-      "Allow the page's origin in Ingest with <code>{setting}</code>. Until then, events arrive, but the tracker " +
-        "can't read the response and sends them again.",
-      { code, setting: COMMANDS.origin },
-    ),
+    me.requires_key
+      ? rich(
+          "Allow the page's origin in Ingest with <code>{setting}</code>. Until then, events arrive, but the tracker " +
+            "can't read the response and sends them again.",
+          { code, setting: COMMANDS.origin },
+        )
+      : rich(
+          "Serve the page over HTTP, because Ingest rejects a page that is opened as a file. If it isn't on " +
+            'localhost, allow its origin with <code>{setting}</code>. Until then, the tracker keeps the events.',
+          { code, setting: COMMANDS.origin },
+        ),
   ],
 };
 
