@@ -22,7 +22,8 @@ service_settings() {
 
 # Usage: run_like ROOT UNIT confined|unconfined ARGUMENT...
 # "unconfined" takes only the user and the settings, so the command sees the same files as that user does.
-# $extra_settings may hold more lines for the [Service] section.
+# $extra_settings may hold more lines for the [Service] section, and the array $expanded_arguments more arguments, in
+# which systemd expands the unit's variables.
 run_like() {
   local root=${1%/} unit=$2 name=pipeline-run-$$-$RANDOM.service filter options=(--pipe) status=0
   if [ "$3" = confined ]; then
@@ -40,7 +41,7 @@ run_like() {
   } >"/run/systemd/system/$name.d/settings.conf"
   # systemd would expand a single dollar sign in an argument.
   systemd-run --quiet --wait --collect --unit="$name" --description="pipeline ${1:-}" "${options[@]}" -- \
-    "$(readlink "$root$current")/app/pipeline" "${@//\$/\$\$}" || status=$?
+    "$(readlink "$root$current")/app/pipeline" "${@//\$/\$\$}" "${expanded_arguments[@]}" || status=$?
   rm -rf "/run/systemd/system/$name.d"
   return "$status"
 }

@@ -21,7 +21,7 @@ stage_installation() {
   case $3 in
     on)
       printf '%s\n' '# Written by deploy --enable-remote, and removed by deploy --disable-remote.' \
-        'INGEST_ADDRESS=*' 'Pipeline__Auth__Required=true' >"$stage/etc/pipeline/remote.env"
+        'INGEST_ADDRESS=*' >"$stage/etc/pipeline/remote.env"
       ;;
     off) rm -f "$stage/etc/pipeline/remote.env" ;;
   esac
@@ -57,10 +57,6 @@ check_settings_files() {
   if line=$(grep -n -m1 -E '^\s*INGEST_ADDRESS\s*=' "$file"); then
     fail "$file:${line%%:*}: Remove INGEST_ADDRESS. Use deploy --enable-remote to accept remote clients."
   fi
-  if grep -qrP '^[^#;]*(INGEST|PROCESSORS)_ADDRESS\s*=\s*+["\x27]?+(?!127\.|localhost|\[::1\])' "$stage/etc" &&
-    ! grep -qriE '^[^#;]*Pipeline__Auth__Required="?true' "$stage/etc"; then
-    fail "INGEST_ADDRESS or PROCESSORS_ADDRESS is not a loopback address. Turn on API keys, and set Pipeline__Auth__Required=true."
-  fi
   for secret in /etc/pipeline/secrets/*; do
     [[ -f $secret && ${secret##*/} =~ ^(Pipeline__|Kestrel__|OTEL_EXPORTER_OTLP_)[A-Za-z0-9_.]+$ ]] ||
       fail "$secret is not a file named after a setting, such as Pipeline__Postgres__ConnectionString. Rename or remove it."
@@ -70,9 +66,16 @@ check_settings_files() {
   fi
 }
 
-# Runs the new build with each host's own user, settings and restrictions.
+# Prints the options with which a unit sets its addresses. They may contain variables. Usage: address_options ROOT UNIT
+address_options() {
+  local instance=${2#*@}
+  service_settings "$1/" "$2" | grep '^ExecStart *=' | tail -n 1 |
+    grep -oP -- '--(processors-)?urls=[^\s"\x27]+' | sed "s/%i/${instance%.service}/g"
+}
+
+# Runs the new build with each host's own user, settings, addresses and restrictions.
 validate_stage() {
-  local unit word
+  local unit word expanded_arguments
   for unit in $(host_units "$stage"); do
     case $unit in
       pipeline-ingest@*) word=ingest ;;
@@ -80,8 +83,10 @@ validate_stage() {
       *) word=all ;;
     esac
     say "Checking the settings of $unit."
+    # shellcheck disable=SC2034
+    mapfile -t expanded_arguments < <(address_options "$stage" "$unit")
     run_like "$stage" "$unit" confined "$word" --validate </dev/null 2>&1 | tee "$work/validate.log" && continue
-    if grep -q 'Pipeline:Auth:Required' "$work/validate.log"; then
+    if grep -qE 'Pipeline:Auth:(Required|AllowAnonymous)' "$work/validate.log"; then
       say "Remote access needs authentication. Run 'sudo pipeline keys init' and set Pipeline__Auth__Mode=Keys, or deploy with --disable-remote." >&2
     elif [ ! -s "$work/validate.log" ]; then
       say "The program did not start with this unit. See: journalctl --unit 'pipeline-run-$$-*'" >&2

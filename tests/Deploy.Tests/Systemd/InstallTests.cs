@@ -99,6 +99,8 @@ public sealed class InstallTests
             ("$a export Pipeline__Auth__Mode=Keys", "without 'export'"),
             (@"1s/^/\xEF\xBB\xBF/", "byte order mark"),
             ("$a Kestrel__Endpoints__Http__Url=http://127.0.0.1:8080", "Remove the Kestrel__Endpoints"),
+            ("$a PROCESSORS_ADDRESS=0.0.0.0", "anyone who can reach http://0.0.0.0:8081"),
+            ("$a Pipeline__Analysis__GrpcAddress=0.0.0.0:50051", "anyone who can reach http://0.0.0.0:50051"),
         ];
         foreach (var (change, message) in mistakes)
         {
@@ -198,6 +200,9 @@ public sealed class InstallTests
 
         await host.RunAsync($"sudo sed -i /Auth__Mode/d {Settings}; sudo systemctl restart pipeline", exitCode: 1);
         Assert.Equal("", await host.RunAsync(Listeners));
+        await host.RunAsync($"echo Pipeline__Auth__AllowAnonymous=true | sudo tee -a {Settings} && {Deploy}");
+        Assert.Equal("*:8080 127.0.0.1:8081", await host.RunAsync(Listeners));
+        await host.RunAsync($"sudo sed -i /AllowAnonymous/d {Settings}");
         Assert.Contains("Closed port 8080 in ufw", await host.RunAsync($"{Deploy} --disable-remote"));
         Assert.DoesNotContain("8080", await host.RunAsync("sudo ufw status"));
         Assert.Equal("127.0.0.1:8080 127.0.0.1:8081", await host.RunAsync(Listeners));

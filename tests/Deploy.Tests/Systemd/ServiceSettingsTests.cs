@@ -2,7 +2,7 @@ using Pipeline.Support;
 
 namespace Pipeline.Deploy.Tests.Systemd;
 
-/// <summary>The settings that the units rely on: credentials, and required authentication.</summary>
+/// <summary>The settings that the units rely on: credentials, addresses and required authentication.</summary>
 public sealed class ServiceSettingsTests : IDisposable
 {
     readonly DirectoryInfo _credentials = Directory.CreateTempSubdirectory("credentials");
@@ -37,6 +37,27 @@ public sealed class ServiceSettingsTests : IDisposable
 
         Assert.Equal(exitCode, await host.WaitForCompletionAsync());
         Assert.Contains(message, host.Output);
+    }
+
+    [Theory]
+    [InlineData("pipeline-ingest@8090.service", "", "--urls=${INGEST_SCHEME}://${INGEST_ADDRESS}:8090")]
+    [InlineData("pipeline-processors@8091.service", "", "--urls=http://${PROCESSORS_ADDRESS}:8091")]
+    [InlineData(
+        "pipeline.service",
+        "ExecStart=\nExecStart=/pipeline all \"--urls=http://*:8080\" \\\n  --processors-urls=http://[::1]:${PORT}",
+        "--urls=http://*:8080\n--processors-urls=http://[::1]:${PORT}"
+    )]
+    public async Task Deploy_checks_the_addresses_that_a_unit_starts_with(string unit, string dropIn, string options)
+    {
+        var units = _credentials.CreateSubdirectory("etc/systemd/system");
+        await File.WriteAllTextAsync($"{units.CreateSubdirectory($"{unit}.d")}/own.conf", $"[Service]\n{dropIn}\n");
+
+        var (exitCode, output) = await Bash.RunAsync(
+            $"cd deploy/systemd && cp *.service {units} && . lib/common.sh && . lib/run.sh && . lib/stage.sh && address_options {_credentials} {unit}",
+            TimeSpan.FromMinutes(1)
+        );
+
+        Assert.Equal((0, options), (exitCode, output.Trim()));
     }
 
     public void Dispose() => _credentials.Delete(recursive: true);

@@ -249,7 +249,7 @@ public sealed class UpgradeTests
             mv broken/app/pipeline broken/app/working
             cat > broken/app/pipeline <<'END'
             #!/bin/sh
-            case "$*" in *--urls*) echo 'This build is broken.'; exit 1 ;; esac
+            case "$*" in *--validate*) ;; *--urls*) echo 'This build is broken.'; exit 1 ;; esac
             exec "${0%/*}/working" "$@"
             END
             chmod +x broken/app/pipeline
