@@ -113,6 +113,8 @@ static class DeployCommands
         SettingChecks.Run(deployment, problems);
         var isForHelm = target is null ? deployment.IsCluster : target == "helm";
         ConsistencyChecks.Run(deployment, defaultAuthMode: isForHelm ? "Keys" : "None", problems);
+        if (isForHelm)
+            SettingChecks.CheckAnonymousPods(deployment, problems);
         return deployment;
     }
 

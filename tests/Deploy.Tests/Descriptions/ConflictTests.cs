@@ -75,6 +75,16 @@ public sealed class ConflictTests : IDisposable
     }
 
     [Fact]
+    public async Task Pods_without_keys_need_AllowAnonymous()
+    {
+        const string Open = "Pipeline:Auth:Mode: None",
+            Confirmed = $"{Open}, Pipeline:Auth:AllowAnonymous: true";
+        var result = await RunAsync(["render", "helm"], Confirmed, Open, Brokers);
+        Assert.Equal([3], result.RejectedLines());
+        (await RunAsync(["render", "helm"], Confirmed, Confirmed, Brokers)).Succeeded();
+    }
+
+    [Fact]
     public async Task Tokens_that_only_Ingest_accepts_are_a_warning()
     {
         const string Keys = "Pipeline:Auth:Mode: Keys",

@@ -69,6 +69,8 @@ public sealed class ChartTests
         "ingest: { serviceType: NodePort, settings: { Pipeline__Auth__Mode: None } }",
         "without authentication"
     )]
+    [InlineData("settings: { Pipeline__Auth__Mode: None }", "without authentication")]
+    [InlineData("analysis: { settings: { Pipeline__Auth__Mode: None } }", "without authentication")]
     [InlineData("serviceMonitor: { enabled: true }", "Prometheus needs an API key")]
     [InlineData("ingest: { release: { strategy: canary } }", "needs ingest.release.stableTag")]
     [InlineData("ingest: { release: { promoted: true } }", "only for the strategy blueGreen")]
@@ -100,6 +102,34 @@ public sealed class ChartTests
         Assert.Equal("1073741824", ingest["NUMBER"]);
         Assert.Equal(("false", "true"), (ingest["FLAG"], processors["FLAG"]));
         Assert.Equal("ours", processors["Pipeline__Kafka__EventTopics__0__Name"]);
+    }
+
+    [Fact]
+    public async Task Without_keys_the_hosts_accept_the_names_of_the_Services_and_the_Ingress()
+    {
+        var objects = await Chart.ObjectsAsync(
+            "minimal",
+            """
+            ingress: { enabled: true, host: pipeline.example }
+            settings:
+              Pipeline__Auth__Mode: None
+              Pipeline__Auth__AllowAnonymous: true
+              Pipeline__Auth__HostNames: own.example
+            """
+        );
+        HashSet<string> expected =
+        [
+            "pipeline-ingest.default",
+            "pipeline-engines.default",
+            "*.default.svc.cluster.local",
+            "pipeline.example",
+            "own.example",
+        ];
+        foreach (var name in (string[])["ingest", "processors", "analysis"])
+            Assert.Superset(
+                expected,
+                objects[$"Deployment/pipeline-{name}"].Variables()["Pipeline__Auth__HostNames"]!.Split(',').ToHashSet()
+            );
     }
 
     [Fact]

@@ -1,6 +1,6 @@
 # A restore during a blue-green release, without API keys or analyses.
 kafka: { bootstrapServers: "kafka:9092" }
-settings: { Pipeline__Auth__Mode: None }
+settings: { Pipeline__Auth__Mode: None, Pipeline__Auth__AllowAnonymous: true }
 ingest:
   release: { strategy: blueGreen, stableTag: "1", promoted: true }
 processors: { roles: [events-postgres] }

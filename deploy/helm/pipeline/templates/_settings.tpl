@@ -32,7 +32,22 @@ the settings that it reads from Secrets.
     {{- $_ := unset $plain $name }}
   {{- end }}
 {{- end }}
+{{- if not (or .isJob (eq (lower ($plain.Pipeline__Auth__Mode | default "")) "keys") $secret.Pipeline__Auth__HostNames) }}
+  {{- $_ := set $plain "Pipeline__Auth__HostNames" (list (include "pipeline.hostNames" .root) $plain.Pipeline__Auth__HostNames | compact | join ",") }}
+{{- end }}
 {{- toJson (dict "plain" $plain "secret" $secret) }}
+{{- end }}
+
+{{/* The names of the release's Services and Ingress. Without API keys, the hosts reject names that aren't listed. */}}
+{{- define "pipeline.hostNames" -}}
+{{- $namespace := .Release.Namespace }}
+{{- $names := list (printf "*.%s.svc" $namespace) (printf "*.%s.svc.cluster.local" $namespace) }}
+{{- range list "ingest" "ingest-candidate" "processors" "engines" }}
+  {{- $service := printf "%s-%s" (include "pipeline.name" $) . }}
+  {{- $names = concat $names (list $service (printf "%s.%s" $service $namespace)) }}
+{{- end }}
+{{- if .Values.ingress.enabled }}{{ $names = append $names .Values.ingress.host }}{{ end }}
+{{- join "," $names }}
 {{- end }}
 
 {{/*

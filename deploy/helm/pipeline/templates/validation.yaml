@@ -67,9 +67,14 @@
 
 {{- /* Access */}}
 {{- $hasKeys := include "pipeline.requiresKeys" $ingestSettings }}
-{{- $isConfirmed := eq (lower ((fromJson $ingestSettings).plain.Pipeline__Auth__AllowAnonymous | default "")) "true" }}
-{{- if and (or $values.ingress.enabled (ne $values.ingest.serviceType "ClusterIP")) (not $hasKeys) (not $isConfirmed) }}
-  {{- $errors = append $errors "Ingest would be reachable from outside the cluster without authentication. Set settings.Pipeline__Auth__Mode=Keys. If a proxy authenticates every request, set settings.Pipeline__Auth__AllowAnonymous=true." }}
+{{- range $name, $group := $all }}
+  {{- $settings := include "pipeline.settings" (dict "root" $ "group" $group) }}
+  {{- $given := fromJson $settings }}
+  {{- $isConfirmed := eq (lower ($given.plain.Pipeline__Auth__AllowAnonymous | default "")) "true" }}
+  {{- /* The chart can't read a setting that is in a Secret. The host checks it when it starts. */}}
+  {{- if not (or (include "pipeline.requiresKeys" $settings) $isConfirmed $given.secret.Pipeline__Auth__Mode $given.secret.Pipeline__Auth__AllowAnonymous) }}
+    {{- $errors = append $errors "Pods would be reachable over the network without authentication, so they would not start. Set settings.Pipeline__Auth__Mode=Keys. If a proxy or a network policy restricts access, set settings.Pipeline__Auth__AllowAnonymous=true." }}
+  {{- end }}
 {{- end }}
 {{- if and $values.ingress.enabled (not $values.ingress.host) }}
   {{- $errors = append $errors "ingress.host is empty. Set it to the host name that clients use." }}

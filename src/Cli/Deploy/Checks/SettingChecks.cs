@@ -39,6 +39,23 @@ static partial class SettingChecks
         }
     }
 
+    /// <summary>Pods listen on the cluster's network, so they don't start without keys unless that is confirmed.</summary>
+    public static void CheckAnonymousPods(Deployment deployment, Problems problems)
+    {
+        foreach (var service in deployment.Services)
+            if (
+                service.Find("Pipeline:Auth:Mode") is { } mode
+                && mode.Value.Equals("None", StringComparison.OrdinalIgnoreCase)
+                && !(bool.TryParse(service.Find("Pipeline:Auth:AllowAnonymous")?.Value, out var isAllowed) && isAllowed)
+            )
+                problems.Add(
+                    mode.Line,
+                    "invalid_setting",
+                    "Pipeline:Auth:Mode is None, so anything in the cluster could read and change data. Set it to Keys. "
+                        + "If a proxy or a network policy restricts access, set Pipeline:Auth:AllowAnonymous: true."
+                );
+    }
+
     static List<string> Validate(HostProgram host, Dictionary<string, string?> settings)
     {
         var builder = WebApplication.CreateEmptyBuilder(new() { ContentRootPath = AppContext.BaseDirectory });
