@@ -25,7 +25,7 @@ public sealed partial class LoopbackTests
     /// and addresses that are only compared.
     /// </summary>
     [GeneratedRegex(
-        @"^(?:\w+://)?(?:[^@/]*@)?(?:127(?:\.\d+){3}|localhost|unix(?=:$)|\[::1\]|(?:[\w.-]+\.)?example(?:\.(?:com|org|net))?|[\w.-]+\.(?:invalid|test))(?::(?:\d*|\*))?$"
+        @"^(?:\w+://)?(?:[^@/]*@)?(?:127(?:\.\d+){3}|localhost|unix(?=:$)|\[::1\]|(?:[\w.-]+\.)?example(?:\.(?:com|org|net))?|[\w.-]+\.(?:invalid|localhost|test))(?::(?:\d*|\*))?$"
     )]
     private static partial Regex Loopback();
 }

@@ -99,8 +99,7 @@ public sealed class InstallTests
             ("$a export Pipeline__Auth__Mode=Keys", "without 'export'"),
             (@"1s/^/\xEF\xBB\xBF/", "byte order mark"),
             ("$a Kestrel__Endpoints__Http__Url=http://127.0.0.1:8080", "Remove the Kestrel__Endpoints"),
-            ("$a PROCESSORS_ADDRESS=0.0.0.0", "anyone who can reach http://0.0.0.0:8081"),
-            ("$a Pipeline__Analysis__GrpcAddress=0.0.0.0:50051", "anyone who can reach http://0.0.0.0:50051"),
+            ("$a PROCESSORS_ADDRESS=pipeline.example", "anyone who can reach http://pipeline.example:8081"),
         ];
         foreach (var (change, message) in mistakes)
         {

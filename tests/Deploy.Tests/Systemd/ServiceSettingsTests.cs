@@ -44,8 +44,8 @@ public sealed class ServiceSettingsTests : IDisposable
     [InlineData("pipeline-processors@8091.service", "", "--urls=http://${PROCESSORS_ADDRESS}:8091")]
     [InlineData(
         "pipeline.service",
-        "ExecStart=\nExecStart=/pipeline all \"--urls=http://*:8080\" \\\n  --processors-urls=http://[::1]:${PORT}",
-        "--urls=http://*:8080\n--processors-urls=http://[::1]:${PORT}"
+        "ExecStart=\nExecStart=/pipeline all \"--urls=http://pipeline.example:8080\" \\\n  --processors-urls=http://${NAME}:8081",
+        "--urls=http://pipeline.example:8080\n--processors-urls=http://${NAME}:8081"
     )]
     public async Task Deploy_checks_the_addresses_that_a_unit_starts_with(string unit, string dropIn, string options)
     {

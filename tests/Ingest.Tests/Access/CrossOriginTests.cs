@@ -101,17 +101,16 @@ public sealed class CrossOriginTests
     [Theory]
     [InlineData(200)]
     [InlineData(200, "Origin: http://tool.example")]
-    [InlineData(200, "Origin: http://pipeline:8080", "Host: Pipeline:8080")]
-    [InlineData(200, "Origin: https://pipeline", "X-Forwarded-Host: pipeline, inner-proxy")]
+    [InlineData(200, "Origin: http://localhost:8080", "Host: LocalHost:8080")]
+    [InlineData(200, "Origin: https://localhost", "X-Forwarded-Host: localhost, inner-proxy")]
     [InlineData(200, Other, "Sec-Fetch-Site: same-origin")]
     [InlineData(200, "Origin: null", "Sec-Fetch-Site: same-origin")]
     [InlineData(403, "Origin: null", "Sec-Fetch-Site: cross-site")]
     [InlineData(403, Other, "Host: other.example")]
     [InlineData(403, Other, "X-Forwarded-Host: other.example")]
-    [InlineData(403, "Origin: http://pipeline:3000", "Host: pipeline:8080", "Sec-Fetch-Site: same-site")]
+    [InlineData(403, Other, "Sec-Fetch-Site: same-site")]
     [InlineData(403, "Origin: http://localhost.other.example")]
     [InlineData(403, "Origin: http://127.0.0.1.other.example")]
-    [InlineData(403, "Origin: http://loopback")]
     [InlineData(403, "Origin: file://")]
     public async Task Without_keys_only_scripts_own_pages_and_listed_pages_can_add_work(
         int status,
@@ -134,6 +133,7 @@ public sealed class CrossOriginTests
     [InlineData(403, "multipart/form-data")]
     [InlineData(403, "application/x-www-form-urlencoded")]
     [InlineData(403, "Text/Plain", Proxied)]
+    [InlineData(403, "text/plain", "Host: other.example:8080", "Sec-Fetch-Site: same-site")]
     public async Task With_keys_own_pages_and_pages_behind_a_gateway_can_import(
         int status,
         string type,

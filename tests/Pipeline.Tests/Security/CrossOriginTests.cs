@@ -112,7 +112,7 @@ public sealed class CrossOriginTests
 
         var (exitCode, output, _) = await DoctorAsync();
         Assert.Equal(0, exitCode);
-        Assert.Matches("ingest.*https://label.example.*Pipeline:Ingest:AllowedOrigins", output);
+        Assert.Matches("ingest.*https://label.example\\s.*Pipeline:Ingest:AllowedOrigins", output);
         Assert.Matches("processors.*engine.example.*Pipeline:Auth:HostNames", output);
         Assert.DoesNotContain("AllowedOrigins", Assert.Single(output.Split('\n'), l => l.Contains("origin null")));
         await ingest.WaitForLogAsync("origin null", TimeSpan.FromSeconds(10));

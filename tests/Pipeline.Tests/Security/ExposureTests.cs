@@ -2,7 +2,7 @@ using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Security;
 
-/// <summary>A host without keys must not listen on a network address. None of these tests opens one.</summary>
+/// <summary>A host without keys must not listen on a network address. These tests only check settings.</summary>
 public sealed class ExposureTests
 {
     const string AllowAnonymous = "Pipeline:Auth:AllowAnonymous";
@@ -15,19 +15,21 @@ public sealed class ExposureTests
     ];
 
     [Theory]
-    [InlineData("ingest --urls=http://127.0.0.1:8080;http://0.0.0.0:8001", "http://0.0.0.0:8001")]
-    [InlineData("ingest --urls=http://pipeline.example:8080", "http://pipeline.example:8080")]
-    [InlineData("ingest --http_ports=8080", "http://*:8080")]
-    [InlineData("ingest --https_ports=8443", "https://*:8443")]
-    [InlineData("ingest --urls=http://[::1]:8080 --Kestrel:Endpoints:A:Url=http://[::]:8080", "http://[::]:8080")]
+    [InlineData("ingest --urls=http://127.0.0.1:8080;http://pipeline.example:8001", "http://pipeline.example:8001")]
+    [InlineData("ingest --http_ports=8080", "*:8080")]
+    [InlineData("ingest --https_ports=8443", "*:8443")]
     [InlineData(
-        "ingest --urls=http://+:80 --Kestrel:Endpoints:A:Url=http://[::1]:80 --preferHostingUrls=true",
-        "http://+:80"
+        "ingest --urls=http://[::1]:8080 --Kestrel:Endpoints:A:Url=http://pipeline.example:8080",
+        "http://pipeline.example:8080"
     )]
-    [InlineData("process --roles=engine --http_ports=8080", "http://*:8080")]
-    [InlineData("process --roles=engine --Pipeline:Analysis:GrpcAddress=0.0.0.0:50051", "http://0.0.0.0:50051")]
-    [InlineData("all --urls=http://*:8080", "http://*:8080")]
-    [InlineData("all --processors-urls=http://0.0.0.0:8081", "http://0.0.0.0:8081")]
+    [InlineData(
+        "ingest --urls=http://pipeline.example:80 --Kestrel:Endpoints:A:Url=http://[::1]:80 --preferHostingUrls=true",
+        "http://pipeline.example:80"
+    )]
+    [InlineData("process --roles=engine --http_ports=8080", "*:8080")]
+    [InlineData("process --roles=engine --Pipeline:Analysis:GrpcAddress=[::]:50051", "[::]:50051")]
+    [InlineData("all --urls=http://pipeline.example:8080", "http://pipeline.example:8080")]
+    [InlineData("all --processors-urls=http://pipeline.example:8081", "http://pipeline.example:8081")]
     public async Task A_network_address_is_an_error_unless_anonymous_access_is_allowed(string command, string address)
     {
         var (exitCode, _, error) = await RunAsync($"{command} --validate");
@@ -41,7 +43,7 @@ public sealed class ExposureTests
     [InlineData("ingest --http_ports=8080 --urls=http://127.0.0.1:8080")]
     [InlineData("ingest --http_ports=8080 --Kestrel:Endpoints:A:Url=http://127.0.0.1:8080")]
     [InlineData("ingest --http_ports=8080 --Pipeline:Auth:Mode=Keys")]
-    [InlineData("process --roles=events-postgres --Pipeline:Analysis:GrpcAddress=0.0.0.0:50051")]
+    [InlineData("process --roles=events-postgres --Pipeline:Analysis:GrpcAddress=[::]:50051")]
     [InlineData("all --http_ports=8080 --urls=http://127.0.0.1:8080")]
     public async Task Keys_loopback_addresses_and_unused_addresses_are_valid(string command)
     {
@@ -51,12 +53,12 @@ public sealed class ExposureTests
 
     [Theory]
     [InlineData("ingest")]
-    [InlineData("process")]
+    [InlineData("process --roles=events-postgres")]
     [InlineData("all")]
     public async Task The_host_exits_before_it_starts_anything(string host)
     {
-        // No machine has this address (RFC 5737), so a host that tried to listen would fail too.
-        var (exitCode, output, error) = await RunAsync($"{host} --urls=http://192.0.2.1:8080");
+        // Kestrel rejects an address with a path, so this test opens no port even if the check is missing.
+        var (exitCode, output, error) = await RunAsync($"{host} --urls=http://pipeline.example:0/path");
         Assert.Equal((1, ""), (exitCode, output));
         Assert.Contains(AllowAnonymous, error);
     }

@@ -32,9 +32,9 @@ public sealed class RejectedSourcesTests
     {
         await _sources.RejectOriginAsync(
             new DefaultHttpContext(),
-            "http://a\0\n\e <*>" + new string('b', 9000),
+            "http://a.example/\0\n\e <*>" + new string('b', 9000),
             "list it"
         );
-        Assert.Equal("http://a???????".PadRight(300, 'b'), Assert.Single(_sources.Recent).Subject);
+        Assert.Equal("http://a.example/???????".PadRight(300, 'b'), Assert.Single(_sources.Recent).Subject);
     }
 }
