@@ -5,7 +5,7 @@ namespace Pipeline.Hosting;
 /// <summary>The addresses that a host passes to Kestrel in code, as URLs.</summary>
 sealed record AddressesInCode(IReadOnlyList<string> Urls);
 
-/// <summary>Reads the addresses that a host listens on, and reports their errors with the settings to correct.</summary>
+/// <summary>Reads and checks the addresses that a host listens on. Errors name the settings to correct.</summary>
 static class ListenAddresses
 {
     /// <summary>Reads the configured URLs as ASP.NET Core does.</summary>

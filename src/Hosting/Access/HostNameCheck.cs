@@ -39,7 +39,7 @@ static class HostNameCheck
     }
 
     /// <summary>
-    /// Returns the hosts, with their ports, that the request was sent to. A proxy that rewrites <c>Host</c> may pass the
+    /// Returns the hosts and ports that the request was sent to. A proxy that rewrites <c>Host</c> may pass the
     /// browser's in <c>X-Forwarded-Host</c>. This avoids <c>Request.Host</c>, which throws for invalid Punycode.
     /// </summary>
     public static string[] GetHosts(HttpRequest request) =>

@@ -39,7 +39,7 @@ static partial class SettingChecks
         }
     }
 
-    /// <summary>Pods listen on the cluster's network, so they don't start without keys unless that is confirmed.</summary>
+    /// <summary>Pods listen on a network address, so they need keys or <c>AllowAnonymous</c>.</summary>
     public static void CheckAnonymousPods(Deployment deployment, Problems problems)
     {
         foreach (var service in deployment.Services)
