@@ -101,7 +101,10 @@ export class EfficiencyTracker {
     this.#track(() => {
       const { action, ...fields } = fieldsOf('action', actionOrEvent, data);
       // The SDK's guide passes the id in the metadata.
-      const objectId = fields.objectId ?? (fields.metadata as Fields | undefined)?.objectId;
+      const metadata = fields.metadata as Fields | undefined;
+      const objectId = fields.objectId ?? metadata?.objectId;
+      // The SDK's text tool puts the annotated text there.
+      if (metadata?.textContent !== undefined) fields.metadata = { ...metadata, textContent: undefined };
       this.core.trackAnnotation({
         ...fields,
         type: action ?? fields.type,

@@ -55,6 +55,12 @@ for (const [method, given, type, data] of [
   ['trackAnnotation', ['complete', { ...box, metadata }], 'annotation', { ...done, metadata, objectId: 'o-1' }],
   [
     'trackAnnotation',
+    ['complete', { ...box, metadata: { ...metadata, textContent: 'private' } }],
+    'annotation',
+    { ...done, metadata, objectId: 'o-1' },
+  ],
+  [
+    'trackAnnotation',
     ['delete'],
     'annotation',
     { type: 'delete', annotationType: 'unknown', success: true, ...unknown },
