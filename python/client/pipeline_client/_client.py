@@ -13,7 +13,7 @@ from uuid import uuid4
 
 from ._errors import PipelineError, PipelineWarning
 from ._http import Transport
-from ._json import encode, format_time, parse_time, replace_nan
+from ._json import encode, format_time, parse_time
 
 _MAX_RETRIES = 3
 _POLL_INTERVAL_S = 0.25
@@ -121,7 +121,7 @@ class Client:
         *,
         options: Mapping[str, Any] | None = None,
     ) -> dict[str, Any]:
-        """Runs an algorithm, and returns the response with its result and metadata. NaN is sent as a missing value."""
+        """Runs an algorithm, and returns the response with its result and metadata. NaN and NA are missing values."""
         timeout = self._timeout + (options or {}).get("timeout_ms", 0) / 1000
         response = self._request("analyze", _analysis_body(algorithm, input, parameters, options), timeout)
         _warn(_analysis_warnings(response))
@@ -215,7 +215,7 @@ def _analysis_body(
 ) -> bytes:
     options = {"include_metadata": True, **(options or {})}
     request = dict(fields, algorithm=algorithm, input=input, parameters=parameters or {}, options=options)
-    return encode(replace_nan(request))
+    return encode(request)
 
 
 def _query_warnings(response: dict[str, Any]) -> list[PipelineWarning]:

@@ -63,7 +63,7 @@ def test_common_python_and_numpy_values_are_converted(client, name):
 
 @pytest.mark.parametrize(
     "value",
-    [float("nan"), Decimal("Infinity"), {1}, "\ud800", datetime(2026, 1, 1), numpy.datetime64(1, "ns"), object()],
+    [float("inf"), Decimal("Infinity"), {1}, "\ud800", datetime(2026, 1, 1), numpy.datetime64(1, "ns"), object()],
     ids=lambda value: type(value).__name__,
 )
 def test_a_value_that_json_cannot_hold_rejects_only_its_event(name, value):
