@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import time
+from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import NamedTuple
 from uuid import uuid4
@@ -36,7 +37,7 @@ class BatchResult:
 
 
 class BatchSender:
-    """Only the background thread of one queue uses an instance."""
+    """Only the worker thread of one queue uses an instance."""
 
     def __init__(self, transport: Transport, metadata: dict[str, str], timeout: float, retry_timeout: float) -> None:
         self._transport, self._metadata = transport, metadata
@@ -47,13 +48,25 @@ class BatchSender:
         self._failures_known_to_ingest = 0
         self._retry_count, self._retry_deadline = 0, 0.0
 
-    def send(self, batch: list[QueuedEvent], total_failures: int) -> BatchResult:
+    def fill_batch(self, events: Iterable[QueuedEvent]) -> list[QueuedEvent]:
+        batch: list[QueuedEvent] = []
+        size = 0
+        for event in events:
+            size += len(event.body)
+            if len(batch) == MAX_BATCH_EVENTS or batch and size > self.max_bytes:
+                break
+            batch.append(event)
+        return batch
+
+    def send(self, batch: list[QueuedEvent], total_failures: int, timeout: float) -> BatchResult:
         """total_failures counts all rejected and dropped events so far, for Ingest's data quality statistics."""
         if self._retry_count == 0:
             self._retry_deadline = time.monotonic() + self._retry_timeout
-        response = self._post(batch, total_failures)
+        response = self._post(batch, total_failures, min(timeout, self._timeout))
         if response.body.get("total_count") == len(batch):
             result = self._read_verdicts(batch, response)
+            # The limit that caused a 413 may be gone.
+            self.max_bytes = min(self.max_bytes * 3 // 2, MAX_BATCH_BYTES)
         elif response.status == 413 and len(batch) > 1:
             # Ingest or a proxy has a lower size limit.
             self.max_bytes = sum(len(event.body) for event in batch) // 2
@@ -69,14 +82,14 @@ class BatchSender:
         self._schedule_retry(result, response, has_progress=len(result.retries) < len(batch))
         return result
 
-    def _post(self, batch: list[QueuedEvent], total_failures: int) -> Response:
+    def _post(self, batch: list[QueuedEvent], total_failures: int, timeout: float) -> Response:
         # Ingest counts the drops once per batch id, so the id and the count stay together until it has confirmed them.
         if self._drops_in_batch == 0:
             self._batch_id = str(uuid4())
             self._drops_in_batch = min(total_failures - self._failures_known_to_ingest, 10**9)
         head = encode({"batch_id": self._batch_id, "metadata": dict(self._metadata, dropped=self._drops_in_batch)})
         body = head[:-1] + b',"events":[' + b",".join(event.body for event in batch) + b"]}"
-        return self._transport.request("events/batch", body, self._timeout)
+        return self._transport.request("events/batch", body, timeout)
 
     def _read_verdicts(self, batch: list[QueuedEvent], response: Response) -> BatchResult:
         result = BatchResult()

@@ -1,13 +1,13 @@
-"""The exception and the warning of queries and analyses."""
+"""The package's exception and warning."""
 
 from __future__ import annotations
 
 
 class PipelineError(Exception):
-    """A request or an analysis job failed."""
+    """A request or an analysis job failed, or a producer lost events."""
 
     status: int | None
-    """The HTTP status. It is None if there was no response, or if the error is a job's."""
+    """The HTTP status. It is None if there was no response, or if the error is a job's or a producer's."""
     code: str
     """A stable code, such as invalid_parameter."""
     detail: str

@@ -2,150 +2,194 @@
 
 from __future__ import annotations
 
+import os
+import sys
 import threading
 from collections import deque
-from itertools import islice
+from contextlib import suppress
+from enum import IntEnum
+from math import inf
+from time import monotonic
 
-from ._batches import MAX_BATCH_EVENTS, BatchResult, BatchSender, QueuedEvent
-from ._outcomes import Failure, Reporter, Stats, logger
+from ._batches import MAX_BATCH_BYTES, MAX_BATCH_EVENTS, BatchResult, BatchSender, QueuedEvent
+from ._outcomes import STALL_TIMEOUT_S, Reporter, Stats
 
-# How long the thread waits for more events to fill a batch.
-_LINGER_S = 0.2
+# How long the thread waits for more events to fill a batch, and for a first event before it exits.
+_LINGER_S, _IDLE_S = 0.2, 10
+
+active_queues: set[EventQueue] = set()
+"""The queues that may have events, including those whose producer was garbage collected."""
+
+
+class State(IntEnum):
+    OPEN = 0
+    EXITING = 1  # on_failure can't send any more, so that resending can't keep the process alive.
+    CLOSED = 2
 
 
 class EventQueue:
-    """An event stays in the queue until its outcome is known, so close() also reports the events in flight.
+    """An event stays in the queue until it is accepted or the reporter has it, also while a request carries it.
 
-    Failures are reported outside the lock, because the application's callback may use the producer.
+    Requests and on_failure run outside the lock. A call from on_failure never waits, because it would wait for itself.
     """
 
-    def __init__(self, sender: BatchSender, reporter: Reporter, max_bytes: int) -> None:
-        self._sender, self._reporter, self._max_bytes = sender, reporter, max_bytes
-        self._changed = threading.Condition()
+    def __init__(self, sender: BatchSender, reporter: Reporter, max_bytes: int, close_timeout: float) -> None:
+        self._sender, self.reporter, self._max_bytes, self._close_timeout = sender, reporter, max_bytes, close_timeout
+        self.process_id, self.state = os.getpid(), State.OPEN
         self._events: deque[QueuedEvent] = deque()
-        self._bytes = self._accepted = self._rejected = self._dropped = 0
-        # Sequence numbers: of the next event, of the first whose outcome isn't reported, and of the last flush.
-        self._next = self._finished_before = self._flush_before = 0
-        self._is_started = self._is_closed = False
+        self._bytes = self._accepted = 0
+        # Sequence numbers: of the next event, and of the first that may wait for a fuller batch.
+        self._next = self._flush_before = 0
+        self._progress_at = self._gave_up_at = -inf
         self._last_error = ""
+        self.reset_thread()
+
+    def reset_thread(self) -> None:
+        self._lock = threading.RLock()
+        self._changed = threading.Condition(self._lock)
+        # The only thread that may send a batch and apply its result.
+        self._worker: threading.Thread | None = None
 
     def stats(self) -> Stats:
-        with self._changed:
-            return Stats(self._accepted, self._rejected, self._dropped, len(self._events))
+        with self._lock:
+            return Stats(self._accepted, self.reporter.rejected, self.reporter.dropped, len(self._events))
 
     def put(self, body: bytes, timeout: float) -> None:
-        with self._changed:
-            event = QueuedEvent(-1, body)
-            if not self._changed.wait_for(lambda: self._is_closed or self._has_room(body), timeout):
-                detail = f"The queue is at max_queue_bytes. Set queue_timeout to wait for room. {self._last_error}"
-                failure = event.to_failure(False, "queue_full", detail.rstrip())
-            elif self._is_closed or not self._start_thread():
-                failure = event.to_failure(False, "closed", "The producer is closed, or can't start its thread.")
+        is_nested = self.reporter.is_running
+        # on_failure can't wait for room, so it has extra room to resend one batch.
+        max_bytes, closed = self._max_bytes + is_nested * MAX_BATCH_BYTES, State.EXITING if is_nested else State.CLOSED
+        deadline = monotonic() + (0 if is_nested else timeout)
+        with self._lock:
+            while self._events and self._bytes + len(body) > max_bytes and self.state < closed:
+                self._send_now()
+                if (seconds := deadline - monotonic()) <= 0:
+                    break
+                self._changed.wait(min(seconds, _LINGER_S))
+            if self.state >= closed:
+                reason, detail = "closed", "The producer is closed."
+            elif self._events and self._bytes + len(body) > max_bytes:
+                reason, detail = "queue_full", f"The queue is at max_queue_bytes. {self._last_error}".rstrip()
             else:
-                self._events.append(QueuedEvent(self._next, body))
-                self._next += 1
-                self._bytes += len(body)
+                active_queues.add(self)
+                reason, has_thread = "", self._start_thread()
+                self._next, self._bytes = self._next + 1, self._bytes + len(body)
+                self._events.append(QueuedEvent(self._next - 1, body))
                 if len(self._events) in (1, MAX_BATCH_EVENTS):
                     self._changed.notify_all()
-                return
-        self.fail(failure)
+        if reason:
+            self.reporter.report(QueuedEvent(-1, body).to_failure(False, reason, detail), self.state is State.CLOSED)
+        elif not has_thread:
+            self.drain(State.OPEN)
 
-    def fail(self, failure: Failure) -> None:
-        """Counts and reports an event that never entered the queue."""
-        with self._changed:
-            self._count([failure])
-        self._reporter.report(failure)
+    def flush(self, timeout: float | None) -> None:
+        if not self.reporter.is_running:
+            self._flush(monotonic(), timeout, STALL_TIMEOUT_S)
 
-    def flush(self, timeout: float) -> None:
-        with self._changed:
-            target = self._flush_before = self._next
-            self._changed.notify_all()
-            self._changed.wait_for(lambda: self._is_closed or self._finished_before >= target, timeout)
+    def drain(self, state: State, timeout: float | None = None, since: float | None = None) -> None:
+        """Enters the state, and returns when each event that was queued before is accepted or reported.
 
-    def close(self, timeout: float) -> None:
+        Queues that are drained in turn pass the same time as since, so that their waits for an outage overlap.
+        """
+        if self.reporter.is_running:
+            self.state = max(self.state, state)
+            return
+        start, is_done = since if since and self._worker else monotonic(), False
+        # An exit drains several times, but waits only once for an outage.
+        is_outage = start < self._gave_up_at + self._close_timeout
         try:
-            self.flush(timeout)
-        finally:
-            # Also report the remaining events if Ctrl+C interrupts the wait.
-            self._drop_remaining()
+            if self._flush(start, 0 if is_outage else timeout, self._close_timeout):
+                # The second flush is for the events that on_failure and other threads sent during the first.
+                self.state = max(self.state, state)
+                is_done = self._flush(start, timeout, self._close_timeout)
+        finally:  # Also after Ctrl+C.
+            with self._lock:
+                self.state = max(self.state, state)
+                if not is_done and self._events:
+                    detail = f"Ingest hadn't acknowledged the event in time. {self._last_error}".rstrip()
+                    self.reporter.add([event.to_failure(False, "closed", detail) for event in self._events])
+                    self._events, self._bytes, self._worker = deque(), 0, None
+                    self._gave_up_at = self._gave_up_at if is_outage else monotonic()
+                self._changed.notify_all()
+            self.reporter.report_waiting()
 
-    def _drop_remaining(self) -> None:
-        with self._changed:
-            if self._is_closed:
-                return
-            detail = f"The producer was closed before Ingest acknowledged the event. {self._last_error}".rstrip()
-            failures = [event.to_failure(False, "closed", detail) for event in self._events]
-            self._is_closed = True
-            self._events.clear()
-            self._count(failures)
+    def _flush(self, start: float, timeout: float | None, stall_timeout: float) -> bool:
+        """Waits until the timeout, or without one, until there was no progress for stall_timeout seconds."""
+        with self._lock:
+            target = self._send_now()
+        while True:
+            with self._lock:
+                if not (self._events and self._events[0].sequence < target or self._worker and self.reporter.waiting):
+                    return True
+                progress_at = max(start, self._progress_at, self.reporter.progress_at)
+                seconds = (progress_at + stall_timeout if timeout is None else start + timeout) - monotonic()
+                if seconds <= 0:
+                    return False
+                if self._start_thread():
+                    self._changed.wait(min(seconds, _LINGER_S))
+                    continue
+                self._worker = threading.current_thread()
+            try:
+                self._send_batch(seconds)
+            finally:
+                self._worker = None
+
+    def _send_now(self) -> int:
+        if self._flush_before < self._next:
+            self._flush_before = self._next
             self._changed.notify_all()
-        for failure in failures:
-            self._reporter.report(failure)
-        if self._rejected or self._dropped:
-            logger.warning("The producer is closed, and not all events were accepted: %s", self.stats())
-
-    def _has_room(self, body: bytes) -> bool:
-        return not self._events or self._bytes + len(body) <= self._max_bytes
-
-    def _count(self, failures: list[Failure]) -> None:
-        rejected = sum(failure.is_rejected for failure in failures)
-        self._rejected += rejected
-        self._dropped += len(failures) - rejected
+        return self._next
 
     def _start_thread(self) -> bool:
-        if not self._is_started:
-            try:
-                threading.Thread(target=self._run, name="pipeline-producer", daemon=True).start()
-            except RuntimeError:  # Python is exiting, or the process has too many threads.
-                return False
-            self._is_started = True
-        return True
+        """Early versions of Python 3.12 start no thread during the exit, and no version runs one at its very end."""
+        if self._worker is None and not sys.is_finalizing():
+            with suppress(RuntimeError):
+                thread = threading.Thread(target=self._run, name="pipeline-producer", daemon=True)
+                thread.start()
+                self._worker = thread
+        return self._worker is not None
 
     def _run(self) -> None:
-        while batch := self._wait_for_batch():
-            try:
-                result = self._sender.send(batch, self._rejected + self._dropped)
-            except Exception as error:  # If the thread ended, the queue would fill up without a reported cause.
-                result = BatchResult([event.to_failure(False, "client_error", repr(error)) for event in batch])
-            self._apply(batch, result)
-
-    def _wait_for_batch(self) -> list[QueuedEvent]:
-        """Returns the first events without removing them, or none if the queue is closed."""
-        with self._changed:
-            self._changed.wait_for(lambda: self._is_closed or self._events)
-            self._changed.wait_for(self._is_batch_due, _LINGER_S)
-            batch: list[QueuedEvent] = []
-            size = 0
-            for event in islice(self._events, MAX_BATCH_EVENTS):
-                size += len(event.body)
-                if batch and size > self._sender.max_bytes:
-                    break
-                batch.append(event)
-            return batch
+        while True:
+            with self._lock:
+                self._changed.wait_for(lambda: self._events or self.state is State.CLOSED, _IDLE_S)
+                self._changed.wait_for(self._is_batch_due, _LINGER_S)
+                if not self._events:
+                    active_queues.discard(self)
+                    self._worker = None
+                if self._worker is not threading.current_thread():
+                    return
+            self._send_batch(inf)
 
     def _is_batch_due(self) -> bool:
         is_full = len(self._events) >= MAX_BATCH_EVENTS or self._bytes >= self._sender.max_bytes
-        return is_full or self._is_closed or self._flush_before > self._finished_before
+        return is_full or not self._events or self._events[0].sequence < self._flush_before
 
-    def _apply(self, batch: list[QueuedEvent], result: BatchResult) -> None:
-        # 1. Remove the finished events. If close() came first, it has reported the whole batch as dropped.
-        with self._changed:
-            if self._is_closed:
+    def _send_batch(self, timeout: float) -> None:
+        # 1. Send the first events without removing them.
+        with self._lock:
+            if not (batch := self._sender.fill_batch(self._events)):
                 return
+        try:
+            result = self._sender.send(batch, self.reporter.rejected + self.reporter.dropped, timeout)
+        except Exception as error:  # If the thread ended, the queue would fill up without a reported cause.
+            result = BatchResult([event.to_failure(False, "client_error", repr(error)) for event in batch])
+        # 2. Remove the finished events. If drain() gave up first, it has reported the whole batch.
+        with self._lock:
+            if self._worker is not threading.current_thread():
+                return
+            self.reporter.add(result.failures)
             for _ in batch:
                 self._bytes -= len(self._events.popleft().body)
             self._events.extendleft(reversed(result.retries))
             self._bytes += sum(len(event.body) for event in result.retries)
             self._accepted += len(batch) - len(result.retries) - len(result.failures)
-            self._count(result.failures)
             self._last_error = result.retry_cause and f"Last error: {result.retry_cause}"
-        # 2. Report the failures before flush() returns, because the process may exit right after it.
-        for failure in result.failures:
-            self._reporter.report(failure)
+            if len(result.retries) < len(batch):
+                self._progress_at = monotonic()
+        # 3. Report the failures, wake the callers that wait for a flush or for room, and back off.
+        self.reporter.report_waiting()
         if result.retries and result.retry_cause:
-            self._reporter.warn("retry", f"Sending events failed, and will be retried. {result.retry_cause}")
-        # 3. Wake the callers that wait for a flush or for room, and back off.
-        with self._changed:
-            self._finished_before = self._events[0].sequence if self._events else self._next
+            self.reporter.warn("retry", f"Sending events failed, and will be retried. {result.retry_cause}")
+        with self._lock:
             self._changed.notify_all()
-            self._changed.wait_for(lambda: self._is_closed, result.retry_delay)
+            self._changed.wait_for(lambda: not self._events, min(result.retry_delay, timeout))

@@ -1,5 +1,8 @@
 import json
+import logging
+import sys
 import threading
+import time
 from concurrent.futures import ThreadPoolExecutor
 from datetime import date, datetime, timedelta, timezone
 from decimal import Decimal
@@ -9,7 +12,7 @@ import numpy
 import pytest
 from faulty_proxy import forward, hold_until, lose_response, respond
 
-from pipeline_client import Producer, Stats
+from pipeline_client import PipelineError, Producer, Stats
 from pipeline_client._http import Transport
 
 
@@ -66,13 +69,14 @@ def test_common_python_and_numpy_values_are_converted(client, name):
     [float("inf"), Decimal("Infinity"), {1}, "\ud800", datetime(2026, 1, 1), numpy.datetime64(1, "ns"), object()],
     ids=lambda value: type(value).__name__,
 )
-def test_a_value_that_json_cannot_hold_rejects_only_its_event(name, value):
+def test_a_value_that_json_cannot_hold_rejects_only_its_event_and_names_the_field(name, value):
     failures = []
     with Producer(on_failure=failures.append) as producer:
         send(producer, name, [1], value=value)
         send(producer, name, [2])
 
     assert outcomes(failures) == [(1, True, "invalid_value")]
+    assert "data.value" in failures[0].detail
     assert producer.stats() == Stats(accepted=1, rejected=1, dropped=0, pending=0)
 
 
@@ -148,10 +152,12 @@ def test_a_413_is_read_although_the_upload_was_cut_off(proxy):
     assert Transport(proxy.url, None).request("events/batch", b" " * 30_000_000, 120).status == 413
 
 
-def test_a_full_queue_drops_new_events_and_reports_their_number_to_ingest_once(proxy, name, stored):
+def test_without_a_queue_timeout_a_full_queue_drops_new_events_and_reports_their_number_to_ingest_once(
+    proxy, name, stored
+):
     failures, release = [], threading.Event()
     proxy.faults = [hold_until(release)]
-    with Producer(proxy.url, on_failure=failures.append, max_queue_bytes=1) as producer:
+    with Producer(proxy.url, on_failure=failures.append, max_queue_bytes=1, queue_timeout=0) as producer:
         send(producer, name, range(3))
         assert producer.flush(0) == Stats(accepted=0, rejected=0, dropped=2, pending=1)
         release.set()
@@ -166,14 +172,14 @@ def test_a_full_queue_drops_new_events_and_reports_their_number_to_ingest_once(p
     assert stored() == [0, 1, 2]
 
 
-def test_with_a_queue_timeout_send_waits_for_room(name, stored):
-    with Producer(max_queue_bytes=1, queue_timeout=120) as producer:
+def test_send_waits_for_room(name, stored):
+    with Producer(max_queue_bytes=1) as producer:
         send(producer, name, range(3))
     assert stored() == [0, 1, 2]
 
 
 def test_a_wrong_key_drops_events_without_retrying_and_logs_a_warning(proxy, name, caplog):
-    with Producer(proxy.url, "not-a-key") as producer:
+    with pytest.raises(PipelineError, match="1 wrong_key"), Producer(proxy.url, "not-a-key") as producer:
         [event_id] = send(producer, name, [1])
 
     assert producer.stats() == Stats(accepted=0, rejected=0, dropped=1, pending=0)
@@ -219,15 +225,145 @@ def test_close_reports_events_in_flight_and_later_events_as_dropped(proxy, name)
     assert producer.close() == Stats(accepted=0, rejected=0, dropped=2, pending=0)
 
 
-def test_the_thread_survives_a_malformed_response_and_a_failing_callback(proxy, name, stored, caplog):
+async def never_awaited(failure):
+    pass
+
+
+@pytest.mark.filterwarnings("ignore:coroutine")
+@pytest.mark.parametrize(
+    "on_failure, error",
+    [(lambda failure: 1 / 0, "ZeroDivisionError"), (sys.exit, "SystemExit"), (never_awaited, "TypeError")],
+)
+def test_the_thread_survives_a_malformed_response_and_a_failing_callback(
+    proxy, name, stored, caplog, on_failure, error
+):
     proxy.faults = [lambda request: request.reply(200, {"total_count": 1})]
-    with Producer(proxy.url, on_failure=lambda failure: 1 / 0) as producer:
+    with pytest.raises(PipelineError, match="1 client_error"), Producer(proxy.url, on_failure=on_failure) as producer:
         send(producer, name, [1])
         producer.flush()
         send(producer, name, [2])
 
-    assert "ZeroDivisionError" in caplog.text and "client_error" in caplog.text
+    assert error in caplog.text and "client_error" in caplog.text
     assert stored() == [2]
+
+
+def test_batches_grow_again_after_a_413(proxy, name):
+    proxy.faults = [respond(413)]
+    with Producer(proxy.url) as producer:
+        send(producer, name, range(2))
+        producer.flush()
+        send(producer, name, range(500))
+
+    assert producer.stats().accepted == 502 and len(proxy.requests) < 25
+
+
+def test_close_raises_once_for_rejected_and_dropped_events(proxy, name):
+    producer = Producer(proxy.url)
+    send(producer, name, [1], value={1})
+    producer.send("annotation", {}, user_id="ada", project_id="p")
+    producer.flush()
+    proxy.default = respond(503)
+    send(producer, name, [2, 3])
+
+    with pytest.raises(PipelineError, match=r"4 lost \(1 invalid_value, 1 missing_field, 2 closed\)") as caught:
+        producer.close(timeout=0)
+    assert caught.value.code == "events_lost"
+    assert producer.close() == Stats(accepted=0, rejected=2, dropped=2, pending=0)
+
+
+def test_send_after_close_raises_without_on_failure(name):
+    with Producer() as producer:
+        pass
+    with pytest.raises(PipelineError, match="closed"):
+        send(producer, name, [1])
+
+
+@pytest.mark.parametrize("error", [KeyError(), KeyboardInterrupt(), SystemExit(3)], ids=repr)
+def test_a_with_block_keeps_its_exception_and_prints_the_loss(name, capsys, error):
+    with pytest.raises(type(error)), Producer() as producer:
+        send(producer, name, [1], value={1})
+        raise error
+    assert "events_lost: 1 lost" in capsys.readouterr().err
+
+
+def test_a_successful_exit_inside_a_with_block_does_not_hide_a_loss(name):
+    with pytest.raises(PipelineError, match="events_lost"), Producer() as producer:
+        send(producer, name, [1], value={1})
+        sys.exit(0)
+
+
+def test_close_waits_as_long_as_a_slow_server_makes_progress(proxy, name):
+    # Ingest is left out, so that its response time on a busy machine can't exceed close_timeout.
+    def accept_slowly(request):
+        time.sleep(0.1)
+        request.reply(200, {"total_count": len(json.loads(request.body)["events"]), "results": []})
+
+    proxy.default = accept_slowly
+    with Producer(proxy.url, close_timeout=2) as producer:
+        send(producer, name, range(48), text="x" * 400_000)
+    assert producer.stats() == Stats(accepted=48, rejected=0, dropped=0, pending=0)
+
+
+def test_close_returns_only_after_a_slow_on_failure_has_got_every_event(proxy, name):
+    failures, is_called = [], threading.Event()
+    proxy.default = respond(401)
+
+    def save(failure):
+        is_called.set()
+        time.sleep(0.005)
+        failures.append(failure)
+
+    producer = Producer(proxy.url, on_failure=save)
+    ids = send(producer, name, range(40))
+    assert is_called.wait(120)
+    producer.close(timeout=0)
+    assert [failure.event["event_id"] for failure in failures] == ids
+
+
+def test_on_failure_can_send_and_flush_during_close(name, stored):
+    def replace(failure):
+        send(producer, name, [1, 2])
+        producer.flush()
+
+    with Producer(on_failure=replace, max_queue_bytes=1) as producer:
+        producer.send("annotation", {}, user_id="ada", project_id="p")
+    assert stored() == [1, 2]
+
+
+def test_on_failure_can_close_the_producer_without_dropping_the_queue(name, stored):
+    with Producer(on_failure=lambda failure: producer.close()) as producer:
+        send(producer, name, [1])
+        send(producer, name, [2], value={1})
+    assert stored() == [1]
+
+
+def test_on_failure_is_not_called_for_its_own_send(name):
+    producer = Producer(on_failure=lambda failure: producer.send(**failure.event))
+    send(producer, name, [1], value={1})
+    with pytest.raises(PipelineError, match="1 lost"):
+        producer.close()
+
+
+def test_a_log_handler_can_send_the_producers_own_warnings_while_the_queue_is_full(proxy, name, stored):
+    proxy.faults = [respond(503)]
+    handler, logger = logging.Handler(), logging.getLogger("pipeline_client")
+    handler.emit = lambda record: send(producer, name, [2])
+    logger.addHandler(handler)
+    try:
+        with Producer(proxy.url, max_queue_bytes=1) as producer:
+            send(producer, name, [1])
+    finally:
+        logger.removeHandler(handler)
+    assert stored() == [1, 2]
+
+
+def test_events_are_sent_if_no_thread_can_start(name, stored, monkeypatch):
+    def fail(thread):
+        raise RuntimeError("can't create new thread at interpreter shutdown")
+
+    monkeypatch.setattr(threading.Thread, "start", fail)
+    send(Producer(), name, [1, 2])
+    assert stored() == [1, 2]
 
 
 @pytest.mark.parametrize("url, key", [("localhost:8080", ""), ("", ""), ("http://localhost", "two words")])
