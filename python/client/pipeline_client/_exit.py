@@ -88,7 +88,7 @@ def _install() -> None:
 
 
 def _finish_child() -> None:
-    """Before Python 3.12.4, a forked child of multiprocessing runs its finalizers, joins its threads and exits."""
+    """Before Python 3.13, a forked child of multiprocessing runs its finalizers, joins its threads and exits."""
     try:
         _drain()
     finally:
