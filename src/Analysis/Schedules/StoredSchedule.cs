@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Pipeline.Analysis.NamedEvents;
+using Pipeline.Hosting.Http.Queries;
 using Pipeline.Hosting.Privacy;
 using YamlDotNet.Core;
 using YamlDotNet.RepresentationModel;
@@ -46,23 +47,28 @@ static class StoredSchedule
         ScheduleException Invalid(string problem) => new(name, 0, problem);
     }
 
-    /// <summary>
-    /// Returns the values for which an erasure deletes the schedule. Any field can hold a user's id, but in most, a
-    /// short number is far more likely a setting or a code.
-    /// </summary>
+    /// <summary>Returns the users whose erasure deletes the schedule.</summary>
     public static string[] GetUserIds(Schedule schedule) =>
-        [
-            .. (schedule.Input.Event is { } named ? NamedEventRequest.ReadConditions(named) : [])
-                .Where(filter => !filter.IsComparison && !NamedEventRequest.IsImpersonal(filter.Key))
-                .Where(filter =>
-                    PersonFields.HoldsId(filter.Key) || filter.Value.Length > 4 || !filter.Value.All(char.IsAsciiDigit)
-                )
-                .Select(filter => filter.Value)
-                .Append(schedule.Input.UserId)
-                .OfType<string>()
-                .Select(IdText.Normal)
-                .Where(id => id.Length > 0),
-        ];
+        Normalize(GetValues(schedule, filter => PersonFields.HoldsId(filter.Key)).Append(schedule.Input.UserId));
+
+    /// <summary>
+    /// Returns the values for which an erasure counts the schedule as kept. A short number is far more likely a setting
+    /// or a code than an id.
+    /// </summary>
+    public static string[] GetOtherValues(Schedule schedule) =>
+        Normalize(
+            GetValues(schedule, f =>
+                !PersonFields.HoldsId(f.Key) && (f.Value.Length > 4 || !f.Value.All(char.IsAsciiDigit))
+            )
+        );
+
+    static IEnumerable<string?> GetValues(Schedule schedule, Predicate<KeyFilter> matches) =>
+        from filter in schedule.Input.Event is { } named ? NamedEventRequest.ReadConditions(named) : []
+        where !filter.IsComparison && !NamedEventRequest.IsImpersonal(filter.Key) && matches(filter)
+        select filter.Value;
+
+    static string[] Normalize(IEnumerable<string?> values) =>
+        [.. values.OfType<string>().Select(IdText.Normal).Where(value => value.Length > 0)];
 
     /// <summary>Leaves out the fields that are null, which YAML would read as the text "null".</summary>
     static YamlMappingNode ToEntry(JsonElement json) =>

@@ -31,7 +31,7 @@ static partial class AnalysisTables
     static TableDeclaration StoredSchedules =>
         new("control.stored_schedules", TableKind.Decision, "The schedules that were saved through the API")
         {
-            Users = [UserColumn.InArray("user_ids")],
+            Users = [UserColumn.InArray("user_ids"), UserColumn.InArray("other_values") with { IsOtherText = true }],
             PersonalData = ["definition"],
             Erasure = ErasureRule.Delete with { CountedAs = "schedules", Order = 31 },
         };

@@ -1,3 +1,4 @@
+using Pipeline.Operations.Erasure.Postgres;
 using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.Postgres.Schema.Declarations;
 using Pipeline.Sinks.Redaction;
@@ -26,8 +27,6 @@ sealed class ErasureRestorer(NpgsqlConnection session, DataCatalog catalog, stri
         WHERE finished_at IS NULL OR store = 'postgres'
         """;
 
-    readonly Dictionary<string, ILookup<string, string>> _users = [];
-
     /// <returns>The number of erasures that were added.</returns>
     public async Task<int> RestoreAsync(IEnumerable<JsonObject> erasures, CancellationToken cancellationToken)
     {
@@ -36,22 +35,24 @@ sealed class ErasureRestorer(NpgsqlConnection session, DataCatalog catalog, stri
             .. await session.Command("SELECT erasure_id FROM control.erasures").ToListAsync<Guid>(cancellationToken),
         ];
         var missing = erasures.Where(e => known.Add(Guid.Parse((string)e["erasure_id"]!))).ToList();
-        foreach (var erasure in missing)
-            await session
-                .Command(Insert, (await WithUserAsync(erasure, cancellationToken)).ToJsonString())
-                .RunAsync(cancellationToken);
+        foreach (var ofTenant in missing.GroupBy(e => (string)e["tenant"]!))
+        {
+            var users = await FindUsersAsync(ofTenant, cancellationToken);
+            foreach (var erasure in ofTenant)
+                await session.Command(Insert, WithUser(erasure, users).ToJsonString()).RunAsync(cancellationToken);
+        }
         return missing.Count;
     }
+
+    static string HashOf(JsonObject erasure) => ((string)erasure["user_hash"]!)[2..];
 
     /// <summary>
     /// Returns a pending erasure with all spellings of the user's id, or a finished one if no user has the hash.
     /// </summary>
-    async Task<JsonObject> WithUserAsync(JsonObject erasure, CancellationToken cancellationToken)
+    static JsonObject WithUser(JsonObject erasure, ILookup<string, string> users)
     {
-        var (tenant, row) = ((string)erasure["tenant"]!, (JsonObject)erasure.DeepClone());
-        if (!_users.TryGetValue(tenant, out var users))
-            _users.Add(tenant, users = await UsersAsync(tenant, cancellationToken));
-        var spellings = users[((string)erasure["user_hash"]!)[2..]].ToHashSet();
+        var row = (JsonObject)erasure.DeepClone();
+        var spellings = users[HashOf(erasure)].ToHashSet();
         if ((string?)erasure["user_id"] is { } listed)
             spellings.Add(listed);
         var user = spellings.Select(IdText.Normal).FirstOrDefault();
@@ -62,51 +63,29 @@ sealed class ErasureRestorer(NpgsqlConnection session, DataCatalog catalog, stri
         return row;
     }
 
-    async Task<HashSet<string>> DeclaredUsersAsync(string tenant, CancellationToken cancellationToken)
-    {
-        var users = new HashSet<string>();
-        foreach (var table in catalog.Tables)
-        foreach (var column in table.Users)
-        {
-            var ids = $"SELECT {column.IdsSql} AS id FROM {table.NameIn(revision)} WHERE {table.TenantFilter}";
-            var select = session.Command($"SELECT DISTINCT id FROM ({ids}) AS ids WHERE id <> ''", tenant);
-            select.CommandTimeout = 0;
-            users.UnionWith(await select.ToListAsync<string>(cancellationToken));
-        }
-        return users;
-    }
-
-    /// <summary>All users of a tenant, by their hexadecimal hashes.</summary>
-    async Task<ILookup<string, string>> UsersAsync(string tenant, CancellationToken cancellationToken)
+    /// <summary>The stored users that a tenant's erasures cover, by their hexadecimal hashes.</summary>
+    async Task<ILookup<string, string>> FindUsersAsync(
+        IGrouping<string, JsonObject> erasures,
+        CancellationToken cancellationToken
+    )
     {
         var key = await session
             .Command("SELECT key FROM control.tombstone_state")
             .SingleAsync<byte[]>(cancellationToken);
-        var users = await DeclaredUsersAsync(tenant, cancellationToken);
-        // SQL can't read the ids inside events and dead letters.
-        var events = session.Command(
-            $"SELECT value FROM pipeline.events WHERE tenant = $1 AND {Assignees.MayBePresentSql}",
-            tenant
-        );
-        await foreach (var value in events.StreamAsync<byte[]>(cancellationToken))
-            users.UnionWith(Assignees.FindAll(value));
-        var deadLetters = session.Command(
-            $"SELECT {DeadLetterRow.Columns} FROM pipeline.dead_letters WHERE tenant = $1",
-            tenant
-        );
-        await foreach (var deadLetter in DeadLetterRow.StreamAsync(deadLetters, cipher, cancellationToken))
+        string Hash(string user) => Convert.ToHexStringLower(Tombstones.Hash(key, erasures.Key, user));
+        var hashes = erasures.Select(HashOf).ToHashSet();
+        try
+        {
+            return await new StoredUsers(session, catalog, revision, cipher)
+                .StreamAsync(erasures.Key, erasures.Any(e => (bool?)e["only_id_fields"] != true), cancellationToken)
+                .Where(user => hashes.Contains(Hash(user)))
+                .Distinct()
+                .ToLookupAsync(Hash, cancellationToken: cancellationToken);
+        }
+        catch (DecryptionException e)
         {
             // An erased user's data could remain in a dead letter that can't be decrypted.
-            if (deadLetter.Unreadable is { } error)
-                throw new BackupException(error);
-            if (DeadLetterUser.From(deadLetter).UserId is { } user)
-                users.Add(user);
-            if (deadLetter.Value is { } value)
-                users.UnionWith([
-                    .. Assignees.FindAllInRecord(value),
-                    .. DeadLetterUser.FindUserIds(deadLetter.Reason, value),
-                ]);
+            throw new BackupException(e.Message);
         }
-        return users.ToLookup(u => Convert.ToHexStringLower(Tombstones.Hash(key, tenant, u)));
     }
 }

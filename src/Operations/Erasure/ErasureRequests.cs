@@ -190,7 +190,8 @@ sealed class ErasureRequests(NpgsqlDataSource database, Pseudonyms? pseudonyms =
     {
         const string Select = """
             SELECT e.erasure_id AS id, e.tenant, e.user_id, e.requested_at AS received_until, e.occurred_from AS "from",
-                e.occurred_to AS "to", coalesce(e.also, '{}') AS other_spellings
+                e.occurred_to AS "to", coalesce(e.also, '{}') AS other_spellings,
+                e.only_id_fields IS NOT TRUE AS covers_other_texts
             FROM control.erasures e JOIN control.erasure_steps s USING (erasure_id)
             WHERE e.finished_at IS NULL AND s.store = $1 AND s.verified_at IS NULL AND s.given_up_at IS NULL
             ORDER BY e.requested_at

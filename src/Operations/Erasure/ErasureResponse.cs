@@ -70,7 +70,7 @@ sealed record ErasurePreview(IReadOnlyList<string> UserIds);
 /// </param>
 /// <param name="VerifiedAt">When a scan found nothing left.</param>
 /// <param name="Kept">
-/// How many events and dead letters of other people still contain the id, for example in metadata.
+/// How many events, dead letters and saved schedules still contain the id, for example in metadata.
 /// </param>
 sealed record ErasureStoreResponse(
     string Store,

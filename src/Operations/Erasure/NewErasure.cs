@@ -12,7 +12,7 @@ static class NewErasure
 
     const string InsertErasure = """
         INSERT INTO control.erasures (erasure_id, tenant, user_id, user_hash, occurred_from, occurred_to, requested_at,
-            also) VALUES (@id, @tenant, @userId, @hash, @from, @to, @now, @otherSpellings)
+            also, only_id_fields) VALUES (@id, @tenant, @userId, @hash, @from, @to, @now, @otherSpellings, true)
         """;
 
     const string InsertTombstone = """

@@ -68,11 +68,7 @@ sealed partial class NamedEventTable(Tombstones tombstones, bool isUtf8) : IDisp
             fields.Remove(DataField.Assignee.Name());
         if (tombstones.MayCover(row))
             foreach (var (name, value) in fields)
-                if (
-                    value.Text is { } id
-                    && PersonIdFields.MayHoldId(name, value.Kind, id)
-                    && tombstones.IsErasedIn(row, id)
-                )
+                if (tombstones.Hides(row, name, value))
                     fields.Remove(name);
         buffer.WriteTimestamp(ActivityBuckets.GetBucketStart(row.OccurredAtUs));
         buffer.WriteTimestamp(row.OccurredAtUs);

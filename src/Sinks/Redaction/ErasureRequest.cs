@@ -16,6 +16,12 @@ sealed record ErasureRequest(
     /// <summary>Other spellings of the user's id under which data is stored.</summary>
     public string[] OtherSpellings { get; init; } = [];
 
+    /// <summary>
+    /// True for the erasures of 0.5.0 and earlier, which take any nested text or filter value that equals the id for
+    /// the user. Later ones change other people's data only in the fields for user ids.
+    /// </summary>
+    public bool CoversOtherTexts { get; init; }
+
     /// <summary>One request per spelling, because ids may be stored as they were sent.</summary>
     public IEnumerable<ErasureRequest> PerSpelling =>
         OtherSpellings.Prepend(UserId).Select(user => this with { UserId = user, OtherSpellings = [] });

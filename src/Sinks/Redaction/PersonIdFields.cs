@@ -12,27 +12,31 @@ static class PersonIdFields
 
     const string Fields = "jsonb_each_text(numbers || texts) AS f";
 
-    /// <summary>The same test as <see cref="MayHoldId"/>.</summary>
+    /// <summary>A field for user ids or, if <c>$6</c> is true, an <see cref="IsOtherText">other text</see>.</summary>
     const string HoldsId = """
         (split_part(f.key, '.', -1) = ANY ($5)
-            OR f.key LIKE '%.%' AND jsonb_typeof(texts -> f.key) = 'string' AND f.value !~ '^[0-9]*$')
+            OR $6 AND f.key LIKE '%.%' AND jsonb_typeof(texts -> f.key) = 'string' AND f.value !~ '^[0-9]*$')
         """;
 
     /// <summary>Rows with the same shape must have the same fields.</summary>
     const string Update = $"""
         UPDATE named_events SET (numbers, texts, shape) = (
             SELECT numbers - keys, texts - keys, hashtextextended(keys::text, shape)
-            FROM (SELECT array_agg(f.key) FROM {Fields} WHERE {HoldsId} AND f.value = ANY ($6)) AS erased (keys))
-        WHERE {Covered} AND EXISTS (SELECT FROM {Fields} WHERE {HoldsId} AND f.value = ANY ($6))
+            FROM (SELECT array_agg(f.key) FROM {Fields} WHERE {HoldsId} AND f.value = ANY ($7)) AS erased (keys))
+        WHERE {Covered} AND EXISTS (SELECT FROM {Fields} WHERE {HoldsId} AND f.value = ANY ($7))
         """;
 
-    /// <summary>
-    /// Besides the fields that are named for it, any nested text may be an id, because tools put their context into
-    /// objects such as <c>metadata</c>. Digits alone are too common to be taken for a person.
-    /// </summary>
-    public static bool MayHoldId(string name, JsonTokenType kind, string text) =>
-        PersonFields.HoldsId(name)
-        || kind == JsonTokenType.String && name.Contains('.') && text.AsSpan().ContainsAnyExceptInRange('0', '9');
+    /// <summary>Whether <see cref="ErasureRequest.CoversOtherTexts"/> applies to the field.</summary>
+    public static bool IsOtherText(string name, JsonTokenType kind, string text) =>
+        kind == JsonTokenType.String && name.Contains('.') && text.AsSpan().ContainsAnyExceptInRange('0', '9');
+
+    /// <summary>Selects the values that the request could cover, whichever user it has.</summary>
+    /// <remarks>They are stored as they were sent, and percent-encoded if the database isn't UTF-8.</remarks>
+    public static NpgsqlCommand SelectValues(NpgsqlConnection session, string table, ErasureRequest request) =>
+        session.Command(
+            $"SELECT DISTINCT f.value FROM {table}, {Fields} WHERE {Covered} AND {HoldsId} AND f.value IS NOT NULL",
+            ParametersOf(request)
+        );
 
     /// <summary>
     /// Scans the session's revision. First wait until all batches that started before the tombstone have committed.
@@ -45,24 +49,14 @@ static class PersonIdFields
     )
     {
         var user = IdText.Normal(request.UserId);
-        object[] values =
-        [
-            request.Tenant,
-            request.ReceivedUntil,
-            request.OccurredFrom,
-            request.OccurredTo,
-            PersonFields.IdNames,
-        ];
-        // The ids are stored as they were sent, and percent-encoded if the database isn't UTF-8.
-        var spellings = await session
-            .Command(
-                $"SELECT DISTINCT f.value FROM named_events, {Fields} WHERE {Covered} AND {HoldsId} AND f.value IS NOT NULL",
-                values
-            )
+        var spellings = await SelectValues(session, "named_events", request)
             .StreamAsync<string>(cancellationToken)
             .Where(id => IdText.Normal(id) == user || IdText.Normal(Uri.UnescapeDataString(id)) == user)
             .ToArrayAsync(cancellationToken);
         if (spellings.Length > 0)
-            await session.Command(Update, [.. values, spellings]).RunAsync(cancellationToken);
+            await session.Command(Update, [.. ParametersOf(request), spellings]).RunAsync(cancellationToken);
     }
+
+    static object[] ParametersOf(ErasureRequest r) =>
+        [r.Tenant, r.ReceivedUntil, r.OccurredFrom, r.OccurredTo, PersonFields.IdNames, r.CoversOtherTexts];
 }

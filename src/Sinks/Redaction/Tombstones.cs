@@ -1,12 +1,15 @@
 using System.Security.Cryptography;
+using Pipeline.Hosting.Privacy;
 using Pipeline.Sinks.DeadLetters;
+using Pipeline.Sinks.NamedEvents;
 using Pipeline.Sinks.Postgres.Events;
 using Pipeline.Sinks.Undo;
 
 namespace Pipeline.Sinks.Redaction;
 
 /// <summary>The time ranges that an erasure covers, in Unix microseconds.</summary>
-readonly record struct Tombstone(long ReceivedUntilUs, long OccurredFromUs, long OccurredToUs)
+/// <param name="CoversOtherTexts">See <see cref="ErasureRequest.CoversOtherTexts"/>.</param>
+readonly record struct Tombstone(long ReceivedUntilUs, long OccurredFromUs, long OccurredToUs, bool CoversOtherTexts)
 {
     public bool IsUnbounded => OccurredFromUs == long.MinValue && OccurredToUs == long.MaxValue;
 
@@ -78,11 +81,11 @@ sealed class Tombstones
             {
                 new NpgsqlBatchCommand($"SELECT key, ({UndoneEvents.ReadLatest}) FROM control.tombstone_state"),
                 SqlCommands.BatchCommand(
-                    "SELECT tenant, user_hash, received_until, occurred_from, occurred_to FROM control.tombstones WHERE version > $1",
+                    "SELECT tenant, user_hash, received_until, occurred_from, occurred_to, false FROM control.tombstones WHERE version > $1",
                     _version
                 ),
                 new NpgsqlBatchCommand(
-                    "SELECT tenant, user_hash, requested_at, occurred_from, occurred_to FROM control.erasures"
+                    "SELECT tenant, user_hash, requested_at, occurred_from, occurred_to, only_id_fields IS NOT TRUE FROM control.erasures"
                 ),
             },
         };
@@ -114,7 +117,8 @@ sealed class Tombstones
                 new Tombstone(
                     ToUnixMicroseconds(reader.GetDateTime(2)),
                     reader.IsDBNull(3) ? long.MinValue : ToUnixMicroseconds(reader.GetDateTime(3)),
-                    reader.IsDBNull(4) ? long.MaxValue : ToUnixMicroseconds(reader.GetDateTime(4))
+                    reader.IsDBNull(4) ? long.MaxValue : ToUnixMicroseconds(reader.GetDateTime(4)),
+                    reader.GetBoolean(5)
                 )
             );
         }
@@ -178,9 +182,16 @@ sealed class Tombstones
         ) ?? value;
     }
 
-    /// <summary>Whether an erasure covers this user's id in another person's event.</summary>
-    public bool IsErasedIn(EventRow row, string userId) =>
-        _erasures.Count > 0 && IsErased(row.Tenant, row.ReceivedAtUs, row.OccurredAtUs)(userId);
+    /// <summary>Whether this field of another person's event has an id that an erasure covers.</summary>
+    public bool Hides(EventRow row, string field, FieldValue value) =>
+        value.Text is { } id
+        && (
+            PersonFields.HoldsId(field)
+                ? IsErased(row.Tenant, row.ReceivedAtUs, row.OccurredAtUs)(id)
+                : PersonIdFields.IsOtherText(field, value.Kind, id)
+                    && Find(_erasures, row.Tenant, id)
+                        ?.Exists(t => t.CoversOtherTexts && t.Covers(row.ReceivedAtUs, row.OccurredAtUs)) == true
+        );
 
     /// <summary>False if the event arrived after every erasure, so that none of its texts needs to be hashed.</summary>
     public bool MayCover(EventRow row) => row.ReceivedAtUs <= _erasedUntilUs;

@@ -31,7 +31,7 @@ public sealed class AlertEndTests
         );
         await hosts.PutAsync("sensors", Limit($"{Frames},'each':'data.sensor'"));
         await hosts.PutAsync("spared", Limit($"{Frames},'filter':['event_type=custom']"));
-        await hosts.PutAsync("of-eve", Limit($"{Frames},'filter':{{'data.owner':'eve'}}"));
+        await hosts.PutAsync("of-eve", Limit($"{Frames},'filter':{{'data.owner.user_id':'eve'}}"));
         string[] lasting =
         [
             "AnalysisAnomaly stops data.sensor=silent",

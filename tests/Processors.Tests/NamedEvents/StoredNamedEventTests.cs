@@ -1,10 +1,13 @@
 using System.Text.Json.Nodes;
 using Pipeline.Features;
+using Pipeline.Operations.Erasure;
+using Pipeline.Operations.Erasure.Postgres;
 using Pipeline.Operations.Replays;
 using Pipeline.Processors.Tests.Imports.Undo;
 using Pipeline.Processors.Tests.Replays;
 using Pipeline.Sinks.NamedEvents;
 using Pipeline.Sinks.Postgres.Events;
+using Pipeline.Sinks.Redaction;
 
 namespace Pipeline.Processors.Tests.NamedEvents;
 
@@ -129,22 +132,65 @@ public sealed class StoredNamedEventTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_erased_id_is_removed_from_nested_fields_even_after_a_replay()
+    public async Task An_erased_id_is_removed_only_from_nested_fields_for_user_ids_even_after_a_replay()
     {
         await StoreAsync(
             July.AddDays(1),
             Event("ann", fields: ""","a":{"assignee":"eve","by":"eve","b":{"userId":"eve","user_id":"bob"}}""")
         );
-        async Task<string> DataAsync() =>
-            Assert.Single((await Reader.ReadRowsAsync(Query, 10, null, default)).Rows).Data;
+
+        Assert.Equal([new("events", 1)], (await _store.EraseAsync("eve")).Kept);
+
+        await AssertDataAsync("""{"a.by":"eve","action":"n","a.b.user_id":"bob"}""");
+    }
+
+    [Fact]
+    public async Task An_erasure_of_an_earlier_release_keeps_hiding_all_nested_texts_that_it_covered()
+    {
+        const string Fields = ""","a":{"by":"eve","userId":"eve"}""";
+        await StoreAsync(July.AddDays(1), Event("ann", fields: Fields));
+        // This event is still in Kafka when the erasure runs.
+        await _store.UploadAsync([Event("bob", fields: Fields)], July.AddDays(2));
+        // The erasure's tombstone has expired.
+        await _store.Database.RowsAsync(
+            $"""
+            WITH state AS ({Tombstones.IncrementVersion}), e AS (
+                INSERT INTO control.erasures (erasure_id, tenant, user_id, user_hash, requested_at)
+                VALUES (gen_random_uuid(), 'default', 'eve', $1, $2) RETURNING erasure_id)
+            INSERT INTO control.erasure_steps (erasure_id, store) SELECT erasure_id, 'postgres' FROM e
+            """,
+            _ => 0,
+            Tombstones.Hash(
+                await _store.Database.ValueAsync<byte[]>("SELECT key FROM control.tombstone_state"),
+                "default",
+                "eve"
+            ),
+            July.AddDays(3)
+        );
+        var requests = new ErasureRequests(_store.Pool);
+        var earlier = Assert.Single(await requests.PendingAsync(ErasureRequests.Postgres, default));
+        var deleted = await new PostgresErasure(_store.Sessions, AllFeatures.Catalog).EraseAsync(earlier, default);
+        await requests.RecordAttemptAsync(earlier.Id, ErasureRequests.Postgres, deleted, null, true, default);
+        await StoreAsync(July.AddDays(4), Event("cy", fields: Fields));
 
         await _store.EraseAsync("eve");
-        Assert.Equal("""{"action":"n","a.b.user_id":"bob"}""", await DataAsync());
+
+        await AssertDataAsync("""{"a.by":"eve","action":"n"}""", """{"action":"n"}""", """{"action":"n"}""");
+    }
+
+    /// <summary>Checks the fields of all events before and after a replay.</summary>
+    async Task AssertDataAsync(params string[] expected)
+    {
+        async Task<IEnumerable<string>> DataAsync() =>
+            (await Reader.ReadRowsAsync(Query, 10, null, default))
+                .Rows.Select(row => row.Data)
+                .Order(StringComparer.Ordinal);
+        Assert.Equal(expected, await DataAsync());
 
         var replay = await _store.BeginAsync(new ReplayRequest("again"));
         await _store.StoreAsync(replay.Revision);
         await _store.PromoteAsync(replay);
-        Assert.Equal("""{"action":"n","a.b.user_id":"bob"}""", await DataAsync());
+        Assert.Equal(expected, await DataAsync());
     }
 
     static SourceEvent Event(string user, string type = "custom", string fields = "") =>

@@ -48,8 +48,9 @@ sealed class ScheduleRegistry(NpgsqlDataSource database)
         """;
 
     const string SaveSql = """
-        INSERT INTO control.stored_schedules (tenant, name, definition, user_ids) VALUES ($1, $2, $3::json, $4)
-        ON CONFLICT (tenant, name) DO UPDATE SET definition = excluded.definition, user_ids = excluded.user_ids
+        INSERT INTO control.stored_schedules (tenant, name, definition, user_ids, other_values)
+        VALUES ($1, $2, $3::json, $4, $5)
+        ON CONFLICT (tenant, name) DO UPDATE SET definition = excluded.definition, user_ids = $4, other_values = $5
         """;
 
     const string DeleteSql = """
@@ -109,7 +110,14 @@ sealed class ScheduleRegistry(NpgsqlDataSource database)
         if (!exists && names.Count >= StoredSchedule.PerTenantMax)
             return SaveOutcome.TooMany;
         await session
-            .Command(SaveSql, schedule.Tenant, schedule.Name, definition, StoredSchedule.GetUserIds(schedule))
+            .Command(
+                SaveSql,
+                schedule.Tenant,
+                schedule.Name,
+                definition,
+                StoredSchedule.GetUserIds(schedule),
+                StoredSchedule.GetOtherValues(schedule)
+            )
             .RunAsync(cancellationToken);
         // A removed schedule with this name must not pass on its state.
         await session

@@ -28,7 +28,7 @@ sealed class DeclaredErasure(NpgsqlConnection session, string schema, IEnumerabl
         {
             if (rule.SqlFor(table.NameIn(schema)) is not { } sql)
                 continue;
-            var rows = Rows(table, InRange(rule));
+            var rows = Rows(table, request.CoversOtherTexts, InRange(rule));
             var erased = await session
                 .Command(sql.Replace("{rows}", rows, StringComparison.Ordinal), ParametersOf(request))
                 .RunAsync(cancellationToken);
@@ -65,7 +65,7 @@ sealed class DeclaredErasure(NpgsqlConnection session, string schema, IEnumerabl
             if (mayHaveEvents && rule is { Sql: null, Range: null })
                 continue;
             var covered = request.IsUnbounded ? await NotNewerAsync(table, cancellationToken) : InRange(rule);
-            var rows = await CountAsync(Rows(table, covered), ParametersOf(request));
+            var rows = await CountAsync(Rows(table, request.CoversOtherTexts, covered), ParametersOf(request));
             if (rows == 0 && CoversMentions(table, request))
                 rows = await CountAsync(Mentions(table, covered), MentionParametersOf(request));
             if (rows > 0)
@@ -78,9 +78,25 @@ sealed class DeclaredErasure(NpgsqlConnection session, string schema, IEnumerabl
         }
     }
 
-    string Rows(TableDeclaration table, string covered)
+    /// <summary>After the erasure, counts the rows that keep the id as an <see cref="UserColumn.IsOtherText"/>.</summary>
+    public async Task CountKeptAsync(
+        ErasureRequest request,
+        Dictionary<string, long> kept,
+        CancellationToken cancellationToken
+    )
     {
-        var namesUser = string.Join(" OR ", table.Users.Select(column => column.MatchSql.In($"{schema}.")));
+        foreach (var (table, rule) in Covered(request).Where(c => c.Table.Users.Any(column => column.IsOtherText)))
+        {
+            var select = $"SELECT count(*) FROM {table.NameIn(schema)} WHERE {Rows(table, true, InRange(rule))}";
+            var rows = await session.Command(select, ParametersOf(request)).SingleAsync<long>(cancellationToken);
+            kept[rule.CountedAs!] = kept.GetValueOrDefault(rule.CountedAs!) + rows;
+        }
+    }
+
+    string Rows(TableDeclaration table, bool withOtherTexts, string covered)
+    {
+        var columns = table.Users.Where(column => withOtherTexts || !column.IsOtherText);
+        var namesUser = string.Join(" OR ", columns.Select(column => column.MatchSql.In($"{schema}.")));
         return $"({table.TenantFilter}) AND ({namesUser}) AND {covered}";
     }
 

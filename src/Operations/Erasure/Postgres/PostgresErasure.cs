@@ -152,7 +152,9 @@ sealed class PostgresErasure(
         if (deadLetters.Redacted > 0)
             deleted["assignees"] = deadLetters.Redacted;
         Add(kept, [new("dead_letters", deadLetters.Kept)]);
-        await new DeclaredErasure(control, "control", catalog.Tables).EraseAsync(request, deleted, cancellationToken);
+        var declared = new DeclaredErasure(control, "control", catalog.Tables);
+        await declared.EraseAsync(request, deleted, cancellationToken);
+        await declared.CountKeptAsync(request, kept, cancellationToken);
         await ErasureCounts.AddAsync(control, request.Id, deleted, cancellationToken);
         await transaction.CommitAsync(cancellationToken);
         return deleted;

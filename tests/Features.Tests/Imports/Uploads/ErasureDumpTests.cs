@@ -26,6 +26,7 @@ public sealed class ErasureDumpTests
         // The id is in another person's event metadata, which the receipt counts under "kept".
         "pipeline.events.value",
         "rev_1.events.packed",
+        "rev_1.named_events.texts",
     ];
 
     /// <summary>
@@ -98,7 +99,12 @@ public sealed class ErasureDumpTests
         );
 
         var (after, uncounted) = (await SearchAsync(stores.Database, Eve), await team.ListAsync("imports/uncounted"));
+        var fields = await stores.Database.RowsAsync(
+            $"SELECT key FROM rev_1.named_events, jsonb_each_text(texts) WHERE value ILIKE '%{Eve}%'",
+            row => row.GetString(0)
+        );
         Assert.Multiple(
+            () => Assert.Equal(["metadata.helper"], fields),
             () => Assert.Empty(Planted.Except(before)),
             () => Assert.True(Kept.SequenceEqual(after), $"The id is in {string.Join(", ", after)}."),
             () =>

@@ -55,6 +55,38 @@ public sealed class MigrationsTests
         Assert.Empty(await new Migrations(store.Pool).ApplyAsync(Cancellation));
     }
 
+    [Theory]
+    [InlineData("""{"filter":["data.env.stage=test"]}""", "{test}", "{} {test}")]
+    [InlineData("""{"filter":["data.a.userId!=4","data.note=x.user_id=5"]}""", "{4,x.user_id=5}", "{4} {x.user_id=5}")]
+    [InlineData("""{"filter":{"data.assignee":4,"data.my_user_id":"bo"}}""", "{4,bo}", "{4} {bo}")]
+    [InlineData("""{"share":"user_id=Zo\u00eb","filter":"data.by=bo"}""", "{bo,Zoë}", "{Zoë} {bo}")]
+    [InlineData("""{"user_id":"eve","filter":null}""", "{eve}", "{eve} {}")]
+    [InlineData("""{"user_id":"Zoe\u0308"}""", "{Zoë}", "{Zoë} {}")]
+    public async Task An_upgrade_separates_the_users_of_a_saved_schedule_from_its_other_values(
+        string input,
+        string before,
+        string after
+    )
+    {
+        await using var store = await Store.MigratedAsync();
+        await store.ExecuteAsync(
+            """
+            ALTER TABLE control.erasures DROP only_id_fields; ALTER TABLE control.stored_schedules DROP other_values;
+            DELETE FROM control.migrations WHERE name LIKE '%narrow_erasures.sql'
+            """
+        );
+        await store.ExecuteAsync(
+            "INSERT INTO control.stored_schedules VALUES ('t', 's', $1::json, $2::text[])",
+            $$"""{"input":{{input}}}""",
+            before
+        );
+
+        await new Migrations(store.Pool).ApplyAsync(Cancellation);
+
+        const string Select = "SELECT concat_ws(' ', user_ids, other_values) FROM control.stored_schedules";
+        Assert.Equal(after, await store.Database.ValueAsync<string>(Select));
+    }
+
     [Fact]
     public async Task A_newer_database_is_rejected()
     {

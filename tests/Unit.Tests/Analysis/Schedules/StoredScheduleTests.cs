@@ -90,21 +90,24 @@ public sealed class StoredScheduleTests
     ) => Assert.Equal(hasFault, ScheduleFaults.Find(Read(fields, $"'each':'tool',{input}"), Now) is not null);
 
     [Theory]
-    [InlineData("'user_id':'3'", "3", true)]
+    [InlineData("'user_id':'3'", "3 | ", true)]
     [InlineData(
         "'filter':['data.owner!=eve','data.camera=3','data.assignee=4','data.ms>10000','tool=cvat']",
-        "eve 4",
+        "4 | eve",
         true
     )]
-    [InlineData("'each':'data.sensor'", "", true)]
-    [InlineData("'each':'tool','group_by':['user_id']", "", true)]
-    [InlineData("'each':'tool','filter':['event_type=custom'],'project_id':'p'", "", false)]
-    public void An_erasure_covers_the_values_that_may_be_a_person(string input, string ids, bool isPersonal)
+    [InlineData("'each':'data.sensor'", " | ", true)]
+    [InlineData("'each':'tool','group_by':['user_id']", " | ", true)]
+    [InlineData("'each':'tool','filter':['event_type=custom'],'project_id':'p'", " | ", false)]
+    public void Only_the_values_of_fields_for_user_ids_select_a_person(string input, string ids, bool isPersonal)
     {
         var schedule = Read("", input);
         Assert.Equal(
             (ids, isPersonal),
-            (string.Join(' ', StoredSchedule.GetUserIds(schedule)), schedule.Input.IsPersonal)
+            (
+                $"{string.Join(' ', StoredSchedule.GetUserIds(schedule))} | {string.Join(' ', StoredSchedule.GetOtherValues(schedule))}",
+                schedule.Input.IsPersonal
+            )
         );
     }
 }

@@ -7,6 +7,12 @@ namespace Pipeline.Sinks.Postgres.Schema.Declarations;
 /// </param>
 sealed record UserColumn(string Name, string IdsSql, string MatchSql)
 {
+    /// <summary>
+    /// Whether the values aren't meant as user ids, although they may equal one. An erasure leaves such a row, and
+    /// counts it as kept, unless it <see cref="Redaction.ErasureRequest.CoversOtherTexts"/>.
+    /// </summary>
+    public bool IsOtherText { get; init; }
+
     public static implicit operator UserColumn(string name) => new(name, name, $"{name} = $2");
 
     public static UserColumn InArray(string name) => new(name, $"unnest({name})", $"$2 = ANY ({name})");
