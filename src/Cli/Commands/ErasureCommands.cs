@@ -108,6 +108,10 @@ static class ErasureCommands
             Listing.Write(receipt);
         else
             Write(parsed, receipt);
+        if ((bool?)receipt["is_user_known"] == false)
+            (parsed.GetValue(Listing.Json) ? Console.Error : Console.Out).WriteLine(
+                "No store knew this user id, so nobody was erased. Check its spelling, and its upper and lower case."
+            );
         return CommandLine.Success;
     }
 

@@ -41,6 +41,9 @@ sealed record ErasureReceipt(
     /// <summary>Null unless the person has merged ids. An entry becomes null when that id is erased.</summary>
     public IReadOnlyList<string?>? UserIds { get; init; }
 
+    /// <inheritdoc cref="ErasureResponse.IsUserKnown"/>
+    public bool? IsUserKnown { get; init; }
+
     /// <summary>The id of the companion erasure, for a person who is also stored under a pseudonym.</summary>
     internal static Guid PseudonymErasureId(Guid id)
     {
@@ -55,6 +58,7 @@ sealed record ErasureReceipt(
         this with
         {
             FinishedAt = Later(FinishedAt, other.FinishedAt),
+            IsUserKnown = IsUserKnown | other.IsUserKnown,
             Stores =
             [
                 .. Stores.Select(s => other.Stores.FirstOrDefault(o => o.Store == s.Store) is { } o ? Merge(s, o) : s),

@@ -15,8 +15,9 @@ sealed class ErasureRequests(NpgsqlDataSource database, Pseudonyms? pseudonyms =
         $"EXISTS (SELECT FROM control.erasure_steps WHERE store = '{Postgres}' AND verified_at IS NULL)";
 
     /// <summary>The user's id is removed when the last step is done.</summary>
-    const string Finish = """
-        UPDATE control.erasures e SET finished_at = clock_timestamp(), user_id = NULL, also = NULL
+    const string Finish = $"""
+        UPDATE control.erasures e SET finished_at = clock_timestamp(), user_id = NULL, also = NULL,
+            is_user_known = is_user_known IS TRUE OR {KnownUserCheck.AtFinish}
         WHERE finished_at IS NULL AND NOT EXISTS (SELECT FROM control.erasure_steps s WHERE s.erasure_id = e.erasure_id
             AND verified_at IS NULL AND given_up_at IS NULL)
         """;
@@ -106,7 +107,7 @@ sealed class ErasureRequests(NpgsqlDataSource database, Pseudonyms? pseudonyms =
     {
         string[] queries =
         [
-            "SELECT requested_at, occurred_from, occurred_to, finished_at, tenant FROM control.erasures WHERE erasure_id = $1",
+            $"SELECT requested_at, occurred_from, occurred_to, finished_at, tenant, {KnownUserCheck.ForReceipt} AS is_user_known FROM control.erasures WHERE erasure_id = $1",
             "SELECT store, deleted::text, tries, last_error, verified_at, given_up_at, kept::text FROM control.erasure_steps WHERE erasure_id = $1 ORDER BY store",
             ErasureExpiries.SelectSql,
         ];
@@ -127,7 +128,12 @@ sealed class ErasureRequests(NpgsqlDataSource database, Pseudonyms? pseudonyms =
             row.FinishedAt,
             steps,
             expiries
-        );
+        )
+        {
+            // A store that was given up may have the id.
+            IsUserKnown =
+                row.IsUserKnown == false && steps.Exists(s => s.GivenUpAt is not null) ? null : row.IsUserKnown,
+        };
     }
 
     /// <summary>Registers a store that holds users' events, so that pending and future erasures wait for it.</summary>
@@ -258,7 +264,8 @@ sealed class ErasureRequests(NpgsqlDataSource database, Pseudonyms? pseudonyms =
         DateTime? OccurredFrom,
         DateTime? OccurredTo,
         DateTime? FinishedAt,
-        string Tenant
+        string Tenant,
+        bool? IsUserKnown
     );
 
     sealed record StepRow(

@@ -25,6 +25,12 @@ sealed record ErasureResponse(
         new(ErasureExpiries.RabbitMq, ErasureExpiries.AllQueues, null, NotStarted),
     ];
 
+    /// <summary>
+    /// False if no store knew the user id, which may be mistyped. Null until that is certain: the erasure must be done,
+    /// and the events that were waiting in Kafka must have been read.
+    /// </summary>
+    public bool? IsUserKnown { get; init; }
+
     /// <summary>Only for a person with merged ids. An id leaves the list when it is erased.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? UserIds { get; init; }
@@ -57,6 +63,7 @@ sealed record ErasureResponse(
             receipt.ByAge.Count > 0 ? receipt.ByAge : Unknown
         )
         {
+            IsUserKnown = receipt.IsUserKnown,
             UserIds = receipt.UserIds?.OfType<string>().ToList(),
             UserIdCount = receipt.UserIds?.Count,
         };

@@ -11,6 +11,7 @@ sealed class PostgresErasureTarget(
     DataCatalog catalog,
     ErasureRequests requests,
     ErasureExpiries expiries,
+    KnownUserCheck knownUser,
     Failpoints failpoints,
     DeadLetterCipher cipher
 ) : IErasureTarget
@@ -29,6 +30,7 @@ sealed class PostgresErasureTarget(
             await expiries.ReadAsync(request.ReceivedUntil, cancellationToken),
             cancellationToken
         );
+        await knownUser.RunAsync(request, cancellationToken);
         await _erasure.EraseAsync(request, cancellationToken);
         // The transactions that deleted the rows have already added their counts to the receipt.
         return new Dictionary<string, long>();

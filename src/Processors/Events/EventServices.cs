@@ -31,7 +31,7 @@ static class EventServices
         services.AddSingleton<PartitionModeFactory>(p =>
             (partition, _) => ActivatorUtilities.CreateInstance<LiveMode>(p, partition)
         );
-        services.AddErasure<PostgresErasureTarget>();
+        services.AddSingleton<KnownUserCheck>().AddErasure<PostgresErasureTarget>();
         services.AddSingleton<ReadReplayRevisions>(
             (session, maxLag, cancellationToken) => FollowedReplays.ReadAsync(session, cancellationToken, maxLag)
         );

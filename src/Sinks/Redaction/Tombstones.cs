@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using Pipeline.Hosting.Privacy;
 using Pipeline.Sinks.DeadLetters;
@@ -50,6 +51,7 @@ sealed class Tombstones
     /// </summary>
     readonly Dictionary<(string Tenant, string Hash), List<Tombstone>> _erasures = [];
     readonly Dictionary<(string Tenant, string UserId), string> _hashes = [];
+    readonly HashSet<(string Tenant, string UserId)> _seen = [];
     byte[] _key = [];
     long _version;
     long _undoneUntilUs = long.MinValue;
@@ -145,7 +147,7 @@ sealed class Tombstones
             return false;
         var owner = DeadLetterUser.From(deadLetter);
         bool IsCovered(string user) =>
-            Find(deadLetter.Tenant, user)?.Exists(t => t.Covers(deadLetter.LoggedAtUs, owner.TimestampUs)) == true;
+            Covers(_tombstones, deadLetter.Tenant, user, deadLetter.LoggedAtUs, owner.TimestampUs);
         if (owner.UserId is { } id && IsCovered(id))
             return true;
         return !owner.IsFromValue
@@ -197,10 +199,42 @@ sealed class Tombstones
     public bool MayCover(EventRow row) => row.ReceivedAtUs <= _erasedUntilUs;
 
     Func<string, bool> IsErased(string tenant, long receivedUs, long? occurredUs) =>
-        assignee => Find(_erasures, tenant, assignee)?.Exists(t => t.Covers(receivedUs, occurredUs)) == true;
+        assignee => Covers(_erasures, tenant, assignee, receivedUs, occurredUs);
 
     public bool Covers(string tenant, string userId, long receivedUs, long occurredUs) =>
-        Find(tenant, userId)?.Exists(t => t.Covers(receivedUs, occurredUs)) == true;
+        Covers(_tombstones, tenant, userId, receivedUs, occurredUs);
+
+    bool Covers(
+        Dictionary<(string Tenant, string Hash), List<Tombstone>> tombstones,
+        string tenant,
+        string userId,
+        long receivedUs,
+        long? occurredUs
+    )
+    {
+        var isCovered = false;
+        foreach (var tombstone in CollectionsMarshal.AsSpan(Find(tombstones, tenant, userId)))
+            if (receivedUs <= tombstone.ReceivedUntilUs)
+            {
+                _seen.Add((tenant, userId));
+                isCovered |= tombstone.Covers(receivedUs, occurredUs);
+            }
+        return isCovered;
+    }
+
+    /// <summary>Creates the command that tells erasures that their users had records waiting in Kafka.</summary>
+    /// <returns>Null if no such record was checked since the last call.</returns>
+    public NpgsqlBatchCommand? RecordSeenUsers()
+    {
+        if (_seen.Count == 0)
+            return null;
+        var hashes = _seen.Select(user => Hash(_key, user.Tenant, user.UserId)).ToArray();
+        _seen.Clear();
+        return SqlCommands.BatchCommand(
+            "UPDATE control.erasures SET is_user_known = true WHERE user_hash = ANY ($1) AND is_user_known IS NOT TRUE",
+            [hashes]
+        );
+    }
 
     /// <summary>Whether events of this user were ever erased.</summary>
     public bool Contains(string tenant, string userId) => Find(tenant, userId) is not null;

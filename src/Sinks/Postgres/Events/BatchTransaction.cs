@@ -147,6 +147,7 @@ sealed class BatchTransaction(
         updateTasks();
         await ActivityStatement.WriteAsync(_statements, batches, cancellationToken);
         _statements.Add(RedactedEvents.Record(rows));
+        _statements.Add(state.Tombstones.RecordSeenUsers());
         _statements.Add(state.Members.Insert(aggregated));
         foreach (var batch in batches)
             _statements.Add(ChangedDays.Record(batch.Buckets, _daysClosedBefore));

@@ -96,6 +96,10 @@ sealed record Team(PipelineUnderTest Stores, Uri Url, string Tenant, string Role
         return JsonNode.Parse(response.Text)!;
     }
 
+    /// <summary>Runs <c>pipeline</c> with the role's key and without a terminal.</summary>
+    public Task<(int ExitCode, string Output, string Error)> RunAsync(params string[] arguments) =>
+        PipelineCommand.RunAsync(arguments, ("INGEST_URL", $"{Url}"), ("PIPELINE_API_KEY", TeamHosts.Keys[Role].Text));
+
     public Task<JsonNode> PreviewAsync(string file, string query = "") =>
         OkAsync("POST", $"sources?dry_run=true&{query}", file);
 
