@@ -17,7 +17,7 @@ static class ErasureCommands
     static readonly Option<string> To = new("--to") { Description = "Only events before this time" };
 
     static readonly Option<bool> Wait = new("--wait") { Description = "Wait until the erasure is complete" },
-        Yes = new("--yes") { Description = "Do not ask for confirmation" };
+        Yes = new("--yes") { Description = "Do not ask for confirmation, even if the user has unpaid hours" };
 
     public static Command Create()
     {
@@ -51,32 +51,52 @@ static class ErasureCommands
             Console.Error.WriteLine($"pipeline: \"{user}\" cannot be used as a user id");
             return CommandLine.UsageError;
         }
-        if (!parsed.GetValue(Yes) && Console.IsInputRedirected)
+        KeyValuePair<string, string?>[] range = [new("from", parsed.GetValue(From)), new("to", parsed.GetValue(To))];
+        var target = $"{Uri.EscapeDataString(user)}{QueryString.Create(range.Where(p => p.Value is not null))}";
+        return await IngestApi.RunAsync(parsed, async api =>
+        {
+            await api.SelectTenantAsync(parsed, cancellationToken);
+            if (await ConfirmAsync(api, target, parsed.GetValue(Yes), cancellationToken) is { } exitCode)
+                return exitCode;
+            var receipt = await api.DeleteAsync($"api/v1/events/events/{target}", cancellationToken);
+            return await ShowAsync(parsed, api, receipt, cancellationToken);
+        });
+    }
+
+    /// <returns>Null if the erasure is confirmed; otherwise, the exit code.</returns>
+    static async Task<int?> ConfirmAsync(
+        IngestApi api,
+        string target,
+        bool isConfirmed,
+        CancellationToken cancellationToken
+    )
+    {
+        JsonNode preview;
+        try
+        {
+            preview = await api.GetAsync(GetPath($"preview/{target}"), [], cancellationToken);
+        }
+        catch (CommandFailedException) when (isConfirmed)
+        {
+            // A failure of pay must not prevent an erasure. The request itself reports any other error.
+            return null;
+        }
+        if ((double?)preview["unpaid_hours"] is > 0 and var hours)
+            Console.Error.WriteLine(
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"This erases {hours:0.####} unpaid hours. To pay them, close their month first."
+                )
+            );
+        if (isConfirmed)
+            return null;
+        if (Console.IsInputRedirected)
         {
             Console.Error.WriteLine("pipeline: an erasure cannot be undone. Add --yes to confirm it");
             return CommandLine.UsageError;
         }
-        KeyValuePair<string, string?>[] range = [new("from", parsed.GetValue(From)), new("to", parsed.GetValue(To))];
-        var query = QueryString.Create(range.Where(p => p.Value is not null));
-        return await IngestApi.RunAsync(parsed, async api =>
-        {
-            await api.SelectTenantAsync(parsed, cancellationToken);
-            if (!parsed.GetValue(Yes) && !await ConfirmAsync(api, user, cancellationToken))
-                return CommandLine.Failure;
-            var path = $"api/v1/events/events/{Uri.EscapeDataString(user)}{query}";
-            return await ShowAsync(parsed, api, await api.DeleteAsync(path, cancellationToken), cancellationToken);
-        });
-    }
-
-    static async Task<bool> ConfirmAsync(IngestApi api, string user, CancellationToken cancellationToken)
-    {
-        var path = GetPath($"preview/{Uri.EscapeDataString(user)}");
-        // Earlier releases have no preview, and erase only the given id.
-        var ids = await api.HasRouteAsync(path, cancellationToken)
-            ? FormatUserIds(await api.GetAsync(path, [], cancellationToken))
-            : TerminalText.Escape(user);
-        Console.Error.Write($"Erase the events of {ids}? This cannot be undone. [y/N] ");
-        return Console.ReadLine()?.Trim().ToLowerInvariant() is "y" or "yes";
+        Console.Error.Write($"Erase the events of {FormatUserIds(preview)}? This cannot be undone. [y/N] ");
+        return Console.ReadLine()?.Trim().ToLowerInvariant() is "y" or "yes" ? null : CommandLine.Failure;
     }
 
     static string FormatUserIds(JsonNode response) =>

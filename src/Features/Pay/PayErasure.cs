@@ -21,6 +21,18 @@ sealed class PayErasure : IErasureStep
             AND (m.ends_at > $3::timestamptz AND m.starts_at < $4::timestamptz) IS NOT FALSE
         """;
 
+    public async Task<decimal> CountUnpaidSecondsAsync(
+        NpgsqlDataSource database,
+        string tenant,
+        string[] userIds,
+        (DateTime From, DateTime To) range,
+        CancellationToken cancellationToken
+    )
+    {
+        await using var pay = await new PayDatabase(database).BeginReadAsync(tenant, cancellationToken);
+        return await new PayCalculator(pay, userIds).UnpaidSecondsAsync(range.From, range.To, cancellationToken);
+    }
+
     /// <summary>Records what is due. Its lock also waits for a month that is being closed without this erasure.</summary>
     public async Task BeforeEventsAsync(
         NpgsqlDataSource database,

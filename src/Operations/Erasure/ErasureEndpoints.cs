@@ -2,6 +2,7 @@ using Pipeline.Hosting.Health;
 using Pipeline.Hosting.Privacy;
 using Pipeline.Metrics;
 using Pipeline.Sinks.Influx;
+using Pipeline.Sinks.Postgres.Schema.Declarations;
 using Pipeline.Sinks.Queries;
 using Pipeline.Sinks.Redaction;
 
@@ -28,25 +29,59 @@ static class ErasureEndpoints
             .ProducesProblems(404, 503);
         api.MapLazyGet("erasures/preview/{user_id}", PreviewAsync)
             .WithName("PreviewErasure")
-            .WithSummary("List the ids that an erasure of this user would cover")
+            .WithSummary("Get the ids and the unpaid hours that an erasure of this user would cover")
             .Produces<ErasurePreview>()
             .ProducesProblems(400, 503);
     }
 
     static async Task<Results<JsonHttpResult<ErasurePreview>, Problem>> PreviewAsync(
         [FromRoute(Name = "user_id")] string userId,
+        string? from,
+        string? to,
         HttpContext http,
         IPeopleDirectory directory,
-        Pseudonyms pseudonyms
+        Pseudonyms pseudonyms,
+        DataCatalog catalog,
+        NpgsqlDataSource database
     )
     {
         userId = http.GetRawSegment() ?? userId;
-        if (IdRules.Check(userId) is { } invalidId)
-            return invalidId;
-        var pseudonym = pseudonyms.AlternateId(http.Tenant(), userId);
-        var people = await directory.ReadPeopleAsync(http.Tenant(), http.RequestAborted);
-        var merged = ErasureRequests.MergedIds(people, userId, pseudonym);
-        return TypedResults.Json(new ErasurePreview([userId, .. merged]), ApiJson.Options);
+        if (Check(userId, from, to, out var begin, out var end) is { } problem)
+            return problem;
+        var (tenant, cancellationToken) = (http.Tenant(), http.RequestAborted);
+        var people = await directory.ReadPeopleAsync(tenant, cancellationToken);
+        string[] ids = [userId, .. ErasureRequests.MergedIds(people, userId, pseudonyms.AlternateId(tenant, userId))];
+        List<string> stored = [.. ids.SelectMany(id => pseudonyms.StoredIds(tenant, id))];
+        await using (var session = await database.OpenConnectionAsync(cancellationToken))
+            foreach (var id in ids)
+                stored.AddRange(await NewErasure.OtherSpellingsAsync(session, tenant, id, cancellationToken));
+        var seconds = 0m;
+        foreach (var step in catalog.Steps<IErasureStep>())
+            seconds += await step.CountUnpaidSecondsAsync(
+                database,
+                tenant,
+                [.. stored.Distinct()],
+                (begin, end),
+                cancellationToken
+            );
+        return TypedResults.Json(
+            new ErasurePreview(ids, (double)Math.Round(seconds / TimeSpan.SecondsPerHour, 6)),
+            ApiJson.Options
+        );
+    }
+
+    /// <summary>
+    /// Only whole buckets can be recomputed, so the range follows the rules for statistics windows. It must be exact,
+    /// because nothing may be erased based on a guessed time.
+    /// </summary>
+    static Problem? Check(string userId, string? from, string? to, out DateTime begin, out DateTime end)
+    {
+        var invalidFrom = TimeParameters.Read(from, "from", TimeLimits.Beginning, out begin);
+        var invalidTo = TimeParameters.Read(to, "to", TimeLimits.End, out end);
+        return IdRules.Check(userId)
+            ?? invalidFrom
+            ?? invalidTo
+            ?? (begin < end ? null : QueryTime.ReversedRange("empty_window", begin, end) with { Parameter = "to" });
     }
 
     static async Task<Results<JsonHttpResult<ErasureResponse>, Problem>> DeleteAsync(
@@ -61,16 +96,8 @@ static class ErasureEndpoints
     )
     {
         userId = http.GetRawSegment() ?? userId;
-        if (IdRules.Check(userId) is { } invalidId)
-            return invalidId;
-        // Only whole buckets can be recomputed, so the range follows the rules for statistics windows. It must be
-        // exact, because nothing may be erased based on a guessed time.
-        if (TimeParameters.Read(from, "from", TimeLimits.Beginning, out var begin) is { } invalidFrom)
-            return invalidFrom;
-        if (TimeParameters.Read(to, "to", TimeLimits.End, out var end) is { } invalidTo)
-            return invalidTo;
-        if (begin >= end)
-            return QueryTime.ReversedRange("empty_window", begin, end) with { Parameter = "to" };
+        if (Check(userId, from, to, out var begin, out var end) is { } problem)
+            return problem;
         if (configuration.IsConfigured(InfluxOptions.Section))
             // This deployment has InfluxDB, even if no processor has registered it yet.
             await erasures.RegisterAsync(ErasureRequests.InfluxDb, isEraser: false, http.RequestAborted);

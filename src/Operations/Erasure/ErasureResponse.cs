@@ -70,7 +70,8 @@ sealed record ErasureResponse(
 }
 
 /// <param name="UserIds">The given id, and then the other ids of the same person.</param>
-sealed record ErasurePreview(IReadOnlyList<string> UserIds);
+/// <param name="UnpaidHours">The stored payable hours of these ids in the range that no closed month has paid.</param>
+sealed record ErasurePreview(IReadOnlyList<string> UserIds, double UnpaidHours);
 
 /// <param name="Status">
 /// pending, done, or not_configured: no processor is configured with this store any more, and its data was not erased.

@@ -9,6 +9,16 @@ namespace Pipeline.Operations.Erasure;
 /// </summary>
 interface IErasureStep : IDataStep
 {
+    /// <summary>For the preview: the payable time in [From, To) that hasn't been paid, and would be erased.</summary>
+    /// <param name="userIds">The stored ids of one person.</param>
+    Task<decimal> CountUnpaidSecondsAsync(
+        NpgsqlDataSource database,
+        string tenant,
+        string[] userIds,
+        (DateTime From, DateTime To) range,
+        CancellationToken cancellationToken
+    ) => Task.FromResult(0m);
+
     /// <summary>Runs before anything is deleted.</summary>
     Task BeforeEventsAsync(NpgsqlDataSource database, ErasureRequest request, CancellationToken cancellationToken) =>
         Task.CompletedTask;

@@ -66,6 +66,43 @@ sealed class PayCalculator(PayTransaction pay, string[]? userIds)
             );
     }
 
+    /// <summary>The payable time in [From, To) that no closed month has paid.</summary>
+    public async Task<decimal> UnpaidSecondsAsync(DateTime from, DateTime to, CancellationToken cancellationToken)
+    {
+        var closed = pay.Terms.Closed.Where(month => month.EndsAt > from && month.StartsAt < to).ToList();
+        var bounds = closed.SelectMany(month => new[] { month.StartsAt, month.EndsAt });
+        DateTime[] edges = [from, .. bounds.Where(time => time > from && time < to).Distinct(), to];
+        var times = await CreateReader(edges).ReadTimeAsync(pay.Terms.People, cancellationToken);
+        var worked = times.Where(t => !SourceIds.IsNobody(t.Key)).Select(t => t.Value.Seconds(edges)).ToList();
+        var total = 0m;
+        foreach (var (period, start) in edges[..^1].Index())
+            if (worked.Sum(periods => periods[period]) is > 0 and var seconds)
+                total += closed.Find(month => month.StartsAt <= start && start < month.EndsAt) is { } month
+                    ? Math.Clamp(await OutstandingSecondsAsync(month, from, to, cancellationToken), 0, seconds)
+                    : seconds;
+        return total;
+    }
+
+    /// <summary>A closed month's time that is late or has no rate, on the days that the range touches.</summary>
+    async Task<decimal> OutstandingSecondsAsync(
+        PayMonth month,
+        DateTime from,
+        DateTime to,
+        CancellationToken cancellationToken
+    )
+    {
+        var (edges, days) = month.SplitIntoDays();
+        var booked = await pay.ReadBookedAsync([month], userIds, cancellationToken);
+        var paid = booked.Where(line => line.Rate is not null || line.RateUnit is not null);
+        var lines = PayLine
+            .Subtract(await DueAsync([month], pay.Terms, cancellationToken), paid, pay.Terms.People)
+            .FindAll(line => line.Unit == PayUnit.Hour);
+        var touched = days.Where((_, i) => edges[i] < to && edges[i + 1] > from).ToHashSet();
+        return lines.Exists(line => line.Days is null)
+            ? lines.Sum(line => line.Quantity)
+            : lines.SelectMany(line => line.Days!).Where(day => touched.Contains(day.Key)).Sum(day => day.Value);
+    }
+
     /// <summary>Computing one person's month is faster than reading the team's fingerprint.</summary>
     async Task<bool> IsUnchangedAsync(PayMonth month, CancellationToken cancellationToken) =>
         userIds is null

@@ -39,6 +39,50 @@ public sealed class PayErasureTests
     }
 
     [Fact]
+    public async Task The_preview_has_the_hours_that_no_closed_month_has_paid()
+    {
+        var team = await CreateTeamAsync();
+        async Task<double?> UnpaidAsync(string range = "") =>
+            (double?)(await team.OkAsync("GET", $"erasures/preview/ada?{range}"))["unpaid_hours"];
+        Assert.Equal(0, await UnpaidAsync());
+        await team.SetRateAsync(20, "project_id=a");
+        await team.SetRateAsync(1, "project_id=pieces", unit: "annotation");
+        await team.ImportAsync(
+            Team.Hours + "ada,a,2025-11-03,8\nada,pieces,2025-11-05,4\nada2,a,2025-12-01,2\nbo,a,2025-12-01,16"
+        );
+        await team.MergeAsync("ada2", "ada");
+        Assert.Equal(14, await UnpaidAsync());
+        await team.ImportAsync(Team.Hours + "ada,unpriced,2025-11-06,1\nada,a,2025-10-06,0.25");
+        await team.CloseAsync(11);
+        await team.WorkAsync("11-10 09:00", 30);
+
+        // October was skipped, one hour had no rate, half an hour came late, and December is open.
+        Assert.Equal(3.75, await UnpaidAsync());
+        Assert.Equal(0, await UnpaidAsync("from=2025-11-03T00:00:00Z&to=2025-11-04T00:00:00Z"));
+        Assert.Equal(0.25, await UnpaidAsync("from=2025-11-10T09:15:00Z&to=2025-11-11T00:00:00Z"));
+        Assert.Equal(2, await UnpaidAsync("from=2025-11-20T00:00:00Z"));
+        await team.CloseAsync(12);
+        Assert.Equal(1.25, await UnpaidAsync());
+        (await team.SendAsync("GET", "erasures/preview/ada?from=yesterday-ish")).AssertProblem(400, "invalid_time");
+    }
+
+    [Fact]
+    public async Task The_command_names_unpaid_hours_and_erases_them_only_once_confirmed()
+    {
+        var team = await CreateTeamAsync();
+        await team.ImportAsync(Team.Hours + "ada,a,2025-11-03,7.25");
+        string[] erase = ["erasure", "start", "ada", "--tenant", team.Tenant, "--wait"];
+
+        var (exitCode, _, error) = await team.RunAsync(erase);
+        Assert.Equal((2, 7.25), (exitCode, await team.HoursAsync()));
+        Assert.Matches(@"(?s)7\.25 unpaid hours.*--yes", error);
+
+        (exitCode, _, error) = await team.RunAsync([.. erase, "--yes"]);
+        Assert.Equal((0, 0), (exitCode, await team.HoursAsync()));
+        Assert.Contains("7.25 unpaid hours", error);
+    }
+
+    [Fact]
     public async Task An_interrupted_erasure_blocks_closing_and_then_finishes_without_an_adjustment()
     {
         await using var stores = await PipelineUnderTest.CreateAsync(1);
