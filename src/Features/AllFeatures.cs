@@ -26,7 +26,7 @@ static class AllFeatures
                 typeof(OperationsTables),
                 typeof(FeatureTables)
             ),
-            [.. PayFeature.Steps, .. LabelsFeature.Steps]
+            [.. PayFeature.Steps, .. ImportsFeature.Steps, .. LabelsFeature.Steps]
         );
 
     /// <summary>Adds what Ingest runs. The processors add each feature's workers by role.</summary>

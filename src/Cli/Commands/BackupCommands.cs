@@ -21,7 +21,7 @@ static class BackupCommands
     static readonly Option<bool> ErasuresOnly = new("--erasures")
     {
         Description =
-            $"Only update the list of erasures, {ErasureList.FileName}. Schedule this to run every few minutes",
+            $"Only update the list of erasures, revoked keys and undos, {ErasureList.FileName}. Schedule this to run every few minutes",
     };
 
     static readonly Option<string> ErasuresFile = new("--erasures")
@@ -31,7 +31,8 @@ static class BackupCommands
 
     static readonly Option<bool> WithoutErasures = new("--without-erasures")
     {
-        Description = "Restore without the list of erasures. This brings back users who were erased after the backup",
+        Description =
+            "Restore without the list of erasures. This brings back the users, keys and imports that were erased, revoked or undone after the backup",
     };
 
     static readonly Option<bool> Replace = new("--replace")
@@ -152,7 +153,7 @@ static class BackupCommands
         var skipErasures = parsed.GetValue(WithoutErasures);
         if (File.Exists(file) && !skipErasures && !File.Exists(erasuresFile))
             throw new BackupException(
-                $"The list of erasures {erasuresFile} does not exist. Restoring without it would bring back users who were erased after the backup. Specify its path with --erasures, or use --without-erasures to restore anyway."
+                $"The list of erasures {erasuresFile} does not exist. Restoring without it would bring back users who were erased after the backup, revoked keys and undone imports. Specify its path with --erasures, or use --without-erasures to restore anyway."
             );
         var restored = await new BackupRestorer(hostDb.Source, hostDb.Settings, AllFeatures.Catalog, hostDb.Cipher)
         {

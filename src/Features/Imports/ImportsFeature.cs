@@ -11,12 +11,15 @@ using Pipeline.Features.Imports.Uploads.Entries;
 using Pipeline.Features.Imports.Uploads.Uncounted;
 using Pipeline.Operations.Audit;
 using Pipeline.Operations.Replays.Points;
+using Pipeline.Sinks.Postgres.Schema.Declarations;
 
 namespace Pipeline.Features.Imports;
 
 /// <summary>Files, webhooks, corrections and undo. See docs/import/files.md.</summary>
 static class ImportsFeature
 {
+    public static IDataStep[] Steps => [new UndoRestore()];
+
     /// <summary>The host must also register an <see cref="IImportPublisher"/>.</summary>
     public static void AddImports(this IServiceCollection services)
     {

@@ -21,11 +21,11 @@ sealed class LabelUndo : IUndoStep
                 DELETE FROM {revision}.labels WHERE ctid = ANY (ARRAY(
                     SELECT l.ctid FROM unnest($2::uuid[], $3::timestamptz[]) AS s (id, received_from), LATERAL (
                         SELECT ctid, tenant, received_at FROM {revision}.labels WHERE event_id = s.id OFFSET 0) l
-                    WHERE l.tenant = $1 AND l.received_at >= s.received_from))
+                    WHERE l.tenant = $1 AND l.received_at BETWEEN s.received_from AND $4))
                 RETURNING event_id, user_id
                 """;
             var removed = await session
-                .Command(delete, slice.Tenant, slice.Ids, slice.ReceivedFrom)
+                .Command(delete, slice.Tenant, slice.Ids, slice.ReceivedFrom, slice.ReceivedUntil)
                 .ToListAsync<(Guid Id, string UserId)>(cancellationToken);
             // A replay gets the ids of earlier labels before the labels themselves, so it frees the live ones too.
             ids.UnionWith(removed.Select(label => label.Id));

@@ -23,11 +23,11 @@ static class BackupFile
         var tempFile = file + TempSuffix;
         try
         {
-            await CreateAsync(tempFile, "", cancellationToken);
+            await CreateAsync(tempFile, [], cancellationToken);
             await write(tempFile);
             // Write the checksum first, so a backup never exists without one.
             var line = $"{await HashAsync(tempFile, cancellationToken)}  {Path.GetFileName(file)}\n";
-            await CreateAsync(file + Checksum, line, cancellationToken);
+            await CreateAsync(file + Checksum, Encoding.UTF8.GetBytes(line), cancellationToken);
             File.Move(tempFile, file);
         }
         finally
@@ -37,13 +37,13 @@ static class BackupFile
     }
 
     /// <summary>Creates a file that only its owner can access.</summary>
-    public static async Task CreateAsync(string file, string text, CancellationToken cancellationToken)
+    public static async Task CreateAsync(string file, byte[] content, CancellationToken cancellationToken)
     {
         var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write };
         if (!OperatingSystem.IsWindows())
             options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
         await using var stream = new FileStream(file, options);
-        await stream.WriteAsync(Encoding.UTF8.GetBytes(text), cancellationToken);
+        await stream.WriteAsync(content, cancellationToken);
         stream.Flush(flushToDisk: true);
     }
 

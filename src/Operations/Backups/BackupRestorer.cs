@@ -48,49 +48,62 @@ sealed partial class BackupRestorer(
     /// <summary>Whether to drop the current contents of the database that the backup was taken from.</summary>
     public bool Replaces { get; init; }
 
-    /// <param name="list">The path of the <see cref="ErasureList"/>, or null to restore without one.</param>
+    /// <param name="listFile">The path of the <see cref="ErasureList"/>, or null to restore without one.</param>
     /// <exception cref="BackupException">The file, the list or the database is not usable.</exception>
-    public async Task<RestoreResult> RunAsync(string file, string? list, CancellationToken cancellationToken)
+    public async Task<RestoreResult> RunAsync(string file, string? listFile, CancellationToken cancellationToken)
     {
         // 1. Check as much as possible first, because a restore is slow.
         var (hash, isChecked) = await BackupFile.VerifyAsync(file, cancellationToken);
         string revision;
-        IReadOnlyCollection<JsonObject> erasures;
+        ErasureList list;
         List<RestorePlan> plans = [];
         await using (var target = await RestoreTarget.LockAsync(database, catalog, cancellationToken))
         {
             var tools = new PostgresTools(target.Session, settings, "pipeline-restore");
             revision = await RevisionAsync(tools, file, cancellationToken);
-            var id = list is not null || Replaces ? await DatabaseIdAsync(tools, file, cancellationToken) : null;
-            erasures = list is null ? [] : await ErasureList.ReadAsync(list, id, cancellationToken);
+            var id = listFile is not null || Replaces ? await DatabaseIdAsync(tools, file, cancellationToken) : null;
+            list = listFile is null ? new("", []) : await ErasureList.ReadAsync(listFile, id, cancellationToken);
             foreach (var step in catalog.Steps<IRestoreStep>())
                 plans.Add(await step.PlanAsync(Replaces ? target.Session : null, tools, file, cancellationToken));
-            // 2. Restore the tables in one transaction, so a running Ingest sees all of them or none.
+            // 2. Restore the tables in one transaction, so a running Ingest sees all of them or none. It also revokes
+            // the listed keys, so that they aren't valid for a moment, or until an interrupted restore is resumed.
             var name = $"{Path.GetFileName(file)} {hash[..HashDigits]}";
-            var listed = list is null ? null : erasures.Select(ErasureList.IdOf);
-            if (await target.ClearAsync(name, Replaces ? id : null, listed, cancellationToken))
+            if (await target.ClearAsync(name, Replaces ? id : null, listFile is null ? null : list, cancellationToken))
             {
                 foreach (var warning in plans.SelectMany(plan => plan.Warnings))
                     ReportWarning(warning);
                 var cleanUp = CleanUp.In(revision, name.Replace("'", "''", StringComparison.Ordinal));
-                await tools.RestoreAsync(file, Begin, cleanUp, cancellationToken);
+                await tools.RestoreAsync(
+                    file,
+                    Begin,
+                    ListedKey.RevokeSql(list.RevokedKeys) + cleanUp,
+                    cancellationToken
+                );
             }
         }
         // 3. Apply newer migrations and create the views.
         var applied = await new Migrations(database) { RestoredRevision = revision }.ApplyAsync(cancellationToken);
-        // 4. Repeat later erasures, so no host serves erased data. The processors verify them and erase the other
-        // stores.
         await using var session = await database.OpenConnectionAsync(cancellationToken);
         if (await catalog.CheckDeclaredAsync(session, cancellationToken) is { } error)
             throw new BackupException($"{error} Then run the same command again to finish the restore.");
         await Migrations.RunAsync(session, "ANALYZE", cancellationToken);
+        // 4. Repeat later undos. This can't wait for the processors: they would drop a later import of the same events as
+        // duplicates. It comes before the erasures, which would keep the ids and submissions of undone events.
+        foreach (var step in catalog.Steps<IRestoreStep>())
+        {
+            await using var own = await database.OpenConnectionAsync(cancellationToken);
+            await RevisionSql.UseAsync(own, revision, cancellationToken);
+            await step.RepeatAsync(own, catalog, revision, list, cancellationToken);
+        }
+        // 5. Repeat later erasures, so no host serves erased data. The processors verify them and erase the other
+        // stores. A resumed restore may have a newer list, so its keys are revoked again.
         int restored;
         await using (var refresh = await session.BeginTransactionAsync(cancellationToken))
         {
-            foreach (var sql in Corrections(revision))
+            foreach (var sql in Corrections(revision).Append(ListedKey.RevokeSql(list.RevokedKeys)))
                 await Migrations.RunAsync(session, sql, cancellationToken);
             restored = await new ErasureRestorer(session, catalog, revision, cipher).RestoreAsync(
-                erasures,
+                list.Erasures,
                 cancellationToken
             );
             await refresh.CommitAsync(cancellationToken);
@@ -99,7 +112,7 @@ sealed partial class BackupRestorer(
             var erasure in await new ErasureRequests(database).PendingAsync(ErasureRequests.Postgres, cancellationToken)
         )
             await new PostgresErasure(database, catalog, cipher: cipher).EraseAsync(erasure, cancellationToken);
-        // 5. Make the revision live. This commit completes the restore.
+        // 6. Make the revision live. This commit completes the restore.
         await using var transaction = await session.BeginTransactionAsync(cancellationToken);
         await Migrations.RunAsync(
             session,

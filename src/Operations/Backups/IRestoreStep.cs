@@ -12,7 +12,20 @@ interface IRestoreStep : IDataStep
         PostgresTools tools,
         string file,
         CancellationToken cancellationToken
-    );
+    ) => Task.FromResult(new RestorePlan([], _ => Task.CompletedTask));
+
+    /// <summary>
+    /// Repeats what the list has and the backup lacks. It runs after the migrations and before the erasures, while no
+    /// revision is live, and again if the restore is resumed.
+    /// </summary>
+    /// <param name="session">Unpooled, and not used afterward. Its search path is the revision.</param>
+    Task RepeatAsync(
+        NpgsqlConnection session,
+        DataCatalog catalog,
+        string revision,
+        ErasureList list,
+        CancellationToken cancellationToken
+    ) => Task.CompletedTask;
 }
 
 /// <param name="Warnings">Shown as soon as the old data is dropped, because a resumed restore can't inspect it.</param>

@@ -56,7 +56,7 @@ sealed class RestoreTarget(NpgsqlConnection session, DataCatalog catalog) : IAsy
     public NpgsqlConnection Session => session;
 
     /// <param name="replaceable">The id of a database that may be in use. Null if none may.</param>
-    /// <param name="listedErasures">The ids of the erasures that the restore repeats. Null if it has no list.</param>
+    /// <param name="list">What the restore repeats. Null if it has no list.</param>
     /// <returns>
     /// False if an interrupted attempt has already restored the tables. Rows added to them since are kept.
     /// </returns>
@@ -64,7 +64,7 @@ sealed class RestoreTarget(NpgsqlConnection session, DataCatalog catalog) : IAsy
     public async Task<bool> ClearAsync(
         string backup,
         string? replaceable,
-        IEnumerable<string>? listedErasures,
+        ErasureList? list,
         CancellationToken cancellationToken
     )
     {
@@ -97,21 +97,24 @@ sealed class RestoreTarget(NpgsqlConnection session, DataCatalog catalog) : IAsy
             throw NotEmpty($"schema {schemas[0]}");
         if (!mayReplace)
             await AssertUnusedAsync(cancellationToken);
-        else if (listedErasures is not null)
-            await AssertErasuresListedAsync(listedErasures, cancellationToken);
+        else if (list is not null)
+            await AssertCurrentAsync(list, cancellationToken);
         await RunAsync($"DROP SCHEMA {string.Join(", ", schemas)} CASCADE", cancellationToken);
         await transaction.CommitAsync(cancellationToken);
         return true;
     }
 
-    /// <summary>An erasure that is only in the database would be dropped with it, and the person would be back.</summary>
-    async Task AssertErasuresListedAsync(IEnumerable<string> listed, CancellationToken cancellationToken)
+    /// <summary>What is only in the database would be dropped with it, and the person, key or work would be back.</summary>
+    async Task AssertCurrentAsync(ErasureList list, CancellationToken cancellationToken)
     {
-        await RunAsync("LOCK TABLE control.erasures IN SHARE MODE", cancellationToken);
-        var stored = await QueryAsync("SELECT erasure_id::text FROM control.erasures", cancellationToken);
-        if (stored.Except(listed).Any())
+        var tables = await QueryAsync(
+            "SELECT to_regclass(unnest('{control.erasures, control.keys, control.undos}'::text[]))::text",
+            cancellationToken
+        );
+        await RunAsync($"LOCK TABLE {string.Join(", ", tables)} IN SHARE MODE", cancellationToken);
+        if (!list.Contains(await ErasureList.ReadAsync(session, cancellationToken)))
             throw new BackupException(
-                $"Database {session.Database} has erasures that are newer than the list of erasures. "
+                $"Database {session.Database} has erasures, revoked keys or undos that are newer than the list of erasures. "
                     + "Update the list with pipeline backup FOLDER --erasures, and then restore again."
             );
     }

@@ -19,7 +19,7 @@ static partial class OperationsTables
                 Order = 90,
             },
             AfterRestore = new(
-                "Open invitations are revoked, because their links may have been used since",
+                "Later revocations are repeated. Open invitations are revoked, because their links may have been used since",
                 "UPDATE {table} SET invitation_hash = NULL, invited_until = NULL WHERE invited_until IS NOT NULL"
             ),
         };

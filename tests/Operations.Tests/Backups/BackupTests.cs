@@ -1,6 +1,12 @@
+using System.Diagnostics;
+using System.Text.Json;
+using System.Text.Json.Nodes;
 using Npgsql;
+using Pipeline.Analysis.Schedules;
+using Pipeline.Analysis.Schedules.Running;
 using Pipeline.Features;
 using Pipeline.Features.People.Invitations;
+using Pipeline.Hosting.Access;
 using Pipeline.Operations.Audit;
 using Pipeline.Operations.Backups;
 using Pipeline.Operations.Erasure;
@@ -237,6 +243,149 @@ public sealed class BackupTests : IDisposable
         // An invitation link works only once, even across a restore.
         Assert.NotNull(await new InvitationStore(store.Pool, Audit(store)).RedeemAsync(link, "/", Cancellation));
         Assert.Null(await new InvitationStore(other.Pool, Audit(other)).RedeemAsync(link, "/", Cancellation));
+    }
+
+    [Fact]
+    public async Task Keys_that_ended_after_the_backup_are_never_valid_again_even_if_the_restore_is_interrupted()
+    {
+        await using var store = await Store.MigratedAsync();
+        await using var other = await Store.EmptyAsync();
+        await store.ExecuteAsync(
+            """
+            CREATE TABLE control.sample ();
+            INSERT INTO control.keys (id, hash, name, role, made_by)
+            SELECT unnest('{kept,revoked,rotated,overlapping,later}'::text[]), 'a secret', 'A name', 'lead', 'admin'
+            """
+        );
+        await BackUpAsync(store, WithSample);
+        var keys = new KeyStore(store.Pool);
+        var admin = new Caller("admin", Rights.All, null);
+        await keys.RevokeAsync("revoked", Cancellation);
+        await keys.RotateAsync("rotated", ("new", [1]), TimeSpan.Zero, admin, Cancellation);
+        await keys.RotateAsync("overlapping", ("newer", [2]), TimeSpan.FromDays(1), admin, Cancellation);
+        var replace = new BackupRestorer(store.Sessions, Settings(store), WithSample) { Replaces = true };
+        var outdated = await Assert.ThrowsAsync<BackupException>(() => replace.RunAsync(File, List, Cancellation));
+        Assert.Contains("newer than the list", outdated.Message, StringComparison.Ordinal);
+        await ErasureList.WriteAsync(store.Pool, _folder, Cancellation);
+        Assert.DoesNotMatch("A name|hash|admin", await System.IO.File.ReadAllTextAsync(List, Cancellation));
+        async Task<IEnumerable<string>> ActiveAsync() =>
+            (await new KeyStore(other.Pool).ReadAsync(Cancellation))
+                .Select(key => key.ExpiresAt is null ? key.Id : $"{key.Id} ends")
+                .Order();
+
+        // The undeclared table stops the restore after it has loaded the keys.
+        await Assert.ThrowsAsync<BackupException>(() => RestoreAsync(other));
+        Assert.Equal(["kept", "later", "overlapping ends"], await ActiveAsync());
+
+        await keys.RevokeAsync("later", Cancellation);
+        await ErasureList.WriteAsync(store.Pool, _folder, Cancellation);
+        // The list keeps what a restored database lacks.
+        await ErasureList.WriteAsync(other.Pool, _folder, Cancellation);
+        await other.ExecuteAsync("DROP TABLE control.sample");
+        await RestoreAsync(other);
+        Assert.Equal(["kept", "overlapping ends"], await ActiveAsync());
+    }
+
+    /// <summary>The users appear only in other people's events and in schedules.</summary>
+    [Fact]
+    public async Task A_restore_repeats_each_erasure_by_the_rule_of_the_release_that_listed_it()
+    {
+        await using var store = await Store.MigratedAsync();
+        await using var other = await Store.EmptyAsync();
+        await store.ExecuteAsync(
+            """
+            INSERT INTO rev_1.named_events (bucket, occurred_at, received_at, logged_at, "offset", log_id, event_type,
+                tenant, name, user_id, project_id, shape, numbers, texts, has_all_fields)
+            VALUES (now(), now(), now(), now(), 0, 0, 9, 't', 'n', 'ann', 'p', 0, '{}',
+                '{"a.by": "old", "b.by": "new", "b.userId": "new"}', true)
+            """
+        );
+        foreach (var value in (string[])["older", "new"])
+        {
+            var json = $$$"""
+                {"cron":"*/5 * * * *","input":{"name":"n","filter":["data.by={{{value}}}"],"silent_for":"1h"}}
+                """;
+            var schedule = StoredSchedule.Read("t", value, JsonElement.Parse(json));
+            await new ScheduleRegistry(store.Pool).SaveAsync(schedule, json, Cancellation);
+        }
+        await BackUpAsync(store);
+        await new ErasureRequests(store.Pool).CreateAsync("t", "new", null, null, Cancellation);
+        await store.ExecuteAsync("UPDATE control.erasures SET user_id = NULL, finished_at = now()");
+        await ErasureList.WriteAsync(store.Pool, _folder, Cancellation);
+        var written = JsonNode.Parse(await System.IO.File.ReadAllTextAsync(List, Cancellation))!;
+        var key = await store.Database.ValueAsync<byte[]>("SELECT key FROM control.tombstone_state");
+        var erasures = written["erasures"]!.DeepClone().AsArray();
+        foreach (var user in (string[])["old", "older"])
+            erasures.Add(
+                new JsonObject
+                {
+                    ["erasure_id"] = Guid.NewGuid(),
+                    ["tenant"] = "t",
+                    ["user_hash"] = $"\\x{Convert.ToHexStringLower(Tombstones.Hash(key, "t", user))}",
+                    ["requested_at"] = erasures[0]!["requested_at"]!.DeepClone(),
+                    ["finished_at"] = erasures[0]!["finished_at"]!.DeepClone(),
+                }
+            );
+        var list = new JsonObject { ["database"] = written["database"]!.DeepClone(), ["erasures"] = erasures };
+        await System.IO.File.WriteAllTextAsync(List, list.ToJsonString(), Cancellation);
+
+        await RestoreAsync(other);
+
+        Assert.Equal(
+            ("""{"b.by": "new"}""", "new"),
+            (
+                await other.Database.ValueAsync<string>("SELECT texts::text FROM rev_1.named_events"),
+                await other.Database.ValueAsync<string>("SELECT string_agg(name, ' ') FROM control.stored_schedules")
+            )
+        );
+    }
+
+    [Fact]
+    public async Task The_list_has_the_undone_events_of_a_release_that_could_not_restore_a_row()
+    {
+        await using var store = await Store.MigratedAsync();
+        var id = Guid.NewGuid();
+        await store.ExecuteAsync("ALTER TABLE control.undone_events DROP is_restored");
+        await store.ExecuteAsync("INSERT INTO control.undone_events VALUES ($1, 'epoch', now(), 't')", id);
+
+        await ErasureList.WriteAsync(store.Pool, _folder, Cancellation);
+
+        var undone = Assert.Single((await ErasureList.ReadAsync(List, null, Cancellation)).UndoneEvents);
+        Assert.Equal((id, false), (Assert.Single(undone.ReadIds()), undone.IsRestored));
+    }
+
+    [Fact]
+    [Release]
+    public async Task A_million_undone_events_take_22_MB_in_the_list_and_are_all_restored()
+    {
+        await using var store = await Store.MigratedAsync();
+        await using var other = await Store.EmptyAsync();
+        await BackUpAsync(store);
+        await store.ExecuteAsync(
+            """
+            INSERT INTO control.undos (undo_id, tenant, source, state, received_until)
+            VALUES (gen_random_uuid(), 't', 'table', 'done', now());
+            """
+        );
+        for (var slice = 0; slice < 20; slice++)
+            await store.ExecuteAsync(
+                """
+                INSERT INTO control.undone_events (event_id, tenant, received_from, received_until)
+                SELECT gen_random_uuid(), 't', 'epoch', received_until - $1 * interval '1 s'
+                FROM control.undos, generate_series(1, 50000)
+                """,
+                slice
+            );
+
+        await ErasureList.WriteAsync(store.Pool, _folder, Cancellation);
+        var clock = Stopwatch.StartNew();
+        await ErasureList.WriteAsync(store.Pool, _folder, Cancellation);
+        CurrentTest.Log($"updating the list took {clock.Elapsed}");
+        await RestoreAsync(other);
+
+        Assert.InRange(new FileInfo(List).Length, 16_000_000, 22_000_000);
+        const string Digest = "SELECT sum(hashtext(t::text)) FROM control.undone_events t";
+        Assert.Equal(await store.Database.ValueAsync<long>(Digest), await other.Database.ValueAsync<long>(Digest));
     }
 
     /// <summary>The live revision is the second one, and a third is being written.</summary>

@@ -163,6 +163,26 @@ public sealed class BackupTests
         await pipeline.Conservation.AssertAlwaysZeroAsync();
     }
 
+    [Theory]
+    [Release]
+    [InlineData("format-4")]
+    [InlineData("format-5")]
+    public async Task A_database_of_an_earlier_release_with_an_undo_is_listed_and_restored_in_place(string format)
+    {
+        await using var pipeline = await PipelineUnderTest.CreateAsync(1, isEmpty: true);
+        using var folder = new BackupFolder(pipeline);
+        await FormatTests.RestoreAsync(pipeline.Database, Repository.Fixture($"{format}/postgres.dump"));
+        const string Count = "SELECT count(*) FROM control.undone_events";
+        var undone = await pipeline.Database.ValueAsync<long>(Count);
+        var file = await folder.BackUpAsync();
+
+        var (exitCode, output) = await pipeline.CommandAsync("Cli", ["restore", file, "--replace"]);
+
+        Assert.True(exitCode == 0, output);
+        Assert.NotEqual(0, undone);
+        Assert.Equal(undone, await pipeline.Database.ValueAsync<long>(Count));
+    }
+
     static IEnumerable<TopicRecord> Spread(IEnumerable<RawEvent> events) =>
         events.Select((e, i) => new TopicRecord(e.Key, e.Bytes, i % Partitions));
 

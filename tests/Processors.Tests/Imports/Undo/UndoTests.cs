@@ -1,6 +1,9 @@
 using System.Text.Json.Nodes;
+using Pipeline.Features;
 using Pipeline.Features.Imports.Undo;
+using Pipeline.Operations.Backups;
 using Pipeline.Operations.Erasure;
+using Pipeline.Operations.Replays;
 using Pipeline.Operations.Retention;
 using Pipeline.Processors.Tests.Replays;
 using Pipeline.Sinks.Undo;
@@ -181,6 +184,33 @@ public sealed class UndoTests : IAsyncLifetime
         Assert.Equal("ann 3", await SecondsAsync());
         await _store.UndoAsync(again);
         Assert.Equal("ann 2", await SecondsAsync());
+    }
+
+    [Fact]
+    public async Task A_restore_removes_only_the_copies_that_an_undo_covered_and_can_be_repeated()
+    {
+        SourceEvent[] events = [Box("ann", 1), Box("bob", 2), Box("cy", 4), Box("dan", 8)];
+        var upload = await StoreAsync(events, July.AddDays(2));
+        var (until, epoch) = (July.AddDays(3), DateTime.UnixEpoch);
+        UndoneIds Undone(int index, DateTime from, DateTime to) =>
+            new(Tenant, from, to, false, events[index].Id.ToByteArray(bigEndian: true));
+        var list = new ErasureList("", [])
+        {
+            // The undo was still running when the list was written.
+            Undos = [new(Guid.NewGuid(), upload, Tenant, Source, false, until, null, null, until, null, 1, 0, "{}")],
+            UndoneEvents = [Undone(0, epoch, until), Undone(1, epoch, July.AddDays(1)), Undone(2, until, until)],
+        };
+
+        for (var attempt = 0; attempt < 2; attempt++)
+        {
+            await using var session = await _store.Sessions.OpenConnectionAsync(Cancellation);
+            await RevisionSql.UseAsync(session, "rev_1", Cancellation);
+            await new UndoRestore().RepeatAsync(session, AllFeatures.Catalog, "rev_1", list, Cancellation);
+            Assert.Equal("bob 2, cy 4, dan 8", await SecondsAsync());
+        }
+
+        Assert.True((await _store.Undos().WaitAsync(list.Undos[0].UndoId, TimeSpan.Zero, Cancellation)).IsRejected);
+        Assert.Equal(new UndoStatus("done", 3, 0, null), await _store.UndoAsync(upload));
     }
 
     static SourceEvent Box(string user, int seconds, int day = 0) => Event(user, day, $"\"duration\":{seconds}000");

@@ -16,7 +16,7 @@ static class ImportStateUndo
         DELETE FROM control.imported_rows WHERE ctid = ANY (ARRAY(
             SELECT r.ctid FROM unnest($2::uuid[], $3::timestamptz[]) AS s (id, received_from), LATERAL (
                 SELECT ctid, tenant, received_at FROM control.imported_rows WHERE row_id = s.id OFFSET 0) r
-            WHERE r.tenant = $1 AND r.received_at >= s.received_from))
+            WHERE r.tenant = $1 AND r.received_at BETWEEN s.received_from AND $4))
         """;
 
     /// <summary>
@@ -51,7 +51,7 @@ static class ImportStateUndo
             session.Command(sql, [undo.Tenant, .. values]).RunAsync(cancellationToken);
         var occurred = removed.Select(r => EventStatements.ToDateTime(r.OccurredAtUs)).ToArray();
         var received = removed.Select(r => EventStatements.ToDateTime(r.ReceivedAtUs)).ToArray();
-        await DeleteAsync(DeleteRowsById, [slice.Ids, slice.ReceivedFrom]);
+        await DeleteAsync(DeleteRowsById, [slice.Ids, slice.ReceivedFrom, slice.ReceivedUntil]);
         if (undo.OccurredFrom is not null)
             await DeleteAsync(DeleteRowsByEnd, [removed.Select(r => r.UserId).ToArray(), occurred, received]);
         await DeleteAsync(DeleteNotes, [undo.Source, occurred, received]);

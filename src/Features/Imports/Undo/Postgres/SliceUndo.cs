@@ -42,6 +42,11 @@ sealed class SliceUndo(
         SELECT $2, s.*, u.received_until FROM unnest($3::uuid[], $4::timestamptz[]) AS s, u
         """;
 
+    const string AddListedTombstones = """
+        INSERT INTO control.undone_events (tenant, event_id, received_from, received_until)
+        SELECT $1, s.*, $4 FROM unnest($2::uuid[], $3::timestamptz[]) AS s
+        """;
+
     const string OfIds = "WHERE tenant = $1 AND event_id = ANY ($2)";
 
     readonly Recount _recount = new(session);
@@ -102,15 +107,34 @@ sealed class SliceUndo(
             if (anyDurationChanged && revision != live)
                 await session.Command(ReplayStore.RaiseEpochs(revision)).RunAsync(cancellationToken);
         }
-        HashSet<Guid> otherIds = [];
-        foreach (var step in catalog.Steps<IUndoStep>())
-            otherIds.UnionWith(await step.RunAsync(session, scans.Select(s => s.Revision), slice, cancellationToken));
+        var removed = scans[0].Scan.Removed.ConvertAll(e => e.Row);
+        var count = await RemoveRestAsync(scans.ConvertAll(s => s.Revision), removed, cancellationToken);
         // 5. Add the tombstones. Incrementing the tombstone version makes each partition's next batch check them.
-        await RecordAsync(scans[0].Scan.Removed.ConvertAll(e => e.Row), otherIds, cancellationToken);
+        var latest = EventStatements.ToDateTime(removed.Select(r => r.ReceivedAtUs).DefaultIfEmpty().Max());
+        await session
+            .Command(AddTombstones, undo.UndoId, undo.Tenant, slice.Ids, slice.ReceivedFrom, latest, count)
+            .RunAsync(cancellationToken);
+        await session.Command(Tombstones.IncrementVersion).RunAsync(cancellationToken);
         failpoint?.Invoke(UndoPoint.BeforeUndoCommit);
         await transaction.CommitAsync(cancellationToken);
         failpoint?.Invoke(UndoPoint.AfterUndoCommit);
         return true;
+    }
+
+    /// <summary>Repeats the slice in a restored revision. That isn't live yet, so nothing else changes it.</summary>
+    public async Task RepeatAsync(string revision, CancellationToken cancellationToken)
+    {
+        var scan = new UndoScan(session, slice);
+        await scan.ReadAsync(cancellationToken);
+        await using var transaction = await session.BeginTransactionAsync(cancellationToken);
+        await session.Command(Recount.LockOffsets).RunAsync(cancellationToken);
+        if (scan.Removed.Count > 0)
+            await RemoveAsync(scan, revision, cancellationToken);
+        await RemoveRestAsync([revision], scan.Removed.ConvertAll(e => e.Row), cancellationToken);
+        await session
+            .Command(AddListedTombstones, undo.Tenant, slice.Ids, slice.ReceivedFrom, slice.ReceivedUntil)
+            .RunAsync(cancellationToken);
+        await transaction.CommitAsync(cancellationToken);
     }
 
     Task<string?> ReadStateAsync(CancellationToken cancellationToken) =>
@@ -144,14 +168,17 @@ sealed class SliceUndo(
         return regrown.Count > 0;
     }
 
-    async Task RecordAsync(List<EventRow> removed, HashSet<Guid> otherIds, CancellationToken cancellationToken)
+    /// <summary>Removes what features and importers stored about the slice's events.</summary>
+    /// <returns>The number of removed events, including labels without a row.</returns>
+    async Task<int> RemoveRestAsync(List<string> revisions, List<EventRow> removed, CancellationToken cancellationToken)
     {
-        Task RunAsync(string sql, params object[] values) => session.Command(sql, values).RunAsync(cancellationToken);
-        var latest = EventStatements.ToDateTime(removed.Select(r => r.ReceivedAtUs).DefaultIfEmpty().Max());
-        Guid[] ids = [.. removed.Select(r => r.EventId).Union(otherIds)];
-        await RunAsync(AddTombstones, undo.UndoId, undo.Tenant, slice.Ids, slice.ReceivedFrom, latest, ids.Length);
-        await RunAsync(Tombstones.IncrementVersion);
-        await RunAsync($"DELETE FROM control.redacted_events {OfIds}", undo.Tenant, ids);
+        var ids = removed.Select(r => r.EventId).ToHashSet();
+        foreach (var step in catalog.Steps<IUndoStep>())
+            ids.UnionWith(await step.RunAsync(session, revisions, slice, cancellationToken));
+        await session
+            .Command($"DELETE FROM control.redacted_events {OfIds}", undo.Tenant, ids.ToArray())
+            .RunAsync(cancellationToken);
         await ImportStateUndo.RunAsync(session, undo, slice, removed, cancellationToken);
+        return ids.Count;
     }
 }

@@ -7,7 +7,11 @@ namespace Pipeline.Features.Imports.Undo.Postgres;
 /// A batch of the event ids that an undo takes back. For each id, <c>ReceivedFrom</c> is the earliest time of receipt
 /// that its tombstone covers.
 /// </summary>
-sealed record UndoSlice(string Tenant, Guid[] Ids, DateTime[] ReceivedFrom);
+sealed record UndoSlice(string Tenant, Guid[] Ids, DateTime[] ReceivedFrom)
+{
+    /// <summary>The latest time of receipt that is covered. Only a restore, which repeats an earlier undo, has a limit.</summary>
+    public DateTime ReceivedUntil { get; init; } = DateTime.SpecifyKind(DateTime.MaxValue, DateTimeKind.Utc);
+}
 
 /// <summary>
 /// Decides which events an undo takes back, and keeps their ids in a temporary table. After a crash, a new plan is

@@ -14,7 +14,7 @@ sealed class UndoRunner(NpgsqlConnection session, DataCatalog catalog, Action<Un
     /// Session settings. Custom plans are forced because they look up the elements of an array parameter in a hash
     /// table.
     /// </summary>
-    const string SetUp = """
+    public const string SetUp = """
         SET idle_in_transaction_session_timeout = '60s'; SET client_min_messages = warning; SET jit = off;
         SET plan_cache_mode = force_custom_plan; SET random_page_cost = 1.1; SET work_mem = '32MB'
         """;
@@ -31,7 +31,7 @@ sealed class UndoRunner(NpgsqlConnection session, DataCatalog catalog, Action<Un
     /// <summary>
     /// Deletes the upload's remaining notes, which have no event of their own, if none of its events were kept.
     /// </summary>
-    const string DeleteNotes = """
+    public const string DeleteNotes = """
         DELETE FROM control.import_notes n USING control.undos u JOIN control.imports i USING (import_id)
         WHERE u.undo_id = $1 AND u.events_kept = 0 AND n.user_id IS NOT NULL
             AND (n.tenant, n.source, n.received_at) = (i.tenant, i.source, i.received_at)

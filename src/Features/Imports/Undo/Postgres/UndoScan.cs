@@ -22,7 +22,7 @@ sealed class UndoScan(NpgsqlConnection session, UndoSlice slice)
             CROSS JOIN LATERAL (SELECT * FROM event_ledger WHERE event_id = s.event_id AND tenant = $1 OFFSET 0) l
             CROSS JOIN LATERAL (SELECT * FROM unpacked_events
                 WHERE (log_id, "offset", logged_at) = (l.log_id, l."offset", l.logged_at) OFFSET 0) e
-        WHERE e.received_at >= s.received_from
+        WHERE e.received_at BETWEEN s.received_from AND $4
         """;
 
     /// <summary>
@@ -91,7 +91,7 @@ sealed class UndoScan(NpgsqlConnection session, UndoSlice slice)
             cancellationToken
         );
         await ReadOffsetsAsync(cancellationToken);
-        Removed = await Query(SelectRemoved, [slice.Ids, slice.ReceivedFrom], cancellationToken)
+        Removed = await Query(SelectRemoved, [slice.Ids, slice.ReceivedFrom, slice.ReceivedUntil], cancellationToken)
             .ToListAsync(cancellationToken);
         if (Removed.TrueForAll(e => !e.Row.Type.IsAggregated()))
             return;
