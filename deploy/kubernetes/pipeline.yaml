@@ -107,7 +107,7 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: pipeline-processors-8262a060f6
+  name: pipeline-processors-bb99e72002
   labels:
     app.kubernetes.io/name: pipeline
     app.kubernetes.io/instance: "pipeline"
@@ -119,7 +119,7 @@ spec:
     app.kubernetes.io/name: pipeline
     app.kubernetes.io/instance: "pipeline"
     pipeline/host: processors
-    pipeline/image: 8262a060f6
+    pipeline/image: bb99e72002
   ports:
     - { name: http, port: 8080, targetPort: 8080 }
 ---
@@ -169,7 +169,7 @@ spec:
         app.kubernetes.io/name: pipeline
         pipeline/deployment: ingest
         pipeline/host: ingest
-        pipeline/image: 8262a060f6
+        pipeline/image: bb99e72002
       annotations:
         kubectl.kubernetes.io/default-container: pipeline
     spec:
@@ -240,7 +240,7 @@ spec:
               valueFrom:
                 configMapKeyRef: { name: pipeline-image, key: image }
             - { name: ALL_PROCESSORS, value: pipeline-processors }
-            - { name: UPGRADED_PROCESSORS, value: pipeline-processors-8262a060f6 }
+            - { name: UPGRADED_PROCESSORS, value: pipeline-processors-bb99e72002 }
             - { name: INGEST_SERVICE, value: pipeline-ingest }
       containers:
         - name: pipeline
@@ -338,7 +338,7 @@ spec:
         pipeline/deployment: analysis
         pipeline/engine: "true"
         pipeline/host: processors
-        pipeline/image: 8262a060f6
+        pipeline/image: bb99e72002
       annotations:
         kubectl.kubernetes.io/default-container: pipeline
     spec:
@@ -459,7 +459,7 @@ spec:
         app.kubernetes.io/name: pipeline
         pipeline/deployment: processors
         pipeline/host: processors
-        pipeline/image: 8262a060f6
+        pipeline/image: bb99e72002
       annotations:
         kubectl.kubernetes.io/default-container: pipeline
     spec:

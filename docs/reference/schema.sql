@@ -201,6 +201,7 @@ CREATE TABLE control.earlier_days (
 CREATE TABLE control.erasing_stores (
     store text NOT NULL,
     seen_at timestamp with time zone NOT NULL DEFAULT clock_timestamp(),
+    is_given_up boolean NOT NULL DEFAULT false,
     PRIMARY KEY (store)
 );
 
@@ -239,6 +240,9 @@ CREATE TABLE control.erasures (
     finished_at timestamp with time zone,
     also text[],
     part_of uuid,
+    only_id_fields boolean,
+    is_user_known boolean,
+    backlog_ends jsonb,
     PRIMARY KEY (erasure_id)
 );
 CREATE INDEX erasures_open ON control.erasures (requested_at) WHERE finished_at IS NULL;
@@ -449,6 +453,15 @@ CREATE TABLE control.live (
     CHECK (is_live)
 );
 
+-- The topics from which Pipeline deletes stored records.
+CREATE TABLE control.managed_topics (
+    topic text COLLATE "C" NOT NULL,
+    topic_id text COLLATE "C" NOT NULL,
+    oldest_record_at timestamp with time zone DEFAULT '1970-01-01 00:00:00+00'::timestamp with time zone,
+    problem text,
+    PRIMARY KEY (topic)
+);
+
 -- The applied migrations, with their checksums.
 CREATE TABLE control.migrations (
     schema text NOT NULL,
@@ -611,6 +624,14 @@ CREATE TABLE control.point_buckets (
     PRIMARY KEY (tenant)
 );
 
+-- Hashes of the field names that a tenant's points may have.
+CREATE TABLE control.point_fields (
+    name_hash bigint NOT NULL,
+    is_inherited boolean NOT NULL,
+    tenant text COLLATE "C" NOT NULL,
+    PRIMARY KEY (tenant, name_hash)
+);
+
 -- The rewrite of InfluxDB points after a promotion.
 CREATE TABLE control.point_rewrites (
     is_one boolean NOT NULL DEFAULT true,
@@ -621,6 +642,7 @@ CREATE TABLE control.point_rewrites (
     written_from timestamp with time zone,
     problem text,
     finished_at timestamp with time zone,
+    why_kept text,
     PRIMARY KEY (is_one),
     CHECK (is_one)
 );
@@ -887,12 +909,22 @@ CREATE TABLE control.snapshots (
     PRIMARY KEY (at, version, process)
 );
 
+-- When each partition of a managed topic was stored how far.
+CREATE TABLE control.stored_marks (
+    topic_id text COLLATE "C" NOT NULL,
+    partition integer NOT NULL,
+    marked_at timestamp with time zone NOT NULL,
+    next_offset bigint NOT NULL,
+    PRIMARY KEY (topic_id, partition, marked_at)
+);
+
 -- The schedules that were saved through the API.
 CREATE TABLE control.stored_schedules (
     tenant text COLLATE "C" NOT NULL,
     name text COLLATE "C" NOT NULL,
     definition json NOT NULL,
     user_ids text[] NOT NULL,
+    other_values text[] NOT NULL DEFAULT '{}'::text[],
     PRIMARY KEY (tenant, name)
 );
 
@@ -1654,7 +1686,7 @@ ALTER TABLE control.schedule_groups
 ALTER TABLE control.schedule_history
     ADD FOREIGN KEY (tenant, schedule) REFERENCES control.schedules(tenant, name) ON DELETE CASCADE;
 
-CREATE OR REPLACE FUNCTION rev_1.advance_position(p_log_id integer, p_epoch bigint, p_from bigint, p_to bigint, OUT o_noted_before timestamp with time zone, OUT o_duration_max_ms integer)
+CREATE OR REPLACE FUNCTION rev_1.advance_batch(p_log_id integer, p_epoch bigint, p_from bigint, p_to bigint, OUT o_noted_before timestamp with time zone, OUT o_duration_max_ms integer)
  RETURNS record
  LANGUAGE plpgsql
 AS $function$

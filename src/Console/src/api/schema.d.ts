@@ -3818,6 +3818,7 @@ export interface operations {
         parameters: {
             query?: {
                 dry_run?: boolean;
+                moved?: boolean;
             };
             path: {
                 name: string;

@@ -1,0 +1,1 @@
+export{t as Chart}from"./Chart-7kRAh5k3.js";
