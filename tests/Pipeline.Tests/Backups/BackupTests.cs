@@ -167,6 +167,7 @@ public sealed class BackupTests
     [Release]
     [InlineData("format-4")]
     [InlineData("format-5")]
+    [InlineData("format-6")]
     public async Task A_database_of_an_earlier_release_with_an_undo_is_listed_and_restored_in_place(string format)
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1, isEmpty: true);
