@@ -10,6 +10,7 @@ import threading
 import time
 from collections import Counter, deque
 from collections.abc import Callable, Coroutine
+from contextlib import suppress
 from dataclasses import dataclass
 from typing import Any
 
@@ -17,6 +18,7 @@ from ._errors import PipelineError
 
 logger = logging.getLogger("pipeline_client")
 
+WORKER_NAME = "pipeline-producer"
 _LOG_INTERVAL_S = 10
 # How long flush() waits without progress, and how long close() waits for one call of on_failure on another thread.
 STALL_TIMEOUT_S = 60
@@ -113,7 +115,17 @@ class Reporter:
         now = time.monotonic()
         if kind not in self._logged_at or now - self._logged_at[kind] >= _LOG_INTERVAL_S:
             self._logged_at[kind] = now
-            self._run(logger.warning, f"{message} (Similar warnings are suppressed for {_LOG_INTERVAL_S} seconds.)")
+            self._log(f"{message} (Similar warnings are suppressed for {_LOG_INTERVAL_S} seconds.)")
+
+    def _log(self, message: str) -> None:
+        """The worker must not wait for a log handler's lock, because that handler may be waiting for room."""
+        if threading.current_thread().name == WORKER_NAME:
+            with suppress(RuntimeError):  # Python is exiting, and starts no thread.
+                thread = threading.Thread(target=self._run, args=(logger.warning, message), daemon=True)
+                thread.start()
+                thread.join(1)
+                return
+        self._run(logger.warning, message)
 
     def _report_first(self) -> None:
         try:

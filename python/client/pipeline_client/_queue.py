@@ -12,7 +12,7 @@ from math import inf
 from time import monotonic
 
 from ._batches import MAX_BATCH_BYTES, MAX_BATCH_EVENTS, BatchResult, BatchSender, QueuedEvent
-from ._outcomes import STALL_TIMEOUT_S, Reporter, Stats
+from ._outcomes import STALL_TIMEOUT_S, WORKER_NAME, Reporter, Stats
 
 # How long the thread waits for more events to fill a batch, and for a first event before it exits.
 _LINGER_S, _IDLE_S = 0.2, 10
@@ -143,7 +143,7 @@ class EventQueue:
         """Early versions of Python 3.12 start no thread during the exit, and no version runs one at its very end."""
         if self._worker is None and not sys.is_finalizing():
             with suppress(RuntimeError):
-                thread = threading.Thread(target=self._run, name="pipeline-producer", daemon=True)
+                thread = threading.Thread(target=self._run, name=WORKER_NAME, daemon=True)
                 thread.start()
                 self._worker = thread
         return self._worker is not None

@@ -357,6 +357,19 @@ def test_a_log_handler_can_send_the_producers_own_warnings_while_the_queue_is_fu
     assert stored() == [1, 2]
 
 
+def test_a_log_handler_that_waits_for_room_does_not_block_the_retries(proxy, name, stored):
+    proxy.faults = [respond(503)]
+    handler, logger = logging.Handler(), logging.getLogger("pipeline_client")
+    handler.emit = lambda record: record.msg == "work" and send(producer, name, [1, 2])
+    logger.addHandler(handler)
+    try:
+        with Producer(proxy.url, max_queue_bytes=1, queue_timeout=30) as producer:
+            logger.error("work")
+    finally:
+        logger.removeHandler(handler)
+    assert stored() == [1, 2]
+
+
 def test_events_are_sent_if_no_thread_can_start(name, stored, monkeypatch):
     def fail(thread):
         raise RuntimeError("can't create new thread at interpreter shutdown")

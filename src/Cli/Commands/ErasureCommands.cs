@@ -128,10 +128,16 @@ static class ErasureCommands
             Listing.Write(receipt);
         else
             Write(parsed, receipt);
-        if ((bool?)receipt["is_user_known"] == false)
-            (parsed.GetValue(Listing.Json) ? Console.Error : Console.Out).WriteLine(
-                "No store knew this user id, so nobody was erased. Check its spelling, and its upper and lower case."
-            );
+        var note = (Listing.Text(receipt, "status"), (bool?)receipt["is_user_known"]) switch
+        {
+            (_, false) =>
+                "No store knew this user id, so nobody was erased. Check its spelling, and its upper and lower case.",
+            ("done", null) =>
+                "It isn't certain that any store knew this user id. If events are waiting in Kafka, run pipeline erasure show later.",
+            _ => null,
+        };
+        if (note is not null)
+            (parsed.GetValue(Listing.Json) ? Console.Error : Console.Out).WriteLine(note);
         return CommandLine.Success;
     }
 

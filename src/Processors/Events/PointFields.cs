@@ -12,6 +12,7 @@ namespace Pipeline.Processors.Events;
 sealed class PointFields(
     NpgsqlDataSource database,
     [FromKeyedServices(Dependencies.Postgres)] Breaker postgres,
+    [FromKeyedServices(Dependencies.Influx)] Breaker influxBreaker,
     EventPointReader reader,
     InfluxWriter influx,
     TenantPointWriter buckets,
@@ -28,7 +29,8 @@ sealed class PointFields(
         """;
 
     readonly ConcurrentDictionary<string, AdmittedFields> _tenants = new(StringComparer.Ordinal);
-    readonly ConcurrentDictionary<string, bool> _reported = new(StringComparer.Ordinal);
+    readonly ConcurrentDictionary<string, bool> _reported = new(StringComparer.Ordinal),
+        _inherited = new(StringComparer.Ordinal);
 
     public PointBatch CreateBatch() => new(new FieldFilter(_tenants, clock));
 
@@ -47,8 +49,15 @@ sealed class PointFields(
     {
         if (tenant != Topics.DefaultTenant && !await buckets.IsRegisteredAsync(tenant, cancellationToken))
             return 0;
-        var inherited = _tenants.ContainsKey(tenant) ? [] : await ReadBucketAsync(tenant, cancellationToken);
-        var read = await postgres.RunAsync(token => StoreAsync(tenant, inherited, wanted, token), cancellationToken);
+        var inherited = _inherited.ContainsKey(tenant)
+            ? []
+            : await influxBreaker.RunPreliminaryAsync(token => ReadBucketAsync(tenant, token), cancellationToken);
+        var read = await postgres.RunAsync(
+            token => StoreAsync(tenant, inherited ?? [], wanted, token),
+            cancellationToken
+        );
+        if (inherited is not null)
+            _inherited[tenant] = true;
         return _tenants
             .AddOrUpdate(tenant, read, (_, other) => other.Hashes.Count > read.Hashes.Count ? other : read)
             .Hashes.Count;
@@ -62,8 +71,10 @@ sealed class PointFields(
                 log.FieldsLeftOut(tenant, options.FieldsMax, FieldFilter.NewPerEventMax);
     }
 
-    /// <returns>The fields that the bucket has, unless it can't be queried or was flooded with fields.</returns>
-    async Task<long[]> ReadBucketAsync(string tenant, CancellationToken cancellationToken)
+    /// <returns>
+    /// The fields that the bucket has, unless it can't be queried or was flooded. Null after a temporary failure.
+    /// </returns>
+    async Task<long[]?> ReadBucketAsync(string tenant, CancellationToken cancellationToken)
     {
         using var deadline = new CancellationTokenSource(options.Timeout, clock);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
@@ -78,7 +89,7 @@ sealed class PointFields(
         {
             // During an outage, this throws, and the batch is retried.
             await influx.CheckWritableAsync(cancellationToken);
-            return [];
+            return e is InfluxUnavailableException { IsRejection: true } ? [] : null;
         }
     }
 

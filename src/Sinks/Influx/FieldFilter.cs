@@ -16,9 +16,14 @@ sealed class FieldFilter(IReadOnlyDictionary<string, AdmittedFields> tenants, Ti
     /// <summary>While fields are left out, this is how often to check whether another process has admitted them.</summary>
     static readonly TimeSpan RefreshInterval = TimeSpan.FromSeconds(10);
 
+    const int CachedNameBytesMax = 100;
+
     static readonly AdmittedFields NotRead = new([], int.MaxValue, 0);
 
     readonly List<long> _new = [];
+
+    /// <summary>The hashes of admitted names, because SHA-256 would cost more than the rest of a point.</summary>
+    readonly (byte[]? Name, long Hash)[] _cache = new (byte[]?, long)[1024];
     AdmittedFields _admitted = NotRead;
 
     /// <summary>By tenant, the number of fields that were known to be admitted, and the fields to admit.</summary>
@@ -49,9 +54,17 @@ sealed class FieldFilter(IReadOnlyDictionary<string, AdmittedFields> tenants, Ti
 
     public bool Allows(ReadOnlySpan<byte> name)
     {
-        var hash = Hash(name);
+        var code = new HashCode();
+        code.AddBytes(name);
+        ref var cached = ref _cache[(uint)code.ToHashCode() % _cache.Length];
+        var isCached = cached.Name is not null && name.SequenceEqual(cached.Name);
+        var hash = isCached ? cached.Hash : Hash(name);
         if (_admitted.Hashes.Contains(hash))
+        {
+            if (cached.Name is null && name.Length <= CachedNameBytesMax)
+                cached = (name.ToArray(), hash);
             return true;
+        }
         if (_new.Count <= NewPerEventMax)
             _new.Add(hash);
         return false;

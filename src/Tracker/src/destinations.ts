@@ -59,14 +59,16 @@ export class Destinations {
 
   /**
    * Releases up to 0.5.0 kept the events of all destinations in one queue. Only their contents show where they belong,
-   * so a page takes those that it would have recorded itself. `beforeSend` may have replaced the user id.
+   * so a page takes those of its tool, or without one, of its project. `beforeSend` may have replaced the user id.
    */
   takeOverShared({ queue, userId, projectId, tool, beforeSend }: Partial<Options>): void {
     this.#takeOver(
       this.current as Destination,
       queue ?? '',
       event =>
-        event.project_id === `${projectId}` && event.tool === tool && (!!beforeSend || event.user_id === `${userId}`),
+        event.tool === tool &&
+        (!!tool || event.project_id === `${projectId}`) &&
+        (!!beforeSend || event.user_id === `${userId}`),
     );
   }
 

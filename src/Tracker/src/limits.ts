@@ -40,7 +40,7 @@ export const STORAGE_ANSWER_MS = 10_000;
 export const LOCAL_STORAGE_CHARACTERS_MAX = 4_000_000;
 /** Custom events must not take the room that work needs. */
 export const CUSTOM_INDEXED_DB_ENTRIES_MAX = 50_000;
-export const CUSTOM_LOCAL_STORAGE_CHARACTERS_MAX = 1_000_000;
+export const CUSTOM_LOCAL_STORAGE_CHARACTERS_MAX = 500_000;
 export const MEMORY_CHARACTERS_MAX = 4_000_000;
 /**
  * How many more of the oldest events are looked at when a log is full. The older half goes, too, so that this is not

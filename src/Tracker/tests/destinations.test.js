@@ -158,6 +158,7 @@ for (const queue of [undefined, 'named'])
       return { id, text: JSON.stringify(event) };
     };
     const others = { tool: { tool: 'lidar' }, project: { project_id: 'parks' }, user: { user_id: 'bo' } };
+    others.unnamed = { tool: undefined, project_id: 'lakes' };
     const foreign = Object.entries(others).map(([name, more]) => entry(name, more));
     await new IndexedDbLog(`pipeline-tracker ${queue ?? ''}`).put([entry('own'), ...foreign]);
     const custom = entry('own');
@@ -165,12 +166,11 @@ for (const queue of [undefined, 'named'])
 
     await visit({ queue }).flush();
     await visit({ queue, apiKey: OTHER }).flush();
-    assert.deepEqual([of('own'), arrived.length], [twice(ACME), 2]);
-    const tracker = visit({ queue, apiKey: OTHER });
-    tracker.setProject('parks');
-    await tracker.flush();
-    await settle();
-    assert.deepEqual([of('project'), arrived.length], [[`tool.example ${OTHER}`], 3]);
+    assert.deepEqual([of('own'), of('project'), arrived.length], [twice(ACME), [twice(ACME)[0]], 3]);
+    await visit({ queue, apiKey: OTHER, tool: undefined }).flush();
+    assert.equal(arrived.length, 3);
+    await visit({ queue, apiKey: OTHER, tool: undefined, projectId: 'lakes' }).flush();
+    assert.deepEqual([of('unnamed'), arrived.length], [[`tool.example ${OTHER}`], 4]);
   });
 
 test('Events wait for a year', async () => {

@@ -15,7 +15,7 @@ sealed class MissingWorkReader(NpgsqlDataSource database, DeadLetterCipher? ciph
 
     /// <summary>
     /// The times of dropped events aren't recorded. So a rule counts while it is active, and afterwards for windows
-    /// that ended at most seven days before it began, which is how long the tracker keeps unsent events.
+    /// that ended at most seven days before it began. Few events arrive later than that.
     /// </summary>
     const string DroppedSql = """
         SELECT EXISTS (SELECT FROM control.switches s JOIN pipeline.switched w ON w.switch_id = s.id

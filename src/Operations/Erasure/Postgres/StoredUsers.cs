@@ -51,12 +51,12 @@ sealed class StoredUsers(NpgsqlConnection session, DataCatalog catalog, string r
                 throw new DecryptionException(error);
             if (DeadLetterUser.From(deadLetter).UserId is { } user)
                 yield return user;
-            if (deadLetter.Value is { } value)
-                foreach (
-                    var id in Assignees
-                        .FindAllInRecord(value)
-                        .Concat(DeadLetterUser.FindUserIds(deadLetter.Reason, value))
-                )
+            if (deadLetter.Value is not { } value)
+                continue;
+            foreach (var id in DeadLetterUser.FindUserIds(deadLetter.Reason, value))
+                yield return id;
+            if (!DeadLetterUser.IsUnsafeToParse(deadLetter.Reason))
+                foreach (var id in Assignees.FindAllInRecord(value))
                     yield return id;
         }
 

@@ -8,11 +8,6 @@ namespace Pipeline.Operations.Replays.Points;
 /// </summary>
 sealed class OwnPointDeleter(InfluxErasure influx, EventPointReader reader, IRowPointWriter writer, TimeProvider clock)
 {
-    /// <summary>
-    /// Each delete scans all series. After this many runs, only the points that no row will overwrite are deleted.
-    /// </summary>
-    const int RunsMax = 10;
-
     /// <summary>Erasures wait meanwhile.</summary>
     static readonly TimeSpan TimeLimit = TimeSpan.FromMinutes(10);
 
@@ -65,14 +60,16 @@ sealed class OwnPointDeleter(InfluxErasure influx, EventPointReader reader, IRow
     )
     {
         string? cause = null;
-        for (var (runs, areOutdated) = (0, false); points.Count > 0; runs++)
+        for (var areOutdated = false; points.Count > 0; )
         {
-            if (runs > 0 && clock.GetElapsedTime(started) > TimeLimit)
+            if (areOutdated && clock.GetElapsedTime(started) > TimeLimit)
                 return "deleting them from among another program's points took too long";
             var first = points[0];
             var rest = range with { First = first.Time, Last = points[^1].Time };
             var foreign = await reader.FindForeignAsync(rest, cancellationToken) ?? long.MaxValue;
-            if (!areOutdated && (foreign == first.Time || runs == RunsMax))
+            // Where another program writes too, delete only what no row will overwrite. Each delete scans all series, and
+            // could hit a point that arrives after the query.
+            if (!areOutdated && foreign != long.MaxValue)
             {
                 (points, areOutdated) = (await FindOutdatedAsync(range.Tenant, points, rows, cancellationToken), true);
                 continue;
