@@ -44,16 +44,14 @@ sealed class ManageTopicCommand(
                 $"Kafka rejected the settings of {topic}: {e.Results[0].Error.Reason} This command needs AlterConfigs on the topic."
             );
         }
-        catch (Exception e) when (e is KafkaException or TopicUnavailableException)
-        {
-            Console.Error.WriteLine($"Kafka is unavailable, or has no topic {topic}: {e.Message}");
-        }
         return 1;
     }
 
     /// <returns>Why the topic can't be managed, or null after success.</returns>
     async Task<string?> ManageAsync(string topic)
     {
+        // Fail early if PostgreSQL is unavailable or not migrated.
+        await managed.ListAsync(CancellationToken.None);
         var topicId = await metadata.ReadIdAsync(topic);
         var config = await configs.ReadAsync(topic, CancellationToken.None);
         if (config.Values.Count == 0)

@@ -89,8 +89,8 @@ public sealed class OwnPointDeleterTests : IAsyncLifetime, IRowPointWriter
 
         var fields = await _influx.FieldCountsAsync();
         Assert.Equal((300, 0), (fields["foreign"], fields.GetValueOrDefault("outdated")));
-        // The rewrite overwrites current points, so only the first ten runs and seven outdated ones included any.
-        Assert.Equal(283, fields["current"]);
+        // The rewrite overwrites current points, so only the seven that share their time with an outdated one are deleted.
+        Assert.Equal(293, fields["current"]);
     }
 
     [Fact]

@@ -33,6 +33,8 @@ public sealed class CommandErrorTests : IDisposable
         await store.AcquireWriterAsync();
         string[] args = ["process", "--accept", "loss", Store.PartitionOf().Topic];
         await AssertFailsAsync(args, 3, ["Pipeline:Kafka:BootstrapServers"], HostSettings(store.Database.Uri));
+        args = ["process", "--manage-topic", "efficiency.events"];
+        await AssertFailsAsync(args, 3, ["Pipeline:Kafka:BootstrapServers"], HostSettings(store.Database.Uri));
     }
 
     [Fact]
@@ -200,7 +202,12 @@ public sealed class CommandErrorTests : IDisposable
             .. ProductAssemblies
                 .Host("Processors")
                 .Commands.Select(c =>
-                    (string[])["process", c.Word, .. c.Word == "--accept" ? ["loss", "t"] : (string[])[]]
+                    c.Word switch
+                    {
+                        "--accept" => ["process", c.Word, "loss", "t"],
+                        "--manage-topic" => ["process", c.Word, "efficiency.events"],
+                        _ => (string[])["process", c.Word],
+                    }
                 ),
         ];
         Assert.Contains(["audit", "verify"], commands);
