@@ -6,13 +6,15 @@ namespace Pipeline.Deploy.Tests;
 static class RecordedResponses
 {
     /// <param name="request">Returns the response for a path.</param>
-    /// <param name="changing">The prefixes of the paths whose responses the test itself changes.</param>
+    /// <param name="changing">The prefixes of the responses, or of their fields, that the test itself changes.</param>
     public static async Task AssertAsync(Func<string, Task<JsonNode>> request, params string[] changing)
     {
         var file = Repository.Fixture($"{Builds.PreviousFormat}/answers.json");
         foreach (var (path, response) in JsonNode.Parse(await File.ReadAllTextAsync(file))!["answers"]!.AsObject())
-            if (!changing.Any(prefix => path.StartsWith(prefix, StringComparison.Ordinal)))
-                AssertIncludes(path, response, await FinalAsync(path));
+            if (IsStable(path))
+                AssertIncludes(path, response, await FinalAsync(path), IsStable);
+
+        bool IsStable(string path) => !changing.Any(prefix => path.StartsWith(prefix, StringComparison.Ordinal));
 
         // After a restore, the task follower and label quality have to catch up.
         Task<JsonNode> FinalAsync(string path) =>
@@ -24,15 +26,15 @@ static class RecordedResponses
     }
 
     /// <summary>A later release may add fields, and may round differently.</summary>
-    static void AssertIncludes(string path, JsonNode? recorded, JsonNode? actual)
+    static void AssertIncludes(string path, JsonNode? recorded, JsonNode? actual, Func<string, bool> isStable)
     {
         // The statement of an open month reports the latest restore, and these tests restore the database.
         if (recorded is JsonObject fields && actual is JsonObject)
-            foreach (var (name, value) in fields.Where(field => field.Key != "restore"))
-                AssertIncludes($"{path}/{name}", value, actual[name]);
+            foreach (var (name, value) in fields.Where(f => f.Key != "restore" && isStable($"{path}/{f.Key}")))
+                AssertIncludes($"{path}/{name}", value, actual[name], isStable);
         else if (recorded is JsonArray items && actual is JsonArray now && items.Count == now.Count)
             foreach (var (index, item) in items.Index())
-                AssertIncludes($"{path}/{index}", item, now[index]);
+                AssertIncludes($"{path}/{index}", item, now[index], isStable);
         else
             Assert.True(
                 JsonNode.DeepEquals(recorded, actual)

@@ -23,9 +23,10 @@ import {
 const choose = (page, text) =>
   page.locator('[type=file]').setInputFiles({ name: 'hours.csv', mimeType: 'text/csv', buffer: Buffer.from(text) });
 
-test('an admin connects Label Studio, replaces a revoked token and removes the connector', async ({ page }) => {
+test('an admin connects Label Studio, replaces its token and address, and removes it', async ({ page }) => {
   const { tenant, key } = await createTenant();
   const tool = await startLabelStudio(MARKUP);
+  const moved = await startLabelStudio(MARKUP);
   const connectors = async () => (await api(key, 'GET', 'connectors')).connectors;
   const table = page.getByRole('table', { name: 'Connectors' });
   try {
@@ -63,12 +64,22 @@ test('an admin connects Label Studio, replaces a revoked token and removes the c
     await button(page, 'Save').click();
     await expect(table).toContainText('Up to date');
 
+    await button(page, 'Edit label-studio').click();
+    await setting(page, 'Address').fill(moved.url);
+    await setting(page, 'Token').fill(TOKEN);
+    await button(page, 'Check').click();
+    await expect(page.getByRole('dialog')).toContainText(tool.url);
+    await button(page, 'Save').click();
+    await expect(page.getByRole('dialog')).toHaveCount(0);
+    expect((await connectors())[0].url).toContain(moved.url);
+
     await button(page, 'Remove label-studio').click();
     await button(page, 'Remove').click();
     await expect(page.getByText('No tool is connected')).toBeVisible();
     expect(await connectors()).toEqual([]);
   } finally {
     tool.close();
+    moved.close();
   }
 });
 

@@ -78,8 +78,15 @@ public sealed class UpgradeTests
     static async Task AssertRecordedResponsesAsync(SystemdHost host)
     {
         using var http = new HttpClient { BaseAddress = await host.AddressAsync(SystemdHost.ProxyPort) };
-        // The three lists gain the sender's users and project, and the job's result expires.
-        string[] changing = ["/api/v1/users?", "/api/v1/projects?", "/api/v1/team/people?", "/api/v1/task/"];
+        // The sender adds to the three lists and to the tenant's total of events, and the job's result expires.
+        string[] changing =
+        [
+            "/api/v1/users?",
+            "/api/v1/projects?",
+            "/api/v1/team/people?",
+            "/api/v1/pay/months/2026-12/incomplete_reasons/0/total",
+            "/api/v1/task/",
+        ];
         await RecordedResponses.AssertAsync(async path => JsonNode.Parse(await http.GetStringAsync(path))!, changing);
     }
 
