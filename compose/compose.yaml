@@ -57,7 +57,11 @@ services:
       INFLUX_PASSWORD: ${INFLUX_PASSWORD-}
       INFLUX_TOKEN: ${INFLUX_TOKEN-}
       GRAFANA_PASSWORD: ${GRAFANA_PASSWORD-}
-    volumes: ["./secrets.sh:/secrets.sh:ro,z", "secrets:/secrets", "grafana-secrets:/grafana"]
+    volumes:
+      - ./secrets.sh:/secrets.sh:ro,z
+      - secrets:/secrets
+      - grafana-secrets:/grafana
+      - monitoring-secrets:/monitoring
 
   postgres:
     <<: *lasting
@@ -195,6 +199,7 @@ services:
       Pipeline__Processors__Roles: events-postgres,events-influx,failures,analysis,results-postgres,schedules
       Pipeline__Analysis__GrpcAddress: 0.0.0.0:50051
       # Alertmanager isn't in depends_on, because events must be stored even if it can't start.
+      # pipeline.sh adds Alertmanager's password to this URL.
       Pipeline__Advisor__AlertmanagerUrl: http://alertmanager:9093
       Pipeline__Advisor__GrafanaUrl: &grafana-url ${GRAFANA_URL:-http://localhost:${GRAFANA_PORT:-3000}/}
       ALERT_RUNBOOK_URL: ${ALERT_RUNBOOK_URL-}
@@ -229,9 +234,10 @@ services:
   prometheus:
     <<: *lasting
     image: prom/prometheus:v3.15.0
+    depends_on: *after-secrets
     # Root only copies the configuration. The server runs as the image's user, nobody.
     user: root
-    entrypoint: [sh, /run-as-nobody.sh, /etc/prometheus, sh, /config/start.sh]
+    entrypoint: [sh, /run-as-nobody.sh, /etc/prometheus, sh, /config/start.sh, --web.config.file=/monitoring/web.yml]
     command: []
     environment:
       ALERT_RUNBOOK_URL: ${ALERT_RUNBOOK_URL-}
@@ -240,9 +246,10 @@ services:
       - ./run-as-nobody.sh:/run-as-nobody.sh:ro,z
       - ../ops/prometheus:/etc/prometheus:ro,z
       - prometheus:/prometheus
+      - monitoring-secrets:/monitoring:ro
     healthcheck:
       # -Y off bypasses a proxy. BusyBox's wget ignores no_proxy.
-      test: [CMD, wget, -Y, "off", -q, -O, /dev/null, "http://127.0.0.1:9090/-/ready"]
+      test: wget -Y off -q -O /dev/null "http://admin:$$(cat /monitoring/password)@127.0.0.1:9090/-/ready"
       interval: 5s
       timeout: 5s
       retries: 24
@@ -250,6 +257,7 @@ services:
   alertmanager:
     <<: *lasting
     image: prom/alertmanager:v0.34.1
+    depends_on: *after-secrets
     # Root only copies the configuration, as for Prometheus.
     user: root
     # configure.sh adds a receiver for each notification channel whose variables are set (docs/alerts.md).
@@ -262,7 +270,8 @@ services:
       - |
         umask 077
         sh /config/configure.sh >/tmp/alertmanager.yml || exit
-        exec alertmanager --config.file=/tmp/alertmanager.yml --storage.path=/alertmanager
+        exec alertmanager --config.file=/tmp/alertmanager.yml --storage.path=/alertmanager \
+          --web.config.file=/monitoring/web.yml
     command: []
     environment:
       - ALERT_EMAIL_TO
@@ -284,8 +293,9 @@ services:
       - ./run-as-nobody.sh:/run-as-nobody.sh:ro,z
       - ../ops/alertmanager:/etc/alertmanager:ro,z
       - alertmanager:/alertmanager
+      - monitoring-secrets:/monitoring:ro
     healthcheck:
-      test: [CMD, amtool, cluster, show, "--alertmanager.url=http://127.0.0.1:9093"]
+      test: amtool cluster show --alertmanager.url=http://127.0.0.1:9093 --http.config.file=/monitoring/amtool.yml
       interval: 5s
       timeout: 5s
       retries: 24
@@ -352,6 +362,7 @@ services:
       - -c
       - |
         export PIPELINE_GRAFANA_PASSWORD="$$(cat /grafana/postgres)" PIPELINE_INFLUX_TOKEN="$$(cat /grafana/influx)"
+        export PIPELINE_MONITORING_PASSWORD="$$(cat /monitoring/password)"
         NO_PROXY="influx,prometheus,alertmanager,$${NO_PROXY:-$$no_proxy}"
         export NO_PROXY no_proxy="$$NO_PROXY"
         exec /run.sh
@@ -369,12 +380,14 @@ services:
       PIPELINE_INFLUX_BUCKET: efficiency_events
       PIPELINE_PROMETHEUS_URL: http://prometheus:9090
       PIPELINE_ALERTMANAGER_URL: http://alertmanager:9093
+      PIPELINE_MONITORING_USER: admin
     ports: ["127.0.0.1:${GRAFANA_PORT:-3000}:3000"]
     volumes:
       - grafana-provisioning:/etc/grafana/provisioning:ro
       - grafana-dashboards:/etc/grafana/dashboards:ro
       - grafana:/var/lib/grafana
       - grafana-secrets:/grafana:ro
+      - monitoring-secrets:/monitoring:ro
     healthcheck:
       test: [CMD, wget, -Y, "off", -q, -O, /dev/null, "http://127.0.0.1:3000/api/health"]
       # The first start migrates Grafana's database, which can take minutes on a slow disk.
@@ -383,6 +396,7 @@ services:
       timeout: 5s
       retries: 24
     depends_on:
+      <<: *after-secrets
       grafana-role: { condition: service_completed_successfully }
       grafana-token: { condition: service_completed_successfully }
       grafana-files: { condition: service_completed_successfully }
@@ -390,6 +404,7 @@ services:
 volumes:
   secrets:
   grafana-secrets:
+  monitoring-secrets:
   postgres:
   rabbitmq:
   kafka:

@@ -16,4 +16,10 @@ if [ -n "${DIRECT_HOSTS-}" ]; then
   export no_proxy NO_PROXY="$no_proxy"
 fi
 
+# Adds the password of Compose's Alertmanager. Setting _FILE in compose.yaml would override an operator's own URLs.
+if [ -n "${Pipeline__Advisor__AlertmanagerUrl-}" ] && [ -f /secrets/alertmanager-uri ]; then
+  Pipeline__Advisor__AlertmanagerUrl=$(printf %s "$Pipeline__Advisor__AlertmanagerUrl" |
+    sed "s|http://alertmanager:9093|$(cat /secrets/alertmanager-uri)|")
+fi
+
 exec dotnet "/app/$program/$name.dll" "$@"

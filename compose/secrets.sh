@@ -29,3 +29,13 @@ keep /secrets/connector-key ""
 # Grafana gets a separate volume, because anyone who can edit a data source could read the other passwords.
 keep /grafana/admin "$GRAFANA_PASSWORD"
 keep /grafana/postgres ""
+
+# Without a password, Prometheus and Alertmanager would let any web page read alerts and silence them. They need it as a
+# bcrypt hash, which this image can compute only with Perl.
+keep /monitoring/password ""
+keep /monitoring/salt ""
+password=$(cat /monitoring/password)
+hash=$(perl -e 'print crypt $ARGV[0], q($2b$10$) . $ARGV[1]' "$password" "$(cat /monitoring/salt)")
+keep /monitoring/web.yml "basic_auth_users: { admin: '$hash' }"
+keep /monitoring/amtool.yml "basic_auth: { username: admin, password: '$password' }"
+keep /secrets/alertmanager-uri "http://admin:$password@alertmanager:9093"

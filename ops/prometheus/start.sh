@@ -8,6 +8,13 @@ with_key='/job_name: \(ingest\|processors\)$/a\    authorization: { credentials_
 if [ ! -f "$folder/pipeline.key" ] || grep -q authorization: "$folder/prometheus.yml"; then with_key=''; fi
 sed "$with_key" "$folder/prometheus.yml" >/tmp/prometheus.yml
 
+# Compose's Alertmanager needs a password, both for alerts and for its metrics. No other target may get it.
+login='basic_auth: { username: admin, password_file: /monitoring/password }'
+own='static_configs: \[{ targets: \["alertmanager:9093"\] }\]$'
+if [ -f /monitoring/password ] && ! grep -q /monitoring/password /tmp/prometheus.yml; then
+  sed -i -e "/^    - $own/"'a\      '"$login" -e "/^    $own/"'a\    '"$login" /tmp/prometheus.yml
+fi
+
 # An override file with more hosts lists their service names, separated by spaces (docs/install/deployment-file.md).
 targets() { echo "$1" | sed 's/[^ ][^ ]*/"&:8080"/g; s/" *"/", "/g'; }
 sed -i -e "s/\"ingest:8080\"/$(targets "${INGEST_HOSTS:-ingest}")/" \

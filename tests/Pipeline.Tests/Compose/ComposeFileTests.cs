@@ -41,7 +41,7 @@ public sealed partial class ComposeFileTests : IDisposable
     {
         await RunSecretsScriptAsync();
         var first = Secrets();
-        Assert.Equal(9, first.Count);
+        Assert.Equal(14, first.Count);
         Assert.All(first.Values, s => Assert.True(s.Length >= 30, s));
         Assert.Equal(first.Count, first.Values.Distinct().Count());
         await RunSecretsScriptAsync();
@@ -77,6 +77,26 @@ public sealed partial class ComposeFileTests : IDisposable
         Assert.Equal($"{_folder}/app/Cli/pipeline.dll keys init", output.TrimEnd());
     }
 
+    [Theory]
+    [InlineData("http://alertmanager:9093", "http://LOGIN@alertmanager:9093")]
+    [InlineData("http://127.0.0.1:1,http://alertmanager:9093/", "http://127.0.0.1:1,http://LOGIN@alertmanager:9093/")]
+    [InlineData("http://127.0.0.1:1", "http://127.0.0.1:1")]
+    [InlineData("", "")]
+    public async Task The_hosts_get_the_password_only_for_the_Alertmanager_of_Compose(string url, string expected)
+    {
+        const string Setting = "Pipeline__Advisor__AlertmanagerUrl";
+        await RunSecretsScriptAsync();
+        await File.WriteAllTextAsync(Path.Combine(_folder, "dotnet"), $"#!/bin/sh\nprintenv {Setting}\n");
+        var script = await CopyAsync("pipeline.sh", "/secrets/", $"{_folder}/secrets/");
+
+        var (_, output) = await Bash.RunAsync(
+            $"chmod +x {_folder}/dotnet; PATH={_folder}:$PATH {Setting}={url} sh {script} doctor",
+            TimeSpan.FromSeconds(10)
+        );
+
+        Assert.Equal(expected.Replace("LOGIN", $"admin:{Secrets()["monitoring/password"]}"), output.TrimEnd());
+    }
+
     [Fact]
     public void Health_checks_bypass_a_proxy_and_the_setup_server_of_InfluxDB()
     {
@@ -86,6 +106,7 @@ public sealed partial class ComposeFileTests : IDisposable
         (string Check, string Option)[] rules =
         [
             ("CMD, wget,", "-Y, \"off\""),
+            ("test: wget", "-Y off"),
             ("curl -", "--noproxy 127.0.0.1"),
             ("CMD, influx,", "--host, \"http://127.0.0.1:8086\""),
         ];
@@ -216,9 +237,9 @@ public sealed partial class ComposeFileTests : IDisposable
 
     async Task RunSecretsScriptAsync(string given = "")
     {
-        foreach (var volume in (string[])["secrets", "grafana"])
+        foreach (var volume in (string[])["secrets", "grafana", "monitoring"])
             Directory.CreateDirectory(Path.Combine(_folder, volume));
-        var script = await CopyAsync("secrets.sh", @"/(?=(secrets|grafana)/)", $"{_folder}/");
+        var script = await CopyAsync("secrets.sh", @"/(?=(secrets|grafana|monitoring)/)", $"{_folder}/");
         var (exitCode, output) = await Bash.RunAsync(
             $"export POSTGRES_PASSWORD= RABBITMQ_PASSWORD= INFLUX_PASSWORD= INFLUX_TOKEN= GRAFANA_PASSWORD=; {given}sh {script}",
             TimeSpan.FromSeconds(10)

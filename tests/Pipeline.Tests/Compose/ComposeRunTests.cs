@@ -15,6 +15,9 @@ public sealed class ComposeRunTests
     /// <summary>What the tutorial's query returns for its first event.</summary>
     const string OneEvent = "\"count\":1,";
 
+    /// <summary>The curl option that signs in to Prometheus and Alertmanager.</summary>
+    const string Login = $"-u \"admin:$({ComposeCopy.Compose} exec -T prometheus cat /monitoring/password)\"";
+
     static readonly string[] Scripts =
     [
         "compose/manage-service",
@@ -38,6 +41,7 @@ public sealed class ComposeRunTests
         await using var sender = new SteadySender(compose.Address("INGEST_PORT"));
         await sender.WaitForProgressAsync();
         await UpgradeAsync(compose);
+        await AssertMonitoringNeedsItsPasswordAsync(compose);
         await sender.WaitForProgressAsync();
         foreach (var service in (string[])["processors", "ingest", "kafka", "postgres", "rabbitmq", "influx"])
         {
@@ -68,6 +72,7 @@ public sealed class ComposeRunTests
         await FollowTheTutorialAsync(compose);
         await AssertFilesAreReadableWithoutRootAsync(compose);
         await AssertHostsAreConfinedAsync(compose);
+        await AssertMonitoringNeedsItsPasswordAsync(compose);
         await AssertProcessorsReachAlertmanagerAsync(compose);
         await AssertKeysAreRequiredAsync(compose);
         await CleanAsync(compose, Scripts[1]);
@@ -152,15 +157,43 @@ public sealed class ComposeRunTests
         );
     }
 
+    /// <summary>Both servers allow every origin, so only the password keeps web pages out.</summary>
+    static async Task AssertMonitoringNeedsItsPasswordAsync(ComposeCopy compose)
+    {
+        const string Alertmanager = "http://127.0.0.1:$ALERTMANAGER_PORT/api/v2",
+            Up = "http://127.0.0.1:$PROMETHEUS_PORT/api/v1/query?query=up%7Bjob=%22alertmanager%22%7D";
+        foreach (var request in (string[])[Up, $"{Alertmanager}/alerts", $"{Alertmanager}/silences --json '{{}}'"])
+            Assert.StartsWith(
+                "HTTP/1.1 401",
+                await compose.RunAsync($"curl -si --retry 8 --retry-all-errors {request}"),
+                StringComparison.Ordinal
+            );
+
+        foreach (var (url, text) in ((string, string)[])[(Up, ",\"1\"]"), ($"{Alertmanager}/alerts", "Heartbeat")])
+            await Until.DoneAsync(
+                $"{url} returns {text}",
+                () => compose.RunAsync($"curl -s {Login} {url}"),
+                response => response.Contains(text, StringComparison.Ordinal)
+            );
+        var steps = Documentation.Commands("docs/alerts.md", "First steps");
+        var acknowledge = steps[steps.LastIndexOf(ComposeCopy.Compose, StringComparison.Ordinal)..];
+        await compose.RunAsync($"USER=ada\n{acknowledge}");
+        Assert.Contains(
+            "Unanswered",
+            await compose.RunAsync($"curl -s {Login} {Alertmanager}/silences"),
+            StringComparison.Ordinal
+        );
+    }
+
     /// <summary>A new installation has no findings, so this posts one from the container to the configured URL.</summary>
     static async Task AssertProcessorsReachAlertmanagerAsync(ComposeCopy compose)
     {
         const string Alerts = """[{"labels":{"alertname":"FromProcessors"}}]""";
         var received = await compose.RunAsync(
             $"""
-            url=$({ComposeCopy.Compose} exec -T processors printenv Pipeline__Advisor__AlertmanagerUrl)
+            url=$({ComposeCopy.Compose} exec -T processors sed -nz 's/^.*__AlertmanagerUrl=//p' /proc/1/environ | tr -d '\0')
             {ComposeCopy.Compose} exec -T processors curl -fsS --noproxy alertmanager --json '{Alerts}' "$url/api/v2/alerts"
-            curl -fsS "http://127.0.0.1:$ALERTMANAGER_PORT/api/v2/alerts"
+            curl -fsS {Login} "http://127.0.0.1:$ALERTMANAGER_PORT/api/v2/alerts"
             """
         );
         Assert.Contains("FromProcessors", received, StringComparison.Ordinal);
@@ -249,8 +282,8 @@ public sealed class ComposeRunTests
             "Prometheus reads the metrics of both hosts",
             () =>
                 compose.RunAsync(
-                    """
-                    curl -sG "http://127.0.0.1:$PROMETHEUS_PORT/api/v1/query" --data-urlencode 'query=sum(up{job=~"ingest|processors"})' || true
+                    $$"""
+                    curl -sG {{Login}} "http://127.0.0.1:$PROMETHEUS_PORT/api/v1/query" --data-urlencode 'query=sum(up{job=~"ingest|processors"})' || true
                     """
                 ),
             response => response.Contains("\"2\"", StringComparison.Ordinal)

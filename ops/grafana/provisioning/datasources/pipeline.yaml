@@ -32,14 +32,22 @@ datasources:
     uid: pipeline-prometheus
     type: prometheus
     url: $PIPELINE_PROMETHEUS_URL
+    basicAuth: true
+    basicAuthUser: $PIPELINE_MONITORING_USER
     jsonData:
       httpMethod: POST
       # The same as Prometheus's scrape interval.
       timeInterval: 15s
+    secureJsonData:
+      basicAuthPassword: $PIPELINE_MONITORING_PASSWORD
 
   - name: Pipeline Alertmanager
     uid: pipeline-alertmanager
     type: alertmanager
     url: $PIPELINE_ALERTMANAGER_URL
+    basicAuth: true
+    basicAuthUser: $PIPELINE_MONITORING_USER
     jsonData:
       implementation: prometheus
+    secureJsonData:
+      basicAuthPassword: $PIPELINE_MONITORING_PASSWORD
