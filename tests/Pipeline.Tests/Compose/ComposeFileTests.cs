@@ -78,8 +78,8 @@ public sealed partial class ComposeFileTests : IDisposable
     }
 
     [Theory]
-    [InlineData("http://alertmanager:9093", "http://LOGIN@alertmanager:9093")]
-    [InlineData("http://127.0.0.1:1,http://alertmanager:9093/", "http://127.0.0.1:1,http://LOGIN@alertmanager:9093/")]
+    [InlineData("http://127.0.0.1:2", "http://LOGIN@127.0.0.1:2")]
+    [InlineData("http://127.0.0.1:1/,http://127.0.0.1:2/", "http://127.0.0.1:1/,http://LOGIN@127.0.0.1:2/")]
     [InlineData("http://127.0.0.1:1", "http://127.0.0.1:1")]
     [InlineData("", "")]
     public async Task The_hosts_get_the_password_only_for_the_Alertmanager_of_Compose(string url, string expected)
@@ -88,6 +88,8 @@ public sealed partial class ComposeFileTests : IDisposable
         await RunSecretsScriptAsync();
         await File.WriteAllTextAsync(Path.Combine(_folder, "dotnet"), $"#!/bin/sh\nprintenv {Setting}\n");
         var script = await CopyAsync("pipeline.sh", "/secrets/", $"{_folder}/secrets/");
+        foreach (var file in (string[])[script, $"{_folder}/secrets/alertmanager-uri"])
+            File.WriteAllText(file, File.ReadAllText(file).Replace("alertmanager:9093", "127.0.0.1:2"));
 
         var (_, output) = await Bash.RunAsync(
             $"chmod +x {_folder}/dotnet; PATH={_folder}:$PATH {Setting}={url} sh {script} doctor",
