@@ -9,6 +9,7 @@ namespace Pipeline.Deploy.Tests.Systemd;
 public sealed class UpgradeTests
 {
     const string Deploy = SystemdHost.Deploy,
+        OpenMonth = "/api/v1/pay/months/2026-12",
         Release = "readlink /opt/pipeline/current",
         HasNextSchema = "SELECT to_regclass('control.next_release') IS NOT NULL";
 
@@ -42,6 +43,7 @@ public sealed class UpgradeTests
 
         await host.AssertAllStoredAsync(sender);
         await AssertRecordedResponsesAsync(host);
+        await AssertTotalGrewByAsync(host, await sender.StopAsync());
     }
 
     static async Task InstallPreviousAsync(SystemdHost host)
@@ -84,10 +86,23 @@ public sealed class UpgradeTests
             "/api/v1/users?",
             "/api/v1/projects?",
             "/api/v1/team/people?",
-            "/api/v1/pay/months/2026-12/incomplete_reasons/0/total",
+            $"{OpenMonth}/incomplete_reasons/0/total",
             "/api/v1/task/",
         ];
         await RecordedResponses.AssertAsync(async path => JsonNode.Parse(await http.GetStringAsync(path))!, changing);
+    }
+
+    /// <summary>The tenant's total of events can be compared only after the sender has stopped.</summary>
+    static async Task AssertTotalGrewByAsync(SystemdHost host, int accepted)
+    {
+        static long Total(JsonNode? statement) => (long)statement!["incomplete_reasons"]![0]!["total"]!;
+
+        using var http = new HttpClient { BaseAddress = await host.AddressAsync(SystemdHost.ProxyPort) };
+        var recorded = await File.ReadAllTextAsync(Repository.Fixture($"{Builds.PreviousFormat}/answers.json"));
+        Assert.Equal(
+            Total(JsonNode.Parse(recorded)!["answers"]![OpenMonth]) + accepted,
+            Total(JsonNode.Parse(await http.GetStringAsync(OpenMonth)))
+        );
     }
 
     static async Task KillAsync(SystemdHost host)
