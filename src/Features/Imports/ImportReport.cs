@@ -14,7 +14,6 @@ namespace Pipeline.Features.Imports;
 /// <param name="Names">The number of user and project names that were found.</param>
 /// <param name="Columns">How the columns of a table were interpreted.</param>
 /// <param name="Format">What the file was recognized as.</param>
-/// <param name="LegacyRows">The number of rows that an earlier release imported and read differently.</param>
 /// <param name="Warnings">What may make the imported numbers wrong, such as an unused column of durations.</param>
 /// <param name="Totals">The work of each person in the file.</param>
 /// <param name="Header">The names of all columns, in order. Null if the file wasn't read as a table.</param>
@@ -33,7 +32,6 @@ sealed record ImportReport(
     int Names,
     IReadOnlyList<ColumnReport>? Columns,
     string? Format,
-    int LegacyRows,
     IReadOnlyList<ImportWarning> Warnings,
     IReadOnlyList<PersonTotal> Totals,
     IReadOnlyList<string>? Header,
@@ -44,6 +42,10 @@ sealed record ImportReport(
 {
     /// <summary>The id for an undo. Null for a dry run, a webhook or a stream.</summary>
     public Guid? ImportId { get; init; }
+
+    /// <summary>In a dry run, what must be settled before the file can be imported.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ImportQuestion? Question { get; init; }
 
     /// <summary>Null for a webhook, a stream or a producer's key, or if PostgreSQL is unavailable.</summary>
     public Features.Imports.Uploads.Rows.ImportChanges? Changes { get; init; }
@@ -92,7 +94,6 @@ sealed record ImportReport(
             session.Names.Count(),
             session.Columns,
             session.Format ?? (session.Columns is null ? null : "Table"),
-            session.LegacyRows,
             [
                 .. session.Encoding?.Warning is { } doubt ? [doubt] : Array.Empty<ImportWarning>(),
                 .. session.Warnings.Union(session.Account.Warnings()),
@@ -104,6 +105,7 @@ sealed record ImportReport(
             session.Account.Reconcile()
         )
         {
+            Question = session.Question,
             Labels = session.Labels?.Counts,
             SuggestedMapping = session.Suggestion?.Parameters,
             SuggestedTotals = session.Suggestion?.Totals,

@@ -80,8 +80,8 @@ sealed class ImportSession(string tenant, string source, ChunkHandler deliver)
     /// </summary>
     public DefaultZones? DefaultZones { get; init; }
 
-    /// <summary>Rows of a table that were skipped because an earlier release read them differently.</summary>
-    public int LegacyRows { get; set; }
+    /// <summary>The first open question.</summary>
+    public ImportQuestion? Question { get; private set; }
 
     public int Accepted { get; set; }
 
@@ -234,6 +234,15 @@ sealed class ImportSession(string tenant, string source, ChunkHandler deliver)
         var warning = new ImportWarning(reason, detail);
         if (_warnings.Count < WarningsMax && !_warnings.Contains(warning))
             _warnings.Add(warning);
+    }
+
+    /// <summary>Reports what the sender must settle. Call it before any event is added.</summary>
+    /// <param name="status">The HTTP status of the error.</param>
+    /// <returns>The error that ends the import. Null in a dry run, which goes on to show what would count.</returns>
+    public Problem? Ask(ImportQuestion question, int status = 400)
+    {
+        Question ??= question;
+        return IsDryRun ? null : question.ToProblem(status);
     }
 
     /// <summary>Reports a row that doesn't describe any work.</summary>

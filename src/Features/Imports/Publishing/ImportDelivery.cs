@@ -199,7 +199,6 @@ sealed class ImportDelivery(
                 stored.Keys.SelectMany(copy => new[] { copy.Created, copy.Updated }),
                 cancellationToken
             );
-        session.LegacyRows += stored.Count;
         session.Warn(
             "imported_as_table",
             "Some annotations were imported as rows of a table before. They are skipped, including their later edits, "

@@ -3,7 +3,6 @@ using Pipeline.Features.Imports.Files;
 using Pipeline.Features.Imports.Labels.Spreadsheets;
 using Pipeline.Features.Imports.Spreadsheets.Columns;
 using Pipeline.Features.Imports.Spreadsheets.Doubts;
-using Pipeline.Features.Imports.Spreadsheets.History;
 using Pipeline.Features.Imports.Spreadsheets.Rows;
 using Pipeline.Features.Imports.Suggestions;
 
@@ -84,55 +83,35 @@ sealed class TableImporter(TableMapping mapping) : IConfigurableImporter
         session.Format = plan.Preset?.Format ?? session.Format;
         foreach (var (reason, detail) in plan.Warnings)
             session.Warn(reason, detail);
-        var legacy = await TablePlanner.PlanLegacyAsync(file, plan, zoned, cancellationToken);
-        if (session.DefaultZones is { } zones)
-            plan = await zones.KeepStoredAsync(file, plan, legacy, session, cancellationToken);
-        var doubts = new RowDoubts(plan);
-        var today = await CheckAsync(file, plan, legacy, doubts, session, cancellationToken);
-
+        var work = new WorkImport(new([(file, plan)]), session);
+        await CheckAsync(work.ScanAsync(cancellationToken), plan, session);
         // Invalid rows are rejected individually. The plan has already found any problem with the table as a whole.
-        var reader = new TableReader(
-            plan,
-            legacy,
-            file,
-            new WorkTimeline(plan.Formats.Zone, session.ReceivedAt, today)
-        );
-        var writer = new RowWriter(plan, legacy, doubts, session);
-        await foreach (var row in plan.ReadAsync(file, cancellationToken))
-            await writer.AddAsync(reader.Read(row), cancellationToken);
-        await writer.CompleteAsync(cancellationToken);
+        if (await work.RunAsync(cancellationToken) is { } problem)
+            return problem;
         await labels.AddToWorkAsync(plan, cancellationToken);
         return null;
     }
 
     /// <summary>Reads all rows once before any is imported, and warns about what may make the numbers wrong.</summary>
-    /// <returns>How long each user worked today. That work must end before now.</returns>
-    static async Task<IReadOnlyDictionary<string, TimeSpan>> CheckAsync(
-        ImportFile file,
-        TablePlan plan,
-        IReadOnlyList<TablePlan> legacy,
-        RowDoubts doubts,
-        ImportSession session,
-        CancellationToken cancellationToken
-    )
+    static async Task CheckAsync(IAsyncEnumerable<ReadRow> rows, TablePlan plan, ImportSession session)
     {
-        var timeline = new WorkTimeline(plan.Formats.Zone, session.ReceivedAt);
-        var reader = new TableReader(plan, legacy, file, timeline);
-        var (unused, resaved) = (new UnusedColumns(plan), new ResaveCheck(plan.Formats.Zone, session));
-        var check = new CellCheck(plan);
-        await foreach (var cells in plan.ReadAsync(file, cancellationToken))
-            if (reader.Read(cells) is { Work: not null } row)
-            {
-                unused.Add(row);
-                check.Add(row);
-                doubts.Scan(row);
-                resaved.Add(row);
-                if (plan.Fields.HasRowNumbers)
-                    session.Upload?.Rows.Numbered.Add(row, session);
-            }
-        foreach (var (reason, detail) in unused.Warnings(doubts.ColumnsWithHours).Concat(check.Warnings))
+        var (unused, hours, cells) = (new UnusedColumns(plan), new UnusedHours(plan), new CellCheck(plan));
+        var (longRows, mixedTimes, notes) = (new LongRowCheck(plan), new MixedTimesCheck(), new Layout.RowNotes());
+        HashSet<int> withHours = [];
+        await foreach (var row in rows.Where(row => row.Work is not null))
+        {
+            unused.Add(row);
+            cells.Add(row);
+            longRows.Add(row);
+            mixedTimes.Add(row);
+            withHours.UnionWith(hours.Find(row).Columns);
+            if (row.Warning is { } warning)
+                notes.Add(row.Source, warning.Reason, warning.Detail);
+        }
+        var warnings = unused.Warnings(withHours).Concat(cells.Warnings).Concat(notes.Warnings);
+        foreach (var (reason, detail) in warnings.Concat(longRows.Warnings()))
             session.Warn(reason, detail);
-        await resaved.WarnAsync(cancellationToken);
-        return timeline.WorkedToday;
+        if (mixedTimes.Warning is { } mixed)
+            session.Warn(mixed.Reason, mixed.Detail);
     }
 }

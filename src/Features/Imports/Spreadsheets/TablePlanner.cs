@@ -36,11 +36,6 @@ sealed record TablePlan(
     /// </summary>
     public RowError? RowError { get; init; }
 
-    /// <summary>
-    /// The time zone of each row that is stored in a different zone than the table's, by the row's zero-based position.
-    /// </summary>
-    public Dictionary<int, TimeZoneInfo> RowZones { get; init; } = [];
-
     public IAsyncEnumerable<TableRow> ReadAsync(ImportFile file, CancellationToken cancellationToken) =>
         Days?.ExpandAsync(Rows.ReadAsync(file, cancellationToken)) ?? Rows.ReadAsync(file, cancellationToken);
 }
@@ -72,25 +67,6 @@ static class TablePlanner
             return (earlier with { Warnings = [warning, .. earlier.Warnings] }, null);
         }
         return (plan, problem);
-    }
-
-    /// <returns>The earlier readings that accept the table, newest first.</returns>
-    public static async Task<IReadOnlyList<TablePlan>> PlanLegacyAsync(
-        ImportFile file,
-        TablePlan current,
-        TableMapping mapping,
-        CancellationToken cancellationToken
-    )
-    {
-        List<TablePlan> plans = [];
-        for (
-            var reading = current.Mapping.Reading - 1;
-            current.Days is null && reading >= TableReading.First;
-            reading--
-        )
-            if (await PlanOneAsync(file, mapping.For(reading), cancellationToken) is ({ } plan, _))
-                plans.Add(plan);
-        return plans;
     }
 
     static async Task<(TablePlan? Plan, Problem? Problem)> PlanOneAsync(

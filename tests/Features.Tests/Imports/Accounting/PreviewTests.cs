@@ -174,29 +174,6 @@ public sealed class PreviewTests : IAsyncLifetime
         );
     }
 
-    [Theory]
-    [InlineData("gb18030", "张三", "李四,道路标注")]
-    [InlineData("shift_jis", "田中", "佐藤,アノテーション")]
-    [InlineData("windows-1251", "Иван", "Мария,Дороги")]
-    public async Task Rows_that_were_stored_with_garbled_names_are_not_imported_again(
-        string encoding,
-        string first,
-        string second
-    )
-    {
-        var query = $"default_project_id=街道-{encoding}";
-        var table = $"Name,Project,Date,Boxes,Hours\r\n{first},,2026/11/16,12,6\r\n{second},2026/11/16,9,5\r\n";
-        var bytes = EncodingNames.Find(encoding)!.GetBytes(table + $"{first},,2026/11/17,1,2");
-        await ImportAsync(EncodingNames.Find(encoding)!.GetBytes(table), $"{query}&encoding=windows-1252");
-        var report = await ImportAsync(bytes, query);
-        Assert.Equal(
-            (encoding, 2, new WorkAmount(1, 2, 1)),
-            (report.Encoding, report.LegacyRows, report.Reconciliation.Counted)
-        );
-        Assert.Equal(first, report.Totals.Single(t => t.New?.Events > 0).UserId);
-        Assert.Contains(report.Warnings, w => w.Reason == "earlier_encoding_kept");
-    }
-
     [Fact]
     public async Task Every_importer_rejects_an_unknown_or_wrong_encoding()
     {

@@ -77,7 +77,7 @@ sealed record LabelTable(ImportFile File, TableMapping Mapping, TablePlan? Work,
                 yield return (row, null);
             yield break;
         }
-        var reader = new TableReader(Work, [], File, new WorkTimeline(Mapping.Zone, now));
+        var reader = new TableReader(Work, new RowKeys(), new WorkTimeline(Mapping.Zone, now));
         // Each row is read both ways. In JSON, arrays are columns for labels but are skipped for work, so the two sets
         // of cells differ.
         await foreach (

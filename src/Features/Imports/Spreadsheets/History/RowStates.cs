@@ -69,7 +69,7 @@ static class RowStates
     public static Guid IdOf(ReadRow row, ImportSession session) =>
         EventIdentity.OfSource(
             session.Source,
-            row.Earlier.Any(old => old.Reading == TableReading.Second && old.Key == row.Key)
+            row.Earlier.Any(old => old.Key == row.Key)
                 ? $"{row.Key}\nreading 3"
                 : row.Key
         );
