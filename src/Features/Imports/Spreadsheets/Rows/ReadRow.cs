@@ -19,6 +19,9 @@ sealed record ReadRow(TableRow Source)
 
     public ImportWarning? Warning { get; init; }
 
+    /// <summary>A status that may mean that the row isn't payable work, in a table without tasks.</summary>
+    public string? UnusedStatus { get; init; }
+
     /// <summary>Why the row may be paid wrongly, each with the text that shows it.</summary>
     public IReadOnlyList<(RowDoubt Doubt, string Example)> Doubts { get; init; } = [];
 
