@@ -29,14 +29,29 @@ sealed class ImportQuery
     [Description("The ids of the imports that this file replaces, with commas between them. Needs the scope team.")]
     public string? Replace { get; init; }
 
+    [FromQuery(Name = "keep_both")]
+    [Description(
+        "If true, a table's rows count beside the stored rows that they conflict with. Not for a producer's key."
+    )]
+    public string? KeepBoth { get; init; }
+
     /// <summary>Authentication reads it. It is declared here so that it is documented and not rejected.</summary>
     [FromQuery(Name = "api_key"), Description("A producer API key, for tools that can't send headers.")]
     public string? ApiKey { get; init; }
 
     public static bool Has(string parameter) =>
-        parameter.ToLowerInvariant() is "source" or "dry_run" or "encoding" or "file_name" or "replace" or "api_key";
+        parameter.ToLowerInvariant()
+            is "source"
+                or "dry_run"
+                or "encoding"
+                or "file_name"
+                or "replace"
+                or "keep_both"
+                or "api_key";
 
     public bool IsDryRun() => DryRun?.ToLowerInvariant() is "" or "true" or "1";
+
+    public bool KeepsBoth() => KeepBoth?.ToLowerInvariant() is "" or "true" or "1";
 
     /// <summary>Call <see cref="Validate"/> first.</summary>
     public Guid[] ReplacedIds() => [.. (Replace?.Split(',') ?? []).Select(Guid.Parse).Distinct()];
@@ -63,6 +78,8 @@ sealed class ImportQuery
             return Problem.InvalidParameter("encoding", $"must name an encoding, such as {EncodingNames.Examples}.");
         if (Replace?.Split(',').All(id => Guid.TryParse(id, out _)) == false)
             return Problem.InvalidParameter("replace", "must be the ids of imports, with commas between them.");
+        if (!KeepsBoth() && KeepBoth?.ToLowerInvariant() is not (null or "false" or "0"))
+            return Problem.InvalidParameter("keep_both", "must be true or false.");
         return isDryRun || dryRun is null or "false" or "0"
             ? null
             : Problem.InvalidParameter("dry_run", "must be true or false.");

@@ -5,7 +5,7 @@ using Pipeline.Features.Imports.Suggestions;
 namespace Pipeline.Features.Imports;
 
 /// <summary>The result of importing a webhook or a file.</summary>
-/// <param name="Status"><c>success</c>, <c>partial</c> if any items were rejected, or <c>dry_run</c>.</param>
+/// <param name="Status"><c>success</c>, <c>partial</c> if any items were rejected or held, or <c>dry_run</c>.</param>
 /// <param name="Source">The name of the tool or of its installation.</param>
 /// <param name="Accepted">The number of events that were accepted, or would be in a dry run.</param>
 /// <param name="AlreadyKnown">The number of events that were imported earlier. Null if that wasn't checked.</param>
@@ -78,11 +78,12 @@ sealed record ImportReport(
     internal static ImportReport Of(ImportSession session, bool isDryRun) =>
         new(
             isDryRun ? "dry_run"
-                : session.Rejected > 0 || session.Labels?.Counts.Rejected > 0 ? "partial"
+                : session.Rejected + session.Held > 0 || session.Labels?.Counts.Rejected > 0 ? "partial"
                 : "success",
             $"{session.Accepted} events {(isDryRun ? "would be accepted" : "accepted")}"
                 + Clause(session.AlreadyKnown, "already imported")
                 + Clause(session.Rejected, "rejected")
+                + Clause(session.Held, "held for a lead to count or dismiss")
                 + Clause(session.Ignored.Values.Sum(), "ignored")
                 + Describe(session.Labels?.Counts, isDryRun),
             session.Source,

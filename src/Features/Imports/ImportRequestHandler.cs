@@ -14,6 +14,7 @@ sealed class ImportRequestHandler(
     UploadRunner uploads,
     FileOnlyRunner fileOnly,
     UploadReplacer replacer,
+    ImportLock imports,
     CorrectionAccess access,
     RememberedSettings remembered,
     IImportPublisher publisher,
@@ -21,6 +22,12 @@ sealed class ImportRequestHandler(
     StopTokens stopTokens
 )
 {
+    static readonly Problem NotCompared = new(
+        503,
+        "not_taken",
+        "PostgreSQL is unavailable, so the table can't be compared with earlier imports. Send it again later."
+    );
+
     /// <param name="requested">The importer of the route, or null to recognize the file.</param>
     public async Task<IResult> HandleAsync(IImporter? requested, ImportQuery query, HttpContext http)
     {
@@ -29,6 +36,8 @@ sealed class ImportRequestHandler(
             return invalid;
         if (query.Validate(importer.Name, out var isDryRun) is { } invalidQuery)
             return Reject(invalidQuery);
+        if (query.KeepsBoth() && !CorrectionAccess.SeesStoredData(http.Caller()))
+            return Reject(new(403, "scope_missing", "keep_both needs a key with the scope team or operations."));
         // Label Studio disconnects after a second, possibly before its webhook has been read, and never retries. So a
         // request that may be a webhook isn't canceled when the client disconnects.
         var cancellationToken = requested?.ReceivesWebhooks ?? true ? stopTokens.Abandoning : http.RequestAborted;
@@ -70,6 +79,8 @@ sealed class ImportRequestHandler(
         // API is turned off.
         if (report?.Changes is { } changes && !isLead)
             report = report with { Changes = changes with { Replaces = [], Rows = [] } };
+        if (problem is not null && !isLead)
+            problem = problem with { Extensions = [.. problem.Extensions.Where(e => e.Name != "changes")] };
         var header = report?.Header ?? problem?.Extensions.FirstOrDefault(e => e.Name == "header").Value;
         if (
             call.Query.IsDryRun()
@@ -126,21 +137,17 @@ sealed class ImportRequestHandler(
             File = DisplayName.Clean(query.FileName) is { Length: > 0 } name ? name : null,
             Settings = call.Settings,
             Replaces = query.ReplacedIds(),
+            KeepsBoth = query.KeepsBoth(),
+            CanBeCorrected = access.IsServed,
+            NeedsComparison = isTable,
             KeepsSharedEvents = !isTable,
             UsesTeamZone = isTable && recognized is null,
             CanHaveLabels = importer.CanReadLabels,
             ClientDisconnected = replaces ? default : http.RequestAborted,
         };
-        if (await replacer.PrepareAsync(sent, cancellationToken) is not { } request)
+        var result = isTable && !isDryRun && !call.IsFileOnly ? await SendLockedAsync() : await SendAsync();
+        if (result is not var (session, report, problem))
             return (null, UploadStore.NotFound);
-        var (session, report, problem) = replaces
-            ? await replacer.ReplaceAsync(
-                request,
-                ReadAsync,
-                () => replacer.UndoAsync(request.Tenant, request.Replaces, cancellationToken),
-                cancellationToken
-            )
-            : await RunAsync(request, isDryRun ? UploadMode.Preview : UploadMode.Import, ReadAsync);
         if (problem is { Status: 400 } && other is not null)
             problem = problem with { Detail = $"{problem.Detail} {other.Advice}" };
         if (problem is not null || isDryRun || call.IsFileOnly)
@@ -152,6 +159,29 @@ sealed class ImportRequestHandler(
         else
             await runner.SaveNamesAsync(session);
         return (report, null);
+
+        async Task<UploadResult?> SendLockedAsync()
+        {
+            try
+            {
+                return await imports.RunAsync(sent.Tenant, SendAsync, cancellationToken);
+            }
+            catch (Exception e) when (StoreErrors.TryLog(e))
+            {
+                return new(null!, null, NotCompared with { RetryAfter = options.RetryAfter });
+            }
+        }
+
+        async Task<UploadResult?> SendAsync() =>
+            await replacer.PrepareAsync(sent, cancellationToken) is not { } request ? null
+            : replaces
+                ? await replacer.ReplaceAsync(
+                    request,
+                    ReadAsync,
+                    () => replacer.UndoAsync(request.Tenant, request.Replaces, cancellationToken),
+                    cancellationToken
+                )
+            : await RunAsync(request, isDryRun ? UploadMode.Preview : UploadMode.Import, ReadAsync);
 
         Task<UploadResult> RunAsync(UploadRequest upload, UploadMode mode, SessionReader read) =>
             call.IsFileOnly

@@ -90,6 +90,9 @@ sealed class ImportSession(string tenant, string source, ChunkHandler deliver)
     /// </summary>
     public int? AlreadyKnown { get; set; } = 0;
 
+    /// <summary>The number of rows that wait for a lead's decision.</summary>
+    public int Held { get; private set; }
+
     public int Rejected { get; private set; }
 
     /// <summary>The first rejections.</summary>
@@ -243,6 +246,13 @@ sealed class ImportSession(string tenant, string source, ChunkHandler deliver)
     {
         Question ??= question;
         return IsDryRun ? null : question.ToProblem(status);
+    }
+
+    /// <summary>Reports a row that waits for a lead's decision. Its upload stores it.</summary>
+    public void Hold(FileRow row, LeftOutReason reason)
+    {
+        Account.LeaveOut(row, reason with { IsHeld = true });
+        Held++;
     }
 
     /// <summary>Reports a row that doesn't describe any work.</summary>

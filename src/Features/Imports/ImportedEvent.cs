@@ -33,6 +33,9 @@ sealed record ImportedEvent(
     /// <summary>A second key. If an event with that key is stored, this event is a duplicate.</summary>
     public string? AlternateKey { get; init; }
 
+    /// <summary>Whether the event's row is stored in another form, so that the event must not be published.</summary>
+    public bool IsKnown { get; init; }
+
     /// <summary>Set if the same work may have been imported as a table. If it was, this event is a duplicate.</summary>
     public Features.Imports.Publishing.TableCopy? TableCopy { get; init; }
 

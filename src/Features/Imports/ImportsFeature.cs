@@ -29,6 +29,8 @@ static class ImportsFeature
             .AddSingleton<RememberedSettings>()
             .AddSingleton<UploadRunner>()
             .AddSingleton<UploadReplacer>()
+            .AddSingleton<ImportLock>()
+            .AddSingleton<Uploads.Held.HeldRowCounter>()
             .AddSingleton<UncountedStore>()
             .AddSingleton<UncountedWriter>()
             .AddSingleton<EntryStore>()

@@ -38,7 +38,7 @@ sealed class LeftOutList
     public void Add(FileRow row, LeftOutReason reason, Tally part, ImportedEvent? cause = null)
     {
         AddTo(_entries);
-        if (!reason.NeedsAttention)
+        if (!reason.NeedsAttention || reason.IsHeld)
             return;
         if (_uncounted.Count == UncountedMax)
             AddTo(_unlisted);

@@ -5,6 +5,9 @@ sealed record LeftOutReason(string Code, string Detail, bool NeedsAttention = tr
 {
     public const string OutlierCode = "outlier";
 
+    /// <summary>Whether the row is held, so that it isn't stored as uncounted work a second time.</summary>
+    public bool IsHeld { get; init; }
+
     public static readonly LeftOutReason AlreadyImported = new(
         "already_imported",
         "This work was imported before, and it counts once.",

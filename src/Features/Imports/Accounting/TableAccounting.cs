@@ -22,8 +22,7 @@ static class TableAccounting
             + "or add the hours as an entry."
     );
 
-    /// <param name="isKept">Whether the row is skipped because an earlier release has stored it differently.</param>
-    public static FileRow Describe(ReadRow row, TimeZoneInfo zone, bool isKept = false)
+    public static FileRow Describe(ReadRow row, TimeZoneInfo zone)
     {
         if (row.Work is { } work)
             return new(row.Source.Location)
@@ -36,7 +35,7 @@ static class TableAccounting
                 Omission = row.LacksTime ? MissingTime : null,
                 Digest = row.LacksTime ? RowKeys.Digest(work.Id ?? $"{work.Start}\n{work.End}") : null,
                 Repetition = RepeatedRow,
-                Shortfall = isKept ? LeftOutReason.AlreadyImported : TooLong,
+                Shortfall = TooLong,
             };
         // A total repeats the hours and objects of other rows.
         var stated = row.Ignored == IgnoredRows.Totals ? StatedWork.Nothing : row.Stated;
@@ -59,12 +58,6 @@ static class TableAccounting
         {
             IgnoredRows.Totals => new("total_row", "These rows add up other rows.", false),
             IgnoredRows.TimeOff => new("time_off", "Breaks and time off aren't working time.", false),
-            IgnoredRows.Changed => new(
-                "changed_row",
-                "An earlier import has other values under this row's number. If this is a correction, send the file "
-                    + "again and replace that import. Add the hours as an entry only if they are separate work."
-            ),
-            IgnoredRows.CorrectedByHand => new(row.Ignored, "An entry has corrected this row.", false),
             IgnoredRows.Unfinished => new("abandoned", "The status says that this work was never finished.", false),
             IgnoredRows.NotStarted => new("not_started", "These tasks aren't started.", false),
             IgnoredRows.WithoutPersonAndTime when row.Stated is { Hours: > 0 } or { Objects: > 0 } => new(

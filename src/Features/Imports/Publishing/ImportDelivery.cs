@@ -159,13 +159,13 @@ sealed class ImportDelivery(
             await upload.AddEventsAsync(chunk, cancellationToken);
         // After one failure, the rest of the file doesn't wait for PostgreSQL.
         if (session.AlreadyKnown is null)
-            return chunk;
+            return [.. chunk.Where(e => !e.IsKnown)];
         try
         {
             var ids = chunk.Select(e => ImportBatchWriter.IdsOf(session.Source, e)).ToArray();
             var stored = await storedIds.FindAsync(session.Tenant, [.. ids.SelectMany(i => i)], cancellationToken);
             session.Upload?.RemoveFreed(stored);
-            List<ImportedEvent> remaining = [.. chunk.Where((_, i) => !ids[i].Any(stored.Contains))];
+            List<ImportedEvent> remaining = [.. chunk.Where((e, i) => !e.IsKnown && !ids[i].Any(stored.Contains))];
             await SkipTableCopiesAsync(session, remaining, cancellationToken);
             session.Account.LongestDuration ??= await durationLimit.ReadAsync(cancellationToken);
             session.MarkNew(chunk, remaining);
@@ -175,7 +175,7 @@ sealed class ImportDelivery(
         catch (Exception e) when (StoreErrors.TryLog(e))
         {
             session.AlreadyKnown = null;
-            return chunk;
+            return [.. chunk.Where(e => !e.IsKnown)];
         }
     }
 

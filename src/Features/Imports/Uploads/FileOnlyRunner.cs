@@ -20,7 +20,7 @@ sealed class FileOnlyRunner(
     static readonly ImportWarning NotCompared = new(
         "not_compared",
         "Your key can't see stored work, so this report describes only the file. Work that was imported before counts "
-            + "once, but a corrected row may count next to its earlier version. To compare the file with earlier "
+            + "once, and a row that conflicts with it waits for a lead. To compare the file with earlier "
             + "imports, use a key with the scope team."
     );
 

@@ -40,8 +40,6 @@ sealed class FreedIds
     /// <summary>The ids in <see cref="All"/> that belong to stored events.</summary>
     public List<Guid> Events { get; } = [];
 
-    public bool IsPartial => All.Count >= IdsMax;
-
     public static async Task<FreedIds> ReadAsync(
         NpgsqlDataSource database,
         string tenant,

@@ -57,13 +57,18 @@ static partial class FeatureTables
         new("control.uncounted_work", TableKind.Fact, "Rejected rows and uncounted hours of uploads")
         {
             Users = ["user_id"],
-            PersonalData = ["detail", "project_id"],
+            PersonalData = ["detail", "project_id", "held"],
             // If a row only mentions the erased user, it isn't deleted, because it may be someone else's unpaid work.
-            Mentions = [MentionColumn.InText("detail"), MentionColumn.AsProject("project_id")],
+            Mentions =
+            [
+                MentionColumn.InText("detail"),
+                MentionColumn.AsProject("project_id"),
+                new("held", "CASE WHEN held !~* $2 THEN held END"),
+            ],
             Erasure = ErasureRule.Delete with { Range = "received_at <= $3 AND until_at >= $4 AND from_at < $5" },
             Retention = new(
-                "The detail, which may quote a cell, expires with `Retention:Rows`",
-                "UPDATE {table} SET detail = NULL WHERE received_at < $1 AND detail IS NOT NULL"
+                "The detail, which may quote a cell, and the values of a held row expire with `Retention:Rows`",
+                "UPDATE {table} SET detail = NULL, held = NULL WHERE received_at < $1 AND coalesce(detail, held) IS NOT NULL"
             ),
         };
 }

@@ -2,6 +2,7 @@ using Pipeline.Features.Imports.Accounting;
 using Pipeline.Features.Imports.Publishing;
 using Pipeline.Features.Imports.Undo;
 using Pipeline.Features.Imports.Uploads.Api;
+using Pipeline.Features.Imports.Uploads.Held;
 using Pipeline.Features.Imports.Uploads.Rows;
 using Pipeline.Hosting.Privacy;
 using Pipeline.Sinks.Undo;
@@ -9,7 +10,7 @@ using Pipeline.Sinks.Undo;
 namespace Pipeline.Features.Imports.Uploads;
 
 /// <summary>An upload in progress, or its preview, which writes nothing.</summary>
-sealed class Upload(UploadRequest request, NpgsqlDataSource database, Pseudonyms pseudonyms)
+sealed class Upload(UploadRequest request, NpgsqlDataSource database, Pseudonyms pseudonyms, PrivacyOptions privacy)
 {
     /// <summary>
     /// The maximum number of user ids to record. An erasure uses them to remove file names, and a file with more people
@@ -20,9 +21,9 @@ sealed class Upload(UploadRequest request, NpgsqlDataSource database, Pseudonyms
     const string Insert = $"""
         INSERT INTO control.imports
             (import_id, received_at, tenant, source, file, sender, reason, corrects, original, active_at,
-                file_digest, settings)
+                parent_id, file_digest, settings)
         VALUES (@id, @receivedAt, @tenant, @source, @file, nullif(@sender, ''), @reason, @corrects, @original,
-            clock_timestamp(), @fileDigest,
+            clock_timestamp(), @parent, @fileDigest,
             (SELECT CASE WHEN @hidesPeople THEN {ChosenSettings.WithoutPeople} ELSE settings END
                 FROM (SELECT @settings::text::jsonb AS settings) given))
         ON CONFLICT DO NOTHING
@@ -41,7 +42,7 @@ sealed class Upload(UploadRequest request, NpgsqlDataSource database, Pseudonyms
     const string Finish = """
         WITH replaced AS (UPDATE control.imports SET replaced_by = $1 WHERE import_id = ANY ($5))
         UPDATE control.imports SET active_at = NULL, finished_at = clock_timestamp(), format = $2,
-            totals = $3::text::json, rejected_rows = $4, replaced_by = NULL, header_digest = $6
+            totals = $3::text::json, rejected_rows = $4, replaced_by = NULL, header_digest = $6, kept_beside = $7
         WHERE import_id = $1
         """;
 
@@ -80,7 +81,17 @@ sealed class Upload(UploadRequest request, NpgsqlDataSource database, Pseudonyms
 
     public ClosedMonthCheck ClosedMonths { get; } = new(database);
 
-    public RowLog Rows => field ??= new(this, database, pseudonyms);
+    public RowLog Rows => field ??= new(this, database);
+
+    public RowReview Review => field ??= new(this, database, new(database, pseudonyms));
+
+    public HeldRows Held => field ??= new(this, database, privacy);
+
+    /// <summary>The uploads whose conflicts with this one are accepted. Null unless it is a lead's table.</summary>
+    public Guid[]? KeptBeside =>
+        Rows.Zone is not null && request is { IsReportWithheld: false, IsByHand: false }
+            ? Comparison.Conflicts.KeptBeside
+            : null;
 
     /// <summary>
     /// The events that the replacement would remove, minus those that have been found in the file so far.
@@ -93,10 +104,10 @@ sealed class Upload(UploadRequest request, NpgsqlDataSource database, Pseudonyms
     public void RemoveFreed(HashSet<Guid> stored) => stored.RemoveWhere(IsFreed);
 
     /// <summary>
-    /// The user id as it is stored. A manual entry's user id may already be a pseudonym that was copied from a list.
+    /// The user id as it is stored. That of a manual entry or a held row may already be a pseudonym.
     /// </summary>
     public string StoredId(string userId) =>
-        request.Reason is null
+        !request.IsByHand
             ? pseudonyms.Pseudonymize(request.Tenant, IdText.Normal(userId))
             : pseudonyms.ForLookup(request.Tenant, userId);
 
@@ -123,6 +134,7 @@ sealed class Upload(UploadRequest request, NpgsqlDataSource database, Pseudonyms
                         request.Reason,
                         request.Corrects,
                         request.Original,
+                        request.Parent,
                         request.Settings?.FileDigest,
                         settings = request.Settings is { } chosen ? JsonSerializer.Serialize(chosen.Parameters) : null,
                         hidesPeople = pseudonyms.IsEnabled,
@@ -254,7 +266,8 @@ sealed class Upload(UploadRequest request, NpgsqlDataSource database, Pseudonyms
                 JsonSerializer.Serialize(totals, ApiJson.Options),
                 report.Refused,
                 request.Replaces,
-                ChosenSettings.DigestOf(request.Settings is null ? null : report.Header)
+                ChosenSettings.DigestOf(request.Settings is null ? null : report.Header),
+                KeptBeside
             )
             .RunAsync(cancellationToken);
         await database.Command(CompleteEarlier, Id).RunAsync(cancellationToken);

@@ -32,6 +32,9 @@ sealed class UploadReplacer(
         UndoStatus status = null!;
         foreach (var id in ids)
         {
+            // Undos run in order, so those of the upload's counted rows end first.
+            foreach (var child in await FindChildrenAsync(tenant, [id], cancellationToken))
+                await undos.UndoUploadAsync(tenant, child, CancellationToken.None);
             var undo = await undos.UndoUploadAsync(tenant, id, CancellationToken.None, restoresRows);
             await uncounted.FollowUndosAsync(tenant, CancellationToken.None);
             status = await undos.WaitAsync(undo!.Value, UndoTimeout, cancellationToken);
@@ -42,6 +45,12 @@ sealed class UploadReplacer(
         }
         return status;
     }
+
+    /// <summary>Finds the uploads that have the events of these uploads' counted rows.</summary>
+    Task<List<Guid>> FindChildrenAsync(string tenant, Guid[] ids, CancellationToken cancellationToken) =>
+        database
+            .Command("SELECT import_id FROM control.imports WHERE tenant = $1 AND parent_id = ANY ($2)", tenant, ids)
+            .ToListAsync<Guid>(cancellationToken);
 
     /// <returns>
     /// The request with the ids that undoing its uploads would free, or null if the tenant doesn't have one of those
@@ -56,12 +65,13 @@ sealed class UploadReplacer(
         [
             .. (await uploads.FindAsync(request.Tenant, request.Replaces, cancellationToken)).Select(u => u.Id),
         ];
+        Guid[] all = [.. ids, .. await FindChildrenAsync(request.Tenant, ids, cancellationToken)];
         return ids.Length < request.Replaces.Length
             ? null
             : request with
             {
                 Replaces = ids,
-                Freed = await FreedIds.ReadAsync(database, request.Tenant, ids, cancellationToken),
+                Freed = await FreedIds.ReadAsync(database, request.Tenant, all, cancellationToken),
             };
     }
 
@@ -80,7 +90,7 @@ sealed class UploadReplacer(
         var check = await runner.RunAsync(request, UploadMode.Check, read, cancellationToken);
         if (check.Report is not { } preview)
             return check;
-        var hasNoWork = request.Reason is null && preview.Accepted + preview.AlreadyKnown == 0;
+        var hasNoWork = request.Reason is null && preview.Accepted + preview.AlreadyKnown + check.Session.Held == 0;
         if (hasNoWork && preview.Labels is not { Counted: > 0 })
             return Fail(
                 new(
@@ -104,7 +114,7 @@ sealed class UploadReplacer(
                         + "back that work, add labels_only=true."
                 )
             );
-        if (check.Session.Upload!.Comparison.Warnings.HeldElsewhere is { } held)
+        if (check.Session.Upload!.Comparison.Conflicts.HeldElsewhere is { } held)
             return Fail(new(409, held.Reason, held.Detail));
         // 2. Take back earlier rows, so that their ids are free for the new versions.
         var undoesFirst = undo is not null && !request.KeepsSharedEvents;
@@ -119,8 +129,9 @@ sealed class UploadReplacer(
             }
         }
         // 3. Import. The import needs a time of receipt after the undo, so it is a new upload, and the announced one is
-        // removed.
-        var result = await runner.RunAsync(request with { Freed = new() }, UploadMode.Import, read, cancellationToken);
+        // removed. The check has settled all conflicts.
+        var settled = request with { Freed = new(), KeepsBoth = true, Passed = check.Session.Upload.Review.Passed };
+        var result = await runner.RunAsync(settled, UploadMode.Import, read, cancellationToken);
         if (announced is not null)
             await announced.StopAsync(staysListed: result.Problem is not null);
         if (result.Problem is { } problem)

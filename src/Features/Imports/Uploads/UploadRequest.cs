@@ -1,3 +1,5 @@
+using Pipeline.Features.Imports.Uploads.Rows;
+
 namespace Pipeline.Features.Imports.Uploads;
 
 /// <summary>Who sends a file or a manual entry, and what it replaces.</summary>
@@ -24,6 +26,24 @@ sealed record UploadRequest(string Tenant, string Source)
 
     /// <summary>False for exports of Label Studio and CVAT, which are in UTC even when read as tables.</summary>
     public bool UsesTeamZone { get; init; }
+
+    /// <summary>Whether it must not be imported without a comparison, as a table must not.</summary>
+    public bool NeedsComparison { get; init; }
+
+    /// <summary>Whether the installation lets a lead replace imports and settle rows.</summary>
+    public bool CanBeCorrected { get; init; } = true;
+
+    /// <summary>Whether the sender accepts the conflicts with the uploads that this one doesn't replace.</summary>
+    public bool KeepsBoth { get; init; }
+
+    /// <summary>The doubtful rows that counted in the replaced uploads. See <see cref="RowReview.Passed"/>.</summary>
+    public Dictionary<Guid, RowFacts> Passed { get; init; } = [];
+
+    /// <summary>The upload whose held rows this one counts.</summary>
+    public Guid? Parent { get; init; }
+
+    /// <summary>Whether a lead entered or counted the work, so that there is no file.</summary>
+    public bool IsByHand => Reason is not null || Parent is not null;
 
     /// <summary>Set only for a manual entry.</summary>
     public string? Reason { get; init; }

@@ -29,6 +29,7 @@ sealed record UploadResult(ImportSession Session, ImportReport? Report, Problem?
 sealed class UploadRunner(
     NpgsqlDataSource database,
     Pseudonyms pseudonyms,
+    PrivacyOptions privacy,
     ImportDelivery delivery,
     ImportNoteStore notes,
     TableHistoryStore tableHistory,
@@ -49,7 +50,7 @@ sealed class UploadRunner(
         CancellationToken cancellationToken
     )
     {
-        var upload = request.IsListed ? new Upload(request, database, pseudonyms) : null;
+        var upload = request.IsListed ? new Upload(request, database, pseudonyms, privacy) : null;
         ImportSession? session = null;
         var isFinished = false;
         try
@@ -59,7 +60,7 @@ sealed class UploadRunner(
                 upload is not null && mode == UploadMode.Import
                     ? await upload.StartAsync(clock.GetUtcNow(), cancellationToken)
                     : clock.GetUtcNow();
-            // 2. Record and publish its events, chunk by chunk.
+            // 2. Record and publish its events, chunk by chunk. A table is compared with earlier uploads first.
             session = CreateSession(request, mode, upload, receivedAt);
             if (upload is not null)
                 session.Account.LongestDuration = await durationLimit.TryReadAsync(cancellationToken);
@@ -72,8 +73,12 @@ sealed class UploadRunner(
                 return new(session, null, problem);
             if (mode == UploadMode.Import)
                 await ratedQuestions.SaveAsync(session, cancellationToken);
-            // 3. Compare it with earlier uploads, and store its uncounted work and its totals.
-            var changes = upload is null ? null : await upload.Comparison.CompleteAsync(session, cancellationToken);
+            // 3. Store its uncounted work and its totals.
+            if (upload is { Request.IsByHand: false, Comparison.Changes: null })
+                await upload.Comparison.CompareEventsAsync(session, cancellationToken);
+            var changes = upload?.Comparison.Changes;
+            if (changes is not null && request.Replaces is not [])
+                changes = changes with { MissingEvents = upload!.LostEvents.Count };
             if (changes is not null)
                 await upload!.ClosedMonths.WarnAsync(
                     session,
@@ -101,7 +106,7 @@ sealed class UploadRunner(
             )
         {
             // A listed upload must not publish events that it can't record, because no undo would find them.
-            if (upload.Id is not null || request is not { Replaces: [], Reason: null })
+            if (upload.Id is not null || request is not { Replaces: [], IsByHand: false, NeedsComparison: false })
             {
                 session ??= CreateSession(request, mode, null, clock.GetUtcNow());
                 return new(session, null, ImportRunner.Stopped(session, "PostgreSQL is unavailable.", options));
@@ -118,7 +123,7 @@ sealed class UploadRunner(
         {
             unlisted.Warn(
                 "not_listed",
-                "PostgreSQL is unavailable, so this file isn't checked for changed rows and won't be in the list of "
+                "PostgreSQL is unavailable, so this file won't be in the list of "
                     + "imports. Its work can only be taken back by source, person and day."
             );
             return read(unlisted);
@@ -132,7 +137,9 @@ sealed class UploadRunner(
             ReceivedAt = receivedAt,
             Upload = upload,
             FileName = request.File,
-            TableHistory = tableHistory.Open(isDryRun: mode != UploadMode.Import),
+            TableHistory = upload is null
+                ? new NoTableHistory()
+                : tableHistory.Open(isDryRun: mode != UploadMode.Import),
             DefaultZones = request.UsesTeamZone ? defaultZones : null,
             ClientDisconnected = request.ClientDisconnected,
             ApiKeyName = request.IsReportWithheld ? null : request.Sender,

@@ -2,30 +2,6 @@ using Pipeline.Features.Pay.Pricing;
 
 namespace Pipeline.Features.Pay.Statements;
 
-/// <summary>Why an imported row may be paid wrongly. It is stored with the row, so it must not quote a cell.</summary>
-/// <param name="Hours">The row's hours. For <see cref="UnusedHours"/>, the hours that don't count.</param>
-/// <param name="MeantAt">For a stray date, the time of the neighboring row, whose month may lack the hours.</param>
-sealed record RowDoubt(string Reason, double Hours, DateTimeOffset? MeantAt = null)
-{
-    public const string SharedRows = "shared_rows",
-        PaidTimeOff = "paid_time_off",
-        StrayDate = "stray_date",
-        UnusedHours = "unused_hours";
-
-    public static string Describe(string reason) =>
-        reason switch
-        {
-            SharedRows => "Rows that seem to name several people count for one more person with that name. "
-                + "Give each person their own row.",
-            PaidTimeOff =>
-                "Rows that seem to be time off or breaks count as working time. Remove those that shouldn't be paid.",
-            StrayDate => "Some dates are far from all others in the file, so their hours count in another month. "
-                + "Check them for typing mistakes.",
-            _ => "Some rows have further shifts, or hours and minutes in two columns, and only one part counts. "
-                + "Give each shift its own row, or add a column with the sum and use it as the duration.",
-        };
-}
-
 /// <summary>The rows of one import, person and project that have the same doubt.</summary>
 /// <param name="ImportId">Null for a key that is bound to a person or a project.</param>
 /// <param name="File">Null for such a key too, because a file may be named after someone else.</param>

@@ -11,7 +11,7 @@ sealed class ImportGapReader(NpgsqlDataSource database)
         SELECT coalesce(sum(w.rows), 0) AS rows, coalesce(sum(w.hours::numeric), 0)::float8 AS hours
         FROM control.uncounted_work w
         WHERE w.tenant = $1 AND w.closed_at IS NULL AND w.until_at >= $2 AND w.from_at < $3
-            AND (w.user_id IS NULL OR cardinality($4::text[]) = 0 OR w.user_id = ANY ($4))
+            AND (w.user_id IS NULL OR w.reason = 'shared_rows' OR cardinality($4::text[]) = 0 OR w.user_id = ANY ($4))
             AND (w.project_id = $5::text) IS NOT FALSE
             AND NOT EXISTS (SELECT FROM control.undos u WHERE u.import_id = w.import_id AND u.state <> 'rejected')
         """;

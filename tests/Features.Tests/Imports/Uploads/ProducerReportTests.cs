@@ -56,7 +56,9 @@ public sealed class ProducerReportTests
         foreach (var (path, body) in Probes)
         {
             await CompareAsync(path, body);
-            await twin.OkAsync("POST", path, body);
+            // A lead's file stores nothing if it conflicts, and the producer's conflicting rows must not count either.
+            Assert.Contains((await twin.SendAsync("POST", path, body)).Status, (int[])[200, 409]);
+            await twin.Stores.WaitUntilStoredAsync();
         }
         foreach (var webhook in LabelImportCalls.Recording("06", "webhooks.ndjson").Split('\n').Take(3))
             await CompareAsync("sources/label-studio?dry_run=true", webhook);
@@ -110,85 +112,56 @@ public sealed class ProducerReportTests
         Assert.Equal(5.25, await team.HoursAsync());
     }
 
-    [Fact]
-    public async Task A_producers_growing_row_counts_and_is_not_listed_as_uncounted()
-    {
-        var team = await CreateAsync();
-        Task SendAsync(string amounts) =>
-            (team with { Role = "producer" }).OkAsync("POST", "sources", WithIds + $"7,ben,pets,2025-11-03,{amounts}");
-        await SendAsync("2,40");
-        await team.ImportAsync(Shifts + "ben,cars,2025-11-03 09:00,2025-11-03 12:00,0");
-
-        await SendAsync("3,60");
-        await SendAsync("3,60");
-
-        Assert.Equal(3 + 3, await team.HoursAsync());
-        Assert.Empty(await team.ListAsync($"imports/uncounted?{November}"));
-    }
-
     [Theory]
-    [Release]
-    [InlineData(WithIds + "a1,ben,p,2025-11-03,{0},0\na2,ben,p,2025-11-03,4,0", "4", "6", 10)]
-    [InlineData(WithIds + "a1,ben,p,2025-11-03,{0},0", "2.1", "3", 3)]
-    [InlineData("id," + Shifts + "a1,ben,p,2025-11-03 {0},2025-11-03 12:00,0", "09:00", "08:00", 4)]
-    [InlineData(Hours + "ben,p,2025-11-03,{0}", "9.5", "4", 4)]
-    [InlineData(Shifts + "ben,p,2025-11-03 09:00,2025-11-03 {0},0", "13:00", "13:30", 4.5)]
-    public async Task A_producers_correction_that_counts_wrongly_is_listed_until_a_lead_replaces_the_imports(
+    [InlineData(WithIds + "a1,ben,p,2025-11-03,{0},0\na2,ben,p,2025-11-03,4,0", "4", "6", 8, 10, 1)]
+    [InlineData("id," + Shifts + "a1,ben,p,2025-11-03 {0},2025-11-03 12:00,0", "09:00", "08:00", 3, 4, 1)]
+    [InlineData(Hours + "ben,p,2025-11-03,{0}", "9.5", "4", 9.5, 4, 1)]
+    [InlineData(Hours + "ben,p,2025-11-03,1\nben,p,2025-11-04,2\nben,p,2025-11-{0},3", "05", "06", 6, 6, 2)]
+    [InlineData(Hours + "ben,p,2025-11-03,1\n{0}", "ben,p,2025-11-04,2", "", 3, 1, 1)]
+    public async Task A_producers_correction_adds_no_pay_and_is_listed_until_a_lead_replaces_the_imports(
         string table,
         string before,
         string after,
-        double hours
+        double hoursBefore,
+        double hours,
+        int items
     )
     {
         var team = await CreateAsync();
-        var producer = team with { Role = "producer" };
-        var first = await producer.OkAsync("POST", "sources", table.Replace("{0}", before));
-        await team.SetZoneAsync("Asia/Shanghai");
+        var (producer, corrected) = (team with { Role = "producer" }, table.Replace("{0}", after));
+        List<string> ids = [await producer.ImportAsync(table.Replace("{0}", before))];
+        (await producer.SendAsync("POST", "sources?keep_both=true", corrected)).AssertProblem(403, "scope_missing");
 
-        var second = await producer.OkAsync("POST", "sources", table.Replace("{0}", after));
+        ids.AddRange(await producer.ImportAsync(corrected), await producer.ImportAsync(corrected));
 
-        Assert.NotEqual(hours, await team.HoursAsync());
-        var later = await team.ImportAsync(Hours + "ben,p,2025-11-03,0.5");
-        var item = Assert.Single(await team.ListAsync($"imports/uncounted?{November}"));
-        Assert.Equal("ben 2025-11-03 possible_correction null", Fields(item, "user_id date reason hours"));
-        var entry = Entry(1, ("resolves", (string?)item["id"]));
+        Assert.Equal("0", Fields(await team.OkAsync("POST", $"imports/{ids[^1]}/uncounted/count"), "counted"));
+        Assert.Equal((hoursBefore, false), await team.PayAsync());
+        var listed = await team.ListAsync($"imports/uncounted?{November}");
+        Assert.Equal(
+            Enumerable.Repeat("ben possible_correction", items),
+            listed.Select(i => Fields(i, "user_id reason"))
+        );
+        var entry = Entry(1, ("resolves", (string?)listed[0]["id"]));
         (await team.SendAsync("POST", "imports/entries", entry)).AssertProblem(409, "already_corrected");
-        await team.ImportAsync(
-            table.Replace("{0}", after),
-            $"replace={first["import_id"]},{second["import_id"]},{later}"
-        );
-        Assert.Equal(hours, await team.HoursAsync());
-        Assert.Empty(await team.ListAsync($"imports/uncounted?{November}"));
+        await team.ConflictAsync(corrected);
+        await team.ImportAsync(corrected, $"replace={string.Join(',', ids)}");
+        Assert.Equal((hours, true), await team.PayAsync());
     }
 
     [Fact]
-    public async Task A_correction_is_listed_when_its_interrupted_import_is_sent_again()
+    public async Task A_lead_counts_a_producers_row_whose_id_is_taken_and_it_then_counts_once()
     {
-        const string Corrected = Hours + "ben,pets,2025-11-03,4";
+        const string Other = WithIds + "1,cy,pets,2025-11-20,2,0\n2,cy,pets,2025-11-21,1,0";
         var team = await CreateAsync();
-        await team.ImportAsync(BensDay);
-        // Like an interrupted import, a lead's import stores the row and lists nothing.
-        await team.Stores.Database.RowsAsync(
-            "UPDATE control.imports SET finished_at = NULL WHERE import_id = $1",
-            _ => 0,
-            Guid.Parse(await team.ImportAsync(Corrected))
-        );
+        var producer = team with { Role = "producer" };
+        await team.ImportAsync(WithIds + "1,ben,pets,2025-11-03,5,0");
+        await producer.ImportAsync(Other);
+        Assert.Equal((6, false), await team.PayAsync());
 
-        await (team with { Role = "producer" }).OkAsync("POST", "sources", Corrected);
+        await team.OkAsync("POST", $"imports/uncounted/{(await team.ListAsync("imports/uncounted"))[0]["id"]}/count");
+        await producer.ImportAsync(Other);
 
-        var item = Assert.Single(await team.ListAsync($"imports/uncounted?{November}"));
-        Assert.Equal("possible_correction", (string?)item["reason"]);
-    }
-
-    [Fact]
-    public async Task A_producers_separate_file_for_the_same_day_is_not_listed_as_a_correction()
-    {
-        var team = await CreateAsync();
-        foreach (var file in (string[])[BensDay + "cy,pets,2025-11-03,2", Hours + "ben,pets,2025-11-03,1"])
-            await (team with { Role = "producer" }).OkAsync("POST", "sources", file);
-
-        Assert.Equal(8.25, await team.HoursAsync());
-        Assert.Empty(await team.ListAsync($"imports/uncounted?{November}"));
+        Assert.Equal((8, true), await team.PayAsync());
     }
 
     [Fact]

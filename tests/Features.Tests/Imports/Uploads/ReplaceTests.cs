@@ -13,8 +13,7 @@ public sealed class ReplaceTests
 
     [Theory]
     [InlineData(Hours, "ada,p,2025-11-03,9.5", "ada,p,2025-11-03,4", 13.5)]
-    [InlineData(Hours, "ada,p,2025-11-03,9.5", "ada,p,2025-11-03,9", 9.5)]
-    [InlineData(WithIds, "a,ada,p,2025-11-03,9.5,0", "a,ada,p,2025-11-03,4,0", 9.5)]
+    [InlineData(WithIds, "a,ada,p,2025-11-03,9.5,0", "a,ada,p,2025-11-03,4,0", 13.5)]
     [InlineData(Shifts, "ada,p,2025-11-03 09:00,2025-11-03 12:00,0", "ada,p,2025-11-03 10:00,2025-11-03 14:00,0", 5)]
     public async Task A_preview_reports_the_hours_that_count_if_both_versions_are_kept(
         string header,
@@ -27,7 +26,7 @@ public sealed class ReplaceTests
         await team.ImportAsync(header + before);
 
         var row = Assert.Single((await team.PreviewAsync(header + after))["changes"]!["rows"]!.AsArray())!;
-        await team.OkAsync("POST", "sources", header + after);
+        await team.OkAsync("POST", "sources?keep_both=true", header + after);
 
         Assert.Equal((hours, hours), ((double)row["hours_if_kept"]!, await team.HoursAsync()));
     }
@@ -44,7 +43,7 @@ public sealed class ReplaceTests
         var preview = await team.PreviewAsync(Corrected, "file_name=hours.csv");
         Assert.Equal(
             ("1 1 1 1", $"{first},{second}", "adds_to_earlier_rows"),
-            (Counts(preview), Proposed(preview), Warnings(preview))
+            (Counts(preview), Proposed(preview), Conflicts(preview))
         );
         var replace = $"replace={Proposed(preview)}";
         preview = await team.PreviewAsync(Corrected, replace);
@@ -52,7 +51,7 @@ public sealed class ReplaceTests
             ["changed ada 12 8", "missing cy 1 null", "new eve null 0.5"],
             preview["changes"]!["rows"]!.AsArray().Select(row => Fields(row, "change user_id hours_before hours"))
         );
-        Assert.Equal(("3 10.5", ""), (Fields(preview["reconciliation"]!["counted"], "rows hours"), Warnings(preview)));
+        Assert.Equal(("3 10.5", ""), (Fields(preview["reconciliation"]!["counted"], "rows hours"), Conflicts(preview)));
 
         (await team.SendAsync("POST", $"sources?replace={second}", Corrected)).AssertProblem(409, "held_elsewhere");
         (await team.SendAsync("POST", $"sources?{replace}", Hours + "ada,streets,2025-11-03,99")).AssertProblem(
@@ -103,22 +102,20 @@ public sealed class ReplaceTests
         var preview = await team.PreviewAsync(after, "file_name=hours.csv");
         Assert.Equal(
             (counts, warning, warning == "" ? "" : id),
-            (Counts(preview), Warnings(preview), Proposed(preview))
+            (Counts(preview), Conflicts(preview), Proposed(preview))
         );
     }
 
     [Fact]
-    public async Task A_changed_row_with_an_id_is_reported_until_it_is_replaced_and_is_never_paid_twice()
+    public async Task A_changed_row_with_an_id_is_refused_until_it_is_replaced()
     {
         var team = await CreateAsync();
         const string Changed = WithIds + "7,ada,streets,2025-11-03,6,100";
         await team.ImportAsync(WithIds + "7,ada,streets,2025-11-03,8,50");
-        await team.ImportAsync(Changed);
+        Assert.Equal("changed_rows", Conflicts(await team.ConflictAsync(Changed)));
         Assert.Equal(8, await team.HoursAsync());
-        var preview = await team.PreviewAsync(Changed);
-        Assert.Equal("changed_rows", Warnings(preview));
-        await team.ImportAsync(Changed, $"replace={Proposed(preview)}");
-        Assert.Equal((6, ""), (await team.HoursAsync(), Warnings(await team.PreviewAsync(Changed))));
+        await team.AnswerAsync(Changed);
+        Assert.Equal((6, ""), (await team.HoursAsync(), Conflicts(await team.PreviewAsync(Changed))));
     }
 
     [Fact]
@@ -127,11 +124,12 @@ public sealed class ReplaceTests
         var team = await CreateAsync();
         const string Ada = WithIds + "7,ada,streets,2025-11-03,";
         await team.ImportUnlistedAsync(Ada + "8,5\n8,bob,streets,2025-11-04,2,40");
-        Assert.Empty(Warnings(await team.PreviewAsync(Ada + "8,5")));
+        Assert.Empty(Conflicts(await team.PreviewAsync(Ada + "8,5")));
         foreach (var changed in (string[])["6,5", "9,5", "8,4", "8,6"])
-            Assert.Equal("changed_rows", Warnings(await team.PreviewAsync(Ada + changed)));
+            Assert.Equal("unlisted_work", Conflicts(await team.PreviewAsync(Ada + changed)));
         var resent = await team.ImportAsync(Ada + "8,5");
-        (await team.SendAsync("POST", $"sources?replace={resent}", Ada + "6,5")).AssertProblem(409, "held_elsewhere");
+        var refusal = await team.ConflictAsync(Ada + "6,5", $"replace={resent}");
+        Assert.Contains("undo-earlier", (string?)refusal["detail"], StringComparison.Ordinal);
 
         Assert.Equal(
             ["table ada 2025-11-03 8 5", "table bob 2025-11-04 2 40"],
@@ -144,7 +142,8 @@ public sealed class ReplaceTests
             "imports/earlier/undo",
             """{"source":"table","user_id":"ada","from":"2025-11-03","to":"2025-11-03"}"""
         );
-        Assert.Empty(Warnings(await team.OkAsync("POST", "sources", Ada + "12,5")));
+        // Bob's unlisted work is within a day.
+        await team.AnswerAsync(Ada + "12,5");
         Assert.Equal(14, await team.HoursAsync());
         Assert.Single(await team.ListAsync($"imports/earlier?{November}"));
     }
@@ -222,11 +221,10 @@ public sealed class ReplaceTests
         async Task<(double, double)> HoursAsync() =>
             (await team.HoursAsync(), await team.HoursAsync("from=2025-12-01&to=2025-12-31"));
 
-        var again = await team.OkAsync("POST", "sources", File);
-        Assert.Contains("earlier_reading_kept", Warnings(again), StringComparison.Ordinal);
+        await team.ConflictAsync(File);
         Assert.Equal((0, 2), await HoursAsync());
 
-        await team.ImportAsync(File, $"replace={misread},{again["import_id"]}");
+        await team.ImportAsync(File, $"replace={misread}");
         Assert.Equal((2, 0), await HoursAsync());
     }
 
@@ -277,9 +275,9 @@ public sealed class ReplaceTests
         foreach (var file in files)
         {
             var preview = await team.PreviewAsync(Shifts + file.Rows);
-            Assert.Equal(file, (file.Rows, Warnings(preview), Proposed(preview)));
+            Assert.Equal(file, (file.Rows, Conflicts(preview), Proposed(preview)));
         }
-        await team.ImportAsync(Shifts + rest);
+        await team.ImportAsync(Shifts + rest, "keep_both=true");
         Assert.Equal(
             40,
             (int)(await team.PreviewAsync(Shifts + Shift("anna", "10-06") + rest, $"replace={id}"))["accepted"]!
@@ -302,18 +300,18 @@ public sealed class ReplaceTests
     }
 
     [Fact]
-    public async Task Row_ids_that_restart_in_the_next_month_get_a_warning_but_no_proposed_replacement()
+    public async Task Row_ids_that_restart_in_the_next_month_conflict_but_get_no_proposed_replacement()
     {
         const string File = WithIds + "1,ada,streets,2025-11-03,8,5\n2,ada,streets,2025-11-04,8,5";
         var team = await CreateAsync();
         await team.ImportAsync(File, "file_name=hours.csv");
         var preview = await team.PreviewAsync(File.Replace("-11-", "-12-"), "file_name=hours.csv");
-        Assert.Equal(("changed_rows", ""), (Warnings(preview), Proposed(preview)));
+        Assert.Equal(("changed_rows", ""), (Conflicts(preview), Proposed(preview)));
     }
 
     [Theory]
-    [InlineData("1,ada,p,2025-11-03,09:00,11:00", "changed_rows")]
-    [InlineData("2,ada,p,2025-11-03,09:00,11:00", "saved_again")]
+    [InlineData("1,ada,p,2025-11-03,09:00,11:00", "adds_to_earlier_rows")]
+    [InlineData("2,ada,p,2025-11-03,09:00,11:00", "adds_to_earlier_rows")]
     [InlineData("1,ada,p,2025-11-03,14:00,16:00", "adds_to_earlier_rows")]
     [InlineData("1,ada,q,2025-11-03,09:00,11:00", "adds_to_earlier_rows")]
     public async Task A_numbered_row_counts_once_if_it_moves_and_is_reported_if_it_changes(
@@ -327,7 +325,7 @@ public sealed class ReplaceTests
         var id = await team.ImportAsync($"{Header}1,ada,p,2025-11-03,09:00,12:00\n2{Other}");
         var file = $"{Header}3{Other}{changed}";
         var preview = await team.PreviewAsync(file);
-        Assert.Equal(("0 1 1 0", warning, id), (Counts(preview), Warnings(preview), Proposed(preview)));
+        Assert.Equal(("0 1 1 0", warning, id), (Counts(preview), Conflicts(preview), Proposed(preview)));
         await team.ImportAsync(file, $"replace={id}");
         Assert.Equal(3, await team.HoursAsync());
     }
@@ -342,10 +340,10 @@ public sealed class ReplaceTests
     [InlineData("8 8 4", "bob,streets,2025-11", false)]
     [InlineData("8 8 8", "ada,streets,2025-12", false)]
     [InlineData("4 4 4", "ada,parks,2025-11", false)]
-    public async Task The_same_amounts_for_another_person_project_or_month_warn_unless_they_are_routine(
+    public async Task The_same_amounts_for_another_person_project_or_month_conflict_unless_they_are_routine(
         string hours,
         string other,
-        bool warns
+        bool conflicts
     )
     {
         string File(string cells) => Hours + string.Concat(hours.Split(' ').Select((h, i) => $"{cells}-1{i},{h}\n"));
@@ -354,10 +352,10 @@ public sealed class ReplaceTests
         var preview = await team.PreviewAsync(File(other));
         // The console doesn't preselect a replacement that has missing rows.
         Assert.Equal(
-            warns ? ("3 0 0 3", "same_amounts", id) : ("3 0 0 0", "", ""),
-            (Counts(preview), Warnings(preview), Proposed(preview))
+            conflicts ? ("3 0 0 3", "same_amounts", id) : ("3 0 0 0", "", ""),
+            (Counts(preview), Conflicts(preview), Proposed(preview))
         );
-        Assert.Empty(Warnings(await team.PreviewAsync(File(other), $"replace={id}")));
+        Assert.Empty(Conflicts(await team.PreviewAsync(File(other), $"replace={id}")));
     }
 
     [Fact]
@@ -369,17 +367,17 @@ public sealed class ReplaceTests
         await team.ImportAsync(File("ada,parks"));
         await team.ImportAsync(File("bob,streets"));
         var preview = await team.PreviewAsync(File("bob,parks"));
-        Assert.Equal(("same_amounts", ""), (Warnings(preview), Proposed(preview)));
+        Assert.Equal(("same_amounts", ""), (Conflicts(preview), Proposed(preview)));
     }
 
     [Theory]
-    [InlineData("1,ada,p,2025-11-03,6", "changed_rows", 8, 6)]
+    [InlineData("1,ada,p,2025-11-03,6", "adds_to_earlier_rows", 14, 6)]
     [InlineData("2,ada,p,2025-11-03,8", "", 8, 8)]
     [InlineData("1,ada,p,2025-11-03,2\n2,ada,p,2025-11-03,8", "", 10, 10)]
     [InlineData("1,ada,p,2025-11-04,6", "", 14, 6)]
     public async Task A_row_number_means_the_same_row_only_if_that_row_is_gone_from_its_day(
         string rows,
-        string warning,
+        string conflict,
         double added,
         double replaced
     )
@@ -387,13 +385,12 @@ public sealed class ReplaceTests
         const string Header = "Row id,Name,Project,Date,Hours\n";
         var team = await CreateAsync();
         var id = await team.ImportAsync(Header + "1,ada,p,2025-11-03,8");
-        var report = await team.OkAsync("POST", "sources", Header + rows);
-        Assert.Equal((warning, added), (Warnings(report), await team.HoursAsync()));
+        var report = await team.OkAsync("POST", "sources?keep_both=true", Header + rows);
+        Assert.Equal((conflict, added), (Conflicts(report), await team.HoursAsync()));
         Assert.Equal(added - 8, (double)report["reconciliation"]!["counted"]!["hours"]!);
-        Assert.Equal(warning == "" ? "" : id, Proposed(report));
-        Assert.Equal(warning == "" ? 0 : 1, (await team.ListAsync("imports/uncounted")).Length);
-        await team.ImportAsync(Header + rows, $"replace={id}");
-        Assert.Equal((replaced, 0), (await team.HoursAsync(), (await team.ListAsync("imports/uncounted")).Length));
+        Assert.Equal(conflict == "" ? "" : id, Proposed(report));
+        await team.ImportAsync(Header + rows, $"replace={id},{report["import_id"]}");
+        Assert.Equal((replaced, true), await team.PayAsync());
     }
 
     [Fact]
@@ -401,18 +398,8 @@ public sealed class ReplaceTests
     {
         var team = await CreateAsync();
         await team.ImportAsync($"Row id,{Hours}1,ada,p,2025-11-03,4");
-        var id = await team.ImportAsync($"Row id,{Hours}2,ada,p,2025-11-03,3");
+        var id = await team.ImportAsync($"Row id,{Hours}2,ada,p,2025-11-03,3", "keep_both=true");
         await team.ImportAsync($"Row id,{Hours}1,ada,p,2025-11-03,3", $"replace={id}");
         Assert.Equal(7, await team.HoursAsync());
-    }
-
-    [Fact]
-    public async Task A_row_that_is_left_out_does_not_hide_another_that_adds_to_unlisted_work()
-    {
-        var team = await CreateAsync();
-        await team.ImportUnlistedAsync($"{Hours}bo,p,2025-11-03,5");
-        await team.ImportAsync($"Row id,{Hours}1,ada,p,2025-11-03,8");
-        var preview = await team.PreviewAsync($"Row id,{Hours}1,ada,p,2025-11-03,6\n2,bo,p,2025-11-03,4");
-        Assert.Equal("adds_to_earlier_rows changed_rows", Warnings(preview));
     }
 }

@@ -52,7 +52,15 @@ sealed record Team(PipelineUnderTest Stores, Uri Url, string Tenant, string Role
     /// <summary>Overrides the role's API key.</summary>
     public string? Key { get; init; }
 
+    /// <summary>Creates a team whose zone is UTC.</summary>
     public static async Task<Team> CreateAsync()
+    {
+        var team = await WithoutZoneAsync();
+        await Pay.Statements.PayCalls.SetZoneAsync(team, "UTC");
+        return team;
+    }
+
+    public static async Task<Team> WithoutZoneAsync()
     {
         var (stores, url) = await TeamHosts.Shared.Value;
         return new(stores, url, $"{Guid.NewGuid():N}");
@@ -128,6 +136,28 @@ sealed record Team(PipelineUnderTest Stores, Uri Url, string Tenant, string Role
     public async Task<double> HoursAsync(string window = November) =>
         (double)(await OkAsync("GET", $"stats/timesheet/summary?{window}"))["total"]!["payable_hours"]!;
 
+    /// <summary>The month's hours, and whether any of its work is uncounted.</summary>
+    public async Task<(double Hours, bool IsWhole)> PayAsync(string window = November)
+    {
+        var summary = await OkAsync("GET", $"stats/timesheet/summary?{window}");
+        return ((double)summary["total"]!["payable_hours"]!, (int)summary["uncounted"]!["rows"]! == 0);
+    }
+
+    /// <summary>Sends a file that must be refused for a conflict.</summary>
+    public async Task<JsonNode> ConflictAsync(string file, string query = "")
+    {
+        var response = await SendAsync("POST", $"sources?{query}", file);
+        response.AssertProblem(409, "conflicting_rows");
+        return JsonNode.Parse(response.Text)!;
+    }
+
+    /// <summary>Sends the file with the first answer to its conflict.</summary>
+    public async Task<string> AnswerAsync(string file, string query = "")
+    {
+        var answer = (await ConflictAsync(file, query))["choices"]![0]!["parameters"]!.AsObject();
+        return await ImportAsync(file, string.Join('&', answer.Select(p => $"{p.Key}={p.Value}").Append(query)));
+    }
+
     public async Task<bool> HasUnfinishedAsync() =>
         (await OkAsync("GET", $"stats/timesheet/summary?{November}"))["incomplete_reasons"]!
             .AsArray()
@@ -154,6 +184,8 @@ sealed record Team(PipelineUnderTest Stores, Uri Url, string Tenant, string Role
 
     public static string Warnings(JsonNode report) =>
         string.Join(' ', report["warnings"]!.AsArray().Select(w => w!["reason"]));
+
+    public static string Conflicts(JsonNode report) => string.Join(' ', report["changes"]!["conflicts"]!.AsArray());
 
     public static string Counts(JsonNode report) =>
         Fields(report["changes"], "new_rows unchanged_rows changed_rows missing_rows");

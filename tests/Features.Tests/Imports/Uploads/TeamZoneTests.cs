@@ -89,7 +89,6 @@ public sealed class TeamZoneTests
 
         var grown = await team.OkAsync("POST", "sources", Grown);
         Assert.Equal(("1 2 0 0", 2 + 8), (Counts(grown), await team.HoursAsync(LocalNovember)));
-        Assert.Contains("earlier_zone_kept", Warnings(grown), StringComparison.Ordinal);
         Assert.Equal(uncounted, await UncountedAsync());
         await team.SetZoneAsync("Europe/Berlin");
         var again = await team.PreviewAsync(Grown);
@@ -117,7 +116,7 @@ public sealed class TeamZoneTests
 
         var again = await team.OkAsync("POST", "sources", table);
 
-        Assert.Equal((0, "0 1 0 0", "earlier_zone_kept"), ((int)again["accepted"]!, Counts(again), Warnings(again)));
+        Assert.Equal((0, "0 1 0 0", ""), ((int)again["accepted"]!, Counts(again), Warnings(again)));
     }
 
     [Theory]
@@ -148,17 +147,13 @@ public sealed class TeamZoneTests
         await team.ImportAsync(Table("12:00"));
         await team.SetZoneAsync(Shanghai);
 
-        await team.OkAsync("POST", "sources", Table("13:00"));
+        await team.ConflictAsync(Table("13:00"));
 
         Assert.Equal(3, await team.HoursAsync(LocalNovember));
-        Assert.Equal(
-            "changed_row",
-            (string?)Assert.Single(await team.ListAsync($"imports/uncounted?{November}"))["reason"]
-        );
     }
 
     [Fact]
-    public async Task Without_PostgreSQL_only_imports_that_need_the_teams_time_zone_fail()
+    public async Task Without_PostgreSQL_a_table_is_refused_because_it_cannot_be_compared()
     {
         var team = await CreateAsync();
         await team.SetZoneAsync(Shanghai);
@@ -173,9 +168,12 @@ public sealed class TeamZoneTests
 
         (await cutOff.SendAsync("POST", "sources", Shifts + LateShift)).AssertProblem(503, "not_taken");
         Assert.Equal(503, (await cutOff.SendAsync("POST", "imports/entries", Entry(4))).Status);
-        await cutOff.OkAsync("POST", $"sources?time_zone={Shanghai}", Hours + "ada,p,2025-11-03,1");
-        await cutOff.OkAsync("POST", "sources", Shifts + "cy,p,2025-11-03T09:00+08:00,2025-11-03T11:00+08:00,0");
+        foreach (var query in (string[])["time_zone=UTC", "time_zone=UTC&dry_run=true", "time_zone=UTC&keep_both=true"])
+            (await cutOff.SendAsync("POST", $"sources?{query}", Hours + "ada,p,2025-11-03,1")).AssertProblem(
+                503,
+                "not_taken"
+            );
 
-        Assert.Equal(1 + 2, await team.HoursAsync(LocalNovember));
+        Assert.Equal(0, await team.HoursAsync(LocalNovember));
     }
 }

@@ -63,7 +63,7 @@ public sealed class UncountedWorkTests
         (await team.SendAsync("POST", "imports/entries", entry)).AssertProblem(409, "already_corrected");
         await team.ImportAsync(Good + rejected);
         Assert.Empty(await OpenAsync(team));
-        Assert.Equal("adds_to_earlier_rows", Warnings(await team.PreviewAsync(Good + "ada,streets,2025-11-03,8")));
+        Assert.Equal("adds_to_earlier_rows", Conflicts(await team.PreviewAsync(Good + "ada,streets,2025-11-03,8")));
     }
 
     [Fact]
@@ -93,44 +93,29 @@ public sealed class UncountedWorkTests
         Assert.Equal(2, (await OpenAsync(team)).Length);
     }
 
-    static string WithHours(string hours, int objects, string colleague = "bo") =>
-        WithIds + $"1,ada,streets,2025-11-03,{hours},{objects}\n2,{colleague},streets,2025-11-03,1,5";
-
     [Theory]
-    [InlineData(30, 9, 0, 409)]
-    [InlineData(100, 1, 1, 201)]
-    public async Task A_row_that_gets_its_hours_closes_its_item_if_they_count(
-        int objects,
-        int hours,
-        int open,
-        int status
+    [InlineData("id,", "1,", "2,")]
+    [InlineData("", "", "")]
+    public async Task A_row_that_gets_its_hours_replaces_its_import_and_the_entry_that_supplied_them(
+        string header,
+        string first,
+        string second
     )
     {
+        string File(string hours) =>
+            $"{header}user,project,date,hours,objects\n{first}ada,streets,2025-11-03,{hours},30\n{second}bo,streets,2025-11-03,1,5";
         var team = await CreateAsync();
-        await team.ImportAsync(WithHours("", objects));
-        var entry = Entry(8, ("resolves", Assert.Single(await OpenAsync(team))["id"]));
-        await team.UndoAsync(await team.ImportAsync(WithHours("8", objects)));
-        Assert.Single(await OpenAsync(team));
-        await team.ImportAsync(WithHours("8", objects));
-        Assert.Equal((hours, open), (await team.HoursAsync(), (await OpenAsync(team)).Length));
-        Assert.Equal(status, (await team.SendAsync("POST", "imports/entries", entry)).Status);
-        await team.Stores.WaitUntilStoredAsync();
-        Assert.Equal(9, await team.HoursAsync());
-    }
+        await team.ImportAsync(File(""));
+        await team.OkAsync(
+            "POST",
+            "imports/entries",
+            Entry(7, ("resolves", Assert.Single(await OpenAsync(team))["id"]))
+        );
+        Assert.Equal((8, true), await team.PayAsync());
 
-    [Theory]
-    [InlineData(100, "bo")]
-    [InlineData(30, "ada")]
-    public async Task A_row_whose_hours_count_in_part_stays_open_until_it_is_corrected(int objects, string colleague)
-    {
-        var team = await CreateAsync();
-        await team.ImportAsync(WithHours("", 30, colleague));
-        await team.ImportAsync(WithHours("8", objects, colleague));
-        var entry = Entry(8, ("resolves", Assert.Single(await OpenAsync(team))["id"]));
-        (await team.SendAsync("POST", "imports/entries", entry)).AssertProblem(409, "already_corrected");
-        var row = (await team.ListAsync($"imports/entries?{November}")).Single(r => Fields(r, "where") == "row 2");
-        await team.OkAsync("POST", "imports/entries", Entry(8, ("replaces", row["id"])));
-        Assert.Equal((9, 0), (await team.HoursAsync(), (await OpenAsync(team)).Length));
+        await team.AnswerAsync(File("8"));
+
+        Assert.Equal((9, true), await team.PayAsync());
     }
 
     [Fact]

@@ -9,18 +9,37 @@ namespace Pipeline.Features.Tests.Pay.Statements;
 [Slow]
 public sealed class StatementDoubtTests
 {
-    const string Header = "Name,Project,Date,Start,End,Start 2,End 2,Note\n",
+    const string Header = "Name,Project,Date,Start,End,Note\n",
         Sheet =
             Header
-            + "ada,a,2025-11-03,09:00,12:00,13:00,17:00,\n"
-            + "ada,b,2025-11-04,09:00,12:00,,,Sick\n"
-            + "bo,a,2025-03-05,09:00,15:00,,,\n"
-            + "ada & bo,a,2025-11-06,09:00,11:00,,,\n"
-            + "ada,b,2025-11-07,09:00,10:00,,,Urlaub\n",
+            + "ada,a,2025-11-03,09:00,12:00,\n"
+            + "ada,b,2025-11-04,09:00,12:00,Sick\n"
+            + "bo,a,2025-03-05,09:00,15:00,\n"
+            + "ada & bo,a,2025-11-06,09:00,11:00,\n"
+            + "ada,b,2025-11-07,09:00,10:00,Urlaub\n",
         TimeOff = "paid_time_off ada rows 2 4 row 3, row 6",
         Shared = "shared_rows ada & bo rows 1 2 row 5",
         Stray = "stray_date bo rows 1 6 row 4",
         Shift = "unused_hours ada rows 1 4 row 2";
+
+    /// <summary>Stores the sheet as release 0.5.0 did: all rows count, and each has its doubt.</summary>
+    static async Task<string> ImportWithDoubtsAsync(Team team, string query = "")
+    {
+        var id = await team.ImportAsync(Sheet, query);
+        await team.OkAsync("POST", $"imports/{id}/uncounted/count");
+        await team.Stores.Database.RowsAsync(
+            """
+            UPDATE control.upload_rows r SET is_unmarked = false, doubts = jsonb_build_array(to_jsonb(d))
+            FROM (VALUES ('row 2', 'unused_hours', 4, NULL), ('row 3', 'paid_time_off', 3, NULL),
+                ('row 4', 'stray_date', 6, '2025-11-04T09:00Z'), ('row 5', 'shared_rows', 2, NULL),
+                ('row 6', 'paid_time_off', 1, NULL)) AS d (location, reason, hours, meant_at)
+            WHERE tenant = $1 AND r.location = d.location
+            """,
+            _ => 0,
+            team.Tenant
+        );
+        return id;
+    }
 
     static string[] DoubtsIn(JsonNode statement) =>
         [
@@ -30,24 +49,12 @@ public sealed class StatementDoubtTests
         ];
 
     [Fact]
-    public async Task Doubts_are_in_every_report_and_in_the_statement_and_need_no_confirmation()
+    public async Task Recorded_doubts_stay_in_the_statement_and_need_no_confirmation()
     {
         var team = await CreateTeamAsync();
         await team.SetRateAsync(10);
-        JsonNode[] reports =
-        [
-            await team.PreviewAsync(Sheet),
-            await (team with { Role = "producer" }).PreviewAsync(Sheet),
-            await team.OkAsync("POST", "sources?file_name=first.csv&user_id=Name&start=Start&time_of_day=End", Sheet),
-            await team.OkAsync("POST", "sources?file_name=again.csv", Sheet),
-        ];
-        Assert.All(reports, r =>
-            Assert.StartsWith(
-                "unused_hours paid_time_off stray_date shared_rows",
-                Warnings(r),
-                StringComparison.Ordinal
-            )
-        );
+        await ImportWithDoubtsAsync(team, "file_name=first.csv");
+        await team.ImportAsync(Sheet, "file_name=again.csv");
 
         var statement = await team.StatementAsync(11);
         Assert.Equal([TimeOff, Shared, Stray, Shift], DoubtsIn(statement));
@@ -62,23 +69,18 @@ public sealed class StatementDoubtTests
         );
         var closed = await team.OkAsync("POST", "pay/months/2025-11/close");
         Assert.Equal((90, 4), ((decimal)closed["total"]!, DoubtsIn(closed).Length));
-
-        // A late row is paid as an adjustment in the next month.
-        await team.ImportAsync(Sheet + "All,a,2025-11-10,09:00,10:00,,,");
-        Assert.Equal(DoubtsIn(closed), DoubtsIn(await team.StatementAsync(11)));
-        Assert.Equal(["shared_rows All rows 1 1 row 7"], DoubtsIn(await team.StatementAsync(12)));
     }
 
     [Fact]
     public async Task A_doubt_that_is_found_later_is_listed_with_the_month_that_paid_the_row()
     {
-        const string Row = Header + "ada,b,2025-11-04,09:00,12:00,,,";
+        const string Row = Header + "ada,b,2025-11-04,09:00,12:00,";
         var team = await CreateTeamAsync();
         await team.SetRateAsync(10);
         await team.ImportAsync(Row);
         await team.OkAsync("POST", "pay/months/2025-11/close?confirm=true");
 
-        await team.ImportAsync(Row + "Sick");
+        await team.ImportAsync(Row + "Sick", "keep_both=true");
 
         Assert.Equal(["paid_time_off ada rows 1 3 row 2"], DoubtsIn(await team.StatementAsync(11)));
         Assert.Empty(DoubtsIn(await team.StatementAsync(12)));
@@ -88,7 +90,7 @@ public sealed class StatementDoubtTests
     public async Task A_doubt_goes_with_an_erasure_a_correction_a_replacement_and_an_undo()
     {
         var team = await CreateTeamAsync();
-        var id = await team.ImportAsync(Sheet);
+        var id = await ImportWithDoubtsAsync(team);
 
         await team.EraseAsync("bo");
         Assert.Equal([TimeOff, Shared, Shift], DoubtsIn(await team.StatementAsync(11)));
@@ -99,7 +101,7 @@ public sealed class StatementDoubtTests
         await team.OkAsync("POST", "imports/entries", Entry(7, ("project_id", "a"), ("replaces", row["id"])));
         Assert.Equal([TimeOff, Shared], DoubtsIn(await team.StatementAsync(11)));
 
-        id = await team.ImportAsync(Header + "ada,b,2025-11-04,09:00,12:00,,,Sick", $"replace={id}");
+        id = await team.ImportAsync(Header + "ada,b,2025-11-04,09:00,12:00,Sick", $"replace={id}&keep_both=true");
         Assert.Equal(["paid_time_off ada rows 1 3 row 2"], DoubtsIn(await team.StatementAsync(11)));
 
         await team.UndoAsync(id);
@@ -112,7 +114,7 @@ public sealed class StatementDoubtTests
     public async Task A_bound_key_gets_only_its_own_doubts_without_the_file(string binding, params string[] doubts)
     {
         var team = await CreateTeamAsync();
-        await team.ImportAsync(Sheet, "file_name=from-bo.csv");
+        await ImportWithDoubtsAsync(team, "file_name=from-bo.csv");
         var key = await team.OkAsync(
             "POST",
             $"ops/keys?name={Guid.NewGuid():N}&role=reader&tenant={team.Tenant}&{binding}"

@@ -34,12 +34,16 @@ sealed class RowDoubts
             return row;
         var hours = (row.Time.End - row.Time.Begin).TotalHours;
         List<(RowDoubt, string)> doubts = [];
-        if (plan.Fields.Has(TableField.UserId) && _names.IsShared(work.UserId))
-            doubts.Add((new(RowDoubt.SharedRows, hours), work.UserId));
         if (_timeOff.GetValueOrDefault(plan)?.Find(row.Source, hours) is { } cell)
             doubts.Add((new(RowDoubt.PaidTimeOff, hours), cell));
+        if (row.UnusedStatus is { } status)
+            doubts.Add((new(RowDoubt.StatusNotUsed, hours), status));
+        if (plan.Fields.Has(TableField.UserId) && _names.IsShared(work.UserId))
+            doubts.Add((new(RowDoubt.SharedRows, hours), work.UserId));
         if (_dates.FindMeant(row.Time.Begin) is { } meant)
             doubts.Add((new(RowDoubt.StrayDate, hours, meant), $"{row.Stated.Date:yyyy-MM-dd}"));
+        // The first doubt is the one that a lead sees. A wrong person or date needs more than a decision to pay.
+        doubts.Reverse();
         return doubts is [] ? row : row with { Doubts = doubts };
     }
 }

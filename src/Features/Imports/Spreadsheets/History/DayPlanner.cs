@@ -1,4 +1,5 @@
 using Pipeline.Features.Imports.Spreadsheets.Rows;
+using Pipeline.Features.Imports.Uploads.Rows;
 
 namespace Pipeline.Features.Imports.Spreadsheets.History;
 
@@ -18,68 +19,48 @@ sealed class DayPlanner(TimeZoneInfo zone, ImportSession session)
     readonly Dictionary<UserDay, DateTimeOffset> _latest = [];
 
     /// <returns>The rows with their final times, or with an error if their day is full.</returns>
-    public async Task<ReadRow[]> PlaceAsync(
-        IReadOnlyList<ReadRow> rows,
-        RowState[] states,
-        CancellationToken cancellationToken
-    )
+    public async Task<ReadRow[]> PlaceAsync(IReadOnlyList<ReadRow> rows, CancellationToken cancellationToken)
     {
         var placed = rows.ToArray();
-        Task Reserve() => ReserveAsync(placed, states, cancellationToken);
-        await (session.Upload?.Rows.AddAsync(session, zone, placed, states, Reserve, cancellationToken) ?? Reserve());
+        Task Reserve() => ReserveAsync(placed, cancellationToken);
+        await (session.Upload?.Rows.AddAsync(session, zone, placed, Reserve, cancellationToken) ?? Reserve());
         return placed;
     }
 
-    async Task ReserveAsync(ReadRow[] rows, RowState[] states, CancellationToken cancellationToken)
+    async Task ReserveAsync(ReadRow[] rows, CancellationToken cancellationToken)
     {
         List<UserDay> days = [.. rows.Where(TakesTime).Select(DayOf).Distinct()];
-        if (days.Count == 0 && !rows.Any(RowStates.SharesKeyWithLegacy))
-            Place(rows, states, []);
+        if (days.Count == 0)
+            Place(rows, []);
         else
-            await session.TableHistory.RecordAsync(
-                session,
-                days,
-                stored => Place(rows, states, stored),
-                cancellationToken
-            );
+            await session.TableHistory.RecordAsync(session, days, stored => Place(rows, stored), cancellationToken);
     }
 
-    static bool TakesTime(ReadRow row) => row.Work is { HasOnlyDate: true } && row.Time.End > row.Time.Begin;
+    static bool TakesTime(ReadRow row) =>
+        row is { Counts: true, Work.HasOnlyDate: true } && row.Time.End > row.Time.Begin;
 
     UserDay DayOf(ReadRow row) =>
         new(row.Work!.UserId, row.Work.End.Date, (row.Work.End with { TimeOfDay = WorkTimeline.DayStart }).In(zone));
 
-    List<RecordedRow> Place(ReadRow[] rows, RowState[] states, Dictionary<UserDay, StoredDay> stored)
+    List<RecordedRow> Place(ReadRow[] rows, Dictionary<UserDay, StoredDay> stored)
     {
         List<RecordedRow> records = [];
         for (var i = 0; i < rows.Length; i++)
         {
-            if (rows[i].Work is not { } work || states[i] == RowState.StoredByLegacy)
+            if (rows[i] is not { Counts: true, Work.HasOnlyDate: true })
                 continue;
-            var isNew = states[i] == RowState.New;
-            if (work.HasOnlyDate)
-            {
-                var day = DayOf(rows[i]);
-                stored.TryAdd(day, new StoredDay());
-                rows[i] = Place(rows[i], isNew, day, stored[day]);
-            }
-            if (isNew && rows[i] is { Work: not null } row && (TakesTime(row) || RowStates.SharesKeyWithLegacy(row)))
-                records.Add(
-                    new(
-                        RowStates.IdOf(row, session),
-                        work.UserId,
-                        work.End.Date,
-                        row.Place ?? new([row.Time]),
-                        TakesTime(row)
-                    )
-                );
+            var (day, isNew) = (DayOf(rows[i]), !rows[i].Has(RowFacts.Stored));
+            stored.TryAdd(day, new StoredDay());
+            var row = rows[i] = Place(rows[i], isNew, day, stored[day]);
+            if (isNew && TakesTime(row))
+                records.Add(new(UploadRow.IdOf(row, session), day.UserId, day.Date, row.Place!));
         }
         return records;
     }
 
     ReadRow Place(ReadRow row, bool isNew, UserDay day, StoredDay stored)
     {
-        var (id, duration) = (RowStates.IdOf(row, session), row.Time.End - row.Time.Begin);
+        var (id, duration) = (UploadRow.IdOf(row, session), row.Time.End - row.Time.Begin);
         RowPlace? place = null;
         if (duration > TimeSpan.Zero && !stored.Rows.TryGetValue(id, out place) && isNew)
         {

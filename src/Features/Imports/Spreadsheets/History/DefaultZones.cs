@@ -6,11 +6,7 @@ using Pipeline.Features.People.Calendar;
 
 namespace Pipeline.Features.Imports.Spreadsheets.History;
 
-/// <summary>
-/// Chooses the time zones for a table that is sent without <c>time_zone</c>. New rows get the team's zone. Stored rows
-/// keep the zone in which they were imported. Otherwise they would look changed, and a task's new status could get an
-/// earlier time than its stored one.
-/// </summary>
+/// <summary>Gives the team's time zone to a table that is sent without <c>time_zone</c>.</summary>
 sealed class DefaultZones(TeamZones teams)
 {
     /// <returns>The mapping with the team's zone, unless the request has a zone or the team has none.</returns>

@@ -3,7 +3,7 @@ using Pipeline.Features.Imports.Spreadsheets.Rows;
 namespace Pipeline.Features.Imports.Spreadsheets.History;
 
 /// <summary>
-/// Finds the time taken by stored rows that have only a date but no reservation, such as those of earlier releases.
+/// Finds the time taken by stored rows that have only a date but no reservation, such as those that a restore lost.
 /// Those rows were placed one after another from the morning on. So their time is the unbroken run of active 10-second
 /// slots that contains the start of the morning.
 /// </summary>

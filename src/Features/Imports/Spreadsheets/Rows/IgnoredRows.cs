@@ -7,8 +7,6 @@ static class IgnoredRows
         TimeOff = "breaks and time off",
         NotStarted = "tasks that aren't started",
         Unfinished = "abandoned submissions",
-        CorrectedByHand = "corrected_by_hand",
-        Changed = "changed rows",
         Headings = "headings",
         WithoutPersonAndTime = "rows without a person and a time";
 }

@@ -1,15 +1,18 @@
 using Pipeline.Features.Imports.Accounting;
-using Pipeline.Features.Imports.Spreadsheets.Doubts;
 using Pipeline.Features.Imports.Spreadsheets.History;
+using Pipeline.Features.Imports.Uploads.Rows;
 using Pipeline.Features.People.Names;
 
 namespace Pipeline.Features.Imports.Spreadsheets.Rows;
 
-/// <summary>Compares rows with earlier imports, one chunk at a time, and adds their events to the session.</summary>
+/// <summary>Adds the events of rows to the session, one chunk at a time.</summary>
 sealed class RowWriter(TimeZoneInfo zone, ImportSession session)
 {
     const int ChunkRowsMax = 1000,
         ChunkCharactersMax = 4 * 1024 * 1024;
+
+    static readonly LeftOutReason Corrected = new("corrected_by_hand", "An entry has corrected this row.", false),
+        Settled = new("settled", "A lead has dismissed these rows, or entered the right work instead.", false);
 
     readonly DayPlanner _days = new(zone, session);
     readonly List<ReadRow> _chunk = [];
@@ -27,11 +30,9 @@ sealed class RowWriter(TimeZoneInfo zone, ImportSession session)
 
     async Task FlushAsync(CancellationToken cancellationToken)
     {
-        // 1. Find out which rows are stored, and under which reading.
-        var states = await RowStates.FindAsync(_chunk, session, cancellationToken);
-        // 2. Reserve time for new rows. After a crash, sending the file again finds the same reservations.
-        var rows = await _days.PlaceAsync(_chunk, states, cancellationToken);
-        // 3. Add the events. Those that are stored already are skipped on delivery.
+        // 1. Reserve time for new rows. After a crash, sending the file again finds the same reservations.
+        var rows = await _days.PlaceAsync(_chunk, cancellationToken);
+        // 2. Add the events. Those that are stored already are skipped on delivery.
         foreach (var row in rows)
         foreach (var e in Accept(row))
             await session.AddAsync(e, cancellationToken);
@@ -48,9 +49,13 @@ sealed class RowWriter(TimeZoneInfo zone, ImportSession session)
             session.Ignore(stated, kind, TableAccounting.WhyIgnored(row));
         if (row.Work is not { } work)
             return [];
-        var plan = row.Plan!;
-        session.SetName(NamedKind.User, work.UserId, plan.Fields.Cell(TableField.UserName, row.Source.Cells));
-        session.SetName(NamedKind.Project, work.ProjectId, plan.Fields.Cell(TableField.ProjectName, row.Source.Cells));
+        if (row.Plan?.Fields is { } fields)
+        {
+            session.SetName(NamedKind.User, work.UserId, fields.Cell(TableField.UserName, row.Source.Cells));
+            session.SetName(NamedKind.Project, work.ProjectId, fields.Cell(TableField.ProjectName, row.Source.Cells));
+        }
+        if (!row.Counts)
+            return LeaveOut(row, stated);
         if (row.Time.End - row.Time.Begin > WorkTimeline.DurationMax)
             session.Ignore($"times of more than {WorkTimeline.DurationMax.TotalHours} h");
         var events = row.Events(session).Select(e => e with { Row = stated }).ToList();
@@ -61,5 +66,25 @@ sealed class RowWriter(TimeZoneInfo zone, ImportSession session)
                 stated.Milliseconds > 0 ? stated.Shortfall : stated.Omission
             );
         return events;
+    }
+
+    /// <returns>The status of a corrected row's task, because a correction covers only hours and objects.</returns>
+    List<ImportedEvent> LeaveOut(ReadRow row, FileRow stated)
+    {
+        if (row.HeldFor is { } reason)
+            session.Hold(stated, reason);
+        else if (row.Has(RowFacts.Settled))
+            session.Ignore(stated, Settled.Code, Settled);
+        else
+        {
+            session.Ignore(stated, Corrected.Code, Corrected);
+            session.Warn(
+                Corrected.Code,
+                "Rows that a manual entry has corrected are left out. To use the file's version, undo that entry and "
+                    + "send the file again."
+            );
+            return [.. row.Events(session).Where(e => e.Type == EventType.TaskStatus)];
+        }
+        return [];
     }
 }

@@ -5,6 +5,9 @@ namespace Pipeline.Features.Imports.Uploads.Api;
 /// </summary>
 sealed class CorrectionAccess(IngestOptions options, AuthOptions auth)
 {
+    public const string TurnOn =
+        "To correct imports, turn on API keys or the operations API (Pipeline:Ingest:Operations=true).";
+
     readonly OriginPolicy _origins = new(options.AllowedOrigins);
 
     /// <summary>

@@ -7,7 +7,7 @@ namespace Pipeline.Features.Imports.Uploads.Entries;
 static class EntryEndpoints
 {
     const string Fields =
-        "user_id, project_id, date, hours and reason, and optionally objects, time_zone, replaces and resolves";
+        "user_id, project_id, date, hours and reason, and optionally objects, time_zone, id, replaces, resolves and people";
 
     public static void MapEntries(this IEndpointRouteBuilder imports)
     {

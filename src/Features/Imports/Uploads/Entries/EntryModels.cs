@@ -25,12 +25,18 @@ sealed record ImportEntry(
     DateTime StartsAt
 );
 
+sealed record PersonHours(string? UserId, double? Hours, int? Objects = null);
+
 /// <summary>Hours that are entered by hand.</summary>
 /// <param name="Hours">The hours worked. With <paramref name="Replaces"/>, 0 removes that row.</param>
 /// <param name="Objects">Default: those of the replaced row, or 0.</param>
 /// <param name="TimeZone">The zone of the date. Default: that of the replaced row, or else the team's.</param>
 /// <param name="Replaces">The id of the entry that this one corrects.</param>
 /// <param name="Resolves">The id of the uncounted work that this entry makes up for.</param>
+/// <param name="Id">Any new UUID. If the request is repeated with it, the first entry is returned.</param>
+/// <param name="People">
+/// With <paramref name="Resolves"/>, several people who each get an entry, instead of the user, hours and objects.
+/// </param>
 sealed record NewEntry(
     string? UserId,
     string? ProjectId,
@@ -40,13 +46,30 @@ sealed record NewEntry(
     int? Objects = null,
     string? TimeZone = null,
     Guid? Replaces = null,
-    Guid? Resolves = null
+    Guid? Resolves = null,
+    Guid? Id = null,
+    IReadOnlyList<PersonHours>? People = null
 )
 {
-    const int ReasonCharactersMax = 500;
+    const int ReasonCharactersMax = 500,
+        PeopleMax = 100;
+
+    /// <summary>One entry for each person.</summary>
+    internal IEnumerable<NewEntry> Split() =>
+        People?.Select(p => this with { UserId = p?.UserId, Hours = p?.Hours, Objects = p?.Objects, People = null })
+        ?? [this];
 
     internal Problem? Validate()
     {
+        if (People is not null)
+            return
+                this is { People.Count: > 0 and <= PeopleMax, Resolves: not null, Replaces: null }
+                && People.DistinctBy(p => IdText.Normal(p?.UserId?.Trim() ?? "")).Count() == People.Count
+                ? Split().Select(entry => entry.Validate()).FirstOrDefault(problem => problem is not null)
+                : Problem.InvalidParameter(
+                    "people",
+                    $"must have 1 to {PeopleMax} different people, and needs resolves."
+                );
         var hoursMax = WorkTimeline.DurationMax.TotalHours;
         if (Date?.Year is not (>= 2001 and < 9999))
             return Problem.InvalidParameter("date", "must be a day from 2001 on, such as 2026-11-03.");

@@ -1,3 +1,4 @@
+using Pipeline.Features.Imports.Spreadsheets.Rows;
 using Pipeline.Features.Imports.Uploads.Api;
 
 namespace Pipeline.Features.Imports.Uploads.Entries;
@@ -68,6 +69,33 @@ sealed class EntryStore(NpgsqlDataSource database)
 
     public Task<CorrectedRow?> FindAsync(string tenant, Guid id, CancellationToken cancellationToken) =>
         database.Command(SelectRow, tenant, id).FirstOrDefaultAsync<CorrectedRow>(cancellationToken);
+
+    /// <summary>Finds the entry that an earlier attempt of the same request has made.</summary>
+    /// <returns>The default if there is none.</returns>
+    public Task<(Guid? ImportId, bool IsSame, bool IsFinished)> FindRepeatedAsync(
+        string tenant,
+        Guid rowId,
+        string userId,
+        WorkEntry work,
+        CancellationToken cancellationToken
+    ) =>
+        database
+            .Command(
+                $"""
+                SELECT import_id, (user_id, project_id, day, objects) = ($3, $4, $5, $6)
+                    AND abs(extract(epoch FROM ends_at - begins_at)::float8 * 1000 - $7) < 1, finished_at IS NOT NULL
+                FROM control.upload_rows r JOIN control.imports i USING (import_id, tenant)
+                WHERE tenant = $1 AND row_id = $2 AND {UploadSql.Remains("r.import_id")} ORDER BY finished_at LIMIT 1
+                """,
+                tenant,
+                rowId,
+                userId,
+                work.ProjectId,
+                work.End.Date,
+                work.Objects,
+                work.Milliseconds
+            )
+            .FirstOrDefaultAsync<(Guid?, bool, bool)>(cancellationToken);
 
     /// <summary>
     /// The number of entries that have replaced this row or resolved this uncounted work, including those that were

@@ -17,6 +17,7 @@ sealed class EntryWriter(
     CorrectedRowStore correctedRows,
     UncountedStore uncounted,
     UploadReplacer replacer,
+    ImportLock imports,
     UndoRequests undos,
     TeamZones teamZones,
     Pseudonyms pseudonyms,
@@ -26,7 +27,7 @@ sealed class EntryWriter(
     /// <summary>The location of a manual entry, where a table's row has one such as <c>row 7</c>.</summary>
     public const string Location = "entry";
 
-    const string Source = "manual";
+    public const string Source = "manual";
 
     static readonly Problem NotFound =
             new(404, "no_such_entry", "No entry has this id. GET imports/entries lists the ids."),
@@ -35,21 +36,52 @@ sealed class EntryWriter(
                 409,
                 "already_corrected",
                 "This work has been corrected or dismissed already. Reload the list to see its current state."
-            );
+            ),
+        SavedBefore =
+            AlreadyCorrected with
+            {
+                Detail = "This entry was saved before, with other values. Correct or undo it in the list of imports.",
+            };
 
     /// <param name="entry">It must be valid.</param>
-    /// <returns>The id of the upload, or why there is none.</returns>
-    public async Task<(Guid? ImportId, Problem? Problem)> AddAsync(
+    /// <returns>The id of the last upload, or why there is none.</returns>
+    public Task<(Guid? ImportId, Problem? Problem)> AddAsync(
         Caller caller,
         NewEntry entry,
+        CancellationToken cancellationToken
+    ) => imports.RunAsync(caller.ActsFor, () => AddAllAsync(caller, entry, cancellationToken), cancellationToken);
+
+    /// <summary>The uncounted work is closed last, so that it stays open if a person's entry fails.</summary>
+    async Task<(Guid?, Problem?)> AddAllAsync(Caller caller, NewEntry entry, CancellationToken cancellationToken)
+    {
+        List<Guid> added = [];
+        foreach (var own in entry.Split())
+        {
+            // A repeated request gets the same event ids, so it counts once.
+            var key =
+                entry.People is not null
+                    ? $"{EventIdentity.OfSource($"{entry.Resolves}", IdText.Normal(own.UserId!.Trim()))}"
+                : (entry.Replaces ?? entry.Resolves) is { } target
+                    ? $"{target}/{await entries.CountCorrectionsAsync(caller.ActsFor, target, cancellationToken)}"
+                : $"{entry.Id ?? Guid.NewGuid()}";
+            var (importId, problem) = await AddOneAsync(caller, own, key, cancellationToken);
+            if (importId is null)
+                return (null, problem);
+            added.Add(importId.Value);
+        }
+        foreach (var importId in entry.Resolves is null ? [] : added)
+            await uncounted.ResolveAsync(caller.ActsFor, entry.Resolves, [], importId, cancellationToken);
+        return (added[^1], null);
+    }
+
+    async Task<(Guid? ImportId, Problem? Problem)> AddOneAsync(
+        Caller caller,
+        NewEntry entry,
+        string key,
         CancellationToken cancellationToken
     )
     {
         var (tenant, corrects) = (caller.ActsFor, entry.Replaces ?? entry.Resolves);
-        // A repeated or concurrent correction gets the same event ids, so it counts once.
-        var key = corrects is { } target
-            ? $"{target}/{await entries.CountCorrectionsAsync(tenant, target, cancellationToken)}"
-            : $"{Guid.NewGuid()}";
         var old = entry.Replaces is { } rowId ? await entries.FindAsync(tenant, rowId, cancellationToken) : null;
         if (entry.Replaces is not null && old is not { IsCorrected: false })
             return (null, old is null ? NotFound : AlreadyCorrected);
@@ -83,7 +115,16 @@ sealed class EntryWriter(
                     ? new WallTime(DateOnly.FromDateTime(start), start.TimeOfDay, TimeSpan.Zero)
                     : null,
         };
-        var ids = old?.EventIds ?? [];
+        var (ids, ownId) = (old?.EventIds ?? [], EventIdentity.OfSource(Source, key));
+        switch (
+            await entries.FindRepeatedAsync(tenant, ownId, pseudonyms.ForLookup(tenant, user), work, cancellationToken)
+        )
+        {
+            case (not null, false, _):
+                return (null, SavedBefore);
+            case ({ } first, _, true):
+                return (first, null);
+        }
         var request = new UploadRequest(tenant, Source)
         {
             Sender = caller.Name,
@@ -108,7 +149,7 @@ sealed class EntryWriter(
             return (null, result.Problem);
         if (old is { Source: not Source })
             await uncounted.AddCorrectedAsync(tenant, entry.Replaces!.Value, old.Uploads, importId, cancellationToken);
-        await uncounted.ResolveAsync(tenant, entry.Resolves, request.Replaces, importId, cancellationToken);
+        await uncounted.ResolveAsync(tenant, null, request.Replaces, importId, cancellationToken);
         // The earlier entry's events have been removed already. This undo only marks it as undone in the list.
         if (request.Replaces is not [])
             await replacer.UndoAsync(tenant, request.Replaces, cancellationToken);
@@ -159,12 +200,12 @@ sealed class EntryWriter(
         try
         {
             await session.Upload!.AddPeopleAsync([(work.UserId, time.End)], cancellationToken);
-            row = (await new DayPlanner(zone, session).PlaceAsync([row], [RowState.New], cancellationToken))[0];
-            if (row.Work is null)
-                return row.Error is { } error ? new Problem(400, error.Reason, error.Detail) : AlreadyCorrected;
+            row = (await new DayPlanner(zone, session).PlaceAsync([row], cancellationToken))[0];
+            if (row.Error is { } error)
+                return new Problem(400, error.Reason, error.Detail);
             var stated = new FileRow(row.Source.Location) { Milliseconds = work.Milliseconds, Objects = work.Objects };
             foreach (var e in row.Events(session))
-                await session.AddAsync(e with { Row = stated, MayHavePseudonym = true }, cancellationToken);
+                await session.AddAsync(e with { Row = stated }, cancellationToken);
             await session.FlushAsync(cancellationToken);
             return session.Rejections is [var rejected, ..] ? new Problem(400, rejected.Reason, rejected.Detail) : null;
         }

@@ -14,6 +14,7 @@ namespace Pipeline.Features.Imports.Uploads.Rows;
 /// The uploads in the parameter <c>replace</c>. Without it, the uploads that this file should probably replace.
 /// </param>
 /// <param name="Rows">The first changed, missing and new rows. Empty if the file only adds rows.</param>
+/// <param name="Conflicts">The causes of the conflicts that <c>replace</c> doesn't settle.</param>
 sealed record ImportChanges(
     int NewRows,
     int UnchangedRows,
@@ -21,16 +22,16 @@ sealed record ImportChanges(
     int MissingRows,
     int? MissingEvents,
     IReadOnlyList<ListedImport> Replaces,
-    IReadOnlyList<RowChange> Rows
+    IReadOnlyList<RowChange> Rows,
+    IReadOnlyList<string> Conflicts
 );
 
 /// <param name="Change"><c>changed</c>, <c>missing</c> or <c>new</c>.</param>
 /// <param name="Where">The row in this file, or in the earlier one if it is missing.</param>
 /// <param name="HoursBefore">Null for a new row, and for one that no listed upload stored.</param>
 /// <param name="HoursIfKept">
-/// The hours that would count, for the earlier and the new version together, if the file is imported without
-/// <c>replace</c>. Null if that is unknown: the file may add an unknown amount to the earlier version, or that version
-/// belongs to no listed upload.
+/// The hours that would count with <c>keep_both</c>, for the earlier and the new version together. Null if the earlier
+/// version belongs to no listed upload.
 /// </param>
 sealed record RowChange(
     string Change,
@@ -46,19 +47,17 @@ sealed record RowChange(
     int? ObjectsIfKept
 )
 {
-    /// <param name="isAdded">
-    /// Whether the row has a new key, so that it counts in addition to its earlier version.
-    /// </param>
-    internal static RowChange Of(string change, UploadRow? now, UploadRow? before, bool isAdded)
+    internal static RowChange Of(string change, UploadRow? now, UploadRow? before)
     {
         var row = (now ?? before)!;
         (double? Hours, int? Objects) ifKept = (now, before) switch
         {
-            (null or { IsLeftOut: true }, _) => (before?.Hours ?? 0, before?.Objects ?? 0),
-            (_, null) => isAdded ? (row.Hours, row.Objects) : (null, null),
-            _ when isAdded => (row.HoursWith(before), row.Objects + before.Objects),
-            _ when row.Hours <= before.Hours && row.Objects == before.Objects => (before.Hours, before.Objects),
-            _ => (null, Math.Max(row.Objects, before.Objects)),
+            ({ IsUnlisted: true }, _) => (null, null),
+            (not null, not null) when now.RowId != before.RowId || now.HasFixedId => (
+                now.HoursWith(before),
+                now.Objects + before.Objects
+            ),
+            _ => ((before ?? row).Hours, (before ?? row).Objects),
         };
         return new(
             change,

@@ -1,3 +1,5 @@
+using Pipeline.Features.Imports.Accounting;
+
 namespace Pipeline.Features.Imports.Uploads.Rows;
 
 /// <summary>
@@ -5,17 +7,47 @@ namespace Pipeline.Features.Imports.Uploads.Rows;
 /// collects the results of the comparison.
 /// </summary>
 /// <param name="HasSameName">Whether the upload has the same file name, and overlaps this file in time.</param>
-/// <param name="SuppliedRow">For a manual entry, the row whose missing hours it supplies.</param>
-sealed record NeighborUpload(Guid ImportId, bool HasSameName, int Rows, DateOnly? LastDay, Guid? SuppliedRow)
+/// <param name="Original">For a manual entry, the row or the uncounted work whose place it takes.</param>
+/// <param name="CorrectedIn">The uploads that have that row.</param>
+/// <param name="KeptBeside">Null unless the upload is a finished table that a lead sent.</param>
+sealed record NeighborUpload(
+    Guid ImportId,
+    bool HasSameName,
+    int Rows,
+    DateOnly? LastDay,
+    bool HasWork,
+    Guid? Original,
+    Guid[] CorrectedIn,
+    Guid[]? KeptBeside
+)
 {
+    /// <summary>Tables of all sources are compared, because a file may be sent again under another source.</summary>
+    static readonly string Select = $"""
+        SELECT import_id, r.*, original, kept_beside,
+            coalesce(source = @source AND file = @file AND first_at <= @last AND last_at >= @first, false)
+                AS has_same_name,
+            ARRAY(SELECT import_id FROM control.upload_rows WHERE row_id = i.original) AS corrected_in
+        FROM control.imports i CROSS JOIN LATERAL (
+            SELECT count(*)::int AS rows, max(day) AS last_day,
+                bool_or(ends_at > begins_at OR objects > 0) IS TRUE AS has_work
+            FROM control.upload_rows WHERE import_id = i.import_id) r
+        WHERE tenant = @tenant AND (import_id = ANY (@replaces)
+            OR (reason IS NULL OR original IS NOT NULL) AND parent_id IS NULL
+                AND import_id IS DISTINCT FROM @importId AND {UploadSql.Remains("i.import_id")}
+                AND (first_at <= @last + interval '2 days' AND last_at >= @first - interval '1 day'
+                    OR import_id = ANY (@matched)
+                    OR abs((totals->>'hours')::float8 - @hours::float8) < 0.001
+                        AND (totals->>'objects')::bigint = @objects::bigint))
+        """;
+
     /// <summary>People rarely work longer than this on each of two projects on the same day.</summary>
     const double HalfDayHoursMax = 6;
 
-    /// <summary>
-    /// The number of the upload's rows that the file lacks, except for days that have dropped out of a rolling export.
-    /// See <see cref="IsRolling"/>.
-    /// </summary>
-    public int Lacking { get; set; }
+    /// <summary>Whether the file has all rows of the upload that still count.</summary>
+    public bool IsContained { get; set; } = true;
+
+    /// <summary>The upload's rows that the file lacks, except for days that have dropped out of a rolling export.</summary>
+    public List<UploadRow> Lacking { get; } = [];
 
     /// <summary>
     /// The number of lacking rows whose person is in the file and whose day is within the file's range.
@@ -60,4 +92,35 @@ sealed record NeighborUpload(Guid ImportId, bool HasSameName, int Rows, DateOnly
         HasSameName
             ? (matched + Covered) * 2 >= Rows
             : (hasChanges && matched * 2 > Rows) || (matched > 0 && (matched + Edited) * 3 > Rows * 2);
+
+    /// <param name="totals">Those of the file, if another upload is unlikely to have the same by chance.</param>
+    /// <param name="matched">The uploads that have rows of the file, as keys.</param>
+    public static async Task<Dictionary<Guid, NeighborUpload>> FindAsync(
+        NpgsqlDataSource database,
+        Upload upload,
+        (DateTime First, DateTime Last)? span,
+        WorkAmount? totals,
+        Dictionary<Guid, int> matched,
+        CancellationToken cancellationToken
+    )
+    {
+        if (span is not var (first, last))
+            return [];
+        var request = upload.Request;
+        var values = new
+        {
+            request.Tenant,
+            request.Source,
+            request.File,
+            request.Replaces,
+            first,
+            last,
+            importId = upload.Id,
+            matched = matched.Keys.ToArray(),
+            totals?.Hours,
+            totals?.Objects,
+        };
+        var found = await database.NamedCommand(Select, values).ToListAsync<NeighborUpload>(cancellationToken);
+        return found.ToDictionary(neighbor => neighbor.ImportId);
+    }
 }

@@ -1,3 +1,4 @@
+using Pipeline.Features.Imports.Spreadsheets.Cells;
 using Pipeline.Features.Imports.Spreadsheets.Rows;
 
 namespace Pipeline.Features.Imports.Uploads.Rows;
@@ -42,10 +43,20 @@ sealed record UploadRow(
     /// <summary>False if the row has no id, or only a row number that may shift. This property isn't stored.</summary>
     public bool HasFixedId { get; init; }
 
+    /// <summary>Whether no cell marked the row in any upload.</summary>
+    public bool IsUnmarked { get; init; }
+
+    /// <summary>Whether a statement lists doubts about the row.</summary>
+    public bool HasDoubts { get; init; }
+
+    /// <summary>The user id as it is in the file. This property isn't stored.</summary>
+    public string WrittenUser { get; init; } = "";
+
     /// <summary>
-    /// Whether the import skips the row, for example because its day is full. This property isn't stored.
+    /// If the row has a range such as <c>09:00-13:00</c>, the instant that it would be as a time with a UTC offset.
+    /// Listed uploads may have stored the row at that time. This property isn't stored.
     /// </summary>
-    public bool IsLeftOut { get; init; }
+    public DateTime? RangeAsTime { get; init; }
 
     public double Hours => Math.Round((EndsAt - BeginsAt).TotalHours, 6);
 
@@ -57,10 +68,7 @@ sealed record UploadRow(
         return Math.Round(Hours + other.Hours - shared.TotalHours, 6);
     }
 
-    /// <summary>
-    /// The row's id in <c>upload_rows</c>. Unlike the id of its reservation, it is the same for all versions of a row
-    /// that has an id in the table.
-    /// </summary>
+    /// <summary>The id of the row's record and of its reservation.</summary>
     public static Guid IdOf(ReadRow row, ImportSession session) => EventIdentity.OfSource(session.Source, row.Key);
 
     /// <summary>
@@ -81,7 +89,7 @@ sealed record UploadRow(
         );
         return new(
             IdOf(row, session),
-            EventIdentity.OfSource(session.Source, content),
+            row.Digest ?? EventIdentity.OfSource(session.Source, content),
             (work.Id ?? row.WrittenId) is { } id ? EventIdentity.OfSource(session.Source, id) : null,
             begin.UtcDateTime,
             end.UtcDateTime,
@@ -97,6 +105,11 @@ sealed record UploadRow(
             HasTimes = !work.HasOnlyDate,
             HasFixedId = work.Id is not null,
             TimeZone = row.Zone.Id,
+            WrittenUser = work.UserId,
+            RangeAsTime = row.Source.Cells.Select(ClockText.MisreadRange).FirstOrDefault(time => time is not null)
+                is { } range
+                ? new WallTime((work.Start ?? work.End).Date, range.TimeOfDay, range.Offset).In(row.Zone).UtcDateTime
+                : null,
         };
     }
 
@@ -117,19 +130,29 @@ sealed record UploadRow(
     public bool MayCorrect(UploadRow earlier) =>
         IdDigest is not null && earlier.IdDigest is not null && (HasFixedId || IdDigest == earlier.IdDigest)
             ? IdDigest == earlier.IdDigest
-            : ProjectId == earlier.ProjectId && MayOverlap(earlier);
+            : ProjectId.TrimStart('0') == earlier.ProjectId.TrimStart('0') && MayOverlap(earlier);
 
     /// <summary>False if the clock times of the two rows show that they are separate work.</summary>
     /// <remarks>
     /// A correction may have been read in another zone than its original, so the written times count too.
     /// </remarks>
-    public bool MayOverlap(UploadRow earlier) =>
+    bool MayOverlap(UploadRow earlier) =>
         !HasTimes
         || !earlier.HasTimes
         || Overlaps(earlier)
         || (TimeZone != earlier.TimeZone && AsWritten().Overlaps(earlier.AsWritten()));
 
-    bool Overlaps(UploadRow other) => EndsAt == other.EndsAt || (BeginsAt < other.EndsAt && other.BeginsAt < EndsAt);
+    /// <summary>A spreadsheet program may drop the seconds of a time when it saves a file.</summary>
+    bool Overlaps(UploadRow other) =>
+        (BeginsAt < other.EndsAt && other.BeginsAt < EndsAt)
+        || (EndsAt - other.EndsAt).Duration()
+            < (EndsAt.Second == 0 || other.EndsAt.Second == 0 ? TimeSpan.FromMinutes(1) : TimeSpan.FromMilliseconds(1));
+
+    /// <summary>Whether the earlier version has the same work, but only a date.</summary>
+    public bool HasLengthOf(UploadRow earlier) =>
+        HasTimes
+        && earlier is { HasTimes: false, IsChanged: false }
+        && (UserId, Day, Hours, Objects) == (earlier.UserId, earlier.Day, earlier.Hours, earlier.Objects);
 
     UploadRow AsWritten() =>
         ZoneNames.TryFind(TimeZone, out var zone)

@@ -25,13 +25,4 @@ static class MissingTimeSql
         WHERE {IsRowOfItem} AND o.day - r.day IN (0, r.has_times::int)
             AND r.ends_at > r.begins_at AND {UploadSql.Counts("r")}
         """;
-
-    /// <summary>
-    /// An SQL condition: importing the version pays all its hours. Stored objects never gain time, so either the
-    /// earlier row had no objects, or the hours are in new heartbeat events.
-    /// </summary>
-    public static readonly string AddsAllHours = $"""
-        (r.ends_at - r.begins_at <= interval '{WorkTimeline.DurationMax}'
-            AND (o.objects = 0 OR r.ends_at - r.begins_at > r.objects * interval '{RowEvents.HeartbeatInterval}'))
-        """;
 }

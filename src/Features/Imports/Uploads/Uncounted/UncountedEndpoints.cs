@@ -1,4 +1,6 @@
 using Pipeline.Features.Imports.Uploads.Api;
+using Pipeline.Features.Imports.Uploads.Held;
+using Pipeline.Hosting;
 using Pipeline.Hosting.Privacy;
 
 namespace Pipeline.Features.Imports.Uploads.Uncounted;
@@ -13,6 +15,18 @@ static class UncountedEndpoints
             .WithSummary("List the rejected rows and uncounted hours that are still open")
             .Produces<UncountedList>()
             .ProducesProblems(400, 503);
+        imports
+            .MapLazyPost("uncounted/{id}/count", CountAsync)
+            .WithName("CountHeldRow")
+            .WithSummary("Count a held row as it is written")
+            .Produces<CountedRows>()
+            .ProducesProblems(404, 409, 503);
+        imports
+            .MapLazyPost("{id}/uncounted/count", CountAllAsync)
+            .WithName("CountHeldRowsOfImport")
+            .WithSummary("Count all doubtful rows of an import as they are written")
+            .Produces<CountedRows>()
+            .ProducesProblems(404, 503);
         imports
             .MapLazyDelete("uncounted/{id}", DismissAsync)
             .WithName("DismissUncountedWork")
@@ -35,6 +49,39 @@ static class UncountedEndpoints
     ) =>
         query.Read(http.Tenant(), pseudonyms, out var filter)
         ?? Results.Json(await store.ListAsync(filter, http.RequestAborted), ApiJson.Options);
+
+    static async Task<IResult> CountAsync(
+        [FromRoute] string id,
+        HttpContext http,
+        UncountedStore store,
+        HeldRowCounter counter,
+        StopTokens stopTokens
+    )
+    {
+        if (
+            !Guid.TryParse(id, out var item)
+            || await store.IsOpenAsync(http.Tenant(), item, http.RequestAborted) is not { } isOpen
+        )
+            return UncountedStore.NotFound;
+        var (result, problem) = await counter.CountAsync(http.Caller(), item, stopTokens.Abandoning);
+        return isOpen && problem is null && result is { Counted: 0, Refusals: [] }
+            ? new Problem(409, "not_held", "This work can't be counted as it is. Enter it by hand, or dismiss it.")
+            : problem ?? Results.Json(result, ApiJson.Options);
+    }
+
+    static async Task<IResult> CountAllAsync(
+        [FromRoute] string id,
+        HttpContext http,
+        UploadStore uploads,
+        HeldRowCounter counter,
+        StopTokens stopTokens
+    )
+    {
+        if (await uploads.FindAsync(http.Tenant(), id, http.RequestAborted) is not { } upload)
+            return UploadStore.NotFound;
+        var (result, problem) = await counter.CountAsync(http.Caller(), upload.Id, stopTokens.Abandoning);
+        return problem ?? Results.Json(result, ApiJson.Options);
+    }
 
     static async Task<IResult> DismissAsync([FromRoute] string id, HttpContext http, UncountedStore store) =>
         Guid.TryParse(id, out var item) && await store.IsOpenAsync(http.Tenant(), item, http.RequestAborted) is not null

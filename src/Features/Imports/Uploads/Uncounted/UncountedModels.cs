@@ -6,6 +6,7 @@ sealed record UncountedList(IReadOnlyList<UncountedItem> Uncounted, bool IsTrunc
 /// <summary>A rejected row, or hours of a row that don't count. What couldn't be read is null.</summary>
 /// <param name="Reason">A stable code.</param>
 /// <param name="Detail">Null if the person is unknown, or if privacy rules are on.</param>
+/// <param name="CanCount">Whether it is a held row, which a lead can count as it is.</param>
 sealed record UncountedItem(
     Guid Id,
     Guid ImportId,
@@ -18,7 +19,8 @@ sealed record UncountedItem(
     string? ProjectId,
     DateOnly? Date,
     double? Hours,
-    int? Objects
+    int? Objects,
+    bool CanCount = false
 );
 
 /// <param name="Dismissed">The number of items that were still open.</param>

@@ -41,9 +41,8 @@ sealed class UncountedStore(NpgsqlDataSource database)
     /// </summary>
     static readonly string SelectPaid = $"""
         SELECT reason FROM control.uncounted_work w WHERE tenant = $1 AND uncounted_id = $2 AND (
-            EXISTS (SELECT {MissingTimeSql.FromVersionsWithHours}
-                AND ({MissingTimeSql.AddsAllHours} OR r.objects > o.objects OR NOT r.is_changed))
-            OR reason = '{Features.Imports.Uploads.Rows.PossibleCorrections.Reason.Code}'
+            EXISTS (SELECT {MissingTimeSql.FromVersionsWithHours})
+            OR reason = '{Held.HeldRows.Conflict.Code}'
             OR reason = '{LeftOutReason.OutlierCode}' AND (
                 SELECT sum(duration_outliers) = 0 AND sum(duration_us) > 0 FROM pipeline.activity a
                 WHERE (a.tenant, a.user_id, a.project_id) = (w.tenant, w.user_id, w.project_id)
@@ -53,7 +52,7 @@ sealed class UncountedStore(NpgsqlDataSource database)
     static string Select(string condition, int limit) =>
         $"""
             SELECT uncounted_id AS id, import_id, file, location AS "where", w.reason, detail, rows, user_id, project_id,
-                day AS date, hours, objects
+                day AS date, hours, objects, held IS NOT NULL AS can_count
             FROM control.uncounted_work w JOIN control.imports USING (import_id)
             WHERE w.tenant = $1 AND {IsOpen} AND {condition} ORDER BY from_at, length(location), location LIMIT {limit}
             """;
@@ -63,7 +62,7 @@ sealed class UncountedStore(NpgsqlDataSource database)
     {
         const string Matches = $"""
             until_at >= $2 AND from_at < $3
-                AND ((user_id = ANY ($4) OR user_id = ANY ({WorkQuery.MergedIdsSql})) AND project_id = $5) IS NOT FALSE
+                AND ((w.reason = 'shared_rows' OR user_id = ANY ($4) OR user_id = ANY ({WorkQuery.MergedIdsSql})) AND project_id = $5) IS NOT FALSE
             """;
         var items = await database
             .Command(

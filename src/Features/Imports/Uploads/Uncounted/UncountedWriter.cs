@@ -40,7 +40,7 @@ sealed class UncountedWriter(NpgsqlDataSource database, PrivacyOptions privacy)
                 AND {UploadSql.Remains("w.import_id")} AND NOT EXISTS (SELECT FROM control.upload_rows o
                     WHERE o.row_id = r.row_id AND o.tenant = $1
                         AND (o.import_id = ANY (w.found_in) OR o.received_at <= w.received_at))
-                AND NOT r.is_unlisted AND w.reason <> '{Features.Imports.Uploads.Rows.PossibleCorrections.Reason.Code}'
+                AND NOT r.is_unlisted AND NOT w.is_held AND w.reason <> '{Held.HeldRows.Conflict.Code}'
             GROUP BY w.uncounted_id
         ) matched WHERE number <= fixes)
         """;
@@ -48,7 +48,7 @@ sealed class UncountedWriter(NpgsqlDataSource database, PrivacyOptions privacy)
     /// <summary>
     /// An SQL condition: the upload is a later version of the item's upload, because it contains most of its rows.
     /// </summary>
-    const string IsLaterVersion = """
+    public const string IsLaterVersion = """
         w.import_id IN (SELECT o.import_id FROM control.upload_rows n JOIN control.upload_rows o USING (row_id, tenant)
             WHERE n.import_id = $2 GROUP BY 1
             HAVING count(*) * 2 > (SELECT count(*) FROM control.upload_rows WHERE import_id = o.import_id))
@@ -61,19 +61,11 @@ sealed class UncountedWriter(NpgsqlDataSource database, PrivacyOptions privacy)
             AND row_id IN (SELECT original FROM control.imports))
         """;
 
-    /// <summary>
-    /// Closes the <c>missing_time</c> item of a row with an id that now has hours. It stays open if the row overlaps
-    /// another one, because some of the hours may then be unpaid.
-    /// </summary>
-    static readonly string CloseFilledIn = $"""
-        UPDATE control.uncounted_work w SET closed_at = coalesce(closed_at, now()), resolved_in = resolved_in || $2
-        WHERE w.tenant = $1 AND (w.closed_at IS NULL OR cardinality(w.resolved_in) > 0) AND $2 <> ALL (w.found_in)
-            AND {UploadSql.Remains("w.import_id")}
-            AND EXISTS (SELECT {MissingTimeSql.FromVersionsWithHours} AND r.import_id = $2
-                AND {MissingTimeSql.AddsAllHours} AND NOT EXISTS (SELECT FROM control.upload_rows x
-                    WHERE (x.tenant, x.user_id, x.day, x.has_times) = (r.tenant, r.user_id, r.day, r.has_times)
-                        AND x.row_id <> r.row_id AND greatest(x.begins_at, r.begins_at) < least(x.ends_at, r.ends_at)
-                        AND {UploadSql.Counts("x")}))
+    /// <summary>Closes the items that the replaced entries resolved, because the file's rows take their place.</summary>
+    const string CloseReplaced = """
+        UPDATE control.uncounted_work SET closed_at = coalesce(closed_at, now()), resolved_in = resolved_in || $2
+        WHERE tenant = $1 AND $2 <> ALL (found_in) AND resolved_in && ARRAY(
+            SELECT import_id FROM control.imports WHERE import_id = ANY ($3) AND reason IS NOT NULL)
         """;
 
     /// <summary>
@@ -109,7 +101,8 @@ sealed class UncountedWriter(NpgsqlDataSource database, PrivacyOptions privacy)
     /// <summary>
     /// Whether details are stored. A detail may quote any cell, so it could bypass the privacy rules.
     /// </summary>
-    bool KeepsDetails => !privacy.HasPseudonyms && privacy is { RemoveFields: [], RemovePatterns: [] };
+    public static bool KeepsDetails(PrivacyOptions rules) =>
+        !rules.HasPseudonyms && rules is { RemoveFields: [], RemovePatterns: [] };
 
     public async Task SaveAsync(ImportSession session, CancellationToken cancellationToken)
     {
@@ -117,8 +110,11 @@ sealed class UncountedWriter(NpgsqlDataSource database, PrivacyOptions privacy)
         if (session.Uncounted is { Count: > 0 } items)
             await InsertAsync(session, items, cancellationToken);
         await database.Command(CloseRestored, upload.Id).RunAsync(cancellationToken);
-        if (upload.Rows.Zone is not null && upload.Request.Reason is null)
-            await database.Command(CloseFilledIn, session.Tenant, upload.Id).RunAsync(cancellationToken);
+        await upload.Held.CloseAsync(cancellationToken);
+        if (upload.KeptBeside is not null && upload.Request.Replaces is not [])
+            await database
+                .Command(CloseReplaced, session.Tenant, upload.Id, upload.Request.Replaces)
+                .RunAsync(cancellationToken);
         if (upload.Rows.Zone is not null)
             foreach (var match in Matches)
                 await database
@@ -180,7 +176,7 @@ sealed class UncountedWriter(NpgsqlDataSource database, PrivacyOptions privacy)
                 Location = DisplayName.Clean(w.Where),
                 w.Reason,
                 // Store no detail for a row without a person, because an erasure couldn't find it.
-                Detail = isNamed && KeepsDetails ? w.Detail.Replace('\0', ' ') : null,
+                Detail = isNamed && KeepsDetails(privacy) ? w.Detail.Replace('\0', ' ') : null,
             };
         await database
             .Command(

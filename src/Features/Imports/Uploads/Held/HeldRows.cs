@@ -1,0 +1,193 @@
+using System.Text.Json;
+using Pipeline.Features.Imports.Accounting;
+using Pipeline.Features.Imports.Spreadsheets.Rows;
+using Pipeline.Features.Imports.Uploads.Rows;
+using Pipeline.Features.Imports.Uploads.Uncounted;
+using Pipeline.Features.Pay.Statements;
+using Pipeline.Hosting.Privacy;
+
+namespace Pipeline.Features.Imports.Uploads.Held;
+
+/// <summary>The uncounted work of a row that was held before.</summary>
+/// <param name="IsEntered">Whether a lead has entered the right work instead.</param>
+sealed record HeldItem(Guid Id, string Reason, bool IsOpen, bool IsDismissed, bool IsEntered)
+{
+    public bool IsConflict => Reason == HeldRows.Conflict.Code;
+
+    /// <summary>
+    /// Whether the row stays out. A dismissed row counts once the cell that marked it has changed. A conflict of a
+    /// producer's file is asked again when a lead sends the file.
+    /// </summary>
+    public bool Settles(ReadRow row, UploadRequest request) =>
+        IsEntered
+        || IsDismissed
+            && (IsConflict ? request.IsReportWithheld : row.Doubts is not [] || !RowDoubt.IsFromCell(Reason));
+}
+
+/// <summary>Stores the rows of an upload that wait for a lead's decision, as uncounted work.</summary>
+sealed class HeldRows(Upload upload, NpgsqlDataSource database, PrivacyOptions privacy)
+{
+    public static readonly LeftOutReason Conflict = new(
+        "possible_correction",
+        "A producer's key sent a file that conflicts with an earlier import here. If it is a correction, send the "
+            + "file with a lead's key and replace both imports. Otherwise, count or dismiss the row."
+    );
+
+    /// <summary>A decision lasts while an upload with the row remains, or is being replaced.</summary>
+    static readonly string Select = $"""
+        SELECT uncounted_id AS id, reason, is_live AND closed_at IS NULL AS is_open,
+            is_live AND closed_at IS NOT NULL AND cardinality(resolved_in) = 0 AS is_dismissed,
+            {UploadSql.IsCorrected("uncounted_id", "$3")} AS is_entered
+        FROM control.uncounted_work, LATERAL (SELECT found_in && $3
+            OR EXISTS (SELECT FROM unnest(found_in) AS id WHERE {UploadSql.Remains("id")}) AS is_live) uploads
+        WHERE uncounted_id = ANY ($2) AND tenant = $1
+        """;
+
+    const string Insert = """
+        INSERT INTO control.uncounted_work AS w (tenant, import_id, received_at, found_in, is_held, uncounted_id,
+            from_at, until_at, day, hours, objects, user_id, project_id, location, reason, detail, held)
+        SELECT DISTINCT ON (uncounted_id) $1, $2, $3, ARRAY[$2], true, uncounted_id, from_at, until_at, day, hours,
+            objects, user_id, project_id, location, reason, detail, held
+        FROM json_populate_recordset(NULL::control.uncounted_work, $4::text::json) ORDER BY uncounted_id
+        ON CONFLICT (uncounted_id) DO UPDATE SET import_id = $2, found_in = $2 || w.found_in, closed_at = NULL,
+            resolved_in = DEFAULT, received_at = $3, (from_at, until_at, location, reason, detail, held)
+                = (excluded.from_at, excluded.until_at, excluded.location, excluded.reason, excluded.detail,
+                    excluded.held)
+        """;
+
+    const string AddSettled = """
+        UPDATE control.uncounted_work SET import_id = $2, found_in = $2 || found_in
+        WHERE uncounted_id = ANY ($3) AND tenant = $1
+        """;
+
+    /// <summary>
+    /// Closes the items whose rows now count, and those that a later version of their file no longer has. An item
+    /// before the upload's first day stays open, because it may only have dropped out of a rolling export.
+    /// </summary>
+    static readonly string Close = $"""
+        UPDATE control.uncounted_work w SET closed_at = coalesce(closed_at, now()), resolved_in = resolved_in || $2
+        FROM control.imports own, control.imports i
+        WHERE own.import_id = $2 AND i.import_id = w.import_id AND w.tenant = $1 AND w.is_held
+            AND (w.uncounted_id = ANY ($3) OR $4 AND w.closed_at IS NULL AND $2 <> ALL (w.found_in)
+                AND w.reason <> '{Conflict.Code}' AND i.source = own.source AND w.import_id <> ALL ($5)
+                AND (w.from_at BETWEEN own.first_at - interval '16 hours' AND own.last_at
+                    OR w.until_at BETWEEN own.first_at - interval '16 hours' AND own.last_at)
+                AND ({UncountedWriter.IsLaterVersion} OR i.file = own.file AND w.user_id = ANY (own.user_ids)))
+        """;
+
+    /// <summary>The items whose rows this upload counts.</summary>
+    public List<Guid> Released { get; } = [];
+
+    /// <summary>It is the same whether or not the row has its own key.</summary>
+    public static Guid IdOf(ReadRow row, ImportSession session) =>
+        EventIdentity.OfSource(session.Source, $"held\n{session.Tenant}\n{row.OwnKey}");
+
+    public static async Task<Dictionary<Guid, HeldItem>> FindAsync(
+        NpgsqlDataSource database,
+        ImportSession session,
+        ReadRow[] rows,
+        CancellationToken cancellationToken
+    )
+    {
+        var ids = Array.ConvertAll(rows, row => IdOf(row, session));
+        var select = database.Command(Select, session.Tenant, ids, session.Upload!.Request.Replaces);
+        return (await select.ToListAsync<HeldItem>(cancellationToken)).ToDictionary(item => item.Id);
+    }
+
+    /// <summary>Stores the held rows of a chunk.</summary>
+    public async Task SaveAsync(ImportSession session, ReadRow[] rows, CancellationToken cancellationToken)
+    {
+        Released.AddRange(rows.Where(row => row.Counts && row.Has(RowFacts.HasItem)).Select(row => IdOf(row, session)));
+        Guid[] settled = [.. rows.Where(row => row.Has(RowFacts.Settled)).Select(row => IdOf(row, session))];
+        if (settled.Length > 0)
+            await database.Command(AddSettled, session.Tenant, upload.Id, settled).RunAsync(cancellationToken);
+        if (rows.Where(row => row.HeldFor is not null).ToList() is not [_, ..] held)
+            return;
+        // The timesheet that lacks a stray row is probably that of its neighbors.
+        static DateTimeOffset Meant(ReadRow row) => row.Doubts.Max(d => d.Doubt.MeantAt) ?? row.Time.Begin;
+        await upload.AddPeopleAsync(held.ConvertAll(row => (row.Work!.UserId, Meant(row))), cancellationToken);
+        var erasures = await upload.FindErasuresAsync(held.Select(row => row.Work!.UserId), cancellationToken);
+        var items =
+            from row in held
+            where !erasures[row.Work!.UserId].Any(e => e.Covers(row.Time.End))
+            let stated = UploadRow.Of(row, session)
+            let times = new[] { Upload.Clamp(row.Time.Begin), Upload.Clamp(Meant(row)) }
+            select new
+            {
+                UncountedId = IdOf(row, session),
+                FromAt = times.Min(),
+                UntilAt = row.Doubts.Any(d => d.Doubt.MeantAt is not null) || !stated.HasTimes
+                    ? times.Max()
+                    : Upload.Clamp(row.Time.End.AddMilliseconds(stated.Hours > 0 ? -1 : 0)),
+                stated.Day,
+                stated.Hours,
+                stated.Objects,
+                stated.UserId,
+                stated.ProjectId,
+                stated.Location,
+                Reason = row.HeldFor!.Code,
+                Detail = UncountedWriter.KeepsDetails(privacy) ? row.HeldFor.Detail.Replace('\0', ' ') : null,
+                // The rules that remove fields apply to events, so they would miss these values here.
+                Held = privacy.RemoveFields is [] || row.Work is { Id: null, TaskId: null, AnnotationType: null }
+                    ? HeldRow.Write(row, session)
+                    : null,
+            };
+        await InsertAsync(database, session, items, cancellationToken);
+    }
+
+    /// <summary>Lists the stored rows that a producer's file lacks. They have no hours, because those count.</summary>
+    public static async Task AddMissingAsync(
+        NpgsqlDataSource database,
+        ImportSession session,
+        IEnumerable<UploadRow> missing,
+        CancellationToken cancellationToken
+    )
+    {
+        foreach (var rows in session.Upload!.Id is null ? [] : missing.Chunk(EventLimits.BatchEventsMax))
+        {
+            var items = rows.Select(row => new
+            {
+                UncountedId = EventIdentity.OfSource(session.Source, $"missing\n{session.Tenant}\n{row.RowId}"),
+                FromAt = row.BeginsAt,
+                UntilAt = row.BeginsAt,
+                row.Day,
+                row.UserId,
+                row.ProjectId,
+                row.Location,
+                Reason = Conflict.Code,
+                Detail = "A producer's key sent a later version of the file without this row, which still counts. "
+                    + "Send the file with a lead's key and replace both imports, or dismiss this item.",
+            });
+            await InsertAsync(database, session, items, cancellationToken);
+        }
+    }
+
+    static Task<int> InsertAsync(
+        NpgsqlDataSource database,
+        ImportSession session,
+        IEnumerable<object> items,
+        CancellationToken cancellationToken
+    ) =>
+        database
+            .Command(
+                Insert,
+                session.Tenant,
+                session.Upload!.Id,
+                session.ReceivedAt.UtcDateTime,
+                JsonSerializer.Serialize(items, ApiJson.Options)
+            )
+            .RunAsync(cancellationToken);
+
+    /// <summary>Call it when all events are published.</summary>
+    public Task CloseAsync(CancellationToken cancellationToken) =>
+        database
+            .Command(
+                Close,
+                upload.Request.Tenant,
+                upload.Id,
+                Released.ToArray(),
+                upload.KeptBeside is not null,
+                upload.KeptBeside ?? []
+            )
+            .RunAsync(cancellationToken);
+}

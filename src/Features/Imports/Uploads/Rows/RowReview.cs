@@ -1,0 +1,242 @@
+using Pipeline.Features.Imports.Publishing;
+using Pipeline.Features.Imports.Spreadsheets;
+using Pipeline.Features.Imports.Spreadsheets.Rows;
+using Pipeline.Features.Imports.Uploads.Held;
+
+namespace Pipeline.Features.Imports.Uploads.Rows;
+
+/// <summary>What the review has found out about a row.</summary>
+[Flags]
+enum RowFacts
+{
+    None = 0,
+
+    /// <summary>An upload has recorded it, or its events are stored.</summary>
+    Stored = 1 << 0,
+
+    /// <summary>Its events are stored, but not by a listed upload.</summary>
+    Unlisted = 1 << 1,
+
+    /// <summary>The stored events may differ from it. They stay, and it adds only the status of its task.</summary>
+    Frozen = 1 << 2,
+
+    /// <summary>Another row has its id, so it has <see cref="ReadRow.OwnKey"/>.</summary>
+    OwnKey = 1 << 3,
+
+    /// <summary>A manual entry has corrected it.</summary>
+    Corrected = 1 << 4,
+
+    /// <summary>It was held before, so there is an item of uncounted work for it.</summary>
+    HasItem = 1 << 5,
+
+    /// <summary>It was held, and a lead has dismissed it or entered the right work.</summary>
+    Settled = 1 << 6,
+
+    /// <summary>It counts although it has doubts, because it is stored or was in a replaced upload.</summary>
+    Passed = 1 << 7,
+
+    /// <summary>No lead has accepted those doubts, so the month's statement lists them.</summary>
+    ListsDoubts = 1 << 8,
+
+    /// <summary>It conflicts with stored rows, and its sender can't be asked.</summary>
+    Conflicting = 1 << 9,
+}
+
+/// <summary>Compares all rows of a table with what is stored, before any is imported. It writes nothing.</summary>
+sealed class RowReview(Upload upload, NpgsqlDataSource database, UnlistedWork unlisted)
+{
+    static readonly string SelectCorrected =
+        $"SELECT id FROM unnest($2::uuid[]) AS id WHERE {UploadSql.IsCorrected("id", "$3")}";
+
+    /// <summary>Selects the versions that count. Those of a corrected row don't, and are selected too.</summary>
+    static readonly string SelectVersions = $"""
+        SELECT {UploadRow.Columns}, min(r.location) AS location, array_agg(r.import_id) AS uploads,
+            bool_and(r.is_unmarked) AS is_unmarked, bool_or(r.doubts IS NOT NULL) AS has_doubts
+        FROM control.upload_rows r
+        WHERE r.row_id = ANY ($2) AND r.tenant = $1
+            AND ({UploadSql.Counts("r")} OR r.row_id = ANY ($3) AND {UploadSql.Remains("r.import_id")})
+        GROUP BY {UploadRow.Columns} ORDER BY min(r.received_at)
+        """;
+
+    /// <summary>One entry for each row with work. The zone is set if the row is stored in another.</summary>
+    readonly List<(RowFacts Facts, TimeZoneInfo? Zone)> _outcomes = [];
+
+    /// <summary>The facts of the rows that have an id, for further rows with the same id.</summary>
+    readonly Dictionary<Guid, RowFacts> _withIds = [];
+
+    readonly HashSet<Guid> _conflicting = [];
+    bool _holdsAllNew;
+    int _applied;
+
+    /// <summary>The doubtful rows that count because they are stored. A replacement imports them again.</summary>
+    public Dictionary<Guid, RowFacts> Passed { get; } = [];
+
+    /// <summary>The first row that would be held, or null.</summary>
+    public ReadRow? FirstHeld { get; private set; }
+
+    /// <param name="rows">The next rows with work.</param>
+    public async Task AddAsync(ImportSession session, ReadRow[] rows, CancellationToken cancellationToken)
+    {
+        Guid IdOf(ReadRow row) => UploadRow.IdOf(row, session);
+        // 1. Look the rows up. A row that was once kept beside another with its id stays under its own key.
+        var own = Array.ConvertAll(rows, row => row.Work!.Id is null ? null : row.With(RowFacts.OwnKey));
+        Guid[] ids = [.. rows.Concat(own.OfType<ReadRow>()).Select(IdOf)];
+        var corrected = await database
+            .Command(SelectCorrected, session.Tenant, ids, upload.Request.Replaces)
+            .ToListAsync<Guid>(cancellationToken);
+        var select = database.Command(SelectVersions, session.Tenant, ids, corrected.ToArray());
+        var versions = (await select.ToListAsync<UploadRow>(cancellationToken)).ToLookup(row => row.RowId);
+        var items = await HeldRows.FindAsync(database, session, rows, cancellationToken);
+        rows = [.. rows.Select((row, i) => own[i] is { } kept && versions.Contains(IdOf(kept)) ? kept : row)];
+
+        // 2. Rows without a record may be stored all the same, such as those from before a restore.
+        var probes = rows.Where(row => !versions.Contains(IdOf(row)))
+            .Select(row => (Row: row, Ids: row.ProbeIds(session.Source)))
+            .ToList();
+        var events = await new StoredEventIds(database).FindAsync(
+            session.Tenant,
+            [.. probes.SelectMany(probe => probe.Ids)],
+            cancellationToken
+        );
+        upload.RemoveFreed(events);
+        var isChanged = await unlisted.CompareAsync(
+            session,
+            [.. probes.Where(probe => probe.Ids.Any(events.Contains)).Select(probe => probe.Row)],
+            cancellationToken
+        );
+
+        // 3. Decide.
+        foreach (var row in rows)
+        {
+            var id = IdOf(row);
+            var found = new StoredRow(
+                [.. versions[id]],
+                corrected.Contains(id),
+                isChanged.TryGetValue(row.Key, out var differs) ? differs : null,
+                items.Count == 0 ? null : items.GetValueOrDefault(HeldRows.IdOf(row, session))
+            );
+            var zone = FindStoredZone(session, row, found);
+            var facts = row.Facts | Decide(session, zone is null ? row : row.In(zone), found);
+            if (row.Work!.Id is not null)
+                _withIds.TryAdd(id, facts);
+            if (FirstHeld is null && row.Doubts is not [] && row.With(facts).HeldFor is not null)
+                FirstHeld = row;
+            _outcomes.Add((facts | (found.Item is null ? 0 : RowFacts.HasItem), zone));
+        }
+    }
+
+    /// <param name="Versions">Oldest first.</param>
+    /// <param name="DiffersFromUnlisted">Null unless the row's events are stored without a record.</param>
+    sealed record StoredRow(UploadRow[] Versions, bool IsCorrected, bool? DiffersFromUnlisted, HeldItem? Item);
+
+    /// <summary>
+    /// A stored row stays in its zone unless the request has one, so that a new zone of the team changes nothing.
+    /// </summary>
+    TimeZoneInfo? FindStoredZone(ImportSession session, ReadRow row, StoredRow stored)
+    {
+        if (stored.DiffersFromUnlisted == false)
+            return UnlistedWork.ZoneOf(row);
+        return
+            row.Plan!.Mapping.ZoneSource != ZoneSource.Request
+            && stored.Versions.FirstOrDefault(v => v.Uploads.Except(upload.Request.Replaces).Any()) is { } first
+            && first.TimeZone != row.Zone.Id
+            && ZoneNames.TryFind(first.TimeZone, out var zone)
+            && UploadRow.Of(row.In(zone), session).Digest == first.Digest
+            ? zone
+            : null;
+    }
+
+    RowFacts Decide(ImportSession session, ReadRow read, StoredRow stored)
+    {
+        var (row, earlier, comparison) = (UploadRow.Of(read, session), stored.Versions, upload.Comparison);
+        // A further row with the same id is reported as repeated, and must not add to the stored one.
+        if (_withIds.TryGetValue(row.RowId, out var first))
+            return first.HasFlag(RowFacts.Stored) ? first | RowFacts.Frozen : first & ~RowFacts.Settled;
+        var isUnlisted = stored.DiffersFromUnlisted is not null || earlier.Any(v => v.IsUnlisted);
+        var isReplaced = !isUnlisted && !earlier.SelectMany(v => v.Uploads).Except(upload.Request.Replaces).Any();
+        // A range of times may have been stored as only its length.
+        var isRange = read.WrittenRange is not null && !isReplaced && earlier.Any(row.HasLengthOf);
+        var differs = stored.DiffersFromUnlisted == true || (!isRange && row.Changes(earlier));
+        if (stored.IsCorrected && (!differs || isReplaced || read.Work!.Id is null))
+            return Known(RowFacts.Corrected);
+        var isKnown = isUnlisted || earlier.Length > 0;
+        if ((!isKnown || differs) && stored.Item is { } item)
+            if (item.Settles(read, upload.Request))
+                return Known(RowFacts.Settled);
+            else if (item.IsOpen && (item.IsConflict ? upload.Request.IsReportWithheld : read.Doubts is not []))
+                return Known(item.IsConflict ? RowFacts.Conflicting : RowFacts.None);
+
+        var isNewlyMarked = read.IsMarked && earlier.Length > 0 && earlier.All(v => v.IsUnmarked);
+        var hasOwnKey = differs && !isReplaced && read.Work!.Id is not null;
+        row = row with
+        {
+            RowId = hasOwnKey ? UploadRow.IdOf(read.With(RowFacts.OwnKey), session) : row.RowId,
+            IsChanged = differs || isNewlyMarked,
+            IsUnlisted = isUnlisted,
+        };
+        comparison.Add(row, earlier);
+        if (hasOwnKey)
+            return RowFacts.OwnKey;
+        var facts = isReplaced ? RowFacts.None : RowFacts.Stored;
+        facts |= isUnlisted ? RowFacts.Unlisted : 0;
+        facts |= !isReplaced && (isUnlisted || isRange || differs) ? RowFacts.Frozen : 0;
+        if (read.Doubts is [] || (isReplaced && row.IsChanged))
+            return facts;
+        if (!isKnown)
+            return upload.Request.Passed.GetValueOrDefault(row.RowId);
+        var listsDoubts = isNewlyMarked || isUnlisted || earlier.Any(v => v.HasDoubts);
+        return facts | (Passed[row.RowId] = RowFacts.Passed | (listsDoubts ? RowFacts.ListsDoubts : 0));
+
+        RowFacts Known(RowFacts known)
+        {
+            comparison.AddKnown(row, known == RowFacts.Corrected ? earlier : []);
+            return known;
+        }
+    }
+
+    /// <summary>Call it after the last row.</summary>
+    /// <returns>Null, or why nothing may be imported.</returns>
+    public async Task<Problem?> CompleteAsync(
+        ImportSession session,
+        TablePlan plan,
+        CancellationToken cancellationToken
+    )
+    {
+        var comparison = upload.Comparison;
+        await unlisted.AddConflictsAsync(session, plan, cancellationToken);
+        await comparison.CompareTableAsync(session, cancellationToken);
+        if (upload.Request.IsReportWithheld)
+        {
+            // A new row may be a missing one with another day or person.
+            var open = comparison.Conflicts.Open.ToLookup(c => c.Cause == ConflictCause.MissingRows, c => c.Row);
+            _conflicting.UnionWith(open[false].Select(row => row.RowId));
+            _holdsAllNew = comparison.IsPartial || open.Contains(true);
+            await HeldRows.AddMissingAsync(database, session, open[true], cancellationToken);
+            return null;
+        }
+        if (comparison.IsPartial)
+            return new(
+                413,
+                "too_many_rows",
+                $"Over {RowComparison.RowsMax} rows differ from earlier imports of the same days, which is too many "
+                    + "to compare. Replace those imports, or split the file by month."
+            );
+        return comparison.Ask() is { } question && session.Ask(question, 409) is { } problem
+            ? problem with
+            {
+                Extensions = [.. problem.Extensions, ("changes", comparison.Changes!)],
+            }
+            : null;
+    }
+
+    /// <summary>Call it for each row with work, in the order of the review.</summary>
+    public ReadRow Apply(ReadRow row, ImportSession session)
+    {
+        var (facts, zone) = _outcomes[_applied++];
+        row = (zone is null ? row : row.In(zone)).With(facts);
+        var isConflicting =
+            (_holdsAllNew && !row.Has(RowFacts.Stored))
+            || (_conflicting.Count > 0 && _conflicting.Contains(UploadRow.IdOf(row, session)));
+        return isConflicting ? row.With(RowFacts.Conflicting) : row;
+    }
+}
