@@ -95,13 +95,12 @@ sealed record ImportReport(
             session.Columns,
             session.Format ?? (session.Columns is null ? null : "Table"),
             [
-                .. session.Encoding?.Warning is { } doubt ? [doubt] : Array.Empty<ImportWarning>(),
                 .. session.Warnings.Union(session.Account.Warnings()),
             ],
             session.Totals.ToList(session.NameOfUser, isChecked: session.AlreadyKnown is not null),
             session.Header,
             session.Sample,
-            session.Encoding?.Name,
+            session.Encoding,
             session.Account.Reconcile()
         )
         {

@@ -16,6 +16,7 @@ sealed class ImportRequestHandler(
     UploadReplacer replacer,
     CorrectionAccess access,
     RememberedSettings remembered,
+    RememberedEncoding rememberedEncoding,
     IImportPublisher publisher,
     IngestOptions options,
     StopTokens stopTokens
@@ -34,6 +35,8 @@ sealed class ImportRequestHandler(
         var cancellationToken = requested?.ReceivesWebhooks ?? true ? stopTokens.Abandoning : http.RequestAborted;
 
         var (file, unreadable) = await ReadBodyAsync(http.Request, query, cancellationToken);
+        if (file is null && isDryRun && query.FindEncoding() is null && IsLead(http))
+            unreadable = await rememberedEncoding.AddToAsync(unreadable!, http.Tenant(), cancellationToken);
         if (file is null)
             return Reject(unreadable!);
         await using var _ = file;
@@ -52,6 +55,8 @@ sealed class ImportRequestHandler(
             return rejection;
         }
     }
+
+    bool IsLead(HttpContext http) => CorrectionAccess.SeesStoredData(http.Caller()) && access.Check(http) is null;
 
     async Task<(ImportReport?, Problem?)> ImportWithComparisonAsync(
         ImportCall call,

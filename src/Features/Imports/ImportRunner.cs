@@ -62,10 +62,6 @@ sealed class ImportRunner(INameFilter nameFilter, NameStore nameStore, IngestOpt
             await session.FlushAsync(cancellationToken);
             return null;
         }
-        catch (DecoderFallbackException)
-        {
-            return new Problem(400, "invalid_encoding", BodyEncodings.InvalidUtf16Message);
-        }
         catch (InvalidDataException e)
         {
             return new Problem(400, "item_too_large", e.Message);

@@ -127,8 +127,8 @@ sealed class ImportSession(string tenant, string source, ChunkHandler deliver)
     /// <summary>The work of each person. <c>ImportDelivery</c> marks the new events.</summary>
     public ImportTotals Totals { get; } = new($"{source}:{SourceIds.Nobody}");
 
-    /// <summary>Null if the input isn't a text file.</summary>
-    public Features.Imports.Files.DetectedEncoding? Encoding { get; set; }
+    /// <summary>The name of the encoding. Null if the input isn't a text file.</summary>
+    public string? Encoding { get; set; }
 
     /// <summary>The reconciliation. It is complete after <see cref="FlushAsync"/>.</summary>
     public ImportAccount Account { get; } = new($"{source}:{SourceIds.Nobody}");

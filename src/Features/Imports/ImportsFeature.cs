@@ -27,6 +27,7 @@ static class ImportsFeature
             .AddSingleton<UndoRequests>()
             .AddSingleton<UploadStore>()
             .AddSingleton<RememberedSettings>()
+            .AddSingleton<Files.RememberedEncoding>()
             .AddSingleton<UploadRunner>()
             .AddSingleton<UploadReplacer>()
             .AddSingleton<UncountedStore>()

@@ -168,26 +168,6 @@ public sealed partial class SourcesTests
         Assert.Equal(0, await pipeline.Database.ValueAsync<long>("SELECT count(*) FROM control.names"));
     }
 
-    [Fact]
-    public async Task A_table_that_was_imported_with_another_encoding_is_recognized_as_known()
-    {
-        await using var pipeline = await PipelineUnderTest.CreateAsync(1);
-        await pipeline.StartProcessorsAsync(("Pipeline__Processors__Roles", "events-postgres"));
-        var api = (await pipeline.StartIngestAsync()).Url;
-        const string Table = "user,project,date,count,comment\nMüller,streets,2026-12-10,2,zu groß\u0085";
-        var first = await PostAsync(api, "table", Table.Replace('ü', '\uFFFD'));
-        Assert.Equal(2, first.GetProperty("accepted").GetInt32());
-        await pipeline.WaitUntilStoredAsync();
-        using var content = new ByteArrayContent(Encoding.Latin1.GetBytes(Table));
-        using var response = await PipelineUnderTest.Http.PostAsync(
-            new Uri(api, "api/v1/sources/table"),
-            content,
-            Cancellation
-        );
-        var again = JsonSerializer.Deserialize<JsonElement>(await response.Content.ReadAsStringAsync(Cancellation));
-        Assert.Equal((0, 2), (again.GetProperty("accepted").GetInt32(), again.GetProperty("already_known").GetInt32()));
-    }
-
     /// <summary>Runs the commands in docs/import/spreadsheets.md unchanged.</summary>
     [Fact]
     public async Task The_documented_spreadsheet_commands_succeed_and_give_the_documented_hours()

@@ -35,7 +35,7 @@ static class ImportCommand
 
     static readonly Option<string> Encoding = new("--encoding")
     {
-        Description = "The encoding of a text file, such as gb18030. Default: detect it",
+        Description = "The encoding of a text file, such as gb18030. Default: utf-8",
     };
 
     static readonly Option<bool> DryRun = new("--dry-run")

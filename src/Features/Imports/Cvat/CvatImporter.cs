@@ -102,8 +102,7 @@ sealed class CvatImporter : IImporter
                 ImportTotals.Duration(imported),
                 e.Scope is "create:shapes" or "create:tracks" or "create:tags" ? e.ObjectIds()!.Count() : 0
             );
-            var garbledKey = session.Encoding?.Garble?.Invoke(imported.SourceKey);
-            await session.AddAsync(imported with { Row = row, AlternateKey = garbledKey }, cancellationToken);
+            await session.AddAsync(imported with { Row = row }, cancellationToken);
         }
         if (row is null)
             session.Ignore(new FileRow(location), e.Scope);

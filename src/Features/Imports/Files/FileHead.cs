@@ -63,7 +63,6 @@ sealed class FileHead
                     is JsonException
                         or InvalidDataException
                         or InvalidOperationException
-                        or DecoderFallbackException
                         or IndexOutOfRangeException
             )
         {

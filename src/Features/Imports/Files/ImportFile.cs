@@ -13,18 +13,15 @@ sealed class ImportFile : IAsyncDisposable
     const int BufferBytesDefault = 1024 * 1024;
 
     readonly FileBufferingReadStream _buffer;
-    readonly DetectedEncoding _encoding;
+    readonly FileEncoding _encoding;
 
-    ImportFile(FileBufferingReadStream buffer, DetectedEncoding encoding) => (_buffer, _encoding) = (buffer, encoding);
+    ImportFile(FileBufferingReadStream buffer, FileEncoding encoding) => (_buffer, _encoding) = (buffer, encoding);
 
     public static Problem Empty { get; } =
         new(400, "empty_body", "The request body is empty. Send the file as the body.");
 
-    /// <inheritdoc cref="DetectedEncoding.ReinterpretAsUtf8"/>
-    public Func<string, string>? ReinterpretAsUtf8 => _encoding.ReinterpretAsUtf8;
-
-    /// <summary>Null for a workbook.</summary>
-    public DetectedEncoding? TextEncoding => Workbook is null ? _encoding : null;
+    /// <summary>The name of the encoding. Null for a workbook.</summary>
+    public string? TextEncoding => Workbook is null ? _encoding.Name : null;
 
     /// <summary>Set if the file is an XLSX workbook. It then has no text of its own; read one of its sheets.</summary>
     public Workbook? Workbook { get; private init; }
@@ -33,7 +30,7 @@ sealed class ImportFile : IAsyncDisposable
     public Stream Open()
     {
         var view = new FileView(_buffer, _buffer.MemoryThreshold) { Position = _encoding.BomLength };
-        return _encoding.Encoding is null
+        return _encoding.Encoding is UTF8Encoding
             ? view
             : Encoding.CreateTranscodingStream(view, _encoding.Encoding, new UTF8Encoding(false));
     }
@@ -43,7 +40,7 @@ sealed class ImportFile : IAsyncDisposable
 
     /// <summary>Buffers the whole stream, so that nothing is imported from an incomplete upload.</summary>
     /// <param name="bytesMax">The size limit after decompression.</param>
-    /// <param name="encoding">Null to detect it.</param>
+    /// <param name="encoding">For a file without a byte order mark. Null for UTF-8.</param>
     /// <param name="bufferBytes">
     /// The maximum number of bytes that are kept in memory, and that one read returns.
     /// </param>
@@ -70,20 +67,15 @@ sealed class ImportFile : IAsyncDisposable
             if (head.Length == 0)
                 return (null, Empty);
             FileView OpenBytes() => new(buffer, bufferBytes);
-            file = Workbook.MayBe(head)
-                ? new ImportFile(buffer, default) { Workbook = Workbook.Open(OpenBytes, bytesMax, cancellationToken) }
-                : new ImportFile(
-                    buffer,
-                    await DetectedEncoding.DetectAsync(OpenBytes(), head, encoding, cancellationToken)
-                );
-            return (file, null);
-        }
-        catch (DecoderFallbackException) when (encoding is not null)
-        {
-            var detail =
-                $"The file isn't valid {EncodingNames.Of(encoding)}. Choose another encoding, or remove the parameter "
-                + "encoding to have it detected.";
-            return (null, new Problem(400, "invalid_encoding", detail));
+            if (Workbook.MayBe(head))
+            {
+                var workbook = Workbook.Open(OpenBytes, bytesMax, cancellationToken);
+                return (file = new(buffer, FileEncoding.Utf8) { Workbook = workbook }, null);
+            }
+            var text = FileEncoding.Of(head, encoding);
+            return await text.CheckAsync(OpenBytes(), cancellationToken) is { } invalid
+                ? (null, invalid)
+                : (file = new(buffer, text), null);
         }
         catch (WorkbookException e)
         {

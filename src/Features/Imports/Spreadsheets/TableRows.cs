@@ -10,7 +10,7 @@ namespace Pipeline.Features.Imports.Spreadsheets;
 /// <param name="Error">Why the item isn't a valid row.</param>
 readonly record struct TableRow(int Number, string Location, IReadOnlyList<string> Cells, string? Error = null)
 {
-    /// <summary>The cells before cleaning. Null unless they differ and are needed, as in a garbled file.</summary>
+    /// <summary>The cells before cleaning. Null unless they differ and are needed.</summary>
     public IReadOnlyList<string>? Uncleaned { get; init; }
 
     /// <returns>Empty if there is no such cell.</returns>
@@ -77,7 +77,7 @@ sealed record TableRows(IReadOnlyList<string> Columns, int? Header)
                 ),
         };
         var rows = Create(CheckCount(header.Cells), header.Number);
-        return rows with { Head = [.. head.Select(row => rows.Clean(row, file))] };
+        return rows with { Head = [.. head.Select(rows.Clean)] };
     }
 
     /// <summary>Opens only the first rows, with lists as cells. In a CSV file, they include the header.</summary>
@@ -97,12 +97,12 @@ sealed record TableRows(IReadOnlyList<string> Columns, int? Header)
     /// <summary>Names the columns of a table without a header by their numbers, from 1.</summary>
     static string[] NumbersOf(int count) => [.. Enumerable.Range(1, count).Select(number => $"{number}")];
 
-    TableRow Clean(CsvRow row, ImportFile file) => Clean(row.Number, $"row {row.Number}", row.Cells, file);
+    TableRow Clean(CsvRow row) => Clean(row.Number, $"row {row.Number}", row.Cells);
 
-    TableRow Clean(int number, string location, string[] written, ImportFile file)
+    TableRow Clean(int number, string location, string[] written)
     {
         var cells = Array.ConvertAll(written, CellText.Clean);
-        var isNeeded = (KeepsUncleaned || file.TextEncoding?.Garble is not null) && !cells.SequenceEqual(written);
+        var isNeeded = KeepsUncleaned && !cells.SequenceEqual(written);
         return new(number, location, cells) { Uncleaned = isNeeded ? written : null };
     }
 
@@ -126,7 +126,7 @@ sealed record TableRows(IReadOnlyList<string> Columns, int? Header)
         {
             cancellationToken.ThrowIfCancellationRequested();
             if (row.Number > header)
-                yield return Clean(row, file);
+                yield return Clean(row);
         }
     }
 
@@ -142,7 +142,7 @@ sealed record TableRows(IReadOnlyList<string> Columns, int? Header)
             Array.Fill(cells, "");
             foreach (var (column, text) in row.Cells)
                 cells[indexes[column]] = text;
-            yield return Clean(row.Number, row.Location, cells, file) with
+            yield return Clean(row.Number, row.Location, cells) with
             {
                 Error = row.Error,
             };

@@ -81,6 +81,8 @@ sealed class RememberedSettings(NpgsqlDataSource database)
             var settings = JsonSerializer
                 .Deserialize<Dictionary<string, string>>(json ?? "{}")!
                 .Where(setting => isSameFile || OfHeader.Contains(setting.Key))
+                // The file may be valid UTF-8. RememberedEncoding offers the encoding for one that isn't.
+                .Where(setting => setting.Key != "encoding")
                 .ToDictionary();
             return settings.Count > 0 ? settings : null;
         }

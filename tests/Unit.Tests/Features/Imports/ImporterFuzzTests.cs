@@ -109,14 +109,12 @@ public sealed class ImporterFuzzTests
                 Assert.Equal(events.Count, Read("tool", events).Count);
                 return problem is null && events.Count > 0;
             }
-            catch (Exception e) when (IsRejection(e))
+            catch (InvalidDataException)
             {
+                // ImportRunner turns this into a 400 response.
                 return false;
             }
         });
-
-    /// <summary>The exceptions that <see cref="ImportRunner"/> turns into a 400 response.</summary>
-    static bool IsRejection(Exception e) => e is DecoderFallbackException or InvalidDataException;
 
     /// <returns>The result of validating each event.</returns>
     static List<EventFault> Read(string source, IReadOnlyList<ImportedEvent> events)

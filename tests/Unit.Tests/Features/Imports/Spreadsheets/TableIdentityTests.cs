@@ -55,17 +55,6 @@ public sealed class TableIdentityTests
     }
 
     [Fact]
-    public async Task A_comment_does_not_change_the_encoding_of_a_table()
-    {
-        const string Table = Header + "Müller,streets,2026-12-01,2,9,";
-        var result = await ImportAsync(Encoding.Latin1.GetBytes(Table + "zu groß\u0085"));
-        Assert.Equal(await IdsAsync(Table), result.Events.Select(e => e.SourceKey).ToHashSet());
-        // If the file was imported as UTF-8, the alternate keys match its rows.
-        var others = result.Events.Select(e => e.AlternateKey).OfType<string>().ToHashSet();
-        Assert.Equal(await IdsAsync(Table.Replace('ü', '\uFFFD')), others);
-    }
-
-    [Fact]
     public async Task A_table_saved_in_another_format_has_the_same_keys()
     {
         var first = await IdsAsync(Header + "ada,streets,2026-12-13,3,90,\n");

@@ -89,7 +89,7 @@ sealed class TableStyle(Random random)
 
     byte[] Encode(string text)
     {
-        Encoding[] encodings = [new UTF8Encoding(false), new UTF8Encoding(true), Encoding.Unicode, Encoding.Latin1];
+        Encoding[] encodings = [new UTF8Encoding(false), new UTF8Encoding(true), Encoding.Unicode, Encoding.UTF32];
         var encoding = Pick(random, encodings);
         return [.. encoding.Preamble, .. encoding.GetBytes(text)];
     }

@@ -46,10 +46,6 @@ public sealed class TableStyleTests
             {
                 await ImportAsync(table[..random.Next(1, table.Length + 1)]);
             }
-            catch (DecoderFallbackException)
-            {
-                // Invalid UTF-16, which ImportRunner rejects for every importer.
-            }
             catch (Exception e)
             {
                 Assert.Fail($"seed {seed}: {e}");
