@@ -149,8 +149,8 @@ function NoLabels({ title }: { title: string }): VNode {
     <Empty title={title}>
       {rich(
         "This page compares people's answers, to show whether you can trust them and who needs help. " +
-          'Labels are off until a lead turns them on under <link>Sources</link>. To add earlier work, import ' +
-          'your files again. A connector adds it by itself.',
+          'It uses the labels of each source for which a lead turns them on under <link>Sources</link>. To add ' +
+          'earlier work, import your files again. A connector adds it by itself.',
         { link: text => (me.project_id ? text : <a href={pageUrl('sources')}>{text}</a>) },
       )}
     </Empty>
