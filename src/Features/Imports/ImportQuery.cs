@@ -19,7 +19,9 @@ sealed class ImportQuery
     public string? DryRun { get; init; }
 
     [FromQuery(Name = "encoding")]
-    [Description($"The encoding of a text file without a byte order mark, such as {EncodingNames.Examples}. Default: utf-8.")]
+    [Description(
+        $"The encoding of a text file without a byte order mark, such as {EncodingNames.Examples}. Default: utf-8."
+    )]
     public string? Encoding { get; init; }
 
     [FromQuery(Name = "file_name"), Description("The name of the file, for the list of imports.")]

@@ -94,9 +94,7 @@ sealed record ImportReport(
             session.Names.Count(),
             session.Columns,
             session.Format ?? (session.Columns is null ? null : "Table"),
-            [
-                .. session.Warnings.Union(session.Account.Warnings()),
-            ],
+            [.. session.Warnings.Union(session.Account.Warnings())],
             session.Totals.ToList(session.NameOfUser, isChecked: session.AlreadyKnown is not null),
             session.Header,
             session.Sample,

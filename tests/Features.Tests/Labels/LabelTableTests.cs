@@ -24,7 +24,7 @@ public class LabelTableTests
     }
 
     [Theory]
-    [InlineData(Header + "a,1,cat\nb,1,\nworker,task,label\na,1,dog", "a 1 label=dog")]
+    [InlineData(Header + "a,1,cat\nb,1,\nworker,task,label\na,1,dog", "a 1 label=dog", "skip_answers=true")]
     [InlineData(Header + "7.0,1.0,1.0\nb,1,TRUE\nc,1,[noise]", "7 1 label=1; b 1 label=true; c 1 label=[noise]")]
     [InlineData(Header + "a,1,\"['y', 'x']\"\nb,1,N/A", "a 1 label=x|y")]
     [InlineData("Export\n\nRater;Item;Question;Answer\na;1;q;x\na;1;r;y", "a 1 q=x; a 1 r=y")]
@@ -38,7 +38,11 @@ public class LabelTableTests
     [InlineData("""[{"worker":"a","task":1,"spans":[[0,4,"PER"]]}]""", "a 1 spans=PER")]
     [InlineData("worker,task,boxes\na,1,\"[[1,2,3,4,'car']]\"\nb,1,[]", "a 1 boxes=car; b 1 boxes=")]
     [InlineData("worker,task,Mood\na,1,good", "a 1 mood=good", "label=Mood")]
-    [InlineData("worker,task,label,time\na,1,x,2025-11-04\na,1,y,2025-11-03", "a 1 label=x", "labels_only=true")]
+    [InlineData(
+        "worker,task,label,time\na,1,x,2025-11-04\na,1,y,2025-11-03",
+        "a 1 label=x",
+        "labels_only=true&skip_answers=true"
+    )]
     [InlineData("worker,task,Mood\na,1,good", "missing_column")]
     [InlineData(Header + "a,1,x", "unknown_column", "gold=right")]
     [InlineData("worker,task,label,label\na,1,x,y", "ambiguous_table")]
@@ -64,7 +68,6 @@ public class LabelTableTests
     [InlineData("user,task,date,hours,label\na,1,2025-11-03,1,cat", "a 1 label=cat")]
     [InlineData("""{"labels":["x"],"user":"a","task":1,"date":"2025-11-03","hours":1}""", "a 1 label=x")]
     [InlineData("user,task,date,hours,response\na,1,2025-11-03,1,hello", "")]
-    [InlineData("user,task,date,hours,label\na,1,2025-11-03,0.5,it is red\na,2,2025-11-03,0.5,it is big", "")]
     public async Task A_work_table_is_still_imported_as_work(string table, string expected)
     {
         var read = await ReadAsync(Importer(), table);
@@ -76,7 +79,6 @@ public class LabelTableTests
     [InlineData(Header + "a,1,cat\nb,1,Cat", "similar_names")]
     [InlineData(Header + "a,1,1\nb,1,-1", "")]
     [InlineData(Header + "a,1,N/A", "blank_label")]
-    [InlineData("worker,id,label,date\na,1,x,2025-11-03", "labels_not_read")]
     public async Task A_label_table_that_may_be_misread_gets_a_warning(string table, string expected) =>
         Assert.Equal(
             expected,
@@ -127,6 +129,27 @@ public class LabelTableTests
             @"^a (text-\w{16}) label=x; b \1 label=x; c text-\w{16} label=x; d Task 7 label=x$",
             (await ReadAsync(Importer(), table)).Text
         );
+    }
+
+    [Theory]
+    [InlineData("admin")]
+    [InlineData("producer")]
+    public async Task A_question_about_labels_stops_the_work_too_and_a_dry_run_shows_both(string role)
+    {
+        const string Table = "user,project,task,date,hours,label\nada,p,1,2025-11-03,1,cat\nada,p,1,2025-11-04,2,dog";
+        var team = await TeamWithLabelsAsync("table");
+        var sender = team with { Role = role };
+
+        (await sender.SendAsync("POST", "sources", Table)).AssertProblem(400, "ambiguous_table");
+        var preview = await sender.PreviewAsync(Table);
+
+        Assert.Equal(
+            ("skip_answers", 1),
+            ((string?)preview["question"]!["parameter"], (int)preview["labels"]!["accepted"]!)
+        );
+        Assert.Equal(0, await team.HoursAsync());
+        await sender.ImportAsync(Table, "skip_answers=true");
+        Assert.Equal(3, await team.HoursAsync());
     }
 
     [Fact]

@@ -59,12 +59,7 @@ sealed class FileHead
                 head.ReadRows(pipe.AsStream(leaveOpen: true));
         }
         catch (Exception e)
-            when (e
-                    is JsonException
-                        or InvalidDataException
-                        or InvalidOperationException
-                        or IndexOutOfRangeException
-            )
+            when (e is JsonException or InvalidDataException or InvalidOperationException or IndexOutOfRangeException)
         {
             // The importer reports the damage. Utf8JsonReader throws InvalidOperationException for a lone surrogate,
             // and IndexOutOfRangeException for some invalid literals.

@@ -28,8 +28,8 @@ sealed record ImportedLabel(
 sealed record LabelCounts(int Accepted, int? AlreadyKnown, int Rejected, int Erased)
 {
     /// <summary>
-    /// The number of filled cells in a table's label and gold columns. It equals the sum of the other numbers. Null
-    /// unless labels were read from a table.
+    /// The number of filled cells in a table's label and gold columns, without repeats of a task's gold. It equals
+    /// the sum of the other numbers. Null unless labels were read from a table.
     /// </summary>
     public int? InFile { get; init; }
 

@@ -86,9 +86,9 @@ sealed class TableImporter(TableMapping mapping) : IConfigurableImporter
         var work = new WorkImport(new([(file, plan)]), session);
         await CheckAsync(work.ScanAsync(cancellationToken), plan, session);
         // Invalid rows are rejected individually. The plan has already found any problem with the table as a whole.
-        if (await work.RunAsync(cancellationToken) is { } problem)
+        if ((await labels.CheckAsync(plan, cancellationToken) ?? await work.RunAsync(cancellationToken)) is { } problem)
             return problem;
-        await labels.AddToWorkAsync(plan, cancellationToken);
+        await labels.AddToWorkAsync();
         return null;
     }
 

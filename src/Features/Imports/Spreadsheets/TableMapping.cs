@@ -48,6 +48,7 @@ sealed partial class TableMapping
             Parameter("label_separator", (m, text) => text.Length == 1 || text == "" ? null : "must be one character."),
             Parameter("person_in_name", (_, text) => text is "first" or "last" ? null : "must be first or last."),
             Parameter("no_label", (_, _) => null),
+            Parameter("skip_answers", (_, text) => text is "true" or "false" ? null : "must be true or false."),
             // ImportQuery reads these. They are listed to be suggested for a misspelled name.
             Parameter("source", (_, _) => null),
             Parameter("dry_run", (_, _) => null),

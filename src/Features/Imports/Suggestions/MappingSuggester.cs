@@ -74,7 +74,8 @@ sealed class MappingSuggester(ImportFile file, MappingDraft draft, ImportSession
             if (
                 _labels is not null
                 && session.Labels is { InFile: null }
-                && session.Warnings.All(w => w.Reason != "labels_not_read")
+                && session.Question is null
+                && !LabelColumns.AnswerFields.Any(draft.IsGiven)
             )
                 draft.Warnings.Add(
                     new("labels_not_read", "The table seems to have labels, but no column was recognized as them.")
@@ -86,6 +87,9 @@ sealed class MappingSuggester(ImportFile file, MappingDraft draft, ImportSession
             return null;
         }
         if (problem.Code is not ("missing_column" or "ambiguous_table" or "unreadable_column"))
+            return problem;
+        // A question has its own choices.
+        if (problem.Extensions.Any(e => e.Name == "choices"))
             return problem;
         var suggestion = await TryAsync(cancellationToken);
         // If the table has only labels, replace the error about missing work columns with one about labels.

@@ -28,6 +28,7 @@ sealed class MappingTrial(ImportFile file, MappingDraft draft, ImportSession req
         {
             var session = new ImportSession(requested.Tenant, requested.Source, CountAsync)
             {
+                IsDryRun = true,
                 ReceivedAt = requested.ReceivedAt,
                 ClientDisconnected = requested.ClientDisconnected,
             };
@@ -80,6 +81,7 @@ sealed class MappingTrial(ImportFile file, MappingDraft draft, ImportSession req
                 totals,
                 [
                     .. draft.Doubts,
+                    .. session.Question is { } open ? [new(open.Code, open.Detail)] : Array.Empty<MappingDoubt>(),
                     .. report.Warnings.Select(warning => new MappingDoubt(warning.Reason, warning.Detail)),
                     .. lost.Select(work => new MappingDoubt(
                         work.Reason,

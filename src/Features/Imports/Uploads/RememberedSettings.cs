@@ -46,7 +46,7 @@ sealed class RememberedSettings(NpgsqlDataSource database)
         .. TableFields.All.Select(field => field.Parameter()),
         .. LabelColumns.Parameters,
         .. "time_zone,date_order,duration_unit,decimal_sign,default_count,header_row".Split(','),
-        .. "labels_only,label_separator,no_label,person_in_name".Split(','),
+        .. "labels_only,label_separator,no_label,person_in_name,skip_answers".Split(','),
     ];
 
     /// <summary>An undone import isn't used, because it may have been undone for its settings.</summary>

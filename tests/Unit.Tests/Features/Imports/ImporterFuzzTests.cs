@@ -42,7 +42,7 @@ public sealed class ImporterFuzzTests
                     Assert.All(Read("table", result.Events), fault => Assert.Equal(EventFault.None, fault));
                     return result.Events.Count > 0;
                 }
-                catch (Exception e) when (IsRejection(e))
+                catch (InvalidDataException)
                 {
                     return false;
                 }

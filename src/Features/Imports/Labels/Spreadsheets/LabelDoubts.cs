@@ -20,30 +20,13 @@ sealed class LabelDoubts(TableProfile table, LabelColumns columns)
             .Select(index => table.At(index)),
     ];
 
-    public static async Task WarnAsync(LabelTable labels, ImportSession session, CancellationToken cancellationToken)
-    {
-        var mapping = labels.Rows.Header is { } header
-            ? labels.Mapping.With(("header_row", $"{header}"))
-            : labels.Mapping;
-        if (await TableProfile.ReadAsync(labels.File, mapping, null, cancellationToken) is not { RowCount: > 0 } table)
-            return;
-        var doubts = new LabelDoubts(table, labels.Columns);
-        var unused = table.Columns.Where(c => labels.Columns.FieldAt(c.Index) is null && c.HasClasses).ToList();
-        if (unused.FindAll(doubts.HasAnswers) is [_, ..] lost)
-            session.Warn(
-                "unused_answers",
-                $"These columns could hold answers too, but aren't used: {ColumnProfile.List(lost)}. "
-                    + "This leaves out their cells, "
-                    + $"{lost.Sum(c => c.Values.Count)} in the first {table.RowCount} rows."
-            );
-        if (unused.Concat(doubts._answers).FirstOrDefault(doubts.SplitsTasks) is { } part)
-            session.Warn(
-                "merged_tasks",
-                $"Each task has answers for several values in the column {part.Shown}, "
-                    + "and they agree more within a value. "
-                    + "If that column is part of the task, choose it and the task's column with task_columns."
-            );
-    }
+    IEnumerable<ColumnProfile> Unused => table.Columns.Where(c => columns.FieldAt(c.Index) is null && c.HasClasses);
+
+    /// <summary>The unused columns that seem to hold answers too.</summary>
+    public IEnumerable<ColumnProfile> UnusedAnswers => Unused.Where(HasAnswers);
+
+    /// <summary>A column that seems to be a part of the task, or null.</summary>
+    public ColumnProfile? FindTaskPart() => Unused.Concat(_answers).FirstOrDefault(SplitsTasks);
 
     /// <summary>
     /// Whether an unused column has the answers' classes, and is named like them or stands next to several questions.

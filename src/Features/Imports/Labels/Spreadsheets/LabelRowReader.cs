@@ -44,6 +44,9 @@ sealed class LabelRowReader(LabelColumns columns, TableMapping mapping, RowTimes
     readonly int[] _answersAndGold = [.. columns.Answers.Select(a => a.Index), .. columns.IndexesOf(LabelColumns.Gold)];
     bool _hasPlaceholder;
 
+    /// <summary>The rows with answers that are left out although they aren't rejected. Null if there are none.</summary>
+    public RowRanges? RowsWithoutWork { get; private set; }
+
     /// <param name="position">The row's position among the table's rows, from 0.</param>
     /// <param name="workRow">
     /// The row's work, whose ids and time its labels share. Null if the table has no work.
@@ -79,6 +82,8 @@ sealed class LabelRowReader(LabelColumns columns, TableMapping mapping, RowTimes
 
         if (reports)
             Report(row, workRow);
+        else if (workRow is { Ignored: not (null or IgnoredRows.Totals) } && HasAnswers(row))
+            (RowsWithoutWork ??= new()).Add(row.Location);
         var hasGold = HasAnswer(Cell(LabelColumns.Gold));
         if (row.Error is not null || WhyLeftOut(row, workRow) is not null)
             return labels;
@@ -133,6 +138,8 @@ sealed class LabelRowReader(LabelColumns columns, TableMapping mapping, RowTimes
     }
 
     bool HasAnswer(string cell) => cell.Length > 0 && !_noLabel.Contains(cell);
+
+    bool HasAnswers(TableRow row) => _answersAndGold.Any(index => HasAnswer(row.At(index)));
 
     LeftOutReason? WhyLeftOut(TableRow row, ReadRow? workRow) =>
         workRow is null ? (IsTotal(row) ? InTotalRow : null)

@@ -26,7 +26,7 @@ sealed class LabelRowWriter(ImportSession session, LabelImport labels, AnswerKin
 
     static readonly LeftOutReason Repeated = new(
         "repeated",
-        "Another row has the same label or gold, and it counts once.",
+        "Another row has the same label, and it counts once.",
         false
     );
 
@@ -36,31 +36,39 @@ sealed class LabelRowWriter(ImportSession session, LabelImport labels, AnswerKin
     readonly Dictionary<(string Question, string Cell, LabelRole Role), (LabelAnswer[], ulong)> _answers = [];
     readonly HashSet<string> _projects = [];
     readonly SpellingCheck _spellings = new();
-    readonly RowRanges _replacedRows = new();
-    string? _lastReplaced;
-    int _replaced;
-    bool _mayBeMisread;
 
-    /// <summary>The first pass, which finds the rows that count.</summary>
+    /// <summary>The rows that answer a question differently than another row. Null if there are none.</summary>
+    public RowRanges? Contradictions { get; private set; }
+
+    /// <summary>The first pass, which finds the rows that count. It stores nothing.</summary>
     /// <exception cref="InvalidDataException">The table has too many labels.</exception>
     public async Task ScanAsync(IAsyncEnumerable<RowLabel> rows, CancellationToken cancellationToken)
     {
-        await foreach (var (position, row) in rows.Index())
+        string? contradicting = null;
+        await foreach (var (position, row) in rows.Index().WithCancellation(cancellationToken))
         {
             var (submission, ticks) = (SubmissionOf(row), row.At?.UtcTicks ?? long.MaxValue);
-            if (ticks >= _last.GetValueOrDefault(submission).Ticks)
-                _last[submission] = (position, row.Cell.GetHashCode(StringComparison.Ordinal), ticks);
+            var cell = row.Cell.GetHashCode(StringComparison.Ordinal);
+            if (_last.TryGetValue(submission, out var last) && last.Cell != cell && contradicting != row.Location)
+                (Contradictions ??= new()).Add(contradicting = row.Location);
+            if (ticks >= last.Ticks)
+                _last[submission] = (position, cell, ticks);
             _projects.Add(row.ProjectId);
             if (_last.Count > LabelsMax)
                 throw new InvalidDataException(
                     $"The table has more than {LabelsMax} labels. Split it into smaller files."
                 );
         }
-        await labels.CompareAsync(history => ReadStoredAsync(history, cancellationToken), cancellationToken);
     }
 
     /// <summary>The second pass over the same rows.</summary>
     public async Task WriteAsync(IAsyncEnumerable<RowLabel> rows, CancellationToken cancellationToken)
+    {
+        await labels.CompareAsync(history => ReadStoredAsync(history, cancellationToken), cancellationToken);
+        await labels.AddUnorderedAsync(() => AddAllAsync(rows, cancellationToken));
+    }
+
+    async Task AddAllAsync(IAsyncEnumerable<RowLabel> rows, CancellationToken cancellationToken)
     {
         // Sort the submissions into file order, so that this pass doesn't have to hash each row again.
         var (positions, submissions) = (_last.Values.Select(last => last.Position).ToArray(), _last.Keys.ToArray());
@@ -82,13 +90,6 @@ sealed class LabelRowWriter(ImportSession session, LabelImport labels, AnswerKin
             if (labels.IsFull)
                 await labels.DeliverAsync(cancellationToken);
         }
-        if (_mayBeMisread)
-            session.Warn(
-                "replaced_labels",
-                "Some people have several answers to one task and question, and only the last one counts. Check that "
-                    + "the right columns are used as the task and the question. "
-                    + $"This leaves out {_replaced} of the answers, in {_replacedRows}."
-            );
         foreach (var field in (TableField[])[TableField.UserId, TableField.ProjectId, TableField.AnnotationType])
             if (_spellings.WarningFor(field) is { } similar)
                 session.Warn("similar_names", $"In the labels, {similar}. If they are the same, spell them alike.");
@@ -97,17 +98,14 @@ sealed class LabelRowWriter(ImportSession session, LabelImport labels, AnswerKin
     void LeaveOut(RowLabel row)
     {
         var isSame = _last[SubmissionOf(row)].Cell == row.Cell.GetHashCode(StringComparison.Ordinal);
-        labels.LeaveOut(row.Location, isSame ? Repeated : Replaced);
-        if (row.UserId != session.SystemUser)
+        var isGold = row.UserId == session.SystemUser;
+        // Each row of a task repeats its gold, which is one label.
+        if (isSame && isGold)
+            labels.InFile--;
+        else
+            labels.LeaveOut(row.Location, isSame ? Repeated : Replaced);
+        if (!isGold)
             session.Ignore("labels that a later row replaces");
-        if (isSame)
-            return;
-        _replaced++;
-        var isOtherRow = _lastReplaced is not null && _lastReplaced != row.Location;
-        // With times, a later answer is just a correction, unless that happens in several rows and to 1% of the labels.
-        _mayBeMisread |= row.At is null || (isOtherRow && _replaced * 100L >= _last.Count);
-        if (_lastReplaced != row.Location)
-            _replacedRows.Add(_lastReplaced = row.Location);
     }
 
     async Task ReadStoredAsync(LabelHistory history, CancellationToken cancellationToken)

@@ -6,6 +6,10 @@ using Pipeline.Features.Imports.Spreadsheets.Rows;
 
 namespace Pipeline.Features.Imports.Labels.Spreadsheets;
 
+/// <param name="Question">What the sender must settle first, if anything.</param>
+/// <param name="WriteAsync">Adds the labels to the session.</param>
+sealed record ScannedLabels(ImportQuestion? Question, Func<Task> WriteAsync);
+
 /// <summary>A table's rows and columns as they are read for labels.</summary>
 /// <param name="Work">Null if the table has only labels.</param>
 sealed record LabelTable(ImportFile File, TableMapping Mapping, TablePlan? Work, TableRows Rows, LabelColumns Columns)
@@ -43,14 +47,14 @@ sealed record LabelTable(ImportFile File, TableMapping Mapping, TablePlan? Work,
         return table;
     }
 
-    /// <returns>Null, or why nothing was imported.</returns>
-    public async Task<Problem?> ImportAsync(ImportSession session, CancellationToken cancellationToken)
+    /// <summary>Reads all rows once, and stores nothing.</summary>
+    /// <returns>Either the scanned labels, or why they can't be read.</returns>
+    public async Task<(ScannedLabels?, Problem?)> ScanAsync(ImportSession session, CancellationToken cancellationToken)
     {
         var (times, problem) = await ScanTimesAsync(cancellationToken);
         problem ??= await FreeText.CheckAsync(this, cancellationToken);
         if (problem is not null)
-            return problem;
-        await LabelDoubts.WarnAsync(this, session, cancellationToken);
+            return (null, problem);
         var reader = new LabelRowReader(Columns, Mapping, times, session);
         IAsyncEnumerable<RowLabel> Read(bool reports) =>
             ReadAsync(session.ReceivedAt, cancellationToken)
@@ -62,8 +66,9 @@ sealed record LabelTable(ImportFile File, TableMapping Mapping, TablePlan? Work,
             Mapping.Given.GetValueOrDefault("label_separator", "")
         );
         await writer.ScanAsync(Read(reports: false), cancellationToken);
-        await session.Labels!.AddUnorderedAsync(() => writer.WriteAsync(Read(reports: true), cancellationToken));
-        return null;
+        var questions = await LabelQuestions.CreateAsync(this, session, cancellationToken);
+        var question = questions.AboutColumns() ?? questions.AboutRows(writer.Contradictions, reader.RowsWithoutWork);
+        return (new(question, () => writer.WriteAsync(Read(reports: true), cancellationToken)), null);
     }
 
     async IAsyncEnumerable<(TableRow Row, ReadRow? Work)> ReadAsync(

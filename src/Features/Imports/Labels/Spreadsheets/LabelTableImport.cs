@@ -13,6 +13,8 @@ sealed class LabelTableImport(ImportFile file, TableMapping mapping, ImportSessi
     public const string Format = "Label table",
         LabelsOff = "labels_off";
 
+    ScannedLabels? _besideWork;
+
     bool IsRequested => mapping.IsLabelsOnly || mapping.LabelColumns.Values.Any(name => name.Length > 0);
 
     string HowToTurnOn => DescribeLabelsOff(session);
@@ -22,35 +24,39 @@ sealed class LabelTableImport(ImportFile file, TableMapping mapping, ImportSessi
         + $"Sources in the console, with pipeline labels on {session.Source}, or with PUT "
         + $"/api/v1/label-sources/{session.Source}.";
 
-    /// <summary>Adds the labels of a table whose work was read. A problem with them is only a warning.</summary>
-    public async Task AddToWorkAsync(TablePlan work, CancellationToken cancellationToken)
+    /// <summary>Checks the labels of a table of work. Call it before any of the work is stored.</summary>
+    /// <returns>Null, or why nothing may be imported.</returns>
+    public async Task<Problem?> CheckAsync(TablePlan work, CancellationToken cancellationToken)
     {
         if (session.Labels is null && IsRequested)
             session.Warn(LabelsOff, HowToTurnOn);
         if (session.Labels is null || work.Days is not null)
-            return;
+            return null;
         try
         {
             var table = await LabelTable.OpenAsync(file, work.Mapping, work, cancellationToken);
-            if (table.Columns.Missing is not null && !IsRequested && !table.Columns.Has(table.Columns.Answer))
-                return;
-            if ((Check(table) ?? await table.ImportAsync(session, cancellationToken)) is { } problem)
-                // Choosing a task column changes the keys of the work rows, so work that is already imported would
-                // count twice.
-                Warn(
-                    problem.Parameter == LabelColumns.Task
-                        ? $"{problem.Detail} If the work is already imported, also add labels_only=true."
-                        : problem.Detail
-                );
-            else
-                AddToColumns(table.Columns.Describe([]));
+            return await ScanBesideWorkAsync(table, cancellationToken) is { } question
+                ? Describe(session.Ask(question), session.Header!, session.Sample!, session.Columns!)
+                : null;
         }
         catch (InvalidDataException e)
         {
-            Warn(e.Message);
+            return TableProblems.Invalid(e.Message);
         }
+    }
 
-        void Warn(string detail) => session.Warn("labels_not_read", $"The labels were left out. {detail}");
+    /// <summary>Adds the labels that <see cref="CheckAsync"/> found, after the work.</summary>
+    public Task AddToWorkAsync() => _besideWork?.WriteAsync() ?? Task.CompletedTask;
+
+    async Task<ImportQuestion?> ScanBesideWorkAsync(LabelTable table, CancellationToken cancellationToken)
+    {
+        if (table.Columns.Missing is not null && !IsRequested && !table.Columns.Has(table.Columns.Answer))
+            return (await LabelQuestions.CreateAsync(table, session, cancellationToken)).AboutUnrecognized();
+        (_besideWork, var problem) = await ScanAsync(table, cancellationToken);
+        if (problem is not null)
+            return (await LabelQuestions.CreateAsync(table, session, cancellationToken)).AboutUnreadable(problem);
+        AddToColumns(table.Columns.Describe([]));
+        return _besideWork!.Question;
     }
 
     /// <summary>Reads a table that has only labels.</summary>
@@ -96,15 +102,29 @@ sealed class LabelTableImport(ImportFile file, TableMapping mapping, ImportSessi
                     Detail = $"If the table has no work, add labels_only=true. {notWork.Detail}",
                 };
         var (header, described) = (PlanText.Header(table.Rows), columns.Describe(sample));
-        var problem = session.Labels is null
-            ? new Problem(400, LabelsOff, HowToTurnOn)
-            : Check(table) ?? await table.ImportAsync(session, cancellationToken);
+        var (labels, problem) = session.Labels is null
+            ? (null, new Problem(400, LabelsOff, HowToTurnOn))
+            : await ScanAsync(table, cancellationToken);
+        if (labels?.Question is { } question)
+            problem = session.Ask(question);
         if (problem is not null)
-            return problem with { Extensions = [("header", header), ("sample", sample), ("columns", described)] };
+            return Describe(problem, header, sample, described);
+        await labels!.WriteAsync();
         (session.Format, session.Header, session.Sample, session.Columns) = (Format, header, sample, described);
         session.Labels!.IsRequestedWithoutWork = mapping.IsLabelsOnly;
         return null;
     }
+
+    async Task<(ScannedLabels?, Problem?)> ScanAsync(LabelTable table, CancellationToken cancellationToken) =>
+        Check(table) is { } problem ? (null, problem) : await table.ScanAsync(session, cancellationToken);
+
+    static Problem? Describe(Problem? problem, object header, object sample, object columns) =>
+        problem is null
+            ? null
+            : problem with
+            {
+                Extensions = [.. problem.Extensions, ("header", header), ("sample", sample), ("columns", columns)],
+            };
 
     /// <summary>Whether the table has durations, counts or dates that labels don't use.</summary>
     static bool MayBeWork(LabelColumns columns, string[][] sample) =>

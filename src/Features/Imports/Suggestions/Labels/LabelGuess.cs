@@ -77,6 +77,14 @@ sealed class LabelGuess
     /// <summary>The first required field that neither the request nor the column names provide, or null.</summary>
     public string? Missing => _hasColumnPerPerson && !_areAnswersGiven ? LabelColumns.UserColumns : _named.Missing;
 
+    public List<ColumnProfile> Answers => _answers;
+
+    /// <summary>The columns that seem to hold answers, although detection by name chooses another one.</summary>
+    public List<ColumnProfile> OtherAnswers =>
+        DescribeOtherAnswers() is not null ? _answers
+        : _finder.AreUnanimous(_answers) ? _finder.FindUnused(_answers)
+        : [];
+
     bool HasTask => _keys.Task is not null || _named.Has(LabelColumns.TaskColumns);
 
     /// <summary>The parameter that chooses the answers.</summary>
@@ -126,8 +134,6 @@ sealed class LabelGuess
         if (_keys.TaskPart is not null || (_keys.Task is not null && _keys.Task != Named(LabelColumns.Task)))
             ChooseTaskColumns();
         ChooseRest();
-        if (DescribeOtherAnswers() is { } detail)
-            _draft.Warnings.Add(new("other_answers", detail));
     }
 
     void ChooseAnswers()
@@ -193,8 +199,6 @@ sealed class LabelGuess
         {
             var detail = $"These columns could hold answers too, but aren't used: {ColumnProfile.List(unused)}.";
             _draft.Doubts.Add(new("unused_answers", detail, Parameter));
-            if (!_areAnswersGiven && _finder.AreUnanimous(_answers))
-                _draft.Warnings.Add(new("other_answers", detail));
         }
         if (_keys.Question is { } question && question != Named(LabelColumns.Question))
             _draft.Warnings.Add(

@@ -63,9 +63,7 @@ public sealed class LabelStudioExportTests
     {
         var export = _tool.Export().Replace("0.png", "Zoë.png", StringComparison.Ordinal);
         var clean = Describe(await LabelStudioResult.ReadAsync(export));
-        foreach (
-            var encoding in (Encoding[])[Encoding.UTF8, Encoding.Unicode, Encoding.BigEndianUnicode]
-        )
+        foreach (var encoding in (Encoding[])[Encoding.UTF8, Encoding.Unicode, Encoding.BigEndianUnicode])
         {
             var body = new MemoryStream([.. encoding.GetPreamble(), .. encoding.GetBytes(export)]);
             Assert.Equal(clean, Describe(await LabelStudioResult.ReadAsync(body)));

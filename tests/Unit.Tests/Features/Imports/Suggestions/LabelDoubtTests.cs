@@ -1,14 +1,36 @@
+using Pipeline.Contracts.Events;
+using Pipeline.Features.Imports;
 using Pipeline.Helpers.Imports;
 
 namespace Pipeline.Unit.Tests.Features.Imports.Suggestions;
 
-/// <summary>Answers that are replaced or left out get a warning, however the columns were chosen.</summary>
+/// <summary>A table whose answers would be replaced or left out gets a question, and stores nothing.</summary>
 public sealed class LabelDoubtTests
 {
     static readonly string[] Systems = ["north", "south", "west"];
 
     static Task<Imported> ImportAsync(string table, string query = "") =>
         TableUnderTest.ImportAsync(table, $"default_project_id=p&{query}", hasLabels: true);
+
+    /// <summary>Checks that the table gets a question, and that each choice settles it.</summary>
+    /// <returns>The parameter of the question, and each choice's parameters with the labels that they give.</returns>
+    static async Task<string> AnswerAsync(string table, string query = "")
+    {
+        var asked = await ImportAsync(table, query);
+        Assert.True(asked is { Problem.Code: "ambiguous_table", Events: [] }, asked.Text);
+        var fields = asked.Problem.Extensions.ToDictionary();
+        Assert.Equal(["choices", "header", "sample", "columns"], fields.Keys);
+        List<string> results = [asked.Problem.Parameter!];
+        foreach (var choice in (IReadOnlyList<ImportChoice>)fields["choices"])
+        {
+            var added = string.Join('&', choice.Parameters.Select(p => $"{p.Key}={p.Value}"));
+            var result = await ImportAsync(table, $"{query}&{added}");
+            Assert.True(result.Problem is null, $"{added}: {result.Text}");
+            Assert.DoesNotContain("labels_not_read", result.Warnings);
+            results.Add($"{added} {result.Events.Count(e => e.Type == EventType.Label)}");
+        }
+        return string.Join("; ", results);
+    }
 
     /// <summary>Three raters agree on each of three systems' outputs for each of eight prompts.</summary>
     /// <param name="raterOf">The rater's number, from the prompt, the system and the position among the three.</param>
@@ -33,45 +55,37 @@ public sealed class LabelDoubtTests
         );
 
     [Fact]
-    public async Task Answers_that_later_ones_replace_are_counted_in_a_warning_although_they_have_times()
+    public async Task A_suggestion_that_would_replace_answers_says_so()
     {
         // The last rater of the second system is also the first of the third.
         var table = RateOutputs((prompt, system, turn) => prompt + (system * 3) + turn - (system / 2));
         const string Query = "labels_only=true&question_columns=fluency,adequacy";
 
         var suggestion = (await TableUnderTest.ImportAsync(table, hasLabels: true)).Suggestion!;
-        var merged = await ImportAsync(table, $"{Query}&task_id=prompt_id");
+        var merged = await ImportAsync(table, $"{Query}&task_id=prompt_id&task_columns=");
         var apart = await ImportAsync(table, $"{Query}&task_columns=prompt_id,team");
 
-        Assert.Superset(
-            new HashSet<string> { "merged_tasks", "replaced_labels" },
-            suggestion.Doubts.Select(d => d.Reason).ToHashSet()
-        );
+        Assert.Contains(suggestion.Doubts, doubt => doubt.Reason == "ambiguous_table");
         Assert.True(suggestion.Totals.LabelsLeftOut >= 16, $"{suggestion.Totals}");
-        Assert.Contains(
-            "16 of the answers, in rows 7, 16, 25",
-            merged.Session.Warnings.Single(w => w.Reason == "replaced_labels").Detail,
-            StringComparison.Ordinal
-        );
+        Assert.Contains("(rows 8, 17, 26", merged.Problem?.Detail, StringComparison.Ordinal);
         Assert.Equal((144, 0), (apart.Events.Count, apart.Warnings.Count()));
     }
 
     [Theory]
-    [InlineData("question_columns=fluency,adequacy")]
-    [InlineData("question_columns=team,fluency,adequacy")]
-    [InlineData("label=fluency")]
-    public async Task A_second_column_of_the_task_is_named_although_no_answer_is_replaced(string query)
-    {
-        var table = RateOutputs((_, system, turn) => (system * 3) + turn);
-
-        var result = await ImportAsync(table, $"labels_only=true&task_id=prompt_id&{query}");
-
-        Assert.Contains(
-            "column team",
-            result.Session.Warnings.Single(w => w.Reason == "merged_tasks").Detail,
-            StringComparison.Ordinal
+    [InlineData("question_columns=fluency,adequacy", 144)]
+    [InlineData("question_columns=team,fluency,adequacy", 216)]
+    [InlineData("label=fluency", 72)]
+    public async Task A_second_column_of_the_task_gets_a_question_although_no_answer_is_replaced(
+        string query,
+        int labels
+    ) =>
+        Assert.Equal(
+            $"task_columns; task_columns=prompt_id,team {labels}; task_columns= {labels}",
+            await AnswerAsync(
+                RateOutputs((_, system, turn) => (system * 3) + turn),
+                $"labels_only=true&task_id=prompt_id&{query}"
+            )
         );
-    }
 
     [Fact]
     public async Task A_second_column_of_the_task_is_named_although_each_task_lacks_one_of_its_values()
@@ -81,18 +95,79 @@ public sealed class LabelDoubtTests
 
         var result = await ImportAsync(table, "labels_only=true&task_id=prompt_id&question_columns=fluency,adequacy");
 
-        Assert.Contains(result.Session.Warnings, w => w.Reason == "merged_tasks");
+        Assert.Equal("task_columns", result.Problem?.Parameter);
+    }
+
+    [Theory]
+    [InlineData("worker,task,label\na,1,x\nb,1,x\nc,1,x\nd,1,x\na,1,y", "skip_answers; skip_answers=true 4")]
+    [InlineData("worker,task,label,gold\na,1,x,x\nb,1,x,y", "skip_answers; skip_answers=true 3")]
+    [InlineData(
+        "worker,task,aspect,rating\na,1,tone,5\na,1,sense,1",
+        "skip_answers; question=aspect 2; skip_answers=true 1"
+    )]
+    [InlineData(
+        "worker,task,sent_no,label\na,d,1,x\na,d,2,y\na,e,1,y\nb,d,1,x",
+        "skip_answers; task_columns=task,sent_no 4; skip_answers=true 3"
+    )]
+    [InlineData(
+        "worker,task,label,label_2\na,1,x,y\nb,1,y,x",
+        "label; question_columns=label,label_2 4; label=label 2; label=label_2 2"
+    )]
+    [InlineData(
+        "worker,task,label,score\na,1,x,3\nb,1,x,4",
+        "label; question_columns=label,score 4; label=label 2; label=score 2"
+    )]
+    public async Task Each_choice_settles_the_question_about_a_label_table(string table, string expected) =>
+        Assert.Equal(expected, await AnswerAsync(table));
+
+    [Theory]
+    [InlineData(
+        "user,task,date,hours,label\na,1,2025-11-03,1,x\na,1,2025-11-04,1,y",
+        "skip_answers; skip_answers=true 1"
+    )]
+    [InlineData(
+        "user,task,date,hours,status,label\na,1,2025-11-03,1,done,x\nb,1,,,todo,y",
+        "skip_answers; labels_only=true 2; skip_answers=true 1"
+    )]
+    [InlineData("worker,id,label,date\na,1,x,2025-11-03", "task_columns; label= 0")]
+    [InlineData(
+        "user,task,date,minutes,label\na,1,2025-11-03,1,it is red\na,2,2025-11-03,2,it is big",
+        "label; label=label 2; label= 0"
+    )]
+    [InlineData(
+        "user,task,date,minutes,label,gold\na,1,2025-11-03,1,x,it is red\na,2,2025-11-03,2,y,it is big",
+        "gold; gold= 2; label= 0"
+    )]
+    [InlineData(
+        "HITId,AssignmentId,WorkerId,SubmitTime,Answer.mood\nh,1,a,2026-11-16 10:00,x\nh,2,b,2026-11-16 10:00,y",
+        "label; label=Answer.mood 2; label= 0"
+    )]
+    public async Task No_work_is_stored_until_the_question_about_its_labels_is_settled(string table, string expected)
+    {
+        Assert.Equal(expected, await AnswerAsync(table, "time_zone=UTC"));
+        Assert.Null((await TableUnderTest.ImportAsync(table, "default_project_id=p&time_zone=UTC")).Problem);
+    }
+
+    [Theory]
+    [InlineData("worker,task,label,gold\na,1,x,x\nb,1,y,x\nb,1,y,x", 3)]
+    [InlineData("user,task,date,hours,category,notes\na,1,2025-11-03,2,review,ok\nb,1,2025-11-03,3,boxes,slow", 0)]
+    [InlineData("user,task,date,minutes,category\na,1,2025-11-03,2,box\nb,1,2025-11-03,3,line", 0)]
+    [InlineData("user,task,date,minutes,status\na,1,2025-11-03,2,submitted\nb,1,2025-11-03,3,accepted", 0)]
+    [InlineData("user,task,date,minutes,device\na,1,2025-11-03,2,pen\nb,1,2025-11-03,3,mouse", 0)]
+    [InlineData("user,task,date,hours,label\na,1,2025-11-03,1,x\nb,1,never,1,y", 1)]
+    public async Task A_table_that_loses_no_answer_unnoticed_gets_no_question(string table, int labels)
+    {
+        var result = await ImportAsync(table);
+
+        Assert.Equal((null, labels), (result.Problem, result.Events.Count(e => e.Type == EventType.Label)));
     }
 
     [Fact]
-    public async Task One_correction_with_a_later_time_gets_no_warning()
+    public async Task Gold_that_each_row_of_a_task_repeats_is_not_left_out()
     {
-        var result = await ImportAsync(
-            "worker,task,a,b,timestamp\nw,1,x,x,2026-11-16 10:00\nw,1,y,y,2026-11-16 11:00\nv,1,y,x,2026-11-16 11:00",
-            "labels_only=true&question_columns=a,b"
-        );
+        var labels = (await ImportAsync("worker,task,label,gold\na,1,x,x\nb,1,y,x\nc,1,y,x")).Session.Labels!.Counts;
 
-        Assert.Equal((4, 0), (result.Events.Count, result.Warnings.Count()));
+        Assert.Equal((4, 4, 0), (labels.InFile, labels.Accepted, labels.LeftOut.Count));
     }
 
     [Theory]
@@ -106,16 +181,15 @@ public sealed class LabelDoubtTests
     [InlineData("helpful,rude,spam_type", "question_columns=helpful,rude")]
     [InlineData("Kategorie 1,Kategorie 2,Kategorie 3", "question_columns=Kategorie 1,Kategorie 2")]
     [InlineData("rater1,rater2,rater3", "user_columns=rater1,rater2&task_columns=user_id,post_id")]
-    public async Task A_column_of_answers_that_is_left_out_is_named_in_the_report(string questions, string query)
+    public async Task A_column_of_answers_that_the_parameters_leave_out_is_named_in_the_report(
+        string questions,
+        string query
+    )
     {
         var result = await ImportAsync(AnswerQuestions(questions), $"labels_only=true&task_id=post_id&{query}");
 
         var warning = result.Session.Warnings.Single(w => w.Reason == "unused_answers");
-        Assert.Contains(
-            $": {questions.Split(',')[2]}. This leaves out their cells, 18 ",
-            warning.Detail,
-            StringComparison.Ordinal
-        );
+        Assert.Contains($": {questions.Split(',')[2]}.", warning.Detail, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -134,18 +134,13 @@ public sealed class LabelSuggestionTests
         "unused_task",
         "a 7 label=x; b 7 label=y; a 8 label=x; b 8 label=x"
     )]
-    [InlineData(
-        "HITId,AssignmentId,WorkerId,SubmitTime,Answer.mood\nh,1,a,2026-11-16 10:00,x\nh,2,b,2026-11-16 10:00,y",
-        "labels_not_read",
-        "a h answer mood=x; b h answer mood=y"
-    )]
     public async Task A_table_that_may_be_misread_gets_a_warning_and_a_suggestion(
         string table,
         string warning,
         string labels
     )
     {
-        var first = await ImportAsync(table);
+        var first = await ImportAsync(table, "default_project_id=p&skip_answers=true");
         Assert.Contains(warning, first.Warnings);
 
         var second = await ImportAsync(table, first.SuggestedQuery);
@@ -192,14 +187,6 @@ public sealed class LabelSuggestionTests
         var result = await ImportAsync("worker,label\na,x\nb,y\na,y\nb,y");
 
         Assert.Contains("which task", result.Problem?.Detail, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public async Task Unanimous_labels_next_to_scores_that_differ_are_imported_with_a_warning()
-    {
-        var result = await ImportAsync("worker,task,label,score\na,1,x,3\nb,1,x,4");
-
-        Assert.Equal(("a 1 label=x; b 1 label=x", "other_answers"), (LabelsIn(result), result.Warnings.Single()));
     }
 
     [Fact]
@@ -253,14 +240,19 @@ public sealed class LabelSuggestionTests
             .ToList();
         var table = $"worker,task,date,a,b,c\n{string.Join('\n', rows.Select(row => string.Join(',', row)))}";
 
-        var result = await ImportAsync(table, $"default_project_id=p&no_label=NA&{query}");
+        var result = await ImportAsync(
+            table,
+            $"default_project_id=p&no_label=NA&skip_answers=true&task_columns=&{query}"
+        );
 
         var labels = result.Session.Labels!.Counts;
+        int RepeatedGold() =>
+            rows.Where(row => row[0] != "Total" && row[4] is not ("" or "N/A" or "NA"))
+                .GroupBy(row => row[1], row => row[4])
+                .Sum(task => task.Count(gold => gold == task.Last()) - 1);
         var filled = rows.Sum(row => row.Skip(3).Take(columns).Count(cell => cell.Length > 0));
-        Assert.Equal(
-            (filled, filled),
-            (labels.InFile, labels.Accepted + labels.Rejected + labels.LeftOut.Sum(part => part.Labels))
-        );
+        Assert.Equal(labels.InFile, labels.Accepted + labels.Rejected + labels.LeftOut.Sum(part => part.Labels));
+        Assert.Equal(filled, labels.InFile + (query.Contains("gold=", StringComparison.Ordinal) ? RepeatedGold() : 0));
         Assert.Equal(labels.Accepted, result.Events.Count(e => e.Type == EventType.Label));
         Assert.Equal(rows.Count, result.Session.Account.Reconcile().InFile.Rows);
     }
