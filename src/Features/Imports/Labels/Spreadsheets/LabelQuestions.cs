@@ -120,7 +120,7 @@ sealed class LabelQuestions(LabelTable labels, MappingDraft? draft, ImportSessio
         }
         return Ask(
             SkipAnswers,
-            $"{string.Join(' ', causes)} To import the file without the answers that don't count, add skip_answers=true.",
+            $"{string.Join(' ', causes)} To leave out the answers that don't count, add skip_answers=true.",
             [.. choices, Choice("Leave out the answers that don't count", (SkipAnswers, "true"))]
         );
     }

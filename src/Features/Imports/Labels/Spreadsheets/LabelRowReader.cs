@@ -44,7 +44,7 @@ sealed class LabelRowReader(LabelColumns columns, TableMapping mapping, RowTimes
     readonly int[] _answersAndGold = [.. columns.Answers.Select(a => a.Index), .. columns.IndexesOf(LabelColumns.Gold)];
     bool _hasPlaceholder;
 
-    /// <summary>The rows with answers that are left out although they aren't rejected. Null if there are none.</summary>
+    /// <summary>The rows that have answers, but are ignored as work. Null if there are none.</summary>
     public RowRanges? RowsWithoutWork { get; private set; }
 
     /// <param name="position">The row's position among the table's rows, from 0.</param>
