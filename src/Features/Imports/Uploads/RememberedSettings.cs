@@ -46,7 +46,7 @@ sealed class RememberedSettings(NpgsqlDataSource database)
         .. TableFields.All.Select(field => field.Parameter()),
         .. LabelColumns.Parameters,
         .. "time_zone,date_order,duration_unit,decimal_sign,default_count,header_row".Split(','),
-        .. "labels_only,label_separator,no_label,person_in_name".Split(','),
+        .. "labels_only,label_separator,no_label,person_in_name,skip_answers".Split(','),
     ];
 
     /// <summary>An undone import isn't used, because it may have been undone for its settings.</summary>
@@ -81,6 +81,8 @@ sealed class RememberedSettings(NpgsqlDataSource database)
             var settings = JsonSerializer
                 .Deserialize<Dictionary<string, string>>(json ?? "{}")!
                 .Where(setting => isSameFile || OfHeader.Contains(setting.Key))
+                // The file may be valid UTF-8. RememberedEncoding offers the encoding for one that isn't.
+                .Where(setting => setting.Key != "encoding")
                 .ToDictionary();
             return settings.Count > 0 ? settings : null;
         }
