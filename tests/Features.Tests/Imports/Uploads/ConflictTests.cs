@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
+using Pipeline.Features.Tests.Pay.Statements;
 using Pipeline.Support;
 using static Pipeline.Features.Tests.Imports.Uploads.Team;
 
@@ -100,7 +101,7 @@ public sealed class ConflictTests
         await team.ImportAsync(WithIds + "1,ada,streets,2025-11-03,8,0\n2,cy,streets,2025-11-03,1,0");
         var row = (await team.ListAsync("imports/entries?user_id=ada"))[0];
         await team.OkAsync("POST", "imports/entries", Entry(7, ("replaces", row["id"])));
-        await Labels.LabelImportCalls.EraseAsync(team, "cy");
+        await team.EraseAsync("cy");
 
         await team.AnswerAsync(WithIds + "1,bob,streets,2025-11-20,2,0");
         await team.AnswerAsync(WithIds + "2,dan,streets,2025-11-27,3,0");

@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using Pipeline.Features.Tests.Labels;
 using Pipeline.Features.Tests.Pay.Statements;
 using Pipeline.Support;
 using static Pipeline.Features.Tests.Imports.Uploads.Team;

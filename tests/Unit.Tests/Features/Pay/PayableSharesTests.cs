@@ -1,6 +1,7 @@
 using System.Text;
 using Pipeline.Contracts.Events;
 using Pipeline.Features.Imports.Spreadsheets.Rows;
+using Pipeline.Features.Imports.Uploads.Rows;
 using Pipeline.Metrics;
 
 namespace Pipeline.Unit.Tests.Features.Pay;
@@ -35,10 +36,10 @@ public sealed class PayableSharesTests
     public void A_row_of_more_than_16_hours_pays_nothing() => Assert.Equal([0m], Shares(Row(17, 1)));
 
     [Fact]
-    public void Rows_of_earlier_releases_and_plain_timestamps_have_no_stated_hours()
+    public void Unlisted_rows_and_plain_timestamps_have_no_stated_hours()
     {
         var logged = new WorkEntry("ada", "streets", new(new(2026, 11, 2), TimeSpan.FromHours(8), null), null, 1);
-        foreach (var row in new[] { Row(0.1, 1) with { IsStated = false }, Row(0, 1) with { Work = logged } })
+        foreach (var row in new[] { Row(0.1, 1).With(RowFacts.Unlisted), Row(0, 1) with { Work = logged } })
         {
             var data = Assert.Single(RowEvents.Create(row, "table:nobody")).Data;
             Assert.False(data.ContainsKey("statedMs") || data.ContainsKey("timeUnknown"));
