@@ -34,7 +34,7 @@ public sealed class HeldRowTests
     [InlineData(Shared, "shared_rows 7")]
     public async Task A_doubtful_row_keeps_its_month_open_until_it_is_dismissed_for_good(string row, string item)
     {
-        var team = await CreateAsync();
+        var team = await PayCalls.CreateTeamAsync();
         await team.SetRateAsync(10);
         var report = await team.OkAsync("POST", "sources", Sheet + row);
 

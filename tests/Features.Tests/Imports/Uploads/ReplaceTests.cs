@@ -42,7 +42,7 @@ public sealed class ReplaceTests
 
         var preview = await team.PreviewAsync(Corrected, "file_name=hours.csv");
         Assert.Equal(
-            ("1 1 1 1", $"{first},{second}", "adds_to_earlier_rows"),
+            ("1 1 1 1", $"{first},{second}", "adds_to_earlier_rows missing_rows"),
             (Counts(preview), Proposed(preview), Conflicts(preview))
         );
         var replace = $"replace={Proposed(preview)}";

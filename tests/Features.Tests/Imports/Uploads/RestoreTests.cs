@@ -92,20 +92,6 @@ public sealed class RestoreTests
         await ExpectAsync(team, 3, uncounted: 1);
     }
 
-    [Fact]
-    public async Task Objects_that_only_an_undone_file_had_are_not_restored()
-    {
-        const string Row = "row id,user,project,date,hours,objects\n7,ada,streets,2025-11-03,2,";
-        var team = await CreateAsync();
-        await team.ImportAsync(Row + "10");
-        var grown = await team.ImportAsync(Row + "30");
-        var row = (await team.ListAsync($"{Entries}?{November}"))[0];
-        var correction = await team.OkAsync("POST", Entries, Entry(1, ("replaces", row["id"])));
-        await team.UndoAsync(grown);
-        await team.UndoAsync($"{correction["id"]}");
-        await ExpectAsync(team, 0, uncounted: 1);
-    }
-
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

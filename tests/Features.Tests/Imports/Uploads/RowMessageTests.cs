@@ -6,13 +6,13 @@ namespace Pipeline.Features.Tests.Imports.Uploads;
 public sealed class RowMessageTests
 {
     [Fact]
-    public async Task Overlapping_shifts_in_two_files_are_not_reported_as_a_file_that_was_saved_again()
+    public async Task Overlapping_shifts_in_two_files_conflict_and_are_paid_once_if_both_are_kept()
     {
         const string Header = "Name,Project,Date,Start,End\n";
         var team = await CreateAsync();
         await team.ImportAsync(Header + "ada,a,2025-11-03,10:00,11:00");
-        var report = await team.OkAsync("POST", "sources", Header + "ada,a,2025-11-03,10:30,11:30");
-        Assert.Equal(("adds_to_earlier_rows", 1.5), (Warnings(report), await team.HoursAsync()));
+        var report = await team.OkAsync("POST", "sources?keep_both=true", Header + "ada,a,2025-11-03,10:30,11:30");
+        Assert.Equal(("adds_to_earlier_rows", 1.5), (Conflicts(report), await team.HoursAsync()));
     }
 
     [Fact]

@@ -131,7 +131,7 @@ public sealed class TeamZoneTests
         await team.ImportAsync(Table("dog"), query);
         await team.SetZoneAsync(Shanghai);
 
-        var corrected = await team.OkAsync("POST", $"sources?{query}", Table("cat"));
+        var corrected = await team.OkAsync("POST", $"sources?{query}&keep_both=true", Table("cat"));
 
         Assert.Equal("1 1 0 0", LabelImportCalls.LabelCounts(corrected));
         Assert.Equal("2 1", Fields(await team.OnlyQuestionAsync(), "labels agreement"));

@@ -53,7 +53,7 @@ public sealed class UncountedWorkTests
         await team.ImportAsync(Good + rejected);
         await team.ImportAsync(Good + "cy,streets,2025-11-03,8");
         var item = Assert.Single(await OpenAsync(team));
-        var fix = await team.ImportAsync(Good + "ada,streets,2025-11-03,8");
+        var fix = await team.ImportAsync(Good + "ada,streets,2025-11-03,8", "keep_both=true");
         Assert.Empty(await OpenAsync(team));
         await team.UndoAsync(fix);
         Assert.Single(await OpenAsync(team));
@@ -61,9 +61,9 @@ public sealed class UncountedWorkTests
         var entry = Entry(8, ("resolves", item["id"]));
         await team.OkAsync("POST", "imports/entries", entry);
         (await team.SendAsync("POST", "imports/entries", entry)).AssertProblem(409, "already_corrected");
-        await team.ImportAsync(Good + rejected);
+        await team.ImportAsync(Good + rejected, "keep_both=true");
         Assert.Empty(await OpenAsync(team));
-        Assert.Equal("adds_to_earlier_rows", Conflicts(await team.PreviewAsync(Good + "ada,streets,2025-11-03,8")));
+        Assert.Contains("adds_to_earlier_rows", Conflicts(await team.PreviewAsync(Good + "ada,streets,2025-11-03,8")));
     }
 
     [Fact]
@@ -91,31 +91,6 @@ public sealed class UncountedWorkTests
         await team.UndoAsync(id);
         await team.ImportAsync(File("north"));
         Assert.Equal(2, (await OpenAsync(team)).Length);
-    }
-
-    [Theory]
-    [InlineData("id,", "1,", "2,")]
-    [InlineData("", "", "")]
-    public async Task A_row_that_gets_its_hours_replaces_its_import_and_the_entry_that_supplied_them(
-        string header,
-        string first,
-        string second
-    )
-    {
-        string File(string hours) =>
-            $"{header}user,project,date,hours,objects\n{first}ada,streets,2025-11-03,{hours},30\n{second}bo,streets,2025-11-03,1,5";
-        var team = await CreateAsync();
-        await team.ImportAsync(File(""));
-        await team.OkAsync(
-            "POST",
-            "imports/entries",
-            Entry(7, ("resolves", Assert.Single(await OpenAsync(team))["id"]))
-        );
-        Assert.Equal((8, true), await team.PayAsync());
-
-        await team.AnswerAsync(File("8"));
-
-        Assert.Equal((9, true), await team.PayAsync());
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using Pipeline.Features.Imports.Accounting;
+using Pipeline.Features.Imports.Uploads.Uncounted;
 
 namespace Pipeline.Features.Imports.Uploads.Rows;
 
@@ -9,6 +10,7 @@ namespace Pipeline.Features.Imports.Uploads.Rows;
 /// <param name="HasSameName">Whether the upload has the same file name, and overlaps this file in time.</param>
 /// <param name="Original">For a manual entry, the row or the uncounted work whose place it takes.</param>
 /// <param name="CorrectedIn">The uploads that have that row.</param>
+/// <param name="SuppliedRow">For a manual entry, the row whose missing hours it supplies.</param>
 /// <param name="KeptBeside">Null unless the upload is a finished table that a lead sent.</param>
 sealed record NeighborUpload(
     Guid ImportId,
@@ -18,6 +20,7 @@ sealed record NeighborUpload(
     bool HasWork,
     Guid? Original,
     Guid[] CorrectedIn,
+    Guid? SuppliedRow,
     Guid[]? KeptBeside
 )
 {
@@ -26,7 +29,9 @@ sealed record NeighborUpload(
         SELECT import_id, r.*, original, kept_beside,
             coalesce(source = @source AND file = @file AND first_at <= @last AND last_at >= @first, false)
                 AS has_same_name,
-            ARRAY(SELECT import_id FROM control.upload_rows WHERE row_id = i.original) AS corrected_in
+            ARRAY(SELECT import_id FROM control.upload_rows WHERE row_id = i.original) AS corrected_in,
+            (SELECT o.row_id FROM control.uncounted_work w JOIN control.upload_rows o ON {MissingTimeSql.IsRowOfItem}
+                WHERE w.uncounted_id = i.original LIMIT 1) AS supplied_row
         FROM control.imports i CROSS JOIN LATERAL (
             SELECT count(*)::int AS rows, max(day) AS last_day,
                 bool_or(ends_at > begins_at OR objects > 0) IS TRUE AS has_work

@@ -27,6 +27,7 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
         """;
 
     readonly HashSet<Guid> _rowIds = [],
+        _withoutHours = [],
         _withPairs = [],
         _withChangedIds = [],
         _outdated = [],
@@ -73,6 +74,8 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
         if (_rowIds.Contains(row.RowId))
             return;
         AddKnown(row, []);
+        if (row.Hours == 0)
+            _withoutHours.Add(row.RowId);
         _sum += new Tally(1, (row.EndsAt - row.BeginsAt).TotalMilliseconds, row.Objects);
         Guid[] uploads = [.. earlier.SelectMany(version => version.Uploads)];
         // Count a match only if the dates are close. Ids may restart in each week's or month's file, which doesn't make
@@ -121,8 +124,10 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
         var days = _people.Count > 0 ? (Midnight(_days.First), Midnight(_days.Last + 1)) : ((DateTime, DateTime)?)null;
         var totals = UploadRow.AreDistinctive(Pool.New) ? _sum.ToAmount() : null;
         var neighbors = await NeighborUpload.FindAsync(database, upload, days, totals, _matched, cancellationToken);
-        foreach (var (id, _) in neighbors.Where(n => _rowIds.Contains(n.Value.Original.GetValueOrDefault())).ToList())
-            neighbors.Remove(id);
+        // An entry is no conflict while the file has the row that it corrects or completes.
+        foreach (var (id, entry) in neighbors)
+            if (_rowIds.Contains(entry.Original ?? id) || _withoutHours.Contains(entry.SuppliedRow ?? id))
+                neighbors.Remove(id);
         await MatchAsync(neighbors, cancellationToken);
         var accepted = FindAccepted(neighbors.Values);
         Propose([.. neighbors.Values.Where(n => !accepted.Contains(n.ImportId))]);
@@ -206,11 +211,11 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
             {
                 if (added[old.Location].FirstOrDefault(row => row.MayMove(old)) is { } moved)
                     neighbor.Moved.Add((moved, moved.ProjectId != old.ProjectId));
-                if (
-                    day < _days.First
-                    && neighbor.LastDay?.DayNumber < _days.Last
-                    && !added[old.Location].Any(row => row.UserId == old.UserId)
-                )
+                // If most rows are the same, a new row in the place of the old one is that row with another date.
+                var isEdited =
+                    _matched.GetValueOrDefault(neighbor.ImportId) * 2 >= neighbor.Rows
+                    && added[old.Location].Any(row => row.UserId == old.UserId);
+                if (day < _days.First && neighbor.LastDay?.DayNumber < _days.Last && !isEdited)
                 {
                     neighbor.IsRolling = true;
                     continue;

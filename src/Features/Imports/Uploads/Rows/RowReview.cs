@@ -160,7 +160,8 @@ sealed class RowReview(Upload upload, NpgsqlDataSource database, UnlistedWork un
         if (stored.IsCorrected && (!differs || isReplaced || read.Work!.Id is null))
             return Known(RowFacts.Corrected);
         var isKnown = isUnlisted || earlier.Length > 0;
-        if ((!isKnown || differs) && stored.Item is { } item)
+        var passed = upload.Request.Passed.GetValueOrDefault(row.RowId);
+        if ((!isKnown || differs) && passed == RowFacts.None && stored.Item is { } item)
             if (item.Settles(read, upload.Request))
                 return Known(RowFacts.Settled);
             else if (item.IsOpen && (item.IsConflict ? upload.Request.IsReportWithheld : read.Doubts is not []))
@@ -183,7 +184,7 @@ sealed class RowReview(Upload upload, NpgsqlDataSource database, UnlistedWork un
         if (read.Doubts is [] || (isReplaced && row.IsChanged))
             return facts;
         if (!isKnown)
-            return upload.Request.Passed.GetValueOrDefault(row.RowId);
+            return passed;
         var listsDoubts = isNewlyMarked || isUnlisted || earlier.Any(v => v.HasDoubts);
         return facts | (Passed[row.RowId] = RowFacts.Passed | (listsDoubts ? RowFacts.ListsDoubts : 0));
 

@@ -44,7 +44,7 @@ sealed class UnlistedWork(NpgsqlDataSource database, Pseudonyms pseudonyms)
             AS d (position, user_id, since, until)
         JOIN pipeline.members m ON m.tenant = $1 AND m.user_id = d.user_id
         WHERE EXISTS (SELECT FROM pipeline.activity WHERE tenant = $1 AND user_id = m.user_id
-            AND project_id = m.project_id AND bucket >= since AND bucket < until AND events > 0 OFFSET 0)
+            AND project_id = m.project_id AND bucket >= d.since AND bucket < d.until AND events > 0 OFFSET 0)
         """;
 
     const string SelectEvents = $"""
