@@ -30,6 +30,9 @@ static class TaskTimeline
                     ? a.StartUs.CompareTo(b.StartUs)
                     : Encoding.UTF8.GetBytes(a.TaskId).AsSpan().SequenceCompareTo(Encoding.UTF8.GetBytes(b.TaskId))
         );
+        // A spreadsheet row's status is dated a few microseconds after the row's end. It must not take the time of the
+        // task that starts at that end.
+        inOrder = [.. inOrder.Where((_, i) => !EndsEarlierTask(inOrder, i))];
         var next = 0;
         foreach (var (first, last) in runs)
         {
@@ -51,6 +54,21 @@ static class TaskTimeline
             }
             yield return new TaskSlotRange(start, last, Of(current, last));
         }
+    }
+
+    /// <summary>Whether a mark returns to the previous task just after another task has started.</summary>
+    static bool EndsEarlierTask(List<TaskMark> marks, int index)
+    {
+        const int StatusDelayUsMax = 10;
+        var (mark, first) = (marks[index], index);
+        while (
+            first > 0 && index - first < StatusDelayUsMax && mark.StartUs - marks[first - 1].StartUs < StatusDelayUsMax
+        )
+            first--;
+        return first > 0
+            && marks[first - 1].TaskId == mark.TaskId
+            && marks[first].TaskId != mark.TaskId
+            && marks[first].StartUs < mark.StartUs;
     }
 
     static string? Of(TaskMark? mark, long slot) =>

@@ -7,7 +7,8 @@ sealed partial class RowRanges
 {
     const int RangesMax = 50;
 
-    readonly RangeSet _numbers = new();
+    /// <summary>The numbers, by what follows them, such as <c>of sheet 2</c>.</summary>
+    readonly OrderedDictionary<string, RangeSet> _numbers = [];
     string _noun = "";
     string? _first;
     int _count,
@@ -17,27 +18,33 @@ sealed partial class RowRanges
     {
         _first ??= location;
         _count++;
-        if (_numbers.Ranges.Count < RangesMax && Numbered().Match(location) is { Success: true } match)
+        if (
+            _numbers.Values.Sum(set => set.Ranges.Count) < RangesMax
+            && Numbered().Match(location) is { Success: true } match
+        )
         {
             var number = long.Parse(match.Groups[2].ValueSpan, CultureInfo.InvariantCulture);
             _noun = match.Groups[1].Value;
-            _numbers.Add(number, number + 1);
+            _numbers.TryAdd(match.Groups[3].Value, new());
+            _numbers[match.Groups[3].Value].Add(number, number + 1);
         }
         else
             _unlisted++;
     }
 
-    public override string ToString()
+    public override string ToString() =>
+        _count == 1 || _numbers.Count == 0
+            ? _first + More(_count - 1)
+            : string.Join("; ", _numbers.Select(sheet => Describe(sheet.Value) + sheet.Key)) + More(_unlisted);
+
+    string Describe(RangeSet numbers)
     {
-        if (_count == 1 || _numbers.Ranges.Count == 0)
-            return _first + More(_count - 1);
-        var ranges = _numbers.Ranges.Select(r => r.End - r.Begin == 1 ? $"{r.Begin}" : $"{r.Begin}-{r.End - 1}");
-        var plural = _numbers.Ranges.Sum(r => r.End - r.Begin) > 1 ? "s" : "";
-        return $"{_noun}{plural} {string.Join(", ", ranges)}{More(_unlisted)}";
+        var ranges = numbers.Ranges.Select(r => r.End - r.Begin == 1 ? $"{r.Begin}" : $"{r.Begin}-{r.End - 1}");
+        return $"{_noun}{(numbers.Ranges.Sum(r => r.End - r.Begin) > 1 ? "s" : "")} {string.Join(", ", ranges)}";
     }
 
     static string More(int count) => count > 0 ? $" and {count} more" : "";
 
-    [GeneratedRegex("^([a-z]+) ([0-9]{1,10})")]
+    [GeneratedRegex("^([a-z]+) ([0-9]{1,10})( of sheet [0-9]+)?")]
     private static partial Regex Numbered();
 }

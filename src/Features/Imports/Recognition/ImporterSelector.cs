@@ -25,7 +25,8 @@ sealed record RecognizedFile(IImporter Importer, string Format)
 
     public string WorkbookWarning =>
         $"The sheet was recognized as: {Format}. A workbook is always read as a table, so the same work counts twice "
-        + "if it also arrives in another way. Import the file that the tool exported instead.";
+        + "if it also arrives in another way. Import the file that the tool exported instead, or add the "
+        + "parameter as_table=true.";
 
     public string TableWarning =>
         $"The file was recognized as: {Format}. It was read as a table, because the request asked for one or its rows "

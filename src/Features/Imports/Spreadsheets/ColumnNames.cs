@@ -3,7 +3,7 @@ using Pipeline.Features.Imports.Spreadsheets.Cells;
 namespace Pipeline.Features.Imports.Spreadsheets;
 
 /// <summary>
-/// The column names that identify each field. The legacy reading depends on them, so add new names to
+/// The column names that identify each field. A new name could change the keys of stored rows, so add it to
 /// <see cref="Features.Imports.Spreadsheets.Columns.ColumnGuesses"/>.
 /// </summary>
 static class ColumnNames

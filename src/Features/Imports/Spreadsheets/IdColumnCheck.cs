@@ -6,13 +6,13 @@ namespace Pipeline.Features.Imports.Spreadsheets;
 /// Checks that the id column identifies rows. If it held user ids instead, all but the first row of each user would be
 /// dropped as duplicates.
 /// </summary>
-sealed class IdColumnCheck(TableColumns columns)
+sealed class IdColumnCheck
 {
     readonly Dictionary<UInt128, (UInt128 Content, string Location)> _seen = [];
 
     public Problem? Duplicate { get; private set; }
 
-    public void Add(TableRow row)
+    public void Add(TableRow row, TableColumns columns)
     {
         string Cell(TableField field) => columns.Cell(field, row.Cells);
         if (Duplicate is not null || columns.HasRowNumbers || Cell(TableField.Id) is not { Length: > 0 } id)

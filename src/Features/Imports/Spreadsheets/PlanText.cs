@@ -52,7 +52,7 @@ static class PlanText
                     example,
                     mapped.Count == 0 ? "not used"
                         : example is null ? "empty"
-                        : How(mapped[0], example, formats)
+                        : How(mapped[0], fields.WithUnit(index, example), formats)
                             + (scan.SpellingWarning(mapped[0]) is { } similar ? $"; {similar}" : "")
                 );
         }

@@ -1,5 +1,6 @@
 using Pipeline.Features.Imports.Spreadsheets.Cells;
 using Pipeline.Features.Imports.Spreadsheets.Columns;
+using Pipeline.Features.Imports.Suggestions.Profiles;
 
 namespace Pipeline.Features.Imports.Spreadsheets;
 
@@ -12,31 +13,35 @@ sealed class TableColumns
     readonly string[] _normalized;
     readonly Dictionary<TableField, int> _indexes = [];
     readonly HashSet<TableField> _guessed = [];
-    readonly bool _isLegacy,
-        _isCurrent;
+    readonly bool _isPlain;
 
     /// <summary>The first-name and last-name columns, which are combined into one name.</summary>
     (int First, int Last)? _nameParts;
 
+    /// <summary>The columns whose durations add up, each with its unit. Empty unless there are several.</summary>
+    readonly OrderedDictionary<int, DurationUnit?> _parts = [];
+
     /// <param name="names">The header row, or a candidate for it.</param>
-    public TableColumns(IReadOnlyList<string> names, TableMapping mapping)
+    /// <param name="isPlain">
+    /// Whether to go by English names alone, and to take no id next to a column <c>name</c>. Row keys depend on the
+    /// differences between the two results.
+    /// </param>
+    public TableColumns(IReadOnlyList<string> names, TableMapping mapping, bool isPlain = false)
     {
-        (_names, _normalized) = (names, [.. names.Select(ColumnNames.Normalize)]);
-        (_isLegacy, _isCurrent) = (mapping.IsLegacy, mapping.IsCurrent);
+        (_names, _normalized, _isPlain) = (names, [.. names.Select(ColumnNames.Normalize)], isPlain);
         foreach (var field in TableFields.All)
             if (mapping.ColumnOf(field) is { Length: > 0 } name)
-                Assign(field, IndexesOf(name), name);
-        var earlier = _isCurrent ? new TableColumns(names, mapping.For(TableReading.Second)) : null;
-        // Don't translate a Chinese name into a person or project column if release 0.2.0 accepted the table. New rows
-        // must go to the same people and projects as the rows that it stored.
+                Choose(field, name, mapping);
+        var plain = isPlain ? null : new TableColumns(names, mapping, isPlain: true);
+        // If English names and defaults give the person, project and date, a Chinese name doesn't replace the first two.
         bool WouldMoveWork(string name) =>
-            earlier is { Problem: null }
+            plain is { Problem: null }
             && mapping.DayCells is null
             && ColumnNames
                 .Of(TableField.UserId)
                 .Concat(ColumnNames.Of(TableField.ProjectId))
                 .Any(n => n.Contains(name));
-        if (_isCurrent)
+        if (!isPlain)
             _normalized =
             [
                 .. names.Select(ChineseNames.Normalize).Select((n, i) => WouldMoveWork(n) ? _normalized[i] : n),
@@ -45,13 +50,12 @@ sealed class TableColumns
         foreach (var field in TableFields.All)
             if (mapping.ColumnOf(field) is null)
                 Detect(field);
-        if (!_isLegacy)
-            Guess(mapping);
+        Guess(mapping);
         HasRowNumbers =
-            earlier is not null
+            plain is not null
             && Has(TableField.Id)
             && mapping.ColumnOf(TableField.Id) is null
-            && (!earlier.Has(TableField.Id) || NormalizedName(TableField.UserId) == ColumnNames.Name);
+            && (!plain.Has(TableField.Id) || NormalizedName(TableField.UserId) == ColumnNames.Name);
         StatusIndex = IndexOf(TableField.Status);
         if (!Has(TableField.TaskId) && mapping.DefaultOf(TableField.TaskId) is null)
             DropStatus(mapping);
@@ -69,15 +73,12 @@ sealed class TableColumns
     public int Count => _indexes.Count;
 
     /// <summary>The unit in the duration column's name.</summary>
-    public DurationUnit? Unit =>
-        _isLegacy
-            ? ColumnNames.UnitOf(NormalizedName(TableField.Duration))
-            : ColumnGuesses.UnitIn(NormalizedName(TableField.Duration));
+    public DurationUnit? Unit => ColumnGuesses.UnitIn(NormalizedName(TableField.Duration));
 
     /// <summary>Whether the date is when the work ended. A column named <c>date</c> is when it started.</summary>
     public bool DateIsEndDate =>
         NormalizedName(TableField.Timestamp) is var name
-        && (ColumnNames.IsEndTime(name) || (!_isLegacy && name.Split(' ').Any(word => word is "stop" or "out")));
+        && (ColumnNames.IsEndTime(name) || name.Split(' ').Any(word => word is "stop" or "out"));
 
     /// <summary>Whether the duration column is just named <c>time</c>, which could also mean the time of day.</summary>
     public bool DurationMayBeTimeOfDay =>
@@ -87,8 +88,8 @@ sealed class TableColumns
     public int? StatusIndex { get; }
 
     /// <summary>
-    /// Whether the id column holds row numbers, which help to find changed rows but aren't part of their keys. Release
-    /// 0.2.0 ignored such a column, so users' numbers may shift between versions of a file, or restart in each file.
+    /// Whether the id column holds row numbers, which help to find changed rows but aren't part of their keys. That is
+    /// the case next to a column <c>name</c>, and in a column with a Chinese name. Such numbers may shift or restart.
     /// </summary>
     public bool HasRowNumbers { get; }
 
@@ -106,8 +107,33 @@ sealed class TableColumns
     public string NormalizedName(TableField field) =>
         _indexes.TryGetValue(field, out var index) ? _normalized[index] : "";
 
-    public IEnumerable<TableField> FieldsAt(int index) =>
-        _indexes.Where(p => p.Value == (index == _nameParts?.Last ? _nameParts?.First : index)).Select(p => p.Key);
+    public IEnumerable<TableField> FieldsAt(int index)
+    {
+        var first =
+            index == _nameParts?.Last ? _nameParts?.First
+            : _parts.ContainsKey(index) ? _indexes[TableField.Duration]
+            : index;
+        return _indexes.Where(p => p.Value == first).Select(p => p.Key);
+    }
+
+    /// <summary>How a parameter refers to a column: by its name if that is clear, and otherwise by its number.</summary>
+    public string IdOf(int index) =>
+        _names.ElementAtOrDefault(index) is { Length: > 0 } name
+        && name == NearNames.Shown(name.Trim())
+        && !name.Contains(',')
+        && IndexesOf(name) is [_]
+            ? name
+            : $"{index + 1}";
+
+    /// <summary>Whether the duration is the sum of several columns.</summary>
+    public bool HasParts => _parts.Count > 0;
+
+    /// <summary>Adds its column's unit to a part of the duration. Any other cell stays as it is.</summary>
+    public string WithUnit(int index, string text) =>
+        !_parts.TryGetValue(index, out var unit) || ColumnProfile.ToDuration(text) is not { } duration ? text
+        : duration.IsNumber ? $"{InformalDurations.ToStandard(text) ?? text} {unit?.Name}".TrimEnd()
+        : duration.Milliseconds(unit, DecimalSign.Unknown) is { } ms ? FormattableString.Invariant($"{ms:0} ms")
+        : text;
 
     public string NameOf(TableField field) => NearNames.Shown(_names[_indexes[field]]);
 
@@ -117,27 +143,20 @@ sealed class TableColumns
         string At(int index) => index < cells.Count ? cells[index] : "";
         return !_indexes.TryGetValue(field, out var index) ? ""
             : index == _nameParts?.First ? $"{At(index)} {At(_nameParts.Value.Last)}".Trim()
-            : field == TableField.Status && _isCurrent ? ChineseText.Status(At(index))
+            : field == TableField.Duration && HasParts ? Sum(_parts.Keys.Select(i => WithUnit(i, At(i))))
+            : field == TableField.Status ? ChineseText.Status(At(index))
             : At(index);
+    }
+
+    /// <returns>A duration such as <c>8 h 30 min</c>, or else the first part that can't be added.</returns>
+    static string Sum(IEnumerable<string> cells)
+    {
+        var parts = cells.Where(text => text.Length > 0).ToList();
+        return parts.Find(text => ParsedDuration.Parse(text) is not { NeedsUnit: false }) ?? string.Join(' ', parts);
     }
 
     /// <summary>Whether the row is a total of other rows.</summary>
     public bool IsTotal(IReadOnlyList<string> cells) => ColumnNames.IsTotal(Cell(TableField.UserId, cells));
-
-    /// <summary>
-    /// Whether a row describes work. Totals, notes and a row of units below the header have neither a time nor a
-    /// person. A task that hasn't been started has no time yet.
-    /// </summary>
-    public bool IsWork(IReadOnlyList<string> cells)
-    {
-        bool HasValue(TableField field) => Cell(field, cells) is { Length: > 0 } text && !ColumnNames.HasTotal(text);
-        return !IsTotal(cells)
-            && (
-                HasValue(TableField.Timestamp)
-                || HasValue(TableField.Start)
-                || (HasValue(TableField.UserId) && !TaskStates.IsToDo(Cell(TableField.Status, cells)))
-            );
-    }
 
     /// <summary>
     /// Timesheets also have a status, such as <c>approved</c>. It is a task status only if the table has tasks.
@@ -185,13 +204,29 @@ sealed class TableColumns
         _normalized[first] = ColumnNames.Name;
     }
 
+    /// <summary>Applies a parameter. That of the duration may list several columns.</summary>
+    void Choose(TableField field, string name, TableMapping mapping)
+    {
+        if (field != TableField.Duration || _names.Contains(name) || !name.Contains(','))
+        {
+            Assign(field, IndexesOf(name), name);
+            return;
+        }
+        foreach (var part in name.Split(',', StringSplitOptions.TrimEntries))
+        {
+            Assign(field, IndexesOf(part), part);
+            if (IndexesOf(part) is [var index])
+                _parts[index] = NameHints.UnitIn(_names[index]) ?? mapping.Unit ?? _parts.Values.FirstOrDefault();
+        }
+    }
+
     void Detect(TableField field)
     {
         // Next to a column called "name", an id column usually identifies the person, not the row.
         bool MayBePersonId(int index) =>
             field == TableField.Id
             && NormalizedName(TableField.UserId) == ColumnNames.Name
-            && (!_isCurrent || _normalized[index] is "id" or "uuid");
+            && (_isPlain || _normalized[index] is "id" or "uuid");
         // A column such as "Employee?" holds yes or no, not a name.
         bool IsFree(int index) =>
             !_indexes.ContainsValue(index)
@@ -265,6 +300,9 @@ sealed class TableColumns
 
     void Assign(TableField field, int[] indexes, string name)
     {
+        // Any further column of hours must agree with this one, or it causes a question.
+        if (field == TableField.Duration && name == "" && !_isPlain)
+            indexes = [indexes.MinBy(i => (_normalized[i].Contains("total"), ChineseText.HasHan(_names[i]), i))];
         var parameter = field.Parameter();
         if (indexes.Length > 0)
             _indexes[field] = indexes[0];

@@ -43,9 +43,6 @@ static class TableFields
     /// <summary>The name of the field's query parameter, such as <c>user_id</c>.</summary>
     public static string Parameter(this TableField field) => Parameters[(int)field];
 
-    /// <summary>Whether the legacy reading has this field.</summary>
-    public static bool IsLegacy(this TableField field) => field <= TableField.Reviewer;
-
     public static bool IsTime(this TableField field) =>
         field is TableField.Timestamp or TableField.StartDate || field.IsClock();
 

@@ -33,20 +33,10 @@ sealed record TableFormats(
     /// <inheritdoc cref="TableMapping.NamingZone"/>
     public required TimeZoneInfo NamingZone { get; init; }
 
-    public TableReading Reading { get; init; } = TableReading.Current;
-
-    public bool IsLegacy => Reading == TableReading.First;
-
     /// <summary>
     /// Whether times of day are written like <c>9.00</c>. Then <c>0.30</c> means 0:30, and not 0.3 days.
     /// </summary>
     public bool HasDottedTimes { get; init; }
-
-    /// <summary>Whether a column of times has ranges, which the earlier readings take for UTC offsets.</summary>
-    public bool HasRanges { get; init; }
-
-    /// <summary>The indexes of the columns, used or not, that have such ranges.</summary>
-    public IReadOnlyList<int> RangeColumns { get; init; } = [];
 
     /// <summary>
     /// The table's offsets behind UTC. If one time ends in <c>14:00-05:00</c>, then <c>19:00-05:00</c> isn't a range.
@@ -59,7 +49,7 @@ sealed record TableFormats(
     /// <returns>Null if the text isn't a valid time.</returns>
     public CellTime? Time(TableField field, string text)
     {
-        if (ClockText.Parse(field, text, Reading, HasDottedTimes, Offsets) is not { } time)
+        if (ClockText.Parse(field, text, HasDottedTimes, Offsets) is not { } time)
             return null;
         var date = time.Date(Order);
         return time.HasDate && date is null
@@ -79,10 +69,7 @@ sealed record TableFormats(
         number is { IsAmbiguousWhole: true } ambiguous ? ambiguous.Value(Sign) : number?.Whole;
 
     /// <returns>Null if the text isn't a valid duration.</returns>
-    public double? Milliseconds(string text) =>
-        ParsedDuration.Parse(text) is { } duration && duration.Since <= Reading
-            ? duration.Milliseconds(Unit, Sign)
-            : null;
+    public double? Milliseconds(string text) => ParsedDuration.Parse(text)?.Milliseconds(Unit, Sign);
 
     /// <summary>
     /// A break of <c>0:30</c> or <c>1:00</c> is in hours and minutes, whatever the column's name says.
@@ -90,7 +77,7 @@ sealed record TableFormats(
     /// <returns>Null if the text isn't a valid duration.</returns>
     public double? BreakMilliseconds(string text) =>
         text.ToLowerInvariant() is "no" or "none" or "nil" or "no break" ? 0
-        : ParsedDuration.Parse(text) is not { } duration || duration.Since > Reading ? null
+        : ParsedDuration.Parse(text) is not { } duration ? null
         : !duration.IsNumber
         && duration.Milliseconds(DurationUnit.Hours, Sign) is < BreakHoursMax * 3_600_000 and var ms
             ? ms

@@ -34,7 +34,8 @@ sealed partial class TableMapping
             Parameter("date_order", (m, text) => m.SetOrder(text)),
             Parameter("decimal_sign", (m, text) => m.SetSign(text)),
             Parameter("time_zone", (m, text) => m.SetZone(text)),
-            Parameter("sheet", (m, text) => m.SetSheet(text)),
+            Parameter("sheet", (_, text) => text == "" ? "must be the name or number of a sheet." : null),
+            Parameter("as_table", (_, text) => text == "true" ? null : "must be true."),
             Parameter("fill_down", (m, text) => m.SetFillDown(text)),
             Parameter("total_rows", (m, text) => m.SetTotalRows(text)),
             Parameter("day_cells", (m, text) => m.SetDayCells(text)),
@@ -64,11 +65,8 @@ sealed partial class TableMapping
     public ImmutableSortedDictionary<string, string> Given { get; private set; } =
         ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);
 
-    public TableReading Reading { get; private set; } = TableReading.Current;
-
-    public bool IsLegacy => Reading == TableReading.First;
-
-    public bool IsCurrent => Reading == TableReading.Current;
+    /// <summary>The parameters that the sender chose. The others were detected or suggested.</summary>
+    ImmutableHashSet<string> _chosen = [];
 
     /// <summary>The fields whose empty cells take the value above them, or null to detect them.</summary>
     public IReadOnlyList<TableField>? FillDown { get; private set; }
@@ -104,8 +102,8 @@ sealed partial class TableMapping
     /// </summary>
     public TimeZoneInfo NamingZone => ZoneSource == ZoneSource.Request ? Zone : TimeZoneInfo.Utc;
 
-    /// <summary>The name or number of a workbook's sheet, or null for the default.</summary>
-    public string? Sheet { get; private set; }
+    /// <summary>The workbook's sheet that is being read. Null for a text file.</summary>
+    public Workbooks.SheetSurvey? Sheet { get; private set; }
 
     /// <summary>The columns chosen for labels, by parameter. Empty means "no column".</summary>
     public ImmutableSortedDictionary<string, string> LabelColumns { get; private set; } =
@@ -142,17 +140,8 @@ sealed partial class TableMapping
             if (error is not null)
                 return Problem.InvalidParameter(name, error);
         }
+        mapping._chosen = [.. mapping.Given.Keys];
         return null;
-    }
-
-    /// <summary>The same parameters for an earlier reading.</summary>
-    public TableMapping For(TableReading reading)
-    {
-        var earlier = Copy();
-        earlier.Reading = reading;
-        if (earlier.IsLegacy)
-            earlier._columns = _columns.Where(c => c.Key.IsLegacy()).ToDictionary();
-        return earlier;
     }
 
     /// <summary>A copy with further parameters, which must be valid.</summary>
@@ -161,6 +150,24 @@ sealed partial class TableMapping
         var copy = Copy();
         foreach (var (name, value) in parameters)
             copy.Set(name, value);
+        return copy;
+    }
+
+    /// <summary>Whether the sender has set the parameter, so that no question about it is open.</summary>
+    public bool Settles(string parameter) => _chosen.Contains(parameter);
+
+    /// <summary>The parameters of a request that gives this answer.</summary>
+    public TableMapping With(ImportChoice answer)
+    {
+        var copy = With(answer.Parameters.Select(p => (p.Key, p.Value)));
+        copy._chosen = _chosen.Union(answer.Parameters.Keys);
+        return copy;
+    }
+
+    public TableMapping With(Workbooks.SheetSurvey sheet)
+    {
+        var copy = Copy();
+        copy.Sheet = sheet;
         return copy;
     }
 
@@ -245,12 +252,6 @@ sealed partial class TableMapping
     {
         IsLabelsOnly = text == "true";
         return text is "true" or "false" ? null : "must be true or false.";
-    }
-
-    string? SetSheet(string text)
-    {
-        Sheet = text;
-        return text.Length == 0 ? "must be the name or number of a sheet." : null;
     }
 
     string? SetFillDown(string text)

@@ -23,6 +23,12 @@ sealed record TablePlan(
 
     public IReadOnlyList<ImportWarning> Warnings { get; init; } = [];
 
+    /// <summary>What is unclear about its totals, or null.</summary>
+    public ImportQuestion? Question { get; init; }
+
+    /// <inheritdoc cref="RowLayout.Parts"/>
+    public Dictionary<int, string> Parts { get; init; } = [];
+
     /// <summary>
     /// The names of the cells that <see cref="ReadAsync"/> returns. Columns beyond the header have an empty one.
     /// </summary>
@@ -31,9 +37,7 @@ sealed record TablePlan(
     /// <summary>Null unless the table has one column per day.</summary>
     public DayColumns? Days { get; init; }
 
-    /// <summary>
-    /// An error that rejects every row, or null. Rows that earlier releases stored are still recognized.
-    /// </summary>
+    /// <summary>An error that rejects every row, or null.</summary>
     public RowError? RowError { get; init; }
 
     public IAsyncEnumerable<TableRow> ReadAsync(ImportFile file, CancellationToken cancellationToken) =>
@@ -51,30 +55,6 @@ static class TablePlanner
         CancellationToken cancellationToken
     )
     {
-        var (plan, problem) = await PlanOneAsync(file, mapping, cancellationToken);
-        // A newly recognized column must not make a table fail that could be imported before.
-        if (
-            mapping.IsCurrent
-            && problem is { Code: "ambiguous_table" or "unreadable_column" }
-            && await PlanOneAsync(file, mapping.For(TableReading.Second), cancellationToken)
-                is ({ Formats.HasRanges: false } earlier, _)
-        )
-        {
-            var warning = new ImportWarning(
-                "earlier_rules",
-                $"{problem.Detail} Until then, the table is read by the rules of release 0.2.0."
-            );
-            return (earlier with { Warnings = [warning, .. earlier.Warnings] }, null);
-        }
-        return (plan, problem);
-    }
-
-    static async Task<(TablePlan? Plan, Problem? Problem)> PlanOneAsync(
-        ImportFile file,
-        TableMapping mapping,
-        CancellationToken cancellationToken
-    )
-    {
         try
         {
             var rows = await TableRows.OpenAsync(
@@ -84,13 +64,13 @@ static class TablePlanner
                 keepsLists: false,
                 cancellationToken
             );
-            var preset = mapping.IsLegacy ? null : TablePreset.Find(rows.Columns);
+            var preset = TablePreset.Find(rows.Columns);
             mapping = (preset?.Apply(mapping, rows.Columns) ?? mapping).WithZoneOf(rows.Columns);
             // Known exports and JSON are written by programs, which write every value. So an empty cell doesn't repeat
             // the one above.
             if (mapping.FillDown is null && (preset is not null || rows.Header is null))
                 mapping = mapping.With(("fill_down", ""));
-            var days = mapping.IsCurrent ? DayColumns.Find(rows, mapping) : null;
+            var days = DayColumns.Find(rows, mapping);
             var (plan, problem) = days?.Resolve(out mapping) is { } unclear
                 ? (null, unclear)
                 : await ScanAsync(file, rows, days, mapping, preset, cancellationToken);
@@ -121,7 +101,7 @@ static class TablePlanner
         CancellationToken cancellationToken
     )
     {
-        if (mapping is { IsCurrent: true, DayCells: not null } && days is null)
+        if (mapping.DayCells is not null && days is null)
             return (
                 null,
                 TableProblems.MissingColumn(
@@ -139,7 +119,7 @@ static class TablePlanner
                 : invalid
             );
         if (
-            mapping is { IsCurrent: true, Month: null }
+            mapping.Month is null
             && rows
                 .Head.Where(r => r.Number > rows.Header)
                 .Select(r => columns.Cell(columns.DateField, r.Cells))
@@ -167,7 +147,7 @@ static class TablePlanner
         await foreach (var source in days?.ExpandAsync(written) ?? written)
             if (layout.Read(source) is ({ Error: null } row, null or IgnoredRows.TimeOff or IgnoredRows.Unfinished))
             {
-                scan.Add(row, source);
+                scan.Add(row);
                 if (head.Count < ColumnProfile.ParsedMax)
                     head.Add(row);
             }
@@ -200,6 +180,8 @@ static class TablePlanner
             Preset = preset,
             Names = names,
             Days = days,
+            Question = layout.Notes.Question,
+            Parts = layout.Parts,
             RowError = ClockPunches.Check(new(rows, names, head), columns, mapping),
         };
         return (plan with { Warnings = [.. Warnings(plan, scan), .. layout.Notes.Warnings] }, null);
@@ -236,8 +218,7 @@ static class TablePlanner
     }
 
     public static bool MayBeHoursType(TableMapping mapping, TableColumns columns) =>
-        !mapping.IsLegacy
-        && mapping.ColumnOf(TableField.AnnotationType) is null
+        mapping.ColumnOf(TableField.AnnotationType) is null
         && columns.NormalizedName(TableField.AnnotationType) is "type" or "category" or "class";
 
     static IEnumerable<ImportWarning> Warnings(TablePlan plan, TableScan scan)

@@ -19,6 +19,13 @@ static class TableProblems
     public static Problem Ambiguous(string parameter, string detail) =>
         new(400, "ambiguous_table", detail) { Parameter = parameter };
 
+    /// <summary>Like <see cref="Ambiguous"/>, for a table that a dry run can read in spite of it.</summary>
+    public static ImportQuestion Question(string parameter, string detail, params IEnumerable<ImportChoice> choices) =>
+        new("ambiguous_table", parameter, detail, [.. choices]);
+
+    public static ImportChoice Choice(string label, params IEnumerable<(string Name, string Value)> parameters) =>
+        new(label, parameters.ToDictionary());
+
     public static Problem UnknownColumn(string parameter, string detail) =>
         new(400, "unknown_column", detail) { Parameter = parameter };
 

@@ -24,13 +24,12 @@ sealed class TableScan(TableColumns columns, TableMapping mapping, DecimalSign d
 
     readonly TimeScan _times = new(columns, mapping);
     readonly DecimalSignDetector _signs = new(defaultSign);
-    readonly IdColumnCheck _ids = new(columns);
+    readonly IdColumnCheck _ids = new();
     readonly SpellingCheck _spellings = new();
     readonly Dictionary<int, string> _examples = [];
     readonly HashSet<TableField> _readable = [],
         _notFloatIds = [];
     readonly Dictionary<TableField, string> _unreadable = [];
-    readonly SortedSet<int> _rangeColumns = [];
     string? _withoutUnit;
     double _longestBreak;
     int _rows,
@@ -52,21 +51,16 @@ sealed class TableScan(TableColumns columns, TableMapping mapping, DecimalSign d
     /// <summary>A warning about ids that may be different spellings of one.</summary>
     public string? SpellingWarning(TableField field) => _spellings.WarningFor(field);
 
-    /// <param name="written">The same row before its shorthand was expanded.</param>
     /// <exception cref="InvalidDataException">The table has too many rows.</exception>
-    public void Add(TableRow row, TableRow written)
+    public void Add(TableRow row)
     {
         if (++_rows > RowsMax)
             throw new InvalidDataException(
                 $"The table has more than {RowsMax} rows. Split it into smaller files, for example one per month."
             );
         foreach (var (index, cell) in row.Cells.Index())
-        {
             if (cell.Length > 0 && !_examples.ContainsKey(index))
                 _examples[index] = NearNames.Shown(cell);
-            if (mapping.IsCurrent && ClockText.MisreadRange(written.At(index)) is not null)
-                _rangeColumns.Add(index);
-        }
         foreach (var field in TableFields.All)
             if (columns.Cell(field, row.Cells) is { Length: > 0 } text)
             {
@@ -75,7 +69,7 @@ sealed class TableScan(TableColumns columns, TableMapping mapping, DecimalSign d
                 else
                     _unreadable.TryAdd(field, $"{NearNames.Shown(text)} ({row.Location})");
             }
-        _ids.Add(row);
+        _ids.Add(row, columns);
     }
 
     /// <returns>Null, or what the user must specify before the table can be imported.</returns>
@@ -94,10 +88,7 @@ sealed class TableScan(TableColumns columns, TableMapping mapping, DecimalSign d
         {
             MidnightsAreDates = _times.MidnightsAreDates,
             NamingZone = mapping.NamingZone,
-            Reading = mapping.Reading,
             HasDottedTimes = _times.HasDottedTimes,
-            HasRanges = _times.HasRanges,
-            RangeColumns = [.. _rangeColumns],
             Offsets = _times.Offsets,
             BreakUnit = ColumnGuesses.UnitIn(columns.NormalizedName(TableField.Break))
                 ?? (_longestBreak < TableFormats.BreakHoursMax ? DurationUnit.Hours : DurationUnit.Minutes),
@@ -125,7 +116,7 @@ sealed class TableScan(TableColumns columns, TableMapping mapping, DecimalSign d
         field.IsTime() && _times.HasRanges ? $"{ClockText.RangeAdvice} "
         : field.IsClock() ? "Times are written like 14:05 or 2:05 PM. "
         : field.IsTime() ? "Dates are written like 2026-12-01, 2026-12-01 14:05 or 2026-12-01 14:05 +01:00. "
-        : field is TableField.Duration or TableField.Break ? "Durations are written like 90 min or 1:30:00. "
+        : field is TableField.Duration or TableField.Break ? $"{InformalDurations.Advice} "
         : "";
 
     Problem? WithoutUnit() =>
@@ -150,7 +141,7 @@ sealed class TableScan(TableColumns columns, TableMapping mapping, DecimalSign d
 
     bool ReadBreak(string text, string location)
     {
-        if (ParsedDuration.Parse(text) is not { } duration || duration.Since > mapping.Reading)
+        if (ParsedDuration.Parse(text) is not { } duration)
             return false;
         // In a column such as "Lunch", 12:30 is more likely the start of the break than a length of 12.5 minutes.
         if (
@@ -168,7 +159,7 @@ sealed class TableScan(TableColumns columns, TableMapping mapping, DecimalSign d
 
     bool ReadDuration(string text, string location)
     {
-        if (ParsedDuration.Parse(text) is not { } duration || duration.Since > mapping.Reading)
+        if (ParsedDuration.Parse(text) is not { } duration)
             return false;
         foreach (var number in duration.Numbers)
             _signs.Add(location, text, number);
@@ -195,7 +186,7 @@ sealed class TableScan(TableColumns columns, TableMapping mapping, DecimalSign d
             _notFloatIds.Add(field);
         _spellings.Add(field, text);
         if (field == TableField.AnnotationType)
-            (_types, _hoursTypes) = (_types + 1, _hoursTypes + (HoursTypes.IsKnown(text, mapping.Reading) ? 1 : 0));
+            (_types, _hoursTypes) = (_types + 1, _hoursTypes + (HoursTypes.IsKnown(text) ? 1 : 0));
         return true;
     }
 }

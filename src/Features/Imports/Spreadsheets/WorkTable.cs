@@ -19,7 +19,15 @@ sealed record WorkTable(IReadOnlyList<(ImportFile File, TablePlan Plan)> Sheets)
         {
             var reader = new TableReader(plan, keys, timeline);
             await foreach (var row in plan.ReadAsync(file, cancellationToken))
-                yield return reader.Read(row);
+                // A sheet's name may be a person's, so it isn't stored.
+                yield return reader.Read(
+                    Sheets.Count > 1
+                        ? row with
+                        {
+                            Location = $"{row.Location} of sheet {plan.Mapping.Sheet?.Number}",
+                        }
+                        : row
+                );
         }
     }
 }

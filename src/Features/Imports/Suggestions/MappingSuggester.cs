@@ -2,6 +2,7 @@ using Pipeline.Features.Imports.Files;
 using Pipeline.Features.Imports.Labels.Spreadsheets;
 using Pipeline.Features.Imports.Recognition;
 using Pipeline.Features.Imports.Spreadsheets;
+using Pipeline.Features.Imports.Spreadsheets.Questions;
 using Pipeline.Features.Imports.Suggestions.Labels;
 using Pipeline.Features.Imports.Suggestions.Profiles;
 using Pipeline.Features.Imports.Suggestions.Work;
@@ -24,14 +25,15 @@ sealed class MappingSuggester(ImportFile file, MappingDraft draft, ImportSession
     string? _layout;
     bool _isPlausible;
 
-    /// <summary>
-    /// Whether a column of hours is unused. The importer reports that itself, so no warning is added here.
-    /// </summary>
-    bool _hasUnusedHours;
+    /// <summary>A question about a parameter of the suggestion.</summary>
+    ImportQuestion? _open;
     LabelGuess? _labels;
 
     /// <summary>Why the table must not be imported with the request's parameters, or null.</summary>
     public Problem? Objection => draft.Objection is { } objection ? objection with { Extensions = Describe() } : null;
+
+    /// <summary>Set if the table has working time, but no hours would count.</summary>
+    public ImportQuestion? Question { get; private set; }
 
     /// <param name="plan">Null if the request can't read the table as work.</param>
     /// <returns>
@@ -82,8 +84,8 @@ sealed class MappingSuggester(ImportFile file, MappingDraft draft, ImportSession
                 );
             foreach (var (reason, detail) in draft.Warnings)
                 session.Warn(reason, detail);
-            if (_hasUnusedHours || (draft.Warnings.Count > 0 && draft.ChangesReading))
-                session.Suggestion = await TryAsync(cancellationToken);
+            if (Question is not null || (draft.Warnings.Count > 0 && draft.ChangesReading))
+                session.Suggestion = await TryAsync(cancellationToken) is { } better && _open is null ? better : null;
             return null;
         }
         if (problem.Code is not ("missing_column" or "ambiguous_table" or "unreadable_column"))
@@ -101,6 +103,25 @@ sealed class MappingSuggester(ImportFile file, MappingDraft draft, ImportSession
             {
                 Extensions = Describe(),
             };
+        if (suggestion is not null && _open is not null)
+        {
+            if (suggestion.Totals.Rows <= ChoiceTrial.RowsMax)
+                _open = await new ChoiceTrial(file, draft.Mapping, session).CompleteAsync(_open, cancellationToken);
+            var asked = _open.ToProblem(400);
+            return asked with { Extensions = [.. asked.Extensions, .. Describe(), ("doubts", draft.Doubts)] };
+        }
+        if (suggestion is not null && Question?.Choices is [var use, var none])
+        {
+            ImportChoice[] choices =
+            [
+                new(use.Label, suggestion.Parameters, suggestion.Totals.Hours),
+                none with
+                {
+                    Hours = 0,
+                },
+            ];
+            problem = problem with { Extensions = [.. Describe(), ("choices", choices)] };
+        }
         if (suggestion is not null)
             return problem with
             {
@@ -109,7 +130,7 @@ sealed class MappingSuggester(ImportFile file, MappingDraft draft, ImportSession
                 // describe the suggested one.
                 Extensions =
                 [
-                    .. draft.Mapping.HeaderRow is null ? problem.Extensions : Describe(),
+                    .. draft.Mapping.HeaderRow is null || Question is not null ? problem.Extensions : Describe(),
                     .. suggestion.Extensions,
                 ],
             };
@@ -128,7 +149,7 @@ sealed class MappingSuggester(ImportFile file, MappingDraft draft, ImportSession
             draft.Doubts.Add(new(LabelTableImport.LabelsOff, LabelTableImport.DescribeLabelsOff(session)));
         var trial = new MappingTrial(file, draft, session);
         var suggestion = await trial.RunAsync(session.Labels is not null || draft.HasOnlyLabels, cancellationToken);
-        _layout = trial.Failure;
+        (_layout, _open) = (trial.Failure, trial.Question);
         return suggestion;
     }
 
@@ -199,7 +220,7 @@ sealed class MappingSuggester(ImportFile file, MappingDraft draft, ImportSession
         var work = new WorkGuess(draft);
         var hasEnd = fields.Has(TableField.TimeOfDay) || fields.DateIsEndDate;
         var hasHours = fields.Has(TableField.Duration) || (fields.Has(TableField.Start) && hasEnd);
-        // A table with counts, annotation types or statuses is valid without its hours, so it isn't rejected.
+        // A table with counts, annotation types or statuses is valid without its hours, so a dry run can read it.
         var hasOtherWork =
             fields.Has(TableField.Count)
             || fields.Has(TableField.Status)
@@ -207,13 +228,16 @@ sealed class MappingSuggester(ImportFile file, MappingDraft draft, ImportSession
             || fields.NormalizedName(TableField.AnnotationType) is not ("" or "type" or "category");
         if (!hasHours && !draft.IsGiven("duration") && !draft.IsGiven("start") && work.ProofOfHours is { } column)
         {
-            _hasUnusedHours = true;
+            new WorkParameters(draft, work).Add();
+            Question = TableProblems.Question(
+                "duration",
+                $"The column {column.Shown} seems to hold working time, but it isn't used. To import the rows "
+                    + "without hours, add the parameter duration= (with no value).",
+                new ImportChoice("Count these hours", draft.Mapping.Given),
+                TableProblems.Choice("Count no hours", ("duration", ""))
+            );
             if (!hasOtherWork)
-                draft.Objection = TableProblems.Ambiguous(
-                    "duration",
-                    $"The column {column.Shown} seems to hold working time, but it isn't used. To import the rows "
-                        + "without hours, add the parameter duration= (with no value)."
-                );
+                draft.Objection = TableProblems.Ambiguous("duration", Question.Detail);
         }
         else if (work.MistakesPerson)
             draft.Warnings.Add(
@@ -222,7 +246,7 @@ sealed class MappingSuggester(ImportFile file, MappingDraft draft, ImportSession
                     $"The column {fields.NameOf(TableField.UserId)} is used as the person, but it seems to hold descriptions."
                 )
             );
-        if (_hasUnusedHours || draft.Warnings.Count > 0)
+        if (draft.Warnings.Count > 0)
             new WorkParameters(draft, work).Add();
         _isPlausible = true;
         AddLabels(work);

@@ -1,5 +1,6 @@
 using Pipeline.Features.Imports.Files;
 using Pipeline.Features.Imports.Spreadsheets;
+using Pipeline.Features.Imports.Spreadsheets.Questions;
 using Pipeline.Features.Imports.Suggestions.Profiles;
 using Pipeline.Features.Imports.Suggestions.Work;
 
@@ -21,24 +22,42 @@ sealed class MappingTrial(ImportFile file, MappingDraft draft, ImportSession req
     /// <summary>Why the last run gave no suggestion, if that is known.</summary>
     public string? Failure { get; private set; }
 
+    /// <summary>A question about a guessed parameter. Each of its choices has all parameters of the draft.</summary>
+    public ImportQuestion? Question { get; private set; }
+
     /// <returns>Null if the draft doesn't lead to a plausible result.</returns>
     public async Task<MappingSuggestion?> RunAsync(bool hasLabels, CancellationToken cancellationToken)
     {
         for (var attempt = 0; attempt < AttemptsMax; attempt++)
         {
-            var session = new ImportSession(requested.Tenant, requested.Source, CountAsync)
-            {
-                IsDryRun = true,
-                ReceivedAt = requested.ReceivedAt,
-                ClientDisconnected = requested.ClientDisconnected,
-            };
-            session.Account.LongestDuration = requested.Account.LongestDuration;
+            var session = ChoiceTrial.SessionLike(requested, CountAsync);
             if (hasLabels)
                 session.TurnLabelsOn(history: null);
             var before = draft.Mapping;
-            if (await TableImporter.ImportAsync(file, before, session, cancellationToken) is not { } problem)
+            if (
+                await new TableImport(file, before, session, isTrial: true).RunAsync(cancellationToken)
+                is not { } problem
+            )
             {
                 await session.FlushAsync(cancellationToken);
+                // A suggested parameter must not settle a question that the sender hasn't seen.
+                if (
+                    session.Question is { Parameter: { } name } question
+                    && before.Given.ContainsKey(name)
+                    && !before.Settles(name)
+                )
+                    Question = question with
+                    {
+                        Choices =
+                        [
+                            .. question.Choices.Select(c =>
+                                c with
+                                {
+                                    Parameters = before.Given.SetItems(c.Parameters),
+                                }
+                            ),
+                        ],
+                    };
                 return Summarize(session);
             }
             ResolveParameter(problem);

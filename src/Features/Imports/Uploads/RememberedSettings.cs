@@ -4,6 +4,7 @@ using Pipeline.Contracts.Events;
 using Pipeline.Features.Imports.Files;
 using Pipeline.Features.Imports.Labels.Spreadsheets;
 using Pipeline.Features.Imports.Spreadsheets;
+using Pipeline.Features.Imports.Workbooks;
 
 namespace Pipeline.Features.Imports.Uploads;
 
@@ -11,7 +12,10 @@ namespace Pipeline.Features.Imports.Uploads;
 sealed record ChosenSettings(Guid FileDigest, Dictionary<string, string> Parameters)
 {
     /// <summary>SQL for the column <c>settings</c> without the parameters that may name people.</summary>
-    public const string WithoutPeople = "settings - 'default_user_id' - 'user_columns' - 'sheet'";
+    public const string WithoutPeople = "settings - 'default_user_id' - 'user_columns' - 'sheet' - 'sheets'";
+
+    /// <summary>A digest of the names and headers of a workbook's sheets. It is stored next to <c>sheet</c>.</summary>
+    public string? Sheets { get; private init; }
 
     public static async Task<ChosenSettings> OfAsync(
         ImportFile file,
@@ -27,7 +31,15 @@ sealed record ChosenSettings(Guid FileDigest, Dictionary<string, string> Paramet
             where name is "source" or "encoding" || !ImportQuery.Has(name)
             // PostgreSQL can't store a null character.
             select (name, $"{parameter.Value[0]}".Replace('\0', ' '));
-        return new(new Guid(digest.AsSpan(0, 16)), parameters.ToDictionary());
+        var settings = new ChosenSettings(new Guid(digest.AsSpan(0, 16)), parameters.ToDictionary());
+        if (file.Workbook is not { Sheets.Count: > 1 } workbook)
+            return settings;
+        // A sheet that had only its header last time is as new as one that didn't exist.
+        var contents = await SheetImport.SurveyAsync(workbook, new TableMapping(), cancellationToken);
+        var sheets = $"{DigestOf([.. contents.Select(c => $"{c.Sheet.Name}\n{c.Header}\n{c.HasWork}")])}";
+        if (settings.Parameters.ContainsKey("sheet"))
+            settings.Parameters["sheets"] = sheets;
+        return settings with { Sheets = sheets };
     }
 
     public static Guid? DigestOf(IReadOnlyList<string>? header) =>
@@ -45,7 +57,7 @@ sealed class RememberedSettings(NpgsqlDataSource database)
     [
         .. TableFields.All.Select(field => field.Parameter()),
         .. LabelColumns.Parameters,
-        .. "time_zone,date_order,duration_unit,decimal_sign,default_count,header_row".Split(','),
+        .. "time_zone,date_order,duration_unit,decimal_sign,default_count,header_row,total_rows,as_table".Split(','),
         .. "labels_only,label_separator,no_label,person_in_name,skip_answers".Split(','),
     ];
 
@@ -78,9 +90,10 @@ sealed class RememberedSettings(NpgsqlDataSource database)
                     request.Parameters.GetValueOrDefault("sheet")
                 )
                 .FirstOrDefaultAsync<(string?, bool)>(cancellationToken);
-            var settings = JsonSerializer
-                .Deserialize<Dictionary<string, string>>(json ?? "{}")!
-                .Where(setting => isSameFile || OfHeader.Contains(setting.Key))
+            var stored = JsonSerializer.Deserialize<Dictionary<string, string>>(json ?? "{}")!;
+            var hasSameSheets = stored.Remove("sheets", out var sheets) && sheets == request.Sheets;
+            var settings = stored
+                .Where(s => isSameFile || OfHeader.Contains(s.Key) || (s.Key == "sheet" && hasSameSheets))
                 // The file may be valid UTF-8. RememberedEncoding offers the encoding for one that isn't.
                 .Where(setting => setting.Key != "encoding")
                 .ToDictionary();

@@ -1,3 +1,4 @@
+using Pipeline.Features.Imports.Files;
 using Pipeline.Features.Imports.Labels.Spreadsheets;
 using Pipeline.Features.Imports.Recognition;
 using Pipeline.Features.Imports.Spreadsheets;
@@ -5,109 +6,189 @@ using Pipeline.Features.Imports.Suggestions;
 
 namespace Pipeline.Features.Imports.Workbooks;
 
-/// <summary>Imports one sheet of a workbook as a table, and reports what a user may not see in the result.</summary>
-sealed class SheetImport(Workbook workbook, TableMapping mapping, ImportSession session)
+/// <summary>Chooses the sheets of a workbook to import, and reports what a user may not see in the result.</summary>
+sealed class SheetImport(Workbook workbook, TableMapping mapping, ImportSession session, TableImport import)
 {
-    const int NamesShownMax = 30;
+    const int NamesShownMax = 30,
+        ChoicesMax = 6;
 
-    /// <param name="name">
-    /// A sheet's name or number. The default is the first visible sheet that has the required columns.
-    /// </param>
-    public async Task<Problem?> ReadAsync(string? name, CancellationToken cancellationToken)
+    public async Task<Problem?> ReadAsync(CancellationToken cancellationToken)
     {
         if (workbook.Sheets.Count == 0)
             return new Problem(400, "invalid_table", "The workbook is empty. Send a workbook that has a table.");
-        Problem? first = null;
-        foreach (var sheet in name is null ? await CandidatesAsync(cancellationToken) : Find(name))
+        var unknown = Problem.InvalidParameter(
+            "sheet",
+            $"must name sheets that aren't empty: {List(workbook.Sheets)}."
+        );
+        if (mapping.Given.GetValueOrDefault("sheet") is { } names)
         {
-            var (csv, problem) = await workbook.ReadAsync(sheet, cancellationToken);
-            if (csv is null)
-                return problem;
-            await using var _ = csv;
-            var export = await RecognizedFile.FindAsync(csv, cancellationToken);
-            var zoned = export is null ? mapping : mapping.InUtc();
-            problem = await new TableImporter(zoned.With(("sheet", sheet.Name))).ReadAsync(
-                csv,
-                session,
-                cancellationToken
-            );
-            if (problem is null)
-            {
-                if (export is not null)
-                    session.Warn("read_as_table", export.WorkbookWarning);
-                Report(sheet, isChosen: name is not null);
-                return null;
-            }
-            var explained = problem with { Detail = $"{Explain(sheet, problem)} {export?.WorkbookWarning}".TrimEnd() };
+            SheetSurvey?[] chosen = Find(names) is { } one
+                ? [one]
+                : [.. names.Split(',', StringSplitOptions.TrimEntries).Select(Find)];
+            return chosen.Contains(null)
+                ? unknown
+                : await ImportAsync(
+                    [.. workbook.Sheets.Intersect(chosen).Select(sheet => mapping.With(sheet!))],
+                    null,
+                    cancellationToken
+                );
+        }
+        var contents = await SurveyAsync(workbook, mapping, cancellationToken);
+        Problem? first = null;
+        // A sheet with a date column and English names comes first, so that an overview doesn't take the place of its
+        // rows. Row keys depend on this order. Any sheet with work comes before one that has only labels.
+        foreach (
+            var content in contents
+                .Where(c => !c.Sheet.IsHidden)
+                .OrderBy(c => mapping.IsLabelsOnly ? default : (!c.IsPlain, !c.IsTable))
+        )
+        {
+            var question = AskAboutOthers(content, contents);
+            // A suggestion names its sheet, unless that would settle the question.
+            var named = question is null ? mapping.With(("sheet", content.Sheet.Name)) : mapping;
+            var problem = await ImportAsync([named.With(content.Sheet)], question, cancellationToken);
             // Any other problem means that this is the right sheet, and that the user has to fix it.
-            if (!IsNoTable(problem) && problem.Code != LabelTableImport.LabelsOff)
-                return explained;
+            if (problem is null || (!SheetContent.IsNoTable(problem) && problem.Code != LabelTableImport.LabelsOff))
+                return problem;
             if (
                 first is null
-                || (HasSuggestion(explained) && !HasSuggestion(first) && first.Code != LabelTableImport.LabelsOff)
+                || (HasSuggestion(problem) && !HasSuggestion(first) && first.Code != LabelTableImport.LabelsOff)
             )
-                first = explained;
+                first = problem;
         }
-        return first
-            ?? Problem.InvalidParameter("sheet", $"must name a sheet that isn't empty: {List(workbook.Sheets)}.");
+        return first ?? unknown;
     }
 
-    /// <summary>
-    /// Returns the visible sheets, starting with the one that release 0.2.0 would have chosen. The current rules can
-    /// also read a summary sheet with one column per day that comes before it, but importing that would count the same
-    /// work again. Any sheet with work comes before one that has only labels.
-    /// </summary>
-    async Task<IEnumerable<SheetSurvey>> CandidatesAsync(CancellationToken cancellationToken)
+    /// <summary>What each sheet holds. The only sheet of a workbook isn't read.</summary>
+    public static async Task<List<SheetContent>> SurveyAsync(
+        Workbook workbook,
+        TableMapping mapping,
+        CancellationToken cancellationToken
+    )
     {
-        var visible = workbook.Sheets.Where(s => !s.IsHidden).ToList();
-        var earlier = mapping.For(TableReading.Second);
-        TableMapping[] readings = session.Labels is null ? [earlier] : [earlier, mapping];
-        foreach (var reading in readings)
-        foreach (var sheet in visible.Count > 1 && !mapping.IsLabelsOnly ? visible : [])
+        List<SheetContent> contents = [];
+        foreach (var sheet in workbook.Sheets)
         {
-            await using var csv = (await workbook.ReadAsync(sheet, cancellationToken)).File;
-            if (csv is null)
-                break;
-            var (_, problem) = await TablePlanner.PlanAsync(csv, reading, cancellationToken);
-            if (problem is null || !IsNoTable(problem))
-                return visible.OrderBy(s => s != sheet);
+            await using var csv =
+                workbook.Sheets.Count > 1 ? (await workbook.ReadAsync(sheet, cancellationToken)).File : null;
+            contents.Add(
+                csv is null ? new(sheet) : await SheetContent.ReadAsync(csv, mapping.With(sheet), cancellationToken)
+            );
         }
-        return visible;
+        return contents;
+    }
+
+    /// <returns>Null unless another sheet has work or labels that would be left out.</returns>
+    static ImportQuestion? AskAboutOthers(SheetContent own, List<SheetContent> contents)
+    {
+        // A sheet without work is compared by its header alone, because it may have labels.
+        List<SheetContent> used =
+        [
+            own,
+            .. contents.Where(c => c != own && c.Header == own.Header && (own.HasWork ? c.HasWork : c.Header != "")),
+        ];
+        foreach (
+            var other in contents
+                .Except(used)
+                .Where(c => c.HasWork && !c.IsNamedSummary)
+                .OrderBy(c => !c.IsPlain)
+                .ToList()
+        )
+            if (!other.Repeats(used))
+                used.Add(other);
+        if (used.Count == 1)
+            return null;
+        var sheets = used.ConvertAll(c => c.Sheet);
+        var visible = used.Where(c => c.HasWork && !c.IsNamedSummary && !c.Sheet.IsHidden)
+            .Select(c => c.Sheet)
+            .OrderBy(s => s.Number)
+            .ToList();
+        ImportChoice Choice(string label, List<SheetSurvey> chosen) =>
+            TableProblems.Choice(
+                label,
+                ("sheet", string.Join(',', chosen.Select(s => s.Name.Contains(',') ? $"{s.Number}" : s.Name.Trim())))
+            );
+        return TableProblems.Question(
+            "sheet",
+            $"Several sheets seem to have work or labels: {List(sheets)}. Name those that count in the parameter sheet, "
+                + "with commas between them.",
+            [
+                .. visible.Count > 1 ? [Choice($"Add up {List(visible)}", visible)] : Array.Empty<ImportChoice>(),
+                .. sheets.Take(ChoicesMax).Select(sheet => Choice($"Count only {List([sheet])}", [sheet])),
+            ]
+        );
+    }
+
+    async Task<Problem?> ImportAsync(
+        List<TableMapping> chosen,
+        ImportQuestion? question,
+        CancellationToken cancellationToken
+    )
+    {
+        List<(ImportFile File, TableMapping Mapping)> sheets = [];
+        try
+        {
+            foreach (var requested in chosen)
+            {
+                var (csv, unreadable) = await workbook.ReadAsync(requested.Sheet!, cancellationToken);
+                if (csv is null)
+                    return unreadable;
+                sheets.Add((csv, requested));
+                if (await RecognizedFile.FindAsync(csv, cancellationToken) is not { } export)
+                    continue;
+                sheets[^1] = (csv, requested.InUtc());
+                if (!mapping.Settles("as_table"))
+                    question ??= TableProblems.Question(
+                        "as_table",
+                        export.WorkbookWarning,
+                        TableProblems.Choice("Read it as a table", ("as_table", "true"))
+                    );
+            }
+            if (await import.ImportAsync(sheets, question, cancellationToken) is { } problem)
+                return chosen is [{ Sheet: { } only }] && problem.Status == 400 && problem.Parameter != "sheet"
+                    ? problem with
+                    {
+                        Detail = Explain(only, problem, question),
+                    }
+                    : problem;
+            Report(chosen.ConvertAll(requested => requested.Sheet!));
+            return null;
+        }
+        finally
+        {
+            foreach (var (csv, _) in sheets)
+                await csv.DisposeAsync();
+        }
     }
 
     static bool HasSuggestion(Problem problem) => problem.Extensions.Any(e => e.Name == MappingSuggestion.Field);
 
-    static bool IsNoTable(Problem problem) => problem.Code is "missing_column" or "unknown_column" or "invalid_table";
+    SheetSurvey? Find(string name) =>
+        workbook.Sheets.FirstOrDefault(s => s.Name.Trim().Equals(name, StringComparison.OrdinalIgnoreCase))
+        ?? workbook.Sheets.FirstOrDefault(s => s.Number.ToString(CultureInfo.InvariantCulture) == name);
 
-    IEnumerable<SheetSurvey> Find(string name) =>
-        workbook
-            .Sheets.Where(s => s.Name.Trim().Equals(name, StringComparison.OrdinalIgnoreCase))
-            .Concat(workbook.Sheets.Where(s => s.Number.ToString(CultureInfo.InvariantCulture) == name))
-            .Take(1);
-
-    string Explain(SheetSurvey sheet, Problem problem) =>
+    string Explain(SheetSurvey sheet, Problem problem, ImportQuestion? question) =>
         $"Sheet {NearNames.Shown(sheet.Name)}: {problem.Detail}"
         + (sheet.Errors.ContainsValue(SheetSurvey.NotCalculated) ? $" {DescribeErrors(sheet)}" : "")
-        + (workbook.Sheets.Count > 1 ? $" To read another sheet, add sheet=NAME: {List(Others(sheet))}." : "");
+        + (
+            workbook.Sheets.Count > 1
+                ? $" To read another sheet, add sheet=NAME: {List(workbook.Sheets.Except([sheet]))}."
+                : ""
+        )
+        + (question is { Parameter: "as_table" } && problem.Parameter != "as_table" ? $" {question.Detail}" : "");
 
-    void Report(SheetSurvey sheet, bool isChosen)
+    void Report(List<SheetSurvey> sheets)
     {
-        var name = NearNames.Shown(sheet.Name);
-        session.Format = $"{session.Format ?? "Table"} (XLSX, sheet {name})";
-        if (workbook.Sheets.Count > 1)
-            session.Warn(
-                "other_sheets",
-                $"Only the sheet {name} was read. The workbook also has: {List(Others(sheet))}."
-                    + (isChosen ? "" : " To import one of them, send the file again with sheet=NAME.")
-            );
-        if (sheet.HiddenRows > 0)
+        session.Format =
+            $"{session.Format ?? "Table"} (XLSX, sheet {string.Join(", ", sheets.Take(NamesShownMax).Select(s => NearNames.Shown(s.Name)))})";
+        if (sheets.Sum(sheet => sheet.HiddenRows) is > 0 and var hidden)
             session.Warn(
                 "hidden_rows",
-                $"Hidden and filtered rows are imported too, and the sheet has {sheet.HiddenRows}. Delete the rows "
+                $"Hidden and filtered rows are imported too, and the sheet has {hidden}. Delete the rows "
                     + "that shouldn't count."
             );
-        if (sheet.Errors.Count > 0)
-            session.Warn("error_cells", DescribeErrors(sheet));
+        if (sheets.Find(sheet => sheet.Errors.Count > 0) is { } faulty)
+            session.Warn("error_cells", DescribeErrors(faulty));
     }
 
     static string DescribeErrors(SheetSurvey sheet)
@@ -121,8 +202,6 @@ sealed class SheetImport(Workbook workbook, TableMapping mapping, ImportSession 
                     : "Fix the formulas if their columns are used."
             );
     }
-
-    IEnumerable<SheetSurvey> Others(SheetSurvey sheet) => workbook.Sheets.Where(s => s != sheet);
 
     static string List(IEnumerable<SheetSurvey> sheets)
     {

@@ -43,7 +43,14 @@ sealed class Workbook
     {
         using var lines = Lines(sheet).GetEnumerator();
         await using var csv = new LineStream(lines);
-        return await ImportFile.ReadAsync(csv, WorkbookLimits.ExpandedBytes, cancellationToken);
+        // All sheets may be open at once.
+        var bufferBytes = WorkbookLimits.MiB / Math.Max(1, _survey.Sheets.Count / 16);
+        return await ImportFile.ReadAsync(
+            csv,
+            WorkbookLimits.ExpandedBytes,
+            cancellationToken,
+            bufferBytes: bufferBytes
+        );
     }
 
     IEnumerable<string> Lines(SheetSurvey sheet)

@@ -22,25 +22,23 @@ static partial class ClockText
     public static ParsedTime? Parse(
         TableField field,
         string text,
-        TableReading reading,
         bool hasDottedTimes,
         IReadOnlySet<TimeSpan>? offsets = null
     ) =>
-        Read(field, text, reading, hasDottedTimes) is { } time
+        Read(field, text, hasDottedTimes) is { } time
         && (
-            reading != TableReading.Current
-            || !IsRange(text, time)
+            !IsRange(text, time)
             || (time is { HasDate: true, AfterMinus: { } offset } && offsets?.Contains(offset) == true)
         )
             ? time
             : null;
 
     /// <summary>Finds a range such as <c>09:00-13:00</c>, which has the form of a time with a UTC offset.</summary>
-    /// <returns>That time, as releases up to 0.4.0 read it. Null for any other text.</returns>
+    /// <returns>The range as such a time. Null for any other text.</returns>
     public static ParsedTime? MisreadRange(string text) =>
         text.Length <= CharactersMax
         && MinusAfterTime().IsMatch(CellText.Ascii(text))
-        && Read(TableField.Start, text, TableReading.Current, hasDottedTimes: false) is { } time
+        && Read(TableField.Start, text, hasDottedTimes: false) is { } time
         && IsRange(text, time)
             ? time
             : null;
@@ -75,12 +73,10 @@ static partial class ClockText
     [GeneratedRegex(@"\d[:.]\d\d[:.]\d\d([.,]\d+)?(\s?[aApP][mM])?\s?-")]
     private static partial Regex Seconds();
 
-    static ParsedTime? Read(TableField field, string text, TableReading reading, bool hasDottedTimes)
+    static ParsedTime? Read(TableField field, string text, bool hasDottedTimes)
     {
         var time = ParsedTime.Parse(text);
-        if (reading == TableReading.First)
-            return time is { IsNewForm: true } ? null : time;
-        if (reading == TableReading.Current && text.Length <= CharactersMax)
+        if (text.Length <= CharactersMax)
         {
             if (ChineseText.HasHan(text))
                 time = ParsedTime.Parse(ChineseText.Time(text)) ?? time;

@@ -14,6 +14,9 @@ static partial class InformalDurations
 
     public const string Minutes = @"mins?|mn|minu[tu]\w*|perc|dakika|мин\w*|分|분";
 
+    public const string Advice =
+        "Durations are written like 90 min or 1:30:00, and ranges like 9:00-17:00, 22:00-6:00 or 9 AM-5 PM.";
+
     const int CharactersMax = 40;
 
     /// <returns>A text that <see cref="ParsedDuration"/> reads, or null if the text isn't one of these forms.</returns>
@@ -42,7 +45,7 @@ static partial class InformalDurations
     /// </summary>
     static (TimeSpan Start, TimeSpan Length)? Between(string startText, string endText)
     {
-        ParsedTime? Parse(string text) => ClockText.Parse(TableField.Start, text, TableReading.Current, true);
+        ParsedTime? Parse(string text) => ClockText.Parse(TableField.Start, text, true);
         if (
             (Parse(startText), Parse(endText))
             is not

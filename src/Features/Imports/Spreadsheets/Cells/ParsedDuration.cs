@@ -50,9 +50,6 @@ sealed partial record ParsedDuration
     /// <summary>Whether it could also be a time of day, such as <c>09:12:40</c>.</summary>
     public bool MayBeTimeOfDay { get; private set; }
 
-    /// <summary>The earliest <see cref="TableReading"/> that accepts this form.</summary>
-    public TableReading Since { get; private set; }
-
     /// <summary>Whether it is a number and nothing else.</summary>
     public bool IsNumber => NeedsUnit && !_isClock;
 
@@ -76,7 +73,7 @@ sealed partial record ParsedDuration
     }
 
     /// <summary>
-    /// Caches the last result, because the same cell is parsed once for each <see cref="TableReading"/>.
+    /// Caches the last result, because the same cell is parsed several times in a row.
     /// </summary>
     [ThreadStatic]
     static (string? Text, ParsedDuration? Duration) _last;
@@ -89,7 +86,7 @@ sealed partial record ParsedDuration
         var duration = new ParsedDuration();
         text = CellText.Ascii(text);
         if (ChineseText.HasHan(text))
-            (text, duration.Since) = (ChineseText.Duration(text), TableReading.Current);
+            text = ChineseText.Duration(text);
         if (ParsedNumber.TryParse(text, out var number))
             duration._parts.Add((number, null));
         else if (Clock().Match(text) is { Success: true } clock)
@@ -104,7 +101,6 @@ sealed partial record ParsedDuration
         }
         else if (WithDays().Match(text) is { Success: true } iso)
         {
-            duration.Since = TableReading.Second;
             foreach (var (name, seconds) in ((string, int)[])[("d", 86_400), ("h", 3600), ("m", 60), ("s", 1)])
                 if (iso.Groups[name] is { Success: true } part)
                 {

@@ -61,9 +61,6 @@ sealed partial record ParsedTime
 
     public ParsedTime AsMorning() => this with { MayBeAfternoon = false };
 
-    /// <summary>Whether <see cref="TableReading.First"/> rejects this form.</summary>
-    public bool IsNewForm { get; private set; }
-
     /// <summary>Null if there is no date, or if it isn't valid in this order.</summary>
     public DateOnly? Date(DateOrder order) =>
         _date
@@ -75,7 +72,7 @@ sealed partial record ParsedTime
         );
 
     /// <summary>
-    /// Caches the last result, because the same cell is parsed once for each <see cref="TableReading"/>.
+    /// Caches the last result, because the same cell is parsed several times in a row.
     /// </summary>
     [ThreadStatic]
     static (string? Text, ParsedTime? Time) _last;
@@ -95,7 +92,6 @@ sealed partial record ParsedTime
         standard = ShortOffset().Replace(standard.Replace(" at ", " ", StringComparison.Ordinal), "0$0");
         if (TrailingName().Match(standard) is { Success: true } zone && ZoneAbbreviations.IsKnown(zone.Groups[1].Value))
             (time.ZoneName, standard) = (zone.Groups[1].Value, standard[..zone.Index]);
-        time.IsNewForm = standard != text;
         var rest = time.ReadDate(standard);
         return rest is not null && time.ReadTimeOfDay(rest) ? time : null;
     }
@@ -168,7 +164,6 @@ sealed partial record ParsedTime
             hour = (hour % 12) + (match.Groups["half"].Value is "p" or "P" ? 12 : 0);
         }
         var isEndOfDay = hour == 24 && Number("m") + Number("s") == 0;
-        IsNewForm |= isEndOfDay;
         MayBeAfternoon = hour is >= 1 and <= 11 && !match.Groups["half"].Success;
         if ((hour > 23 && !isEndOfDay) || Number("m") > 59 || Number("s") > 59)
             return false;

@@ -24,7 +24,7 @@ sealed class TimeScan(TableColumns columns, TableMapping mapping)
 
     public bool HasDates { get; private set; }
 
-    /// <inheritdoc cref="TableFormats.HasRanges"/>
+    /// <summary>Whether a column of times has ranges.</summary>
     public bool HasRanges => _ranges.Any(range => range.AfterMinus is not { } end || !_offsets.Contains(end));
 
     /// <inheritdoc cref="TableFormats.Offsets"/>
@@ -36,7 +36,7 @@ sealed class TimeScan(TableColumns columns, TableMapping mapping)
     /// <returns>False if the text isn't a time.</returns>
     public bool Add(TableField field, string text, string location)
     {
-        if (field.IsClock() && !mapping.IsLegacy)
+        if (field.IsClock())
         {
             HasDottedTimes |= ClockText.IsDotted(text);
             if (_decimal is null && ClockText.IsDecimal(text))
@@ -45,7 +45,7 @@ sealed class TimeScan(TableColumns columns, TableMapping mapping)
         var range = ClockText.MisreadRange(text);
         if (range is not null)
             _ranges.Add((field, range.HasDate ? range.AfterMinus : null));
-        var parsed = ClockText.Parse(field, text, mapping.Reading, HasDottedTimes);
+        var parsed = ClockText.Parse(field, text, HasDottedTimes);
         // A later cell may show that a range with a date is a time, so it is examined like one.
         if ((parsed ?? (range is { HasDate: true } ? range : null)) is not { } time)
             return false;
@@ -73,8 +73,6 @@ sealed class TimeScan(TableColumns columns, TableMapping mapping)
     public HashSet<TableField> FieldsWithTimeOfDay()
     {
         var fields = new HashSet<TableField>(_withTimeOfDay);
-        if (mapping.IsLegacy)
-            return fields;
         void Pair(TableField start, TableField end)
         {
             if (_withTimeOfDay.Overlaps([start, end]) && IsTimeColumn(start) && IsTimeColumn(end))

@@ -14,7 +14,7 @@ static partial class ClockPunches
     public static RowError? Check(TableProfile table, TableColumns columns, TableMapping mapping)
     {
         TableField[] ofWork = [TableField.Duration, TableField.Start, TableField.Count, TableField.TaskId];
-        if (!mapping.IsCurrent || ofWork.Any(columns.Has) || mapping.DefaultOf(TableField.Count) is not (null or "0"))
+        if (ofWork.Any(columns.Has) || mapping.DefaultOf(TableField.Count) is not (null or "0"))
             return null;
         // If the table has a column such as label or class, values such as "in" and "out" describe the objects.
         if (columns.NormalizedName(TableField.AnnotationType) is not ("" or "type" or "category"))

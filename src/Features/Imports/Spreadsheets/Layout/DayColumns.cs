@@ -93,7 +93,7 @@ sealed partial class DayColumns
 
     /// <summary>The sheet's name, the header and the rows above it.</summary>
     public static string[] TitlesOf(TableRows rows, TableMapping mapping) =>
-        [mapping.Sheet ?? "", .. rows.Head.Where(r => r.Number <= rows.Header).SelectMany(r => r.Cells)];
+        [mapping.Sheet?.Name ?? "", .. rows.Head.Where(r => r.Number <= rows.Header).SelectMany(r => r.Cells)];
 
     /// <summary>Whether a row names days, and the next one repeats a column name under each of them.</summary>
     public static bool HasSplitDays(TableRows rows) =>

@@ -67,7 +67,7 @@ sealed partial record DayHeader(int Index, string Text)
         titles.SelectMany(MonthsIn).Distinct().ToList() is [var month] ? month : null;
 
     public static ParsedTime? ParseDate(string text) =>
-        ClockText.Parse(TableField.Timestamp, text, TableReading.Current, false) is { HasDate: true } time
+        ClockText.Parse(TableField.Timestamp, text, false) is { HasDate: true } time
         && !(time.TimeOfDay > TimeSpan.Zero)
             ? time
             : null;

@@ -31,20 +31,14 @@ sealed partial class RowLayout
 
     public FillDown FillDown { get; }
 
+    /// <summary>The parts into which a second header row splits the duration, by the indexes of their columns.</summary>
+    public Dictionary<int, string> Parts { get; private set; } = [];
+
     /// <returns>The completed row, and one of <see cref="IgnoredRows"/> if it isn't work.</returns>
     public (TableRow Row, string? Ignored) Read(TableRow row)
     {
         if (row.Error is not null)
             return (row, null);
-        // An earlier reading is only used to find the rows that it stored, so the exact reason for ignoring a row
-        // doesn't matter.
-        if (!_mapping.IsCurrent)
-            return (
-                row,
-                _columns.IsWork(row.Cells) ? WhyNoWork(row)
-                : _columns.IsTotal(row.Cells) ? IgnoredRows.Totals
-                : IgnoredRows.WithoutPersonAndTime
-            );
         // Empty rows are skipped, so they show as a jump in the numbers.
         if (_above is { } above && row.Number > above.Number + 1 && HasNumbers(above))
             FillDown.EndDay();
@@ -93,40 +87,49 @@ sealed partial class RowLayout
     bool HasTime(TableRow row) => Cell(TableField.Timestamp, row).Length + Cell(TableField.Start, row).Length > 0;
 
     string? WhyNoWork(TableRow row) =>
-        HoursTypes.IsTimeOff(Cell(TableField.HoursType, row), _mapping.Reading)
-        || (_mapping.IsCurrent && !HasNumbers(row) && Amounts.Any(f => HoursTypes.IsTimeOff(Cell(f, row))))
+        HoursTypes.IsTimeOff(Cell(TableField.HoursType, row))
+        || (!HasNumbers(row) && Amounts.Any(f => HoursTypes.IsTimeOff(Cell(f, row))))
             ? IgnoredRows.TimeOff
             : null;
 
-    /// <summary>Whether the row repeats the header. A second header row that splits a column gets a warning.</summary>
+    /// <summary>Whether the row repeats the header.</summary>
     bool IsHeader(TableRow row)
     {
         if (_above is null && !HasDigits(_columns.DateField, row) && !HasDigits(TableField.Start, row))
-            foreach (var field in (TableField[])[TableField.Duration, TableField.Count])
-                if (_columns.IndexOf(field) is { } index && PartsBelow(index, row) is { Count: > 1 } parts)
-                    Notes.Add(
-                        row,
-                        "split_column",
-                        $"The second header row splits the column {_columns.NameOf(field)} into {string.Join(", ", parts)}. "
-                            + $"Only {parts[0]} counts. To count all parts, add a column with their sum, and choose it "
-                            + $"with the parameter {field.Parameter()}=COLUMN."
-                    );
+        {
+            Parts = PartsBelow(TableField.Duration, row);
+            if (PartsBelow(TableField.Count, row) is { Count: > 1 } counts)
+                Notes.Add(
+                    row,
+                    "unused_column",
+                    $"Of {string.Join(", ", counts.Values)}, only the first is used as the count. Add a column with their sum."
+                );
+        }
         return !HasDigits(_columns.DateField, row)
             && ChineseNames.Normalize(Cell(_columns.DateField, row)) is { Length: > 0 } name
             && name == _columns.NormalizedName(_columns.DateField);
     }
 
-    List<string> PartsBelow(int index, TableRow row) =>
-        [
-            .. row
-                .Cells.Index()
-                .Skip(index)
-                .TakeWhile(c =>
-                    c.Item.Any(char.IsLetter)
-                    && (c.Index == index || string.IsNullOrEmpty(_names.ElementAtOrDefault(c.Index)))
-                )
-                .Select(c => NearNames.Shown(c.Item)),
-        ];
+    Dictionary<int, string> PartsBelow(TableField field, TableRow row) =>
+        row
+            .Cells.Index()
+            .Skip(_columns.IndexOf(field) ?? int.MaxValue)
+            .TakeWhile(c =>
+                c.Item.Any(char.IsLetter)
+                && (c.Index == _columns.IndexOf(field) || string.IsNullOrEmpty(_names.ElementAtOrDefault(c.Index)))
+            )
+            .ToDictionary(c => c.Index, c => NearNames.Shown(c.Item));
+
+    /// <returns>The status of a row in a table without tasks, unless it says that the work was done.</returns>
+    public string? FindUnusedStatus(TableRow row) =>
+        !_columns.Has(TableField.Status)
+        && row.At(_columns.StatusIndex) is { Length: > 0 } text
+        && !Worked().IsMatch(Normalize(text))
+        && !HoursTypes.IsKnown(text)
+            ? text
+            : null;
+
+    static string Normalize(string status) => ColumnNames.Normalize(ChineseText.Simplify(ChineseText.Status(status)));
 
     /// <summary>
     /// Checks whether the status marks the row as time off or abandoned. This also applies to a status column that
@@ -136,7 +139,7 @@ sealed partial class RowLayout
     {
         if (_columns.StatusIndex is not { } index || row.At(index) is not { Length: > 0 } text)
             return null;
-        var status = ColumnNames.Normalize(ChineseText.Simplify(ChineseText.Status(text)));
+        var status = Normalize(text);
         var isOfTask = _columns.Has(TableField.Status);
         var isUnfinished =
             !HasDigits(TableField.Count, row)
@@ -153,13 +156,6 @@ sealed partial class RowLayout
                 "status_not_work",
                 $"Rows that the column {name} marks as {ignored} were left out. To count them, add the parameter "
                     + "status= (with no value)."
-            );
-        else if (!isOfTask && !Worked().IsMatch(status) && !HoursTypes.IsKnown(text, _mapping.Reading))
-            Notes.Add(
-                row,
-                "status_not_used",
-                $"The column {name} isn't used, because the table has no task column, so rows count whatever their "
-                    + "status. Delete those that shouldn't count, or add the parameter task_id=COLUMN."
             );
         return ignored;
     }

@@ -1,6 +1,6 @@
 namespace Pipeline.Features.Imports.Spreadsheets.Layout;
 
-/// <summary>Collects warnings, each with the first rows that it applies to.</summary>
+/// <summary>Collects warnings, each with the first rows that it applies to, and questions.</summary>
 sealed class RowNotes
 {
     const int ShownMax = 10;
@@ -13,6 +13,9 @@ sealed class RowNotes
             $"{n.Key.Detail} This applies to {n.Value.Shown}"
                 + (n.Value.Rows > ShownMax ? $" and {n.Value.Rows - ShownMax} more." : ".")
         ));
+
+    /// <summary>The first question.</summary>
+    public ImportQuestion? Question { get; set; }
 
     public void Add(TableRow row, string reason, string detail)
     {

@@ -48,17 +48,19 @@ sealed class RunningSums(TableColumns columns, TableMapping mapping)
     public void EndSection() => _section = default;
 
     /// <param name="isOwn">Whether the row names a person, so that it can't be the sum of other people's rows.</param>
+    /// <param name="hoursOnly">Whether to ignore the count, and to allow for a total with one decimal.</param>
     /// <returns>How many rows add up to this one, 0 if no group does, or null if there is nothing to compare.</returns>
-    public int? RowsSummedBy(TableRow row, bool isOwn = false)
+    public int? RowsSummedBy(TableRow row, bool isOwn = false, bool hoursOnly = false)
     {
         while (_ungrouped.TryDequeue(out var added))
             foreach (var group in Containing(added.Key))
                 _sums[group] = _sums.GetValueOrDefault(group).Plus(added.Hours, added.Count);
         var (hours, count) = AmountsOf(row);
+        count = hoursOnly ? null : count;
         if (_sums.Count == 0 || _rows > RowsMax || !(hours > 0 || count > 0))
             return null;
         bool Matches(Sum sum) =>
-            Math.Abs((hours ?? sum.Hours) - sum.Hours) <= RoundingHours * (sum.Rows + 1)
+            Math.Abs((hours ?? sum.Hours) - sum.Hours) <= RoundingHours * (sum.Rows + (hoursOnly ? 11 : 1))
             && (count ?? sum.Count) == sum.Count;
         var key = GroupOf(row);
         return Containing(key)

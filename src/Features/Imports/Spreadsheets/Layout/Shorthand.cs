@@ -27,12 +27,13 @@ sealed class Shorthand(TableColumns columns, TableMapping mapping)
     public static DayHeader? WithoutYear(string text) =>
         text.Any(char.IsLetter) && DayHeader.Parse(text, 0) is { NamesMonth: true } day ? day : null;
 
+    public static bool IsDitto(string text) => text is "同上" or "〃" or "ditto" or "Ditto";
+
     /// <returns>Null if the cell stays as it is.</returns>
     string? Expand(string text, int index, TableRow? above) =>
         text switch
         {
-            "同上" or "〃" or "ditto" or "Ditto" when !columns.FieldsAt(index).Contains(TableField.AnnotationType) =>
-                above?.At(index),
+            _ when IsDitto(text) && !columns.FieldsAt(index).Contains(TableField.AnnotationType) => above?.At(index),
             "/"
             or "／"
             or "\\"
@@ -60,9 +61,7 @@ sealed class Shorthand(TableColumns columns, TableMapping mapping)
 
     /// <summary>
     /// Whether informal durations such as <c>2 Std.</c> are converted in this column. They aren't if the column was
-    /// only guessed. Release 0.3.0 couldn't read them, so it ignored a guessed column that had nothing else. The
-    /// duration is part of a row's key, so reading that column now would give stored rows new keys, and they would
-    /// count twice.
+    /// only guessed, so a guessed column that has nothing else isn't used. Row keys depend on this rule.
     /// </summary>
     bool AcceptsInformalDurations(TableField field, int index) =>
         index == columns.IndexOf(field) && !columns.IsGuessed(field);

@@ -4,7 +4,7 @@ namespace Pipeline.Features.Imports.Spreadsheets.Layout;
 
 /// <summary>
 /// Recognizes total rows by their labels. If a label is doubtful or missing, the row must also be the sum of rows above
-/// it. Any decision that could be wrong gets a warning.
+/// it.
 /// </summary>
 /// <remarks>
 /// Sums are compared by person, project and date, and since the previous total. A row with a label, and no person or no
@@ -13,8 +13,7 @@ namespace Pipeline.Features.Imports.Spreadsheets.Layout;
 /// <item>A label as the person, and a date.</item>
 /// <item>
 /// A person, a date, and a label in another column, if the row is the sum of that person's rows above it, or if its
-/// project can only be a label, such as 合计. Otherwise it counts, with <c>possible_total</c>. A row with its own id or
-/// time always counts.
+/// project can only be a label, such as 合计. Otherwise the sender is asked. A row with its own id or time always counts.
 /// </item>
 /// <item>A name such as "All staff", "All projects" or "Week 47", and the sum of several rows above.</item>
 /// <item>Only numbers, which are the sum of rows above.</item>
@@ -24,6 +23,9 @@ sealed class TotalRows(TableColumns columns, TableMapping mapping, RowNotes note
 {
     readonly RunningSums _sums = new(columns, mapping);
     bool _previousHasDetails;
+
+    /// <summary>Whether the table starts with a total, so that its totals aren't those of the rows above.</summary>
+    bool? _totalsLead;
 
     /// <summary>Call it for each row in order.</summary>
     public bool IsTotal(TableRow row, RowShape shape)
@@ -46,9 +48,10 @@ sealed class TotalRows(TableColumns columns, TableMapping mapping, RowNotes note
             if ((label < TotalLabel.Word && !NamesGroup(row, shape)) || mapping.KeepsTotals)
                 _sums.Add(row);
             _previousHasDetails = shape.HasDetails;
+            _totalsLead ??= shape.HasAmount ? false : null;
             return false;
         }
-        var summed = _sums.RowsSummedBy(row);
+        _totalsLead ??= shape.HasAmount ? true : null;
         if (!isCertain)
             notes.Add(
                 row,
@@ -56,16 +59,28 @@ sealed class TotalRows(TableColumns columns, TableMapping mapping, RowNotes note
                 "Rows that look like totals of other rows were left out. If they are work, for example by a person "
                     + "with such a name, add the parameter total_rows=keep."
             );
-        if (summed == 0 && label >= TotalLabel.Word)
-            notes.Add(
-                row,
-                "total_differs",
-                "A total in the table isn't the sum of the rows above it. The rows count, and the total doesn't. "
-                    + "Check its formula, and whether rows are missing or unreadable."
+        if (label >= TotalLabel.Word && !isCertain && shape.HasAmount && !(_sums.RowsSummedBy(row) > 0))
+            AskWhetherTotal(row);
+        else if (label >= TotalLabel.Word && _totalsLead == false && _sums.RowsSummedBy(row, hoursOnly: true) == 0)
+            Ask(
+                $"The total in {row.Location} isn't the sum of the hours above it. Check its formula, and write hours "
+                    + "and minutes like 7:30, not 7.30. To count the rows as they are, add the parameter total_rows=skip.",
+                TableProblems.Choice("Count the rows as they are", ("total_rows", "skip"))
             );
         _sums.EndSection();
         return true;
     }
+
+    void Ask(string detail, params ImportChoice[] choices) =>
+        notes.Question ??= mapping.Settles("total_rows") ? null : TableProblems.Question("total_rows", detail, choices);
+
+    void AskWhetherTotal(TableRow row) =>
+        Ask(
+            $"A label such as Total is in {row.Location}, which isn't the sum of the rows above it. Add the parameter "
+                + "total_rows=skip to leave out such rows, or total_rows=keep if they are work.",
+            TableProblems.Choice("Leave them out as totals", ("total_rows", "skip")),
+            TableProblems.Choice("Count them as work", ("total_rows", "keep"))
+        );
 
     bool HasLabelAsPerson(TableRow row) =>
         columns.IsTotal(row.Cells)
@@ -111,12 +126,7 @@ sealed class TotalRows(TableColumns columns, TableMapping mapping, RowNotes note
         if (_sums.RowsSummedBy(row, isOwn) >= (isWeak ? 2 : 1))
             return true;
         if (shape.HasAmount)
-            notes.Add(
-                row,
-                "possible_total",
-                "Rows with a label such as Total were read as work, because they aren't the sum of the rows above "
-                    + "them. If they are totals, delete them."
-            );
-        return false;
+            AskWhetherTotal(row);
+        return shape.HasAmount && mapping.Settles("total_rows");
     }
 }

@@ -11,9 +11,6 @@ sealed class RowReader(TablePlan plan)
     /// <summary>Timesheets round durations, for example to tenths of an hour.</summary>
     static readonly TimeSpan Rounding = TimeSpan.FromMinutes(3);
 
-    /// <summary>Billed hours are often rounded up to half hours.</summary>
-    static readonly TimeSpan BillingIncrement = TimeSpan.FromMinutes(30);
-
     readonly RowTimes _times = new(plan.Fields, plan.Formats);
     IReadOnlyList<string> _cells = [];
     RowError? _error;
@@ -24,8 +21,9 @@ sealed class RowReader(TablePlan plan)
     /// <summary>What could be read from the last row, even if it has an error.</summary>
     public StatedWork Stated { get; private set; } = StatedWork.Nothing;
 
+    /// <param name="range">The range of times that the row's duration is written as, or null.</param>
     /// <returns>Null if there is an error.</returns>
-    public WorkEntry? Read(IReadOnlyList<string> cells, out RowError? error)
+    public WorkEntry? Read(IReadOnlyList<string> cells, (TimeSpan Start, TimeSpan Length)? range, out RowError? error)
     {
         (_cells, _error, Warning) = (cells, null, null);
         var (user, project) = (Key(TableField.UserId), Key(TableField.ProjectId));
@@ -48,7 +46,7 @@ sealed class RowReader(TablePlan plan)
                 "An end time without AM or PM is before the start time, so it was read as PM. If the work ended the "
                     + "next morning, add AM or an end date."
             );
-        Warning ??= CheckSpan(start, end, milliseconds);
+        Warning ??= CheckTimes(start, end, milliseconds);
         if (plan.Formats.MidnightsAreDates && start is null && end.TimeOfDay == TimeSpan.Zero)
             end = end with { TimeOfDay = null };
         var (objects, inKey) = Objects(hasTime: start is not null || end.TimeOfDay is not null);
@@ -71,8 +69,18 @@ sealed class RowReader(TablePlan plan)
             CheckDuration(TableField.Break, length);
             pause = TimeSpan.FromMilliseconds(length ?? 0);
         }
-        if (_error is null && pause > TimeSpan.Zero && IsDeducted(work, pause))
-            work = work with { Break = pause };
+        if (range is var (from, span) && work is { HasOnlyDate: true, Milliseconds: not null })
+        {
+            var (day, until) = (work.End.Date, from + span);
+            work = work with
+            {
+                Start = new(day, from, null),
+                End = new(day.AddDays(until.Days), until - TimeSpan.FromDays(until.Days), null),
+                Milliseconds = null,
+            };
+        }
+        if (_error is null && pause > TimeSpan.Zero)
+            work = Deduct(work, pause);
         Stated = State(work);
         error = _error;
         return error is null ? work : null;
@@ -109,7 +117,7 @@ sealed class RowReader(TablePlan plan)
             return plan.Mapping.DefaultOf(field);
         if (field.IsUserOrProject() && (text is ['#', .., '!'] or "#NAME?"))
             Reject("invalid_id", $"{field.Parameter()} is the error {NearNames.Shown(text)}. Fix the cell's formula.");
-        if (field == TableField.TaskId && plan.Mapping.IsCurrent && !IdRules.IsValid(text))
+        if (field == TableField.TaskId && !IdRules.IsValid(text))
             text = TaskText.ToId(text);
         if (!IdRules.IsValid(text))
             Reject(
@@ -127,63 +135,44 @@ sealed class RowReader(TablePlan plan)
                 text is ['-' or '\u2212', >= '0' and <= '9' or '.' or ',', ..]
                     ? $"The {field.Parameter()} {NearNames.Shown(text)} is negative, which isn't allowed. To reduce "
                         + "hours, correct the row that has too many."
-                    : $"The {field.Parameter()} {NearNames.Shown(text)} can't be read. Write it like 90, 90 min, 1:30:00 or "
-                        + "1h 30m."
+                    : $"The {field.Parameter()} {NearNames.Shown(text)} can't be read. {InformalDurations.Advice}"
             );
     }
 
-    /// <summary>Warns if a row's working time is unknown, or if its duration contradicts its start and end.</summary>
-    ImportWarning? CheckSpan(WallTime? start, WallTime end, double? milliseconds)
-    {
-        if (_error is not null)
-            return null;
-        if (start is not { } began || end.TimeOfDay is null)
-            return
-                milliseconds is null
-                && plan.Fields.Has(TableField.Start)
-                && plan.Fields.Has(TableField.TimeOfDay)
-                && (start is not null || end.TimeOfDay is not null)
-                ? new(
-                    "missing_time",
-                    $"A row has no working time, because {plan.Fields.NameOf(TableField.Start)} or "
-                        + $"{plan.Fields.NameOf(TableField.TimeOfDay)} is empty. Fill in the cell."
-                )
-                : null;
-        if (milliseconds is null)
-            return null;
-        var duration = TimeSpan.FromMilliseconds(milliseconds.Value);
-        var span = end.In(plan.Formats.Zone) - began.In(plan.Formats.Zone);
-        // A formula such as End - Start gives days, which look like hours unless the cell is formatted as a time.
-        var isInDays = plan.Formats.Unit == DurationUnit.Hours && span.TotalHours >= 1 && duration * 20 < span;
-        return isInDays || duration > span + BillingIncrement
+    /// <summary>Warns if a row's working time is unknown.</summary>
+    ImportWarning? CheckTimes(WallTime? start, WallTime end, double? milliseconds) =>
+        _error is null
+        && milliseconds is null
+        && (start is null) != (end.TimeOfDay is null)
+        && plan.Fields.Has(TableField.Start)
+        && plan.Fields.Has(TableField.TimeOfDay)
             ? new(
-                "duration_differs",
-                $"The column {plan.Fields.NameOf(TableField.Duration)} was used, but it is far from the time between "
-                    + "start and end. To use that time instead, add the parameter duration= (with no value)."
+                "missing_time",
+                $"A row has no working time, because {plan.Fields.NameOf(TableField.Start)} or "
+                    + $"{plan.Fields.NameOf(TableField.TimeOfDay)} is empty. Fill in the cell."
             )
             : null;
-    }
 
     /// <summary>
-    /// Whether to deduct the break. It is always deducted from the time between start and end. A duration usually
-    /// excludes the break already, so it is reduced only if a parameter names the break column.
+    /// A break is always deducted from the time between start and end. A duration may exclude it already, so it is
+    /// reduced only if a parameter names the break column.
     /// </summary>
-    bool IsDeducted(WorkEntry work, TimeSpan pause)
+    WorkEntry Deduct(WorkEntry work, TimeSpan pause)
     {
         var span = SpanOf(work);
         if (work.Milliseconds is not { } milliseconds)
-            return span is not null;
+            return span is null ? work : work with { Break = pause };
         if (TimeSpan.FromMilliseconds(milliseconds) + pause <= span + Rounding)
-            return false;
-        var field = plan.Fields.Has(TableField.Break) ? TableField.Break : TableField.BreakStart;
-        if (!plan.Fields.IsGuessed(field))
-            return true;
-        Warning = new(
-            "break_not_deducted",
-            $"The column {plan.Fields.NameOf(field)} wasn't deducted from {plan.Fields.NameOf(TableField.Duration)}. "
-                + $"To deduct it, add the parameter {field.Parameter()}={plan.Fields.NameOf(field)}."
-        );
-        return false;
+            return work;
+        return plan.Fields.IsGuessed(plan.Fields.Has(TableField.Break) ? TableField.Break : TableField.BreakStart)
+            ? work with
+            {
+                HasUnclearBreak = milliseconds > 0,
+            }
+            : work with
+            {
+                Break = pause,
+            };
     }
 
     /// <returns>The number of objects created, and the number that goes into the row's key.</returns>
@@ -193,7 +182,7 @@ sealed class RowReader(TablePlan plan)
         if (text.Length == 0)
             return (plan.Defaults.ObjectsOf(hasTime), plan.Defaults.ObjectsOf(hasTime));
         // 2万 is 20,000, and not 2 followed by a word.
-        var count = plan.Mapping.IsCurrent && text.AsSpan().ContainsAny("百千万萬") ? null : ParseCount(text);
+        var count = text.AsSpan().ContainsAny("百千万萬") ? null : ParseCount(text);
         if (plan.Formats.Count(count) is >= 0 and <= RowEvents.ObjectsMax and var created)
             return ((int)created, (int)count!.Value.Whole!);
         Reject(

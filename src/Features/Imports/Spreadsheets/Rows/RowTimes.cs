@@ -44,8 +44,7 @@ sealed class RowTimes(TableColumns columns, TableFormats formats)
             return (null, ended);
         // From 12:30 to 4:30 is an afternoon, and not 16 hours.
         AssumedAfternoon =
-            !formats.IsLegacy
-            && clock.MayBeAfternoon
+            clock.MayBeAfternoon
             && (start.Date ?? date) == date
             && ended.TimeOfDay < began
             && ended.TimeOfDay + HalfDay > began
@@ -54,7 +53,7 @@ sealed class RowTimes(TableColumns columns, TableFormats formats)
         if (AssumedAfternoon)
             ended = ended with { TimeOfDay = ended.TimeOfDay + HalfDay };
         // Work that starts in the evening and ends in the morning spans midnight.
-        var hasOnlyStartDate = !formats.IsLegacy && end.Date is null;
+        var hasOnlyStartDate = end.Date is null;
         var isOvernight = (start.Date is null || hasOnlyStartDate) && ended.TimeOfDay < began;
         if (isOvernight && !hasOnlyStartDate && (columns.DateIsEndDate || clock.TimeOfDay is null))
             date = date.AddDays(-1);
@@ -67,9 +66,8 @@ sealed class RowTimes(TableColumns columns, TableFormats formats)
     /// Whether the row is a night shift on a 24-hour clock. For example, 18:00 to 7:00 ends the next morning, and not
     /// at 7 PM.
     /// </summary>
-    bool IsNightShift(string start, TimeSpan began, TimeSpan? ended) =>
-        formats.Reading == TableReading.Current
-        && began.Hours > 12
+    static bool IsNightShift(string start, TimeSpan began, TimeSpan? ended) =>
+        began.Hours > 12
         && start.Contains($"{began.Hours}", StringComparison.Ordinal)
         && ended + TimeSpan.FromDays(1) - began <= NightShiftMax;
 

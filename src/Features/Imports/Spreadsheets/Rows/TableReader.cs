@@ -9,6 +9,7 @@ sealed class TableReader(TablePlan plan, RowKeys keys, WorkTimeline timeline)
     readonly RowReader _reader = new(plan);
     readonly RowLayout _layout = new(plan.Names, plan.Fields, plan.Mapping);
     readonly MissingTimeCheck _missingTime = new(plan);
+    (TimeSpan Start, TimeSpan Length)? _range;
 
     public ReadRow Read(TableRow written)
     {
@@ -17,7 +18,9 @@ sealed class TableReader(TablePlan plan, RowKeys keys, WorkTimeline timeline)
         var row = new ReadRow(source) { Plan = plan, Zone = zone };
         if (source.Error is not null)
             return row with { Error = new RowError("unreadable_row", source.Error) };
-        var work = _reader.Read(source.Cells, out var error);
+        if (plan.Fields.Cell(TableField.Duration, written.Cells) is var duration && !Shorthand.IsDitto(duration))
+            _range = InformalDurations.RangeOf(duration);
+        var work = _reader.Read(source.Cells, _range, out var error);
         row = row with { Stated = _reader.Stated, Ignored = ignored };
         // The default count applies only to rows of work.
         if (row.Ignored is not null)
@@ -37,16 +40,26 @@ sealed class TableReader(TablePlan plan, RowKeys keys, WorkTimeline timeline)
         row = row with
         {
             Work = work,
+            Warning = _reader.Warning,
             Time = time,
             WrittenStart = work.Start?.In(zone),
             Key = key,
             WrittenId = plan.Fields.Cell(TableField.Id, source.Cells) is { Length: > 0 } id ? id : null,
-            WrittenRange = InformalDurations.RangeOf(plan.Fields.Cell(TableField.Duration, written.Cells)),
-            AlternateKey = FindAlternateKey(work, key),
-            Warning = _reader.Warning,
+            AlternateKey = FindLengthKey(work, source) ?? FindAlternateKey(work, key),
+            UnusedStatus = _layout.FindUnusedStatus(source),
         };
         return _missingTime.LacksTime(row) ? row with { LacksTime = true } : row;
     }
+
+    /// <summary>
+    /// The key of the same row with its range written as a length. A row that was imported so must not count again.
+    /// </summary>
+    string? FindLengthKey(WorkEntry work, TableRow source) =>
+        _range is not null
+        && work is { Id: null, Milliseconds: null }
+        && _reader.Read(source.Cells, null, out _) is { HasOnlyDate: true } length
+            ? keys.Next(length)
+            : null;
 
     /// <summary>
     /// A new row can change whether the table's other rows are objects. A row that was imported the other way has this

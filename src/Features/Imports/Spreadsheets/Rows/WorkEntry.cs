@@ -64,6 +64,9 @@ sealed record WorkEntry(string UserId, string ProjectId, WallTime End, double? M
     /// <summary>The time to deduct from the duration, or from the time between start and end.</summary>
     public TimeSpan Break { get; init; }
 
+    /// <summary>Whether the row has a break that its duration may still include.</summary>
+    public bool HasUnclearBreak { get; init; }
+
     public bool HasOnlyDate => Start is null && End.TimeOfDay is null;
 
     /// <summary>

@@ -37,9 +37,6 @@ sealed class WorkTimeline(
     public IReadOnlyDictionary<string, TimeSpan> WorkedToday =>
         _worked.Where(t => t.Key.Day == _today).ToDictionary(t => t.Key.UserId, t => t.Value);
 
-    /// <summary>An empty timeline with the same settings.</summary>
-    public WorkTimeline Restart() => new(tableZone, now, today);
-
     /// <returns>Null, or why the row's times are invalid.</returns>
     public RowError? Place(WorkEntry work, TimeZoneInfo zone, out (DateTimeOffset Begin, DateTimeOffset End) time) =>
         Compute(work, zone, out time)

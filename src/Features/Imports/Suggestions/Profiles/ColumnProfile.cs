@@ -149,7 +149,6 @@ sealed partial class ColumnProfile(int index, string name, IReadOnlyList<string>
         ClockText.Parse(
             TableField.Start,
             CompactTimes.ToDate(text) ?? CompactTimes.ToClock(text) ?? text,
-            TableReading.Current,
             hasDottedTimes: true
         );
 

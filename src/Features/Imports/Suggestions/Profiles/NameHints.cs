@@ -102,7 +102,7 @@ static partial class NameHints
         ),
         Hint(
             NameHint.Break,
-            @"breaks? |lunch|meal|\w*pau[sz][ae]|rest |rast |przerw|idle|downtime|interval|almo[cç]|descanso|tauko|перерыв|休憩"
+            @"breaks? |lunch|meal|mittag |\w*pau[sz][ae]|rest |rast |przerw|idle|downtime|interval|almo[cç]|descanso|tauko|перерыв|休憩"
         ),
         Hint(
             NameHint.Count,

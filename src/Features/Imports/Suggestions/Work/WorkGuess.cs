@@ -143,8 +143,6 @@ sealed class WorkGuess
                 : null;
         if (Times.HasFurtherShifts && Hours is null)
             return "The table has more than two shifts in a row.";
-        if (FindHoursAndMinutes() is [var whole, var rest])
-            return $"The table has hours and minutes in two columns, {whole.Shown} and {rest.Shown}. To count all parts, add a column with their sum, and choose it with the parameter {TableField.Duration.Parameter()}=COLUMN.";
         var clock = Fields.Has(TableField.TaskId) ? null : Times.Clocks.FirstOrDefault();
         if (!HasAmounts && ClockPunches.Find(_table, Person, Times.Date, clock) is { } punches)
             return $"The column {punches.Shown} shows that the rows are punches of a time clock.";
@@ -154,29 +152,6 @@ sealed class WorkGuess
         return Person is null && !Times.HasSpan && unnamed.Count > 1 && unnamed.Count == _candidates.Count
             ? $"The table seems to have one column of hours per person or activity: {ColumnProfile.List(unnamed)}."
             : null;
-    }
-
-    /// <summary>
-    /// Finds a duration that is split into a column of hours and a column of minutes, of which only one would count.
-    /// Empty if there is none.
-    /// </summary>
-    ColumnProfile[] FindHoursAndMinutes()
-    {
-        static bool HasWhole(ColumnProfile? column, DurationUnit unit, int max) =>
-            column is not null
-            && NameHints.UnitIn(column.Name) == unit
-            && column.Name.Trim(' ', '.').All(char.IsLetter)
-            && column.Share(text => int.TryParse(text, CultureInfo.InvariantCulture, out var n) && n <= max) > 0.9;
-        return Hours is { Column.Index: var index } && !_draft.IsGiven("duration")
-            ? new[] { index - 1, index }
-                .Where(i => i >= 0)
-                .Where(i =>
-                    HasWhole(_table.At(i), DurationUnit.Hours, 24)
-                    && HasWhole(_table.At(i + 1), DurationUnit.Minutes, 59)
-                )
-                .Select(i => new[] { _table.Columns[i], _table.Columns[i + 1] })
-                .FirstOrDefault(pair => pair[1].Values.Any(text => text.Trim('0').Length > 0), [])
-            : [];
     }
 
     /// <summary>The columns that no other field uses. Empty if the request specifies this field.</summary>
