@@ -62,6 +62,12 @@ sealed record Imported(
     public string SuggestedQuery =>
         string.Join('&', Suggestion!.Parameters.Select(p => $"{p.Key}={Uri.EscapeDataString(p.Value)}"));
 
+    /// <summary>The choices of the open question, or of the error.</summary>
+    public IReadOnlyList<ImportChoice> Choices =>
+        Problem?.Extensions.FirstOrDefault(e => e.Name == "choices").Value as IReadOnlyList<ImportChoice>
+        ?? Session.Question?.Choices
+        ?? [];
+
     /// <summary>The column that provides this field.</summary>
     public ColumnReport Column(string readAs) => Columns.Single(c => c.ReadAs == readAs);
 }
@@ -93,7 +99,12 @@ static class TableUnderTest
             target.Accepted += hasLabels ? chunk.Count : 0;
             events.AddRange(chunk);
             return Task.CompletedTask;
-        }) { ReceivedAt = now ?? Today, TableHistory = history ?? new NoTableHistory() };
+        })
+        {
+            IsDryRun = query.Contains("dry_run=true", StringComparison.Ordinal),
+            ReceivedAt = now ?? Today,
+            TableHistory = history ?? new NoTableHistory(),
+        };
         if (hasLabels)
             session.TurnLabelsOn(history: null);
         if (new TableImporter().Configure(QueryHelpers.ParseQuery(query), out var importer) is { } invalid)

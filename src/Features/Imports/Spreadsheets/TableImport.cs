@@ -78,7 +78,13 @@ sealed class TableImport(ImportFile file, TableMapping mapping, ImportSession se
             // Without default zones, the file is known to be in UTC.
             var hasZone = session.DefaultZones is null || plan.Mapping.ZoneSource != ZoneSource.None;
             if (checks[plan].FindQuestion(hasZone) is { } question)
-                open ??= question with { Detail = Prefix(plan.Mapping) + question.Detail };
+                open ??= question with
+                {
+                    Detail =
+                        plans.Count == 1
+                            ? question.Detail
+                            : $"{Prefix(plan.Mapping)}{question.Detail} Import sheets with different columns separately.",
+                };
         }
         open ??= suggesters.Select(suggester => suggester.Question).FirstOrDefault(question => question is not null);
         if (ids.Duplicate is { } reused)

@@ -180,7 +180,10 @@ static class TablePlanner
             Preset = preset,
             Names = names,
             Days = days,
-            Question = layout.Notes.Question,
+            Question =
+                days?.WrongTotal is { } wrong && mapping.DayCells != "count"
+                    ? TotalRows.AskAboutSum(wrong)
+                    : layout.Notes.Question,
             Parts = layout.Parts,
             RowError = ClockPunches.Check(new(rows, names, head), columns, mapping),
         };

@@ -2,6 +2,7 @@ using System.Text.RegularExpressions;
 using Pipeline.Features.Imports.Files;
 using Pipeline.Features.Imports.Spreadsheets;
 using Pipeline.Features.Imports.Spreadsheets.Columns;
+using Pipeline.Features.Imports.Spreadsheets.Questions;
 using Pipeline.Features.Imports.Spreadsheets.Rows;
 using Pipeline.Features.Imports.Suggestions.Profiles;
 using Pipeline.Features.Imports.Suggestions.Work;
@@ -53,13 +54,13 @@ sealed partial class SheetContent(SheetSurvey sheet)
         var table = await TableProfile.ReadAsync(csv, mapping, plan?.Rows.Header, cancellationToken);
         var names = plan?.Rows.Columns ?? table?.Rows.Columns ?? [];
         content.Header = table?.RowCount == 0 ? "" : string.Join('\n', names.Select(ColumnNames.Normalize));
+        var plain = new TableColumns(names, mapping, isPlain: true);
+        var hasDates = TableFields.All.Any(f => f.IsTime() && table?.At(plain.IndexOf(f))?.HasDates == true);
         content.IsPlain =
             content.IsTable
-            && plan?.Days is null
             && (
                 TablePreset.Find(names) is not null
-                || new TableColumns(names, mapping, isPlain: true).Problem is not { } lack
-                || !IsNoTable(lack)
+                || (hasDates && (plain.Problem is null || !IsNoTable(plain.Problem)))
             );
         if (plan is not null)
             await content.SumAsync(csv, plan, cancellationToken);
@@ -67,12 +68,17 @@ sealed partial class SheetContent(SheetSurvey sheet)
         {
             var guess = new WorkGuess(new(table, new TableMapping().With(content.Sheet), null, default));
             content.HasWork =
-                guess is { HasDate: true, HasClearHours: true }
+                guess.HasDate
+                && (guess.HasClearHours || table.Columns.Any(HasOvertime))
                 && !(guess.HasDayColumns && plan is not null)
                 && guess.Times.Date?.Has(NameHint.Detail) != true;
         }
         return content;
     }
+
+    static bool HasOvertime(ColumnProfile column) =>
+        new UnusedColumn(column.Index, column.Name, isPart: false) is { IsOvertime: true, MayHaveHours: true }
+        && column.Share(text => text.Any(c => c is >= '1' and <= '9')) > 0;
 
     async Task SumAsync(ImportFile csv, TablePlan plan, CancellationToken cancellationToken)
     {

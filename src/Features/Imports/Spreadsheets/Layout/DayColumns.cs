@@ -53,6 +53,9 @@ sealed partial class DayColumns
     /// <summary>The columns of the rows that <see cref="ExpandAsync"/> returns.</summary>
     public IReadOnlyList<string> Names => [.. _labels, "(day)", Range];
 
+    /// <summary>A row whose total isn't the sum of its days. It is known after all rows were read.</summary>
+    public string? WrongTotal { get; private set; }
+
     string Range => $"{_days[0].Text} to {_days[^1].Text}";
 
     /// <returns>Null if the table has a date column, or no columns for days.</returns>
@@ -230,6 +233,7 @@ sealed partial class DayColumns
             if (!isHeader && StartsBlock(row))
                 (isHeader, days) = (true, DaysIn(row) is [{ IsFullDate: true }, ..] next ? next : []);
             var filled = isHeader ? [] : days.FindAll(day => row.At(day.Index).Length > 0);
+            WrongTotal ??= HasWrongTotal(row, filled) ? row.Location : null;
             var start = _days[0].IsFullDate ? DateOnly.MinValue : StartOf(row);
             if (_period >= 0)
                 labels[_period] = "";
@@ -256,6 +260,18 @@ sealed partial class DayColumns
                         Cells = [.. labels, day.DateText(start.Value, days[0]), row.At(day.Index)],
                     };
         }
+    }
+
+    /// <summary>A total that is far from the sum of the days is one of something else, such as money.</summary>
+    bool HasWrongTotal(TableRow row, List<DayHeader> filled)
+    {
+        double Value(int index) =>
+            ParsedDuration.Parse(row.At(index))?.Milliseconds(DurationUnit.Hours, _mapping.Sign)
+                / DurationUnit.Hours.Milliseconds
+            ?? 0;
+        var sum = filled.Sum(day => Value(day.Index));
+        var errors = _removed.Except(_days.Select(day => day.Index)).Select(index => Math.Abs(Value(index) - sum));
+        return errors.DefaultIfEmpty().Min() is var error && error > 0.05 + (0.005 * filled.Count) && error <= sum / 2;
     }
 
     /// <summary>Whether the row has the weekdays below a header of dates. They may be single letters.</summary>

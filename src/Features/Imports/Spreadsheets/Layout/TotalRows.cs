@@ -62,20 +62,22 @@ sealed class TotalRows(TableColumns columns, TableMapping mapping, RowNotes note
         if (label >= TotalLabel.Word && !isCertain && shape.HasAmount && !(_sums.RowsSummedBy(row) > 0))
             AskWhetherTotal(row);
         else if (label >= TotalLabel.Word && _totalsLead == false && _sums.RowsSummedBy(row, hoursOnly: true) == 0)
-            Ask(
-                $"The total in {row.Location} isn't the sum of the hours above it. Check its formula, and write hours "
-                    + "and minutes like 7:30, not 7.30. To count the rows as they are, add the parameter total_rows=skip.",
-                TableProblems.Choice("Count the rows as they are", ("total_rows", "skip"))
-            );
+            notes.Question ??= AskAboutSum(row.Location);
         _sums.EndSection();
         return true;
     }
 
-    void Ask(string detail, params ImportChoice[] choices) =>
-        notes.Question ??= mapping.Settles("total_rows") ? null : TableProblems.Question("total_rows", detail, choices);
+    public static ImportQuestion AskAboutSum(string location) =>
+        TableProblems.Question(
+            "total_rows",
+            $"The total in {location} isn't the sum of its hours. Check its formula, and write hours and minutes like "
+                + "7:30, not 7.30. To count the hours as they are, add the parameter total_rows=skip.",
+            TableProblems.Choice("Count the hours as they are", ("total_rows", "skip"))
+        );
 
     void AskWhetherTotal(TableRow row) =>
-        Ask(
+        notes.Question ??= TableProblems.Question(
+            "total_rows",
             $"A label such as Total is in {row.Location}, which isn't the sum of the rows above it. Add the parameter "
                 + "total_rows=skip to leave out such rows, or total_rows=keep if they are work.",
             TableProblems.Choice("Leave them out as totals", ("total_rows", "skip")),

@@ -19,11 +19,17 @@ sealed class ChoiceTrial(ImportFile file, TableMapping mapping, ImportSession re
     {
         List<ImportChoice> choices = [];
         foreach (var choice in question.Choices)
-            if (
-                await TryAsync(choice, cancellationToken) is var (hours, problem)
-                && problem?.Code != "unreadable_column"
-            )
+        {
+            var (hours, problem) = await TryAsync(choice, cancellationToken);
+            var lacksColumn = problem?.Code is "unreadable_column" or "unknown_column" && question.Parameter != "sheet";
+            // A column is offered in each unit that it may have. Not all of them give hours, or different ones.
+            var isUseless =
+                choice != question.Choices[^1]
+                && choice.Parameters.GetValueOrDefault("duration") is { Length: > 0 } column
+                && (hours == 0 || choices.Exists(c => c.Hours == hours && c.Parameters["duration"] == column));
+            if (!lacksColumn && !isUseless)
                 choices.Add(choice with { Hours = hours });
+        }
         return choices is [] ? question : question with { Choices = choices };
     }
 

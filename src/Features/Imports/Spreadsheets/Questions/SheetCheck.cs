@@ -143,7 +143,7 @@ sealed class SheetCheck(TablePlan plan)
                 ? AskAboutBreak()
                 : AskAboutBreak() ?? _unused.AskAboutBreaks()
         )
-        ?? plan.Question
+        ?? (plan.Mapping.Settles("total_rows") ? null : plan.Question)
         ?? (
             hasZone || _localTime is null
                 ? null

@@ -29,7 +29,10 @@ sealed partial class UnusedColumn
         MayHaveHours =
             !isOther
             && !Has(NameHint.Break)
-            && (Unit is not null || !Has(NameHint.Start | NameHint.End | NameHint.Date))
+            && (
+                Unit is not null
+                || !(Has(NameHint.Start | NameHint.End | NameHint.Date) || NotDuration().IsMatch(_words))
+            )
             && (_namesHours || !Has(NameHint.Id | NameHint.Label | NameHint.Detail | NameHint.Count));
         MayCount =
             !isOther
@@ -79,7 +82,10 @@ sealed partial class UnusedColumn
     )]
     private static partial Regex Overtime();
 
-    [GeneratedRegex("^(regular|reg|normal|billable|(non|un) ?billable|morning|afternoon|evening|night|weekend)$")]
+    [GeneratedRegex(
+        "^(regular|reg|normal|billable|(non|un) ?billable|morning|afternoon|evening|night|weekend|"
+            + "training|meetings?|travel|admin|on call|standby)$"
+    )]
     private static partial Regex Regular();
 
     [GeneratedRegex(
@@ -88,12 +94,16 @@ sealed partial class UnusedColumn
     )]
     private static partial Regex Neutral();
 
+    /// <summary>Names that have a word such as <c>time</c> or <c>worked</c> in another sense.</summary>
+    [GeneratedRegex(@"\b((full|part) time|time ?(card|sheet|stamp|code|of)|submi|creat|upload|export)|\ws worked")]
+    private static partial Regex NotDuration();
+
     /// <summary>Plans, balances, statistics, time off, lengths of recordings and coordinates.</summary>
     [GeneratedRegex(
         @"\b(week(ly)?|month(ly)?|year(ly)?|ytd|to date|so far|(daily|day) total|per (?!day)\w+|avg|average|mean|median|max|"
             + @"balance|saldo|cumul\w*|running|remain\w*|left|diff\w*|variance|contract\w*|expected|target|budget\w*|quota|"
             + @"required|available|limit|leave|sick|vacation|holidays?|pto|time off|absen\w+|urlaub\w*|krank\w*|allowance|"
-            + @"audio|video|clip|recording|footage|media|[xy])\b|^min \w|wochenst|累计|平均|假"
+            + @"audio|video|clip|recording|footage|media|[xy])\b|^(min|second) \w|wochenst|累计|平均|假"
     )]
     private static partial Regex NotWorked();
 }

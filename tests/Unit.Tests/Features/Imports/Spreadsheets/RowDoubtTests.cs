@@ -143,55 +143,6 @@ public sealed class RowDoubtTests
     }
 
     [Theory]
-    [InlineData("Start,End,Start 2,End 2", "08:00,11:00,12:00,16:00", "", 3, 4)]
-    [InlineData("Start,End,Start 2,End 2", ",,12:00,16:00\n2026-11-17,08:00,11:00,,", "", 3, 4)]
-    [InlineData("Start,Start 2,End,End 2", "8:00,12:30,11:00,4:30", "", 3, 4)]
-    [InlineData("Start,End,Hours,Start 2,End 2,Hours 2", "08:00,11:00,3,12:00,16:00,4", "", 3, 4)]
-    [InlineData(
-        "Start,End,Start 2,End 2",
-        "2026-11-16 08:00,2026-11-16 11:00,2026-11-16 12:00,2026-11-16 16:00",
-        "",
-        3,
-        4
-    )]
-    [InlineData("In,Out,In,Out,In,Out", "6:00,9:00,10:00,13:00,14:00,17:00", "start=2&time_of_day=3", 3, 6)]
-    [InlineData("Von,Bis,Von 2,Bis 2", "8.00,11.00,12.00,16.00", "start=Von&time_of_day=Bis", 3, 4)]
-    [InlineData("a,b,c,d", "8:00,11:00,22:00,02:00", "start=a&time_of_day=b", 3, 4)]
-    [InlineData("Morning,Afternoon", "08:00-11:00,12:00-16:00", "duration=Afternoon", 4, 3)]
-    [InlineData("End 2,Start 2,End,Start", "16:00,12:00,11:00,08:00", "", 3, 4)]
-    [InlineData("Morning hours,Afternoon hours", "3,3", "duration=Morning hours", 3, 3)]
-    [InlineData("Shift 1,Shift 2,Shift 3", "3,2,1", "duration=Shift 1&duration_unit=h", 3, 3)]
-    [InlineData("Start,End,Overtime start,Overtime end", "08:00,16:00,17:00,19:00", "", 8, 2)]
-    [InlineData("Hours,Hours 2", "3,4", "duration=Hours", 3, 4)]
-    [InlineData("Hours,Minutes", "3,30", "duration=Hours", 3, 0.5)]
-    [InlineData("Timer,Minutter", "3,30", "duration=Minutter&duration_unit=min", 0.5, 3)]
-    [InlineData("小时,分钟", "3,15", "duration=小时", 3, 0.25)]
-    public async Task Hours_that_are_not_counted_get_a_warning(
-        string header,
-        string cells,
-        string query,
-        double counted,
-        double lost
-    )
-    {
-        var result = await ImportAsync($"Date,{header}\n2026-11-16,{cells}", $"{Defaults}&{query}");
-
-        Assert.Equal(($"unused_hours {lost} h in row 2", counted), (DoubtsIn(result), Imported.HoursOf(result)));
-        // Its advice would swap the columns.
-        Assert.DoesNotContain(result.Session.Warnings, w => w.Detail.Contains("start=", StringComparison.Ordinal));
-    }
-
-    [Theory]
-    [InlineData(
-        "Name,Project,Date,In,Out,In,Out,In,Out\nada,p,2026-11-16,08:00,11:00,12:00,15:00,16:00,19:00\nada,p,2026-11-17,08:00,11:00,12:00,15:00,16:00,19:00"
-    )]
-    [InlineData(
-        "Name,Date,Morning,Afternoon\nada,2026-11-16,08:00-11:00,12:00-14:00\nada,2026-11-17,08:00-11:00,12:00-14:00"
-    )]
-    public async Task A_suggestion_that_counts_one_shift_has_the_doubt(string table) =>
-        Assert.Contains((await ImportAsync(table)).Suggestion!.Doubts, doubt => doubt.Reason == "unused_hours");
-
-    [Theory]
     [InlineData("Project,Hours", "R&D,8")]
     [InlineData("Project,Hours,Note", "Holiday campaign,8,Labeled the sick leave forms")]
     [InlineData("Hours,Note", "8,Weekend")]

@@ -1,4 +1,6 @@
 using System.Text;
+using System.Text.Json.Nodes;
+using Pipeline.Contracts.Events;
 using Pipeline.Features.Imports;
 using static Pipeline.Helpers.Imports.TableUnderTest;
 
@@ -16,6 +18,22 @@ public sealed class TableIdentityTests
         var ids = result.Events.Select(e => e.SourceKey).ToHashSet();
         Assert.Equal(result.Events.Count, ids.Count);
         return ids;
+    }
+
+    [Fact]
+    public async Task Rows_keep_the_ids_that_release_0_5_0_gave_them()
+    {
+        var tables = File.ReadAllLines(Repository.Fixture("table-ids-0.5.0.ndjson"));
+        Assert.NotEmpty(tables);
+        foreach (var pinned in tables.Select(line => JsonNode.Parse(line)!))
+        {
+            var result = await ImportAsync((string)pinned["table"]!, $"dry_run=true&{pinned["query"]}");
+            var ids = result.Events.Select(e => EventIdentity.OfSource("table", e.SourceKey));
+            Assert.Equal(
+                $"{pinned["table"]} {pinned["ids"]}",
+                $"{pinned["table"]} {string.Join(' ', ids.Select(id => $"{id}"[^8..]))}"
+            );
+        }
     }
 
     [Fact]

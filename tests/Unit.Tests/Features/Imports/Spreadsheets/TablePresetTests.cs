@@ -74,7 +74,7 @@ public sealed class TablePresetTests
                 $"{result.Events[0].UserId} {result.Events[0].ProjectId}"
             )
         );
-        Assert.Empty(result.Warnings.Except(["redundant_column"]));
+        Assert.Empty(result.Warnings);
     }
 
     [Fact]

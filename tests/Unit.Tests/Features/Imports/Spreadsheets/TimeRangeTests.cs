@@ -87,7 +87,7 @@ public sealed class TimeRangeTests
         "Name;Projekt;Datum;Uhrzeit;Stunden\nJo Ng;p;27.11.2026;09:00-13:00;4\nJo Ng;p;30.11.2026;08:00-11:00;3\nJo Ng;p;30.11.2026;12:00-14:00;2"
     )]
     [InlineData("Name,Project,Date,Time,Hours\nada,p,2026-11-27,09:00-13:00,4\nada,p,2026-11-30,09:00-14:00,5")]
-    [InlineData("Name,Project,Date,Shift\nada,p,2026-11-27,08:00-12:00\nada,p,2026-11-30,22:00-03:00")]
+    [InlineData("Name,Project,Date,Shift\nada,p,2026-11-27,08:00-12:00\nada,p,2026-11-30,13:00-18:00")]
     public async Task The_suggestion_keeps_the_hours_of_a_range_on_their_day(string table)
     {
         var result = await ImportAsync(table, (await ImportAsync(table)).SuggestedQuery);
@@ -98,6 +98,41 @@ public sealed class TimeRangeTests
             days.Select(day => (day.Key, Imported.HoursOf(result with { Events = [.. day] })))
         );
         Assert.Empty(result.Objects);
+    }
+
+    [Theory]
+    [InlineData("09:00-13:00,\n2026-11-30,12:00-16:00,", "09:00,13:00,\n2026-11-30,12:00,16:00,")]
+    [InlineData("22:00-06:00,", "22:00,06:00,")]
+    [InlineData("9 AM-5 PM,30\n2026-12-01,〃,60", "09:00,17:00,30\n2026-12-01,09:00,17:00,60")]
+    public async Task A_range_is_a_start_and_an_end(string ranges, string times)
+    {
+        const string Defaults = "default_user_id=ada&default_project_id=p";
+        var expected = await ImportAsync($"Date,Start,End,Break\n2026-11-30,{times}", Defaults);
+
+        Assert.NotEmpty(expected.Events);
+        Assert.Equal(expected.Text, (await ImportAsync($"Date,Hours,Break\n2026-11-30,{ranges}", Defaults)).Text);
+    }
+
+    [Fact]
+    public async Task A_range_is_recognized_if_it_was_imported_as_a_length()
+    {
+        const string Table = "Name,Project,Date,Hours\nada,p,2026-11-30,{0}\nada,p,2026-11-30,{1}";
+        var lengths = await ImportAsync(string.Format(CultureInfo.InvariantCulture, Table, "4", "4"));
+        var ranges = await ImportAsync(string.Format(CultureInfo.InvariantCulture, Table, "8:00-12:00", "13:00-17:00"));
+
+        Assert.Equal(lengths.Events.Select(e => e.SourceKey), ranges.Events.Select(e => e.AlternateKey));
+    }
+
+    [Theory]
+    [InlineData("9-17")]
+    [InlineData("9:00 - 5:00")]
+    public async Task An_unclear_range_is_rejected_with_the_forms_that_work(string range)
+    {
+        var table = $"Name,Project,Date,Hours\nada,p,2026-11-30,{range}";
+
+        Assert.Contains("9:00-17:00", (await ImportAsync(table)).Problem?.Detail, StringComparison.Ordinal);
+        var rejection = Assert.Single((await ImportAsync($"{table}\nada,p,2026-11-27,4")).Session.Rejections);
+        Assert.Contains("9:00-17:00", rejection.Detail, StringComparison.Ordinal);
     }
 
     [Theory]

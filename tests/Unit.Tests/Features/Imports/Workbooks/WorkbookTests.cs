@@ -27,15 +27,15 @@ public sealed class WorkbookTests
     }
 
     [Fact]
-    public async Task An_export_that_was_saved_as_a_workbook_gets_a_warning()
+    public async Task An_export_that_was_saved_as_a_workbook_needs_a_parameter()
     {
-        var result = await ImportAsync(
-            Of(
-                Row("id", "annotation_id", "annotator", "created_at", "lead_time", "project"),
-                Row("4", "9", "5", "2026-12-01T10:00:00.123456Z", "0:00:18", "streets")
-            )
+        var workbook = Of(
+            Row("id", "annotation_id", "annotator", "created_at", "lead_time", "project"),
+            Row("4", "9", "5", "2026-12-01T10:00:00.123456Z", "0:00:18", "streets")
         );
-        Assert.Contains(result.Session.Warnings, w => w.Reason == "read_as_table");
+        var refused = await ImportAsync(workbook, "time_zone=UTC&sheet=1");
+        Assert.Equal(("as_table", 0), (refused.Problem?.Parameter, refused.Events.Count));
+        Assert.Single((await ImportAsync(workbook, "as_table=true")).Events);
     }
 
     public static TheoryData<string, string, string[]> Cells =>
@@ -154,23 +154,17 @@ public sealed class WorkbookTests
             .ToBytes();
 
     [Theory]
-    [InlineData("", "ada", "December")]
-    [InlineData("sheet=december", "bob", "November")]
-    [InlineData("sheet=5", "bob", "Old")]
-    [InlineData("sheet=Old", "old", "Notes")]
-    public async Task One_sheet_is_read_and_a_warning_lists_the_others(string query, string person, string other)
-    {
-        var result = await ImportAsync(SeveralSheets(), query);
-        Assert.Equal([person], People(result));
-        Assert.Contains(
-            other,
-            result.Session.Warnings.Single(w => w.Reason == "other_sheets").Detail,
-            StringComparison.Ordinal
-        );
-    }
+    [InlineData("dry_run=true", "ada")]
+    [InlineData("sheet=december", "bob")]
+    [InlineData("sheet=5", "bob")]
+    [InlineData("sheet=Old", "old")]
+    [InlineData("sheet=December, 4", "ada bob")]
+    public async Task The_chosen_sheets_are_read(string query, string people) =>
+        Assert.Equal(people.Split(' '), People(await ImportAsync(SeveralSheets(), query)));
 
     [Theory]
     [InlineData("sheet=March", "invalid_parameter")]
+    [InlineData("sheet=November,March", "invalid_parameter")]
     [InlineData("sheet=Notes", "missing_column")]
     public async Task A_wrong_sheet_is_rejected_with_the_names_of_the_others(string query, string code)
     {
