@@ -18,7 +18,8 @@ public class AgreementApiTests
             select Choice(task, user == "cy" || task % 2 == 0 ? "cat" : "=dog").By(user)
         );
         await team.ImportAsync(
-            "user,project,task,start,end\ncy,p,1,2025-11-03 08:00,2025-11-03 08:01:59\ncy,p,2,2025-11-03 08:30,2025-11-03 08:33:59"
+            "user,project,task,start,end\ncy,p,1,2025-11-03 08:00,2025-11-03 08:01:59\ncy,p,2,2025-11-03 08:30,2025-11-03 08:33:59",
+            "time_zone=UTC"
         );
 
         var question = await Until.DoneAsync(

@@ -44,7 +44,8 @@ public sealed class PayableHoursTests
             di,streets,2025-10-31 23:20,2025-11-01 00:00,0.67
             di,streets,2025-11-01 00:00,2025-11-01 00:20,1
             di,streets,2025-11-01 00:20,2025-11-01 00:20,0.1
-            """
+            """,
+            query: "duration=Hours"
         );
         Assert.Equal("1.5 45", Total(await PayAsync($"{November}&user_id=cy")));
         Assert.Equal("1 30", Total(await PayAsync($"{October}&user_id=di")));

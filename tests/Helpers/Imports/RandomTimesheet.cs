@@ -71,7 +71,7 @@ sealed class RandomTimesheet
         Text = text.ToString();
     }
 
-    public const string Query = "id=Id&hours_type=Hours type";
+    public const string Query = "id=Id&hours_type=Hours type&duration=Minutes&total_rows=skip&time_zone=UTC";
 
     public string Text { get; }
 

@@ -44,13 +44,13 @@ public sealed class TableImportTests
             (Hours + "ada,streets,2025-12-01,3\nada,streets,2025-12-01,1", null),
         ];
         foreach (var (table, warning) in files)
-            Assert.Equal((table, warning), (table, (await ImportAsync(table, "?dry_run=true")).SingleOrDefault()));
+            Assert.Equal((table, warning), (table, (await ImportAsync(table, "&dry_run=true")).SingleOrDefault()));
 
         async Task<string[]> ImportAsync(string table, string query = "")
         {
             using var body = new StringContent(table);
             using var response = await PipelineUnderTest.Http.PostAsync(
-                new Uri(api, $"api/v1/sources/table{query}"),
+                new Uri(api, $"api/v1/sources/table?time_zone=UTC{query}"),
                 body
             );
             var report = JsonNode.Parse(await response.EnsureSuccessStatusCode().Content.ReadAsStringAsync())!;

@@ -122,11 +122,14 @@ sealed class TableImport(ImportFile file, TableMapping mapping, ImportSession se
     )
     {
         var labels = plans.ConvertAll(sheet => new LabelTableImport(sheet.File, sheet.Plan.Mapping, session));
+        foreach (var (sheet, (_, plan)) in labels.Zip(plans))
+            if (await sheet.CheckAsync(plan, cancellationToken) is { } unclear)
+                return unclear;
         // Invalid rows are rejected individually. The plan has already found any problem with the table as a whole.
         if (await work.RunAsync(cancellationToken) is { } problem)
             return problem;
-        foreach (var (sheet, (_, plan)) in labels.Zip(plans))
-            await sheet.AddToWorkAsync(plan, cancellationToken);
+        foreach (var sheet in labels)
+            await sheet.AddToWorkAsync();
         return null;
     }
 

@@ -46,7 +46,7 @@ public sealed class PreviewTests : IAsyncLifetime
             mixed-bob,mixed-b,2026-11-03,,7
             mixed-bob,mixed-b,2026-11-05 12:00:00,2000,1
             """,
-            "",
+            "time_zone=UTC",
             "mixed-"
         );
 
@@ -59,7 +59,7 @@ public sealed class PreviewTests : IAsyncLifetime
             rounded-ada,rounded,2026-11-02,09:20,10:00,0.67,0
             rounded-ada,rounded,2026-11-02,09:50,10:10,0.5,40
             """,
-            "",
+            "time_zone=UTC",
             "rounded-"
         );
 
@@ -69,7 +69,7 @@ public sealed class PreviewTests : IAsyncLifetime
         var rows = Enumerable.Range(0, 31).Select(i => $"\nlog-ada,log,t{i},2026-11-02 09:{i:00}:00");
         var result = await CheckAsync(
             $"user,project,task,started_at{string.Concat(rows)}",
-            "default_status=submit",
+            "default_status=submit&time_zone=UTC",
             "log-"
         );
         Assert.Equal(1810 / 3600.0, result.Counted.Hours, 1e-6);

@@ -59,7 +59,11 @@ public sealed class UnclearTableTests
         await Until.DoneAsync(
             "the tasks have their times",
             async () => (await team.OkAsync("GET", "projects/p/tasks"))["tasks"]!.AsArray(),
-            tasks => tasks.Select(t => Fields(t, "task_id annotating_s")).Order().SequenceEqual(["a 600", "b 1200", "c 3610"])
+            tasks =>
+                tasks
+                    .Select(t => Fields(t, "task_id annotating_s"))
+                    .Order()
+                    .SequenceEqual(["a 600", "b 1200", "c 3610"])
         );
     }
 

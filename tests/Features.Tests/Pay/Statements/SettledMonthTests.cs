@@ -12,7 +12,10 @@ public sealed class SettledMonthTests
         var team = await CreateTeamAsync();
         await team.SetRateAsync(3600);
         await team.SetRateAsync(7, "project_id=b", unit: "accepted_task");
-        var sheet = await team.ImportAsync(Team.Shifts + "ada,a,2025-01-06 09:00:00,2025-01-06 09:00:01,0");
+        var sheet = await team.ImportAsync(
+            Team.Shifts + "ada,a,2025-01-06 09:00:00,2025-01-06 09:00:01,0",
+            "time_zone=UTC"
+        );
         await team.TrackAsync([
             .. Stint("bo", "a", At("01-31 22:59:00"), 10),
             Step("ada", "b", At("01-07 09:00"), "submit", "t"),
@@ -25,7 +28,7 @@ public sealed class SettledMonthTests
         await AdjustsAsync(1, async () =>
         {
             await team.UndoAsync(sheet);
-            await team.ImportAsync(Team.Shifts + "ada,a,2025-01-06 09:00:00,2025-01-06 09:00:02,0");
+            await team.ImportAsync(Team.Shifts + "ada,a,2025-01-06 09:00:00,2025-01-06 09:00:02,0", "time_zone=UTC");
         });
         await AdjustsAsync(7, () => team.TrackAsync(Step("bo", "b", At("12-03 09:00"), "mark_valid", "t")));
         // Work in February bridges the last 50 seconds of January.

@@ -11,14 +11,13 @@ sealed partial class UnusedColumn
 {
     readonly ColumnProfile _profile;
     readonly string _words;
-    readonly bool _namesHours;
 
     /// <param name="isPart">Whether it is under the same heading as the duration.</param>
     public UnusedColumn(int index, string name, bool isPart)
     {
         (_profile, _words, Unit) = (new(index, name, []), ChineseNames.Normalize(name), NameHints.UnitIn(name));
         (IsTotal, IsOvertime) = (TotalLabels.Of(name) != TotalLabel.None, Overtime().IsMatch(_words));
-        _namesHours = isPart || IsOvertime || Has(NameHint.Duration) || Regular().IsMatch(_words);
+        NamesHours = isPart || IsOvertime || Has(NameHint.Duration) || Regular().IsMatch(_words);
         RepeatsHours = !isPart && !IsOvertime && (!_words.Contains(' ') || Neutral().IsMatch(_words));
         var isOther = Has(NameHint.Unrelated) || ColumnGuesses.IsRate(_words) || NotWorked().IsMatch(_words);
         IsBreak =
@@ -33,7 +32,7 @@ sealed partial class UnusedColumn
                 Unit is not null
                 || !(Has(NameHint.Start | NameHint.End | NameHint.Date) || NotDuration().IsMatch(_words))
             )
-            && (_namesHours || !Has(NameHint.Id | NameHint.Label | NameHint.Detail | NameHint.Count));
+            && (NamesHours || !Has(NameHint.Id | NameHint.Label | NameHint.Detail | NameHint.Count));
         MayCount =
             !isOther
             && !Has(NameHint.Break | NameHint.Duration | NameHint.Time | NameHint.Person | NameHint.Label)
@@ -46,6 +45,8 @@ sealed partial class UnusedColumn
     public string Shown => _profile.Shown;
 
     public DurationUnit? Unit { get; }
+
+    public bool NamesHours { get; }
 
     public bool IsTotal { get; }
 
@@ -71,7 +72,7 @@ sealed partial class UnusedColumn
         var duration = ColumnProfile.ToDuration(text);
         var isNumberOfHours = Has(NameHint.Time) || (IsTotal && !MayCount);
         MayHaveHours =
-            _namesHours
+            NamesHours
             || duration is { MayBeTimeOfDay: false } && (isNumberOfHours || !duration.NeedsUnit)
             || duration is not null && IsTotal && !MayCount;
         return MayHaveHours ? duration : null;

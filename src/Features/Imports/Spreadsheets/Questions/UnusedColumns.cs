@@ -50,6 +50,7 @@ sealed class UnusedColumns(TablePlan plan)
     {
         var (net, pause) = ((row.Time.End - row.Time.Begin).TotalHours, row.Work!.Break.TotalHours);
         bool IsCounted(double hours) => IsNear(hours, net) || IsNear(hours, net + pause) || IsNear(hours, span ?? 0);
+        var isAnnotation = net < 0.25 && row.Work.Objects > 0 && !plan.Fields.Has(TableField.Count);
         List<(UnusedColumn Column, double Hours)> cells = [];
         foreach (var column in _columns)
         {
@@ -63,6 +64,9 @@ sealed class UnusedColumns(TablePlan plan)
                     && !(pause > 0 && HoursOf(length, column).Any(h => IsNear(h, pause)))
                 )
                     _breaks.Add(column);
+            // In a list of single annotations, a reaction time or a size of 30m describes the object.
+            if (isAnnotation && !column.NamesHours)
+                continue;
             if (column.Read(text) is not { } duration || HoursOf(duration, column).ToList() is not [> 0, ..] readings)
                 continue;
             // A range is longer than the hours by its break.

@@ -36,30 +36,24 @@ sealed class TableReader(TablePlan plan, RowKeys keys, WorkTimeline timeline)
             return row with { Error = error };
         if (timeline.Place(work, zone, out var time) is { } misplaced)
             return row with { Error = misplaced };
-        var key = keys.Next(work);
+        var warning = _reader.Warning;
+        // A range has the key of its length, so that a row that was stored with only the length is recognized.
+        var keyed = _range is null ? work : _reader.Read(source.Cells, null, out _) ?? work;
+        var key = keys.Next(keyed);
         row = row with
         {
             Work = work,
-            Warning = _reader.Warning,
+            Warning = warning,
             Time = time,
             WrittenStart = work.Start?.In(zone),
             Key = key,
             WrittenId = plan.Fields.Cell(TableField.Id, source.Cells) is { Length: > 0 } id ? id : null,
-            AlternateKey = FindLengthKey(work, source) ?? FindAlternateKey(work, key),
+            WrittenRange = _range,
+            AlternateKey = FindAlternateKey(keyed, key),
             UnusedStatus = _layout.FindUnusedStatus(source),
         };
         return _missingTime.LacksTime(row) ? row with { LacksTime = true } : row;
     }
-
-    /// <summary>
-    /// The key of the same row with its range written as a length. A row that was imported so must not count again.
-    /// </summary>
-    string? FindLengthKey(WorkEntry work, TableRow source) =>
-        _range is not null
-        && work is { Id: null, Milliseconds: null }
-        && _reader.Read(source.Cells, null, out _) is { HasOnlyDate: true } length
-            ? keys.Next(length)
-            : null;
 
     /// <summary>
     /// A new row can change whether the table's other rows are objects. A row that was imported the other way has this

@@ -82,7 +82,10 @@ public sealed class ReconciliationTests
         double hours
     )
     {
-        var import = await ImportAsync($"Date,Start,End,{column}\n2026-12-01,{first}\n2026-12-01,{second}", Ada);
+        var import = await ImportAsync(
+            $"Date,Start,End,{column}\n2026-12-01,{first}\n2026-12-01,{second}",
+            $"{Ada}&dry_run=true"
+        );
         Assert.Equal(hours, Balanced(import.Session.Account.Reconcile()).Counted.Hours);
     }
 

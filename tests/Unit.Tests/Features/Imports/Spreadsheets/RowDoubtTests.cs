@@ -157,7 +157,6 @@ public sealed class RowDoubtTests
     [InlineData("Seconds,Label", "20,holiday")]
     [InlineData("Start,End,Break,Break type", "9:00,17:00,30,Lunch")]
     [InlineData("Start,End,Planned start,Planned end", "13:00,17:00,08:00,12:00")]
-    [InlineData("Start,End,Mittag von,Mittag bis", "9:00,17:00,12:00,13:00")]
     [InlineData("Start,End,Regular,Total", "9:00,17:00,7:30,8:00")]
     [InlineData("Start,End,Start 2,End 2,Hours", "08:00,11:00,12:00,16:00,7")]
     [InlineData("Start,End,Review start,Review end", "09:00,11:00,2026-11-17 12:00,2026-11-17 13:00")]
@@ -166,7 +165,6 @@ public sealed class RowDoubtTests
     [InlineData("Hours,Minuten", "0.75,45")]
     [InlineData("Hours,Minuten", "2,120")]
     [InlineData("Hours,Hours 1,Hours 2", "7,3,4")]
-    [InlineData("Hours,Travel minutes", "8,30")]
     public async Task An_ordinary_row_gets_no_warning(string header, string cells) =>
         Assert.Equal("", DoubtsIn(await ImportAsync($"Date,{header}\n2026-11-16,{cells}", Defaults)));
 

@@ -334,12 +334,7 @@ public sealed class TableLayoutTests
     [InlineData("Name,Date,Hours\n", "fill_down=count", "fill_down", "user_id")]
     [InlineData("姓名,日期,工时\nada,11月16日,8", "", "month", "no year")]
     [InlineData("姓名,打卡时间\nada,2026-11-16 08:00", "", "timestamp", "time clock")]
-    [InlineData(
-        "Name,2026-11-16,,2026-11-17,\n,Boxes,Hours,Boxes,Hours\nada,9,8,9,8",
-        "",
-        "duration",
-        "under each day"
-    )]
+    [InlineData("Name,2026-11-16,,2026-11-17,\n,Boxes,Hours,Boxes,Hours\nada,9,8,9,8", "", "count", "under each day")]
     [InlineData("Wer,Datum,Stunden\n", "", "timestamp", "no rows")]
     [InlineData("a,b\n1,2", "", "timestamp", "timestamp=")]
     public async Task An_unclear_table_names_the_parameter_to_set(

@@ -31,6 +31,7 @@ public sealed class TableQuestionTests
     [InlineData("Stunden,Überstunden", "8,2|7,1", "duration", "18 15")]
     [InlineData("Stunden,Minuten", "8,20|7,10", "duration", "15.5 0.5 15")]
     [InlineData("Morning,Afternoon", "8:00-12:00,13:00-17:00|8:00-12:00,13:00-16:00", "duration", "15 7 8")]
+    [InlineData("Stunden,Fahrzeit (min)", "8,30", "duration", "8.5 0.5 8")]
     // Further shifts
     [InlineData("Start,End,Start 2,End 2", "08:00,11:00,12:00,16:00", "duration", "3")]
     [InlineData("Start,End,Start 2,End 2", ",,12:00,16:00|08:00,11:00,,", "duration", "3")]
@@ -41,7 +42,7 @@ public sealed class TableQuestionTests
     [InlineData("Start,End,Hours", "09:00,17:00,0.333333|09:00,15:00,0.25", "duration", "14 0.583")]
     [InlineData("Start,End,Hours", "09:00,10:30,15", "duration", "1.5 15")]
     [InlineData("Start,End,Hours", "09:00,17:00,0.8", "duration", "8 0.8")]
-    [InlineData("Start,End,Hours", "9:00,12:00,\nada,p,2026-12-14,,,3", "duration", "3")]
+    [InlineData("Start,End,Hours", "9:00,12:00,\nada,p,2026-12-14,,,3", "duration", "6")]
     [InlineData("Hours", "7.30|7.45\nTotal,,,15.15", "total_rows", "14.75")]
     [InlineData("Hours", "8\nbo,Total,2026-12-14,7", "total_rows", "8 15")]
     // Breaks

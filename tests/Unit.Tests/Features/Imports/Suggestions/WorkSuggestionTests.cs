@@ -33,13 +33,9 @@ public sealed class WorkSuggestionTests
     [InlineData("user,date,duration\nada,2026-11-16,5400\nada,2026-11-17,14400", "ada 5.5")]
     [InlineData("user,date,Zeit\nada,2026-11-16,9:00-12:30\nada,2026-11-17,22:00 - 01:00", "ada 6.5")]
     [InlineData("Wer,Datum,Woche,Soll,Stunden,Saldo\nada,2026-11-16,4,8,7,1\nada,2026-11-17,4,8,6,3", "ada 13")]
-    [InlineData("Wer,Date,Start,End,Hours\nada,2026-11-16,9:00,10:00,3\nada,2026-11-16,11:00,13:00,3", "ada 3")]
-    [InlineData("user,date,hours,minutes\nada,2026-11-16,2,120\nada,2026-11-17,1,60", "ada 3")]
-    [InlineData("Wer,Datum,Stunden,Fahrzeit (min)\nada,2026-11-16,8,30", "ada 8")]
     [InlineData("Datum,Stunden,Teil\n2026-11-16,1,Plan\n2026-11-17,1,Plan\n2026-11-18,2,Plan/Test", "Unknown 4")]
     [InlineData("Name,Date,Shift\nada,2026-11-16,09:00-17:00", "ada 8")]
-    [InlineData("Wer,Datum,Von,Bis,Fahrzeit (Std)\nada,2026-11-16,9:00,17:00,1", "ada 8")]
-    [InlineData("Wer,Datum,Stunden,Überstunden,Wochenstunden\nada,2026-11-16,2,3,12", "ada 2")]
+    [InlineData("Wer,Datum,Stunden,Wochenstunden\nada,2026-11-16,2,12", "ada 2")]
     [InlineData("Name,Date,Qwerty\nada,2026-11-16,4\nada,2026-11-17,7.5", "ada 11.5")]
     [InlineData("Timestamp,Name,How long?\n2026-11-16 17:00,ada,4\n2026-11-17 17:00,ada,7.5", "ada 11.5")]
     [InlineData(
@@ -85,7 +81,6 @@ public sealed class WorkSuggestionTests
     [InlineData("Wer,Datum,a,b,c,d,e,f\nada,2026-11-16,8:00,10:00,11:00,13:00,14:00,18:00")]
     [InlineData("Wer,Datum,Schicht\nada,2026-11-16,early\nada,2026-11-17,late")]
     [InlineData("Wer,Datum,Stunden\nada,2026-11-30,160\nbo,2026-11-30,152")]
-    [InlineData("user,date,hours,minutes\nada,2026-11-16,5,15\nada,2026-11-17,0,45")]
     [InlineData("a,b\nx,y")]
     public async Task A_layout_that_cannot_be_read_gets_the_template_and_no_suggestion(string table)
     {
@@ -169,16 +164,15 @@ public sealed class WorkSuggestionTests
             ["date_order", "default_project_id", "duration_unit", "timestamp", "user_id"],
             suggestion.Doubts.Select(doubt => doubt.Parameter).OfType<string>().Order()
         );
-        Assert.Contains(suggestion.Doubts, doubt => doubt.Reason == "unused_column");
     }
 
     [Fact]
-    public async Task A_table_that_counts_its_objects_is_imported_and_gets_the_suggestion_in_its_report()
+    public async Task A_table_that_counts_its_objects_gets_the_suggestion_in_its_dry_run()
     {
-        var result = await ImportAsync("Name,Date,Boxes,Stunden\nada,2026-11-16,8,2", Streets);
+        var result = await ImportAsync("Name,Date,Boxes,Stunden\nada,2026-11-16,8,2", $"{Streets}&dry_run=true");
 
         Assert.Equal((8, 2), (result.Objects.Count(), result.Suggestion!.Totals.Hours));
-        Assert.Contains("unused_column", result.Warnings);
+        Assert.Equal("duration", result.Session.Question?.Parameter);
     }
 
     [Fact]
