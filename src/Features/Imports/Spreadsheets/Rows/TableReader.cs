@@ -9,6 +9,7 @@ sealed class TableReader(TablePlan plan, RowKeys keys, WorkTimeline timeline)
     readonly RowReader _reader = new(plan);
     readonly RowLayout _layout = new(plan.Names, plan.Fields, plan.Mapping);
     readonly MissingTimeCheck _missingTime = new(plan);
+    (TimeSpan Start, TimeSpan Length)? _range;
 
     public ReadRow Read(TableRow written)
     {
@@ -17,7 +18,9 @@ sealed class TableReader(TablePlan plan, RowKeys keys, WorkTimeline timeline)
         var row = new ReadRow(source) { Plan = plan, Zone = zone };
         if (source.Error is not null)
             return row with { Error = new RowError("unreadable_row", source.Error) };
-        var work = _reader.Read(source.Cells, out var error);
+        if (plan.Fields.Cell(TableField.Duration, written.Cells) is var duration && !Shorthand.IsDitto(duration))
+            _range = InformalDurations.RangeOf(duration);
+        var work = _reader.Read(source.Cells, _range, out var error);
         row = row with { Stated = _reader.Stated, Ignored = ignored };
         // The default count applies only to rows of work.
         if (row.Ignored is not null)
@@ -33,17 +36,21 @@ sealed class TableReader(TablePlan plan, RowKeys keys, WorkTimeline timeline)
             return row with { Error = error };
         if (timeline.Place(work, zone, out var time) is { } misplaced)
             return row with { Error = misplaced };
-        var key = keys.Next(work);
+        var warning = _reader.Warning;
+        // A range has the key of its length, so that a row that was stored with only the length is recognized.
+        var keyed = _range is null ? work : _reader.Read(source.Cells, null, out _) ?? work;
+        var key = keys.Next(keyed);
         row = row with
         {
             Work = work,
+            Warning = warning,
             Time = time,
             WrittenStart = work.Start?.In(zone),
             Key = key,
             WrittenId = plan.Fields.Cell(TableField.Id, source.Cells) is { Length: > 0 } id ? id : null,
-            WrittenRange = InformalDurations.RangeOf(plan.Fields.Cell(TableField.Duration, written.Cells)),
-            AlternateKey = FindAlternateKey(work, key),
-            Warning = _reader.Warning,
+            WrittenRange = _range,
+            AlternateKey = FindAlternateKey(keyed, key),
+            UnusedStatus = _layout.FindUnusedStatus(source),
         };
         return _missingTime.LacksTime(row) ? row with { LacksTime = true } : row;
     }
