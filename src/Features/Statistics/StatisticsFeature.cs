@@ -2,6 +2,7 @@ using Pipeline.Features.Statistics.Completeness;
 using Pipeline.Features.Statistics.CustomEvents;
 using Pipeline.Features.Statistics.Efficiency;
 using Pipeline.Features.Statistics.Insights;
+using Pipeline.Features.Statistics.Outliers;
 using Pipeline.Features.Statistics.PayableHours;
 using Pipeline.Features.Statistics.Performance;
 using Pipeline.Features.Statistics.Quality;
@@ -42,6 +43,8 @@ static class StatisticsFeature
             .AddReader<TaskBacklogReader>()
             .AddReader<MissingWorkReader>()
             .AddReader<ImportGapReader>()
+            .AddReader<OutlierReader>()
+            .AddSingleton<OutlierStore>()
             .AddReader<CompletenessCheck>();
         services.AddReader<QualityReader>();
         services.AddReader<WorkPatternReader>();

@@ -127,6 +127,11 @@ public sealed class PayableHoursPropertyTests
                 let date = TimeZoneInfo.ConvertTimeBySystemTimeZoneId(At(minute.Number * 60), zone).Date
                 select (User: person.Key, Date: date, minute.Seconds)
             ).ToList();
+            paid.AddRange(
+                from w in work
+                where w.Kind == Kind.Dated && (project is null || w.Project == project)
+                select (w.User, At(w.Begin).Date, w.End - w.Begin)
+            );
             DateTime Start(DateTime date) =>
                 date.AddDays(
                     bucket switch
@@ -161,14 +166,11 @@ public sealed class PayableHoursPropertyTests
     static IEnumerable<(int Number, int Seconds)> PaidMinutes(List<Work> work)
     {
         HashSet<int> clocked = [];
-        List<int> dated = [];
         SortedSet<int> occupied = [];
         foreach (var (kind, _, _, begin, end, _) in work)
-            if (kind == Kind.Dated)
-                dated.AddRange(Enumerable.Range(begin, end - begin));
-            else if (kind == Kind.Clocked)
+            if (kind == Kind.Clocked)
                 clocked.UnionWith(Enumerable.Range(begin, end - begin));
-            else
+            else if (kind == Kind.Tracked)
                 for (var second = end - begin > OutlierLimitSeconds ? end : begin; second <= end; second++)
                     occupied.Add(second / 10);
         var bridged = occupied
@@ -176,6 +178,6 @@ public sealed class PayableHoursPropertyTests
             .Where(p => p.Second - p.First <= 10)
             .SelectMany(p => Enumerable.Range(p.First, p.Second - p.First));
         clocked.UnionWith(occupied.Union(bridged).SelectMany(slot => Enumerable.Range(slot * 10, 10)));
-        return clocked.Concat(dated).CountBy(second => second / 60).Select(minute => (minute.Key, minute.Value));
+        return clocked.CountBy(second => second / 60).Select(minute => (minute.Key, minute.Value));
     }
 }

@@ -100,7 +100,7 @@ sealed class ImportAccount(string systemUser)
         _inFile += Tally.Of(_open.Row);
         _counted += new Tally(_open.IsCounted ? 1 : 0, 0, 0);
         foreach (var (reason, part) in _open.Close())
-            _leftOut.Add(_open.Row, reason, part, reason.Code == LeftOutReason.OutlierCode ? _open.Outlier : null);
+            _leftOut.Add(_open.Row, reason, part);
         AddOmission(_open.Row);
         _open = null;
     }
@@ -159,7 +159,6 @@ sealed class ImportAccount(string systemUser)
         if (Math.Round(ms, 3) > limit.TotalMilliseconds)
         {
             _open?.Lose(LeftOutReason.Outlier(limit), new(0, ms, 0));
-            _open?.Outlier = e;
             ms = 0;
         }
         var overlap = _time.Add(e, ms);

@@ -34,11 +34,11 @@ sealed class LeftOutList
     /// <param name="part">
     /// The work that is left out. Its row count is 1 if the whole row is left out, and otherwise 0.
     /// </param>
-    /// <param name="cause">If set, this event's person and time are reported instead of the row's.</param>
-    public void Add(FileRow row, LeftOutReason reason, Tally part, ImportedEvent? cause = null)
+    public void Add(FileRow row, LeftOutReason reason, Tally part)
     {
         AddTo(_entries);
-        if (!reason.NeedsAttention || reason.IsHeld)
+        // Outliers are found in the stored events instead.
+        if (!reason.NeedsAttention || reason.IsHeld || reason.Code == LeftOutReason.OutlierCode)
             return;
         if (_uncounted.Count == UncountedMax)
             AddTo(_unlisted);
@@ -48,9 +48,9 @@ sealed class LeftOutList
                     row.Where,
                     reason.Code,
                     reason.Detail,
-                    ValidId(cause?.UserId ?? row.UserId),
+                    ValidId(row.UserId),
                     ValidId(row.ProjectId),
-                    (cause?.At ?? row.At)?.ToUniversalTime(),
+                    row.At?.ToUniversalTime(),
                     row.Milliseconds is null ? null : part.Hours,
                     row.Objects is null ? null : (int)part.Objects,
                     row.UserId is null || reason == row.Omission ? row.Digest : null

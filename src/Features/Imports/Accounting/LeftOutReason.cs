@@ -45,7 +45,6 @@ sealed record LeftOutReason(string Code, string Detail, bool NeedsAttention = tr
             OutlierCode,
             $"A duration of more than {limit.TotalMinutes:0.##} minutes isn't paid, because the tool was probably "
                 + "left open. If it was work, add the hours as an entry, or have an operator raise the limit "
-                + "(--longest-duration) before the import. If a replay with a higher limit has paid these hours "
-                + "since, dismiss this item, because an entry could pay them twice."
+                + "(--longest-duration) and replay."
         );
 }

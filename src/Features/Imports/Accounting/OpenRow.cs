@@ -15,12 +15,6 @@ sealed class OpenRow(FileRow row, LeftOutReason? first)
     /// <summary>Whether any of its events counts.</summary>
     public bool IsCounted { get; private set; }
 
-    /// <summary>
-    /// The event whose duration is over the limit. If it is a draft or an edit, its time and person can differ from the
-    /// row's.
-    /// </summary>
-    public ImportedEvent? Outlier { get; set; }
-
     /// <returns>The given part, limited to the row's work that isn't accounted for yet.</returns>
     public Tally Count(Tally part)
     {

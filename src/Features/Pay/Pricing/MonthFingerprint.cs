@@ -17,9 +17,9 @@ static class MonthFingerprint
         var revision = await pay
             .Session.Command("SELECT revision FROM control.live")
             .SingleAsync<string>(cancellationToken);
-        // Work just outside the month can affect its time.
-        var (firstDay, lastDay) = (month.StartsAt.AddHours(-1).Date, month.EndsAt.AddHours(1).Date);
-        return await pay.Command(Sql(revision), month.Month, month.StartsAt, month.EndsAt, firstDay, lastDay, Build)
+        // Work just outside the month can affect its time, or be dated in it.
+        var (from, to) = (month.StartsAt.AddDays(-RowDates.ReachDays), month.EndsAt.AddDays(RowDates.ReachDays));
+        return await pay.Command(Sql(revision), month.Month, from, to, from.Date, to.Date, Build)
             .FirstOrDefaultAsync<string>(cancellationToken);
     }
 

@@ -72,7 +72,7 @@ sealed class PayCalculator(PayTransaction pay, string[]? userIds)
         var closed = pay.Terms.Closed.Where(month => month.EndsAt > from && month.StartsAt < to).ToList();
         var bounds = closed.SelectMany(month => new[] { month.StartsAt, month.EndsAt });
         DateTime[] edges = [from, .. bounds.Where(time => time > from && time < to).Distinct(), to];
-        var times = await CreateReader(edges).ReadTimeAsync(pay.Terms.People, cancellationToken);
+        var times = await CreateReader(edges).ReadTimeAsync(pay.Terms.People, periodOf: null, cancellationToken);
         var worked = times.Where(t => !SourceIds.IsNobody(t.Key)).Select(t => t.Value.Seconds(edges)).ToList();
         var total = 0m;
         foreach (var (period, start) in edges[..^1].Index())
@@ -117,7 +117,9 @@ sealed class PayCalculator(PayTransaction pay, string[]? userIds)
         var units = terms.Rates.UnitsOn(days);
         List<PayLine> lines = [];
 
-        foreach (var (person, time) in await reader.ReadTimeAsync(terms.People, cancellationToken))
+        foreach (
+            var (person, time) in await reader.ReadTimeAsync(terms.People, month.PeriodsOf(days), cancellationToken)
+        )
         {
             var shares = time.Share(edges, (project, period) =>
                 Priority(terms.Rates.Find(person, project, days[period]))
@@ -126,7 +128,7 @@ sealed class PayCalculator(PayTransaction pay, string[]? userIds)
                 Add(person, project, period, PayUnit.Hour, ms / 1000m);
         }
         foreach (var unit in units.Union(units.SelectMany(PayUnit.NotMeasuredBy)).Except([PayUnit.Hour]))
-        await foreach (var (user, project, period, count) in reader.ReadCountsAsync(unit, cancellationToken))
+        foreach (var (user, project, period, count) in await reader.ReadCountsAsync(unit, cancellationToken))
             Add(terms.People.PersonOf(user), project, period, unit, count);
         if (month.ListsUnpaid)
             await AddUnlistedObjectsAsync();
@@ -141,8 +143,14 @@ sealed class PayCalculator(PayTransaction pay, string[]? userIds)
                 .ToHashSet();
             // Longer periods are read from the daily rollups, which is faster.
             var periods = month.SplitAt(terms.Rates);
-            var counts = CreateReader(periods.Edges).ReadCountsAsync(PayUnit.Annotation, cancellationToken);
-            await foreach (var (user, project, period, count) in counts)
+            var byRate = CreateReader(periods.Edges);
+            byRate.Dates = reader.Dates! with { PeriodOf = month.PeriodsOf(periods.Days) };
+            foreach (
+                var (user, project, period, count) in await byRate.ReadCountsAsync(
+                    PayUnit.Annotation,
+                    cancellationToken
+                )
+            )
                 if (
                     terms.People.PersonOf(user) is var person
                     && !SourceIds.IsNobody(person)

@@ -1,4 +1,5 @@
 using Pipeline.Features.Pay.Rates;
+using Pipeline.Features.Statistics.PayableHours;
 
 namespace Pipeline.Features.Pay.Pricing;
 
@@ -39,6 +40,14 @@ sealed record PayMonth(DateOnly Month, DateTime StartsAt, DateTime EndsAt, strin
     /// <summary>After a change of the zone, a month can reach up to two days beyond its dates.</summary>
     public (DateTime[] Edges, DateOnly[] Days) SplitIntoDays() =>
         SplitAt(Enumerable.Range(-2, 36).Select(Month.AddDays));
+
+    /// <summary>A date belongs to its calendar month, even if a change of the zone has moved the boundaries.</summary>
+    /// <param name="days">The first day of each period.</param>
+    public PeriodOfDate PeriodsOf(DateOnly[] days) =>
+        date =>
+            date >= Month && date < Month.AddMonths(1)
+                ? Math.Max(0, Array.FindLastIndex(days, day => day <= date))
+                : -1;
 
     (DateTime[] Edges, DateOnly[] Days) SplitAt(IEnumerable<DateOnly> dates)
     {

@@ -10,20 +10,33 @@ sealed class WorkReader(NpgsqlConnection session, MetricsQuery query)
     /// <summary>A user and a project as one value. Ids have no control characters.</summary>
     const string Member = "m.user_id || chr(10) || m.project_id";
 
+    List<MovedCount>? _moved;
+
+    /// <summary>The dates that <see cref="ReadTimeAsync"/> has read, by which counts are moved too.</summary>
+    public RowDates? Dates { get; set; }
+
+    /// <param name="periodOf">If null, rows with only a date count at the times that the importer chose.</param>
     /// <returns>The time of each person.</returns>
     public async Task<Dictionary<string, PersonTime>> ReadTimeAsync(
         PersonMap people,
+        PeriodOfDate? periodOf,
         CancellationToken cancellationToken
     )
     {
         var times = new Dictionary<string, PersonTime>();
-        var withStatedRows = new HashSet<string>();
+        var (withStatedRows, withDates) = (new HashSet<string>(), new HashSet<string>());
         var stated = Command(Stated).StreamAsync<(string, string, bool, byte[])>(cancellationToken);
         await foreach (var (user, project, isDateOnly, statedTimes) in stated)
         {
             TimeOf(user).AddStated(user, isDateOnly, statedTimes, project);
             withStatedRows.Add($"{user}\n{project}");
+            if (isDateOnly)
+                withDates.Add(user);
         }
+        if (periodOf is not null)
+            Dates = await RowDates.ReadAsync(session, query, [.. withDates], periodOf, cancellationToken);
+        foreach (var time in times.Values)
+            time.Dates = Dates;
         // Daily rollups are much faster to read, but they don't tell measured slots from stated ones.
         await AddActiveAsync(Command(sql => RolledUpSlots(sql, except: [.. withStatedRows])));
         if (withStatedRows.Count > 0)
@@ -60,7 +73,21 @@ sealed class WorkReader(NpgsqlConnection session, MetricsQuery query)
     }
 
     /// <param name="unit">Any but hour.</param>
-    public IAsyncEnumerable<(string User, string Project, int Period, long Count)> ReadCountsAsync(
+    public async Task<IEnumerable<(string User, string Project, int Period, long Count)>> ReadCountsAsync(
+        string unit,
+        CancellationToken cancellationToken
+    )
+    {
+        _moved ??= Dates is null ? [] : await MovedCounts.ReadAsync(session, query, Dates, cancellationToken);
+        var counts = await ReadCountsByTimeAsync(unit, cancellationToken).ToListAsync(cancellationToken);
+        return counts
+            .Concat(_moved.Select(m => (User: m.UserId, Project: m.ProjectId, m.Period, Count: new[] { m }.Of(unit))))
+            .AggregateBy(c => (c.User, c.Project, c.Period), 0L, (sum, c) => sum + c.Count)
+            .Where(sum => sum.Value != 0)
+            .Select(sum => (sum.Key.User, sum.Key.Project, sum.Key.Period, sum.Value));
+    }
+
+    IAsyncEnumerable<(string User, string Project, int Period, long Count)> ReadCountsByTimeAsync(
         string unit,
         CancellationToken cancellationToken
     )
@@ -95,7 +122,7 @@ sealed class WorkReader(NpgsqlConnection session, MetricsQuery query)
 
     static string Stated(QuerySql sql)
     {
-        var (from, to) = StatedTimeSql.Reach(sql.Query);
+        var (from, to) = StatedTimeSql.DateReach(sql.Query);
         return $"""
             SELECT user_id, project_id, time_kind = {TimeKind.DateOnly:D}, coalesce(string_agg(stated_times, ''), '')
             FROM pipeline.activity WHERE tenant = {sql.Bind(sql.Query.Tenant)}{sql.AndUsers("user_id")}

@@ -1,3 +1,5 @@
+using Pipeline.Features.Statistics.Outliers;
+
 namespace Pipeline.Features.Statistics.Completeness;
 
 /// <summary>Work that has not reached PostgreSQL yet. The host knows about Kafka, the processors and the connectors.</summary>
@@ -19,6 +21,7 @@ sealed class CompletenessCheck(
     TaskBacklogReader tasks,
     MissingWorkReader missingWork,
     ImportGapReader imports,
+    OutlierReader outliers,
     TimeProvider clock
 )
 {
@@ -57,11 +60,34 @@ sealed class CompletenessCheck(
             && await imports.FindUnfinishedAsync(scope.Query, cancellationToken) is { } unfinished
         )
             reasons.Add(unfinished);
+        if (scope is { IsPeriodTotal: true, Query: not null })
+            reasons.AddRange(Describe(await outliers.ReadAsync(scope.Query, cancellationToken), scope.Http));
         if (
             scope is { NeedsVerdicts: true, Query: { } query }
             && await missingWork.CountAwaitingReviewAsync(query, cancellationToken) is > 0 and var submissions
         )
             reasons.Add(IncompleteReason.AwaitingReview with { Count = submissions });
         return reasons;
+    }
+
+    static IEnumerable<IncompleteReason> Describe(OpenOutliers open, HttpContext http)
+    {
+        var (unpaid, services) = (IncompleteReason.DurationOutliers, http.RequestServices);
+        if (open.Unpaid.Count > 0 || open.IsTruncated)
+            yield return unpaid with
+            {
+                Detail =
+                    services.GetRequiredService<AuthOptions>().IsOn
+                    || services.GetRequiredService<IngestOptions>().Operations == true
+                        ? unpaid.Detail
+                        : $"{unpaid.Detail} Dismissing needs API keys or the operations API (Pipeline:Ingest:Operations=true).",
+                Count = open.Unpaid.Count,
+                Hours = open.Unpaid.Sum(outlier => outlier.UnpaidHours ?? 0),
+            };
+        if (open.PaidTwice.Count > 0)
+            yield return IncompleteReason.PaidTwice with
+            {
+                Count = open.PaidTwice.Count,
+            };
     }
 }

@@ -1,8 +1,18 @@
 namespace Pipeline.Features.Statistics.Completeness;
 
-/// <summary>Imported rows that don't count, and that haven't been resolved or dismissed.</summary>
+/// <summary>Imported rows and long durations that don't count, and that haven't been resolved or dismissed.</summary>
 /// <param name="Hours">The hours that these rows state, as far as they could be read.</param>
-sealed record UncountedTotals(long Rows, double Hours);
+sealed record UncountedTotals(long Rows, double Hours)
+{
+    /// <summary>Adds the outliers that the reasons count.</summary>
+    internal UncountedTotals Plus(IEnumerable<IncompleteReason> reasons)
+    {
+        var outliers = reasons
+            .Where(r => r.Code == IncompleteReason.DurationOutliers.Code || r.Code == IncompleteReason.PaidTwice.Code)
+            .ToList();
+        return new(Rows + outliers.Sum(r => r.Count ?? 0), Math.Round(Hours + outliers.Sum(r => r.Hours), 10));
+    }
+}
 
 /// <summary>Finds imports whose work is only partly counted.</summary>
 sealed class ImportGapReader(NpgsqlDataSource database)

@@ -9,7 +9,7 @@ namespace Pipeline.Features.Statistics.Completeness;
 /// </remarks>
 /// <param name="Code">A stable code.</param>
 /// <param name="Detail">What is missing and what to do.</param>
-/// <param name="Count">The number of dead letters, submissions or rows. Null for other reasons.</param>
+/// <param name="Count">The number of dead letters, submissions, rows or durations. Null for other reasons.</param>
 sealed record IncompleteReason(string Code, string Detail, long? Count = null)
 {
     static readonly Dictionary<string, IncompleteReason> ByCode = [];
@@ -66,6 +66,14 @@ sealed record IncompleteReason(string Code, string Detail, long? Count = null)
             "uncounted_work",
             "Some imported rows that may belong here don't count. A team lead can correct or dismiss them."
         ),
+        DurationOutliers = Define(
+            "duration_outliers",
+            "Some durations are above the limit, so their time isn't paid. An operator can raise the limit and replay, or a team lead can dismiss them."
+        ),
+        PaidTwice = Define(
+            "paid_twice",
+            "Some entries pay long durations whose time now counts without them. A team lead can undo these entries."
+        ),
         ImportUnfinished = Define(
             "import_unfinished",
             "An import or a correction hasn't finished. If it has stopped, a team lead can send it again or undo it."
@@ -114,6 +122,9 @@ sealed record IncompleteReason(string Code, string Detail, long? Count = null)
 
     /// <summary>Whether <see cref="OldWork"/> may be on its way, so that its absence says nothing about the team.</summary>
     internal bool MayHideOldWork { get; init; }
+
+    /// <summary>The hours that don't count, for outliers.</summary>
+    internal double Hours { get; init; }
 
     /// <returns>Null for a code of a later release.</returns>
     public static IncompleteReason? Find(string code) => ByCode.GetValueOrDefault(code);

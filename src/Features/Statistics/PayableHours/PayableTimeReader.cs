@@ -6,6 +6,8 @@ namespace Pipeline.Features.Statistics.PayableHours;
 /// <param name="StatedOutliers">The duration outliers in stated rows, which don't reduce the pay.</param>
 sealed record PayableTime(IReadOnlyDictionary<string, decimal[]> Seconds, long StatedOutliers)
 {
+    public IReadOnlyList<MovedCount> Moved { get; init; } = [];
+
     /// <param name="values">The person's metrics in that bucket.</param>
     public decimal SecondsOf(string userId, int bucket, MetricValues values) =>
         Seconds.TryGetValue(userId, out var seconds) ? seconds[bucket] : (decimal)values.ActiveTimeS!.Value;
@@ -14,14 +16,21 @@ sealed record PayableTime(IReadOnlyDictionary<string, decimal[]> Seconds, long S
     public static double Hours(decimal seconds) => (long)(seconds * 1_000_000) / (double)TimeSpan.MicrosecondsPerHour;
 }
 
-/// <summary>Reads the <see cref="PersonTime"/> of any number of people with at most two SQL statements.</summary>
+/// <summary>Reads the <see cref="PersonTime"/> of any number of people with at most four SQL statements.</summary>
 sealed class PayableTimeReader(NpgsqlDataSource database)
 {
-    public async Task<PayableTime> ReadAsync(MetricsQuery query, CancellationToken cancellationToken)
+    /// <param name="periodOf">If null, rows with only a date count at the times that the importer chose.</param>
+    public async Task<PayableTime> ReadAsync(
+        MetricsQuery query,
+        CancellationToken cancellationToken,
+        PeriodOfDate? periodOf = null
+    )
     {
         var sql = new QuerySql(query);
-        var stated = sql.Command(database, StatedTimeSql.Stated(sql)).StreamAsync<StatedRows>(cancellationToken);
+        var stated = sql.Command(database, StatedTimeSql.Stated(sql, isByDate: periodOf is not null))
+            .StreamAsync<StatedRows>(cancellationToken);
         var (people, outliers) = (new Dictionary<string, PersonTime>(), 0L);
+        List<string> withDates = [];
         await foreach (var rows in stated)
         {
             // One user's rows can be stored under several ids.
@@ -29,10 +38,21 @@ sealed class PayableTimeReader(NpgsqlDataSource database)
             people.TryAdd(user, new());
             people[user].AddStated(rows.UserId, rows.IsDateOnly, rows.Times);
             outliers += rows.Outliers;
+            if (rows.IsDateOnly)
+                withDates.Add(rows.UserId);
         }
         if (people.Count > 0)
             await AddMeasuredAsync(query with { Users = [.. people.Keys] }, people, cancellationToken);
-        return new PayableTime(people.ToDictionary(p => p.Key, p => p.Value.Seconds(query.Edges)), outliers);
+        List<MovedCount> moved = [];
+        if (periodOf is not null && withDates.Count > 0)
+        {
+            await using var session = await database.OpenConnectionAsync(cancellationToken);
+            var dates = await RowDates.ReadAsync(session, query, [.. withDates], periodOf, cancellationToken);
+            moved = await MovedCounts.ReadAsync(session, query, dates, cancellationToken);
+            foreach (var time in people.Values)
+                time.Dates = dates;
+        }
+        return new(people.ToDictionary(p => p.Key, p => p.Value.Seconds(query.Edges)), outliers) { Moved = moved };
     }
 
     /// <summary>Holds the slots of one person at a time.</summary>

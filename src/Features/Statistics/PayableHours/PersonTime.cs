@@ -18,6 +18,9 @@ sealed class PersonTime
     readonly Dictionary<string, List<Stint>> _dateOnly = [];
     readonly List<(string Project, StatedInterval Interval)> _extras = [];
 
+    /// <summary>If null, rows with only a date count at the times that the importer chose.</summary>
+    public RowDates? Dates { get; set; }
+
     /// <summary>Rounds as <see cref="StatedInterval.Ending"/> does.</summary>
     public static long UnixMs(long utcTicks) =>
         ((utcTicks + (TimeSpan.TicksPerMillisecond / 2)) / TimeSpan.TicksPerMillisecond)
@@ -73,14 +76,22 @@ sealed class PersonTime
         long[] edgesMs = [.. edges.Select(edge => UnixMs(edge.Ticks))];
         var byProject = _active.GroupBy(stint => stint.Project).SelectMany(project => BridgePauses(project));
         var clocked = _active.Count == 0 ? _clocked : [.. BridgePauses(byProject), .. _clocked];
-        foreach (var stints in _dateOnly.Values.Append(clocked))
-            Sweep(stints);
+        Sweep(clocked, edgesMs);
+        foreach (var (storedId, stints) in _dateOnly)
+            if (Dates is null)
+                Sweep(stints, edgesMs);
+            else
+                foreach (var day in Dates.Split(storedId, stints).GroupBy(s => s.Date, s => s.Part))
+                    if (day.Key is not { } date)
+                        Sweep([.. day], edgesMs);
+                    else if (Dates.PeriodOf(date) is >= 0 and var period)
+                        Sweep([.. day], [0, long.MaxValue], period);
         foreach (var (project, interval) in _extras)
             if (ActiveTime.BucketOf(interval.BeginMs, edgesMs) is >= 0 and var period)
                 add(project, period, interval.ExtraMs);
 
         // Within each step, the period and the running stints stay the same.
-        void Sweep(List<Stint> stints)
+        void Sweep(List<Stint> stints, long[] bounds, int firstPeriod = 0)
         {
             // Sorting indexes is faster than moving the stints, which matters for long timesheets.
             int[] order = [.. Enumerable.Range(0, stints.Count)];
@@ -88,12 +99,12 @@ sealed class PersonTime
             Array.Sort(begins, order, 0, order.Length);
             var next = 0;
             List<Stint> running = [];
-            for (var period = 0; period < edgesMs.Length - 1; period++)
-            for (long from = edgesMs[period], to; from < edgesMs[period + 1]; from = to)
+            for (var (index, period) = (0, firstPeriod); index < bounds.Length - 1; index++, period++)
+            for (long from = bounds[index], to; from < bounds[index + 1]; from = to)
             {
                 while (begins[next] <= from)
                     running.Add(stints[order[next++]]);
-                to = Math.Min(edgesMs[period + 1], begins[next]);
+                to = Math.Min(bounds[index + 1], begins[next]);
                 for (var i = running.Count - 1; i >= 0; i--)
                     if (running[i].End <= from)
                         running.RemoveAt(i);
@@ -135,6 +146,6 @@ sealed class PersonTime
 
     static List<Stint> Stints(string project, List<(long First, long Last)> runs) =>
         runs.ConvertAll(run => new Stint(project, run.First * SlotMs, (run.Last + 1) * SlotMs));
-
-    readonly record struct Stint(string Project, long Begin, long End);
 }
+
+readonly record struct Stint(string Project, long Begin, long End);

@@ -7,9 +7,9 @@ namespace Pipeline.Features.Statistics.PayableHours;
 static class StatedTimeSql
 {
     /// <summary>Selects <see cref="StatedRows"/>. Without any, this reads one empty index.</summary>
-    public static string Stated(QuerySql sql)
+    public static string Stated(QuerySql sql, bool isByDate = false)
     {
-        var (from, to) = Reach(sql.Query);
+        var (from, to) = isByDate ? DateReach(sql.Query) : Reach(sql.Query);
         return $"""
             SELECT user_id, time_kind = {TimeKind.DateOnly:D} AS is_date_only,
                 coalesce(string_agg(stated_times, ''), '') AS times,
@@ -34,6 +34,10 @@ static class StatedTimeSql
     /// <summary>A bridged gap is shorter than 15 minutes, and a row's slots start 30 minutes before its bucket.</summary>
     public static (DateTime From, DateTime To) Reach(MetricsQuery query) =>
         (query.Edges[0].AddMinutes(-15), query.Edges[^1].AddMinutes(45));
+
+    /// <summary>Includes all rows whose dates are in the window.</summary>
+    public static (DateTime From, DateTime To) DateReach(MetricsQuery query) =>
+        (query.Edges[0].AddDays(-RowDates.ReachDays), query.Edges[^1].AddDays(RowDates.ReachDays));
 }
 
 /// <summary>A user's rows of one kind.</summary>

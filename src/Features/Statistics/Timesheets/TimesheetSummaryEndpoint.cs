@@ -120,7 +120,8 @@ static class TimesheetSummaryEndpoint
             NeedsVerdicts = unit == AcceptedTask,
         };
         var reasons = await completeness.RunAsync(scope, cancellationToken);
-        var (work, statedOutliers) = await pay.ReadAsync(query, cancellationToken);
+        var periodOf = RowDates.ByNoon(query.Edges, zone, parameters.Clock);
+        var (work, statedOutliers) = await pay.ReadAsync(query, periodOf, cancellationToken);
         var namesakes = await names.ReadNamesakesAsync(query.Tenant, cancellationToken);
         var people = work.OrderBy(p => p.UserName ?? p.UserId, StringComparer.OrdinalIgnoreCase)
             .Select(p => new TimesheetPerson(
@@ -149,7 +150,7 @@ static class TimesheetSummaryEndpoint
                 caller is { UserId: null, ProjectId: null }
                     ? await missingWork.CountNotAcceptedAsync(query, cancellationToken)
                     : null,
-                await imports.ReadUncountedAsync(query, cancellationToken),
+                (await imports.ReadUncountedAsync(query, cancellationToken)).Plus(reasons),
                 outliers,
                 Math.Max(0, outliers - statedOutliers),
                 Sum(work, unit, rate),
@@ -162,18 +163,19 @@ static class TimesheetSummaryEndpoint
     static TimesheetTotals Sum(List<PersonPay> people, string unit, double? rate) =>
         new(
             people.Sum(p => p.Values.ActiveTimeS!.Value) / SecondsPerHour,
-            people.Sum(p => p.Values.TasksSubmitted),
-            people.Sum(p => p.Values.TasksAccepted),
-            people.Sum(p => p.Values.TasksFixed),
-            people.Sum(p => p.Values.TasksReturned),
-            people.Sum(p => p.Values.TasksReviewed),
-            people.Sum(p => p.Values.AnnotationsCompleted),
+            people.Sum(p => p.Values.TasksSubmitted + p.Moved.Of(Submission)),
+            people.Sum(p => p.Values.TasksAccepted + p.Moved.Of(TaskOutcome.Accepted)),
+            people.Sum(p => p.Values.TasksFixed + p.Moved.Of(TaskOutcome.Fixed)),
+            people.Sum(p => p.Values.TasksReturned + p.Moved.Of(TaskOutcome.Returned)),
+            people.Sum(p => p.Values.TasksReviewed + p.Moved.Of(Review)),
+            people.Sum(p => p.Values.AnnotationsCompleted + p.Moved.Of(Annotation)),
             rate is null ? null : (double)people.Sum(p => Amount(unit, (decimal)rate.Value, Quantity(p, unit), 2)),
             PayableTime.Hours(people.Sum(p => p.PayableSeconds))
         );
 
     static decimal Quantity(PersonPay person, string unit) =>
-        unit switch
+        person.Moved.Of(unit)
+        + unit switch
         {
             AcceptedTask => person.Values.TasksAccepted + person.Values.TasksFixed,
             Submission => person.Values.TasksSubmitted,

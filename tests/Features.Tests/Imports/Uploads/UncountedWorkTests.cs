@@ -119,34 +119,6 @@ public sealed class UncountedWorkTests
     }
 
     [Fact]
-    public async Task An_outlier_that_a_replay_has_counted_cannot_be_resolved()
-    {
-        await using var stores = await PipelineUnderTest.CreateAsync(2);
-        await stores.StartProcessorsAsync();
-        var ingest = await stores.StartIngestAsync(("Pipeline__Ingest__Operations", "true"));
-        var team = new Team(stores, ingest.Url, "default");
-        await team.ImportAsync(
-            """
-            [{"id":1,"project":1,"data":{},"annotations":[
-              {"id":1,"completed_by":2,"result":[],"lead_time":3600,"created_at":"2025-11-03T18:00:00Z",
-                "draft_created_at":"2025-11-03T10:00:00Z"},
-              {"id":2,"completed_by":2,"result":[],"lead_time":9000,"created_at":"2025-11-04T10:00:00Z"}]}]
-            """
-        );
-        var items = await OpenAsync(team);
-        await team.OkAsync("POST", "ops/replays?name=longer&longest_duration_s=7200");
-        await Until.DoneAsync(
-            "the replay is promoted",
-            async () => (await team.SendAsync("POST", "ops/replays/longer/promotion?force=true")).Status,
-            status => status == 200
-        );
-        var paid = Entry(1, ("resolves", items[0]["id"]));
-        (await team.SendAsync("POST", "imports/entries", paid)).AssertProblem(409, "already_corrected");
-        await team.OkAsync("POST", "imports/entries", Entry(2.5, ("resolves", items[1]["id"])));
-        Assert.Equal(3.5, await team.HoursAsync(), 0.01);
-    }
-
-    [Fact]
     public async Task Work_during_a_recorded_break_is_listed_until_an_entry_pays_it()
     {
         const string File = """

@@ -1,5 +1,7 @@
+using Pipeline.Features.Imports.Accounting;
 using Pipeline.Features.Imports.Uploads.Api;
 using Pipeline.Features.Imports.Uploads.Held;
+using Pipeline.Features.Statistics.Outliers;
 using Pipeline.Hosting;
 using Pipeline.Hosting.Privacy;
 
@@ -27,6 +29,12 @@ static class UncountedEndpoints
             .WithSummary("Count all doubtful rows of an import as they are written")
             .Produces<CountedRows>()
             .ProducesProblems(404, 503);
+        imports
+            .MapLazyDelete("uncounted", DismissOutliersAsync)
+            .WithName("DismissOutliers")
+            .WithSummary("Dismiss all durations above the limit between from and to, which are required")
+            .Produces<Dismissal>()
+            .ProducesProblems(400, 503);
         imports
             .MapLazyDelete("uncounted/{id}", DismissAsync)
             .WithName("DismissUncountedWork")
@@ -82,6 +90,24 @@ static class UncountedEndpoints
         var (result, problem) = await counter.CountAsync(http.Caller(), upload.Id, stopTokens.Abandoning);
         return problem ?? Results.Json(result, ApiJson.Options);
     }
+
+    static async Task<IResult> DismissOutliersAsync(
+        [AsParameters] WorkQuery query,
+        [AllowedValues(LeftOutReason.OutlierCode), Description("Required. Only outlier is allowed.")] string? reason,
+        HttpContext http,
+        Pseudonyms pseudonyms,
+        OutlierStore store
+    ) =>
+        (
+            query.From is null ? "from"
+            : query.To is null ? "to"
+            : reason is null ? "reason"
+            : null
+        )
+            is { } missing
+            ? Problem.InvalidParameter(missing, "is required.")
+            : query.Read(http.Tenant(), pseudonyms, out var filter)
+                ?? Respond(await store.DismissAsync(filter.ToQuery(), http.RequestAborted));
 
     static async Task<IResult> DismissAsync([FromRoute] string id, HttpContext http, UncountedStore store) =>
         Guid.TryParse(id, out var item) && await store.IsOpenAsync(http.Tenant(), item, http.RequestAborted) is not null

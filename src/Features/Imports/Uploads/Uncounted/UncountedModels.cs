@@ -4,12 +4,13 @@ namespace Pipeline.Features.Imports.Uploads.Uncounted;
 sealed record UncountedList(IReadOnlyList<UncountedItem> Uncounted, bool IsTruncated);
 
 /// <summary>A rejected row, or hours of a row that don't count. What couldn't be read is null.</summary>
+/// <param name="ImportId">Null for an outlier, which is found in the stored events.</param>
 /// <param name="Reason">A stable code.</param>
 /// <param name="Detail">Null if the person is unknown, or if privacy rules are on.</param>
 /// <param name="CanCount">Whether it is a held row, which a lead can count as it is.</param>
 sealed record UncountedItem(
     Guid Id,
-    Guid ImportId,
+    Guid? ImportId,
     string? File,
     string Where,
     string Reason,

@@ -1,10 +1,10 @@
-using Pipeline.Features.Imports.Accounting;
 using Pipeline.Features.Imports.Uploads.Api;
+using Pipeline.Features.Statistics.Outliers;
 
 namespace Pipeline.Features.Imports.Uploads.Uncounted;
 
 /// <summary>Lists and closes uncounted work.</summary>
-sealed class UncountedStore(NpgsqlDataSource database)
+sealed class UncountedStore(NpgsqlDataSource database, OutlierStore outliers)
 {
     public static readonly Problem NotFound = new(
         404,
@@ -35,18 +35,11 @@ sealed class UncountedStore(NpgsqlDataSource database)
         WHERE w.uncounted_id = n.uncounted_id AND (w.import_id, w.closed_at) IS DISTINCT FROM (n.import_id, n.closed_at)
         """;
 
-    /// <summary>
-    /// Selects the item's reason if some of its hours count by now. An outlier counts if its 15-minute bucket has
-    /// counted time and no longer has an outlier.
-    /// </summary>
+    /// <summary>Selects the item's reason if some of its hours count by now.</summary>
     static readonly string SelectPaid = $"""
         SELECT reason FROM control.uncounted_work w WHERE tenant = $1 AND uncounted_id = $2 AND (
             EXISTS (SELECT {MissingTimeSql.FromVersionsWithHours})
-            OR reason = '{Held.HeldRows.Conflict.Code}'
-            OR reason = '{LeftOutReason.OutlierCode}' AND (
-                SELECT sum(duration_outliers) = 0 AND sum(duration_us) > 0 FROM pipeline.activity a
-                WHERE (a.tenant, a.user_id, a.project_id) = (w.tenant, w.user_id, w.project_id)
-                    AND a.bucket <= w.from_at AND a.bucket > w.from_at - interval '15 minutes'))
+            OR reason = '{Held.HeldRows.Conflict.Code}')
         """;
 
     static string Select(string condition, int limit) =>
@@ -74,31 +67,41 @@ sealed class UncountedStore(NpgsqlDataSource database)
                 filter.ProjectId
             )
             .ToListAsync<UncountedItem>(cancellationToken);
-        return new([.. items.Take(ListedMax)], items.Count > ListedMax);
+        var open = await outliers.ReadAsync(filter.ToQuery(), cancellationToken);
+        items.AddRange(open.PaidTwice.Concat(open.Unpaid).Take(ListedMax + 1).Select(o => o.ToItem(filter.Zone)));
+        return new([.. items.Take(ListedMax)], items.Count > ListedMax || open.IsTruncated);
     }
 
-    public Task<List<UncountedItem>> ListAsync(string tenant, Guid importId, CancellationToken cancellationToken) =>
-        database
+    public async Task<List<UncountedItem>> ListAsync(string tenant, Guid importId, CancellationToken cancellationToken)
+    {
+        var items = await database
             .Command(Select($"$2 = ANY (found_in) AND {UploadSql.Remains("$2")}", ListedMax), tenant, importId)
             .ToListAsync<UncountedItem>(cancellationToken);
+        var own = await outliers.OfImportAsync(tenant, importId, cancellationToken);
+        return [.. items.Concat(own.Select(o => o.ToItem(TimeZoneInfo.Utc))).Take(ListedMax)];
+    }
 
     /// <returns>Null if the tenant has no such work.</returns>
-    public Task<bool?> IsOpenAsync(string tenant, Guid id, CancellationToken cancellationToken) =>
-        database
+    public async Task<bool?> IsOpenAsync(string tenant, Guid id, CancellationToken cancellationToken) =>
+        await database
             .Command(
                 $"SELECT {IsOpen} FROM control.uncounted_work w WHERE tenant = $1 AND uncounted_id = $2",
                 tenant,
                 id
             )
-            .FirstOrDefaultAsync<bool?>(cancellationToken);
+            .FirstOrDefaultAsync<bool?>(cancellationToken)
+        ?? await outliers.IsOpenAsync(tenant, id, cancellationToken);
 
     /// <returns>The item's reason if some of its hours count by now, or else null.</returns>
-    public Task<string?> FindPaidAsync(string tenant, Guid id, CancellationToken cancellationToken) =>
-        database.Command(SelectPaid, tenant, id).FirstOrDefaultAsync<string>(cancellationToken);
+    public async Task<string?> FindPaidAsync(string tenant, Guid id, CancellationToken cancellationToken) =>
+        await outliers.FindAsync(tenant, id, cancellationToken) is { EntryId: not null }
+            ? Accounting.LeftOutReason.OutlierCode
+            : await database.Command(SelectPaid, tenant, id).FirstOrDefaultAsync<string>(cancellationToken);
 
     /// <param name="id">The id of one item, or that of an upload for all its items.</param>
-    public Task<int> DismissAsync(string tenant, Guid id, CancellationToken cancellationToken) =>
-        database
+    public async Task<int> DismissAsync(string tenant, Guid id, CancellationToken cancellationToken) =>
+        await outliers.DismissAsync(tenant, id, cancellationToken)
+        + await database
             .Command(
                 $"""
                 UPDATE control.uncounted_work w SET closed_at = now(), resolved_in = DEFAULT
@@ -113,14 +116,16 @@ sealed class UncountedStore(NpgsqlDataSource database)
     /// Marks the item as resolved by a manual entry. The entry also takes over the items that were resolved by the
     /// entries that it corrects.
     /// </summary>
-    public Task ResolveAsync(
+    public async Task ResolveAsync(
         string tenant,
         Guid? id,
         Guid[] earlierEntries,
         Guid importId,
         CancellationToken cancellationToken
-    ) =>
-        database
+    )
+    {
+        await outliers.ResolveAsync(tenant, id, cancellationToken);
+        await database
             .Command(
                 """
                 UPDATE control.uncounted_work SET closed_at = now(), resolved_in = resolved_in || $4
@@ -132,6 +137,7 @@ sealed class UncountedStore(NpgsqlDataSource database)
                 importId
             )
             .RunAsync(cancellationToken);
+    }
 
     /// <returns>The id of the row, if the item represents a row whose correction was undone. Otherwise null.</returns>
     public Task<Guid?> FindCorrectedRowAsync(string tenant, Guid? id, CancellationToken cancellationToken) =>

@@ -87,7 +87,7 @@ sealed class UncountedWriter(NpgsqlDataSource database, PrivacyOptions privacy)
 
     /// <summary>
     /// Links the upload to existing items for work that it repeats. Stored events aren't checked again, so an upload
-    /// that repeats an outlier doesn't report it itself.
+    /// that repeats an overlap doesn't report it itself.
     /// </summary>
     static readonly string AddRepeated = $"""
         UPDATE control.uncounted_work w SET found_in = found_in || $2 FROM control.imports own, control.imports i
@@ -96,7 +96,7 @@ sealed class UncountedWriter(NpgsqlDataSource database, PrivacyOptions privacy)
             AND w.from_at BETWEEN own.first_at AND own.last_at AND {UploadSql.Remains("w.import_id")}
         """;
 
-    static readonly string[] ReasonsOfStoredWork = [LeftOutReason.OutlierCode, LeftOutReason.Overlap.Code];
+    static readonly string[] ReasonsOfStoredWork = [LeftOutReason.Overlap.Code];
 
     /// <summary>
     /// Whether details are stored. A detail may quote any cell, so it could bypass the privacy rules.
