@@ -54,7 +54,10 @@ test('the list and a project show the numbers of the API', async ({ page }) => {
   const rows = await readTable(page, 'Progress');
   for (const p of simulated)
     expect(rows.find(row => row.Project === (p.project_name ?? p.project_id))).toMatchObject({
-      'Expected finish': expect.stringMatching(`^${shown(p.forecast.finish_p50)}\n.*${shown(p.forecast.finish_p90)}$`),
+      'Expected finish':
+        p.forecast.finish_p10 === p.forecast.finish_p90
+          ? shown(p.forecast.finish_p50)
+          : expect.stringMatching(`^${shown(p.forecast.finish_p50)}\n.* – ${shown(p.forecast.finish_p90)}$`),
       Done: `${number(p.done)} of ${number(p.total)}`,
       Left: number(p.left),
       'In review': number(p.waiting_for_review),

@@ -11,6 +11,7 @@ export function ProgressStats(project: Project): VNode | null {
   if (!showsProgress(project)) return null;
   const inObjects = project.unit === 'objects';
   const isTeam = !isClient();
+  const range = formatRange(forecast);
   return (
     <Stats>
       {inObjects ? (
@@ -55,12 +56,12 @@ export function ProgressStats(project: Project): VNode | null {
           label={t('Expected finish')}
           definition={MEANINGS.finish}
           value={formatDate(forecast.finish_p50)}
-          note={t('Likely {range}', { range: formatRange(forecast) })}
+          note={range && t('Likely {range}', { range })}
         />
       )}
       {!!work?.payable_hours && (
         <Stat
-          label={t('Hours so far')}
+          label={t('Payable hours so far')}
           definition={MEANINGS.hours}
           value={formatNumber(work.payable_hours, 1)}
           note={

@@ -107,9 +107,9 @@ export function formatChance(chance: number): string {
   return chance <= 0.1 ? t('at most 10%') : chance >= 0.9 ? t('at least 90%') : formatPercent(chance);
 }
 
-export function formatRange({ finish_p10: first, finish_p90: last }: Project['forecast']): string {
-  if (first === last) return formatDate(first);
-  return `${formatDate(first)} – ${formatDate(last)}`;
+/** Nothing for a range of one day, which would repeat the expected finish. */
+export function formatRange({ finish_p10: first, finish_p90: last }: Project['forecast']): string | undefined {
+  return first === last ? undefined : `${formatDate(first)} – ${formatDate(last)}`;
 }
 
 interface OutlookProps extends ComponentProps<typeof Banner> {
