@@ -14,7 +14,7 @@ public sealed class UploadListTests
     {
         var team = await CreateAsync();
         var first = await team.ImportAsync(Hours + Ada + Bob, "file_name=week%001.csv");
-        var second = await team.ImportAsync(Hours + Ada);
+        var second = await team.ImportAsync(Hours + Ada, "keep_both=true");
         var page = await team.OkAsync("GET", "imports?limit=1");
         Assert.Equal(second, (string?)page["imports"]![0]!["id"]);
         Assert.Equal("1 3", Fields(page["imports"]![0]!["totals"], "rows hours"));
@@ -60,9 +60,9 @@ public sealed class UploadListTests
             Inherited = "di,streets,2025-11-03,0.5\n";
         var team = await CreateAsync();
         await team.ImportUnlistedAsync(Hours + Ada);
-        var earlier = await team.ImportAsync(Hours + Inherited);
-        var id = await team.ImportAsync(Hours + Ada + Bob + Own + Inherited);
-        await team.ImportAsync(Hours + Bob);
+        var earlier = await team.ImportAsync(Hours + Inherited, "keep_both=true");
+        var id = await team.ImportAsync(Hours + Ada + Bob + Own + Inherited, "keep_both=true");
+        await team.ImportAsync(Hours + Bob, "keep_both=true");
         await team.UndoAsync(earlier);
         var preview = await team.PreviewAsync(Hours + Ada + Bob + Own + Inherited, $"replace={id}");
         Assert.Equal("2 1.5", Fields(preview["reconciliation"]!["counted"], "rows hours"));
