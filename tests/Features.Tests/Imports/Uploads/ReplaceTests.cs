@@ -128,7 +128,8 @@ public sealed class ReplaceTests
         foreach (var changed in (string[])["6,5", "9,5", "8,4", "8,6"])
             Assert.Equal("unlisted_work", Conflicts(await team.PreviewAsync(Ada + changed)));
         var resent = await team.ImportAsync(Ada + "8,5");
-        var refusal = await team.ConflictAsync(Ada + "6,5", $"replace={resent}");
+        (await team.SendAsync("POST", $"sources?replace={resent}", Ada + "6,5")).AssertProblem(409, "held_elsewhere");
+        var refusal = await team.ConflictAsync(Ada + "6,5");
         Assert.Contains("undo-earlier", (string?)refusal["detail"], StringComparison.Ordinal);
 
         Assert.Equal(

@@ -59,7 +59,7 @@ public sealed class TeamZoneTests
             TestWorkbook.Row("4", "9", "5", "2025-11-01 03:00:00", "0:15:00", "streets")
         );
 
-        await team.OkAsync("POST", "sources", workbook);
+        await team.OkAsync("POST", "sources?as_table=true", workbook);
 
         Assert.Equal(0.25, await team.HoursAsync(November));
     }

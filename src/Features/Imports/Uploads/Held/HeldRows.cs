@@ -62,16 +62,18 @@ sealed class HeldRows(Upload upload, NpgsqlDataSource database, PrivacyOptions p
 
     /// <summary>
     /// Closes the items whose rows now count, and those that a later version of their file no longer has. An item
-    /// before the upload's first day stays open, because it may only have dropped out of a rolling export.
+    /// outside the upload's days stays open, because it may only have dropped out of a rolling export.
     /// </summary>
     static readonly string Close = $"""
         UPDATE control.uncounted_work w SET closed_at = coalesce(closed_at, now()), resolved_in = resolved_in || $2
-        FROM control.imports own, control.imports i
+        FROM control.imports own, control.imports i, (SELECT daterange(min(day), max(day), '[]') AS days FROM (
+            SELECT day FROM control.upload_rows WHERE import_id = $2 UNION ALL SELECT day FROM control.uncounted_work
+            WHERE tenant = $1 AND import_id = $2 AND is_held AND reason <> '{RowDoubt.StrayDate}') d) covered
         WHERE own.import_id = $2 AND i.import_id = w.import_id AND w.tenant = $1 AND w.is_held
             AND (w.uncounted_id = ANY ($3) OR $4 AND w.closed_at IS NULL AND $2 <> ALL (w.found_in)
                 AND w.reason <> '{Conflict.Code}' AND i.source = own.source AND w.import_id <> ALL ($5)
-                AND (w.from_at BETWEEN own.first_at - interval '16 hours' AND own.last_at
-                    OR w.until_at BETWEEN own.first_at - interval '16 hours' AND own.last_at)
+                AND NOT lower_inf(days) AND (w.day <@ days OR w.reason = '{RowDoubt.StrayDate}'
+                    AND (w.from_at::date <@ days OR w.until_at::date <@ days))
                 AND ({UncountedWriter.IsLaterVersion} OR i.file = own.file AND w.user_id = ANY (own.user_ids)))
         """;
 
@@ -103,22 +105,18 @@ sealed class HeldRows(Upload upload, NpgsqlDataSource database, PrivacyOptions p
             await database.Command(AddSettled, session.Tenant, upload.Id, settled).RunAsync(cancellationToken);
         if (rows.Where(row => row.HeldFor is not null).ToList() is not [_, ..] held)
             return;
-        // The timesheet that lacks a stray row is probably that of its neighbors.
-        static DateTimeOffset Meant(ReadRow row) => row.Doubts.Max(d => d.Doubt.MeantAt) ?? row.Time.Begin;
         await upload.AddPeopleAsync(held.ConvertAll(row => (row.Work!.UserId, Meant(row))), cancellationToken);
         var erasures = await upload.FindErasuresAsync(held.Select(row => row.Work!.UserId), cancellationToken);
         var items =
             from row in held
             where !erasures[row.Work!.UserId].Any(e => e.Covers(row.Time.End))
             let stated = UploadRow.Of(row, session)
-            let times = new[] { Upload.Clamp(row.Time.Begin), Upload.Clamp(Meant(row)) }
+            let times = TimesOf(row)
             select new
             {
                 UncountedId = IdOf(row, session),
-                FromAt = times.Min(),
-                UntilAt = row.Doubts.Any(d => d.Doubt.MeantAt is not null) || !stated.HasTimes
-                    ? times.Max()
-                    : Upload.Clamp(row.Time.End.AddMilliseconds(stated.Hours > 0 ? -1 : 0)),
+                FromAt = Upload.Clamp(times.Min()),
+                UntilAt = Upload.Clamp(times.Max()),
                 stated.Day,
                 stated.Hours,
                 stated.Objects,
@@ -133,6 +131,18 @@ sealed class HeldRows(Upload upload, NpgsqlDataSource database, PrivacyOptions p
                     : null,
             };
         await InsertAsync(database, session, items, cancellationToken);
+    }
+
+    /// <summary>The timesheet that lacks a stray row is probably that of its neighbors.</summary>
+    static DateTimeOffset Meant(ReadRow row) => row.Doubts.Max(d => d.Doubt.MeantAt) ?? row.Time.Begin;
+
+    /// <summary>The times whose timesheets lack the row. In every zone, 10:00 or 12:00 UTC is on a row's date.</summary>
+    static DateTimeOffset[] TimesOf(ReadRow row)
+    {
+        DateTimeOffset At(int hour) => new WallTime(row.Work!.End.Date, TimeSpan.FromHours(hour), TimeSpan.Zero).In(row.Zone);
+        var (begin, end) = row.Time;
+        DateTimeOffset[] own = row.Work!.HasOnlyDate ? [At(10), At(12)] : [begin, end > begin ? end.AddTicks(-10) : end];
+        return Meant(row) == begin ? own : [.. own, Meant(row)];
     }
 
     /// <summary>Lists the stored rows that a producer's file lacks. They have no hours, because those count.</summary>

@@ -99,7 +99,8 @@ sealed class Conflicts(UploadRequest request)
                 )
             );
         var causes = _open.GroupBy(c => c.Cause, c => c.Row).OrderBy(rows => rows.Key).Select(Describe);
-        return new(Code, "replace", $"{string.Join(' ', causes)} {Advise(replaced)}", choices);
+        var (code, detail) = HeldElsewhere ?? new(Code, string.Join(' ', causes));
+        return new(code, "replace", $"{detail} {Advise(replaced)}", choices);
     }
 
     string Advise(Guid[] versions)
