@@ -23,7 +23,7 @@ sealed class PayPipeline(PipelineUnderTest pipeline, Uri api) : IAsyncDisposable
     public async Task<JsonNode> GetAsync(string path) => (await Http.GetFromJsonAsync<JsonNode>(new Uri(api, path)))!;
 
     public Task<JsonNode> ImportAsync(string table, string zone = "UTC") =>
-        StoreAsync($"sources/table?time_zone={zone}", new StringContent(table));
+        StoreAsync($"sources/table?time_zone={zone}&keep_both=true", new StringContent(table));
 
     /// <summary>Each event also claims stated time, which must be ignored because it wasn't imported.</summary>
     public Task TrackAsync(params IEnumerable<(string User, string Project, DateTime End, int Seconds)> work)
