@@ -50,7 +50,7 @@ sealed class UnusedColumns(TablePlan plan)
     {
         var (net, pause) = ((row.Time.End - row.Time.Begin).TotalHours, row.Work!.Break.TotalHours);
         bool IsCounted(double hours) => IsNear(hours, net) || IsNear(hours, net + pause) || IsNear(hours, span ?? 0);
-        var isAnnotation = net < 0.25 && row.Work.Objects > 0 && !plan.Fields.Has(TableField.Count);
+        var isAnnotation = net < 0.25 && !row.Work.HasOnlyDate && !plan.Fields.Has(TableField.Count);
         List<(UnusedColumn Column, double Hours)> cells = [];
         foreach (var column in _columns)
         {
