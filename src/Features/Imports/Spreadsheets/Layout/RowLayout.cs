@@ -61,13 +61,6 @@ sealed partial class RowLayout
             return (row, IgnoredRows.Headings);
         if (HasTime(row) || Cell(TableField.UserId, row).Length > 0)
             return (row, WhyNoWork(row) ?? CheckStatus(row));
-        if (HasDigits(TableField.Duration, row) || HasDigits(TableField.Count, row))
-            Notes.Add(
-                row,
-                "missing_date",
-                "Rows with hours or objects were left out, because they have no date and no person. If they belong to "
-                    + $"the row above, fill in the cells or add the parameter fill_down=user_id,{_columns.DateField.Parameter()}."
-            );
         return (row, IgnoredRows.WithoutPersonAndTime);
     }
 

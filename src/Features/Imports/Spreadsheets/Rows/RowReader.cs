@@ -46,7 +46,6 @@ sealed class RowReader(TablePlan plan)
                 "An end time without AM or PM is before the start time, so it was read as PM. If the work ended the "
                     + "next morning, add AM or an end date."
             );
-        Warning ??= CheckTimes(start, end, milliseconds);
         if (plan.Formats.MidnightsAreDates && start is null && end.TimeOfDay == TimeSpan.Zero)
             end = end with { TimeOfDay = null };
         var (objects, inKey) = Objects(hasTime: start is not null || end.TimeOfDay is not null);
@@ -138,20 +137,6 @@ sealed class RowReader(TablePlan plan)
                     : $"The {field.Parameter()} {NearNames.Shown(text)} can't be read. {InformalDurations.Advice}"
             );
     }
-
-    /// <summary>Warns if a row's working time is unknown.</summary>
-    ImportWarning? CheckTimes(WallTime? start, WallTime end, double? milliseconds) =>
-        _error is null
-        && milliseconds is null
-        && (start is null) != (end.TimeOfDay is null)
-        && plan.Fields.Has(TableField.Start)
-        && plan.Fields.Has(TableField.TimeOfDay)
-            ? new(
-                "missing_time",
-                $"A row has no working time, because {plan.Fields.NameOf(TableField.Start)} or "
-                    + $"{plan.Fields.NameOf(TableField.TimeOfDay)} is empty. Fill in the cell."
-            )
-            : null;
 
     /// <summary>
     /// A break is always deducted from the time between start and end. A duration may exclude it already, so it is

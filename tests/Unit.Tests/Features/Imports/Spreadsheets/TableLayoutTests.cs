@@ -29,9 +29,9 @@ public sealed class TableLayoutTests
         "Name,Date,Note,Hours\nada,2026-11-16,a,2\n,,b,1\n\n,,Rate,12",
         "",
         "ada 16 3h 0",
-        "filled_down missing_date"
+        "filled_down no_person_and_date"
     )]
-    [InlineData("Name,Date,Note,Hours\nada,2026-11-16,a,2\n,,b,1", "fill_down=", "ada 16 2h 0", "missing_date")]
+    [InlineData("Name,Date,Note,Hours\nada,2026-11-16,a,2\n,,b,1", "fill_down=", "ada 16 2h 0", "no_person_and_date")]
     [InlineData(
         "Name,Date,Hours\nada,2026-11-16,2\nbo,,1",
         "fill_down=timestamp",
@@ -44,7 +44,7 @@ public sealed class TableLayoutTests
         "Name,Date,Note,Hours\nada,2026-11-16,a,4\nbo,2026-11-16,b,5\n,,Remaining,3",
         "",
         "ada 16 4h 0, bo 16 5h 0",
-        "missing_date"
+        "no_person_and_date"
     )]
     [InlineData(
         "Name,Date,Hours\nada,2026-11-16,1\nada,,2\nada,,4\n\nada,,7",
@@ -419,5 +419,14 @@ public sealed class TableLayoutTests
         );
 
     static string ReasonsIn(Imported result) =>
-        string.Join(' ', result.Warnings.Concat(result.Session.Rejections.Select(r => r.Reason)).Distinct().Order());
+        string.Join(
+            ' ',
+            result
+                .Warnings.Concat(result.Session.Rejections.Select(r => r.Reason))
+                .Concat(
+                    result.Session.Account.Reconcile().LeftOut.Select(w => w.Reason).Intersect(["no_person_and_date"])
+                )
+                .Distinct()
+                .Order()
+        );
 }

@@ -107,7 +107,6 @@ public sealed class TimesheetTests
     [InlineData("Date,Hours,Amount of images\n2026-12-01,8,120", "", 8, "unused_column", "count=Amount of images")]
     [InlineData("Date,Document,Pages\n2026-12-01,a.pdf,12", "", 0, "unused_column", "count=Pages")]
     [InlineData("finished at,label,Keypoints\n2026-12-01 10:00,person,17", "", 0, "unused_column", "count=Keypoints")]
-    [InlineData("Date,In,Out\n2026-12-01,9:00,17:00\n2026-12-02,9:00,", "", 8, "missing_time", "row 3")]
     [InlineData("Date,Type,Start,End\n2026-12-01,Remote,9:00,17:00", "", 8, "rows_are_objects", "hours_type=Type")]
     [InlineData("Start,End\n2026-12-01 09:00,2026-12-01 17:00", "", 8, "rows_are_objects", "default_count=0")]
     [InlineData("Date,Hours,Client id,Hourly rate,Amount,Note\n2026-12-01,8,17,20,160,ok", "", 8, null, null)]
