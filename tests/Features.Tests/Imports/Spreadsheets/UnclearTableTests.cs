@@ -15,7 +15,7 @@ public sealed class UnclearTableTests
     public async Task Clock_times_need_a_zone_and_dates_do_not(string role)
     {
         const string Night = Hours + "ada,p,2025-11-30,22:00-06:00";
-        var team = await CreateAsync();
+        var team = await WithoutZoneAsync();
         var sender = team with { Role = role };
 
         var refused = await sender.SendAsync("POST", "sources", Night);
