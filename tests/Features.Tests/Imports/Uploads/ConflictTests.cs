@@ -54,6 +54,20 @@ public sealed class ConflictTests
         Assert.Equal((23, true), await team.PayAsync());
     }
 
+    [Fact]
+    public async Task A_rolling_export_may_have_no_new_day_and_is_not_offered_to_replace_older_ones()
+    {
+        var team = await CreateAsync();
+        await team.ImportAsync(Days((3, 1), (4, 2), (5, 3), (6, 4)));
+        await team.ImportAsync(Days((4, 2), (5, 3), (6, 4), (7, 5)));
+
+        var refusal = await team.ConflictAsync(Days((4, 2), (5, 3), (6, 4.5), (7, 5)));
+        await team.ImportAsync(Days((5, 3), (6, 4), (7, 5)));
+
+        Assert.Equal("Keep both", Fields(Assert.Single(refusal["choices"]!.AsArray()), "label"));
+        Assert.Equal((15, true), await team.PayAsync());
+    }
+
     [Theory]
     [InlineData("2025-11-0[5-9]", 6)]
     [InlineData("bob", 28)]

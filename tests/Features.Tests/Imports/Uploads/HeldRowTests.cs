@@ -146,6 +146,19 @@ public sealed class HeldRowTests
     }
 
     [Fact]
+    public async Task A_counted_row_whose_day_is_full_stays_uncounted()
+    {
+        var team = await CreateAsync();
+        var id = await team.ImportAsync(Sheet + Leave);
+        await team.OkAsync("POST", "imports/entries", Entry(14, ("date", "2025-11-06")));
+
+        var result = await team.OkAsync("POST", $"imports/{id}/uncounted/count");
+
+        Assert.Equal("0 too_long", $"{result["counted"]} {result["refusals"]![0]!["reason"]}");
+        Assert.Equal((20, false), await team.PayAsync());
+    }
+
+    [Fact]
     public async Task A_row_that_drops_out_of_a_rolling_export_stays_held()
     {
         var team = await CreateAsync();

@@ -148,6 +148,24 @@ public sealed class ProducerReportTests
         Assert.Equal((hours, true), await team.PayAsync());
     }
 
+    [Theory]
+    [InlineData("", "ben,p,2025-11-03,8,", "ben,p,2025-11-03,5,\nben,p,2025-11-03,3,")]
+    [InlineData("", "ben,p,2025-11-03,8,", "ben,p,2025-11-03,8,Sick leave")]
+    [InlineData("id,", "7,ben,p,2025-11-03,8,", "7,ben,p,2025-11-03,5,\n7,ben,p,2025-11-03,6,")]
+    public async Task A_producers_conflict_adds_no_pay_and_stays_dismissed(string id, string before, string after)
+    {
+        var team = await CreateAsync();
+        var (producer, header) = (team with { Role = "producer" }, $"{id}user,project,date,hours,note\n");
+        await producer.ImportAsync(header + before);
+
+        var second = await producer.ImportAsync(header + after);
+        Assert.Equal((8, false), await team.PayAsync());
+        await team.OkAsync("DELETE", $"imports/{second}/uncounted");
+        await producer.ImportAsync($"{header}{after}\n{id.Replace("id", "9")}ben,p,2025-11-04,1,");
+
+        Assert.Equal((9, true), await team.PayAsync());
+    }
+
     [Fact]
     public async Task A_lead_counts_a_producers_row_whose_id_is_taken_and_it_then_counts_once()
     {

@@ -9,6 +9,8 @@ namespace Pipeline.Features.Imports.Spreadsheets.Rows;
 /// <summary>A row as it is read. It has work, an error, or a reason to be ignored.</summary>
 sealed record ReadRow(TableRow Source)
 {
+    const RowFacts LeftOut = RowFacts.Corrected | RowFacts.Settled | RowFacts.Repeated;
+
     /// <summary>How its sheet is read. Null for a row that doesn't come from a file.</summary>
     public TablePlan? Plan { get; init; }
 
@@ -48,14 +50,14 @@ sealed record ReadRow(TableRow Source)
 
     /// <summary>Why the row waits for a lead's decision, or null.</summary>
     public LeftOutReason? HeldFor =>
-        Work is null || Has(RowFacts.Corrected | RowFacts.Settled) ? null
+        Work is null || Has(LeftOut) ? null
         : Has(RowFacts.Conflicting) ? HeldRows.Conflict
         : Doubts is [var (doubt, example), ..] && !Has(RowFacts.Passed)
             ? new(doubt.Reason, $"{RowDoubt.DescribeHeld(doubt.Reason)} The cell is {NearNames.Shown(example)}.")
         : null;
 
     /// <summary>Whether the row's work counts.</summary>
-    public bool Counts => Work is not null && !Has(RowFacts.Corrected | RowFacts.Settled) && HeldFor is null;
+    public bool Counts => Work is not null && !Has(LeftOut) && HeldFor is null;
 
     /// <summary>Whether the row should state its working time, but doesn't. It then pays nothing.</summary>
     public bool LacksTime { get; init; }

@@ -73,6 +73,8 @@ sealed class RowWriter(TimeZoneInfo zone, ImportSession session)
     {
         if (row.HeldFor is { } reason)
             session.Hold(stated, reason);
+        else if (row.Has(RowFacts.Repeated))
+            session.Account.LeaveOut(stated, stated.Repetition);
         else if (row.Has(RowFacts.Settled))
             session.Ignore(stated, Settled.Code, Settled);
         else

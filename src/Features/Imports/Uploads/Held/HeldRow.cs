@@ -58,6 +58,13 @@ sealed record HeldRow(
             Work = hasOwnKey ? Work with { Id = null } : Work,
             Key = hasOwnKey ? OwnKey! : Key,
             AlternateKey = hasOwnKey ? null : AlternateKey,
+            Stated = new(
+                Work.UserId,
+                Work.ProjectId,
+                (Work.Start ?? Work.End).Date,
+                (End - Begin).TotalHours,
+                Work.Objects
+            ),
             Digest = Digest,
             WrittenId = WrittenId,
             Time = (Begin, End),

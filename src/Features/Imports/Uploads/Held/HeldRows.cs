@@ -14,14 +14,9 @@ sealed record HeldItem(Guid Id, string Reason, bool IsOpen, bool IsDismissed, bo
 {
     public bool IsConflict => Reason == HeldRows.Conflict.Code;
 
-    /// <summary>
-    /// Whether the row stays out. A dismissed row counts once the cell that marked it has changed. A conflict of a
-    /// producer's file is asked again when a lead sends the file.
-    /// </summary>
-    public bool Settles(ReadRow row, UploadRequest request) =>
-        IsEntered
-        || IsDismissed
-            && (IsConflict ? request.IsReportWithheld : row.Doubts is not [] || !RowDoubt.IsFromCell(Reason));
+    /// <summary>Whether a doubtful row stays out. A dismissed one counts once the cell that marked it has changed.</summary>
+    public bool Settles(ReadRow row) =>
+        IsEntered || (IsDismissed && (row.Doubts is not [] || !RowDoubt.IsFromCell(Reason)));
 }
 
 /// <summary>Stores the rows of an upload that wait for a lead's decision, as uncounted work.</summary>
@@ -43,16 +38,19 @@ sealed class HeldRows(Upload upload, NpgsqlDataSource database, PrivacyOptions p
         WHERE uncounted_id = ANY ($2) AND tenant = $1
         """;
 
+    /// <summary>Returns whether each item is open. One without hours stays dismissed.</summary>
     const string Insert = """
         INSERT INTO control.uncounted_work AS w (tenant, import_id, received_at, found_in, is_held, uncounted_id,
             from_at, until_at, day, hours, objects, user_id, project_id, location, reason, detail, held)
         SELECT DISTINCT ON (uncounted_id) $1, $2, $3, ARRAY[$2], true, uncounted_id, from_at, until_at, day, hours,
             objects, user_id, project_id, location, reason, detail, held
         FROM json_populate_recordset(NULL::control.uncounted_work, $4::text::json) ORDER BY uncounted_id
-        ON CONFLICT (uncounted_id) DO UPDATE SET import_id = $2, found_in = $2 || w.found_in, closed_at = NULL,
+        ON CONFLICT (uncounted_id) DO UPDATE SET import_id = $2, found_in = $2 || w.found_in,
+            closed_at = CASE WHEN excluded.hours IS NULL THEN w.closed_at END,
             resolved_in = DEFAULT, received_at = $3, (from_at, until_at, location, reason, detail, held)
                 = (excluded.from_at, excluded.until_at, excluded.location, excluded.reason, excluded.detail,
                     excluded.held)
+        RETURNING closed_at IS NULL
         """;
 
     const string AddSettled = """
@@ -74,7 +72,7 @@ sealed class HeldRows(Upload upload, NpgsqlDataSource database, PrivacyOptions p
                 AND w.reason <> '{Conflict.Code}' AND i.source = own.source AND w.import_id <> ALL ($5)
                 AND NOT lower_inf(days) AND (w.day <@ days OR w.reason = '{RowDoubt.StrayDate}'
                     AND (w.from_at::date <@ days OR w.until_at::date <@ days))
-                AND ({UncountedWriter.IsLaterVersion} OR i.file = own.file AND w.user_id = ANY (own.user_ids)))
+                AND {UncountedWriter.IsLaterVersion})
         """;
 
     /// <summary>The items whose rows this upload counts.</summary>
@@ -130,7 +128,7 @@ sealed class HeldRows(Upload upload, NpgsqlDataSource database, PrivacyOptions p
                     ? HeldRow.Write(row, session)
                     : null,
             };
-        await InsertAsync(database, session, items, cancellationToken);
+        await InsertAsync(session, items, cancellationToken);
     }
 
     /// <summary>The timesheet that lacks a stray row is probably that of its neighbors.</summary>
@@ -139,21 +137,25 @@ sealed class HeldRows(Upload upload, NpgsqlDataSource database, PrivacyOptions p
     /// <summary>The times whose timesheets lack the row. In every zone, 10:00 or 12:00 UTC is on a row's date.</summary>
     static DateTimeOffset[] TimesOf(ReadRow row)
     {
-        DateTimeOffset At(int hour) => new WallTime(row.Work!.End.Date, TimeSpan.FromHours(hour), TimeSpan.Zero).In(row.Zone);
+        DateTimeOffset At(int hour) =>
+            new WallTime(row.Work!.End.Date, TimeSpan.FromHours(hour), TimeSpan.Zero).In(row.Zone);
         var (begin, end) = row.Time;
-        DateTimeOffset[] own = row.Work!.HasOnlyDate ? [At(10), At(12)] : [begin, end > begin ? end.AddTicks(-10) : end];
+        DateTimeOffset[] own = row.Work!.HasOnlyDate
+            ? [At(10), At(12)]
+            : [begin, end > begin ? end.AddTicks(-10) : end];
         return Meant(row) == begin ? own : [.. own, Meant(row)];
     }
 
-    /// <summary>Lists the stored rows that a producer's file lacks. They have no hours, because those count.</summary>
-    public static async Task AddMissingAsync(
-        NpgsqlDataSource database,
+    /// <summary>Lists the stored rows that a producer's file lacks or marks. They count, so they have no hours.</summary>
+    /// <returns>Whether there is any that a lead hasn't dismissed.</returns>
+    public async Task<bool> AddStayingAsync(
         ImportSession session,
-        IEnumerable<UploadRow> missing,
+        IEnumerable<UploadRow> staying,
         CancellationToken cancellationToken
     )
     {
-        foreach (var rows in session.Upload!.Id is null ? [] : missing.Chunk(EventLimits.BatchEventsMax))
+        var isAnyOpen = false;
+        foreach (var rows in staying.Chunk(EventLimits.BatchEventsMax))
         {
             var items = rows.Select(row => new
             {
@@ -165,15 +167,15 @@ sealed class HeldRows(Upload upload, NpgsqlDataSource database, PrivacyOptions p
                 row.ProjectId,
                 row.Location,
                 Reason = Conflict.Code,
-                Detail = "A producer's key sent a later version of the file without this row, which still counts. "
+                Detail = "A producer's key sent a later version of the file that lacks or changes this row, which still counts. "
                     + "Send the file with a lead's key and replace both imports, or dismiss this item.",
             });
-            await InsertAsync(database, session, items, cancellationToken);
+            isAnyOpen |= (await InsertAsync(session, items, cancellationToken)).Contains(true);
         }
+        return isAnyOpen;
     }
 
-    static Task<int> InsertAsync(
-        NpgsqlDataSource database,
+    Task<List<bool>> InsertAsync(
         ImportSession session,
         IEnumerable<object> items,
         CancellationToken cancellationToken
@@ -182,11 +184,11 @@ sealed class HeldRows(Upload upload, NpgsqlDataSource database, PrivacyOptions p
             .Command(
                 Insert,
                 session.Tenant,
-                session.Upload!.Id,
+                upload.Id,
                 session.ReceivedAt.UtcDateTime,
                 JsonSerializer.Serialize(items, ApiJson.Options)
             )
-            .RunAsync(cancellationToken);
+            .ToListAsync<bool>(cancellationToken);
 
     /// <summary>Call it when all events are published.</summary>
     public Task CloseAsync(CancellationToken cancellationToken) =>

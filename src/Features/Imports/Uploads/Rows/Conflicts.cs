@@ -89,7 +89,9 @@ sealed class Conflicts(UploadRequest request)
         if (_open is [] || request.KeepsBoth)
             return null;
         Guid[] replaced = [.. request.Replaces.Union(versions)];
-        List<ImportChoice> choices = [new("Keep both", new Dictionary<string, string> { ["keep_both"] = "true" })];
+        List<ImportChoice> choices = HeldElsewhere is null
+            ? [new("Keep both", new Dictionary<string, string> { ["keep_both"] = "true" })]
+            : [];
         if (request.CanBeCorrected && replaced.Length > request.Replaces.Length)
             choices.Insert(
                 0,
@@ -99,8 +101,9 @@ sealed class Conflicts(UploadRequest request)
                 )
             );
         var causes = _open.GroupBy(c => c.Cause, c => c.Row).OrderBy(rows => rows.Key).Select(Describe);
-        var (code, detail) = HeldElsewhere ?? new(Code, string.Join(' ', causes));
-        return new(code, "replace", $"{detail} {Advise(replaced)}", choices);
+        return HeldElsewhere is var (code, detail)
+            ? new(code, "replace", detail, choices)
+            : new(Code, "replace", $"{string.Join(' ', causes)} {Advise(replaced)}", choices);
     }
 
     string Advise(Guid[] versions)

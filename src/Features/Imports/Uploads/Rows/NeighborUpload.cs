@@ -16,6 +16,7 @@ sealed record NeighborUpload(
     Guid ImportId,
     bool HasSameName,
     int Rows,
+    DateOnly? FirstDay,
     DateOnly? LastDay,
     bool HasWork,
     Guid? Original,
@@ -33,7 +34,7 @@ sealed record NeighborUpload(
             (SELECT o.row_id FROM control.uncounted_work w JOIN control.upload_rows o ON {MissingTimeSql.IsRowOfItem}
                 WHERE w.uncounted_id = i.original LIMIT 1) AS supplied_row
         FROM control.imports i CROSS JOIN LATERAL (
-            SELECT count(*)::int AS rows, max(day) AS last_day,
+            SELECT count(*)::int AS rows, min(day) AS first_day, max(day) AS last_day,
                 bool_or(ends_at > begins_at OR objects > 0) IS TRUE AS has_work
             FROM control.upload_rows WHERE import_id = i.import_id) r
         WHERE tenant = @tenant AND (import_id = ANY (@replaces)
@@ -81,12 +82,6 @@ sealed record NeighborUpload(
             UploadRow.AreDistinctive(Moved.Select(m => m.Row))
             || Moved.Count(m => m.HasOtherProject && m.Row.Hours > HalfDayHoursMax) * 2 > Rows
         );
-
-    /// <summary>
-    /// Whether the file starts and ends later than the upload, as a newer export of the last 30 days does. Replacing
-    /// the upload would lose its older days.
-    /// </summary>
-    public bool IsRolling { get; set; }
 
     /// <summary>
     /// Whether the upload is an earlier version of the file. The same file name isn't enough, because several people

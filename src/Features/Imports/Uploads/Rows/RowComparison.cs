@@ -33,6 +33,9 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
         _outdated = [],
         _corrected = [];
 
+    /// <summary>The uploads that start and end earlier than the file, as an older export of 30 days does.</summary>
+    readonly HashSet<Guid> _rolling = [];
+
     readonly HashSet<string> _people = [];
 
     /// <summary>For each upload, the number of its rows that the file has: changed or not, and unchanged.</summary>
@@ -64,7 +67,8 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
     {
         _rowIds.Add(row.RowId);
         _people.Add(row.UserId);
-        _days = (Math.Min(_days.First, row.Day.DayNumber), Math.Max(_days.Last, row.Day.DayNumber));
+        if (!row.IsStray)
+            _days = (Math.Min(_days.First, row.Day.DayNumber), Math.Max(_days.Last, row.Day.DayNumber));
         Count(_matched, [.. earlier.SelectMany(version => version.Uploads)]);
     }
 
@@ -121,7 +125,7 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
     /// <summary>Completes the comparison of a table. Call it after the last row, and before any is imported.</summary>
     public async Task CompareTableAsync(ImportSession session, CancellationToken cancellationToken)
     {
-        var days = _people.Count > 0 ? (Midnight(_days.First), Midnight(_days.Last + 1)) : ((DateTime, DateTime)?)null;
+        var days = _days.Last > 0 ? (Midnight(_days.First), Midnight(_days.Last + 1)) : ((DateTime, DateTime)?)null;
         var totals = UploadRow.AreDistinctive(Pool.New) ? _sum.ToAmount() : null;
         var neighbors = await NeighborUpload.FindAsync(database, upload, days, totals, _matched, cancellationToken);
         // An entry is no conflict while the file has the row that it corrects or completes.
@@ -188,6 +192,9 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
                 if (!_corrected.Contains(row.RowId) && row.Uploads.Any(replaced.Contains) && missing++ < ShownMax)
                     _changes.Add(RowChange.Of("missing", null, row));
             }
+            // Replacing an older export would lose the days that have dropped out since.
+            if (_outdated.Overlaps(_rolling))
+                _outdated.Clear();
             if (Replaces is not [] || _outdated.Count == replaced.Length)
                 return (replaced, missing);
         }
@@ -198,6 +205,9 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
     {
         var added = Pool.New.ToLookup(row => row.Location);
         var kept = 0;
+        // Once exports have rolled, one that ends on the same day as the last had a day without work.
+        var sharing = neighbors.Values.Where(n => _shared.ContainsKey(n.ImportId)).ToList();
+        var hasRolled = sharing.Exists(a => sharing.Exists(b => a.FirstDay < b.FirstDay && a.LastDay < b.LastDay));
         await foreach (var old in LackingAsync([.. neighbors.Keys], cancellationToken))
         {
             var holders = old.Uploads.Select(neighbors.GetValueOrDefault).OfType<NeighborUpload>().ToList();
@@ -215,9 +225,9 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
                 var isEdited =
                     _matched.GetValueOrDefault(neighbor.ImportId) * 2 >= neighbor.Rows
                     && added[old.Location].Any(row => row.UserId == old.UserId);
-                if (day < _days.First && neighbor.LastDay?.DayNumber < _days.Last && !isEdited)
+                if (day < _days.First && neighbor.LastDay?.DayNumber < _days.Last + (hasRolled ? 1 : 0) && !isEdited)
                 {
-                    neighbor.IsRolling = true;
+                    _rolling.Add(neighbor.ImportId);
                     continue;
                 }
                 // The first one is always kept, because it shows that there is a conflict.
@@ -274,7 +284,7 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
                 || (n.HasWork && n.CorrectedIn.Any(id => _matched.ContainsKey(id) || Replaces.Contains(id)));
             if (isVersion || shared > 0)
                 n.Lacking.ForEach(row => Conflicts.Add(ConflictCause.MissingRows, row, row.Uploads));
-            if (isVersion && !n.IsRolling && (n.Lacking.Count > 0 || hasChanges))
+            if (isVersion && !_rolling.Contains(n.ImportId) && (n.Lacking.Count > 0 || hasChanges))
                 _outdated.Add(n.ImportId);
         }
         if (_outdated.Overlaps(_withChangedIds))

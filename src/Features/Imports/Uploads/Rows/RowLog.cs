@@ -104,7 +104,10 @@ sealed class RowLog(Upload upload, NpgsqlDataSource database)
                 row.HasTimes,
                 placed.Has(RowFacts.Frozen) && !placed.Has(RowFacts.Unlisted),
                 placed.Has(RowFacts.Unlisted),
-                placed is { IsMarked: false, Plan: not null },
+                // A producer's mark must not keep a lead from being asked about it.
+                placed.Plan
+                    is not null
+                    && (!placed.IsMarked || upload.Request.IsReportWithheld),
                 session.Tenant,
                 row.UserId,
                 row.ProjectId,

@@ -6,12 +6,20 @@ sealed class RowPool(Upload upload)
     /// <summary>A numeric user id is matched with leading zeros up to this length.</summary>
     const int DigitsMax = 12;
 
+    /// <summary>On a day with many rows, a stored row is compared with this many of those that begin around it.</summary>
+    const int NearestMax = 200;
+
+    static readonly Comparer<UploadRow> ByBegin = Comparer<UploadRow>.Create(
+        (a, b) => a.BeginsAt.CompareTo(b.BeginsAt)
+    );
+
     readonly Dictionary<(string UserId, DateOnly Day), List<UploadRow>> _days = [];
     readonly HashSet<Guid> _paired = [];
 
     /// <summary>The file's user id for each spelling that may be stored. Spreadsheets drop leading zeros.</summary>
     readonly Dictionary<string, string> _spellings = [];
     int _count;
+    bool _isSorted;
 
     /// <summary>Whether rows were left out, because there are too many.</summary>
     public bool IsPartial => _count > RowComparison.RowsMax;
@@ -44,10 +52,18 @@ sealed class RowPool(Upload upload)
     /// <returns>The row that may correct the stored one, or null.</returns>
     public UploadRow? Pair(UploadRow stored, bool isEntry)
     {
+        foreach (var rows in _isSorted ? [] : _days.Values.AsEnumerable())
+            rows.Sort(ByBegin);
+        _isSorted = true;
+        IEnumerable<UploadRow> Nearest(List<UploadRow> rows) =>
+            rows.Skip(
+                    Math.Min(Math.Abs(rows.BinarySearch(stored, ByBegin)) - (NearestMax / 2), rows.Count - NearestMax)
+                )
+                .Take(NearestMax);
         IEnumerable<UploadRow> On(DateOnly day) =>
             new[] { stored.UserId, _spellings.GetValueOrDefault(stored.UserId, stored.UserId) }
                 .Distinct()
-                .SelectMany(user => _days.GetValueOrDefault((user, day), []))
+                .SelectMany(user => Nearest(_days.GetValueOrDefault((user, day), [])))
                 .Where(row => isEntry || !_paired.Contains(row.RowId));
         var found = On(stored.Day).FirstOrDefault(row => row.MayCorrect(stored))
             ?? On(stored.Day)

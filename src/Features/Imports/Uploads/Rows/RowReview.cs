@@ -5,43 +5,6 @@ using Pipeline.Features.Imports.Uploads.Held;
 
 namespace Pipeline.Features.Imports.Uploads.Rows;
 
-/// <summary>What the review has found out about a row.</summary>
-[Flags]
-enum RowFacts
-{
-    None = 0,
-
-    /// <summary>An upload has recorded it, or its events are stored.</summary>
-    Stored = 1 << 0,
-
-    /// <summary>Its events are stored, but not by a listed upload.</summary>
-    Unlisted = 1 << 1,
-
-    /// <summary>The stored events may differ from it. They stay, and it adds only the status of its task.</summary>
-    Frozen = 1 << 2,
-
-    /// <summary>Another row has its id, so it has <see cref="ReadRow.OwnKey"/>.</summary>
-    OwnKey = 1 << 3,
-
-    /// <summary>A manual entry has corrected it.</summary>
-    Corrected = 1 << 4,
-
-    /// <summary>It was held before, so there is an item of uncounted work for it.</summary>
-    HasItem = 1 << 5,
-
-    /// <summary>It was held, and a lead has dismissed it or entered the right work.</summary>
-    Settled = 1 << 6,
-
-    /// <summary>It counts although it has doubts, because it is stored or was in a replaced upload.</summary>
-    Passed = 1 << 7,
-
-    /// <summary>No lead has accepted those doubts, so the month's statement lists them.</summary>
-    ListsDoubts = 1 << 8,
-
-    /// <summary>It conflicts with stored rows, and its sender can't be asked.</summary>
-    Conflicting = 1 << 9,
-}
-
 /// <summary>Compares all rows of a table with what is stored, before any is imported. It writes nothing.</summary>
 sealed class RowReview(Upload upload, NpgsqlDataSource database, UnlistedWork unlisted)
 {
@@ -61,10 +24,12 @@ sealed class RowReview(Upload upload, NpgsqlDataSource database, UnlistedWork un
     /// <summary>One entry for each row with work. The zone is set if the row is stored in another.</summary>
     readonly List<(RowFacts Facts, TimeZoneInfo? Zone)> _outcomes = [];
 
-    /// <summary>The facts of the rows that have an id, for further rows with the same id.</summary>
-    readonly Dictionary<Guid, RowFacts> _withIds = [];
+    /// <summary>The first row with each id, and the id of its own key.</summary>
+    readonly Dictionary<Guid, (RowFacts Facts, Guid OwnId)> _withIds = [];
 
-    readonly HashSet<Guid> _conflicting = [];
+    /// <summary>For a producer's file, the rows that conflict, and the changed ones whose stored events stay.</summary>
+    readonly HashSet<Guid> _conflicting = [],
+        _staying = [];
     bool _holdsAllNew;
     int _applied;
 
@@ -106,7 +71,7 @@ sealed class RowReview(Upload upload, NpgsqlDataSource database, UnlistedWork un
         );
 
         // 3. Decide.
-        foreach (var row in rows)
+        foreach (var (i, row) in rows.Index())
         {
             var id = IdOf(row);
             var found = new StoredRow(
@@ -116,9 +81,12 @@ sealed class RowReview(Upload upload, NpgsqlDataSource database, UnlistedWork un
                 items.Count == 0 ? null : items.GetValueOrDefault(HeldRows.IdOf(row, session))
             );
             var zone = FindStoredZone(session, row, found);
-            var facts = row.Facts | Decide(session, zone is null ? row : row.In(zone), found);
-            if (row.Work!.Id is not null)
-                _withIds.TryAdd(id, facts);
+            var ownId = own[i] is { } kept ? IdOf(kept) : id;
+            var facts = _withIds.TryGetValue(ids[i], out var first)
+                ? Repeat(first.Facts, isSame: first.OwnId == ownId)
+                : row.Facts | Decide(session, zone is null ? row : row.In(zone), found, ownId);
+            if (own[i] is not null)
+                _withIds.TryAdd(ids[i], (facts, ownId));
             if (FirstHeld is null && row.Doubts is not [] && row.With(facts).HeldFor is not null)
                 FirstHeld = row;
             _outcomes.Add((facts | (found.Item is null ? 0 : RowFacts.HasItem), zone));
@@ -146,12 +114,15 @@ sealed class RowReview(Upload upload, NpgsqlDataSource database, UnlistedWork un
             : null;
     }
 
-    RowFacts Decide(ImportSession session, ReadRow read, StoredRow stored)
+    /// <summary>A further row with the same id may have a new status, but must not add work.</summary>
+    static RowFacts Repeat(RowFacts first, bool isSame) =>
+        first.HasFlag(RowFacts.OwnKey) && !isSame ? RowFacts.Repeated
+        : first.HasFlag(RowFacts.Stored) ? first | RowFacts.Frozen
+        : first & ~RowFacts.Settled;
+
+    RowFacts Decide(ImportSession session, ReadRow read, StoredRow stored, Guid ownId)
     {
         var (row, earlier, comparison) = (UploadRow.Of(read, session), stored.Versions, upload.Comparison);
-        // A further row with the same id is reported as repeated, and must not add to the stored one.
-        if (_withIds.TryGetValue(row.RowId, out var first))
-            return first.HasFlag(RowFacts.Stored) ? first | RowFacts.Frozen : first & ~RowFacts.Settled;
         var isUnlisted = stored.DiffersFromUnlisted is not null || earlier.Any(v => v.IsUnlisted);
         var isReplaced = !isUnlisted && !earlier.SelectMany(v => v.Uploads).Except(upload.Request.Replaces).Any();
         // A range of times may have been stored as only its length.
@@ -160,31 +131,41 @@ sealed class RowReview(Upload upload, NpgsqlDataSource database, UnlistedWork un
         if (stored.IsCorrected && (!differs || isReplaced || read.Work!.Id is null))
             return Known(RowFacts.Corrected);
         var isKnown = isUnlisted || earlier.Length > 0;
-        var passed = upload.Request.Passed.GetValueOrDefault(row.RowId);
-        if ((!isKnown || differs) && passed == RowFacts.None && stored.Item is { } item)
-            if (item.Settles(read, upload.Request))
+        var passed =
+            upload.Request.Passed.GetValueOrDefault(row.RowId) | upload.Request.Passed.GetValueOrDefault(ownId);
+        var item = (!isKnown || differs) && passed == RowFacts.None ? stored.Item : null;
+        if (item is { IsConflict: false })
+            if (item.Settles(read))
                 return Known(RowFacts.Settled);
-            else if (item.IsOpen && (item.IsConflict ? upload.Request.IsReportWithheld : read.Doubts is not []))
-                return Known(item.IsConflict ? RowFacts.Conflicting : RowFacts.None);
+            else if (item.IsOpen && read.Doubts is not [])
+                return Known(RowFacts.None);
+        // A producer's conflict stays as the lead left it. A lead who sends the file is asked instead.
+        var waiting =
+            item is not { IsConflict: true } || !upload.Request.IsReportWithheld ? RowFacts.None
+            : item.IsDismissed ? RowFacts.Settled
+            : item.IsOpen ? RowFacts.Conflicting
+            : RowFacts.None;
 
         var isNewlyMarked = read.IsMarked && earlier.Length > 0 && earlier.All(v => v.IsUnmarked);
         var hasOwnKey = differs && !isReplaced && read.Work!.Id is not null;
         row = row with
         {
-            RowId = hasOwnKey ? UploadRow.IdOf(read.With(RowFacts.OwnKey), session) : row.RowId,
+            RowId = hasOwnKey ? ownId : row.RowId,
             IsChanged = differs || isNewlyMarked,
             IsUnlisted = isUnlisted,
         };
         comparison.Add(row, earlier);
         if (hasOwnKey)
-            return RowFacts.OwnKey;
-        var facts = isReplaced ? RowFacts.None : RowFacts.Stored;
+            return RowFacts.OwnKey | waiting | passed;
+        if (row.IsChanged && upload.Request.IsReportWithheld)
+            _staying.Add(row.RowId);
+        var facts = isReplaced ? waiting : RowFacts.Stored;
         facts |= isUnlisted ? RowFacts.Unlisted : 0;
         facts |= !isReplaced && (isUnlisted || isRange || differs) ? RowFacts.Frozen : 0;
         if (read.Doubts is [] || (isReplaced && row.IsChanged))
             return facts;
         if (!isKnown)
-            return passed;
+            return facts | passed;
         var listsDoubts = isNewlyMarked || isUnlisted || earlier.Any(v => v.HasDoubts);
         return facts | (Passed[row.RowId] = RowFacts.Passed | (listsDoubts ? RowFacts.ListsDoubts : 0));
 
@@ -208,11 +189,7 @@ sealed class RowReview(Upload upload, NpgsqlDataSource database, UnlistedWork un
         await comparison.CompareTableAsync(session, cancellationToken);
         if (upload.Request.IsReportWithheld)
         {
-            // A new row may be a missing one with another day or person.
-            var open = comparison.Conflicts.Open.ToLookup(c => c.Cause == ConflictCause.MissingRows, c => c.Row);
-            _conflicting.UnionWith(open[false].Select(row => row.RowId));
-            _holdsAllNew = comparison.IsPartial || open.Contains(true);
-            await HeldRows.AddMissingAsync(database, session, open[true], cancellationToken);
+            await HoldConflictsAsync(session, cancellationToken);
             return null;
         }
         if (comparison.IsPartial)
@@ -228,6 +205,22 @@ sealed class RowReview(Upload upload, NpgsqlDataSource database, UnlistedWork un
                 Extensions = [.. problem.Extensions, ("changes", comparison.Changes!)],
             }
             : null;
+    }
+
+    /// <summary>A producer can't be asked, so every row that could add to a conflicting one waits for a lead.</summary>
+    async Task HoldConflictsAsync(ImportSession session, CancellationToken cancellationToken)
+    {
+        var comparison = upload.Comparison;
+        var open = comparison.Conflicts.Open.ToLookup(
+            c => c.Cause == ConflictCause.MissingRows || _staying.Contains(c.Row.RowId),
+            c => c.Row
+        );
+        HashSet<(string, DateOnly)> days = [.. open[false].Select(row => (row.UserId, row.Day))];
+        var sameDay = comparison.Pool.New.Where(row => days.Contains((row.UserId, row.Day)));
+        _conflicting.UnionWith(open[false].Concat(sameDay).Select(row => row.RowId));
+        // A new row may be a missing one with another day or person.
+        _holdsAllNew =
+            await upload.Held.AddStayingAsync(session, open[true], cancellationToken) || comparison.IsPartial;
     }
 
     /// <summary>Call it for each row with work, in the order of the review.</summary>

@@ -49,6 +49,9 @@ sealed record UploadRow(
     /// <summary>Whether a statement lists doubts about the row.</summary>
     public bool HasDoubts { get; init; }
 
+    /// <summary>Whether its date is far from the others in the file. This property isn't stored.</summary>
+    public bool IsStray { get; init; }
+
     /// <summary>The user id as it is in the file. This property isn't stored.</summary>
     public string WrittenUser { get; init; } = "";
 
@@ -106,6 +109,7 @@ sealed record UploadRow(
             HasFixedId = work.Id is not null,
             TimeZone = row.Zone.Id,
             WrittenUser = work.UserId,
+            IsStray = row.Doubts.Any(d => d.Doubt.MeantAt is not null),
             RangeAsTime = row.Source.Cells.Select(ClockText.MisreadRange).FirstOrDefault(time => time is not null)
                 is { } range
                 ? new WallTime((work.Start ?? work.End).Date, range.TimeOfDay, range.Offset).In(row.Zone).UtcDateTime
