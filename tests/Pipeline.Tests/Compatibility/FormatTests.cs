@@ -122,6 +122,13 @@ public sealed class FormatTests
             using var body = new ByteArrayContent(await File.ReadAllBytesAsync(file));
             using var response = await PipelineUnderTest.Http.PostAsync(new Uri(ingest.Url, "api/v1/sources"), body);
             var report = JsonElement.Parse(await response.Content.ReadAsStringAsync());
+            // Its ranges were stored as lengths, so it is offered as a replacement.
+            if (Path.GetFileName(file) == "shifts.csv")
+            {
+                Assert.Equal("conflicting_rows", report.GetProperty("code").GetString());
+                Assert.Equal(1, report.GetProperty("changes").GetProperty("replaces").GetArrayLength());
+                continue;
+            }
             Assert.True(response.IsSuccessStatusCode, $"{report}");
             Assert.Equal(0, report.GetProperty("refused").GetInt32());
             Assert.True(report.GetProperty("already_known").GetInt32() > 0, $"{report}");

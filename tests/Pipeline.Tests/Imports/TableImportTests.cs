@@ -8,7 +8,7 @@ namespace Pipeline.Pipeline.Tests.Imports;
 public sealed class TableImportTests
 {
     [Fact]
-    public async Task Hours_add_up_across_files_and_a_file_that_was_saved_again_gets_a_warning()
+    public async Task Hours_add_up_across_files_and_a_file_that_was_saved_again_conflicts()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(2);
         await pipeline.StartProcessorsAsync(("Pipeline__Processors__Roles", "events-postgres"));
@@ -24,27 +24,27 @@ public sealed class TableImportTests
         await pipeline.WaitUntilStoredAsync();
         Assert.Equal((7 * 3600) + 10, await ActiveSecondsAsync());
 
-        // Earlier releases stored the same events, but no reservations.
+        // Stored rows can lack their reservations, as after a restore.
         await pipeline.Database.RowsAsync("DELETE FROM control.imported_rows", _ => 0);
-        Assert.Empty(await ImportAsync(Hours + "ada,lanes,2025-12-01,1\nada,streets,2025-12-01,3"));
+        Assert.Empty(await ImportAsync(Hours + "ada,lanes,2025-12-01,1"));
         await pipeline.WaitUntilStoredAsync();
         Assert.Equal((8 * 3600) + 10, await ActiveSecondsAsync());
 
         const string WithoutSeconds =
             Objects + "bob,streets,12/13/2025 10:00,cat,10\nbob,streets,12/13/2025 10:01,dog,20\n";
-        (string Table, string? Warning)[] files =
+        (string Table, string? Conflict)[] files =
         [
-            (WithoutSeconds, "saved_again"),
-            (WithoutSeconds + "bob,streets,12/13/2025 10:03,dog,5", "saved_again"),
-            (Objects + "eve,streets,2025-12-13 10:00:12,cat,10", "saved_again"),
-            (Hours + "7,streets,2025-12-01,2", "saved_again"),
+            (WithoutSeconds, "adds_to_earlier_rows"),
+            (WithoutSeconds + "bob,streets,12/13/2025 10:03,dog,5", "adds_to_earlier_rows"),
+            (Objects + "eve,streets,2025-12-13 10:00:12,cat,10", "adds_to_earlier_rows"),
+            (Hours + "7,streets,2025-12-01,2", "adds_to_earlier_rows"),
             (Hours + "ada,streets,2025-12-01,3.5", "adds_to_earlier_rows"),
-            (Original + "bob,streets,2025-12-13 10:01:55,dog,5", null),
+            (Objects + "bob,streets,2025-12-13 10:01:55,dog,5", null),
             (Objects + "eve,streets,2025-12-13 10:00:40,cat,10", null),
-            (Hours + "ada,streets,2025-12-01,3\nada,streets,2025-12-01,1", null),
+            (Hours + "ada,streets,2025-12-01,3\n007,streets,2025-12-01,2\nada,streets,2025-12-01,1", null),
         ];
-        foreach (var (table, warning) in files)
-            Assert.Equal((table, warning), (table, (await ImportAsync(table, "&dry_run=true")).SingleOrDefault()));
+        foreach (var (table, conflict) in files)
+            Assert.Equal((table, conflict), (table, (await ImportAsync(table, "&dry_run=true")).FirstOrDefault()));
 
         async Task<string[]> ImportAsync(string table, string query = "")
         {
@@ -54,7 +54,7 @@ public sealed class TableImportTests
                 body
             );
             var report = JsonNode.Parse(await response.EnsureSuccessStatusCode().Content.ReadAsStringAsync())!;
-            return [.. report["warnings"]!.AsArray().Select(w => (string)w!["reason"]!)];
+            return [.. report["changes"]!["conflicts"]!.AsArray().Select(cause => (string)cause!)];
         }
 
         async Task<int> ActiveSecondsAsync() =>

@@ -145,14 +145,6 @@ public sealed class PreviewTests : IAsyncLifetime
             result.LeftOut.Where(e => e.NeedsAttention).Select(e => (e.Rows, e.Hours))
         );
         Assert.Contains("40 minutes", result.LeftOut[1].Detail, StringComparison.Ordinal);
-
-        // The stored sums have this object's 35 minutes, although they are above the default limit.
-        await ImportAsync("user,project,date,count,minutes\n007,p,2025-11-03,1,35"u8.ToArray(), "");
-        var resaved = await ImportAsync(
-            "user,project,date,count,minutes\n7,p,2025-11-03,1,35"u8.ToArray(),
-            "dry_run=true"
-        );
-        Assert.Contains(resaved.Warnings, warning => warning.Reason == "saved_again");
     }
 
     [Fact]

@@ -77,9 +77,6 @@ sealed record ReadRow(TableRow Source)
     /// <summary>The value of the id column, which may be a row number. Null if it is missing or empty.</summary>
     public string? WrittenId { get; init; }
 
-    /// <summary>The range of times that the row's duration is written as, or null.</summary>
-    public (TimeSpan Start, TimeSpan Length)? WrittenRange { get; init; }
-
     /// <summary>
     /// The time that is reserved for a row with only a date. Unlike <see cref="Time"/>, it may have pauses.
     /// </summary>

@@ -36,20 +36,16 @@ sealed class TableReader(TablePlan plan, RowKeys keys, WorkTimeline timeline)
             return row with { Error = error };
         if (timeline.Place(work, zone, out var time) is { } misplaced)
             return row with { Error = misplaced };
-        var warning = _reader.Warning;
-        // A range has the key of its length, so that a row that was stored with only the length is recognized.
-        var keyed = _range is null ? work : _reader.Read(source.Cells, null, out _) ?? work;
-        var key = keys.Next(keyed);
+        var key = keys.Next(work);
         row = row with
         {
             Work = work,
-            Warning = warning,
+            Warning = _reader.Warning,
             Time = time,
             WrittenStart = work.Start?.In(zone),
             Key = key,
             WrittenId = plan.Fields.Cell(TableField.Id, source.Cells) is { Length: > 0 } id ? id : null,
-            WrittenRange = _range,
-            AlternateKey = FindAlternateKey(keyed, key),
+            AlternateKey = FindAlternateKey(work, key),
             UnusedStatus = _layout.FindUnusedStatus(source),
         };
         return _missingTime.LacksTime(row) ? row with { LacksTime = true } : row;

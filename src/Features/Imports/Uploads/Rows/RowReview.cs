@@ -125,9 +125,7 @@ sealed class RowReview(Upload upload, NpgsqlDataSource database, UnlistedWork un
         var (row, earlier, comparison) = (UploadRow.Of(read, session), stored.Versions, upload.Comparison);
         var isUnlisted = stored.DiffersFromUnlisted is not null || earlier.Any(v => v.IsUnlisted);
         var isReplaced = !isUnlisted && !earlier.SelectMany(v => v.Uploads).Except(upload.Request.Replaces).Any();
-        // A range of times may have been stored as only its length.
-        var isRange = read.WrittenRange is not null && !isReplaced && earlier.Any(row.HasLengthOf);
-        var differs = stored.DiffersFromUnlisted == true || (!isRange && row.Changes(earlier));
+        var differs = stored.DiffersFromUnlisted == true || row.Changes(earlier);
         if (stored.IsCorrected && (!differs || isReplaced || read.Work!.Id is null))
             return Known(RowFacts.Corrected);
         var isKnown = isUnlisted || earlier.Length > 0;
@@ -161,7 +159,7 @@ sealed class RowReview(Upload upload, NpgsqlDataSource database, UnlistedWork un
             _staying.Add(row.RowId);
         var facts = isReplaced ? waiting : RowFacts.Stored;
         facts |= isUnlisted ? RowFacts.Unlisted : 0;
-        facts |= !isReplaced && (isUnlisted || isRange || differs) ? RowFacts.Frozen : 0;
+        facts |= !isReplaced && (isUnlisted || differs) ? RowFacts.Frozen : 0;
         if (read.Doubts is [] || (isReplaced && row.IsChanged))
             return facts;
         if (!isKnown)

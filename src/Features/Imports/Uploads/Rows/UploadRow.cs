@@ -150,13 +150,7 @@ sealed record UploadRow(
     bool Overlaps(UploadRow other) =>
         (BeginsAt < other.EndsAt && other.BeginsAt < EndsAt)
         || (EndsAt - other.EndsAt).Duration()
-            < (EndsAt.Second == 0 || other.EndsAt.Second == 0 ? TimeSpan.FromMinutes(1) : TimeSpan.FromMilliseconds(1));
-
-    /// <summary>Whether the earlier version has the same work, but only a date.</summary>
-    public bool HasLengthOf(UploadRow earlier) =>
-        HasTimes
-        && earlier is { HasTimes: false, IsChanged: false }
-        && (UserId, Day, Hours, Objects) == (earlier.UserId, earlier.Day, earlier.Hours, earlier.Objects);
+            < (EndsAt.Second == 0 || other.EndsAt.Second == 0 ? TimeSpan.FromMinutes(1) : TimeSpan.FromSeconds(1));
 
     UploadRow AsWritten() =>
         ZoneNames.TryFind(TimeZone, out var zone)

@@ -4,22 +4,22 @@ using static Pipeline.Helpers.Imports.TableUnderTest;
 
 namespace Pipeline.Unit.Tests.Features.Imports.Spreadsheets;
 
-/// <summary>Rows that may be paid wrongly still count, and get a warning with their numbers and hours.</summary>
+/// <summary>Rows that may be paid wrongly are held, and reported with their numbers and hours.</summary>
 public sealed class RowDoubtTests
 {
     const string Defaults = "default_project_id=p&default_user_id=ada";
 
-    static readonly string[] Reasons = ["shared_rows", "paid_time_off", "stray_date", "unused_hours"];
+    static readonly string[] Reasons = ["shared_rows", "paid_time_off", "stray_date", "status_not_used"];
 
-    /// <summary>Each doubt's reason, with the hours and rows at the end of its message.</summary>
+    /// <summary>Each doubt's reason, with its hours and rows.</summary>
     static string DoubtsIn(Imported result) =>
         result.Problem is not null
             ? result.Text
             : string.Join(
                 "; ",
-                from warning in result.Session.Warnings
-                where Reasons.Contains(warning.Reason)
-                select $"{warning.Reason} {warning.Detail.Split("applies to ")[^1].TrimEnd('.')}"
+                from held in result.Session.Account.Reconcile().LeftOut
+                where Reasons.Contains(held.Reason)
+                select $"{held.Reason} {held.Hours} h in {held.Where}"
             );
 
     static Task<Imported> ImportPeopleAsync(IEnumerable<string> names) =>
@@ -56,12 +56,12 @@ public sealed class RowDoubtTests
     [InlineData("Todos")]
     [InlineData("Все")]
     [InlineData("全员")]
-    public async Task A_row_of_several_people_gets_a_warning(string name)
+    public async Task A_row_of_several_people_is_held(string name)
     {
         var result = await ImportPeopleAsync(["Ana Voss", "Ben Ito", "李娜", name]);
 
         Assert.Equal(
-            ("shared_rows 2 h in row 5", 8),
+            ("shared_rows 2 h in row 5", 6),
             (DoubtsIn(result), result.Session.Account.Reconcile().Counted.Hours)
         );
     }
@@ -74,7 +74,7 @@ public sealed class RowDoubtTests
     [InlineData("ada+work@example.com|bo@example.com|Team Lead|R&D")]
     [InlineData("Sales/Ana|Sales/Ben")]
     [InlineData("王和平|山田 太郎|山田 花子|ジョン・スミス|李娜|张伟|王芳|刘洋")]
-    public async Task The_name_of_one_person_gets_no_warning(string names) =>
+    public async Task The_name_of_one_person_is_not_held(string names) =>
         Assert.Equal("", DoubtsIn(await ImportPeopleAsync(names.Split('|'))));
 
     [Theory]
@@ -103,14 +103,14 @@ public sealed class RowDoubtTests
     [InlineData("备注", "請假")]
     [InlineData("区分", "有給休暇")]
     [InlineData("구분", "연차")]
-    public async Task Time_off_that_counts_gets_a_warning(string column, string cell)
+    public async Task Time_off_is_held(string column, string cell)
     {
         var result = await ImportAsync(
             $"Date,{column},Hours\n2026-11-16,Lanes,4\n2026-11-17,{cell},3\n2026-11-18,Signs,5\n2026-11-19,Signs,2\n2026-11-20,{cell},0.5\n2026-11-21,Signs,1",
             Defaults
         );
 
-        Assert.Equal(("paid_time_off 3.5 h in rows 3, 6", 15.5), (DoubtsIn(result), Imported.HoursOf(result)));
+        Assert.Equal(("paid_time_off 3.5 h in rows 3, 6", 12), (DoubtsIn(result), Imported.HoursOf(result)));
     }
 
     [Theory]
@@ -121,7 +121,7 @@ public sealed class RowDoubtTests
         "2025-01-05 2025-01-06 2026-01-07 2026-01-08 2026-01-20 2026-02-02 2026-02-20 2026-03-01",
         "12 h in rows 2-3"
     )]
-    public async Task A_date_far_from_all_others_gets_a_warning(string dates, string rows) =>
+    public async Task A_date_far_from_all_others_is_held(string dates, string rows) =>
         Assert.Equal($"stray_date {rows}", DoubtsIn(await ImportDatesAsync(dates.Split(' '))));
 
     [Theory]
@@ -131,11 +131,11 @@ public sealed class RowDoubtTests
     [InlineData("01-05 01-06 04-06 04-07 04-08 04-09 08-03 08-04 08-05 08-06 12-01")]
     [InlineData("06-01 06-02 06-03 11-02 11-03 11-04")]
     [InlineData("10-30 12-01 12-02 12-03")]
-    public async Task Dates_that_are_spread_out_get_no_warning(string days) =>
+    public async Task Dates_that_are_spread_out_are_not_held(string days) =>
         Assert.Equal("", DoubtsIn(await ImportDatesAsync(days.Split(' ').Select(day => $"2026-{day}"))));
 
     [Fact]
-    public async Task A_sheet_that_covers_a_year_gets_no_warning()
+    public async Task A_sheet_that_covers_a_year_is_not_held()
     {
         var days = Enumerable.Range(0, 300).Append(360).Select(day => $"{new DateOnly(2026, 1, 1).AddDays(day):O}");
 
@@ -165,11 +165,11 @@ public sealed class RowDoubtTests
     [InlineData("Hours,Minuten", "0.75,45")]
     [InlineData("Hours,Minuten", "2,120")]
     [InlineData("Hours,Hours 1,Hours 2", "7,3,4")]
-    public async Task An_ordinary_row_gets_no_warning(string header, string cells) =>
+    public async Task An_ordinary_row_is_not_held(string header, string cells) =>
         Assert.Equal("", DoubtsIn(await ImportAsync($"Date,{header}\n2026-11-16,{cells}", Defaults)));
 
     [Fact]
-    public async Task The_template_and_the_tables_of_earlier_releases_get_no_warning()
+    public async Task The_template_and_the_tables_of_earlier_releases_are_not_held()
     {
         var template = await ImportAsync(
             await File.ReadAllBytesAsync(Path.Combine(Repository.Root, "src/Console/public/template.xlsx"))

@@ -250,12 +250,13 @@ public sealed class TableImporterTests
             user,project,timestamp,type
             ada,streets,2026-03-29 01:59,box
             ada,streets,2026-03-29 02:30,box
+            ada,streets,2026-10-25 01:59,box
             ada,streets,2026-10-25 02:30,box
             """,
             "time_zone=Europe/Berlin"
         );
         Assert.Equal(
-            ["2026-03-29T00:59", "2026-03-29T01:30", "2026-10-25T00:30"],
+            ["2026-03-29T00:59", "2026-03-29T01:30", "2026-10-24T23:59", "2026-10-25T00:30"],
             table.Events.Select(e => e.At.UtcDateTime.ToString("yyyy-MM-ddTHH:mm"))
         );
     }

@@ -63,7 +63,7 @@ public sealed class TableStyleTests
             .Select(_ => new ListedWork(
                 Pick("ada", "Zoë Müller", "o'neill", "x;y,z", "\"Bob\"", "00123"),
                 Pick("streets", "Parks|north", "12"),
-                new DateTime(2026, 11, 1, 6, 0, 0).AddSeconds(random.Next(60 * 86_400)),
+                new DateTime(2026, 11, 20, 6, 0, 0).AddSeconds(random.Next(40 * 86_400)),
                 Pick("box", "polygon"),
                 random.Next(12) == 0 ? 1234 : random.Next(1, 9),
                 random.Next(1, 1000) / 4.0

@@ -111,17 +111,7 @@ public sealed class TimeRangeTests
 
         Assert.NotEmpty(expected.Events);
         var result = await ImportAsync($"Date,Hours,Break\n2026-11-30,{ranges}", Defaults);
-        Assert.Equal(expected.Events.Select(e => (e.At, $"{e.Data}")), result.Events.Select(e => (e.At, $"{e.Data}")));
-    }
-
-    [Fact]
-    public async Task A_range_has_the_key_of_its_length()
-    {
-        const string Table = "Name,Project,Date,Hours\nada,p,2026-11-30,{0}\nada,p,2026-11-30,{1}";
-        var lengths = await ImportAsync(string.Format(CultureInfo.InvariantCulture, Table, "4", "4"));
-        var ranges = await ImportAsync(string.Format(CultureInfo.InvariantCulture, Table, "8:00-12:00", "13:00-17:00"));
-
-        Assert.Equal(lengths.Events.Select(e => e.SourceKey), ranges.Events.Select(e => e.SourceKey));
+        Assert.Equal(expected.Text, result.Text);
     }
 
     [Theory]
