@@ -227,7 +227,8 @@ sealed class RowComparison(Upload upload, NpgsqlDataSource database)
                     && added[old.Location].Any(row => row.UserId == old.UserId);
                 if (day < _days.First && neighbor.LastDay?.DayNumber < _days.Last + (hasRolled ? 1 : 0) && !isEdited)
                 {
-                    _rolling.Add(neighbor.ImportId);
+                    if (_matched.ContainsKey(neighbor.ImportId))
+                        _rolling.Add(neighbor.ImportId);
                     continue;
                 }
                 // The first one is always kept, because it shows that there is a conflict.

@@ -61,8 +61,8 @@ public sealed class TableStyleTests
         var work = Enumerable
             .Range(0, random.Next(1, 12))
             .Select(_ => new ListedWork(
-                Pick("ada", "Zoë Müller", "o'neill", "x;y,z", "\"Bob\"", "00123"),
-                Pick("streets", "Parks|north", "12"),
+                Pick("ada", "Zoë Müller", "o'neill", "x,z", "\"Bob\"", "00123"),
+                Pick("streets", "Parks|north;east", "12"),
                 new DateTime(2026, 11, 20, 6, 0, 0).AddSeconds(random.Next(40 * 86_400)),
                 Pick("box", "polygon"),
                 random.Next(12) == 0 ? 1234 : random.Next(1, 9),
