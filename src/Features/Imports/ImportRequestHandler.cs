@@ -17,7 +17,6 @@ sealed class ImportRequestHandler(
     ImportLock imports,
     CorrectionAccess access,
     RememberedSettings remembered,
-    RememberedEncoding rememberedEncoding,
     IImportPublisher publisher,
     IngestOptions options,
     StopTokens stopTokens
@@ -44,8 +43,8 @@ sealed class ImportRequestHandler(
         var cancellationToken = requested?.ReceivesWebhooks ?? true ? stopTokens.Abandoning : http.RequestAborted;
 
         var (file, unreadable) = await ReadBodyAsync(http.Request, query, cancellationToken);
-        if (file is null && isDryRun && query.FindEncoding() is null && IsLead(http))
-            unreadable = await rememberedEncoding.AddToAsync(unreadable!, http.Tenant(), cancellationToken);
+        if (file is null && isDryRun && query.FindEncoding() is null && access.Check(http) is null)
+            unreadable = await remembered.AddEncodingAsync(unreadable!, http.Tenant(), cancellationToken);
         if (file is null)
             return Reject(unreadable!);
         await using var _ = file;
@@ -64,8 +63,6 @@ sealed class ImportRequestHandler(
             return rejection;
         }
     }
-
-    bool IsLead(HttpContext http) => CorrectionAccess.SeesStoredData(http.Caller()) && access.Check(http) is null;
 
     async Task<(ImportReport?, Problem?)> ImportWithComparisonAsync(
         ImportCall call,

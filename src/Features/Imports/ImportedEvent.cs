@@ -58,8 +58,6 @@ sealed record ImportedEvent(
 
     public string? TaskId { get; init; }
 
-    public string? SessionId { get; init; }
-
     /// <summary>Where the event is in the file, for rejections. If null, the source key is shown.</summary>
     public string? Location { get; init; }
 

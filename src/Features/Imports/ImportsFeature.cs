@@ -27,7 +27,6 @@ static class ImportsFeature
             .AddSingleton<UndoRequests>()
             .AddSingleton<UploadStore>()
             .AddSingleton<RememberedSettings>()
-            .AddSingleton<Files.RememberedEncoding>()
             .AddSingleton<UploadRunner>()
             .AddSingleton<UploadReplacer>()
             .AddSingleton<ImportLock>()

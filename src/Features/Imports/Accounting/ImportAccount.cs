@@ -101,17 +101,10 @@ sealed class ImportAccount(string systemUser)
         _counted += new Tally(_open.IsCounted ? 1 : 0, 0, 0);
         foreach (var (reason, part) in _open.Close())
             _leftOut.Add(_open.Row, reason, part);
-        AddOmission(_open.Row);
+        // An omission doesn't change the totals, because its amount is unknown.
+        if (_open.Row.Omission is { } omission)
+            _leftOut.Add(_open.Row, omission, default);
         _open = null;
-    }
-
-    /// <summary>
-    /// Lists the row's omission, if it has one. The totals don't change, because its amount is unknown.
-    /// </summary>
-    public void AddOmission(FileRow row)
-    {
-        if (row.Omission is { } omission)
-            _leftOut.Add(row, omission, default);
     }
 
     public Reconciliation Reconcile()

@@ -23,8 +23,6 @@ sealed class FileView(Stream file, int readBytesMax) : ForwardingStream(Null)
         return Position = start + offset >= 0 ? start + offset : throw new IOException();
     }
 
-    public override int Read(byte[] buffer, int offset, int count) => Read(buffer.AsSpan(offset, count));
-
     public override int Read(Span<byte> buffer)
     {
         lock (file)

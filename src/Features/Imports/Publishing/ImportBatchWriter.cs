@@ -42,8 +42,6 @@ static class ImportBatchWriter
         json.WriteString("project_id", e.ProjectId);
         if (e.TaskId is not null)
             json.WriteString("task_id", e.TaskId);
-        if (e.SessionId is not null)
-            json.WriteString("session_id", e.SessionId);
         json.WritePropertyName("data");
         if (e.Encoded is { } encoded)
             json.WriteRawValue(encoded.Data, skipInputValidation: true);

@@ -69,21 +69,18 @@ sealed class FileOnlyRunner(
         async Task ValidateAsync(ImportSession target, IReadOnlyList<ImportedEvent> chunk, CancellationToken token)
         {
             foreach (var events in chunk.Chunk(EventLimits.BatchEventsMax))
-                await ValidateBatchAsync(target, events, token);
-        }
-
-        async Task ValidateBatchAsync(ImportSession target, ImportedEvent[] events, CancellationToken token)
-        {
-            var batch = ImportDelivery.CreateBatch(target, events);
-            var isWebhook = target.IsWebhook && !request.IsListed;
-            // Charge all events against the rate limit. Charging only the new ones would reveal their number in the
-            // header RateLimit-Remaining.
-            if (mode == UploadMode.Import && !isWebhook)
-                await publisher.WaitForRateLimitAsync(request.Sender, events.Length, batch.Json.Length, token);
-            // A webhook is never sent again, so it must not fail here.
-            var rejected = publisher.Validate(batch) ?? (isWebhook ? [] : throw ImportDelivery.NoMemory());
-            ImportDelivery.Reject(target, rejected, events);
-            target.Accepted += events.Length - rejected.Count;
+            {
+                var batch = ImportDelivery.CreateBatch(target, events);
+                var isWebhook = target.IsWebhook && !request.IsListed;
+                // Charge all events against the rate limit. Charging only the new ones would reveal their number in the
+                // header RateLimit-Remaining.
+                if (mode == UploadMode.Import && !isWebhook)
+                    await publisher.WaitForRateLimitAsync(request.Sender, events.Length, batch.Json.Length, token);
+                // A webhook is never sent again, so it must not fail here.
+                var rejected = publisher.Validate(batch) ?? (isWebhook ? [] : throw ImportDelivery.NoMemory());
+                ImportDelivery.Reject(target, rejected, events);
+                target.Accepted += events.Length - rejected.Count;
+            }
         }
     }
 

@@ -71,6 +71,12 @@ sealed class RememberedSettings(NpgsqlDataSource database)
         ORDER BY is_same DESC, received_at DESC LIMIT 1
         """;
 
+    static readonly string SelectEncoding = $"""
+        SELECT settings->>'encoding' FROM control.imports i
+        WHERE tenant = $1 AND settings->>'encoding' !~* '^$|utf.?8' AND {UploadSql.Remains("i.import_id")}
+        ORDER BY received_at DESC LIMIT 1
+        """;
+
     /// <returns>Null if nothing is remembered, or if PostgreSQL is unavailable.</returns>
     public async Task<Dictionary<string, string>?> FindAsync(
         string tenant,
@@ -94,7 +100,7 @@ sealed class RememberedSettings(NpgsqlDataSource database)
             var hasSameSheets = stored.Remove("sheets", out var sheets) && sheets == request.Sheets;
             var settings = stored
                 .Where(s => isSameFile || OfHeader.Contains(s.Key) || (s.Key == "sheet" && hasSameSheets))
-                // The file may be valid UTF-8. RememberedEncoding offers the encoding for one that isn't.
+                // The file may be valid UTF-8. AddEncodingAsync offers the encoding for one that isn't.
                 .Where(setting => setting.Key != "encoding")
                 .ToDictionary();
             return settings.Count > 0 ? settings : null;
@@ -102,6 +108,27 @@ sealed class RememberedSettings(NpgsqlDataSource database)
         catch (Exception e) when (StoreErrors.TryLog(e))
         {
             return null;
+        }
+    }
+
+    /// <summary>Offers the encoding that the team last chose, for a file that isn't UTF-8.</summary>
+    /// <param name="problem">Why a file that was sent without <c>encoding</c> can't be read.</param>
+    public async Task<Problem> AddEncodingAsync(Problem problem, string tenant, CancellationToken cancellationToken)
+    {
+        // An error with choices isn't about invalid UTF-8.
+        if (problem is not { Parameter: "encoding", Extensions: [] })
+            return problem;
+        try
+        {
+            var select = database.Command(SelectEncoding, tenant);
+            if (await select.FirstOrDefaultAsync<string?>(cancellationToken) is not { } name)
+                return problem;
+            var settings = new Dictionary<string, string> { ["encoding"] = name };
+            return problem with { Extensions = [("remembered_settings", settings)] };
+        }
+        catch (Exception e) when (StoreErrors.TryLog(e))
+        {
+            return problem;
         }
     }
 }

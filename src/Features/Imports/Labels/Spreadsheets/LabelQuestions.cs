@@ -1,4 +1,5 @@
 using Pipeline.Features.Imports.Accounting;
+using Pipeline.Features.Imports.Spreadsheets;
 using Pipeline.Features.Imports.Suggestions;
 using Pipeline.Features.Imports.Suggestions.Labels;
 using Pipeline.Features.Imports.Suggestions.Profiles;
@@ -53,7 +54,7 @@ sealed class LabelQuestions(LabelTable labels, MappingDraft? draft, ImportSessio
                 )
                 : (problem.Parameter ?? Label, problem.Detail);
         ImportChoice[] choices = parameter is Gold or IsGold or Question
-            ? [Choice($"Import the labels without {parameter}", (parameter, ""))]
+            ? [TableProblems.Choice($"Import the labels without {parameter}", (parameter, ""))]
             : [.. Suggested().Where(choice => choice.Parameters.ContainsKey(parameter))];
         return AboutUnread(parameter, detail, choices);
     }
@@ -75,13 +76,13 @@ sealed class LabelQuestions(LabelTable labels, MappingDraft? draft, ImportSessio
         if (_given.ContainsKey(TaskColumns) || doubts.FindTaskPart() is not { } part)
             return null;
         var parts = new[] { draft.Table.At(_columns.IndexOf(LabelColumns.Task)), part }.OfType<ColumnProfile>();
-        return Ask(
+        return TableProblems.Question(
             TaskColumns,
             $"Each task has answers for several values in the column {part.Shown}, and they agree more within a value. "
                 + "If that column is part of the task, choose it and the task's column with task_columns. Otherwise "
                 + "add task_columns= (with no value).",
-            Choice($"{part.Shown} is part of the task", (TaskColumns, List(parts))),
-            Choice($"{part.Shown} isn't part of the task", (TaskColumns, ""))
+            TableProblems.Choice($"{part.Shown} is part of the task", (TaskColumns, List(parts))),
+            TableProblems.Choice($"{part.Shown} isn't part of the task", (TaskColumns, ""))
         );
     }
 
@@ -104,7 +105,7 @@ sealed class LabelQuestions(LabelTable labels, MappingDraft? draft, ImportSessio
                     .SelectMany(choice => choice.Parameters)
                     .Where(p => p is { Key: Question or TaskColumns, Value: not "" })
                     .Select(p =>
-                        Choice(
+                        TableProblems.Choice(
                             p.Key == Question ? $"{p.Value} is the question" : $"The task is {p.Value}",
                             (p.Key, p.Value)
                         )
@@ -116,24 +117,26 @@ sealed class LabelQuestions(LabelTable labels, MappingDraft? draft, ImportSessio
             causes.Add(
                 $"Some answers are in rows that don't count as work ({withoutWork}), so they would be left out."
             );
-            choices.Add(Choice("Import all labels, and no work", ("labels_only", "true")));
+            choices.Add(TableProblems.Choice("Import all labels, and no work", ("labels_only", "true")));
         }
-        return Ask(
+        return TableProblems.Question(
             SkipAnswers,
             $"{string.Join(' ', causes)} To leave out the answers that don't count, add skip_answers=true.",
-            [.. choices, Choice("Leave out the answers that don't count", (SkipAnswers, "true"))]
+            [.. choices, TableProblems.Choice("Leave out the answers that don't count", (SkipAnswers, "true"))]
         );
     }
 
     ImportQuestion AboutAnswers(string cause, List<ColumnProfile> all)
     {
         var choices = all.Take(ColumnChoicesMax)
-            .Select(column => Choice($"Use only {column.Shown}", (_columns.Answer, draft!.Table.IdOf(column))))
+            .Select(column =>
+                TableProblems.Choice($"Use only {column.Shown}", (_columns.Answer, draft!.Table.IdOf(column)))
+            )
             .ToList();
         // A table with one column per question has neither gold nor a column of questions.
         if (_columns.Answer == Label && !_columns.Has(Gold) && !_columns.Has(Question))
-            choices.Insert(0, Choice("Each column is a question", (QuestionColumns, List(all))));
-        return Ask(
+            choices.Insert(0, TableProblems.Choice("Each column is a question", (QuestionColumns, List(all))));
+        return TableProblems.Question(
             _columns.Answer,
             $"{cause} Choose the answers with {_columns.Answer}=COLUMN, question_columns or user_columns.",
             [.. choices]
@@ -143,11 +146,11 @@ sealed class LabelQuestions(LabelTable labels, MappingDraft? draft, ImportSessio
     ImportQuestion AboutUnread(string parameter, string cause, ImportChoice[] choices)
     {
         var cleared = labels.Mapping.LabelColumns.Keys.Append(_columns.Answer).Distinct().ToList();
-        return Ask(
+        return TableProblems.Question(
             parameter,
             $"The table's labels would be left out. {cause} To import only the work, add "
                 + $"{string.Join(" and ", cleared.Select(name => $"{name}="))} (with no value).",
-            [.. choices, Choice("Import only the work", [.. cleared.Select(name => (name, ""))])]
+            [.. choices, TableProblems.Choice("Import only the work", [.. cleared.Select(name => (name, ""))])]
         );
     }
 
@@ -174,10 +177,4 @@ sealed class LabelQuestions(LabelTable labels, MappingDraft? draft, ImportSessio
 
     string List(IEnumerable<ColumnProfile> columns) =>
         string.Join(',', columns.Select(column => draft!.Table.IdOf(column, isInList: true)));
-
-    static ImportQuestion Ask(string parameter, string detail, params ImportChoice[] choices) =>
-        new("ambiguous_table", parameter, detail, choices);
-
-    static ImportChoice Choice(string label, params (string Name, string Value)[] parameters) =>
-        new(label, parameters.ToDictionary());
 }

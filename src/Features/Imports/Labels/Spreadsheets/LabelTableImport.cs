@@ -17,8 +17,6 @@ sealed class LabelTableImport(ImportFile file, TableMapping mapping, ImportSessi
 
     bool IsRequested => mapping.IsLabelsOnly || mapping.LabelColumns.Values.Any(name => name.Length > 0);
 
-    string HowToTurnOn => DescribeLabelsOff(session);
-
     public static string DescribeLabelsOff(ImportSession session) =>
         $"This table has labels, but labels are off for the source {session.Source}. A lead can turn them on under "
         + $"Sources in the console, with pipeline labels on {session.Source}, or with PUT "
@@ -29,15 +27,13 @@ sealed class LabelTableImport(ImportFile file, TableMapping mapping, ImportSessi
     public async Task<Problem?> CheckAsync(TablePlan work, CancellationToken cancellationToken)
     {
         if (session.Labels is null && IsRequested)
-            session.Warn(LabelsOff, HowToTurnOn);
+            session.Warn(LabelsOff, DescribeLabelsOff(session));
         if (session.Labels is null || work.Days is not null)
             return null;
         try
         {
             var table = await LabelTable.OpenAsync(file, work.Mapping, work, cancellationToken);
-            return await ScanBesideWorkAsync(table, cancellationToken) is { } question
-                ? Describe(session.Ask(question), session.Header!, session.Sample!, session.Columns!)
-                : null;
+            return await ScanBesideWorkAsync(table, cancellationToken) is { } question ? session.Ask(question) : null;
         }
         catch (InvalidDataException e)
         {
@@ -103,7 +99,7 @@ sealed class LabelTableImport(ImportFile file, TableMapping mapping, ImportSessi
                 };
         var (header, described) = (PlanText.Header(table.Rows), columns.Describe(sample));
         var (labels, problem) = session.Labels is null
-            ? (null, new Problem(400, LabelsOff, HowToTurnOn))
+            ? (null, new Problem(400, LabelsOff, DescribeLabelsOff(session)))
             : await ScanAsync(table, cancellationToken);
         if (labels?.Question is { } question)
             problem = session.Ask(question);
