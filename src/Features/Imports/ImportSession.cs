@@ -72,8 +72,8 @@ sealed class ImportSession(string tenant, string source, ChunkHandler deliver)
     /// </summary>
     public Features.Imports.Uploads.Upload? Upload { get; init; }
 
-    /// <summary>What earlier imports of tables have stored.</summary>
-    public ITableHistory TableHistory { get; set; } = new NoTableHistory();
+    /// <summary>What earlier imports of tables have reserved. Null if nothing may be looked up.</summary>
+    public TableHistory? TableHistory { get; init; }
 
     /// <summary>
     /// Chooses the time zone of a table that is sent without <c>time_zone</c>. If null, such a table is in UTC.

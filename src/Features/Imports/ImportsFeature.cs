@@ -52,7 +52,6 @@ static class ImportsFeature
             .AddSingleton<EarlierTableImports>()
             .AddSingleton<PendingBatchStore>()
             .AddSingleton<ImportDelivery>()
-            .AddSingleton<TableHistoryStore>()
             .AddSingleton<DefaultZones>()
             .AddSingleton<ImportRunner>()
             .AddSingleton<ImportRequestHandler>()

@@ -80,7 +80,7 @@ static class TableUnderTest
         string table,
         string query = "",
         DateTimeOffset? now = null,
-        ITableHistory? history = null,
+        TableHistory? history = null,
         bool hasLabels = false
     ) => ImportAsync(Encoding.UTF8.GetBytes(table), query, now, history, hasLabels);
 
@@ -89,7 +89,7 @@ static class TableUnderTest
         byte[] table,
         string query = "",
         DateTimeOffset? now = null,
-        ITableHistory? history = null,
+        TableHistory? history = null,
         bool hasLabels = false
     )
     {
@@ -103,7 +103,7 @@ static class TableUnderTest
         {
             IsDryRun = query.Contains("dry_run=true", StringComparison.Ordinal),
             ReceivedAt = now ?? Today,
-            TableHistory = history ?? new NoTableHistory(),
+            TableHistory = history,
         };
         if (hasLabels)
             session.TurnLabelsOn(history: null);

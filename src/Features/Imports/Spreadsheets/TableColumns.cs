@@ -155,9 +155,6 @@ sealed class TableColumns
         return parts.Find(text => ParsedDuration.Parse(text) is not { NeedsUnit: false }) ?? string.Join(' ', parts);
     }
 
-    /// <summary>Whether the row is a total of other rows.</summary>
-    public bool IsTotal(IReadOnlyList<string> cells) => ColumnNames.IsTotal(Cell(TableField.UserId, cells));
-
     /// <summary>
     /// Timesheets also have a status, such as <c>approved</c>. It is a task status only if the table has tasks.
     /// </summary>

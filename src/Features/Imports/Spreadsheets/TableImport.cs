@@ -96,18 +96,7 @@ sealed class TableImport(ImportFile file, TableMapping mapping, ImportSession se
             ((open is null ? null : session.Ask(open)) ?? await StoreAsync(work, plans, cancellationToken)) is
             { } refusal
         )
-            return refusal.Extensions.Any(e => e.Name == "header")
-                ? refusal
-                : refusal with
-                {
-                    Extensions =
-                    [
-                        .. refusal.Extensions,
-                        ("header", session.Header),
-                        ("sample", session.Sample),
-                        ("columns", session.Columns),
-                    ],
-                };
+            return refusal.WithTable(session.Header, session.Sample, session.Columns);
         foreach (var suggester in suggesters)
             await suggester.CompleteAsync(null, cancellationToken);
         return null;

@@ -37,15 +37,17 @@ sealed partial class TableMapping
             Parameter("sheet", (_, text) => text == "" ? "must be the name or number of a sheet." : null),
             Parameter("as_table", (_, text) => text == "true" ? null : "must be true."),
             Parameter("fill_down", (m, text) => m.SetFillDown(text)),
-            Parameter("total_rows", (m, text) => m.SetTotalRows(text)),
-            Parameter("day_cells", (m, text) => m.SetDayCells(text)),
+            Parameter("total_rows", (_, text) => text is "keep" or "skip" ? null : "must be skip or keep."),
+            Parameter("day_cells", (_, text) =>
+                text is "hours" or "minutes" or "count" ? null : "must be hours, minutes or count."
+            ),
             Parameter("month", (m, text) => m.SetMonth(text)),
             Parameter("header_row", (m, text) => m.SetHeaderRow(text)),
             .. Features.Imports.Labels.Spreadsheets.LabelColumns.Parameters.Select(name =>
                 Parameter(name, (m, text) => m.SetLabelColumn(name, text))
             ),
             Parameter("default_question", (m, text) => m.SetQuestion(text)),
-            Parameter("labels_only", (m, text) => m.SetLabelsOnly(text)),
+            Parameter("labels_only", (_, text) => text is "true" or "false" ? null : "must be true or false."),
             Parameter("label_separator", (m, text) => text.Length == 1 || text == "" ? null : "must be one character."),
             Parameter("person_in_name", (_, text) => text is "first" or "last" ? null : "must be first or last."),
             Parameter("no_label", (_, _) => null),
@@ -72,10 +74,10 @@ sealed partial class TableMapping
     public IReadOnlyList<TableField>? FillDown { get; private set; }
 
     /// <summary>Whether a row with a person and a date is work even if it is labeled like a total.</summary>
-    public bool KeepsTotals { get; private set; }
+    public bool KeepsTotals => Given.GetValueOrDefault("total_rows") == "keep";
 
     /// <summary>What a table with one column per day holds: hours, minutes or count. Null to detect it.</summary>
-    public string? DayCells { get; private set; }
+    public string? DayCells => Given.GetValueOrDefault("day_cells");
 
     /// <summary>The month of the first day column, as its first day.</summary>
     public DateOnly? Month { get; private set; }
@@ -112,7 +114,7 @@ sealed partial class TableMapping
     public string? DefaultQuestion { get; private set; }
 
     /// <summary>Whether the rows are only labels, even if they could be read as work.</summary>
-    public bool IsLabelsOnly { get; private set; }
+    public bool IsLabelsOnly => Given.GetValueOrDefault("labels_only") == "true";
 
     /// <summary>The names and numbers of all chosen columns.</summary>
     public IEnumerable<string> ChosenColumns =>
@@ -248,12 +250,6 @@ sealed partial class TableMapping
             : "must be 1 to 128 characters long, without control characters.";
     }
 
-    string? SetLabelsOnly(string text)
-    {
-        IsLabelsOnly = text == "true";
-        return text is "true" or "false" ? null : "must be true or false.";
-    }
-
     string? SetFillDown(string text)
     {
         var names = text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).ToHashSet();
@@ -261,18 +257,6 @@ sealed partial class TableMapping
         return FillDown.Count == names.Count
             ? null
             : "must be empty, or list some of user_id, timestamp, start_date and project_id, separated by commas.";
-    }
-
-    string? SetTotalRows(string text)
-    {
-        KeepsTotals = text == "keep";
-        return text is "keep" or "skip" ? null : "must be skip or keep.";
-    }
-
-    string? SetDayCells(string text)
-    {
-        DayCells = text;
-        return text is "hours" or "minutes" or "count" ? null : "must be hours, minutes or count.";
     }
 
     string? SetMonth(string text)

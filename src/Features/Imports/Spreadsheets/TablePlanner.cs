@@ -78,13 +78,7 @@ static class TablePlanner
                 return (plan, null);
             var recognized = PlanText.Recognized(rows, new TableColumns(days?.Names ?? rows.Columns, mapping));
             var sample = await PlanText.SampleAsync(file, rows, cancellationToken);
-            return (
-                null,
-                problem with
-                {
-                    Extensions = [("header", PlanText.Header(rows)), ("sample", sample), ("columns", recognized)],
-                }
-            );
+            return (null, problem.WithTable(PlanText.Header(rows), sample, recognized));
         }
         catch (InvalidDataException e)
         {

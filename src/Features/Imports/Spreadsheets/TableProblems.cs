@@ -26,6 +26,13 @@ static class TableProblems
     public static ImportChoice Choice(string label, params IEnumerable<(string Name, string Value)> parameters) =>
         new(label, parameters.ToDictionary());
 
+    /// <summary>Adds what the console needs to show the table next to the error.</summary>
+    public static Problem WithTable(this Problem problem, object header, object sample, object columns) =>
+        problem with
+        {
+            Extensions = [.. problem.Extensions, ("header", header), ("sample", sample), ("columns", columns)],
+        };
+
     public static Problem UnknownColumn(string parameter, string detail) =>
         new(400, "unknown_column", detail) { Parameter = parameter };
 

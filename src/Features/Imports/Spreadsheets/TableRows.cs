@@ -46,18 +46,20 @@ sealed record TableRows(IReadOnlyList<string> Columns, int? Header)
     /// <param name="headerRow">As in <see cref="TableMapping.HeaderRow"/>.</param>
     /// <param name="fieldsIn">Returns how many fields a row would provide if it were the header.</param>
     /// <param name="keepsLists">Whether a JSON array is a cell. Otherwise it is skipped.</param>
+    /// <param name="rowsMax">How many JSON rows may be read. Their fields are the columns.</param>
     /// <exception cref="InvalidDataException">The file can't be read as a table.</exception>
     public static async Task<TableRows> OpenAsync(
         ImportFile file,
         int? headerRow,
         Func<IReadOnlyList<string>, int> fieldsIn,
         bool keepsLists,
-        CancellationToken cancellationToken
+        CancellationToken cancellationToken,
+        int rowsMax = int.MaxValue
     )
     {
         if (await JsonRows.IsJsonAsync(file, cancellationToken))
         {
-            var (names, arrayField) = await NamesAsync(file, keepsLists, int.MaxValue, cancellationToken);
+            var (names, arrayField) = await NamesAsync(file, keepsLists, rowsMax, cancellationToken);
             return Create(names, null) with { ArrayField = arrayField, KeepsLists = keepsLists };
         }
         using var text = new StreamReader(file.Open());
@@ -79,20 +81,6 @@ sealed record TableRows(IReadOnlyList<string> Columns, int? Header)
         var rows = Create(CheckCount(header.Cells), header.Number);
         return rows with { Head = [.. head.Select(rows.Clean)] };
     }
-
-    /// <summary>Opens only the first rows, with lists as cells. In a CSV file, they include the header.</summary>
-    /// <param name="rowsMax">How many rows may be read.</param>
-    public static async Task<TableRows> OpenHeadAsync(
-        ImportFile file,
-        int rowsMax,
-        CancellationToken cancellationToken
-    ) =>
-        await JsonRows.IsJsonAsync(file, cancellationToken)
-            ? Create((await NamesAsync(file, true, rowsMax, cancellationToken)).Names, null) with
-            {
-                KeepsLists = true,
-            }
-            : await OpenAsync(file, 0, _ => 0, keepsLists: true, cancellationToken);
 
     /// <summary>Names the columns of a table without a header by their numbers, from 1.</summary>
     static string[] NumbersOf(int count) => [.. Enumerable.Range(1, count).Select(number => $"{number}")];

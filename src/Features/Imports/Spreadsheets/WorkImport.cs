@@ -22,7 +22,7 @@ sealed class WorkImport(WorkTable table, ImportSession session)
         // 1. Compare the rows with those that are stored. A session without an upload must not look any up.
         var review = session.Upload?.Review;
         if (review is not null && await ReviewAsync(cancellationToken) is { } problem)
-            return problem with { Extensions = [.. problem.Extensions, ("header", session.Header!)] };
+            return problem;
 
         // 2. Import them.
         var writer = new RowWriter(table.Zone, session);

@@ -30,9 +30,7 @@ sealed class MappingTrial(ImportFile file, MappingDraft draft, ImportSession req
     {
         for (var attempt = 0; attempt < AttemptsMax; attempt++)
         {
-            var session = ChoiceTrial.SessionLike(requested, CountAsync);
-            if (hasLabels)
-                session.TurnLabelsOn(history: null);
+            var session = ChoiceTrial.SessionLike(requested, hasLabels, CountAsync);
             var before = draft.Mapping;
             if (
                 await new TableImport(file, before, session, isTrial: true).RunAsync(cancellationToken)

@@ -32,7 +32,6 @@ sealed class UploadRunner(
     PrivacyOptions privacy,
     ImportDelivery delivery,
     ImportNoteStore notes,
-    TableHistoryStore tableHistory,
     DefaultZones defaultZones,
     DurationLimit durationLimit,
     UncountedWriter uncounted,
@@ -137,9 +136,7 @@ sealed class UploadRunner(
             ReceivedAt = receivedAt,
             Upload = upload,
             FileName = request.File,
-            TableHistory = upload is null
-                ? new NoTableHistory()
-                : tableHistory.Open(isDryRun: mode != UploadMode.Import),
+            TableHistory = upload is null ? null : new(database, pseudonyms, isDryRun: mode != UploadMode.Import),
             DefaultZones = request.UsesTeamZone ? defaultZones : null,
             ClientDisconnected = request.ClientDisconnected,
             ApiKeyName = request.IsReportWithheld ? null : request.Sender,

@@ -95,8 +95,6 @@ sealed class Workbook
     {
         ReadOnlyMemory<byte> _rest;
 
-        public override int Read(byte[] buffer, int offset, int count) => Read(buffer.AsSpan(offset, count));
-
         public override int Read(Span<byte> buffer)
         {
             if (_rest.IsEmpty && Parse(lines.MoveNext))

@@ -16,8 +16,8 @@ public sealed class TableHistoryTests
         Streets = "ada,streets,2026-12-01,3\n",
         Parks = "ada,parks,2026-12-01,4\n";
 
-    static ITableHistory History(NpgsqlDataSource database, bool isDryRun = false, string? key = null) =>
-        new TableHistoryStore(database, new Pseudonyms(new PrivacyOptions { PseudonymKey = key ?? "" })).Open(isDryRun);
+    static TableHistory History(NpgsqlDataSource database, bool isDryRun = false, string? key = null) =>
+        new(database, new Pseudonyms(new PrivacyOptions { PseudonymKey = key ?? "" }), isDryRun);
 
     [Fact]
     public async Task Hours_without_a_time_add_up_across_concurrent_and_repeated_files()

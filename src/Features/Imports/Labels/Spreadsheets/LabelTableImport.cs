@@ -104,7 +104,7 @@ sealed class LabelTableImport(ImportFile file, TableMapping mapping, ImportSessi
         if (labels?.Question is { } question)
             problem = session.Ask(question);
         if (problem is not null)
-            return Describe(problem, header, sample, described);
+            return problem.WithTable(header, sample, described);
         await labels!.WriteAsync();
         (session.Format, session.Header, session.Sample, session.Columns) = (Format, header, sample, described);
         session.Labels!.IsRequestedWithoutWork = mapping.IsLabelsOnly;
@@ -113,14 +113,6 @@ sealed class LabelTableImport(ImportFile file, TableMapping mapping, ImportSessi
 
     async Task<(ScannedLabels?, Problem?)> ScanAsync(LabelTable table, CancellationToken cancellationToken) =>
         Check(table) is { } problem ? (null, problem) : await table.ScanAsync(session, cancellationToken);
-
-    static Problem? Describe(Problem? problem, object header, object sample, object columns) =>
-        problem is null
-            ? null
-            : problem with
-            {
-                Extensions = [.. problem.Extensions, ("header", header), ("sample", sample), ("columns", columns)],
-            };
 
     /// <summary>Whether the table has durations, counts or dates that labels don't use.</summary>
     static bool MayBeWork(LabelColumns columns, string[][] sample) =>

@@ -9,6 +9,9 @@ readonly record struct DurationUnit(string Name, double Milliseconds)
         Seconds = new("s", 1000),
         OfMilliseconds = new("ms", 1);
 
+    /// <summary>From the largest to the smallest.</summary>
+    public static readonly DurationUnit[] All = [Hours, Minutes, Seconds, OfMilliseconds];
+
     public const string Choices = "ms, s, min or h";
 
     /// <returns>Null if the word isn't a unit.</returns>
@@ -71,6 +74,9 @@ sealed partial record ParsedDuration
         );
         return milliseconds <= LongestMilliseconds ? milliseconds : null;
     }
+
+    public double? Hours(DurationUnit unit, DecimalSign sign) =>
+        Milliseconds(unit, sign) / TimeSpan.MillisecondsPerHour;
 
     /// <summary>
     /// Caches the last result, because the same cell is parsed several times in a row.

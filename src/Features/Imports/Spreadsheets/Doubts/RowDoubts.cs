@@ -1,4 +1,3 @@
-using Pipeline.Features.Imports.Accounting;
 using Pipeline.Features.Imports.Spreadsheets.Rows;
 using Pipeline.Features.Pay.Statements;
 

@@ -7,7 +7,7 @@ namespace Pipeline.Features.Imports.Spreadsheets.Doubts;
 
 /// <summary>
 /// Finds a cell that calls its row time off. The whole cell must say so, apart from numbers and a remark, because
-/// <c>Holiday campaign</c> is work. Unlike <see cref="HoursTypes"/>, these words only cause a warning, so they can
+/// <c>Holiday campaign</c> is work. Unlike <see cref="HoursTypes"/>, these words only make a row wait, so they can
 /// change.
 /// </summary>
 sealed partial class TimeOffCells(TablePlan plan)

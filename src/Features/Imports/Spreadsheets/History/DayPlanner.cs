@@ -30,7 +30,7 @@ sealed class DayPlanner(TimeZoneInfo zone, ImportSession session)
     async Task ReserveAsync(ReadRow[] rows, CancellationToken cancellationToken)
     {
         List<UserDay> days = [.. rows.Where(TakesTime).Select(DayOf).Distinct()];
-        if (days.Count == 0)
+        if (days.Count == 0 || session.TableHistory is null)
             Place(rows, []);
         else
             await session.TableHistory.RecordAsync(session, days, stored => Place(rows, stored), cancellationToken);

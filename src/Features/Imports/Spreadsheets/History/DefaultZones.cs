@@ -1,7 +1,3 @@
-using Pipeline.Features.Imports.Files;
-using Pipeline.Features.Imports.Publishing;
-using Pipeline.Features.Imports.Spreadsheets.Rows;
-using Pipeline.Features.Imports.Uploads.Rows;
 using Pipeline.Features.People.Calendar;
 
 namespace Pipeline.Features.Imports.Spreadsheets.History;

@@ -213,9 +213,7 @@ sealed partial class DayColumns
                 r.Number > _rows.Header && r.Number != _dayRow && r.Cells.All(c => TotalLabels.Of(c) == TotalLabel.None)
             )
             .SelectMany(row => _days.Select(day => ParsedDuration.Parse(row.At(day.Index))))
-            .Max(duration =>
-                duration?.Milliseconds(DurationUnit.Hours, _mapping.Sign) / DurationUnit.Hours.Milliseconds
-            );
+            .Max(duration => duration?.Hours(DurationUnit.Hours, _mapping.Sign));
         // Values of at most 1, such as 1 and 0.5, usually record attendance and not hours.
         return most is > 1 and <= 24 || titles.Any(title => Hours().IsMatch(title));
     }
@@ -265,10 +263,7 @@ sealed partial class DayColumns
     /// <summary>A total that is far from the sum of the days is one of something else, such as money.</summary>
     bool HasWrongTotal(TableRow row, List<DayHeader> filled)
     {
-        double Value(int index) =>
-            ParsedDuration.Parse(row.At(index))?.Milliseconds(DurationUnit.Hours, _mapping.Sign)
-                / DurationUnit.Hours.Milliseconds
-            ?? 0;
+        double Value(int index) => ParsedDuration.Parse(row.At(index))?.Hours(DurationUnit.Hours, _mapping.Sign) ?? 0;
         var sum = filled.Sum(day => Value(day.Index));
         var errors = _removed.Except(_days.Select(day => day.Index)).Select(index => Math.Abs(Value(index) - sum));
         return errors.DefaultIfEmpty().Min() is var error && error > 0.05 + (0.005 * filled.Count) && error <= sum / 2;

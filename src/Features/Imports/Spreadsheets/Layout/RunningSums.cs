@@ -89,8 +89,7 @@ sealed class RunningSums(TableColumns columns, TableMapping mapping)
 
     (double? Hours, double? Count) AmountsOf(TableRow row) =>
         (
-            ParsedDuration.Parse(columns.Cell(TableField.Duration, row.Cells))?.Milliseconds(_unit, mapping.Sign)
-                / DurationUnit.Hours.Milliseconds,
+            ParsedDuration.Parse(columns.Cell(TableField.Duration, row.Cells))?.Hours(_unit, mapping.Sign),
             RowReader.ParseCount(columns.Cell(TableField.Count, row.Cells))?.Whole
         );
 }

@@ -85,7 +85,7 @@ sealed class TotalRows(TableColumns columns, TableMapping mapping, RowNotes note
         );
 
     bool HasLabelAsPerson(TableRow row) =>
-        columns.IsTotal(row.Cells)
+        ColumnNames.IsTotal(columns.Cell(TableField.UserId, row.Cells))
         || TotalLabels.IsStatistic(columns.Cell(TableField.UserId, row.Cells))
         || LabelIn(TableField.UserId, row) != TotalLabel.None;
 

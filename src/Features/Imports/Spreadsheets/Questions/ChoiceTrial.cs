@@ -38,11 +38,9 @@ sealed class ChoiceTrial(ImportFile file, TableMapping mapping, ImportSession re
         CancellationToken cancellationToken
     )
     {
-        var session = SessionLike(requested, (_, chunk, _) =>
+        var session = SessionLike(requested, requested.Labels is not null, (_, chunk, _) =>
             (_eventsLeft -= chunk.Count) < 0 ? throw new OperationCanceledException() : Task.CompletedTask
         );
-        if (requested.Labels is not null)
-            session.TurnLabelsOn(history: null);
         try
         {
             if (
@@ -60,7 +58,7 @@ sealed class ChoiceTrial(ImportFile file, TableMapping mapping, ImportSession re
     }
 
     /// <summary>A session that goes on past questions, as a dry run does.</summary>
-    public static ImportSession SessionLike(ImportSession requested, ChunkHandler deliver)
+    public static ImportSession SessionLike(ImportSession requested, bool hasLabels, ChunkHandler deliver)
     {
         var session = new ImportSession(requested.Tenant, requested.Source, deliver)
         {
@@ -69,6 +67,8 @@ sealed class ChoiceTrial(ImportFile file, TableMapping mapping, ImportSession re
             ClientDisconnected = requested.ClientDisconnected,
         };
         session.Account.LongestDuration = requested.Account.LongestDuration;
+        if (hasLabels)
+            session.TurnLabelsOn(history: null);
         return session;
     }
 }

@@ -1,5 +1,4 @@
 using Pipeline.Features.Imports.Spreadsheets.Cells;
-using Pipeline.Features.Imports.Spreadsheets.Layout;
 using Pipeline.Features.Imports.Spreadsheets.Rows;
 using static Pipeline.Features.Imports.Spreadsheets.TableProblems;
 
@@ -20,22 +19,14 @@ sealed class SheetCheck(TablePlan plan)
 
     readonly UnusedColumns _unused = new(plan);
     readonly Shifts _shifts = new(plan);
-    readonly CellCheck _cells = new(plan);
-    readonly LongRowCheck _longRows = new(plan);
-    readonly RowNotes _notes = new();
+    readonly RowWarnings _warnings = new(plan);
     readonly Dictionary<(string UserId, DateOnly? Day), (double Timed, double Untimed, string Location)> _days = [];
     ImportQuestion? _hours;
     string? _unclearBreak,
         _localTime;
 
     public IEnumerable<ImportWarning> Warnings =>
-        [
-            .. plan.Warnings,
-            .. new[] { _unused.Warning }.OfType<ImportWarning>(),
-            .. _cells.Warnings,
-            .. _notes.Warnings,
-            .. _longRows.Warnings(),
-        ];
+        [.. plan.Warnings, .. new[] { _unused.Warning }.OfType<ImportWarning>(), .. _warnings.All()];
 
     /// <summary>The answer about the duration that changes nothing.</summary>
     ImportChoice Keep =>
@@ -60,10 +51,7 @@ sealed class SheetCheck(TablePlan plan)
         var hours = (row.Time.End - row.Time.Begin + work.Break).TotalHours;
         var shifts = _shifts.Find(row);
         _unused.Add(row, shifts is [] || hours == 0 ? null : shifts.Sum(shift => shift.Hours));
-        _cells.Add(row);
-        _longRows.Add(row);
-        if (row.Warning is { } warning)
-            _notes.Add(row.Source, warning.Reason, warning.Detail);
+        _warnings.Add(row);
         _hours ??= shifts is [] ? null : CheckShifts(row, hours, shifts);
         _unclearBreak ??= work.HasUnclearBreak ? location : null;
         _localTime ??= work is { Start.Offset: null } or { End: { TimeOfDay: not null, Offset: null } }

@@ -12,14 +12,6 @@ sealed class UnusedColumns(TablePlan plan)
     /// <summary>Only this many rows are compared with totals of several rows.</summary>
     const int SumsMax = 100_000;
 
-    static readonly DurationUnit[] Units =
-    [
-        DurationUnit.Hours,
-        DurationUnit.Minutes,
-        DurationUnit.Seconds,
-        DurationUnit.OfMilliseconds,
-    ];
-
     /// <summary>A known export has no further hours. In a table with the columns w and h, h is a height.</summary>
     readonly UnusedColumn[] _columns =
     [
@@ -117,8 +109,8 @@ sealed class UnusedColumns(TablePlan plan)
 
     /// <summary>The cell in each unit that it may have, starting with the most likely.</summary>
     IEnumerable<double> HoursOf(ParsedDuration duration, UnusedColumn column) =>
-        (column.Unit is { } own ? [own] : Units.Prepend(plan.Formats.Unit ?? DurationUnit.Hours))
-            .Select(unit => duration.Milliseconds(unit, plan.Formats.Sign) / DurationUnit.Hours.Milliseconds)
+        (column.Unit is { } own ? [own] : DurationUnit.All.Prepend(plan.Formats.Unit ?? DurationUnit.Hours))
+            .Select(unit => duration.Hours(unit, plan.Formats.Sign))
             .OfType<double>();
 
     public ImportWarning? Warning =>
@@ -158,7 +150,7 @@ sealed class UnusedColumns(TablePlan plan)
         choices.AddRange(
             from column in unused
             where !column.IsOvertime || (used is null && !hasSpan)
-            from unit in (column.Unit ?? plan.Formats.Unit) is { } known ? [known] : Units[..3]
+            from unit in (column.Unit ?? plan.Formats.Unit) is { } known ? [known] : DurationUnit.All[..3]
             select Choice(
                 column.Unit is null ? $"Count only {column.Shown} ({unit.Name})" : $"Count only {column.Shown}",
                 ("duration", plan.Fields.IdOf(column.Index)),

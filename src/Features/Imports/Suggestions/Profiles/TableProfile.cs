@@ -32,45 +32,34 @@ sealed record TableProfile(TableRows Rows, IReadOnlyList<ColumnProfile> Columns)
     {
         try
         {
-            var rows = await TableRows.OpenHeadAsync(file, RowsMax, cancellationToken);
-            return rows.Columns.Count > ColumnsMax
-                ? null
-                : await ReadAsync(file, rows, mapping, planned, cancellationToken);
+            var rows = await TableRows.OpenAsync(file, 0, _ => 0, keepsLists: true, cancellationToken, RowsMax);
+            if (rows.Columns.Count > ColumnsMax)
+                return null;
+            List<TableRow> sample = [];
+            var (cells, characters) = (0, 0);
+            await foreach (var row in rows.ReadAsync(file, cancellationToken).Take(RowsMax))
+            {
+                sample.Add(row);
+                (cells, characters) = (cells + rows.Columns.Count, characters + row.Cells.Sum(cell => cell.Length));
+                if (cells > CellsMax || characters > CharactersMax)
+                    break;
+            }
+            if (
+                rows.Header is not null
+                && (mapping.HeaderRow ?? HeaderFinder.Find(sample, mapping, planned)) is > 0 and var number
+            )
+            {
+                rows = await TableRows.OpenAsync(file, number, _ => 0, keepsLists: true, cancellationToken);
+                var header = sample.Find(row => row.Number == number).Cells ?? [];
+                // Also remove repeats of the header, which occur if several files were concatenated.
+                sample.RemoveAll(row => row.Number <= number || row.Cells.SequenceEqual(header));
+            }
+            return new(rows, rows.Columns, sample);
         }
         catch (InvalidDataException)
         {
             return null;
         }
-    }
-
-    static async Task<TableProfile> ReadAsync(
-        ImportFile file,
-        TableRows rows,
-        TableMapping mapping,
-        int? planned,
-        CancellationToken cancellationToken
-    )
-    {
-        List<TableRow> sample = [];
-        var (cells, characters) = (0, 0);
-        await foreach (var row in rows.ReadAsync(file, cancellationToken).Take(RowsMax))
-        {
-            sample.Add(row);
-            (cells, characters) = (cells + rows.Columns.Count, characters + row.Cells.Sum(cell => cell.Length));
-            if (cells > CellsMax || characters > CharactersMax)
-                break;
-        }
-        if (
-            rows.Header is not null
-            && (mapping.HeaderRow ?? HeaderFinder.Find(sample, mapping, planned)) is > 0 and var number
-        )
-        {
-            rows = await TableRows.OpenAsync(file, number, _ => 0, keepsLists: true, cancellationToken);
-            var header = sample.Find(row => row.Number == number).Cells ?? [];
-            // Also remove repeats of the header, which occur if several files were concatenated.
-            sample.RemoveAll(row => row.Number <= number || row.Cells.SequenceEqual(header));
-        }
-        return new(rows, rows.Columns, sample);
     }
 
     /// <summary>

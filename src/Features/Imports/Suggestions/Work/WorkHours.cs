@@ -17,14 +17,6 @@ sealed record WorkHours(ColumnProfile Column, DurationUnit Unit, double?[] Hours
 
     const NameHint Excluded = NameHint.Break | NameHint.Unrelated | NameHint.Derived;
 
-    static readonly DurationUnit[] Units =
-    [
-        DurationUnit.Hours,
-        DurationUnit.Minutes,
-        DurationUnit.Seconds,
-        DurationUnit.OfMilliseconds,
-    ];
-
     /// <summary>
     /// Whether there is evidence that it holds durations, such as its name or format, besides the size of its numbers.
     /// </summary>
@@ -78,15 +70,10 @@ sealed record WorkHours(ColumnProfile Column, DurationUnit Unit, double?[] Hours
         var sign = column.Values.Any(text => text.Contains('.')) ? DecimalSign.Point : DecimalSign.Comma;
         var needsUnit = durations.Exists(duration => duration is { NeedsUnit: true });
         WorkHours In(DurationUnit unit) =>
-            new(
-                column,
-                unit,
-                [.. durations.Select(d => d?.Milliseconds(unit, sign) / DurationUnit.Hours.Milliseconds)],
-                needsUnit
-            );
+            new(column, unit, [.. durations.Select(d => d?.Hours(unit, sign))], needsUnit);
         if ((given ?? NameHints.UnitIn(column.Name) ?? (needsUnit ? null : DurationUnit.Hours)) is { } known)
             return In(known);
-        var readings = Units.Select(In).ToList();
+        var readings = DurationUnit.All.Select(In).ToList();
         if (readings.Find(reading => Matches(reading.Hours, span)) is { } matching)
             return matching;
         // Values such as 2.5 are hours even if a day's sum is too long, because a table without a person column may

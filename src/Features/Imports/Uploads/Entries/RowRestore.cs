@@ -110,7 +110,7 @@ sealed class RowRestore(NpgsqlConnection session, string tenant, Guid correction
     {
         // 1. Lock out uploads and new erasures. An erasure that is pending may cover the row.
         await session.Command(UploadContents.Lock, tenant).RunAsync(cancellationToken);
-        await session.Command(PostgresTableHistory.Lock, tenant).RunAsync(cancellationToken);
+        await session.Command(TableHistory.Lock, tenant).RunAsync(cancellationToken);
         await session.Command(LockErasures).RunAsync(cancellationToken);
         if (
             await session.Command($"SELECT {ErasureRequests.AnyPendingInPostgres}").SingleAsync<bool>(cancellationToken)

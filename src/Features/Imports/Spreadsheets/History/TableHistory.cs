@@ -3,14 +3,13 @@ using Pipeline.Sinks.Redaction;
 
 namespace Pipeline.Features.Imports.Spreadsheets.History;
 
-/// <summary>Keeps the reserved time in <c>imported_rows</c>.</summary>
-sealed class TableHistoryStore(NpgsqlDataSource database, Pseudonyms pseudonyms)
-{
-    public ITableHistory Open(bool isDryRun) => new PostgresTableHistory(database, pseudonyms, isDryRun);
-}
+/// <param name="Morning">When work without a time of day starts, in the table's time zone.</param>
+readonly record struct UserDay(string UserId, DateOnly Date, DateTimeOffset Morning);
 
-/// <summary>The history for one import.</summary>
-sealed class PostgresTableHistory(NpgsqlDataSource database, Pseudonyms pseudonyms, bool isDryRun) : ITableHistory
+sealed record RecordedRow(Guid Id, string UserId, DateOnly Date, RowPlace Place);
+
+/// <summary>The time that imports have reserved in <c>imported_rows</c>. User ids are those of the file.</summary>
+sealed class TableHistory(NpgsqlDataSource database, Pseudonyms pseudonyms, bool isDryRun)
 {
     /// <summary>Blocks other reservations of time in the tenant until the transaction ends.</summary>
     public const string Lock = "SELECT pg_advisory_xact_lock(hashtextextended('pipeline.imported_rows.' || $1, 0))";
@@ -34,6 +33,11 @@ sealed class PostgresTableHistory(NpgsqlDataSource database, Pseudonyms pseudony
 
     readonly Tombstones _tombstones = new();
 
+    /// <summary>
+    /// Reads the time that is reserved on these days, and records the rows that <paramref name="decide"/> returns. A
+    /// lock keeps the tenant's other imports from doing the same meanwhile. It calls <paramref name="decide"/> exactly
+    /// once. A dry run records nothing.
+    /// </summary>
     public async Task RecordAsync(
         ImportSession session,
         IReadOnlyList<UserDay> days,
