@@ -17,8 +17,6 @@ sealed class LabelTableImport(ImportFile file, TableMapping mapping, ImportSessi
 
     bool IsRequested => mapping.IsLabelsOnly || mapping.LabelColumns.Values.Any(name => name.Length > 0);
 
-    string HowToTurnOn => DescribeLabelsOff(session);
-
     public static string DescribeLabelsOff(ImportSession session) =>
         $"This table has labels, but labels are off for the source {session.Source}. A lead can turn them on under "
         + $"Sources in the console, with pipeline labels on {session.Source}, or with PUT "
@@ -29,15 +27,13 @@ sealed class LabelTableImport(ImportFile file, TableMapping mapping, ImportSessi
     public async Task<Problem?> CheckAsync(TablePlan work, CancellationToken cancellationToken)
     {
         if (session.Labels is null && IsRequested)
-            session.Warn(LabelsOff, HowToTurnOn);
+            session.Warn(LabelsOff, DescribeLabelsOff(session));
         if (session.Labels is null || work.Days is not null)
             return null;
         try
         {
             var table = await LabelTable.OpenAsync(file, work.Mapping, work, cancellationToken);
-            return await ScanBesideWorkAsync(table, cancellationToken) is { } question
-                ? Describe(session.Ask(question), session.Header!, session.Sample!, session.Columns!)
-                : null;
+            return await ScanBesideWorkAsync(table, cancellationToken) is { } question ? session.Ask(question) : null;
         }
         catch (InvalidDataException e)
         {
@@ -103,12 +99,12 @@ sealed class LabelTableImport(ImportFile file, TableMapping mapping, ImportSessi
                 };
         var (header, described) = (PlanText.Header(table.Rows), columns.Describe(sample));
         var (labels, problem) = session.Labels is null
-            ? (null, new Problem(400, LabelsOff, HowToTurnOn))
+            ? (null, new Problem(400, LabelsOff, DescribeLabelsOff(session)))
             : await ScanAsync(table, cancellationToken);
         if (labels?.Question is { } question)
             problem = session.Ask(question);
         if (problem is not null)
-            return Describe(problem, header, sample, described);
+            return problem.WithTable(header, sample, described);
         await labels!.WriteAsync();
         (session.Format, session.Header, session.Sample, session.Columns) = (Format, header, sample, described);
         session.Labels!.IsRequestedWithoutWork = mapping.IsLabelsOnly;
@@ -117,14 +113,6 @@ sealed class LabelTableImport(ImportFile file, TableMapping mapping, ImportSessi
 
     async Task<(ScannedLabels?, Problem?)> ScanAsync(LabelTable table, CancellationToken cancellationToken) =>
         Check(table) is { } problem ? (null, problem) : await table.ScanAsync(session, cancellationToken);
-
-    static Problem? Describe(Problem? problem, object header, object sample, object columns) =>
-        problem is null
-            ? null
-            : problem with
-            {
-                Extensions = [.. problem.Extensions, ("header", header), ("sample", sample), ("columns", columns)],
-            };
 
     /// <summary>Whether the table has durations, counts or dates that labels don't use.</summary>
     static bool MayBeWork(LabelColumns columns, string[][] sample) =>
