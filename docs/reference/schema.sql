@@ -337,11 +337,14 @@ CREATE TABLE control.imports (
     settings jsonb,
     file_digest uuid,
     header_digest uuid,
+    kept_beside uuid[],
+    parent_id uuid,
     PRIMARY KEY (import_id),
     UNIQUE (tenant, received_at)
 );
 CREATE INDEX imports_corrects ON control.imports (corrects) WHERE corrects IS NOT NULL;
 CREATE INDEX imports_original ON control.imports (original) WHERE original IS NOT NULL;
+CREATE INDEX imports_parent ON control.imports (parent_id) WHERE parent_id IS NOT NULL;
 CREATE INDEX imports_unfinished ON control.imports (tenant) WHERE finished_at IS NULL;
 
 -- Records that Kafka lost, and who acknowledged the loss.
@@ -900,6 +903,20 @@ CREATE TABLE control.schedules (
     PRIMARY KEY (tenant, name)
 ) WITH (fillfactor=50);
 
+-- Long durations that were dismissed or entered by hand.
+CREATE TABLE control.settled_outliers (
+    outlier_id uuid NOT NULL,
+    occurred_at timestamp with time zone NOT NULL,
+    duration_ms double precision NOT NULL,
+    is_dismissed boolean NOT NULL,
+    is_converted boolean NOT NULL DEFAULT false,
+    tenant text COLLATE "C" NOT NULL,
+    user_id text COLLATE "C" NOT NULL,
+    project_id text COLLATE "C" NOT NULL,
+    PRIMARY KEY (outlier_id)
+);
+CREATE INDEX settled_outliers_time ON control.settled_outliers (tenant, occurred_at);
+
 -- What each process measured about itself.
 CREATE TABLE control.snapshots (
     at timestamp with time zone NOT NULL,
@@ -1032,6 +1049,8 @@ CREATE TABLE control.uncounted_work (
     detail text,
     found_in uuid[] NOT NULL DEFAULT '{}'::uuid[],
     resolved_in uuid[] NOT NULL DEFAULT '{}'::uuid[],
+    is_held boolean NOT NULL DEFAULT false,
+    held text,
     PRIMARY KEY (uncounted_id)
 );
 CREATE INDEX uncounted_work_open ON control.uncounted_work (tenant, until_at) WHERE closed_at IS NULL;
@@ -1091,7 +1110,8 @@ CREATE TABLE control.upload_rows (
     location text NOT NULL,
     time_zone text NOT NULL,
     event_ids uuid[] NOT NULL,
-    doubts jsonb
+    doubts jsonb,
+    is_unmarked boolean NOT NULL DEFAULT false
 );
 CREATE INDEX upload_rows_doubts ON control.upload_rows (tenant) WHERE doubts IS NOT NULL;
 CREATE INDEX upload_rows_import ON control.upload_rows (import_id);

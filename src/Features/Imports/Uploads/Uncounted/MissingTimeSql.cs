@@ -1,5 +1,3 @@
-using Pipeline.Features.Imports.Spreadsheets.Rows;
-
 namespace Pipeline.Features.Imports.Uploads.Uncounted;
 
 /// <summary>
