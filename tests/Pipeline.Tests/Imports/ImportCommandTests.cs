@@ -58,6 +58,54 @@ public sealed class ImportCommandTests(SmokePipeline pipeline) : IClassFixture<S
     }
 
     [Fact]
+    public async Task A_terminal_is_asked_each_question_and_a_script_gets_the_answers_as_options()
+    {
+        static string Sheet(int hours) =>
+            $"Name,Project,Date,Regular hours,Overtime hours\nasked,p,2026-11-02,8,1\nasked,p,2026-11-03,{hours},2\n";
+        static string OnTerminal(string keys, string options = "") =>
+            $"printf '{keys}' | SHELL=/bin/bash TERM=dumb script -qec 'IMPORT file {options}' /dev/null";
+        const string Both = "--set 'duration=Regular hours,Overtime hours'";
+
+        var (code, output) = await RunAsync(Sheet(6), "IMPORT file");
+        Assert.True(code == 1, output);
+        Assert.Matches($@"{Both}.*\n.*\(17 hours\)", output);
+        (code, output) = await RunAsync(Sheet(6), OnTerminal(@"1\ny\n"));
+        Assert.True(code == 0, output);
+        Assert.Matches(@"1\. .*\(17 hours\)\s+2\. .*\(14 hours\)", output);
+        await AssertHoursAsync("asked", 17);
+
+        (code, output) = await RunAsync(Sheet(7), $"IMPORT file --yes {Both}");
+        Assert.True(code == 1, output);
+        Assert.Matches(@"(?s)changed: row 3.*--replace [0-9a-f-]{36}.*--keep-both", output);
+        Assert.Equal(0, (await RunAsync(Sheet(7), OnTerminal(@"1\n1\ny\n"))).ExitCode);
+        await AssertHoursAsync("asked", 18);
+        Assert.Equal(0, (await RunAsync(Sheet(1), $"IMPORT file --keep-both {Both}")).ExitCode);
+        await AssertHoursAsync("asked", 21);
+    }
+
+    [Fact]
+    public async Task Held_rows_fail_the_command_and_can_be_listed_counted_and_dismissed()
+    {
+        const string Days = "--from 2026-10-01 --to 2026-10-31 --user-id held";
+        var rows = Enumerable.Range(2, 3).Select(day => $"held,p,2026-10-0{day},{day},Unpaid leave\n");
+        var (code, output) = await RunAsync(
+            "Name,Project,Date,Hours,Note\nheld,p,2026-10-01,1,\n" + string.Concat(rows),
+            "IMPORT file"
+        );
+        Assert.True(code == 1 && output.Contains("pipeline imports show", StringComparison.Ordinal), output);
+
+        var items = JsonNode.Parse((await RunAsync("", $"IMPORTs uncounted {Days} --json")).Output)!.AsArray();
+        JsonNode Item(int hours) => items.Single(item => (double)item!["hours"]! == hours)!;
+        (code, output) = await RunAsync(
+            "",
+            $"IMPORTs count {Item(2)["id"]} && IMPORTs dismiss {Item(3)["id"]} --yes "
+                + $"&& IMPORTs count {Item(4)["import_id"]} --all && IMPORTs dismiss-outliers {Days} --yes"
+        );
+        Assert.Equal((0, "1 counted\n1 dismissed\n1 counted\n0 dismissed"), (code, output.Trim()));
+        await AssertHoursAsync("held", 7);
+    }
+
+    [Fact]
     public async Task A_script_gets_the_summary_first_then_the_details_and_rejections_on_standard_error()
     {
         var table = Table("[red]ada").Replace("Note", "Note\u001b[2J" + new string('x', 90), StringComparison.Ordinal);
@@ -105,7 +153,7 @@ public sealed class ImportCommandTests(SmokePipeline pipeline) : IClassFixture<S
             // The known row comes after many new ones.
             var rows = Enumerable.Range(100, 600).Append(11).Select(FlatExport);
             var report = await PostAsync($"{route}?default_project_id=7&dry_run=true", string.Concat(rows));
-            Assert.Equal((1200, 1), (Number(report, "accepted"), Number(report, "legacy_rows")));
+            Assert.Equal(1200, Number(report, "accepted"));
             Assert.Contains(report.GetProperty("warnings").EnumerateArray(), w =>
                 Text(w, "reason") == "imported_as_table"
             );
@@ -150,7 +198,7 @@ public sealed class ImportCommandTests(SmokePipeline pipeline) : IClassFixture<S
     }
 
     [Fact]
-    public async Task An_exported_workbook_can_be_imported()
+    public async Task An_exported_workbook_is_read_but_conflicts_with_its_own_work()
     {
         await PostAsync("sources", Table("exported").Replace("streets", "exports", StringComparison.Ordinal));
         await pipeline.Stores.WaitUntilStoredAsync();
@@ -164,8 +212,8 @@ public sealed class ImportCommandTests(SmokePipeline pipeline) : IClassFixture<S
             TestContext.Current.CancellationToken
         );
         var (code, output) = await RunAsync("", "IMPORT timesheet.xlsx --dry-run");
-        Assert.True(code == 0, output);
-        Assert.Matches(@"exported.* 1\.50 +35 ", output);
+        Assert.True(code == 1, output);
+        Assert.Matches(@"(?s)exported +1\.50 +35 .*--keep-both", output);
     }
 
     async Task<(int ExitCode, string Output)> RunAsync(string file, string command)
@@ -176,6 +224,18 @@ public sealed class ImportCommandTests(SmokePipeline pipeline) : IClassFixture<S
             $"cd {_folder}; export INGEST_URL={pipeline.Ingest.Url}; {command}",
             TimeSpan.FromMinutes(3)
         );
+    }
+
+    async Task AssertHoursAsync(string person, double hours)
+    {
+        await pipeline.Stores.WaitUntilStoredAsync();
+        var summary = await PipelineUnderTest.Http.GetStringAsync(
+            new Uri(
+                $"{pipeline.Ingest.Url}api/v1/stats/timesheet/summary?user_id={person}&from=2026-10-01&to=2026-11-30"
+            ),
+            TestContext.Current.CancellationToken
+        );
+        Assert.Equal(hours, (double)JsonNode.Parse(summary)!["total"]!["payable_hours"]!);
     }
 
     async Task<JsonElement> PostAsync(string route, string file)

@@ -33,6 +33,11 @@ static class ImportCommand
         Description = "The id of an import that this file replaces. Repeat it for several",
     };
 
+    static readonly Option<bool> KeepBoth = new("--keep-both")
+    {
+        Description = "Add the file's rows although they conflict with stored ones, which keep counting",
+    };
+
     static readonly Option<string> Encoding = new("--encoding")
     {
         Description = "The encoding of a text file, such as gb18030. Default: utf-8",
@@ -54,7 +59,7 @@ static class ImportCommand
         )
         {
             Arguments = { File },
-            Options = { From, Set, Replace, Encoding, DryRun, Yes, IngestApi.Url, Listing.Json },
+            Options = { From, Set, Replace, KeepBoth, Encoding, DryRun, Yes, IngestApi.Url, Listing.Json },
         };
         import.SetAction(RunAsync);
         return import;
@@ -74,6 +79,8 @@ static class ImportCommand
             query.Add(new(FileNameParameter, Path.GetFileName(path)));
         if (parsed.GetValue(Replace) is { Length: > 0 } replaced)
             query.Add(new("replace", string.Join(',', replaced)));
+        if (parsed.GetValue(KeepBoth))
+            query.Add(new("keep_both", "true"));
         if (parsed.GetValue(Encoding) is { } encoding)
             query.Add(new("encoding", encoding));
         // Label Studio's flat exports name their project only in the file name.
@@ -108,7 +115,14 @@ static class ImportCommand
                 {
                     report = await SendAsync(api, route, query, file, cancellationToken);
                 }
-                // --yes confirms the import, but not a guess.
+                // --yes confirms the import, but answers no question and accepts no guess.
+                catch (CommandFailedException e) when (OpenQuestion.Of(e.Problem) is { } question)
+                {
+                    Console.Error.WriteLine("pipeline: the file wasn't imported");
+                    question.Write(Console.Error);
+                    SuggestedMapping.Of(e.Problem)?.Write(Console.Error);
+                    return CommandLine.Failure;
+                }
                 catch (CommandFailedException e) when (SuggestedMapping.Of(e.Problem) is { } suggestion)
                 {
                     Console.Error.WriteLine($"pipeline: {TerminalText.Escape(e.Message)}");
@@ -116,7 +130,11 @@ static class ImportCommand
                     return CommandLine.Failure;
                 }
                 Write(report, preview, parsed.GetValue(Listing.Json));
-                return Listing.Text(report, "refused") == "0" && (int?)report["labels"]?["rejected"] is null or 0
+                return
+                    Listing.Text(report, "refused") == "0"
+                    && (int?)report["labels"]?["rejected"] is null or 0
+                    && report["question"] is null
+                    && !ImportListing.HasHeldRows(report)
                     ? CommandLine.Success
                     : CommandLine.Failure;
             });
@@ -129,9 +147,10 @@ static class ImportCommand
     }
 
     /// <summary>
-    /// Runs a dry run, and offers the parameters that Ingest suggests. Accepted ones are added to the query.
+    /// Repeats a dry run until no question is open, and offers once the parameters that Ingest suggests. Answers and
+    /// accepted suggestions are added to the query.
     /// </summary>
-    /// <returns>Null if the file can't be read without them, and the user declined.</returns>
+    /// <returns>Null if the file can't be imported without an answer or a suggestion, and the user gave none.</returns>
     static async Task<JsonNode?> PreviewAsync(
         IngestApi api,
         string route,
@@ -140,27 +159,50 @@ static class ImportCommand
         CancellationToken cancellationToken
     )
     {
-        Task<JsonNode> DryRunAsync() =>
-            SendAsync(api, route, [.. query, new(DryRunParameter, "true")], file, cancellationToken);
-        JsonNode? preview = null;
-        SuggestedMapping? suggestion;
-        try
+        var mayOffer = true;
+        while (true)
         {
-            preview = await DryRunAsync();
-            suggestion = SuggestedMapping.Of(preview);
-            if (suggestion is not null)
-                Console.WriteLine("The table may be misread without further options.");
+            JsonNode? preview = null,
+                response;
+            try
+            {
+                response = preview = await SendAsync(
+                    api,
+                    route,
+                    [.. query, new(DryRunParameter, "true")],
+                    file,
+                    cancellationToken
+                );
+            }
+            catch (CommandFailedException e)
+                when (OpenQuestion.Of(e.Problem) is not null || (mayOffer && SuggestedMapping.Of(e.Problem) is not null)
+                )
+            {
+                response = e.Problem;
+            }
+            List<KeyValuePair<string, string?>>? added = null;
+            if (OpenQuestion.Of(response) is { } question)
+            {
+                preview = null;
+                added = question.Ask()?.ToList();
+            }
+            else if (mayOffer && SuggestedMapping.Of(response) is { } suggestion)
+            {
+                mayOffer = false;
+                Console.WriteLine(
+                    $"The table {(preview is null ? "can't be read" : "may be misread")} without further options."
+                );
+                added = suggestion.Offer()?.ToList();
+            }
+            if (added is null)
+            {
+                if (preview is null)
+                    Console.WriteLine("Nothing was imported.");
+                return preview;
+            }
+            query.RemoveAll(given => added.Exists(p => p.Key.Equals(given.Key, StringComparison.OrdinalIgnoreCase)));
+            query.AddRange(added);
         }
-        catch (CommandFailedException e) when (SuggestedMapping.Of(e.Problem) is { } offered)
-        {
-            Console.WriteLine("The table can't be read without further options.");
-            suggestion = offered;
-        }
-        if (suggestion?.Offer(query) == true)
-            return await DryRunAsync();
-        if (preview is null)
-            Console.WriteLine("Nothing was imported.");
-        return preview;
     }
 
     static async Task<JsonNode> SendAsync(
@@ -177,19 +219,7 @@ static class ImportCommand
             file.Position = 0;
             body.Headers.ContentLength = file.Length;
         }
-        try
-        {
-            return await api.PostAsync(route, query, body, cancellationToken);
-        }
-        // An older Ingest rejects file_name, so retry without that parameter.
-        catch (CommandFailedException e)
-            when (file.CanSeek
-                && e.Message.Contains($"{FileNameParameter} is not", StringComparison.Ordinal)
-                && query.Exists(p => p.Key == FileNameParameter)
-            )
-        {
-            return await SendAsync(api, route, query.FindAll(p => p.Key != FileNameParameter), file, cancellationToken);
-        }
+        return await api.PostAsync(route, query, body, cancellationToken);
     }
 
     static bool Confirm(JsonNode preview)
@@ -221,7 +251,13 @@ static class ImportCommand
         if (!asJson && preview is null)
             ImportListing.WriteDetails(report);
         if (!asJson && (string?)report["import_id"] is { } id)
+        {
             Console.WriteLine($"\nTo undo it: pipeline imports undo {TerminalText.Escape(id)}");
+            if (ImportListing.HasHeldRows(report))
+                Console.WriteLine(
+                    $"Some rows don't count until you count or dismiss them: pipeline imports show {TerminalText.Escape(id)}"
+                );
+        }
         if (preview is null || !JsonNode.DeepEquals(report["refused"], preview?["refused"]))
             ImportListing.WriteRejections(report, asJson);
     }

@@ -2,7 +2,7 @@ using System.Net.Http.Json;
 
 namespace Pipeline.Cli.Commands.Imports;
 
-/// <summary><c>pipeline imports</c>: lists and undoes imports.</summary>
+/// <summary><c>pipeline imports</c>: lists and undoes imports, and settles uncounted work.</summary>
 static class ImportHistoryCommands
 {
     const string Path = "api/v1/imports";
@@ -13,7 +13,7 @@ static class ImportHistoryCommands
 
     static readonly Option<string[]> Set = SetOption.Create("source=table or limit=200");
 
-    static readonly Option<string> From =
+    public static readonly Option<string> From =
             new("--from") { Description = "The first day, such as 2026-11-01", Required = true },
         To = new("--to") { Description = "The last day", Required = true },
         Zone =
@@ -23,7 +23,7 @@ static class ImportHistoryCommands
             },
         User = new("--user-id") { Description = "Only this person's work. Default: everyone's" };
 
-    static readonly Option<bool> Yes = new("--yes") { Description = "Do not ask for confirmation" };
+    public static readonly Option<bool> Yes = new("--yes") { Description = "Do not ask for confirmation" };
 
     static readonly (string, string)[] Columns =
     [
@@ -39,8 +39,9 @@ static class ImportHistoryCommands
         ("reason", "reason"),
     ];
 
-    public static Command Create() =>
-        new("imports", "Lists and undoes imports")
+    public static Command Create()
+    {
+        var imports = new Command("imports", "Lists and undoes imports, and settles uncounted work")
         {
             WithHandler(new("list", "Lists uploaded files and manual entries, newest first") { Set }, ListAsync),
             WithHandler(new("show", "Shows an import with its rejected rows and uncounted hours") { Id }, ShowAsync),
@@ -65,6 +66,10 @@ static class ImportHistoryCommands
                 UndoEarlierAsync
             ),
         };
+        foreach (var command in UncountedCommands.Create())
+            imports.Add(command);
+        return imports;
+    }
 
     public static Command WithHandler(Command command, Func<ParseResult, IngestApi, CancellationToken, Task<int>> run)
     {
@@ -100,16 +105,7 @@ static class ImportHistoryCommands
         }
         Listing.Write(parsed, [import], [.. Columns, ("undo error", "undo_error")]);
         if (import["uncounted"] is JsonArray { Count: > 0 } uncounted)
-            Listing.Write(
-                parsed,
-                uncounted,
-                ("not counted", "where"),
-                ("person", "user_id"),
-                ("date", "date"),
-                ("hours", "hours"),
-                ("reason", "reason"),
-                ("detail", "detail")
-            );
+            UncountedCommands.Write(parsed, uncounted);
         return CommandLine.Success;
     }
 
@@ -150,7 +146,7 @@ static class ImportHistoryCommands
             ?? WriteUndo(parsed, await api.PostAsync($"{Path}/earlier/undo", [], body, cancellationToken));
     }
 
-    static Dictionary<string, string?> ReadSelection(ParseResult parsed) =>
+    public static Dictionary<string, string?> ReadSelection(ParseResult parsed) =>
         new()
         {
             ["from"] = parsed.GetValue(From),
@@ -160,15 +156,13 @@ static class ImportHistoryCommands
         };
 
     /// <returns>Null if the user confirmed; otherwise, the exit code.</returns>
-    static int? Confirm(ParseResult parsed, string question)
+    public static int? Confirm(ParseResult parsed, string question)
     {
         if (parsed.GetValue(Yes))
             return null;
         if (Console.IsInputRedirected)
         {
-            Console.Error.WriteLine(
-                "pipeline: only a new import can bring the work back. Add --yes to confirm the undo"
-            );
+            Console.Error.WriteLine("pipeline: only a new import can bring the work back. Add --yes to confirm");
             return CommandLine.UsageError;
         }
         Console.Error.Write($"{TerminalText.Escape(question)} [y/N] ");

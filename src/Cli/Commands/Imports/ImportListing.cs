@@ -29,12 +29,25 @@ static class ImportListing
             Write(Console.Out, "What counts", Bullets(DescribeReconciliation(reconciliation)));
         if (report["labels"] is { } labels && labels["in_file"] is not null)
             WriteBullets(Console.Out, "Labels", DescribeLabels(labels));
-        if (report["changes"] is { } changes)
-            WriteChanges(changes);
+        var question = OpenQuestion.Of(report);
+        if (question is null && report["changes"] is { } changes)
+            WriteChanges(Console.Out, changes);
         if (GetArray(report, "warnings") is { Count: > 0 } warnings)
             Write(Console.Out, "Warnings", Bullets(warnings.Select(w => GetText(w, "detail"))));
         SuggestedMapping.Of(report)?.Write(Console.Out);
+        question?.Write(Console.Out);
     }
+
+    /// <summary>Whether doubtful rows of the file wait until a lead counts or dismisses them.</summary>
+    public static bool HasHeldRows(JsonNode report) =>
+        report["reconciliation"] is { } reconciliation
+        && GetArray(reconciliation, "left_out")
+            .Any(part =>
+                GetText(part, "reason") is "paid_time_off" or "status_not_used" or "stray_date" or "shared_rows"
+            );
+
+    public static void WriteText(TextWriter output, string heading, string text) =>
+        Write(output, heading, new Text(TerminalText.Escape(text)));
 
     public static void WriteBullets(TextWriter output, string heading, IEnumerable<string> lines) =>
         Write(output, heading, Bullets(lines));
@@ -49,7 +62,7 @@ static class ImportListing
         else if (rejections.Count > 0)
             Write(
                 Console.Error,
-                (int)report["refused"]! > rejections.Count ? $"Rejected (the first {rejections.Count})" : "Rejected",
+                (int?)report["refused"] > rejections.Count ? $"Rejected (the first {rejections.Count})" : "Rejected",
                 Bullets(rejections.Select(r => $"{GetText(r, "where")}: {GetText(r, "detail")}"))
             );
     }
@@ -72,7 +85,7 @@ static class ImportListing
             .Select(part => $"Left out: {(int)part!["labels"]!} ({GetText(part, "where")}). {GetText(part, "detail")}")
             .Prepend($"In the file: {(int)labels["in_file"]!}");
 
-    static void WriteChanges(JsonNode changes)
+    public static void WriteChanges(TextWriter output, JsonNode changes)
     {
         string FormatCount(string kind) => $"{(int)changes[$"{kind}_rows"]!} {kind}";
         static string FormatWork(JsonNode row, string suffix) =>
@@ -87,7 +100,7 @@ static class ImportListing
             );
         if ((int)changes["changed_rows"]! + (int)changes["missing_rows"]! > 0)
             Write(
-                Console.Out,
+                output,
                 "Changes",
                 Bullets([
                     $"Rows: {FormatCount("new")}, {FormatCount("unchanged")}, {FormatCount("changed")}, {FormatCount("missing")}",
@@ -96,7 +109,7 @@ static class ImportListing
             );
         if (GetArray(changes, "replaces") is { Count: > 0 } uploads)
             Write(
-                Console.Out,
+                output,
                 changes["missing_events"] is { } missingEvents
                     ? $"Replaces (the file lacks {(int)missingEvents} of their events)"
                     : "To correct the earlier work, name these imports with --replace",

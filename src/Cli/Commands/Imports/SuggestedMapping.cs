@@ -17,7 +17,7 @@ sealed partial class SuggestedMapping(JsonNode response)
     public void Write(TextWriter output)
     {
         var totals = response["suggested_totals"]!;
-        var options = Parameters.Select(p => $"--set {Quote($"{p.Key}={p.Value}")}");
+        var options = Parameters.Select(FormatOption);
         output.WriteLine($"\nSuggested options:\n  {TerminalText.Escape(string.Join(' ', options))}");
         output.WriteLine(
             FormattableString.Invariant(
@@ -28,17 +28,22 @@ sealed partial class SuggestedMapping(JsonNode response)
             ImportListing.WriteBullets(output, "Check", doubts.Select(d => TerminalText.Escape($"{d!["detail"]}")));
     }
 
-    /// <summary>Shows the suggestion, and adds it to the query if the user accepts it.</summary>
-    public bool Offer(List<KeyValuePair<string, string?>> query)
+    /// <returns>The suggested parameters, or null if the user declines them.</returns>
+    public IEnumerable<KeyValuePair<string, string?>>? Offer()
     {
         Write(Console.Out);
         Console.Write("\nPreview the import with these options? [y/N] ");
-        if (Console.ReadLine()?.Trim().ToLowerInvariant() is not ("y" or "yes"))
-            return false;
-        query.RemoveAll(given => Parameters.Any(p => p.Key.Equals(given.Key, StringComparison.OrdinalIgnoreCase)));
-        query.AddRange(Parameters);
-        return true;
+        return Console.ReadLine()?.Trim().ToLowerInvariant() is "y" or "yes" ? Parameters : null;
     }
+
+    /// <summary>The command's options for a query parameter.</summary>
+    public static string FormatOption(KeyValuePair<string, string?> parameter) =>
+        parameter.Key switch
+        {
+            "keep_both" => "--keep-both",
+            "replace" => string.Join(' ', parameter.Value!.Split(',').Select(id => $"--replace {Quote(id)}")),
+            _ => $"--set {Quote($"{parameter.Key}={parameter.Value}")}",
+        };
 
     /// <summary>Column names come from the file, so a shell must not interpret them.</summary>
     static string Quote(string word) => Plain().IsMatch(word) ? word : $"'{word.Replace("'", @"'\''")}'";
