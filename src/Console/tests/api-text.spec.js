@@ -47,6 +47,9 @@ const FAULTY_FILES = [
   [table('日期,工时,任务,状态\n@,2,甲,approved\n@,2,乙,rejected')],
   [table('日期,工时,状态,其他,Lunch\n@,2,approved,17,30\n@,3,rejected,25,45')],
   [table('日期,开始时间,结束时间,Break\n@,9:00,5:00,0:30\n@,9:00,10:00,2:00\n@,9:30,11:00,\n@,9:00,,')],
+  [table('日期,工时,加班工时\n@,8,2')],
+  [table('日期,工时,休息\n@,8,30')],
+  [table('日期,开始时间,结束时间,工时\n@,9:00,10:30,15')],
   [table('日期,工时,id\n@,2,甲\n@,3,甲'), { id: 'id' }],
   [table('日期,工时\n@,"2\n@,3')],
   [table('1,2,3,4,5,6,7\n张伟,街景,8,8,8,8,8,8,8')],
@@ -70,13 +73,15 @@ const FAULTY_FILES = [
 function textsOf(report) {
   const parts = [
     report,
+    report.question,
+    (report.question ?? report).choices,
     report.warnings,
     report.doubts,
     report.refusals,
     report.columns,
     report.reconciliation?.left_out,
   ].flat();
-  return parts.flatMap(part => [part?.detail, part?.where, part?.how, part?.format]).filter(Boolean);
+  return parts.flatMap(part => [part?.detail, part?.where, part?.how, part?.format, part?.label]).filter(Boolean);
 }
 
 test('messages about faulty files have no English left in Chinese', async () => {
@@ -108,7 +113,9 @@ test("users' text and unknown sentences stay as they are", () => {
 
   for (const text of ['', 'It is blue.', 'See the manual.', 'Tea and milk', 'The lid must be shut.', 'constructor'])
     expect(translate(text)).toBe(text);
-  expect(translate('It is new. Both count. So is this.')).toBe(`It is new. ${templates['Both count.']}So is this.`);
+  expect(translate('It is new. Save or export it again. So is this.')).toBe(
+    `It is new. ${templates['Save or export it again.']}So is this.`,
+  );
   expect(translate('It is new. date must not be in the future.')).toMatch(/^It is new\. [^a-z]+$/);
 });
 

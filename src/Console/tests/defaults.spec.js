@@ -37,7 +37,7 @@ test('the snippets need no key, and the one for Kafka leads to a chart', async (
   await runSnippet(page, 'Kafka', { YOUR_BROKER: process.env.KAFKA, 'efficiency.events': process.env.TOPIC });
 });
 
-test("a table is read in the browser's time zone, unless a column in use says UTC", async ({ page, request }) => {
+test('a lead chooses the time zone of a table, unless a column in use says UTC', async ({ page, request }) => {
   const dialog = page.getByRole('dialog');
   const choose = column =>
     page.getByLabel('Choose a file').setInputFiles({
@@ -52,6 +52,7 @@ test("a table is read in the browser's time zone, unless a column in use says UT
   await dialog.getByRole('button', { name: 'Cancel' }).click();
 
   await choose('Timestamp');
+  await dialog.getByRole('button', { name: 'Europe/Berlin' }).click();
   await expect(dialog).toContainText('Times without an offset are read in Europe/Berlin.');
   await dialog.getByRole('button', { name: 'Import', exact: true }).click();
   const dayInUtc = async () => (await request.get('/api/v1/events/stats/ada?from=2024-03-13&to=2024-03-13')).json();
@@ -61,4 +62,12 @@ test("a table is read in the browser's time zone, unless a column in use says UT
 test('without an engine, the Analyses page says whom to ask', async ({ page }) => {
   await page.goto('/console/analyses');
   await expect(page.getByRole('alert')).toContainText('Ask your operator to start an analysis engine.');
+});
+
+test('a file with a doubtful row is refused with the setting to turn on', async ({ page }) => {
+  const buffer = Buffer.from('Person,Project,Date,Hours,Note\nbo,p,2024-05-06,8,\nbo,p,2024-05-07,8,Unpaid leave\n');
+  await page.goto('/console/sources');
+  await page.getByLabel('Choose a file').setInputFiles({ name: 'may.csv', mimeType: 'text/csv', buffer });
+  await expect(page.getByRole('dialog').locator('.banner').first()).toContainText('Operations=true');
+  await expect(page.getByRole('button', { name: 'Import', exact: true })).toBeDisabled();
 });

@@ -1,5 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { OPTIONS } from '../src/imports/settings.ts';
+import { event } from './records.js';
 import {
   api,
   button,
@@ -29,6 +30,8 @@ const choose = (page, name, content) =>
     .getByLabel('Choose a file')
     .setInputFiles({ name, mimeType: 'application/octet-stream', buffer: Buffer.from(content) });
 const headline = page => page.getByRole('dialog').locator('.banner-title');
+const choices = page => page.locator('.import-choices button');
+const answer = (page, hours) => choices(page).getByText(`(${hours} hours)`).click();
 const expectHours = (key, hours) =>
   expect.poll(async () => (await api(key, 'GET', `stats/timesheet/summary?${MARCH}`)).total.payable_hours).toBe(hours);
 
@@ -207,8 +210,9 @@ test('a row is listed beside the day that has its hours in the selected zone', a
   await expectHours(key, 5);
   await open(page, key, 'timesheet?from=2024-03-01&to=2024-03-31&tz=America/Los_Angeles&user=ada');
   await expectRows(page, 'Days', [
-    { Day: 'Mon, 4 Mar 2024', 'Imported rows and entries': expect.stringContaining('row 2 of east.csv') },
-    { Day: 'Tue, 5 Mar 2024', 'Imported rows and entries': expect.stringContaining('row 3 of east.csv') },
+    { 'Payable hours': '0.00', 'Imported rows and entries': '' },
+    { Day: 'Tue, 5 Mar 2024', 'Imported rows and entries': expect.stringContaining('row 2 of east.csv') },
+    { Day: 'Wed, 6 Mar 2024', 'Imported rows and entries': expect.stringContaining('row 3 of east.csv') },
   ]);
 });
 
@@ -229,9 +233,11 @@ test('work from before the list of imports is taken back by person and day', asy
   );
 
   await open(page, key, 'sources');
-  await button(page, 'Earlier imports').click();
-  await setting(page, 'Last day').fill('2024-03-31');
-  await setting(page, 'First day').fill('2024-03-01');
+  await choose(page, 'new.csv', `${HEADER}ada,p,2024-03-05,7,1\n`);
+  await expect(button(page, 'Import')).toBeDisabled();
+  await expect(choices(page)).toHaveText(['Keep both', 'Earlier imports']);
+  await expect(page.getByRole('dialog')).not.toContainText(API_WORDS);
+  await choices(page).last().click();
   await button(page, 'Take back ada on 4 Mar 2024').click();
   await button(page, 'Take back').click();
   await expectRows(page, 'Work by day', [{}, {}, {}]);
@@ -245,9 +251,11 @@ test('work from before the list of imports is taken back by person and day', asy
   await button(page, 'Take back').click();
   await expect(page.getByText('No such work in this period')).toBeVisible();
   await expect(setting(page, 'Source')).toHaveValue('table');
+  await page.keyboard.press('Escape');
+  await expect(headline(page)).toHaveText('1 row, 1 person, 7 hours');
 });
 
-test('the template holds no work, and its columns are recognized in the chosen encoding', async ({ page }) => {
+test('the template holds no work', async ({ page }) => {
   const { key } = await createTenant();
   await open(page, key, 'sources');
   const [download] = await Promise.all([page.waitForEvent('download'), page.getByText('Download template').click()]);
@@ -255,37 +263,109 @@ test('the template holds no work, and its columns are recognized in the chosen e
   await expect(page.getByRole('alert')).toContainText('no rows');
   await expect(page.locator('.sheet th bdi')).toHaveText(HEADER.trim().split(','));
   await expect(button(page, 'Import')).toBeDisabled();
-  await button(page, 'Cancel').click();
+});
 
-  await choose(page, 'hours.csv', Buffer.from(`${HEADER}\xD5\xC5\xCE\xB0,streets,2024-03-04,7.5,\n`, 'latin1'));
-  await expect(headline(page)).toHaveText('1 row, 1 person, 7.5 hours');
+test("a lead chooses the encoding of a file that isn't UTF-8, and the next file starts with it", async ({ page }) => {
+  const { key } = await createTenant();
+  const sheet = day => Buffer.from(`${HEADER}\xD5\xC5\xCE\xB0,streets,2024-03-0${day},7.5,\n`, 'latin1');
+  const firstRows = page.getByRole('table', { name: 'First rows' });
+  await open(page, key, 'sources');
+  await choose(page, 'monday.csv', sheet(4));
+  await expect(headline(page)).toHaveText('Which encoding does this file have?');
+  await expect(page.getByRole('dialog')).not.toContainText(API_WORDS);
+  await expect(button(page, 'Import')).toBeDisabled();
   for (const [encoding, Person] of [
     ['windows-1252', 'ÕÅÎ°'],
     ['gb18030', '张伟'],
   ]) {
-    await setting(page, 'Encoding').selectOption(encoding);
+    await page.getByLabel('Encoding').selectOption(encoding);
+    await expect(firstRows).toContainText(Person);
     await expectRows(page, 'Work by person', [{ Person, Hours: '7.50' }]);
     await expect(page.getByRole('columnheader', { name: 'Objects', exact: true })).toHaveCount(0);
   }
+  await button(page, 'Import').click();
+  await expectHours(key, 7.5);
+
+  await choose(page, 'tuesday.csv', sheet(5));
+  await expect(firstRows).toContainText('张伟');
+  await expect(page.getByLabel('Encoding')).toHaveValue('gb18030');
 });
 
-test('a lead must choose unless a file changes some rows, repeats the others and lacks none', async ({ page }) => {
+test('a lead answers each question about a sheet, can change an answer, and is asked once @journey', async ({
+  page,
+}) => {
   const { key } = await createTenant();
-  const rows = hours => hours.map((value, day) => `ada,streets,2024-03-0${day + 4},${value},1\n`).join('');
-  await upload(key, 'march.csv', rows([1, 2, 3]));
-  await expectHours(key, 6);
+  const sheet = day => `Person,Project,Date,Regular hours,Overtime hours,Break (min)\nada,p,2024-03-0${day},8,2,30\n`;
+  await open(page, key, 'sources');
+  await choose(page, 'monday.csv', sheet(4));
+  await expect(choices(page)).toHaveText([/\(10 hours\)$/, /\(8 hours\)$/]);
+  await expect(page.getByRole('dialog')).not.toContainText(API_WORDS);
+  await answer(page, 8);
+  await expect(choices(page)).toHaveText([/\(7.5 hours\)$/, /\(8 hours\)$/]);
+  await expect(button(page, 'Import')).toBeDisabled();
+
+  await page.getByRole('button', { name: 'Change the answer' }).click();
+  await answer(page, 10);
+  await answer(page, 9.5);
+  await expect(headline(page)).toHaveText('1 row, 1 person, 9.5 hours');
+  for (const column of ['Regular hours', 'Overtime hours'])
+    await expect(page.getByLabel(`Use ${column} as`)).toHaveValue('duration');
+  await button(page, 'Import').click();
+  await expectHours(key, 9.5);
+
+  await choose(page, 'tuesday.csv', sheet(5));
+  await expect(headline(page)).toHaveText('1 row, 1 person, 9.5 hours');
+  await page.getByLabel('Use Overtime hours as').selectOption('Not used');
+  await expect(headline(page)).toHaveText('1 row, 1 person, 7.5 hours');
+  await page.getByLabel('Use Overtime hours as').selectOption('Time worked');
+  await expect(headline(page)).toHaveText('1 row, 1 person, 9.5 hours');
+});
+
+test('suggested settings answer no question', async ({ page }) => {
+  await open(page, (await createTenant()).key, 'sources');
+  await choose(page, 'hours.csv', 'Kto,Date,Hours,Overtime\nAnna Schmidt,2024-03-04,8,2\nBo Li,2024-03-04,7,1\n');
+  await expect(choices(page)).toHaveText([/\(18 hours\)$/, /\(15 hours\)$/]);
+  await expectAccessible(page);
+  await answer(page, 18);
+  await expect(page.getByLabel('Use Kto as')).toHaveValue('user_id');
+  await expect(page.getByRole('list', { name: 'Some settings are guesses.' })).toContainText('No project');
+});
+
+test('clock times wait until the lead chooses a time zone', async ({ page }) => {
+  const { key } = await createTenant();
+  await open(page, key, 'sources');
+  await choose(page, 'late.csv', 'Person,Project,Date,Start,End\nada,p,2024-03-04,18:00,22:00\n');
+  await expect(choices(page)).toHaveText(['Asia/Shanghai', 'UTC']);
+  await expect(page.getByRole('dialog')).not.toContainText(API_WORDS);
+  await expect(button(page, 'Import')).toBeDisabled();
+  await page.getByLabel('Another time zone').selectOption('Europe/Berlin');
+  await expect(page.getByText('Times without an offset are read in Europe/Berlin.')).toBeVisible();
+});
+
+test('a file that changes or lacks earlier rows waits until the lead chooses', async ({ page }) => {
+  const { key } = await createTenant();
+  const rows = (hours, person = 'ada') =>
+    hours.map((value, day) => `${person},streets,2024-03-0${day + 4},${value},1\n`).join('');
+  await upload(key, 'march.csv', rows([1, 2, 3]) + rows([1, 1, 1], 'bo'));
+  await expectHours(key, 9);
 
   await open(page, key, 'sources');
-  for (const [hours, changes, isCorrection] of [
-    [[4, 2, 3], '1 changed, 0 missing, 0 new, 2 unchanged', true],
-    [[4, 2], '1 changed, 1 missing, 0 new, 1 unchanged', false],
-    [[4, 5, 6], '3 changed, 0 missing, 0 new, 0 unchanged', false],
+  for (const [file, changes] of [
+    [rows([4, 2, 3]) + rows([1, 1, 1], 'bo'), '1 changed, 0 missing, 0 new, 5 unchanged'],
+    [rows([4, 5, 6]) + rows([2, 2, 2], 'bo'), '6 changed, 0 missing, 0 new, 0 unchanged'],
+    [rows([1, 2]), '0 changed, 4 missing, 0 new, 2 unchanged'],
   ]) {
-    await choose(page, 'march.csv', HEADER + rows(hours));
+    await choose(page, 'fixed.csv', HEADER + file);
     await expect(page.getByText(`earlier rows: ${changes}`)).toBeVisible();
-    await expect(button(page, 'Replace the earlier import')).toHaveAttribute('aria-pressed', `${isCorrection}`);
-    await expect(button(page, 'Keep both')).toHaveAttribute('aria-pressed', 'false');
-    await expect(button(page, isCorrection ? 'Replace' : 'Import')).toBeEnabled({ enabled: isCorrection });
+    await expect(choices(page)).toHaveText(['Replace the earlier import', 'Keep both']);
+    await expect(page.getByRole('dialog')).not.toContainText(/already imported\./);
+    await expect(page.getByRole('dialog')).not.toContainText(API_WORDS);
+    await expect(button(page, 'Import')).toBeDisabled();
+    await button(page, 'Replace the earlier import').click();
+    await expect(button(page, 'Replace')).toBeEnabled();
+    // The choice was made for one reading of the file.
+    await page.getByLabel('Use Objects as').selectOption('Not used');
+    await expect(button(page, 'Import')).toBeDisabled();
     await button(page, 'Cancel').click();
   }
 });
@@ -308,6 +388,7 @@ test('the table of changes shows what the button will do', async ({ page }) => {
     { Change: 'Changed', Hours: '9.50 → 4.00' },
     { Change: 'Missing', Hours: '9.50 → 0.00' },
   ]);
+  await page.getByRole('button', { name: 'Change the answer' }).click();
   await button(page, 'Keep both').click();
   await expectRows(page, 'Changes', [
     { Change: 'Added to', Hours: '9.50 → 13.50' },
@@ -320,10 +401,16 @@ test('the table of changes shows what the button will do', async ({ page }) => {
 test('columns and formats are remembered for the same headers, but not what belongs to one file', async ({ page }) => {
   const { key } = await createTenant();
   const sheet = 'ID,Kto,Project,Date,Hours\na1,ada,streets,04/03/2024,2\n';
-  const formats = { time_zone: 'Europe/Berlin', date_order: 'dmy', duration_unit: 'h', decimal_sign: 'comma' };
+  const formats = {
+    time_zone: 'Europe/Berlin',
+    date_order: 'dmy',
+    duration_unit: 'h',
+    decimal_sign: 'comma',
+    total_rows: 'keep',
+  };
   const columns = { project_id: 'Project', timestamp: 'Date', duration: 'Hours' };
   const remembered = { ...formats, ...columns, user_id: 'Kto', default_count: '3' };
-  const ofOneFile = { fill_down: 'user_id', total_rows: 'keep', encoding: 'utf-8' };
+  const ofOneFile = { fill_down: 'user_id', encoding: 'utf-8' };
   let sent;
   page.on('request', request => {
     const { file_name, dry_run, ...settings } = Object.fromEntries(new URL(request.url()).searchParams);
@@ -349,7 +436,7 @@ test('columns and formats are remembered for the same headers, but not what belo
   await expectSent({ ...remembered, ...ofOneFile, default_task_id: 't1' });
 
   await choose(page, 'other.csv', sheet.replace('Kto', 'Wer'));
-  const suggested = { ...columns, time_zone: 'Asia/Shanghai', date_order: 'dmy' };
+  const suggested = { ...columns, date_order: 'dmy' };
   await expectSent({ ...suggested, user_id: 'Wer' });
   await button(page, 'Cancel').click();
   await choose(page, 'april.csv', sheet.replace('a1,ada,streets,04/03', 'a2,ada,streets,05/04'));
@@ -396,24 +483,90 @@ test('an unfinished import no longer asks to be repeated once it has been', asyn
   await expect(page.getByText('Import it again')).toHaveCount(0);
 });
 
-test('a doubtful row is pointed out in the preview, after the import and on Pay', async ({ page }) => {
+test('doubtful rows wait until a lead counts them, dismisses them or enters what is right @journey', async ({
+  page,
+}) => {
   const { key } = await createTenant();
-  const warning = page.getByText('This applies to 3 h in row 3.');
-  await api(key, 'PUT', 'pay/currency', { currency: 'EUR' });
-  await api(key, 'PUT', 'pay/rates?start_date=2024-01-01', { amount: 10, unit: 'hour' });
+  const dialog = page.getByRole('dialog');
+  const rows = [
+    ...[4, 5, 6, 7, 8].map(day => `ada,p,2024-03-0${day},1,`),
+    'ada,p,2023-03-09,2,',
+    'ada & bo,p,2024-03-10,3,',
+    ...[11, 12, 13, 14].map(day => `ada,p,2024-03-${day},8,Unpaid leave`),
+  ];
+  async function settle(name, label) {
+    await button(page, name).click();
+    await button(dialog, label).click();
+    await expect(dialog).toHaveCount(0);
+  }
   await open(page, key, 'sources');
-  await choose(page, 'march.csv', `${HEADER}ada,streets,2024-03-04,2,\nada & bo,streets,2024-03-05,3,\n`);
-  await expect(warning).toBeVisible();
+  await choose(page, 'march.csv', `Person,Project,Date,Hours,Note\n${rows.join('\n')}`);
+  await expect(headline(page)).toHaveText('5 rows, 5 hours will count');
+  await expect(page.getByRole('list', { name: "6 rows (37 hours) won't count" }).getByRole('listitem')).toHaveCount(3);
   await button(page, 'Import').click();
-  await expect(page.getByText('Imported 2 rows')).toBeVisible();
-  await expect(warning).toBeVisible();
-  await expectHours(key, 5);
+  await expect(page.getByText('6 rows were held')).toBeVisible();
 
-  await open(page, key, 'pay?month=2024-03');
-  await expectRows(page, 'Imported rows to check', [
-    { Person: 'ada & bo', Hours: '3.00', Where: 'row 3 of march.csv', Why: expect.stringContaining('several people') },
-  ]);
-  await expectAccessible(page);
+  await button(page, 'Enter the date row 7 of march.csv').click();
+  await setting(page, 'Day').fill('2024-03-09');
+  await setting(page, 'Reason').fill('Wrong year');
+  await button(page, 'Save').click();
+  await expectHours(key, 7);
+
+  await open(page, key, `timesheet?${MARCH}`);
+  await expect(page.getByText('This timesheet may be incomplete')).toBeVisible();
+  await button(page, 'Enter the people row 8 of march.csv').click();
+  await expect(setting(page, 'Person').last()).toHaveValue('bo');
+  await setting(page, 'Hours').first().fill('1');
+  await setting(page, 'Hours').last().fill('2');
+  await setting(page, 'Reason').fill('Asked both');
+  await button(page, 'Save').click();
+  await expectRows(page, 'Totals by person', [{ 'Payable hours': '8.00' }, { 'Payable hours': '2.00' }]);
+
+  await settle('Dismiss row 9 of march.csv', 'Dismiss');
+  await settle('Count row 10 of march.csv', 'Count');
+  await expectHours(key, 18);
+  await button(page, 'Count row 11 of march.csv').click();
+  await dialog.getByRole('checkbox').check();
+  await button(dialog, 'Count').click();
+  await expectHours(key, 34);
+  await expect(page.getByText('This timesheet is complete')).toBeVisible();
+});
+
+test('long annotations keep a timesheet incomplete until they are dismissed', async ({ page }) => {
+  const { key } = await createTenant();
+  const data = { ...event().data, duration: 31 * 60_000 };
+  const events = [1, 2, 3].map(hour => event({ timestamp: `2024-03-04T0${hour}:00:00Z`, data }));
+  await api(key, 'POST', 'events/batch', { events });
+  await open(page, key, `timesheet?${MARCH}`);
+  await expectRows(
+    page,
+    'Not counted',
+    Array(3).fill({ Person: 'ada', Why: expect.stringContaining('the annotation at') }),
+  );
+  const dismiss = page.getByRole('button', { name: 'Dismiss' }).first();
+  await dismiss.click();
+  await expect(page.getByRole('dialog')).toContainText('raise the limit and replay');
+  await button(page, 'Dismiss').click();
+  await expectRows(page, 'Not counted', [{}, {}]);
+  await dismiss.click();
+  await page.getByRole('dialog').getByRole('checkbox').check();
+  await button(page, 'Dismiss').click();
+  await expect(page.getByText('This timesheet is complete')).toBeVisible();
+});
+
+test('an entry that is saved again after a lost response counts once', async ({ page }) => {
+  const { key } = await createTenant();
+  await open(page, key, `timesheet?${MARCH}`);
+  await button(page, 'Add entry').click();
+  for (const [name, value] of Object.entries({ Person: 'ada', Project: 'p', Hours: '2', Reason: 'Training' }))
+    await setting(page, name).fill(value);
+  await page.route('**/imports/entries', route => route.fetch().then(() => route.abort()), { times: 1 });
+  await button(page, 'Save').click();
+  await expect(page.getByRole('dialog').getByRole('alert')).toBeVisible();
+  await button(page, 'Save').click();
+  await expect(page.getByRole('dialog')).toHaveCount(0);
+  expect((await api(key, 'GET', 'imports')).imports).toHaveLength(1);
+  await expectHours(key, 2);
 });
 
 test('a rejected undo gives its reason, and a pending one is shown until it ends', async ({ page }) => {

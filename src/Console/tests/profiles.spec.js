@@ -23,7 +23,9 @@ Li/Na,fields,2025-03-03,0.5
 
 test('a lead merges, renames, groups and archives, and undoes it', async ({ page }) => {
   const { key } = await createTenant();
-  expect((await sendFile(key, SHEET, {})).ok).toBe(true);
+  const { import_id } = await (await sendFile(key, SHEET, {})).json();
+  // Li/Na is held, because it could be two people.
+  await api(key, 'POST', `imports/${import_id}/uncounted/count`, {});
   await expect
     .poll(async () => (await api(key, 'GET', `stats/timesheet/summary?${DAY}`)).total.payable_hours)
     .toBe(3.5);

@@ -96,6 +96,7 @@ test('a team lead corrects how a table is read, and exactly the previewed bytes 
 
   await open(page, key, 'sources');
   await page.getByLabel('Choose a file').setInputFiles(path);
+  await page.getByLabel('Encoding').selectOption('windows-1252');
   // The suggestion is preselected, and its guesses are listed until they are changed.
   await expect(page.getByLabel('Use Wer as')).toHaveValue('user_id');
   const guesses = page.getByRole('list', { name: 'Some settings are guesses.' }).getByRole('listitem');
@@ -124,7 +125,13 @@ test('a team lead corrects how a table is read, and exactly the previewed bytes 
 
   await writeFile(path, 'Someone saved another table under this name.');
   await button(page, 'Import').click();
-  const settings = { user_id: 'Wer', default_project_id: MARKUP, date_order: 'dmy', time_zone: 'Europe/Berlin' };
+  const settings = {
+    user_id: 'Wer',
+    default_project_id: MARKUP,
+    date_order: 'dmy',
+    time_zone: 'Europe/Berlin',
+    encoding: 'windows-1252',
+  };
   await expect(page.getByText('Imported 2 rows, 2 people, 2.25 hours from week.csv.')).toBeVisible();
   await expect.poll(async () => (await dryRun(key, bytes, settings)).accepted).toBe(0);
   const { already_known } = await dryRun(key, bytes, settings);

@@ -207,6 +207,17 @@ export interface paths {
         parameters: {
         };
         get: operations["ListUncountedWork"];
+        delete: operations["DismissOutliers"];
+    };
+    "/api/v1/imports/uncounted/{id}/count": {
+        parameters: {
+        };
+        post: operations["CountHeldRow"];
+    };
+    "/api/v1/imports/{id}/uncounted/count": {
+        parameters: {
+        };
+        post: operations["CountHeldRowsOfImport"];
     };
     "/api/v1/imports/uncounted/{id}": {
         parameters: {
@@ -809,6 +820,10 @@ export interface components {
             change: number;
             summary: string;
         };
+        CountedRows: {
+            counted: number;
+            refusals: components["schemas"]["ImportRejection"][];
+        };
         DeadLetterExample: {
             consumer: string;
             topic: string;
@@ -1139,6 +1154,14 @@ export interface components {
             missing_events: null | number;
             replaces: components["schemas"]["ListedImport"][];
             rows: components["schemas"]["RowChange"][];
+            conflicts: string[];
+        };
+        ImportChoice: {
+            label: string;
+            parameters: {
+                [key: string]: string;
+            };
+            hours?: null | number;
         };
         ImportEntry: {
             id: string;
@@ -1157,6 +1180,12 @@ export interface components {
         ImportList: {
             imports: components["schemas"]["ListedImport"][];
             next_cursor: null | string;
+        };
+        ImportQuestion: {
+            code: string;
+            parameter: null | string;
+            detail: string;
+            choices: components["schemas"]["ImportChoice"][];
         };
         ImportRejection: {
             where: string;
@@ -1177,7 +1206,6 @@ export interface components {
             names: number;
             columns: null | components["schemas"]["ColumnReport"][];
             format: null | string;
-            legacy_rows: number;
             warnings: components["schemas"]["ImportWarning"][];
             totals: components["schemas"]["PersonTotal"][];
             header: null | string[];
@@ -1185,6 +1213,7 @@ export interface components {
             encoding: null | string;
             reconciliation: components["schemas"]["Reconciliation"];
             import_id?: null | string;
+            question?: null | components["schemas"]["ImportQuestion"];
             changes?: null | components["schemas"]["ImportChanges"];
             labels?: null | components["schemas"]["LabelCounts"];
             suggested_mapping?: null | {
@@ -1532,6 +1561,8 @@ export interface components {
             time_zone?: null | string;
             replaces?: null | string;
             resolves?: null | string;
+            id?: null | string;
+            people?: null | components["schemas"]["PersonHours"][];
         };
         NewRate: {
             amount: null | number;
@@ -1642,6 +1673,11 @@ export interface components {
             previous: null | components["schemas"]["Workload"];
             active_time_by_date_s: number[];
             archived: boolean;
+        };
+        PersonHours: {
+            user_id: null | string;
+            hours: null | number;
+            objects?: null | number;
         };
         PersonProfile: {
             user_id: string;
@@ -2444,7 +2480,7 @@ export interface components {
         };
         UncountedItem: {
             id: string;
-            import_id: string;
+            import_id: null | string;
             file: null | string;
             where: string;
             reason: string;
@@ -2455,6 +2491,7 @@ export interface components {
             date: null | string;
             hours: null | number;
             objects: null | number;
+            can_count: boolean;
         };
         UncountedList: {
             uncounted: components["schemas"]["UncountedItem"][];
@@ -3322,6 +3359,7 @@ export interface operations {
                 encoding?: string;
                 file_name?: string;
                 replace?: string;
+                keep_both?: string;
                 api_key?: string;
             };
         };
@@ -3504,6 +3542,53 @@ export interface operations {
             200: {
                 content: {
                     "application/json": components["schemas"]["UncountedList"];
+                };
+            };
+        };
+    };
+    DismissOutliers: {
+        parameters: {
+            query?: {
+                from?: string;
+                to?: string;
+                tz?: string;
+                user_id?: string;
+                project_id?: string;
+                reason?: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["Dismissal"];
+                };
+            };
+        };
+    };
+    CountHeldRow: {
+        parameters: {
+            path: {
+                id: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["CountedRows"];
+                };
+            };
+        };
+    };
+    CountHeldRowsOfImport: {
+        parameters: {
+            path: {
+                id: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["CountedRows"];
                 };
             };
         };

@@ -19,10 +19,13 @@ type Selection = { source?: string; user_id?: string; from: string; to: string }
 
 const [DEFAULT_DAYS, PENDING_REFRESH_MS] = [62, 5000];
 
-/** Takes back imported work that belongs to no listed import. */
-export function EarlierImports({ onClose }: { onClose: () => void }): VNode {
-  const today = localDate(Date.now());
-  const [filter, setFilter] = useState<Selection>({ from: addDays(today, -DEFAULT_DAYS), to: today });
+/**
+ * Takes back imported work that belongs to no listed import.
+ * @param around The day in the middle of the first period. By default, that period ends today.
+ */
+export function EarlierImports({ around, onClose }: { around?: string; onClose: () => void }): VNode {
+  const to = around ? addDays(around, DEFAULT_DAYS / 2) : localDate(Date.now());
+  const [filter, setFilter] = useState<Selection>({ from: addDays(to, -DEFAULT_DAYS), to });
   const [chosen, setChosen] = useState<{ selection: Selection; days: Day[] }>();
   const [isPending, setIsPending] = useState(false);
   const query = { from: filter.from, to: filter.to, tz: timeZone() };

@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
-import { canSeeTeam } from '../api/identity';
+import { canCorrect, canSeeTeam } from '../api/identity';
 import { useAction } from '../api/useAction';
 import { changeWork } from '../api/useLiveQuery';
 import { t } from '../i18n/messages';
@@ -11,6 +11,7 @@ import { sentences } from '../ui/format';
 import { Icon } from '../ui/Icon';
 import { Banner, ErrorMessage } from '../ui/Messages';
 import { describeWork } from './describe';
+import { heldWork } from './reasons';
 import type { Settings } from './settings';
 import { TemplateLink } from './TemplateLink';
 import { type ChosenFile, type Report, sendFile } from './usePreview';
@@ -19,12 +20,10 @@ import './imports.css';
 
 const ImportPreview = lazy(async () => (await import('./ImportPreview')).ImportPreview);
 const Reconciliation = lazy(async () => (await import('./Reconciliation')).Reconciliation);
+const UncountedOfImport = lazy(async () => (await import('./UncountedWork')).UncountedOfImport);
 
 /** The browser holds the whole file in memory. */
 const MEGABYTES_MAX = 500;
-
-/** The warnings that still matter after the import, because rows may be paid or answers compared wrongly. */
-const DOUBTS = /^(shared_rows|paid_time_off|stray_date|unused_hours|replaced_labels|unused_answers|merged_tasks)$/;
 
 interface FileImportProps {
   /** The import that was undone last, whose result no longer holds. */
@@ -126,6 +125,7 @@ function Result({ name, report, workUrl }: { name: string; workUrl: string; repo
   const { counted, people, left_out } = report.reconciliation;
   const labels = report.labels?.accepted;
   const needsAttention = left_out.some(work => work.needs_attention);
+  const held = heldWork(report.reconciliation).reduce((sum, { rows }) => sum + rows, 0);
   const hasOnlyLabels = !!labels && !report.accepted;
   const link = canSeeTeam() && (
     <a class="button primary" href={hasOnlyLabels ? pageUrl('quality', { project: null }) : workUrl}>
@@ -142,19 +142,13 @@ function Result({ name, report, workUrl }: { name: string; workUrl: string; repo
           {sentences(
             report.refused > 0 &&
               t('{n, plural, one {# row was} other {# rows were}} rejected.', { n: report.refused }),
+            held > 0 && t('{n, plural, one {# row was} other {# rows were}} held for a lead to decide.', { n: held }),
             t('The numbers are updated within seconds.'),
             !report.import_id && t("The file couldn't be added to the list of imports."),
           )}
         </p>
       </Banner>
-      {report.warnings.map(
-        ({ reason, detail }) =>
-          DOUBTS.test(reason) && (
-            <Banner key={detail} tone="warn">
-              {reword(detail)}
-            </Banner>
-          ),
-      )}
+      {held > 0 && report.import_id && canCorrect() && <UncountedOfImport id={report.import_id} />}
       {needsAttention && (
         <details>
           <summary>{t('Show what was left out')}</summary>

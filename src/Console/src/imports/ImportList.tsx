@@ -15,7 +15,7 @@ import { countRows, describeImport, describeWork, importName } from './describe'
 import { reword } from './wording';
 
 const EarlierImports = lazy(async () => (await import('./EarlierImports')).EarlierImports);
-const UncountedWork = lazy(async () => (await import('./UncountedWork')).UncountedWork);
+const UncountedOfImport = lazy(async () => (await import('./UncountedWork')).UncountedOfImport);
 
 type Import = Schema<'ListedImport'>;
 
@@ -184,18 +184,9 @@ function UndoDialog({ item, onUndo, onClose }: { item: Import; onUndo: () => voi
 }
 
 function RejectedDialog({ item, onClose }: { item: Import; onClose: () => void }): VNode {
-  const details = useLiveQuery('/api/v1/imports/{id}', { path: { id: item.id } });
   return (
     <Dialog title={importName(item)} isWide onClose={onClose}>
-      <Load query={details}>
-        {({ uncounted }) =>
-          uncounted?.length ? (
-            <UncountedWork items={uncounted} />
-          ) : (
-            <p>{t('No rejected row of this import is still open.')}</p>
-          )
-        }
-      </Load>
+      <UncountedOfImport id={item.id} />
     </Dialog>
   );
 }

@@ -1,26 +1,28 @@
 import type { VNode } from 'preact';
-import { useState } from 'preact/hooks';
 import type { ApiError } from '../api/ApiError';
-import { canCorrect } from '../api/identity';
+import type { Schema } from '../api/client';
+import { me } from '../api/identity';
 import { apiText } from '../i18n/apiText';
 import { t } from '../i18n/messages';
 import { Dialog } from '../ui/Dialog';
-import { Choice, Field } from '../ui/Form';
+import { Field } from '../ui/Form';
 import { sentences } from '../ui/format';
 import { Banner, ErrorMessage } from '../ui/Messages';
 import { formatZone } from '../ui/timeZones';
 import { Changes, ReplaceEffect } from './Changes';
-import { CorrectionHint } from './CorrectionHint';
 import { Doubts } from './Doubts';
 import { describeWork } from './describe';
+import { HeldRows } from './HeldRows';
 import { ImportSettings } from './ImportSettings';
 import { hasOnlyLabels, hasUnusedLabels, LABELS_OFF, LabelOffer, LabelSummary } from './LabelPreview';
 import { PersonTotals } from './PersonTotals';
+import { Answers, CONFLICT, EncodingQuestion, Question } from './Question';
 import { Reconciliation } from './Reconciliation';
+import { heldWork } from './reasons';
 import { SheetColumns } from './SheetColumns';
 import { FIELDS, LABELS, type Settings } from './settings';
 import { TemplateLink } from './TemplateLink';
-import { type ChosenFile, type Report, useDryRun, usePreview } from './usePreview';
+import { type ChosenFile, type Report, usePreview } from './usePreview';
 import { reword } from './wording';
 
 /** A dry run only warns about these, but the import would fail. */
@@ -34,38 +36,41 @@ interface ImportPreviewProps {
 
 /** Shows what an import would do, and lets the user correct how the file is read. */
 export function ImportPreview({ file, onConfirm, onClose }: ImportPreviewProps): VNode {
-  const { sheet, settings, setSettings, reset, suggestion, applySuggestion, ...addition } = usePreview(file);
-  const [choices, setChoices] = useState<Record<string, boolean>>({});
-  const found = addition.data?.changes;
-  const replace = found?.replaces.map(({ id }) => id).join();
-  // A file that lacks earlier rows, or repeats none of them, may be meant as an addition.
-  const isCorrection = !!found?.changed_rows && !!found.unchanged_rows && !found.missing_rows;
-  const mustChoose = !isCorrection && !!(found?.changed_rows || found?.missing_rows);
-  /** Undefined until the user has chosen. */
-  const isReplacing = replace ? (choices[replace] ?? (mustChoose ? undefined : isCorrection)) : false;
-  const replacement = useDryRun(file, isReplacing ? { ...settings, replace } : null);
-  const preview = isReplacing ? replacement : addition;
+  const preview = usePreview(file);
+  const { sheet, settings, setSettings, reset, suggestion, applySuggestion, answers } = preview;
   const [report, error] = [preview.data, preview.error as ApiError | undefined];
+  const question = report?.question ?? (error?.problem.choices ? (error.problem as Schema<'ImportQuestion'>) : null);
+  const isUndecoded = error?.code === 'invalid_encoding';
 
-  const changes = report?.changes ?? found;
+  const changes = report?.changes;
+  const isReplacing = !!settings.replace;
+  // A file that conflicts with nothing, such as a newer export of a tool, may still be meant as a replacement.
+  const replace = !question && !isReplacing && !settings.keep_both && changes?.replaces.map(({ id }) => id).join();
   const differs = !!(changes?.changed_rows || changes?.missing_rows);
   const missing = error?.problem.parameter as string | undefined;
   const warns = (reason: string): boolean => !!report?.warnings.some(warning => warning.reason === reason);
   const lacksProject = warns(MISSING_PROJECT);
   const warnings = report?.warnings.filter(({ reason }) => reason !== MISSING_PROJECT && reason !== LABELS_OFF) ?? [];
   const hasEffect =
-    report && (isReplacing || report.accepted || report.names || report.refused || report.labels?.accepted);
+    report &&
+    (isReplacing ||
+      report.accepted ||
+      report.names ||
+      report.refused ||
+      report.labels?.accepted ||
+      heldWork(report.reconciliation)[0]);
   const advice = report ? [...report.warnings, ...report.refusals].map(m => m.detail) : [error?.message ?? ''];
   const editing = { missing, settings, onChange: setSettings };
-  const confirm = (): void => onConfirm(isReplacing ? { ...settings, replace } : settings);
 
   return (
     <Dialog title={t('Import {name}', { name: file.name })} isWide onClose={onClose}>
       <div class="stack" aria-busy={!report && !error}>
-        {lacksProject ? (
+        {question ? (
+          <Question question={question} onAnswer={preview.answer} onRetry={preview.reload} />
+        ) : isUndecoded ? null : lacksProject ? (
           <Banner tone="warn" title={t('Enter the project number below.')} />
         ) : report ? (
-          !hasOnlyLabels(report) && <Headline report={report} zone={settings.time_zone} />
+          !hasOnlyLabels(report) && <Headline report={report} zone={sheet && (settings.time_zone ?? me.time_zone)} />
         ) : error?.code === LABELS_OFF ? (
           <LabelOffer source={settings.source ?? 'table'} isRequired onChange={preview.reload} />
         ) : error?.problem.template ? (
@@ -93,7 +98,16 @@ export function ImportPreview({ file, onConfirm, onClose }: ImportPreviewProps):
             {t('Nothing is stored until you confirm.')}
           </Banner>
         )}
-        {applySuggestion && (
+        {((isUndecoded && !question) || settings.encoding) && (
+          <EncodingQuestion
+            encoding={settings.encoding}
+            error={isUndecoded ? error.message : undefined}
+            onChange={encoding => setSettings({ ...settings, encoding })}
+          />
+        )}
+        <Answers answers={answers} onChange={preview.withdraw} />
+        {report && <HeldRows report={report} />}
+        {applySuggestion && !question && (
           <div>
             <button type="button" onClick={applySuggestion}>
               {t('Use the suggested settings')}
@@ -116,15 +130,17 @@ export function ImportPreview({ file, onConfirm, onClose }: ImportPreviewProps):
           />
         </Field>
       )}
-      {sheet && <SheetColumns sheet={sheet} onReset={reset} {...editing} />}
-      {changes && differs && <Changes changes={changes} isReplacing={isReplacing} />}
-      {differs && !canCorrect() && <CorrectionHint />}
+      {changes && differs && (
+        <Changes changes={changes} isReplacing={question?.code === CONFLICT ? undefined : isReplacing} />
+      )}
+      {sheet && !isUndecoded && <SheetColumns sheet={sheet} onReset={reset} {...editing} />}
       {report?.totals[0] && <PersonTotals totals={report.totals} />}
       {/* The key clears the text inputs when the settings start over, or a column replaces a suggested default. */}
       <ImportSettings
         key={JSON.stringify([
           sheet?.header,
           !reset,
+          answers.length,
           suggestion?.suggested_mapping,
           !settings.user_id,
           !settings.project_id,
@@ -137,23 +153,15 @@ export function ImportPreview({ file, onConfirm, onClose }: ImportPreviewProps):
       {report && !hasOnlyLabels(report) && <Reconciliation report={report} />}
       <div class="stack import-buttons">
         {isReplacing && changes && <ReplaceEffect changes={changes} />}
-        {isReplacing === undefined && (
-          <p>
-            <strong>
-              {t('Does this file correct the earlier import, or add to it? Choose one to see the result.')}
-            </strong>
-          </p>
-        )}
-        {isReplacing === false && differs && (
-          <p>{t('The earlier rows keep counting, and this file can only add to them.')}</p>
-        )}
+        {question?.choices[0] && <p>{t('Answer the question at the top first.')}</p>}
+        {settings.keep_both && <p>{t('The earlier rows keep counting, and this file can only add to them.')}</p>}
         <div class="row spread">
           <div class="row">
             <button
               type="button"
               class={isReplacing ? 'danger' : 'primary'}
-              disabled={!hasEffect || isReplacing === undefined || lacksProject || warns(HELD_ELSEWHERE)}
-              onClick={confirm}
+              disabled={!hasEffect || !!question || lacksProject || warns(HELD_ELSEWHERE)}
+              onClick={() => onConfirm(settings)}
             >
               {isReplacing ? t('Replace') : t('Import')}
             </button>
@@ -162,15 +170,9 @@ export function ImportPreview({ file, onConfirm, onClose }: ImportPreviewProps):
             </button>
           </div>
           {replace && (
-            <Choice
-              label={t('The earlier import')}
-              options={[
-                [true, t('Replace the earlier import')],
-                [false, t('Keep both')],
-              ]}
-              value={isReplacing}
-              onChange={choice => setChoices({ [replace]: !!choice })}
-            />
+            <button type="button" onClick={() => preview.answer({ label: '', parameters: { replace } })}>
+              {t('Replace the earlier import')}
+            </button>
           )}
         </div>
       </div>
@@ -178,13 +180,13 @@ export function ImportPreview({ file, onConfirm, onClose }: ImportPreviewProps):
   );
 }
 
-function Headline({ report, zone }: { report: Report; zone?: string }): VNode {
+function Headline({ report, zone }: { report: Report; zone?: string | null }): VNode {
   const { in_file, counted, left_out, people } = report.reconciliation;
   const needsAttention = left_out.some(work => work.needs_attention);
   // The warnings have their own box below, and green would contradict it.
   const isFine = report.accepted > 0 && report.warnings.every(({ reason }) => reason === LABELS_OFF);
   const whole = describeWork({ ...in_file, people: Math.max(people, report.totals.length) });
-  const isPartial = report.accepted > 0 && left_out.length > 0;
+  const isPartial = (report.accepted > 0 && left_out.length > 0) || !!heldWork(report.reconciliation)[0];
   const [rejected] = report.refusals;
   return (
     <Banner
@@ -193,7 +195,7 @@ function Headline({ report, zone }: { report: Report; zone?: string }): VNode {
     >
       <strong>
         {sentences(
-          report.accepted === 0
+          report.accepted === 0 && !isPartial
             ? report.already_known && !report.refused
               ? t('The work in this file is already imported.')
               : t('This file has no new work.')

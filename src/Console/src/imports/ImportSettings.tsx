@@ -1,5 +1,6 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
+import { me } from '../api/identity';
 import { t } from '../i18n/messages';
 import { timeZone } from '../shell/selection';
 import { Card } from '../ui/Card';
@@ -29,20 +30,30 @@ function mentions(messages: string, name: string): boolean {
   return [...messages.matchAll(/\b(\w+)(?:=| must )|\b(?:parameter|set) (\w+)/gi)].some(match => match.includes(name));
 }
 
-export function ImportSettings({ sheet, isWorkbook, missing, advice, settings, onChange }: ImportSettingsProps): VNode {
+export function ImportSettings({
+  sheet,
+  isWorkbook,
+  missing,
+  advice,
+  settings,
+  onChange,
+}: ImportSettingsProps): VNode | null {
   const [showsAll, setShowsAll] = useState(false);
   const defaults = sheet?.columns?.filter(({ column, read_as }) => column === null && read_as !== 'start') ?? [];
   const messages = [...advice, ...defaults.map(({ how }) => how)].join('\n');
   const isShown = (name: string): boolean =>
-    name === 'sheet' || name === 'encoding'
-      ? isWorkbook === (name === 'sheet')
-      : !!sheet &&
-        (showsAll ||
-          name in settings ||
-          name === 'date_order' ||
-          (name === 'labels_only' && !!sheet.columns?.some(({ read_as }) => read_as?.endsWith(', label'))) ||
-          name === missing ||
-          mentions(messages, name));
+    name === 'sheet'
+      ? isWorkbook
+      : name === 'encoding'
+        ? showsAll && !isWorkbook
+        : !!sheet &&
+          (showsAll ||
+            name in settings ||
+            name === 'date_order' ||
+            name === 'time_zone' ||
+            (name === 'labels_only' && !!sheet.columns?.some(({ read_as }) => read_as?.endsWith(', label'))) ||
+            name === missing ||
+            mentions(messages, name));
 
   function control(name: string): VNode {
     const set = (value?: string): void => onChange({ ...settings, [name]: value });
@@ -62,7 +73,9 @@ export function ImportSettings({ sheet, isWorkbook, missing, advice, settings, o
     ) : (
       <input
         aria-invalid={name === missing}
-        placeholder={{ month: 'YYYY-MM', sheet: t('Name or number'), header_row: t('Number, or 0 for none') }[name]}
+        placeholder={
+          { month: 'YYYY-MM', sheet: t('One or more, with commas'), header_row: t('Number, or 0 for none') }[name]
+        }
         defaultValue={settings[name]}
         onChange={e => set(e.currentTarget.value.trim() || undefined)}
       />
@@ -70,20 +83,15 @@ export function ImportSettings({ sheet, isWorkbook, missing, advice, settings, o
   }
 
   function choicesOf(name: string): Record<string, string> | undefined {
-    if (name === 'time_zone') {
-      const zones = ['UTC', timeZone(), settings[name] ?? 'UTC', ...listTimeZones()];
-      return Object.fromEntries(zones.map(zone => [zone, zone.replaceAll('_', ' ')]));
-    }
-    if (name !== 'encoding') return CHOICES[name] && { [AUTOMATIC]: t('Automatic'), ...CHOICES[name] };
-    // The API knows more encodings than are listed, and may suggest one.
-    const other = / encoding=([\w-]+)/.exec(advice.join())?.[1] ?? settings[name] ?? 'utf-8';
-    const automatic =
-      sheet?.encoding && !settings[name]
-        ? t('Automatic: {encoding}', { encoding: sheet.encoding.toUpperCase() })
-        : t('Automatic');
-    return { [AUTOMATIC]: automatic, [other]: other, ...CHOICES[name] };
+    if (name !== 'time_zone') return CHOICES[name] && { [AUTOMATIC]: t('Automatic'), ...CHOICES[name] };
+    const zones = ['UTC', timeZone(), settings[name] ?? 'UTC', ...listTimeZones()];
+    return {
+      [AUTOMATIC]: me.time_zone ? t("The team's") : t('Not set'),
+      ...Object.fromEntries(zones.map(zone => [zone, zone.replaceAll('_', ' ')])),
+    };
   }
 
+  if (!sheet && !isWorkbook) return null;
   return (
     <Card
       title={t('Settings')}

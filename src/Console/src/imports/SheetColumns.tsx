@@ -2,6 +2,7 @@ import type { VNode } from 'preact';
 import { useRef } from 'preact/hooks';
 import { t } from '../i18n/messages';
 import { Card } from '../ui/Card';
+import { sentences } from '../ui/format';
 import { columnsOf, FIELDS, isList, type Settings } from './settings';
 import type { Sheet } from './usePreview';
 import { reword } from './wording';
@@ -29,7 +30,11 @@ export function SheetColumns({ sheet, missing, settings, onChange, onReset }: Sh
     const report = sheet.columns?.filter(({ column }) => column === name)[occurrence];
     // A list has commas between its columns.
     const idIn = (field: string): string => (isList(field) && id.includes(',') ? `${index + 1}` : id);
-    const chosen = Object.keys(FIELDS).filter(field => columnsOf(field, settings).includes(idIn(field)));
+    const chosen = Object.keys(FIELDS).filter(
+      field =>
+        settings[field] === id ||
+        columnsOf(field, settings).some(one => one === id || (one === `${index + 1}` && !header.includes(one))),
+    );
     const detected = report?.read_as?.split(', ').filter(field => !(field in settings) && field !== missing) ?? [];
     if (detected.includes('id')) detectedId.current = id;
     const how = report && !OBVIOUS.test(report.how) && reword(report.how);
@@ -39,11 +44,17 @@ export function SheetColumns({ sheet, missing, settings, onChange, onReset }: Sh
 
   // In a sheet with one column per day, one setting says what all those columns hold.
   const isDay = (field = ''): boolean =>
-    ['duration', 'count'].includes(field) && columns.filter(({ fields }) => fields[0] === field).length > 1;
+    ['duration', 'count'].includes(field) &&
+    !settings[field] &&
+    columns.filter(({ fields }) => fields[0] === field).length > 1;
 
   function pick({ idIn, fields }: (typeof columns)[number], field: string): void {
-    const others = (name: string): string[] =>
-      isList(name) ? columnsOf(name, settings).filter(id => id !== idIn(name)) : [];
+    // A detected column of hours isn't in the settings, but stays in use beside a second one.
+    const used = (name: string): string[] =>
+      name === 'duration' && !isDay(name)
+        ? columns.filter(column => column.fields.includes(name)).map(column => column.idIn(name))
+        : columnsOf(name, settings);
+    const others = (name: string): string[] => (isList(name) ? used(name).filter(id => id !== idIn(name)) : []);
     const next: Settings = {
       ...settings,
       ...Object.fromEntries(fields.map(old => [old, others(old).join()])),
@@ -57,11 +68,14 @@ export function SheetColumns({ sheet, missing, settings, onChange, onReset }: Sh
   return (
     <Card
       title={t('First rows')}
-      subtitle={
+      subtitle={sentences(
         onReset
           ? t("Settings are remembered from the team's last file with these columns.")
-          : t('Check what each column is used as.')
-      }
+          : t('Check what each column is used as.'),
+        columns.filter(({ fields }) => fields.includes('duration')).length > 1 &&
+          !!settings.duration &&
+          t('The columns of time worked add up.'),
+      )}
       actions={
         onReset && (
           <button type="button" class="quiet" onClick={onReset}>

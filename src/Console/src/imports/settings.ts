@@ -38,13 +38,13 @@ export const FIELDS: Record<string, string> = {
   task_columns: t('Part of the task'),
 };
 
-/** The columns in a field's setting. Only the fields that end in _columns can have several. */
+/** The columns in a field's setting. Only some fields can have several. */
 export function columnsOf(field: string, settings: Settings): string[] {
   const value = settings[field];
   return !value ? [] : isList(field) ? value.split(',') : [value];
 }
 
-export const isList = (field: string): boolean => field.endsWith('_columns');
+export const isList = (field: string): boolean => field === 'duration' || field.endsWith('_columns');
 
 export const OPTIONS: Record<string, string> = {
   time_zone: t('Time zone'),
@@ -68,6 +68,7 @@ export const OPTIONS: Record<string, string> = {
   label_separator: t('Sign between classes'),
   no_label: t('Values for no answer'),
   labels_only: t('Rows hold'),
+  skip_answers: t("Answers that don't count"),
   source: t('Source'),
 };
 
@@ -80,6 +81,7 @@ export const CHOICES: Record<string, Record<string, string>> = {
   day_cells: { hours: t('unit::Hours'), minutes: t('Minutes'), count: t('Objects') },
   total_rows: { skip: t('Leave out'), keep: t('Count as work') },
   labels_only: { true: t('Only labels, no work') },
+  skip_answers: { true: t('Leave out') },
   person_in_name: { first: t('Person, then question'), last: t('Question, then person') },
   fill_down: {
     '': t('Never'),
@@ -96,13 +98,19 @@ export const CHOICES: Record<string, Record<string, string>> = {
     gb18030: t('Simplified Chinese (GBK)'),
     big5: t('Traditional Chinese (Big5)'),
     shift_jis: t('Japanese (Shift JIS)'),
+    'euc-jp': t('Japanese (EUC-JP)'),
     'euc-kr': t('Korean (EUC-KR)'),
     'windows-1250': t('Central European'),
+    'iso-8859-2': t('Central European (ISO)'),
     'windows-1251': t('Cyrillic'),
+    'koi8-r': t('Cyrillic (KOI8-R)'),
+    cp866: t('Cyrillic (DOS)'),
     'windows-1252': t('Western European'),
     'windows-1253': t('Greek'),
     'windows-1254': t('Turkish'),
     'windows-1255': t('Hebrew'),
     'windows-1256': t('Arabic'),
+    'windows-1257': t('Baltic'),
+    'windows-874': t('Thai'),
   },
 };

@@ -19,8 +19,12 @@ const choose = (name: string): string => `choose ${quote(name)} above its column
  */
 const RULES: Rule[] = [
   [' The columns are: .*?(?= To read another sheet| The \\w+ was recognized| Until then|$)', ''],
-  [' To replace it, add replace=.*| \\(set time_zone to change this\\)|(?<=import stopped) after \\d+ events', ''],
+  [' \\(set time_zone to change this\\)|(?<=import stopped) after \\d+ events', ''],
   [' Check suggested_mapping, .*?(?= To read another sheet| The \\w+ was recognized|$)', ''],
+  ['run pipeline imports earlier, .*? undo-earlier \\S+(?=\\.)', 'open “Earlier imports”'],
+  ['(?<=has all their rows): [\\da-f, -]+', ''],
+  ['name its encoding with the parameter .*', 'choose its encoding.'],
+  ["Set the team's time zone\\.$", "Choose one here, or set the team's under “Calendar”."],
   ['Replace those as well: .*', 'Undo those first.'],
   ['Events that are(?= already imported)', 'Work that is'],
   ['send the same request again', 'try again'],
@@ -32,15 +36,13 @@ const RULES: Rule[] = [
   [`[Rr]emove the parameter ${OPTION}`, name => `reset ${quote(name)}`],
   ['day_cells to hours, minutes or count', quote('day_cells')],
   ['(?<=column with )task_columns(?=\\.$)', quote('task_columns')],
-  ['name it in the parameter duration.*', 'choose its use above it.'],
-  ['break_start and break_end(?=\\.$)', `${quote('break_start')} and ${quote('break_end')}`],
   [`Choose one by name or number, for example with the parameter ${FIELD}=\\d+`, choose],
   [`(?:${ADD}|add )${FIELD}=COLUMN(?: to choose (?:one|another column))?`, choose],
   [`(?:${ADD})?${FIELD}= \\(with no value\\)`, name => `change the column for ${quote(name)} to “Not used”`],
   [`(?<=${ADD}(?:.*(?:,| or) )?)${FIELD}=`, name => `${quote(name)} above `],
   [`${ADD}(?=“)`, 'choose '],
   [`${ADD}time_zone with`, `set ${quote('time_zone')} to`],
-  [`(?:${ADD}|(?<=[,;] )(?:add|send the file again with) )${OPTION}=(\\S*?)( .*?)??(?=[.:] |\\.?$)`, setOption],
+  [`(?:${ADD}|(?<=[,;] )add )${OPTION}=(\\S*?)( .*?)??(?=[.:] |\\.?$)`, setOption],
   [`(?<=\\b[Ss]et )${OPTION}(?= to (?:change|the)|\\.$)`, quote],
   [
     `(?<=o column was recognized as |was chosen as |one column could be |date or time for |It is required with )${FIELD}`,
@@ -63,6 +65,16 @@ export function reword(message: string): string {
       }),
     message,
   );
+}
+
+/** The cause of a question. Its buttons take the place of the sentences about parameters. */
+export function rewordQuestion(detail: string): string {
+  if (language !== ENGLISH) return apiText(detail);
+  const [cause = '', ...rest] = detail.split(/(?<=\.) (?=[A-Z])/);
+  const advice = rest
+    .map(sentence => sentence.replace(/, or (add|send) .*=.*/, '.'))
+    .filter(sentence => !/\bparameter\b| [a-z_]+=/.test(sentence));
+  return reword([cause, ...advice].join(' '));
 }
 
 // Not translated: only for English.

@@ -14,27 +14,36 @@ interface FieldsProps {
 
 /** The form fields user_id and project_id. */
 export function PersonAndProjectFields({ initial, isOptional }: FieldsProps): VNode {
-  const users = useQuery('/api/v1/users', canSeeTeam() ? { query: { limit: 500 } } : null).data?.users;
-  const projects = useAsync(canSeeTeam() ? 'projects' : null, listProjects).data;
   return (
     <>
-      <IdField
-        label={t('Person')}
-        name="user_id"
-        initial={initial.user_id}
-        placeholder={isOptional ? t('Everyone') : undefined}
-        known={users?.map(u => [u.user_id, personName(u)])}
-        unknownHint={t('Choose from the list, unless this is a new person.')}
-      />
-      <IdField
-        label={t('Project')}
-        name="project_id"
-        initial={initial.project_id}
-        placeholder={isOptional ? t('All projects') : undefined}
-        known={projects?.map(p => [p.project_id, projectName(p)])}
-        unknownHint={t('Choose from the list, unless this is a new project.')}
-      />
+      <PersonField name="user_id" initial={initial.user_id} placeholder={isOptional ? t('Everyone') : undefined} />
+      <ProjectField initial={initial.project_id} placeholder={isOptional ? t('All projects') : undefined} />
     </>
+  );
+}
+
+export function PersonField(props: Pick<IdFieldProps, 'name' | 'initial' | 'placeholder'>): VNode {
+  const users = useQuery('/api/v1/users', canSeeTeam() ? { query: { limit: 500 } } : null).data?.users;
+  return (
+    <IdField
+      {...props}
+      label={t('Person')}
+      known={users?.map(u => [u.user_id, personName(u)])}
+      unknownHint={t('Choose from the list, unless this is a new person.')}
+    />
+  );
+}
+
+export function ProjectField(props: Pick<IdFieldProps, 'initial' | 'placeholder'>): VNode {
+  const projects = useAsync(canSeeTeam() ? 'projects' : null, listProjects).data;
+  return (
+    <IdField
+      {...props}
+      label={t('Project')}
+      name="project_id"
+      known={projects?.map(p => [p.project_id, projectName(p)])}
+      unknownHint={t('Choose from the list, unless this is a new project.')}
+    />
   );
 }
 

@@ -25,6 +25,9 @@ const REASONS: Record<string, string> = {
   ),
   events_dropped: t('A traffic rule dropped events that may count here. An operator can tell what it matched.'),
   uncounted_work: t("Some imported rows that may belong here don't count. A team lead can correct or dismiss them."),
+  duration_outliers: t(
+    "Some durations are above the limit, so their time isn't paid. An operator can raise the limit and replay, or a team lead can dismiss them.",
+  ),
   import_unfinished: t(
     "An import or a correction hasn't finished. If it has stopped, a team lead can send it again or undo it.",
   ),

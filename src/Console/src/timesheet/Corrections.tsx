@@ -7,23 +7,14 @@ import { apiText } from '../i18n/apiText';
 import { rich, t } from '../i18n/messages';
 import { rowButton } from '../imports/columns';
 import { countRows, describeSum } from '../imports/describe';
-import { EntryDialog, ReasonField, saveEntry } from '../imports/EntryDialog';
-import { UncountedWork } from '../imports/UncountedWork';
+import { EntryDialog, newEntryId, ReasonField, saveEntry } from '../imports/EntryDialog';
+import { UncountedWork, type WorkFilter } from '../imports/UncountedWork';
 import { ClosedMonthNote } from '../pay/ClosedMonthNote';
 import { Confirm } from '../ui/Confirm';
 import { formatDate, formatHourCount, localDate } from '../ui/format';
 import { ErrorMessage, Load } from '../ui/Messages';
 import type { Column } from '../ui/Table';
 import { type Day, Days, type DaysProps } from './Days';
-
-/** `from` and `to` are dates, and both are included. */
-export interface WorkFilter {
-  from: string;
-  to: string;
-  tz: string;
-  user_id?: string;
-  project_id?: string;
-}
 
 type Entry = Schema<'ImportEntry'>;
 
@@ -55,7 +46,7 @@ export function Uncounted({ filter }: { filter: WorkFilter }): VNode {
   return (
     <Load query={list}>
       {({ uncounted, is_truncated }) =>
-        uncounted.length > 0 && <UncountedWork items={uncounted} isTruncated={is_truncated} />
+        uncounted.length > 0 && <UncountedWork items={uncounted} filter={filter} isTruncated={is_truncated} />
       }
     </Load>
   );
@@ -71,8 +62,9 @@ export function CorrectableDays({ filter, ...props }: DaysProps & { filter: Work
     const { id: replaces, user_id, project_id, date } = entry;
     const origin = originOf(entry);
     const work = { hours: formatHourCount(entry.hours), objects: entry.objects, date: formatDate(date) };
+    const id = newEntryId();
     const remove = ({ reason = '' }): Promise<unknown> =>
-      saveEntry({ user_id, project_id, date, hours: 0, reason, replaces });
+      saveEntry({ id, user_id, project_id, date, hours: 0, reason, replaces });
     return [
       rowButton(t('verb::Correct'), origin, () =>
         setDialog(
@@ -106,8 +98,8 @@ export function CorrectableDays({ filter, ...props }: DaysProps & { filter: Work
   }
 
   const entries = list.data?.entries ?? [];
-  // An entry's own date is in the zone of its import, but the days are in the selected one.
-  const dayOf = (entry: Entry): string => [filter.from, localDate(entry.starts_at)].sort()[1] as string;
+  // A row with only a date is paid on that date in every zone.
+  const dayOf = (entry: Entry): string => [filter.from, entry.date].sort()[1] as string;
   const byDay = new Map<string, Entry[]>();
   for (const entry of entries) byDay.set(dayOf(entry), [...(byDay.get(dayOf(entry)) ?? []), entry]);
   const entriesOf = (day: Day): Entry[] => byDay.get(day.date) ?? [];
