@@ -1,1 +1,0 @@
-export{t as Chart}from"./Chart-7kRAh5k3.js";
