@@ -206,12 +206,12 @@ test('a day with many rows lists them on demand, each with its own work', async 
 
 test('a row is listed beside the day that has its hours in the selected zone', async ({ page }) => {
   const { key } = await createTenant();
-  await upload(key, 'east.csv', 'ada,p,2024-03-05,2,0\nada,p,2024-03-06,3,0\n');
+  await upload(key, 'east.csv', 'ada,p,2024-03-05,09:00-11:00,0\nada,p,2024-03-06,3,0\n');
   await expectHours(key, 5);
   await open(page, key, 'timesheet?from=2024-03-01&to=2024-03-31&tz=America/Los_Angeles&user=ada');
   await expectRows(page, 'Days', [
+    { Day: 'Mon, 4 Mar 2024', 'Imported rows and entries': expect.stringContaining('row 2 of east.csv') },
     { 'Payable hours': '0.00', 'Imported rows and entries': '' },
-    { Day: 'Tue, 5 Mar 2024', 'Imported rows and entries': expect.stringContaining('row 2 of east.csv') },
     { Day: 'Wed, 6 Mar 2024', 'Imported rows and entries': expect.stringContaining('row 3 of east.csv') },
   ]);
 });

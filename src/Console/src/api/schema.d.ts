@@ -1176,6 +1176,7 @@ export interface components {
             hours: number;
             objects: number;
             starts_at: string;
+            has_times: boolean;
         };
         ImportList: {
             imports: components["schemas"]["ListedImport"][];

@@ -99,7 +99,8 @@ export function CorrectableDays({ filter, ...props }: DaysProps & { filter: Work
 
   const entries = list.data?.entries ?? [];
   // A row with only a date is paid on that date in every zone.
-  const dayOf = (entry: Entry): string => [filter.from, entry.date].sort()[1] as string;
+  const dayOf = (entry: Entry): string =>
+    [filter.from, entry.has_times ? localDate(entry.starts_at) : entry.date].sort()[1] as string;
   const byDay = new Map<string, Entry[]>();
   for (const entry of entries) byDay.set(dayOf(entry), [...(byDay.get(dayOf(entry)) ?? []), entry]);
   const entriesOf = (day: Day): Entry[] => byDay.get(day.date) ?? [];

@@ -80,8 +80,7 @@ static class PlanText
             yield return All(
                 TableField.Start,
                 $"each day starts at {WorkTimeline.DayStart:hh\\:mm} in {formats.Zone.Id}, and a person's rows "
-                    + "follow one after another; a timesheet in another time zone can show hours on another day or in "
-                    + "another month"
+                    + "follow one after another"
             );
         if (!fields.Has(TableField.Count))
             yield return All(

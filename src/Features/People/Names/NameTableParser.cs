@@ -3,7 +3,7 @@ using System.Text.Unicode;
 namespace Pipeline.Features.People.Names;
 
 /// <summary>
-/// Parses a table of names: JSON, or CSV with any common separator, encoding and capitalization of the header.
+/// Parses a table of names: JSON, or CSV with any common separator and capitalization of the header.
 /// </summary>
 static class NameTableParser
 {
@@ -17,10 +17,9 @@ static class NameTableParser
         names = [];
         if (body.StartsWith("PK\u0003\u0004"u8))
             return Invalid("The body is an XLSX or ZIP file. Save the table as CSV.");
-        var text = Utf8.IsValid(body)
-            ? Encoding.UTF8.GetString(body)
-            // The default encoding of spreadsheets in Western locales.
-            : CodePagesEncodingProvider.Instance.GetEncoding(1252)!.GetString(body);
+        if (!Utf8.IsValid(body))
+            return Invalid("The table isn't valid UTF-8. Save it as CSV UTF-8.");
+        var text = Encoding.UTF8.GetString(body);
         Problem? problem;
         try
         {

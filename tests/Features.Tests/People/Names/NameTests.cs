@@ -35,10 +35,7 @@ public sealed class NameTests
                 Utf8("\uFEFFkind,id,name\r\nuser,5,Zoë Müller\r\nuser,6,\r\nproject,12,Street; north\r\n")
             },
             { "no header", Utf8("user,5,Zoë Müller\nuser,6,\nproject,12,Street; north") },
-            {
-                "Windows-1252",
-                Encoding.Latin1.GetBytes("kind;id;name\r\nuser;5;Zoë Müller\r\nuser;6;\r\nproject;12;\"Street; north\"")
-            },
+            { "semicolons", Utf8("kind;id;name\r\nuser;5;Zoë Müller\r\nuser;6;\r\nproject;12;\"Street; north\"") },
             {
                 "JSON",
                 Utf8(
@@ -77,6 +74,10 @@ public sealed class NameTests
     [InlineData("PK\u0003\u0004", "XLSX")]
     public void An_invalid_table_is_rejected_with_the_line_or_item(string table, string detail) =>
         Assert.Contains(detail, NameTableParser.Read(Utf8(table), out _)!.Detail, StringComparison.Ordinal);
+
+    [Fact]
+    public void A_table_in_another_encoding_is_rejected_instead_of_garbled() =>
+        Assert.Equal(400, NameTableParser.Read(Encoding.Latin1.GetBytes("user,5,Zoë"), out _)?.Status);
 
     [Fact]
     public async Task An_import_keeps_names_that_were_set_and_skips_users_without_events()

@@ -22,7 +22,8 @@ sealed record ImportEntry(
     DateOnly Date,
     double Hours,
     int Objects,
-    DateTime StartsAt
+    DateTime StartsAt,
+    bool HasTimes
 );
 
 sealed record PersonHours(string? UserId, double? Hours, int? Objects = null);

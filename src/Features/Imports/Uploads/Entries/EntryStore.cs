@@ -31,10 +31,11 @@ sealed class EntryStore(NpgsqlDataSource database)
     static readonly string SelectEntries = $"""
         SELECT row_id AS id, import_id, source, file, location AS "where", reason, user_id, project_id, day AS date,
             round(extract(epoch FROM ends_at - begins_at)::numeric / 3600, 6)::float8 AS hours, objects,
-            begins_at AS starts_at
+            begins_at AS starts_at, has_times
         FROM (
             SELECT DISTINCT ON (row_id) * FROM control.upload_rows r
-            WHERE tenant = $1 AND (ends_at > $2 OR begins_at = $2) AND begins_at < $3
+            WHERE tenant = $1 AND CASE WHEN has_times THEN (ends_at > $2 OR begins_at = $2) AND begins_at < $3
+                ELSE day >= $6 AND day < $7 END
                 AND ($4::text[] IS NULL OR user_id = ANY ($4 || {WorkQuery.MergedIdsSql}))
                 AND project_id = coalesce($5, project_id)
                 AND {IsCorrectable} AND {UploadSql.Counts("r")}
@@ -61,8 +62,20 @@ sealed class EntryStore(NpgsqlDataSource database)
 
     public async Task<EntryList> ListAsync(WorkFilter filter, CancellationToken cancellationToken)
     {
+        // As in timesheets, a row with only a date is in the period that has its noon.
+        DateOnly DayOf(DateTime edge) =>
+            DateOnly.FromDateTime(TimeZoneInfo.ConvertTimeFromUtc(edge, filter.Zone).AddHours(12).AddTicks(-1));
         var entries = await database
-            .Command(SelectEntries, filter.Tenant, filter.From, filter.To, filter.UserIds, filter.ProjectId)
+            .Command(
+                SelectEntries,
+                filter.Tenant,
+                filter.From,
+                filter.To,
+                filter.UserIds,
+                filter.ProjectId,
+                DayOf(filter.From),
+                DayOf(filter.To)
+            )
             .ToListAsync<ImportEntry>(cancellationToken);
         return new([.. entries.Take(ListedMax)], entries.Count > ListedMax);
     }
