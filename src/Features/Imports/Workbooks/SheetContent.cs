@@ -31,7 +31,18 @@ sealed partial class SheetContent(SheetSurvey sheet)
     /// <summary>The names of the columns, or empty if no rows follow them.</summary>
     public string Header { get; private set; } = "";
 
-    public bool IsNamedSummary => Summary().IsMatch(sheet.Name);
+    /// <summary>
+    /// Whether its name calls it a summary, and it has neither overtime nor further days. A summary may have the first
+    /// and the last day of its period.
+    /// </summary>
+    public bool IsSummaryOf(IEnumerable<SheetContent> others)
+    {
+        var days = others.Where(other => other != this).SelectMany(other => other._work.Keys).Select(key => key.Day).ToList();
+        var (first, last) = (days.Min(), days.Max());
+        return Summary().IsMatch(sheet.Name)
+            && !new UnusedColumn(0, sheet.Name, isPart: false).IsOvertime
+            && _work.Keys.Select(key => key.Day).Where(day => day < first || day > last).Distinct().Count() <= 2;
+    }
 
     public static bool IsNoTable(Problem problem) =>
         problem.Code is "missing_column" or "unknown_column" or "invalid_table";

@@ -90,7 +90,7 @@ sealed class SheetImport(Workbook workbook, TableMapping mapping, ImportSession 
         foreach (
             var other in contents
                 .Except(used)
-                .Where(c => c.HasWork && !c.IsNamedSummary)
+                .Where(c => c.HasWork && !c.IsSummaryOf(used))
                 .OrderBy(c => !c.IsPlain)
                 .ToList()
         )
@@ -99,7 +99,7 @@ sealed class SheetImport(Workbook workbook, TableMapping mapping, ImportSession 
         if (used.Count == 1)
             return null;
         var sheets = used.ConvertAll(c => c.Sheet);
-        var visible = used.Where(c => c.HasWork && !c.IsNamedSummary && !c.Sheet.IsHidden)
+        var visible = used.Where(c => c.HasWork && !c.IsSummaryOf(used) && !c.Sheet.IsHidden)
             .Select(c => c.Sheet)
             .OrderBy(s => s.Number)
             .ToList();

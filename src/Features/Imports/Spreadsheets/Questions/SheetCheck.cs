@@ -95,7 +95,7 @@ sealed class SheetCheck(TablePlan plan)
             );
         // A tool measures only the active part of the time that a task or an object was open.
         var isShift =
-            work is { TaskId: null, Status: null }
+            (work is { TaskId: null, Status: null } || plan.Formats.Unit == DurationUnit.Hours)
             && plan.Formats.Unit is not { Milliseconds: <= 1000 }
             && span is >= 1 and <= 16;
         var isShort = isShift && (span - hours > BreakHoursMax + BreakIn(row) || (hours + BreakIn(row)) * 2 < span);
@@ -125,7 +125,7 @@ sealed class SheetCheck(TablePlan plan)
     /// <param name="hasZone">Whether it is known in which zone the sheet's times are.</param>
     /// <returns>The first question that no parameter settles, or null.</returns>
     public ImportQuestion? FindQuestion(bool hasZone) =>
-        (plan.Mapping.Settles("duration") ? null : _hours ?? _unused.AskAboutHours(Keep) ?? AskAboutDays())
+        (plan.Mapping.Settles("duration") ? null : AskAboutHours())
         ?? (
             plan.Mapping.Settles("break") || plan.Mapping.Settles("break_start")
                 ? AskAboutBreak()
@@ -142,6 +142,16 @@ sealed class SheetCheck(TablePlan plan)
                     Choice("The times are in UTC", ("time_zone", "UTC"))
                 )
         );
+
+    /// <summary>One parameter settles all these causes, so one question names them all.</summary>
+    ImportQuestion? AskAboutHours() =>
+        new[] { _unused.AskAboutHours(Keep), _hours, AskAboutDays() }.OfType<ImportQuestion>().ToList() is [.., var last] all
+            ? last with
+            {
+                Detail = string.Join(' ', all.Select(question => question.Detail)),
+                Choices = [.. all.SelectMany(question => question.Choices.SkipLast(1)), all[0].Choices[^1]],
+            }
+            : null;
 
     /// <summary>Hours without times may be the total of the same day's rows with times.</summary>
     ImportQuestion? AskAboutDays() =>

@@ -19,7 +19,9 @@ sealed partial class UnusedColumn
         (IsTotal, IsOvertime) = (TotalLabels.Of(name) != TotalLabel.None, Overtime().IsMatch(_words));
         NamesHours = isPart || IsOvertime || Has(NameHint.Duration) || Regular().IsMatch(_words);
         RepeatsHours = !isPart && !IsOvertime && (!_words.Contains(' ') || Neutral().IsMatch(_words));
-        var isOther = Has(NameHint.Unrelated) || ColumnGuesses.IsRate(_words) || NotWorked().IsMatch(_words);
+        // Overtime of a week or on a holiday is still work.
+        var kind = IsOvertime ? WeekOrHoliday().Replace(_words, " ") : _words;
+        var isOther = Has(NameHint.Unrelated) || ColumnGuesses.IsRate(_words) || NotWorked().IsMatch(kind);
         IsBreak =
             Has(NameHint.Break)
             && !isOther
@@ -94,6 +96,9 @@ sealed partial class UnusedColumn
             + @"duration|time|in|h|hh|mm|ss|s|ms|hrs?|hours?|mins?|minutes?|secs?|seconds?)( |$))+$"
     )]
     private static partial Regex Neutral();
+
+    [GeneratedRegex(@"\b(week(ly)?|holidays?)\b|假")]
+    private static partial Regex WeekOrHoliday();
 
     /// <summary>Names that have a word such as <c>time</c> or <c>worked</c> in another sense.</summary>
     [GeneratedRegex(@"\b((full|part) time|time ?(card|sheet|stamp|code|of)|submi|creat|upload|export)|\ws worked")]

@@ -26,6 +26,8 @@ sealed class UnusedColumns(TablePlan plan)
         plan.Fields.IndexOf(TableField.Duration) is { } index
         && TotalLabels.Of(plan.Parts.GetValueOrDefault(index, plan.Names[index])) != TotalLabel.None;
 
+    readonly bool _hasRates = plan.Names.Any(name => ColumnGuesses.IsRate(ColumnNames.Normalize(name)));
+
     readonly HashSet<UnusedColumn> _differing = [],
         _breaks = [],
         _counts = [];
@@ -68,7 +70,7 @@ sealed class UnusedColumns(TablePlan plan)
         }
         object[] groups = cells.Count > 0 || _sums.Count > 0 || _columns.Any(c => c.IsTotal) ? AddToSums(row, net) : [];
         var rest = cells.FindAll(cell => !IsCounted(cell.Hours));
-        var hasTotal = _usesTotal || cells.Except(rest).Any(cell => cell.Column.IsTotal);
+        var hasTotal = _usesTotal || cells.Exists(c => c.Column.IsTotal && (IsNear(c.Hours, net) || IsNear(c.Hours, net + pause)));
         if (!hasTotal && plan.Fields.Has(TableField.Duration))
             foreach (var (column, hours) in cells.Except(rest).Where(cell => !cell.Column.RepeatsHours))
                 _equal[column] = _equal.GetValueOrDefault(column, hours) == hours ? hours : null;
@@ -84,7 +86,7 @@ sealed class UnusedColumns(TablePlan plan)
             else if (
                 column.Unit is null
                 && !column.IsOvertime
-                && (hours < net || hours > 16 || plan.Fields.Has(TableField.Count))
+                && (hours < net || hours > 16 || _hasRates || plan.Fields.Has(TableField.Count))
             )
                 continue;
             else if (_totals.Count < SumsMax && !IsSum(hours, groups))
@@ -179,6 +181,9 @@ sealed class UnusedColumns(TablePlan plan)
             breaks is [var start, var end] && start.Has(NameHint.Start | NameHint.End) && used is null
                 ? [Deduct(start.Index, end.Index)]
                 : breaks.Select(column => Deduct(column.Index, null));
+        // Naming another break turns off the one that is deducted now.
+        if (used is not null || plan.Fields.Has(TableField.BreakStart))
+            choices = choices.Zip(breaks, (choice, column) => choice with { Label = $"Deduct only {column.Shown}" });
         return Question(
             "break",
             $"These columns seem to have breaks that wouldn't be deducted: {Names(breaks)}. Name one in the parameter "

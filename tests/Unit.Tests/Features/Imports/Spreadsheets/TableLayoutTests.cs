@@ -399,7 +399,8 @@ public sealed class TableLayoutTests
             .Sheet("November 2026", [Row("Name", "16", "17"), Row("team", "8", "2")])
             .Sheet("Rows", [Row("Name", "Date", "Hours"), Row("ada", "2026-11-16", "8")])
             .ToBytes();
-        Assert.Equal("ada 16 8h 0", WorkIn(await ImportAsync(workbook, Streets + "dry_run=true")));
+        var preview = await ImportAsync(workbook, Streets + "dry_run=true");
+        Assert.Equal(("ada 16 8h 0", "sheet"), (WorkIn(preview), preview.Session.Question?.Parameter));
         Assert.Equal("team 16 8h 0, team 17 2h 0", WorkIn(await ImportAsync(workbook, Streets + "sheet=1")));
     }
 

@@ -26,6 +26,9 @@ public sealed class TableQuestionTests
     [InlineData("Boxes,Labeling time", "8,90", "duration", "1.5 0.025 0")]
     [InlineData("Boxes,Von,Bis", "80,9:00,17:00|90,9:00,16:00", "duration", "15 0")]
     [InlineData("Start,End,Overtime", "9:00,17:00,2", "duration", "8")]
+    [InlineData("Start,End,Hours,Overtime,Total hours", "8:00,18:00,8,2,10", "duration", "10 8")]
+    [InlineData("Hours,Holiday overtime", "8,4", "duration", "12 8")]
+    [InlineData("工时,平时加班,节假日加班", "8,1,4", "duration", "13 8")]
     // A suggestion settles nothing.
     [InlineData("Stunden", "8|7", "duration", "15 0")]
     [InlineData("Stunden,Überstunden", "8,2|7,1", "duration", "18 15")]
@@ -36,9 +39,11 @@ public sealed class TableQuestionTests
     [InlineData("Start,End,Start 2,End 2", "08:00,11:00,12:00,16:00", "duration", "3")]
     [InlineData("Start,End,Start 2,End 2", ",,12:00,16:00|08:00,11:00,,", "duration", "3")]
     [InlineData("End 2,Start 2,End,Start", "16:00,12:00,11:00,08:00", "duration", "3")]
-    [InlineData("Start,End,Hours,Start 2,End 2,Hours 2", "08:00,11:00,3,12:00,16:00,4", "duration", "3")]
+    [InlineData("Start,End,Hours,Start 2,End 2,Hours 2", "08:00,11:00,3,12:00,16:00,4", "duration", "7 4 3")]
     [InlineData("Start,End,Overtime start,Overtime end", "08:00,16:00,17:00,19:00", "duration", "8")]
     // Contradictions
+    [InlineData("Start,End,Hours,Overtime", "8:00,20:00,8,3", "duration", "11 12 8")]
+    [InlineData("Task,Start,End,Hours", "labeling,09:00,17:00,0.8", "duration", "8 0.8")]
     [InlineData("Start,End,Hours", "09:00,17:00,0.333333|09:00,15:00,0.25", "duration", "14 0.583")]
     [InlineData("Start,End,Hours", "09:00,10:30,15", "duration", "1.5 15")]
     [InlineData("Start,End,Hours", "09:00,17:00,0.8", "duration", "8 0.8")]
@@ -76,6 +81,7 @@ public sealed class TableQuestionTests
     [InlineData("Hours,Cumulative hours,Remaining hours,Planned hours,Sick hours", "8,8,32,6,1", 8)]
     [InlineData("Hours,Hourly rate,Total,Overtime rate,Bonus", "8,20,160,30,5", 8)]
     [InlineData("Hours,Boxes,Boxes per hour,Seconds per box,Accuracy,Errors", "8,400,50,72,0.98,3", 8)]
+    [InlineData("Hours,Rate,Total", "8,20,160|0.5,20,10", 8.5)]
     [InlineData("Hours,Audio minutes,Video length", "8,95,1:30:00", 8)]
     [InlineData("Hours,Week,Days worked,Shift,Overtime?,Full time,Timecard", "8,51,1,2,no,1,3", 8)]
     [InlineData("Hours,Time submitted,Approved on,Lunch provided", "8,02:15,2026-12-20,yes", 8)]
@@ -116,6 +122,8 @@ public sealed class TableQuestionTests
     [InlineData("Week 2", Week2, "26 15 11")]
     [InlineData("Copy", Week1, "30 15 15")]
     [InlineData("Week 2, late", "Name,Project,Date,Start,End\nada,p,2026-12-21,9:00,12:00", "18 15 3")]
+    [InlineData("12月工时统计", "Name,Project,2026-12-21,2026-12-22,2026-12-23\nada,p,1,2,3", "21 15 6")]
+    [InlineData("Overtime summary", "Name,Project,Date,Overtime,Hours\nada,p,2026-12-14,,2", "17 15 2")]
     public Task Another_sheet_with_hours_is_not_left_out(string name, string sheet, string hours) =>
         AssertQuestionAsync(query => ImportAsync(Workbook(("Week 1", Week1), (name, sheet)), query), "sheet", hours);
 
@@ -141,6 +149,10 @@ public sealed class TableQuestionTests
 
         Assert.Equal((null, 15), (result.Problem?.Detail, Imported.HoursOf(result)));
     }
+
+    [Fact]
+    public async Task A_sheet_that_is_named_as_a_summary_of_the_period_gets_no_question() =>
+        Assert.Null((await ImportAsync(Workbook(("Week 1", Week1), ("Summary", "Name,Date,Hours\nada,2026-12-31,15")))).Problem);
 
     [Theory]
     [InlineData("Name,Project,Date,Hours,Break\nada,p,2026-12-21,8,30", "break")]
