@@ -23,7 +23,7 @@ public sealed class CommandLineTests
         var table = Path.GetTempFileName();
         await File.WriteAllTextAsync(
             table,
-            "user_id;project_id;timestamp;count\nann;streets;2026-03-02 10:00;12\nann;streets;;3\n"
+            "user_id;project_id;timestamp;count\nann;streets;2026-03-02T10:00Z;12\nann;streets;;3\n"
         );
         var (code, printed) = await RunAsync(ingest, "import", table, "--dry-run");
         Assert.Equal((1, true), (code, printed.Contains("1 rejected", StringComparison.Ordinal)));

@@ -385,7 +385,7 @@ public abstract class SmokeTests(SmokePipeline pipeline, bool bare, bool unusual
             file,
             $"user_id;project_id;timestamp;count\ncid;sheets;{day:yyyy-MM-dd} 10:00;12\n"
         );
-        await pipeline.CommandAsync("import", file);
+        await pipeline.CommandAsync("import", file, "--set", "time_zone=UTC");
         File.Delete(file);
         await pipeline.Stores.WaitUntilStoredAsync();
         var csv = await pipeline.CommandAsync([

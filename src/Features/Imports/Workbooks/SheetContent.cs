@@ -37,7 +37,11 @@ sealed partial class SheetContent(SheetSurvey sheet)
     /// </summary>
     public bool IsSummaryOf(IEnumerable<SheetContent> others)
     {
-        var days = others.Where(other => other != this).SelectMany(other => other._work.Keys).Select(key => key.Day).ToList();
+        var days = others
+            .Where(other => other != this)
+            .SelectMany(other => other._work.Keys)
+            .Select(key => key.Day)
+            .ToList();
         var (first, last) = (days.Min(), days.Max());
         return Summary().IsMatch(sheet.Name)
             && !new UnusedColumn(0, sheet.Name, isPart: false).IsOvertime

@@ -140,7 +140,8 @@ public sealed class ExplanationTests
     {
         var team = await CreateTeamAsync();
         await team.SetRateAsync(10);
-        await team.ImportAsync(Team.Hours + "ada,a,2025-08-01,1\nada,a,2025-10-31,2\nada,a,2025-11-01,4");
+        await team.ImportAsync(Team.Hours + "ada,a,2025-08-01,1");
+        await team.ImportAsync(Team.Hours + "ada,a,2025-10-31,2\nada,a,2025-11-01,4");
         var earlier = await team.ListAsync("pay/months/2025-11/earlier");
         Assert.Equal([("2025-08", 10), ("2025-10", 20)], earlier.Select(m => ($"{m["month"]}", (decimal)m["total"]!)));
         Assert.False((bool)(await team.StatementAsync(10))["is_before_first_closing"]!);

@@ -145,7 +145,8 @@ sealed class SheetCheck(TablePlan plan)
 
     /// <summary>One parameter settles all these causes, so one question names them all.</summary>
     ImportQuestion? AskAboutHours() =>
-        new[] { _unused.AskAboutHours(Keep), _hours, AskAboutDays() }.OfType<ImportQuestion>().ToList() is [.., var last] all
+        new[] { _unused.AskAboutHours(Keep), _hours, AskAboutDays() }.OfType<ImportQuestion>().ToList()
+            is [.., var last] all
             ? last with
             {
                 Detail = string.Join(' ', all.Select(question => question.Detail)),

@@ -1,4 +1,5 @@
 using Pipeline.Features.Imports.Spreadsheets.Cells;
+using Pipeline.Features.Imports.Spreadsheets.Columns;
 using Pipeline.Features.Imports.Spreadsheets.Layout;
 using Pipeline.Features.Imports.Spreadsheets.Rows;
 using Pipeline.Features.Imports.Suggestions.Profiles;
@@ -70,7 +71,8 @@ sealed class UnusedColumns(TablePlan plan)
         }
         object[] groups = cells.Count > 0 || _sums.Count > 0 || _columns.Any(c => c.IsTotal) ? AddToSums(row, net) : [];
         var rest = cells.FindAll(cell => !IsCounted(cell.Hours));
-        var hasTotal = _usesTotal || cells.Exists(c => c.Column.IsTotal && (IsNear(c.Hours, net) || IsNear(c.Hours, net + pause)));
+        var hasTotal =
+            _usesTotal || cells.Exists(c => c.Column.IsTotal && (IsNear(c.Hours, net) || IsNear(c.Hours, net + pause)));
         if (!hasTotal && plan.Fields.Has(TableField.Duration))
             foreach (var (column, hours) in cells.Except(rest).Where(cell => !cell.Column.RepeatsHours))
                 _equal[column] = _equal.GetValueOrDefault(column, hours) == hours ? hours : null;

@@ -152,7 +152,9 @@ public sealed class TableQuestionTests
 
     [Fact]
     public async Task A_sheet_that_is_named_as_a_summary_of_the_period_gets_no_question() =>
-        Assert.Null((await ImportAsync(Workbook(("Week 1", Week1), ("Summary", "Name,Date,Hours\nada,2026-12-31,15")))).Problem);
+        Assert.Null(
+            (await ImportAsync(Workbook(("Week 1", Week1), ("Summary", "Name,Date,Hours\nada,2026-12-31,15")))).Problem
+        );
 
     [Theory]
     [InlineData("Name,Project,Date,Hours,Break\nada,p,2026-12-21,8,30", "break")]
