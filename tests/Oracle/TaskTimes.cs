@@ -23,9 +23,11 @@ sealed class TaskTimes
             var marks = person
                 .Where(e => e.Task is not null)
                 .Select(e => (Begun: e.At - e.OccupiedUs, Task: e.Task!))
+                .GroupBy(m => (m.Task, m.Begun / SlotUs), (_, ofSlot) => ofSlot.MaxBy(m => m.Begun))
                 .OrderBy(m => m.Begun)
                 .ThenBy(m => Convert.ToHexString(System.Text.Encoding.UTF8.GetBytes(m.Task)), StringComparer.Ordinal)
                 .ToList();
+            marks = [.. marks.Where((_, i) => !ClosesPreviousTask(marks[Math.Max(0, i - 10)..(i + 1)]))];
             var (at, runStart) = (-1, 0L);
             foreach (var (i, slot) in slots.Index())
             {
@@ -45,6 +47,14 @@ sealed class TaskTimes
                     : (annotating + 10, reviewing);
             }
         }
+    }
+
+    /// <summary>Whether the last mark returns to the task that another one replaced under 10 microseconds ago.</summary>
+    static bool ClosesPreviousTask(List<(long Begun, string Task)> marks)
+    {
+        var (now, task) = marks[^1];
+        var (old, recent) = (marks.FindLast(m => m.Begun <= now - 10), marks.Find(m => m.Begun > now - 10));
+        return old.Task == task && recent.Task != task && recent.Begun < now;
     }
 
     public (long Annotating, long Reviewing) Of(ReviewHistory task) => _times.GetValueOrDefault(task);
