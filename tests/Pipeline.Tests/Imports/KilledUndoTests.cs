@@ -66,7 +66,7 @@ public sealed class KilledUndoTests : IDisposable
         _random.Shuffle(steps);
         foreach (var step in steps)
         {
-            await UploadAsync(SomeRows());
+            await UploadAsync(SomeRows(), "?keep_both=true");
             await step();
             await AssertTimesheetAsync();
         }
