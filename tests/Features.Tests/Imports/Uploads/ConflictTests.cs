@@ -140,6 +140,7 @@ public sealed class ConflictTests
     }
 
     [Theory]
+    [Release]
     [InlineData("007,01,2025-11-03 09:00:30,1", "7,1,2025-11-03 09:00,1")]
     [InlineData("ada,p,2025-11-03 09:00:30,1", "ada,p,2025-11-03 09:00,1", "source=other")]
     public async Task A_file_that_a_spreadsheet_program_saved_again_conflicts(
@@ -158,6 +159,7 @@ public sealed class ConflictTests
     }
 
     [Theory]
+    [Release]
     [InlineData("??,p,2025-11-10,8", true)]
     [InlineData("bob,other,2025-11-09,1", true)]
     [InlineData("bob,other,2025-11-11,1", true)]

@@ -121,6 +121,7 @@ public sealed class HeldRowTests
     }
 
     [Theory]
+    [Release]
     [InlineData(Stray, "ada,p,2025-11-04,6,Approved,", 12, true)]
     [InlineData(Shared, "ada,p,2025-11-11,3,Approved,\nbob,p,2025-11-11,4,Approved,", 13, true)]
     [InlineData(Rejected, "ada,p,2025-11-07,5,Approved,", 11, true)]
