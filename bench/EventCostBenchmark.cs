@@ -106,7 +106,7 @@ static class EventCostBenchmark
             using var simulation = Process.Start(
                 "dotnet",
                 [
-                    Path.Combine(servers.Repository, "tools/DevTool/bin/Release/net10.0/Pipeline.DevTool.dll"),
+                    Path.Combine(servers.Repository, "tools/DevTool/bin/Release/net11.0/Pipeline.DevTool.dll"),
                     .. $"simulate --users {(quick ? 20 : 100)} --days 7 --seed {seed} --until {until}".Split(' '),
                     .. (string[])["--url", $"{url}", "--kafka", servers.Kafka],
                     .. (string[])["--topic", settings["Pipeline__Kafka__EventsTopic"]],

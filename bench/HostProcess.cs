@@ -24,7 +24,7 @@ sealed partial class HostProcess : IAsyncDisposable
             settings.TryAdd("Pipeline__Analysis__GrpcAddress", "127.0.0.1:0");
         return new HostProcess(
             "dotnet",
-            [Path.Combine(servers.Repository, "src", host, "bin", "Release", "net10.0", $"Pipeline.{host}.dll")],
+            [Path.Combine(servers.Repository, "src", host, "bin", "Release", "net11.0", $"Pipeline.{host}.dll")],
             settings
         );
     }

@@ -76,7 +76,7 @@ static class RetryLoadBenchmark
                     "FailingProcessor",
                     "bin",
                     "Release",
-                    "net10.0",
+                    "net11.0",
                     "Pipeline.FailingProcessor.dll"
                 ),
             ],

@@ -1,7 +1,7 @@
 # One image with both hosts (`pipeline ingest`, `pipeline processors`) and the CLI. Build it from the repository root:
 # docker build -t pipeline -f compose/Dockerfile .
 # Add `--target slim` for the image without Python. Both work with a read-only root file system and a writable /tmp.
-FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
+FROM mcr.microsoft.com/dotnet/sdk:11.0 AS build
 WORKDIR /source
 COPY . .
 # The CLI's output contains both hosts. Published files keep the permissions they have in the checkout, and the hosts
@@ -14,9 +14,9 @@ RUN --mount=type=cache,target=/root/.nuget/packages \
  && cp -al /app/Cli /app/Ingest \
  && cp -al /app/Cli /app/Processors
 
-FROM mcr.microsoft.com/dotnet/aspnet:10.0 AS runtime
+FROM mcr.microsoft.com/dotnet/aspnet:11.0 AS runtime
 # curl is for the health check, and the PostgreSQL client for `pipeline backup`. pg_dump rejects servers that are newer
-# than itself, and Ubuntu 24.04 has version 16. Set POSTGRES_CLIENT to install another one from apt.postgresql.org.
+# than itself, and Ubuntu 26.04 has version 18. Set POSTGRES_CLIENT to install another one from apt.postgresql.org.
 ARG POSTGRES_CLIENT=
 RUN export DEBIAN_FRONTEND=noninteractive \
  && apt-get update \

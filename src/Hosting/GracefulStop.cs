@@ -48,11 +48,18 @@ public sealed class GracefulStop(
 
     public StopTokens Tokens => new(Refusing, Abandoning);
 
-    /// <summary>
-    /// Whether a crashed background service caused the shutdown. .NET logs such a crash and stops the host, but would
-    /// exit with code 0.
-    /// </summary>
+    /// <summary>Whether a crashed background service caused the shutdown.</summary>
     internal bool HasServiceCrashed { get; private set; }
+
+    /// <summary>Waits for the host to stop. It then rethrows a service's exception, which it has already logged.</summary>
+    internal async Task IgnoreServiceCrashAsync(Task stop)
+    {
+        try
+        {
+            await stop;
+        }
+        catch (Exception) when (HasServiceCrashed) { }
+    }
 
     /// <summary>Runs before the host stops the web server or any other service.</summary>
     public async Task StoppingAsync(CancellationToken cancellationToken)

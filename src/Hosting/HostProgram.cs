@@ -154,7 +154,7 @@ public sealed record HostProgram(string Name, string Version, string[] Sections)
         var gracefulStop = app.Services.GetRequiredService<GracefulStop>();
         await using (app)
             if (await TryStartAsync(app, cancellationToken))
-                await app.WaitForShutdownAsync(cancellationToken);
+                await gracefulStop.IgnoreServiceCrashAsync(app.WaitForShutdownAsync(cancellationToken));
         return gracefulStop.HasServiceCrashed ? 1 : ProcessContext.Current.ExitCode;
     }
 

@@ -43,21 +43,22 @@ public static class PipelineConfiguration
     public static IReadOnlyList<string> Errors(IServiceProvider services, IConfiguration configuration)
     {
         List<string> errors = [.. KnownSettings.GetErrors(configuration), .. SecretFiles.GetErrors(configuration)];
-        try
-        {
-            services.GetRequiredService<IStartupValidator>().Validate();
-        }
-        catch (Exception e)
-        {
-            errors.AddRange(Flatten(e));
-        }
+        foreach (var section in services.GetServices<SettingsSection>())
+            try
+            {
+                // Creating the options validates them.
+                services.GetRequiredService(section.OptionsType);
+            }
+            catch (Exception e)
+            {
+                errors.AddRange(Describe(e));
+            }
         return [.. errors.Distinct()];
     }
 
-    static IEnumerable<string> Flatten(Exception exception) =>
+    static IEnumerable<string> Describe(Exception exception) =>
         exception switch
         {
-            AggregateException aggregate => aggregate.InnerExceptions.SelectMany(Flatten),
             OptionsValidationException invalid => invalid.Failures,
             _ => [exception.InnerException?.Message is { } inner ? $"{exception.Message} {inner}" : exception.Message],
         };

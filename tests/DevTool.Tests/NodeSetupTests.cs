@@ -8,10 +8,10 @@ public sealed class NodeSetupTests : IDisposable
     readonly string _folder = Directory.CreateTempSubdirectory("pipeline-node-").FullName;
 
     [Theory]
-    [InlineData("fake bin/node v20.0.0; fake bin/npm", "v20.0.0")]
-    [InlineData("fake bin/node v24.1.0; fake bin/npm; with_conda", "v24.1.0")]
-    [InlineData("fake bin/node v18.20.4; fake bin/npm; with_conda", "v22.0.0")]
-    [InlineData("with_conda", "v22.0.0")]
+    [InlineData("fake bin/node v26.0.0; fake bin/npm", "v26.0.0")]
+    [InlineData("fake bin/node v28.1.0; fake bin/npm; with_conda", "v28.1.0")]
+    [InlineData("fake bin/node v24.1.0; fake bin/npm; with_conda", "v26.2.0")]
+    [InlineData("with_conda", "v26.2.0")]
     public async Task A_recent_system_Node_is_preferred_and_conda_is_the_fallback(string machine, string version)
     {
         var lines = await EnsureAsync(machine, "node --version");
@@ -23,11 +23,11 @@ public sealed class NodeSetupTests : IDisposable
 
     [Theory]
     [InlineData(":")]
-    [InlineData("fake bin/node v18.20.4; fake bin/npm")]
-    [InlineData("fake bin/node v22.0.0")]
+    [InlineData("fake bin/node v24.1.0; fake bin/npm")]
+    [InlineData("fake bin/node v26.0.0")]
     public async Task Without_a_usable_Node_nothing_is_installed_and_one_line_names_the_required_version(
         string machine
-    ) => Assert.Contains("Node.js 20", Assert.Single(await EnsureAsync(machine, ":")), StringComparison.Ordinal);
+    ) => Assert.Contains("Node.js 26", Assert.Single(await EnsureAsync(machine, ":")), StringComparison.Ordinal);
 
     async Task<string[]> EnsureAsync(string machine, string then)
     {
@@ -40,7 +40,7 @@ public sealed class NodeSetupTests : IDisposable
             PATH=$STATE/bin
             fake() { printf '#!/bin/sh\necho %s\n' "${2:-}" >"$1"; chmod +x "$1"; }
             with_conda() {
-              micromamba() { mkdir -p "$5/bin"; fake "$5/bin/node" v22.0.0; fake "$5/bin/npm"; }
+              micromamba() { mkdir -p "$5/bin"; fake "$5/bin/node" v26.2.0; fake "$5/bin/npm"; }
             }
             cache_folder() { echo "$STATE/cache"; }
             is_root() { true; }

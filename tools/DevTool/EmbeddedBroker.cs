@@ -61,9 +61,12 @@ static class EmbeddedBroker
                 || !int.TryParse(count, out var partitions)
                 || partitions is < 1 or > PartitionsMax
             )
-                await Console.Error.WriteLineAsync($"Expected a topic as name:partitions (1 to {PartitionsMax}).");
+                await Console.Error.WriteLineAsync(
+                    $"Expected a topic as name:partitions (1 to {PartitionsMax}).",
+                    cancellationToken
+                );
             else if (cluster.CreateTopic(name, partitions) is not 0 and var code)
-                await Console.Error.WriteLineAsync($"Could not create topic {name} (code {code}).");
+                await Console.Error.WriteLineAsync($"Could not create topic {name} (code {code}).", cancellationToken);
         }
     }
 

@@ -75,6 +75,6 @@ tidy_dotnet() {
 }
 
 # A project's built folder. Hosts run from a copy (see hosts.sh).
-built() { echo "$REPO/$1/bin/Release/net10.0"; }
+built() { echo "$REPO/$1/bin/Release/net11.0"; }
 
 devtool() { TERM=dumb dotnet "$(built tools/DevTool)/Pipeline.DevTool.dll" "$@"; }

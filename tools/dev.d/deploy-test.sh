@@ -64,6 +64,10 @@ deploy_test_previous() {
   rm -rf "$source"
   git clone -q --shared --no-checkout "$REPO" "$source"
   git -C "$source" checkout -q --detach "$PREVIOUS_COMMIT"
+  # That release targets .NET 10, which needn't be installed.
+  cp "$REPO/global.json" "$source/"
+  sed -i -E 's#(dotnet/(sdk|aspnet)):10[.]0#\1:11.0#' "$source/compose/Dockerfile"
+  sed -i 's#</TargetFramework>#&<RollForward>Major</RollForward>#' "$source/Directory.Build.props"
   PIPELINE_IMAGE=$TEST_IMAGE "$source/dev" release --only archive,chart,images --out "$out" 9>&-
   rm -rf "$source"
 }
@@ -83,7 +87,7 @@ deploy_test_next_files() {
     >>src/Sinks/Postgres/Schema/Tables.cs
   release_dotnet build src/Cli -p:VersionPrefix="$NEXT_VERSION"
   mkdir -p "$work/pipeline-$NEXT_VERSION" "$work/image/files"
-  cp src/Cli/bin/Release/net10.0/{pipeline,Pipeline.*}.{dll,pdb} "$work/image/files/"
+  cp src/Cli/bin/Release/net11.0/{pipeline,Pipeline.*}.{dll,pdb} "$work/image/files/"
   tar -xzf "$PIPELINE_TEST_BUILDS/current/pipeline-$version-$(release_runtime).tar.gz" -C "$work/pipeline-$NEXT_VERSION" --strip-components 1
   cp "$work"/image/files/* "$work/pipeline-$NEXT_VERSION/app/"
   pack_archive "$work/pipeline-$NEXT_VERSION" "$out"

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # The programs that check the files in deploy/ and compose/. tests/Deploy.Tests/DeployTools.cs reads the variables.
 
-POWERSHELL_VERSION=7.6.10
+POWERSHELL_VERSION=7.6.11
 
 # Never fails: tests skip if something is missing.
 deploy_tools_ensure() {
@@ -30,7 +30,8 @@ powershell_path() {
   folder=$(cache_folder)/powershell-$POWERSHELL_VERSION
   if [ ! -x "$folder/pwsh" ]; then
     say "installing PowerShell as a .NET tool (first run only) …" >&2
-    dotnet tool install PowerShell --version "$POWERSHELL_VERSION" --tool-path "$folder" >"$STATE/log/powershell.log" 2>&1 9>&- || return 1
+    dotnet tool install PowerShell --version "$POWERSHELL_VERSION" --tool-path "$folder" --allow-roll-forward \
+      >"$STATE/log/powershell.log" 2>&1 9>&- || return 1
   fi
   echo "$folder/pwsh"
 }

@@ -56,7 +56,7 @@ doctor_dotnet() {
   if version=$(cd "$REPO" && dotnet --version 2>/dev/null); then
     found ".NET SDK" "$version, $(command -v dotnet)"
   else
-    missing ".NET SDK" "10.0 (global.json): https://dotnet.microsoft.com/download/dotnet/10.0"
+    missing ".NET SDK" "11.0 (global.json): https://dotnet.microsoft.com/download/dotnet/11.0"
   fi
 }
 

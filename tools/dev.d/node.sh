@@ -1,9 +1,9 @@
 # shellcheck shell=bash
 # What TypeScript is built and tested with, and a browser to test the tracker in.
 
-# Playwright needs Node.js 20, and Debian 12 has 18. tests/Support/Programs/NodeJs.cs checks the same minimum.
-NODE_MAJOR_MIN=20
-CONDA_NODE=22
+# tests/Support/Programs/NodeJs.cs checks the same minimum.
+NODE_MAJOR_MIN=26
+CONDA_NODE=26
 
 chromium_path() { command -v "${PIPELINE_CHROMIUM:-chromium}" || command -v chromium-browser || command -v google-chrome; }
 

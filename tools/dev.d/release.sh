@@ -175,7 +175,7 @@ pack_archive() {
 
 release_tool() {
   # The package gets everything in this folder, including what an earlier build left.
-  rm -rf src/Cli/bin/Release/net10.0/publish
+  rm -rf src/Cli/bin/Release/net11.0/publish
   release_dotnet pack src/Cli -o "$work/files"
 }
 

@@ -28,7 +28,7 @@ telemetry_ensure() {
   mkdir -p "$folder"
   cat >"$folder/fetch.csproj" <<TEXT
 <Project Sdk="Microsoft.NET.Sdk">
-  <PropertyGroup><TargetFramework>net10.0</TargetFramework><ManagePackageVersionsCentrally>false</ManagePackageVersionsCentrally></PropertyGroup>
+  <PropertyGroup><TargetFramework>net11.0</TargetFramework><ManagePackageVersionsCentrally>false</ManagePackageVersionsCentrally></PropertyGroup>
   <ItemGroup><PackageDownload Include="Aspire.Dashboard.Sdk.$system" Version="[$TELEMETRY_VERSION]" /></ItemGroup>
 </Project>
 TEXT

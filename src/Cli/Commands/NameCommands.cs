@@ -1,5 +1,3 @@
-using System.Net.Http.Json;
-
 namespace Pipeline.Cli.Commands;
 
 /// <summary><c>pipeline names</c>: manages the display names of users and projects.</summary>

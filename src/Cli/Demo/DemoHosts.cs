@@ -129,7 +129,11 @@ sealed class DemoHosts(string postgres, CancellationToken cancellationToken) : I
 
     public async ValueTask DisposeAsync()
     {
-        await Task.WhenAll(_apps.Select(app => app.StopAsync()));
+        await Task.WhenAll(
+            _apps.Select(app =>
+                app.Services.GetRequiredService<GracefulStop>().IgnoreServiceCrashAsync(app.StopAsync())
+            )
+        );
         foreach (var app in _apps)
             await app.DisposeAsync();
         _broker.Dispose();

@@ -22,7 +22,7 @@ export function event(changes = {}) {
 
 /** @param records Buffers and strings are sent as they are, and objects as JSON. */
 export async function produce(tenant, key, records) {
-  const { DEVTOOL = '../../tools/DevTool/bin/Release/net10.0/Pipeline.DevTool.dll', KAFKA, TOPIC } = process.env;
+  const { DEVTOOL = '../../tools/DevTool/bin/Release/net11.0/Pipeline.DevTool.dll', KAFKA, TOPIC } = process.env;
   tenants.add(tenant);
   const file = test.info().outputPath('records.base64');
   const bytes = records.map(record => Buffer.from(record.length === undefined ? JSON.stringify(record) : record));

@@ -72,7 +72,7 @@ test('an operator starts a replay, compares it, promotes it, rolls back and disc
   await expect(stat(page, 'Buckets compared')).toHaveText(number(diff.compared));
   await expect(stat(page, 'Changed')).toHaveText(number(diff.differing));
   await expectAccessible(page);
-  for (const more = page.getByRole('button', { name: 'Show more' }); await more.count(); ) await more.first().click();
+  for (const more = page.getByRole('button', { name: 'Show more' }); await more.count();) await more.first().click();
   const change = { Tenant: tenant, Metric: 'Duration outliers', Live: '40', Replay: '0' };
   expect(await readTable(page, 'Changed totals')).toContainEqual(change);
   await expect

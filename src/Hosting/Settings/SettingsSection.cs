@@ -11,6 +11,8 @@ sealed class SettingsSection(string path, Type optionsType)
 {
     public string Path => path;
 
+    public Type OptionsType => optionsType;
+
     /// <summary>Binds the valid values. Invalid settings keep their defaults, so validation can continue.</summary>
     public void Bind(IConfiguration configuration, object target) =>
         new ConfigurationBuilder()

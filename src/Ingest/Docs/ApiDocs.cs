@@ -12,6 +12,8 @@ static class ApiDocs
 
     public static void AddApiDocs(this IServiceCollection services) => services.AddOpenApi("v1", api =>
         {
+            // The default is 3.2, which many client generators reject.
+            api.OpenApiVersion = OpenApiSpecVersion.OpenApi3_1;
             // Query values such as cursors and times are sent as strings, so their C# properties aren't in the API.
             api.CreateSchemaReferenceId = type =>
                 IsQueryValue(type) ? null : OpenApiOptions.CreateDefaultSchemaReferenceId(type);

@@ -27,7 +27,8 @@ static class RequestBodyTransformer
             case "PostEventBatch":
                 var body = operation.RequestBody!.Content!;
                 foreach (var (type, content) in body)
-                    content.Example = type == Ndjson ? JsonValue.Create(CreateNdjsonExample()) : CreateBatchExample();
+                    ((OpenApiMediaType)content).Example =
+                        type == Ndjson ? JsonValue.Create(CreateNdjsonExample()) : CreateBatchExample();
                 break;
             case "Analyze" or "Compute":
                 await DescribeAsync(typeof(AnalyzeRequest), AnalysisExample);
@@ -50,9 +51,9 @@ static class RequestBodyTransformer
             operation.RequestBody = new OpenApiRequestBody
             {
                 Required = true,
-                Content = new Dictionary<string, OpenApiMediaType>
+                Content = new Dictionary<string, IOpenApiMediaType>
                 {
-                    [Json] = new()
+                    [Json] = new OpenApiMediaType
                     {
                         Schema = await context.GetOrCreateSchemaAsync(type, cancellationToken: cancellationToken),
                         Example = JsonNode.Parse(example),

@@ -1,12 +1,10 @@
 // What the product needs of a browser, in Node.js. Imported before the product's modules.
-import { webcrypto } from 'node:crypto';
 import FakeTimers from '@sinonjs/fake-timers';
 import 'fake-indexeddb/auto';
 
 const define = (name, value) => Object.defineProperty(globalThis, name, { value, configurable: true, writable: true });
 const page = new EventTarget();
 
-define('crypto', globalThis.crypto ?? webcrypto);
 define('navigator', {});
 define('location', { origin: 'https://tool.example' });
 define(
@@ -17,11 +15,7 @@ define('localStorage', {});
 define('sessionStorage', {});
 define('close', () => undefined);
 define('dispatchEvent', page.dispatchEvent.bind(page));
-// Node.js 20 forgets to end a listener by its signal when memory was collected meanwhile.
-define('addEventListener', (type, listener, { signal, ...options } = {}) => {
-  page.addEventListener(type, listener, options);
-  signal?.addEventListener('abort', () => page.removeEventListener(type, listener, options));
-});
+define('addEventListener', page.addEventListener.bind(page));
 
 /** Warnings of the product, which are no output of the tests. */
 export const warnings = [];

@@ -1,4 +1,4 @@
-// Runs the specs: `npm test`, or `npm test -- queue delivery` for some of them. Node.js 18 or later.
+// Runs the specs: `npm test`, or `npm test -- queue delivery` for some of them.
 import { spawnSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { basename, join } from 'node:path';

@@ -34,7 +34,7 @@ public sealed class InstalledClientTests(RunningPipeline running) : IClassFixtur
         await using var package = await ZipFile.OpenReadAsync(Directory.GetFiles($"{_folder.Path}/packages").Single());
         var manifest = XDocument.Load(package.GetEntry("Pipeline.Contracts.nuspec")!.Open());
         Assert.DoesNotContain(manifest.Descendants(), e => e.Name.LocalName is "dependency" or "frameworkReference");
-        var documentation = XDocument.Load(package.GetEntry("lib/net10.0/Pipeline.Contracts.xml")!.Open());
+        var documentation = XDocument.Load(package.GetEntry("lib/net11.0/Pipeline.Contracts.xml")!.Open());
         Assert.Contains(
             "T:Pipeline.Contracts.Client.PipelineProducer",
             documentation.Descendants().Attributes("name").Select(a => a.Value)

@@ -40,7 +40,7 @@ static class CvatBody
         new()
         {
             ["scope"] = scope,
-            ["timestamp"] = $"{Morning + (decimal)after}",
+            ["timestamp"] = $"{Morning + Math.Round((decimal)after, 9):0.#########}",
             ["source"] = source,
             ["project_id"] = 3,
             ["task_id"] = 5,

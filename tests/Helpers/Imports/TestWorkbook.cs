@@ -79,10 +79,18 @@ sealed class TestWorkbook
         return this;
     }
 
+    public string StringsTarget { get; init; } = "sharedStrings.xml";
+
+    public static string Relationship(string id, string type, string target) =>
+        $"<Relationship Id='{id}' Type='{WorkbookSurvey.Relationships}/{type}' Target='{target}'/>";
+
     public byte[] ToBytes()
     {
         var sheets = _sheets.Select((s, i) => $"<sheet name='{s.Name}' sheetId='{i}' state='{s.State}' r:id='r{i}'/>");
-        var targets = _sheets.Select((_, i) => $"<Relationship Id='r{i}' Target='worksheets/sheet{i}.xml'/>");
+        var targets = _sheets
+            .Select((_, i) => Relationship($"r{i}", "worksheet", $"worksheets/sheet{i}.xml"))
+            .Append(Relationship("styles", "styles", "styles.xml"))
+            .Append(Relationship("strings", "sharedStrings", StringsTarget));
         var parts = new Dictionary<string, string>
         {
             ["xl/workbook.xml"] =

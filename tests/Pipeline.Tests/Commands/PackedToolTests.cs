@@ -18,7 +18,7 @@ public sealed class PackedToolTests
             for project in src/*/*.csproj; do
               name=$(basename $project .csproj)
               mkdir -p {folder}/build/obj/$name/release
-              (cd src/$name/obj/Release/net10.0 && shopt -s nullglob &&
+              (cd src/$name/obj/Release/net11.0 && shopt -s nullglob &&
                 cp -r *.dll *.pdb *.xml refint {folder}/build/obj/$name/release) 2>&1 || exit
             done
             dotnet publish src/Cli -r {RuntimeInformation.RuntimeIdentifier} --self-contained -p:PublishSingleFile=true -o {folder} \

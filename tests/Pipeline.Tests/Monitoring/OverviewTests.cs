@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Json;
 using Pipeline.Hosting.Http;
 using Pipeline.Pipeline.Tests.Commands;
 using Pipeline.Support;

@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using System.Globalization;
-using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using Pipeline.Hosting.Http;
 using Pipeline.Pipeline.Tests.Commands;

@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using System.Text.Json;
 using Pipeline.Operations.Replays.Points;
 using Pipeline.Pipeline.Tests.Commands;

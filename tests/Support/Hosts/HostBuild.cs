@@ -31,7 +31,7 @@ public sealed class HostBuild : IDisposable
     static string CopyBuild(string project)
     {
         var copy = Path.Combine(Copy.Value, Path.GetFileName(project));
-        CopyFolder(Path.Combine(Repository.Root, project, "bin", Configuration, "net10.0"), copy);
+        CopyFolder(Path.Combine(Repository.Root, project, "bin", Configuration, "net11.0"), copy);
         return copy;
     }
 

@@ -4,7 +4,7 @@ namespace Pipeline.Support;
 public static class NodeJs
 {
     /// <summary>The same as <c>NODE_MAJOR_MIN</c> in <c>tools/dev.d/node.sh</c>.</summary>
-    const int MajorVersionMin = 20;
+    const int MajorVersionMin = 26;
 
     static readonly Lazy<Task<bool>> IsUsable = new(async () =>
     {

@@ -1,5 +1,3 @@
-using System.Net.Http.Json;
-
 namespace Pipeline.Support;
 
 public sealed record ReceivedAlert(

@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using Pipeline.Features.Connectors;
 using Pipeline.Features.Connectors.Tools;
 using Pipeline.Hosting.Http;

@@ -1,5 +1,3 @@
-using System.Net.Http.Json;
-
 namespace Pipeline.Cli.Commands.DeadLetters;
 
 /// <summary><c>pipeline dlq redrive</c> and <c>discard</c>: act on all dead letters that match a filter.</summary>

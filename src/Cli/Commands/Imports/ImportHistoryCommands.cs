@@ -1,5 +1,3 @@
-using System.Net.Http.Json;
-
 namespace Pipeline.Cli.Commands.Imports;
 
 /// <summary><c>pipeline imports</c>: lists and undoes imports, and settles uncounted work.</summary>

@@ -1872,7 +1872,7 @@ export interface components {
                 [key: string]: number;
             };
             client_dropped?: null | number;
-            read_otherwise?: null | {
+            read_otherwise: {
                 [key: string]: number;
             };
         };
@@ -1903,7 +1903,7 @@ export interface components {
                 [key: string]: number;
             };
             client_dropped?: null | number;
-            read_otherwise?: null | {
+            read_otherwise: {
                 [key: string]: number;
             };
         };
@@ -2175,7 +2175,7 @@ export interface components {
             rows: number;
             date: string;
             hours: number;
-            detail?: null | string;
+            detail: string;
         };
         StatementLine: {
             user_id: null | string;

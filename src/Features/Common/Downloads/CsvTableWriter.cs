@@ -60,8 +60,8 @@ sealed partial class CsvTableWriter(PipeWriter pipe, IReadOnlyList<TableColumn> 
                 return date.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
             case double number:
                 var shown =
-                    style.ForSpreadsheet && decimals is { } places
-                        ? Math.Round(number, places, MidpointRounding.AwayFromZero)
+                    style.ForSpreadsheet && decimals is { } places && Math.Abs(number) < 1e15
+                        ? Math.Round(Decimals.AsWritten(number), places, MidpointRounding.AwayFromZero)
                             .ToString("0.####", CultureInfo.InvariantCulture)
                         : number.ToString(CultureInfo.InvariantCulture);
                 return shown.Replace('.', style.Decimal);

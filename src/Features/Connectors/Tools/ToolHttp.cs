@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Http.Headers;
-using System.Net.Http.Json;
 using Pipeline.Contracts.Tls;
 using Pipeline.Features.People.Names;
 using Pipeline.Hosting;

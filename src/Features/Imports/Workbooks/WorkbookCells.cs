@@ -4,20 +4,14 @@ namespace Pipeline.Features.Imports.Workbooks;
 /// Writes typed cells as text that is unambiguous in every locale. It parses to the same values as the sheet saved as
 /// CSV, so rows get the same ids.
 /// </summary>
-/// <param name="date1904">The workbook's attribute of that name.</param>
-sealed class WorkbookCells(string? date1904)
+/// <param name="date1904">Whether dates count from 1904 instead of 1900.</param>
+sealed class WorkbookCells(bool date1904)
 {
     /// <summary>A time or duration is stored as a date shortly after the epoch.</summary>
     static readonly TimeSpan DurationMax = TimeSpan.FromDays(59);
 
-    /// <summary>
-    /// Corrects the dates of a workbook that counts from 1904. The library recognizes only the attribute value "1", but
-    /// LibreOffice writes "true".
-    /// </summary>
-    readonly TimeSpan _correction = TimeSpan.FromDays(date1904 == "true" ? 1462 : 0);
-
     /// <summary>What the library returns for the value 0.</summary>
-    readonly DateTime _epoch = date1904 == "1" ? new(1904, 1, 1) : new(1899, 12, 31);
+    readonly DateTime _epoch = date1904 ? new(1904, 1, 1) : new(1899, 12, 31);
 
     /// <param name="format">The cell's number format.</param>
     public string TextOf(object? value, string? format) =>
@@ -27,7 +21,7 @@ sealed class WorkbookCells(string? date1904)
             double number => Number(number, format),
             TimeSpan duration => Clock(duration, format),
             DateTime time when time - _epoch < DurationMax => Clock(time - _epoch, format),
-            DateTime time => Date(time + _correction, format),
+            DateTime time => Date(time, format),
             bool flag => flag ? "TRUE" : "FALSE",
             _ => "",
         };
@@ -46,7 +40,7 @@ sealed class WorkbookCells(string? date1904)
                 CultureInfo.InvariantCulture
             );
         // Ten decimals drop the noise of formulas, as in 7.499999999999993.
-        var text = ((decimal)number).ToString("0.##########", CultureInfo.InvariantCulture);
+        var text = Decimals.AsWritten(number).ToString("0.##########", CultureInfo.InvariantCulture);
         // Append a zero to three decimals, because 1.125 could also be read as 1125, but 1.1250 can't.
         return text is [.., '.', _, _, _] ? text + "0" : text;
     }

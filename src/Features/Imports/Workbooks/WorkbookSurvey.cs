@@ -7,8 +7,8 @@ namespace Pipeline.Features.Imports.Workbooks;
 /// Checks a workbook before the library opens it, because the library has no limits of its own. It streams every part
 /// that the library will read (ECMA-376, part 1, section 18).
 /// </summary>
-/// <param name="Date1904">The attribute that says whether dates count from 1904 instead of 1900.</param>
-sealed record WorkbookSurvey(IReadOnlyList<SheetSurvey> Sheets, string? Date1904)
+/// <param name="Date1904">Whether dates count from 1904 instead of 1900.</param>
+sealed record WorkbookSurvey(IReadOnlyList<SheetSurvey> Sheets, bool Date1904)
 {
     const string WorkbookPart = "xl/workbook.xml";
 
@@ -20,9 +20,15 @@ sealed record WorkbookSurvey(IReadOnlyList<SheetSurvey> Sheets, string? Date1904
     {
         if (archive.Find(WorkbookPart) is null)
             throw WorkbookException.Unsupported(OtherFormats.DescribeZip(archive.Names));
-        var paths = ReadPaths(archive);
-        var sharedLengths = ReadSharedLengths(archive);
-        var formats = archive.Elements("xl/styles.xml").Count(xml => xml.LocalName == "numFmt");
+        var parts = ReadRelationships(archive, "xl/", "workbook.xml");
+        if (
+            ReadRelationships(archive, "", "").Exists(r => r.Type == "officeDocument" && r.Path != WorkbookPart)
+            || parts.Exists(r => r.Type is "worksheet" or "styles" or "sharedStrings" && !r.IsPlainXml)
+        )
+            throw WorkbookException.Damaged();
+        var paths = parts.ToDictionary(r => r.Id, r => r.Path);
+        var sharedLengths = ReadSharedLengths(archive, PathOf("sharedStrings"));
+        var formats = archive.Elements(PathOf("styles")).Count(xml => xml.LocalName == "numFmt");
         Check(formats, NumberFormats, "number formats");
 
         var sheets = new List<(SheetSurvey Survey, string? Id)>();
@@ -48,25 +54,41 @@ sealed record WorkbookSurvey(IReadOnlyList<SheetSurvey> Sheets, string? Date1904
             Check(sheets.Sum(s => s.Survey.Area), Cells, "cells, counted from A1 to the last used or formatted cell");
             Check(sheets.Sum(s => s.Survey.Errors.Count), ErrorCells, "cells with errors");
         }
-        return new WorkbookSurvey([.. sheets.Select(s => s.Survey)], date1904);
+        return new WorkbookSurvey([.. sheets.Select(s => s.Survey)], date1904 is "1" or "true");
+
+        // Without its relationship, the library would ignore the part, and lose texts or read times as numbers.
+        string PathOf(string type) =>
+            parts.SingleOrDefault(r => r.Type == type)?.Path
+            ?? (archive.Find($"xl/{type}.xml") is null ? "" : throw WorkbookException.Damaged());
     }
 
-    /// <returns>The path of each part, by its relationship id.</returns>
-    static Dictionary<string, string> ReadPaths(WorkbookArchive archive) =>
-        archive
-            .Elements("xl/_rels/workbook.xml.rels")
-            .Where(xml => xml.LocalName == "Relationship")
-            .Select(xml => (Id: xml.GetAttribute("Id") ?? "", Target: xml.GetAttribute("Target") ?? ""))
-            .ToDictionary(
-                r => r.Id,
-                r => r.Target.StartsWith("/xl/", StringComparison.OrdinalIgnoreCase) ? r.Target[1..] : "xl/" + r.Target
-            );
+    /// <summary>The library finds every part through these, so the survey must too.</summary>
+    static List<Relationship> ReadRelationships(WorkbookArchive archive, string folder, string file) =>
+        [
+            .. from xml in archive.Elements($"{folder}_rels/{file}.rels")
+            where xml.LocalName == "Relationship"
+            let target = xml.GetAttribute("Target") ?? ""
+            select new Relationship(
+                xml.GetAttribute("Id") ?? "",
+                (xml.GetAttribute("Type") ?? "").Split('/')[^1],
+                target is ['/', .. var rooted] ? rooted : folder + target
+            ),
+        ];
 
-    static List<int> ReadSharedLengths(WorkbookArchive archive)
+    static List<int> ReadSharedLengths(WorkbookArchive archive, string path)
     {
         var lengths = new List<int>();
-        foreach (var xml in archive.Read("xl/sharedStrings.xml", SharedStringBytes))
-            if (xml is { NodeType: XmlNodeType.Element, LocalName: "si" })
+        foreach (var xml in archive.Read(path, SharedStringBytes))
+            // The library reserves memory for the declared number.
+            if (xml is { NodeType: XmlNodeType.Element, LocalName: "sst" })
+                Check(
+                    long.TryParse(xml.GetAttribute("uniqueCount"), CultureInfo.InvariantCulture, out var declared)
+                        ? declared
+                        : 0,
+                    SharedStrings,
+                    "different texts"
+                );
+            else if (xml is { NodeType: XmlNodeType.Element, LocalName: "si" })
             {
                 lengths.Add(0);
                 Check(lengths.Count, SharedStrings, "different texts");
@@ -74,5 +96,14 @@ sealed record WorkbookSurvey(IReadOnlyList<SheetSurvey> Sheets, string? Date1904
             else if (xml.Depth > 2 && xml.HasValue && lengths.Count > 0)
                 lengths[^1] += xml.Value.Length;
         return lengths;
+    }
+
+    sealed record Relationship(string Id, string Type, string Path)
+    {
+        /// <summary>The library could take another path for a different file, or for a binary part.</summary>
+        public bool IsPlainXml =>
+            Path.EndsWith(".xml", StringComparison.Ordinal)
+            && !Path.ContainsAny('%', '\\')
+            && !Path.Split('/').Any(segment => segment is "" or "." or "..");
     }
 }

@@ -84,7 +84,7 @@ sealed class FinishEstimate
         var margin = Math.Log(ExpectedBy(date) / (Work * _expected));
         var spread = Math.Log(margin < 0 ? _expected / _early : _late / _expected);
         var chance = 1 / (1 + Math.Pow(9, -margin / Math.Max(Tolerance * Tolerance, spread)));
-        return Math.Clamp(Math.Round(chance, 3, MidpointRounding.ToZero), ChanceMin, ChanceMax);
+        return Math.Clamp(Math.Floor(chance * 1000) / 1000, ChanceMin, ChanceMax);
     }
 
     /// <summary>The further tasks that are done by the end of a day, with their 80 % range.</summary>

@@ -10,7 +10,7 @@ sealed record PayableTime(IReadOnlyDictionary<string, decimal[]> Seconds, long S
 
     /// <param name="values">The person's metrics in that bucket.</param>
     public decimal SecondsOf(string userId, int bucket, MetricValues values) =>
-        Seconds.TryGetValue(userId, out var seconds) ? seconds[bucket] : (decimal)values.ActiveTimeS!.Value;
+        Seconds.TryGetValue(userId, out var seconds) ? seconds[bucket] : Decimals.AsWritten(values.ActiveTimeS!.Value);
 
     /// <summary>Divides whole numbers, so that 7.33 stated hours give the same double as the literal 7.33.</summary>
     public static double Hours(decimal seconds) => (long)(seconds * 1_000_000) / (double)TimeSpan.MicrosecondsPerHour;

@@ -169,7 +169,9 @@ static class TimesheetSummaryEndpoint
             people.Sum(p => p.Values.TasksReturned + p.Moved.Of(TaskOutcome.Returned)),
             people.Sum(p => p.Values.TasksReviewed + p.Moved.Of(Review)),
             people.Sum(p => p.Values.AnnotationsCompleted + p.Moved.Of(Annotation)),
-            rate is null ? null : (double)people.Sum(p => Amount(unit, (decimal)rate.Value, Quantity(p, unit), 2)),
+            rate is null
+                ? null
+                : (double)people.Sum(p => Amount(unit, Decimals.AsWritten(rate.Value), Quantity(p, unit), 2)),
             PayableTime.Hours(people.Sum(p => p.PayableSeconds))
         );
 

@@ -19,5 +19,5 @@ sealed class EventConflicts(NpgsqlDataSource database)
     ) =>
         !EventIdentity.IsOfSource(eventId)
         && await database.Command(Sql, eventId, tenant).FirstOrDefaultAsync<byte[]>(cancellationToken) is { } stored
-        && !JsonContent.AreEquivalent(stored, value);
+        && !JsonComparison.AreEquivalent(stored, value);
 }

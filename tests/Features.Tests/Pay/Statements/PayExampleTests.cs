@@ -43,9 +43,10 @@ public sealed class PayExampleTests
         await team.ExpectAsync(11, 85.61m, "ada a 3000 × 100 = 83.33", "bo a 390 × 21 = 2.28");
     }
 
+    public static TheoryData<string, decimal, decimal> Currencies => [("JPY", 4.5m, 1499m), ("KWD", 0.0045m, 1.499m)];
+
     [Theory]
-    [InlineData("JPY", 4.5, 1499)]
-    [InlineData("KWD", 0.0045, 1.499)]
+    [MemberData(nameof(Currencies))]
     public async Task Amounts_use_the_decimals_of_the_currency_and_closing_a_month_locks_the_currency(
         string currency,
         decimal rate,
@@ -193,9 +194,11 @@ public sealed class PayExampleTests
         await team.ExpectAsync(12, 0);
     }
 
+    public static TheoryData<string, decimal, string> SecondStarts =>
+        [("11-03 09:11", 9.30m, "ada a 660 × 18 = 3.3"), ("11-03 09:05", 7.50m, "ada a 300 × 18 = 1.5")];
+
     [Theory]
-    [InlineData("11-03 09:11", 9.30, "ada a 660 × 18 = 3.3")]
-    [InlineData("11-03 09:05", 7.50, "ada a 300 × 18 = 1.5")]
+    [MemberData(nameof(SecondStarts))]
     public async Task A_pause_goes_to_the_earlier_project_and_an_overlap_to_the_higher_rate(
         string second,
         decimal total,

@@ -99,6 +99,7 @@ public sealed class SummaryTests
     [InlineData("rate=10.05&pay_by=hour", "2.51", "1.01", "3.52")]
     [InlineData("rate=0.1&pay_by=accepted_task", "0", "0.2", "0.2")]
     [InlineData("rate=0.1&pay_by=submission", "0", "0.7", "0.7")]
+    [InlineData("rate=0.015&pay_by=submission", "0", "0.11", "0.11")]
     [InlineData("rate=0.0025&pay_by=annotation", "0.01", "0.02", "0.03")]
     [InlineData("rate=0.1&pay_by=review", "0.3", "0", "0.3")]
     public async Task Amounts_are_rounded_half_up_for_each_person(string pay, string emil, string dora, string total)

@@ -1,5 +1,6 @@
 using System.Text;
 using Pipeline.Contracts.Events;
+using Pipeline.Features.Common;
 using Pipeline.Features.Imports.Spreadsheets.Rows;
 using Pipeline.Features.Imports.Uploads.Rows;
 using Pipeline.Metrics;
@@ -22,7 +23,7 @@ public sealed class PayableSharesTests
             List<StatedInterval> stored = [];
             foreach (var e in RowEvents.Create(Row(hundredths / 100.0, objects), "table:nobody"))
             {
-                var us = (int)((decimal)(double)e.Data["statedMs"]! * 1000);
+                var us = (int)(Decimals.AsWritten((double)e.Data["statedMs"]!) * 1000);
                 Assert.InRange(us, 0, 900_001_000);
                 Assert.True(Rfc3339.TryParse(Encoding.UTF8.GetBytes($"{e.At.UtcDateTime:O}"), out var endUs));
                 if (us > 0)
@@ -47,7 +48,7 @@ public sealed class PayableSharesTests
     }
 
     static List<decimal> Shares(ReadRow row) =>
-        [.. RowEvents.Create(row, "table:nobody").Select(e => (decimal)(double)e.Data["statedMs"]!)];
+        [.. RowEvents.Create(row, "table:nobody").Select(e => Decimals.AsWritten((double)e.Data["statedMs"]!))];
 
     static ReadRow Row(double hours, int objects) =>
         new(Source: default!)

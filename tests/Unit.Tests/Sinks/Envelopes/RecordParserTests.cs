@@ -105,7 +105,7 @@ public sealed class RecordParserTests
             Accepted(Framed(partial), BinaryMode),
         ];
         Assert.All(copies, c => Assert.Equal(expected, (c.Parsed.EventId, c.Parsed.Type, c.Parsed.TimestampUs)));
-        Assert.All(copies, c => Assert.True(JsonContent.AreEquivalent(copies[0].Event, c.Event)));
+        Assert.All(copies, c => Assert.True(JsonComparison.AreEquivalent(copies[0].Event, c.Event)));
     }
 
     [Fact]
@@ -127,7 +127,7 @@ public sealed class RecordParserTests
             payload[field] = null;
         foreach (var field in (string[])["objectId", "source", "error", "taskId"])
             payload["data"]![field] = null;
-        Assert.True(JsonContent.AreEquivalent(Bytes(Event), Accepted(Bytes(Connect(payload.ToJsonString()))).Event));
+        Assert.True(JsonComparison.AreEquivalent(Bytes(Event), Accepted(Bytes(Connect(payload.ToJsonString()))).Event));
     }
 
     [Fact]

@@ -125,12 +125,22 @@ public sealed class PostgresOptionsTests
         for (var attempt = 0; attempt < 20; attempt++)
         {
             var opening = database.OpenConnectionAsync(cancellation).AsTask();
-            using var client = await server.AcceptSocketAsync(cancellation);
-            await client.ReceiveAsync(new byte[bytesRead], cancellation);
-            client.Shutdown(SocketShutdown.Send);
+            // Npgsql tries TLS first, and then connects again without it.
+            await AbortAsync();
+            await AbortAsync();
             await Assert.ThrowsAnyAsync<NpgsqlException>(() =>
                 opening.WaitAsync(TimeSpan.FromSeconds(10), cancellation)
             );
+        }
+
+        async Task AbortAsync()
+        {
+            using var client = await server
+                .AcceptSocketAsync(cancellation)
+                .AsTask()
+                .WaitAsync(TimeSpan.FromSeconds(10), cancellation);
+            await client.ReceiveAsync(new byte[bytesRead], cancellation);
+            client.Shutdown(SocketShutdown.Send);
             var rest = new byte[1024];
             while (
                 await client.ReceiveAsync(rest, cancellation).AsTask().WaitAsync(TimeSpan.FromSeconds(10), cancellation)

@@ -92,7 +92,7 @@ sealed class DuplicateDetector
         || DigestsEqual(digest, row.Digest)
         || value.Array is null
         || EventIdentity.IsOfSource(row.EventId)
-        || JsonContent.AreEquivalent([.. value], [.. row.Value]);
+        || JsonComparison.AreEquivalent([.. value], [.. row.Value]);
 
     static bool DigestsEqual(ReadOnlySpan<byte> a, ReadOnlySpan<byte> b) => a.SequenceEqual(b);
 }

@@ -19,6 +19,21 @@ public sealed class WorkbookLimitTests
     {
         ["a huge sheet"] = () => Declare(Of(Table), "xl/worksheets/sheet0.xml", 3_000_000_000),
         ["huge shared strings"] = () => Declare(WithStrings("<si/>", Table), "xl/sharedStrings.xml", 70_000_000),
+        ["shared strings under another name"] = () =>
+            Declare(
+                new TestWorkbook { StringsTarget = "/texts.xml", Parts = { ["texts.xml"] = "<sst/>" } }
+                    .Sheet("Week", Table)
+                    .ToBytes(),
+                "texts.xml",
+                70_000_000
+            ),
+        ["very many declared strings"] = () =>
+            new TestWorkbook
+            {
+                Parts = { ["xl/sharedStrings.xml"] = $"<sst xmlns='{Main}' uniqueCount='2000000000'/>" },
+            }
+                .Sheet("Week", Table)
+                .ToBytes(),
         ["very many shared strings"] = () => WithStrings(Repeat("<si/>", 2_000_001), Table),
         ["a shared string that is used very often"] = () =>
             WithStrings($"<si><t>{new string('x', 30_000)}</t></si>", [Repeat(Row("<c t='s'><v>0</v></c>"), 10_000)]),
@@ -66,6 +81,27 @@ public sealed class WorkbookLimitTests
         );
         var result = await TableUnderTest.ImportAsync(workbook.ToBytes());
         Assert.Equal(1, Assert.Single(ImportReport.Of(result.Session, true).Totals).Hours);
+    }
+
+    [Theory]
+    [InlineData("../texts.xml", "xl/workbook.xml")]
+    [InlineData("texts.bin", "xl/workbook.xml")]
+    [InlineData("sharedStrings.xml", "other.xml")]
+    public async Task A_workbook_whose_parts_would_escape_the_limits_is_rejected(string strings, string main)
+    {
+        var root = $"<Relationships>{Relationship("r", "officeDocument", main)}</Relationships>";
+        var workbook = new TestWorkbook { StringsTarget = strings, Parts = { ["_rels/.rels"] = root } };
+        var result = await TableUnderTest.ImportAsync(workbook.Sheet("Week", Table).ToBytes());
+        Assert.Equal("unsupported_file", result.Problem?.Code);
+    }
+
+    [Fact]
+    public async Task A_workbook_whose_styles_would_be_ignored_is_rejected()
+    {
+        var sheetOnly = $"<Relationships>{Relationship("r0", "worksheet", "worksheets/sheet0.xml")}</Relationships>";
+        var workbook = new TestWorkbook { Parts = { ["xl/_rels/workbook.xml.rels"] = sheetOnly } };
+        var result = await TableUnderTest.ImportAsync(workbook.Sheet("Week", Table).ToBytes());
+        Assert.Equal("unsupported_file", result.Problem?.Code);
     }
 
     static readonly Dictionary<string, Func<byte[]>> OtherFiles = new()

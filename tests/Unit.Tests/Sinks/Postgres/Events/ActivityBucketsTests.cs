@@ -67,7 +67,9 @@ public sealed class ActivityBucketsTests
 
     [Theory]
     [InlineData(0, 1, 0, 0)]
+#pragma warning disable xUnit1025 // The analyzer takes negative zero for zero.
     [InlineData(-0.0, 1, 0, 0)]
+#pragma warning restore xUnit1025
     [InlineData(1_800_000, 1, 1_800_000_000, 0)]
     [InlineData(1_800_000.0001, 0, 0, 1)]
     [InlineData(1_800_000.001, 0, 0, 1)]

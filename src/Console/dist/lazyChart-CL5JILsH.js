@@ -1,1 +1,0 @@
-export{t as Chart}from"./Chart-Cx6s9Xto.js";
