@@ -36,21 +36,31 @@ public sealed class ManualClock(DateTimeOffset start) : FakeTimeProvider(start)
 
     sealed class CountedTimer(ManualClock clock) : ITimer
     {
+        readonly Lock _lock = new();
         ITimer? _timer;
-        int _isPending;
+        bool _isPending;
 
         public void Begin(ITimer timer) => _timer = timer;
 
         public void SetPending(bool isPending)
         {
-            if (Interlocked.Exchange(ref _isPending, isPending ? 1 : 0) is var before && before != (isPending ? 1 : 0))
-                Interlocked.Add(ref clock._waiting, isPending ? 1 : -1);
+            lock (_lock)
+            {
+                if (_isPending != isPending)
+                    Interlocked.Add(ref clock._waiting, isPending ? 1 : -1);
+                _isPending = isPending;
+            }
         }
 
         public bool Change(TimeSpan dueTime, TimeSpan period)
         {
-            SetPending(dueTime >= TimeSpan.Zero);
-            return _timer!.Change(dueTime, period);
+            // Count the timer only once it is set. Otherwise a test could advance the clock too early.
+            lock (_lock)
+            {
+                var isChanged = _timer!.Change(dueTime, period);
+                SetPending(dueTime > TimeSpan.Zero || (dueTime == TimeSpan.Zero && period > TimeSpan.Zero));
+                return isChanged;
+            }
         }
 
         public void Dispose()

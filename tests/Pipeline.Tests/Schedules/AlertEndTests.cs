@@ -76,7 +76,8 @@ public sealed class AlertEndTests
         await hosts.SendAsync(Event("frame", 1, "'ms':9000"));
         await hosts.PutAsync("shared", Limit("'name':'other'"));
         var entry = Limit(Frames, more: "'name':'shared',");
-        entry["cron"] = $"{DateTime.UtcNow.AddMinutes(-2):m H} * * *";
+        // The latest run must be due in this hour, so that the event's hour is complete.
+        entry["cron"] = $"0 {DateTime.UtcNow.Hour} * * *";
         var only = entry.DeepClone();
         only["name"] = "only";
         hosts.WriteFile($"[{entry.ToJsonString()},{only.ToJsonString()}]");
