@@ -14,6 +14,8 @@ public static class Until
 
     static readonly TimeSpan TimeoutMin = TimeSpan.FromMinutes(1);
 
+    static readonly TimeSpan PollTimeout = TimeSpan.FromMinutes(5);
+
     /// <summary>Polls less often as a wait gets longer, because each poll takes CPU time from the work it waits for.</summary>
     public static TimeSpan PollInterval(long waitingSince) =>
         TimeSpan.FromMilliseconds(Math.Clamp(Stopwatch.GetElapsedTime(waitingSince).TotalMilliseconds / 10, 50, 250));
@@ -42,7 +44,7 @@ public static class Until
         var (started, progressAt, before) = (Stopwatch.GetTimestamp(), Stopwatch.GetTimestamp(), "");
         while (true)
         {
-            var result = await poll();
+            var result = await poll().WaitAsync(PollTimeout);
             if (condition(result))
                 return result;
             var now = JsonSerializer.Serialize(result, WithFields) + (progress is null ? "" : await progress());
@@ -77,7 +79,7 @@ public static class Until
         );
         while (true)
         {
-            var result = await poll();
+            var result = await poll().WaitAsync(PollTimeout);
             if (condition(result))
                 return result;
             if (Stopwatch.GetElapsedTime(started) > timeout)

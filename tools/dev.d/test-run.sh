@@ -62,8 +62,23 @@ test_project() {
     -xml "$report" "${options[@]}" 9>&-) </dev/null >"$log" 2>&1 &
   runner=$!
   [ -z "$verbose" ] || tail -n +1 -s 0.2 -f --pid "$runner" "$log" | sed -u -E '/\[(STARTING|NOT RUN)\]$/d'
+  [[ $tier != @(fast|ci) ]] || test_stop_if_hung "$runner" "$log"
   wait "$runner" || [ -n "$verbose" ] || sed -E '/\[(STARTING|FINISHED|NOT RUN)\]/d' "$log"
   printf '%-18s %4d s  %s\n' "$1" $((SECONDS - started)) "$(devtool test-summary "$report" 2>/dev/null | tail -n 1)"
+}
+
+# test_stop_if_hung PID LOG: waits for the runner. If no test starts or ends for a long time, it kills the runner, which
+# then leaves no report, and names the unfinished tests.
+test_stop_if_hung() {
+  local seconds=${PIPELINE_TEST_HUNG_SECONDS:-900}
+  while ! timeout 5 tail -s 0.2 -f --pid "$1" /dev/null; do
+    [ $(($(date +%s) - $(stat -c %Y "$2"))) -gt "$seconds" ] || continue
+    kill -KILL "$1"
+    say "$(basename "$2" .log) made no progress for $seconds s and was killed. Unfinished tests:"
+    awk 'sub(/ \[STARTING\]$/, "") { running[$0]++ } sub(/ \[FINISHED\].*/, "") { running[$0]-- }
+      END { for (test in running) if (running[test] > 0) print test }' "$2"
+    return
+  done
 }
 
 # test_print_costs [COUNT]: prints all classes, or this many of the most expensive ones, and the total of all.

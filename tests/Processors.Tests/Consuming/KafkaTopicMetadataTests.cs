@@ -120,9 +120,11 @@ public sealed class KafkaTopicMetadataTests
                 Client = { ["dotnet.cancellation.delay.max.ms"] = "50" },
             }.CreateAdminConfig()
         );
-        var described = (await admin.DescribeTopicsAsync(TopicCollection.OfTopicNames([topic.Name]))).TopicDescriptions[
-            0
-        ];
+        var described = (
+            await admin
+                .DescribeTopicsAsync(TopicCollection.OfTopicNames([topic.Name]))
+                .WaitAsync(TimeSpan.FromMinutes(1))
+        ).TopicDescriptions[0];
         var requests = Enumerable
             .Range(0, 20)
             .Select(_ =>

@@ -45,7 +45,7 @@ public sealed class RecordPollerTests
         );
         Assert.False(member.Polling.IsCompleted, member.Polling.Exception?.Message);
 
-        other.Close();
+        await Task.Run(other.Close).WaitAsync(Within);
         await topic.PublishAsync([new TopicRecord([1], [1], 0), new TopicRecord([1], [2], 0)]);
         await Until.TrueAsync("both records are processed", Within, () => consumer.Records == 2);
     }
@@ -180,8 +180,20 @@ public sealed class RecordPollerTests
             await _stop.CancelAsync();
             await Polling.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await _poller.WaitForWorkersAsync();
-            _poller.Close();
-            _poller.Dispose();
+            // The client can block forever while it leaves a group, so the host doesn't wait for that either.
+            var leaving = Task.Run(() =>
+            {
+                using (_poller)
+                    _poller.Close();
+            });
+            try
+            {
+                await leaving.WaitAsync(Within);
+            }
+            catch (TimeoutException)
+            {
+                CurrentTest.Log("The consumer did not leave its group.");
+            }
             _stop.Dispose();
             await _services.DisposeAsync();
         }

@@ -187,7 +187,7 @@ public sealed class TestTopic : IAsyncDisposable
         _producer?.Dispose();
         _producer = null;
         var before = await IdAsync();
-        await _admin.DeleteTopicsAsync([Name]);
+        await _admin.DeleteTopicsAsync([Name]).WaitAsync(WaitLimits.Default.WithoutProgress);
         await CreateOnKafkaAsync(Partitions);
         // A broker learns of the deletion and the creation a moment after the controller.
         await Until.TrueAsync($"topic {Name} has a new topic id", Deadline, async () =>
@@ -210,7 +210,7 @@ public sealed class TestTopic : IAsyncDisposable
     {
         SkipOnEmbeddedBroker("deleting topics");
         CloseProducer();
-        await _admin.DeleteTopicsAsync([Name]);
+        await _admin.DeleteTopicsAsync([Name]).WaitAsync(WaitLimits.Default.WithoutProgress);
         return new Recreation(this);
     }
 
@@ -223,7 +223,9 @@ public sealed class TestTopic : IAsyncDisposable
     {
         try
         {
-            var response = await _admin.DescribeTopicsAsync(TopicCollection.OfTopicNames([Name]));
+            var response = await _admin
+                .DescribeTopicsAsync(TopicCollection.OfTopicNames([Name]))
+                .WaitAsync(WaitLimits.Default.WithoutProgress);
             return response.TopicDescriptions[0].TopicId.ToString();
         }
         catch (DescribeTopicsException)
@@ -334,7 +336,7 @@ public sealed class TestTopic : IAsyncDisposable
     {
         _producer?.Dispose();
         if (!_isEmbedded)
-            await _admin.DeleteTopicsAsync([Name]);
+            await _admin.DeleteTopicsAsync([Name]).WaitAsync(WaitLimits.Default.WithoutProgress);
         _admin.Dispose();
     }
 }
