@@ -14,7 +14,8 @@ public static class Reason
     public static string Of(Exception failure)
     {
         for (var e = failure; e is not null; e = e.InnerException)
-            if (e is AuthenticationException)
+            // .NET wraps the exception of a validation callback in another one.
+            if (e is AuthenticationException { InnerException: not AuthenticationException })
                 return e.Message.Contains(CallbackRejectionMarker, StringComparison.Ordinal)
                     ? "The server's certificate is not signed by a trusted authority, or was issued for a different host name."
                     : e.Message;

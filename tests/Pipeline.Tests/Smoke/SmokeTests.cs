@@ -256,6 +256,7 @@ public sealed class AllServersSmokeTests(SmokePipeline pipeline) : SmokeTests(pi
             () => Shared.Queues.CountAsync(watch),
             count => count > 0
         );
+        await Shared.Stores.WaitUntilStoredAsync();
         await Shared.CommandAsync("dlq", "discard", "--user", "gus", "--yes");
     }
 }
