@@ -46,8 +46,19 @@ public sealed class SuspendedProcessorTests
         );
 
         zombie.Signal(HostProcess.SigCont);
-        await Until.TrueAsync("the first processor logs that its write was rejected", TimeSpan.FromSeconds(30), () =>
-            WasRejected(zombie.Output[before..])
+        await Until.TrueAsync(
+            "the first processor logs that its write was rejected",
+            TimeSpan.FromSeconds(30),
+            () =>
+                Task.FromResult(
+                    new
+                    {
+                        Output = zombie.Output[before..],
+                        zombie.HasExited,
+                        IsSuspended = !zombie.HasExited && zombie.IsSuspended,
+                    }
+                ),
+            resumed => WasRejected(resumed.Output)
         );
         await pipeline.Topic.PublishAsync(records.Skip(half));
         await new Expected(events, (long)events.Count * Copies).AssertStoredAsync(pipeline);
