@@ -64,10 +64,7 @@ deploy_test_previous() {
   rm -rf "$source"
   git clone -q --shared --no-checkout "$REPO" "$source"
   git -C "$source" checkout -q --detach "$PREVIOUS_COMMIT"
-  # That release targets .NET 10, which needn't be installed.
-  cp "$REPO/global.json" "$source/"
-  sed -i -E 's#(dotnet/(sdk|aspnet)):10[.]0#\1:11.0#' "$source/compose/Dockerfile"
-  sed -i 's#</TargetFramework>#&<RollForward>Major</RollForward>#' "$source/Directory.Build.props"
+  (cd "$source" && bash "$REPO/tools/use-current-sdk.sh")
   PIPELINE_IMAGE=$TEST_IMAGE "$source/dev" release --only archive,chart,images --out "$out" 9>&-
   rm -rf "$source"
 }

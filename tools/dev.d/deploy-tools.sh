@@ -1,8 +1,6 @@
 # shellcheck shell=bash
 # The programs that check the files in deploy/ and compose/. tests/Deploy.Tests/DeployTools.cs reads the variables.
 
-POWERSHELL_VERSION=7.6.11
-
 # Never fails: tests skip if something is missing.
 deploy_tools_ensure() {
   if ! command -v systemd-analyze >/dev/null && is_root; then
@@ -11,7 +9,7 @@ deploy_tools_ensure() {
   PIPELINE_TEST_SYSTEMD_ANALYZE=$(command -v systemd-analyze || true)
   PIPELINE_TEST_HELM=$(helm_path || true)
   PIPELINE_TEST_COMPOSE=$(conda_program docker-compose docker-compose=2 "Docker Compose 2" || true)
-  PIPELINE_TEST_PWSH=$(powershell_path || true)
+  PIPELINE_TEST_PWSH=$(conda_program pwsh powershell=7 "PowerShell 7" || true)
   export PIPELINE_TEST_SYSTEMD_ANALYZE PIPELINE_TEST_HELM PIPELINE_TEST_COMPOSE PIPELINE_TEST_PWSH
 }
 
@@ -22,16 +20,4 @@ conda_program() {
   local folder
   folder=$(cache_folder)/$1-conda-${2##*=}
   if conda_install "$folder" "$2" "$3" >&2; then echo "$folder/bin/$1"; else command -v "$1"; fi
-}
-
-powershell_path() {
-  local folder
-  command -v pwsh && return
-  folder=$(cache_folder)/powershell-$POWERSHELL_VERSION
-  if [ ! -x "$folder/pwsh" ]; then
-    say "installing PowerShell as a .NET tool (first run only) …" >&2
-    dotnet tool install PowerShell --version "$POWERSHELL_VERSION" --tool-path "$folder" --allow-roll-forward \
-      >"$STATE/log/powershell.log" 2>&1 9>&- || return 1
-  fi
-  echo "$folder/pwsh"
 }

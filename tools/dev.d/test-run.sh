@@ -59,7 +59,7 @@ test_project() {
   [[ -z $costs && $tier != ci ]] || export PIPELINE_TEST_COSTS=$STATE/results/$1/costs.txt
   : >"$log"
   (cd "$(built "tests/$1")" && PIPELINE_DEV_PART="$STATE#tests" exec dotnet "Pipeline.$1.dll" -noLogo -noColor -reporter verbose \
-    -xml "$report" "${options[@]}" 9>&-) </dev/null >"$log" 2>&1 &
+    -result-xml "$report" "${options[@]}" 9>&-) </dev/null >"$log" 2>&1 &
   runner=$!
   [ -z "$verbose" ] || tail -n +1 -s 0.2 -f --pid "$runner" "$log" | sed -u -E '/\[(STARTING|NOT RUN)\]$/d'
   [[ $tier != @(fast|ci) ]] || test_stop_if_hung "$runner" "$log"

@@ -37,7 +37,10 @@ sealed partial class ComposeCopy : IAsyncDisposable
         if (commit is null)
             await copy.PullAsync();
         else
-            await copy.RunAsync($"git -C '{Repository.Root}' archive {commit} | tar -x; chmod -R go= .");
+            await copy.RunAsync(
+                $"git -C '{Repository.Root}' archive {commit} | tar -x;"
+                    + $" bash '{Repository.Root}/tools/use-current-sdk.sh'; chmod -R go= ."
+            );
         return copy;
     }
 
