@@ -7,6 +7,7 @@ using Pipeline.Analysis.Http;
 using Pipeline.Analysis.NamedEvents;
 using Pipeline.Analysis.Python;
 using Pipeline.Analysis.Schedules;
+using Pipeline.Analysis.Schedules.Previews;
 using Pipeline.Sinks.NamedEvents;
 using Pipeline.Sinks.Queries;
 
@@ -51,7 +52,8 @@ static class AnalysisHost
         services
             .AddSingleton<AnalysisEngine>()
             .AddSingleton<IAnalysisEngine>(p => p.GetRequiredService<AnalysisEngine>());
-        services.AddSingleton<SchedulePreview>().AddScheduleJudges();
+        services.AddSingleton<PreviewRunner>().AddSingleton<SchedulePreview>().AddSingleton<DraftPreview>();
+        services.AddScheduleJudges();
         services.AddSingleton<JsonBodyReader>().AddSingleton<BinaryBodyBudget>().AddSingleton<Float64BodyReader>();
     }
 

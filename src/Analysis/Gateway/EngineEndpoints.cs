@@ -4,6 +4,8 @@ using Microsoft.AspNetCore.Mvc;
 using Microsoft.Extensions.Options;
 using Microsoft.Net.Http.Headers;
 using Pipeline.Analysis.Http;
+using Pipeline.Analysis.Schedules;
+using Pipeline.Analysis.Schedules.Previews;
 using Pipeline.Hosting.Access;
 using Pipeline.Hosting.Http;
 using Pipeline.Hosting.Http.Queries;
@@ -74,6 +76,23 @@ static class EngineEndpoints
             .WithName("PreviewSchedule")
             .WithSummary("Run the first 20 analyses of a schedule, without storing results or raising alerts")
             .ProducesProblems(400, 404, 422, 501, 503);
+        api.MapGroup("")
+            .CheckQuery()
+            .MapLazyPost("schedules/preview", PreviewDraftAsync)
+            .WithName("PreviewDraftSchedule")
+            .WithSummary("Show the state that the schedule in the body would have, and when it would have fired")
+            .Accepts<object>("application/json")
+            .Produces<DraftOutcome>()
+            .ProducesProblems(400, 413, 501, 503);
+    }
+
+    static async Task PreviewDraftAsync(HttpContext http, EnginePool engines, Pseudonyms pseudonyms)
+    {
+        var (body, problem) = await ScheduleBody.ReadAsync(http, DraftPreview.Name, pseudonyms);
+        await (
+            problem?.WriteAsync(http)
+            ?? ForwardAsync(http, "analysis/schedule-preview", Encoding.UTF8.GetBytes(body.Definition), engines)
+        );
     }
 
     static Task PreviewScheduleAsync(

@@ -1,6 +1,6 @@
 using Microsoft.AspNetCore.Mvc;
 using Pipeline.Analysis.Cache;
-using Pipeline.Analysis.Schedules;
+using Pipeline.Analysis.Schedules.Previews;
 using Pipeline.Hosting.Access;
 using Pipeline.Hosting.Http;
 
@@ -63,6 +63,13 @@ static class AnalysisEndpoints
                         seesAllTenants: confined != true && http.Caller().Tenant is null,
                         http.RequestAborted
                     )
+            )
+            .AddEndpointFilter<StoreFilter>();
+        routes
+            .MapLazyPost(
+                "analysis/schedule-preview",
+                (HttpContext http, [FromServices] DraftPreview preview, [FromBody] JsonElement definition) =>
+                    preview.RunAsync(http.AskedTenant(), definition, http.RequestAborted)
             )
             .AddEndpointFilter<StoreFilter>();
         cache.MapLazyGet("analysis/cache", (ResultCache results, SharedCache shared) =>

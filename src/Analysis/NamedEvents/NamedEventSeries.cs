@@ -25,6 +25,9 @@ static class NamedEventSeries
 
     public static IEnumerable<string> Metrics => Statistics.Keys;
 
+    /// <summary>Returns the value of a bucket without events.</summary>
+    public static double? GetEmptyValue(string metric) => Statistics[metric](null);
+
     /// <summary>Creates one value per bucket, in one column per group.</summary>
     public static StoredInput CreateInput(
         EventsInput input,

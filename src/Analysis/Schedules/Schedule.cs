@@ -15,7 +15,7 @@ sealed record SchedulePoints(IReadOnlyList<string> Rows, IReadOnlyList<string> A
 /// <summary>One job of a run.</summary>
 /// <param name="ProjectId">Null for all of a user's projects.</param>
 /// <param name="UserId">Null for all of a project's users.</param>
-/// <param name="GroupValue">The value of <see cref="ScheduleInput.GroupKey"/>.</param>
+/// <param name="GroupValue">The value of <see cref="ScheduleInput.GroupKey"/>. Null for the events without it.</param>
 /// <param name="GroupLabel">The key and the value, such as <c>data.sensor=front</c>.</param>
 sealed record ScheduledRun(
     string Schedule,
@@ -43,6 +43,9 @@ sealed record Schedule(
     SchedulePoints Points
 )
 {
+    /// <summary>What the console shows instead of the name.</summary>
+    public string? Title { get; init; }
+
     public JsonObject? Parameters { get; init; }
 
     public AnalysisPriority Priority { get; init; }
@@ -118,34 +121,29 @@ sealed record Schedule(
             yield return time;
     }
 
-    public (NewJob Job, byte[] Request) Request(ScheduledRun run) =>
-        Request(run.DueAt, run.ProjectId, run.UserId, run.GroupValue, run.RunId);
+    public (NewJob Job, byte[] Request) Request(DateTime due, string? projectId, string? userId) =>
+        Request(new(Name, due, projectId, userId));
 
     /// <summary>Creates the job and request for one run. Every process computes the same bytes.</summary>
-    public (NewJob Job, byte[] Request) Request(
-        DateTime due,
-        string? projectId,
-        string? userId,
-        string? group = null,
-        long runId = 0
-    )
+    public (NewJob Job, byte[] Request) Request(ScheduledRun run)
     {
         // Hash the ids, because a request id is limited in length and must not reveal the user.
-        var ids = group is null ? $"{projectId}\n{userId}" : $"{projectId}\n{userId}\n{group}";
+        var ids = $"{run.ProjectId}\n{run.UserId}" + (run.GroupLabel is null ? "" : $"\n{run.GroupValue ?? "\0"}");
         var subject = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(ids)))[..16];
         var id = string.Create(
             CultureInfo.InvariantCulture,
-            $"{Topics.ScheduledRequests}{Name}/{due:yyyyMMdd'T'HHmm'Z'}/{subject}"
+            $"{Topics.ScheduledRequests}{Name}/{run.DueAt:yyyyMMdd'T'HHmm'Z'}/{subject}"
         );
-        if (runId != 0)
-            id += $"/{runId}";
-        var request = SerializeRequest(id, due, projectId, userId, group);
+        if (run.RunId != 0)
+            id += $"/{run.RunId}";
+        var request = SerializeRequest(id, run);
         return (new NewJob(new JobKey(Tenant, id), SHA256.HashData(request), Algorithm, Priority), request);
     }
 
-    byte[] SerializeRequest(string id, DateTime due, string? projectId, string? userId, string? group)
+    byte[] SerializeRequest(string id, ScheduledRun run)
     {
-        var (from, to) = GetWindow(due);
+        var (projectId, userId) = (run.ProjectId, run.UserId);
+        var (from, to) = GetWindow(run.DueAt);
         var buffer = new ArrayBufferWriter<byte>();
         // Use relaxed escaping like other producers, so that the user id appears literally in the bytes.
         using var json = new Utf8JsonWriter(
@@ -166,7 +164,7 @@ sealed record Schedule(
         if (Input.Event is null)
             json.WriteString("metric", Input.Metric);
         else
-            NamedEventRequest.WriteFields(json, Input.SelectEvents(projectId, userId, group));
+            NamedEventRequest.WriteFields(json, Input.SelectEvents(run));
         if (projectId is not null)
             json.WriteString("project_id", projectId);
         if (userId is not null)

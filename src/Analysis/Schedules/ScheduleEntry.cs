@@ -22,6 +22,7 @@ static class ScheduleEntry
             "priority",
             "timeout_seconds",
             "recent_buckets",
+            "title",
         ],
         InputFields =
 
@@ -54,6 +55,8 @@ static class ScheduleEntry
         var name = fields.GetRequiredString("name");
         if (name.Length > 64 || !name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_'))
             throw fields.Error("name", "name must have at most 64 letters, digits, hyphens and underscores.");
+        if (fields.GetString("title") is { } title && (title.Length > 100 || title.Any(char.IsControl)))
+            throw fields.Error("title", "title must have at most 100 characters, and no control characters.");
         if (!AnalysisPriorities.TryParse(fields.GetString("priority") ?? "low", out var priority))
             throw fields.Error("priority", "priority must be high, normal or low.");
         var points = fields.GetMapping("points", PointFields);
@@ -68,6 +71,7 @@ static class ScheduleEntry
             new SchedulePoints(points?.GetStrings("rows") ?? [], points?.GetStrings("ahead") ?? [])
         )
         {
+            Title = fields.GetString("title"),
             Parameters = fields.GetJson("parameters") as JsonObject,
             Priority = priority,
             TimeoutMs = fields.GetInt32("timeout_seconds", 300, AnalysisLimits.TimeoutMsMax / 1000) * 1000,
@@ -135,7 +139,7 @@ static class ScheduleEntry
             }
             : throw input.Error(
                 "window",
-                "window is how long a group is remembered, so it must be longer than silent_for. The default is 7d."
+                "window is how far back a new schedule looks for senders, so it must be longer than silent_for. The default is 7d."
             );
     }
 

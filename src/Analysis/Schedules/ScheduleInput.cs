@@ -1,5 +1,7 @@
+using System.Security.Cryptography;
 using Pipeline.Analysis.NamedEvents;
 using Pipeline.Hosting.Http.Queries;
+using Pipeline.Hosting.Privacy;
 using Pipeline.Metrics;
 
 namespace Pipeline.Analysis.Schedules;
@@ -79,27 +81,49 @@ sealed record ScheduleInput(
             _ => [],
         };
 
+    /// <summary>Identifies the senders that <see cref="SilentFor"/> watches, so that a new limit forgets none.</summary>
+    public byte[]? DigestSenders() =>
+        SilentFor is null
+            ? null
+            : SHA256.HashData(
+                JsonSerializer.SerializeToUtf8Bytes<object?[]>([
+                    Event!.Name,
+                    NamedEventRequest.ReadConditions(Event).Select(filter => $"{filter}"),
+                    EachKeys,
+                    ProjectId,
+                    UserId,
+                    Window,
+                ])
+            );
+
     /// <summary>The metric in alerts and charts, such as <c>p95 of data.points of lidar_frame_loaded</c>.</summary>
-    public string MetricLabel =>
+    /// <remarks>It leaves out a value that may be personal data, because an erasure doesn't change it.</remarks>
+    public string MetricLabel => Describe(filter => filter.IsComparison || filter.Value is "true" or "false");
+
+    /// <summary>The metric in a reason, which an erasure does remove.</summary>
+    public string MetricInFull => Describe(filter => !PersonFields.HoldsId(filter.Key));
+
+    string Describe(Predicate<KeyFilter> showsValue) =>
         Event is null ? Metric
         : SilentFor is not null ? $"minutes since the last {Event.Name}"
         : Metric == "count" ? $"count of {Event.Name}"
         : Metric == "share"
-            ? $"share of {string.Join(" and ", KeyFilter.ParseAll(Event.Share)!.Select(Describe))} in {Event.Name}"
+            ? $"share of {string.Join(" and ", KeyFilter.ParseAll(Event.Share)!.Select(f => showsValue(f) ? $"{f}" : f.Key))} in {Event.Name}"
         : Metric == "distinct_count" ? $"distinct {Event.Distinct} of {Event.Name}"
         : $"{Metric} of {Event.Value} of {Event.Name}";
-
-    /// <summary>Leaves out a value that may be personal data, because an erasure doesn't change the label.</summary>
-    static string Describe(KeyFilter filter) =>
-        filter.IsComparison || filter.Value is "true" or "false" ? filter.ToString() : filter.Key;
 
     /// <summary>
     /// Selects a job's named events. A job without the subject of <see cref="Each"/> requests all groups.
     /// </summary>
-    public EventsInput SelectEvents(string? projectId, string? userId, string? group)
+    public EventsInput SelectEvents(ScheduledRun run)
     {
         var events = Event!;
-        if (Each == ScheduleFanOut.Group && group is not null)
+        if (run is { GroupLabel: not null, GroupValue: null })
+            return events with
+            {
+                Conditions = [.. (events.Conditions ?? []).Union([$"{new KeyFilter(GroupKey!, "=", "null")}"])],
+            };
+        if (run.GroupValue is { } group)
             return events with
             {
                 Filter = new Dictionary<string, string>(events.Filter?.AsEnumerable() ?? []) { [GroupKey!] = group },
@@ -107,8 +131,8 @@ sealed record ScheduleInput(
         var lacksSubject = Each switch
         {
             ScheduleFanOut.Group => true,
-            ScheduleFanOut.Project => projectId is null,
-            ScheduleFanOut.User => userId is null,
+            ScheduleFanOut.Project => run.ProjectId is null,
+            ScheduleFanOut.User => run.UserId is null,
             _ => false,
         };
         return lacksSubject ? events with { GroupBy = EachKeys } : events;

@@ -52,6 +52,8 @@ static class ScheduleServices
         services.TryAddSingleton<FieldCheck>();
         services.TryAddSingleton<RunJudge>();
         services.TryAddSingleton<SilenceJudge>();
+        services.TryAddSingleton<ScheduleStates>();
+        services.TryAddSingleton<Dismissals>();
     }
 
     public static void AddScheduleMonitor(this IServiceCollection services)

@@ -39,7 +39,7 @@ static partial class AnalysisTables
     static TableDeclaration ScheduleStates =>
         new("control.schedules", TableKind.State, "The current run and the state of each schedule")
         {
-            PersonalData = ["reason"],
+            PersonalData = ["reason", "dismissed"],
             Erasure = ErasureRule.InCode("Replaced when `schedule_groups` is erased"),
             InUseFilter = null,
             Retention = RetentionRule.InCode("`Analysis:TasksFor` after the schedule's removal"),
@@ -49,7 +49,7 @@ static partial class AnalysisTables
         new("control.schedule_groups", TableKind.State, "The state of each project, user or group of a schedule")
         {
             Users = ["user_id"],
-            PersonalData = ["group_label", "reason", "alert", "chart"],
+            PersonalData = ["group_label", "reason", "alert", "chart", "finding", "judged"],
             Erasure = new(
                 "Deleted for each schedule that selects users or fields, which then repeats its latest run",
                 $$"""
@@ -58,7 +58,7 @@ static partial class AnalysisTables
                         reason = 'An erasure deleted the results, so the latest run is being repeated.'
                     WHERE tenant = $1 AND is_personal AND due_at IS NOT NULL RETURNING name
                 ), history AS (
-                    UPDATE control.schedule_history SET reason = 'An erasure removed the details.'
+                    UPDATE control.schedule_history SET reason = 'An erasure removed the details.', finding = NULL
                     WHERE tenant = $1 AND state >= 3 AND schedule IN (SELECT name FROM repeated)
                 )
                 DELETE FROM {table} WHERE {rows} OR tenant = $1 AND schedule IN (SELECT name FROM repeated)
@@ -74,7 +74,7 @@ static partial class AnalysisTables
     static TableDeclaration ScheduleHistory =>
         new("control.schedule_history", TableKind.State, "The changes of each schedule's state")
         {
-            PersonalData = ["reason"],
+            PersonalData = ["reason", "finding"],
             Erasure = ErasureRule.InCode("Replaced when `schedule_groups` is erased"),
             InUseFilter = null,
             Retention = RetentionRule.InCode("`Analysis:TasksFor`"),

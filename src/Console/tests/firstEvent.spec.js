@@ -42,3 +42,13 @@ test('a key that can only send gets the snippets, and is told how to see the cha
   await expect(page.getByText(WAITING)).toBeHidden();
   expect(failures).toEqual([]);
 });
+
+test('a period without events does not ask for a first event that has arrived', async ({ page }) => {
+  const { key } = await createTenant();
+  await open(page, key, 'events?period=last_month');
+
+  await runSnippet(page, 'curl', { YOUR_API_KEY: key });
+
+  await expect(page.getByText('Your first event has arrived.')).toBeVisible();
+  await expect(page.getByText('Send your first event')).toBeHidden();
+});

@@ -11,6 +11,7 @@ static class AlertsFeature
             .AddSingleton<ScheduleStates>()
             .AddSingleton<ScheduleRegistry>()
             .AddSingleton<ScheduleStore>()
+            .AddSingleton<Dismissals>()
             .AddSingleton<ScheduleReader>();
 
     public static void MapAlerts(this FeatureRoutes routes)

@@ -1,16 +1,16 @@
 using Pipeline.Analysis.Schedules;
 using Pipeline.Analysis.Schedules.Running;
 using Pipeline.Hosting.Privacy;
+using Pipeline.Sinks.Schedules;
 
 namespace Pipeline.Features.Alerts;
 
-/// <summary><c>/api/v1/schedules</c>. The preview is with the engine's routes.</summary>
+/// <summary>Either <c>all</c>, or one of the schedule's groups as it is listed.</summary>
+sealed record SenderDismissal(bool All = false, string? ProjectId = null, string? UserId = null, string? Group = null);
+
+/// <summary><c>/api/v1/schedules</c>. The previews are with the engine's routes.</summary>
 static class ScheduleEndpoints
 {
-    const int BodyBytesMax = 16 * 1024;
-
-    const string Example = """{"cron": "*/5 * * * *", "input": {"name": "frame_loaded", "silent_for": "30m"}}""";
-
     public static void MapReads(IEndpointRouteBuilder schedules)
     {
         schedules
@@ -57,6 +57,13 @@ static class ScheduleEndpoints
             .WithSummary("Run a schedule now, unless it is running. The run has ended when is_running is false")
             .Produces<ScheduleResponse>(202)
             .ProducesProblems(400, 404, 503);
+        schedules
+            .MapLazyPost("{name}/dismissals", DismissAsync)
+            .WithName("DismissSilentSenders")
+            .WithSummary("Stop watching one silent sender, or all of them, until they send again")
+            .Accepts<SenderDismissal>("application/json")
+            .Produces<ScheduleResponse>(202)
+            .ProducesProblems(400, 404, 409, 503);
     }
 
     static async Task<IResult> ListAsync(HttpContext http, ScheduleReader reader) =>
@@ -84,32 +91,12 @@ static class ScheduleEndpoints
         Pseudonyms pseudonyms
     )
     {
-        var (body, problem) = await JsonBody.ReadAsync<Dictionary<string, JsonElement>>(http, Example, BodyBytesMax);
+        var (body, problem) = await ScheduleBody.ReadAsync(http, name, pseudonyms);
         if (problem is not null)
             return problem;
-        Schedule schedule;
-        JsonElement definition;
-        try
-        {
-            // The input selects users as that of an analysis does.
-            if (body.TryGetValue("input", out var input))
-            {
-                var request = JsonSerializer.SerializeToUtf8Bytes(new { input = new { events = input } });
-                var applied = JsonElement.Parse(pseudonyms.ApplyToAnalysisJobs(http.Tenant(), request).Span);
-                body["input"] = applied.GetProperty("input").GetProperty("events");
-            }
-            definition = JsonSerializer.SerializeToElement(body);
-            schedule = StoredSchedule.Read(http.Tenant(), name, definition);
-        }
-        catch (Exception e) when (e is ScheduleException or JsonException or InvalidOperationException)
-        {
-            var detail = (e as ScheduleException)?.Problem
-                ?? "it is nested too deeply, or has text that isn't valid Unicode.";
-            return new Problem(400, "invalid_schedule", $"The schedule is invalid: {detail}");
-        }
         if (await reader.FindAsync(http.Tenant(), name, http.RequestAborted) is { Source: "file" })
             return InFile(name);
-        var outcome = await registry.SaveAsync(schedule, definition.GetRawText(), http.RequestAborted);
+        var outcome = await registry.SaveAsync(body.Schedule, body.Definition, http.RequestAborted);
         return outcome == SaveOutcome.TooMany
             ? new Problem(
                 409,
@@ -145,6 +132,27 @@ static class ScheduleEndpoints
         if (await reader.FindAsync(http.Tenant(), name, http.RequestAborted) is not null)
             await store.RunNowAsync(http.Tenant(), name, http.RequestAborted);
         return await RespondAsync(name, http, reader, 202);
+    }
+
+    static async Task<IResult> DismissAsync(
+        [FromRoute] string name,
+        HttpContext http,
+        ScheduleReader reader,
+        Dismissals dismissals
+    )
+    {
+        const string Example = """{"group": "data.sensor=front"} or {"all": true}""";
+        var (body, problem) = await JsonBody.ReadAsync<SenderDismissal>(http, Example);
+        if (problem is not null)
+            return problem;
+        var sender = new Subject(body.ProjectId, body.UserId, body.Group);
+        if (body.All != (sender == Subject.Whole))
+            return new Problem(400, "invalid_dismissal", $"Send either one sender or all: {Example}.");
+        if (await reader.FindAsync(http.Tenant(), name, http.RequestAborted) is null)
+            return Unknown(name);
+        return await dismissals.DismissAsync(http.Tenant(), name, body.All ? null : sender, http.RequestAborted)
+            ? await RespondAsync(name, http, reader, 202)
+            : new Problem(409, "not_silent", "The latest run found no such silent sender. It may have returned.");
     }
 
     static async Task<IResult> RespondAsync(string name, HttpContext http, ScheduleReader reader, int status) =>

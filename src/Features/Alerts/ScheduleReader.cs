@@ -15,17 +15,20 @@ sealed record Notifications(bool IsSetUp, bool IsFailing, bool IncludesUsers);
 
 /// <param name="Source">file or api. A schedule from the file can't be changed through the API.</param>
 /// <param name="Algorithm">Null for a schedule with silent_for.</param>
+/// <param name="Finding">The start of the reason as data, if the schedule fires.</param>
 /// <param name="LastRunAt">When the last run ended.</param>
 /// <param name="Groups">The first 1,000 projects, users or groups that aren't ok, firing ones first.</param>
 /// <param name="Definition">As it was saved. Null for a schedule from the file.</param>
 sealed record ScheduleResponse(
     string Name,
+    string? Title,
     string Source,
     string? Algorithm,
     string Metric,
     string? Bucket,
     ScheduleState State,
     string Reason,
+    AlertFinding? Finding,
     DateTime StateSince,
     DateTime? LastRunAt,
     DateTime? NextRunAt,
@@ -34,19 +37,13 @@ sealed record ScheduleResponse(
     JsonObject? Definition
 );
 
-/// <param name="Group">A key and its value, such as data.sensor=front.</param>
-sealed record ScheduleGroup(string? ProjectId, string? UserId, string? Group, ScheduleState State, string Reason);
-
-sealed record ScheduleGroupChart(ScheduleGroup Group, ScheduleChart Chart);
-
 /// <param name="Charts">The newest values of the first 10 groups, firing ones first.</param>
 /// <param name="History">The last 50 changes of the state, newest first.</param>
 sealed record ScheduleDetails(IReadOnlyList<ScheduleGroupChart> Charts, IReadOnlyList<StateChange> History);
 
 sealed class ScheduleReader(ScheduleStates states, ScheduleRegistry registry, InstanceStore instances)
 {
-    const int GroupsMax = 1000,
-        ChartsMax = 10;
+    const int GroupsMax = 1000;
 
     public async Task<List<ScheduleResponse>> ListAsync(string tenant, CancellationToken cancellationToken)
     {
@@ -64,17 +61,20 @@ sealed class ScheduleReader(ScheduleStates states, ScheduleRegistry registry, In
                 || own.Any(g => g.State == ScheduleState.Firing) descending, s.State descending
             select new ScheduleResponse(
                 s.Name,
+                s.Title,
                 s.IsStored ? "api" : "file",
                 s.Algorithm,
                 s.Metric,
                 s.Bucket,
                 s.State,
                 s.Reason,
+                own.Select(g => g.Finding)
+                    .FirstOrDefault(f => f is not null && s.Reason.StartsWith(f.Text, StringComparison.Ordinal)),
                 s.StateSince,
                 s.LastRunAt,
                 s.NextRunAt,
                 s.IsRunning,
-                [.. own.Where(g => g.Subject != Subject.Whole).Take(GroupsMax).Select(Describe)],
+                [.. own.Where(g => g.Subject != Subject.Whole).Take(GroupsMax).Select(ScheduleGroup.Of)],
                 s.IsStored ? JsonNode.Parse(definitions.GetValueOrDefault(s.Name, "null"))?.AsObject() : null
             ),
         ];
@@ -89,12 +89,7 @@ sealed class ScheduleReader(ScheduleStates states, ScheduleRegistry registry, In
         CancellationToken cancellationToken
     ) =>
         new(
-            [
-                .. (await states.ReadGroupsAsync(tenant, name, cancellationToken))
-                    .Where(group => group.Chart is not null)
-                    .Take(ChartsMax)
-                    .Select(group => new ScheduleGroupChart(Describe(group), group.Chart!)),
-            ],
+            ScheduleGroupChart.Of(await states.ReadGroupsAsync(tenant, name, cancellationToken)),
             await states.ReadHistoryAsync(tenant, name, cancellationToken)
         );
 
@@ -111,7 +106,4 @@ sealed class ScheduleReader(ScheduleStates states, ScheduleRegistry registry, In
             senders.Exists(alerts => JsonFields.Text(alerts, "includes_users") == "true")
         );
     }
-
-    static ScheduleGroup Describe(GroupState group) =>
-        new(group.Subject.ProjectId, group.Subject.UserId, group.Subject.Group, group.State, group.Reason);
 }

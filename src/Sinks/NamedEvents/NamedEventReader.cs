@@ -101,6 +101,40 @@ sealed class NamedEventReader(NpgsqlDataSource database)
             )
             .ToListAsync<(string?[], DateTime)>(cancellationToken);
 
+    /// <returns>
+    /// Each group's times without events that are longer than <paramref name="minimum"/>, newest first. The time after
+    /// a group's newest event has no end, and is always returned.
+    /// </returns>
+    public IAsyncEnumerable<(string?[] Keys, DateTime From, DateTime? To)> ReadPausesAsync(
+        NamedEventQuery query,
+        TimeSpan minimum,
+        CancellationToken cancellationToken
+    ) =>
+        Call(
+                "internal_event_pauses($1, $2, $3, $4, $5::jsonb, $6, $7, $8)",
+                query,
+                query.GroupBy.ToArray(),
+                NamedEventQuery.ToConditions(query.Filters),
+                minimum
+            )
+            .StreamAsync<(string?[], DateTime, DateTime?)>(cancellationToken);
+
+    /// <returns>
+    /// When a field was last an array or an object, and when it last had another value. Its own filters are ignored.
+    /// </returns>
+    public Task<(DateTime? Array, DateTime? Plain)> ReadLastArrayAsync(
+        NamedEventQuery query,
+        string field,
+        CancellationToken cancellationToken
+    ) =>
+        Call(
+                "internal_event_last_array($1, $2, $3, $4, $5::jsonb, $6, $7)",
+                query,
+                field,
+                NamedEventQuery.ToConditions(query.Filters.Where(filter => filter.Key != field))
+            )
+            .SingleAsync<(DateTime?, DateTime?)>(cancellationToken);
+
     /// <summary>Whether any stored custom event has the query's name.</summary>
     public Task<bool> IsCustomAsync(NamedEventQuery query, CancellationToken cancellationToken) =>
         database

@@ -56,18 +56,31 @@ sealed record GroupState(Subject Subject, ScheduleState State, string Reason)
     public DateTime? LastEventAt { get; init; }
 
     public ScheduleChart? Chart { get; init; }
+
+    /// <summary>The data behind <see cref="Alert"/>.</summary>
+    public AlertFinding? Finding { get; init; }
+
+    /// <summary>Null unless the schedule's input is one column of buckets.</summary>
+    public JudgedBuckets? Judged { get; init; }
 }
+
+/// <summary>A subject's whole window as a run last judged it, so that the next one notices a change.</summary>
+/// <param name="Values">The buckets that have a value, by their start.</param>
+/// <param name="Reported">The unusual buckets that have fired.</param>
+sealed record JudgedBuckets(DateTime DueAt, Dictionary<DateTime, double> Values, IReadOnlyList<DateTime> Reported);
 
 /// <summary>The newest values that a schedule judged.</summary>
 /// <param name="Anomalies">The times of the unusual values.</param>
 /// <param name="Low">The lower limit of normal values, if there is one.</param>
 /// <param name="High">The upper limit of normal values, if there is one.</param>
+/// <param name="Dates">The dates of the times in the schedule's time zone, if they start days or weeks.</param>
 sealed record ScheduleChart(
     IReadOnlyList<DateTime> Times,
     IReadOnlyList<double?> Values,
     IReadOnlyList<DateTime> Anomalies,
     double? Low,
-    double? High
+    double? High,
+    IReadOnlyList<string>? Dates = null
 )
 {
     public const int PointsMax = 120;

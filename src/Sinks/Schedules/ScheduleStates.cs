@@ -7,6 +7,7 @@ namespace Pipeline.Sinks.Schedules;
 sealed record ScheduleStatus(
     string Tenant,
     string Name,
+    string? Title,
     bool IsStored,
     string? Algorithm,
     string Metric,
@@ -23,7 +24,7 @@ sealed record ScheduleStatus(
 );
 
 /// <summary>A change of a schedule's state.</summary>
-sealed record StateChange(DateTime At, ScheduleState State, string Reason);
+sealed record StateChange(DateTime At, ScheduleState State, string Reason, AlertFinding? Finding);
 
 /// <summary>Reads the states of schedules, for the API, the alerts, the health checks and the metric.</summary>
 sealed class ScheduleStates(NpgsqlDataSource database)
@@ -40,7 +41,7 @@ sealed class ScheduleStates(NpgsqlDataSource database)
     public const int HistoryMax = 50;
 
     const string ListSql = $"""
-        SELECT tenant, name, is_stored, algorithm, metric, bucket, is_urgent, last_run_at, least(retry_at, next_run_at) AS next_run_at,
+        SELECT tenant, name, title, is_stored, algorithm, metric, bucket, is_urgent, last_run_at, least(retry_at, next_run_at) AS next_run_at,
             is_active, is_erased, is_active AND phase <> 0 AS is_running,
             CASE WHEN NOT is_active OR is_late THEN 4 ELSE state END::smallint AS state,
             CASE WHEN NOT is_active THEN seen_at WHEN is_late THEN next_run_at ELSE state_since END AS state_since,
@@ -55,14 +56,14 @@ sealed class ScheduleStates(NpgsqlDataSource database)
     public Task<List<ScheduleStatus>> ListAsync(string? tenant, CancellationToken cancellationToken) =>
         database.Command(ListSql, tenant).ToListAsync<ScheduleStatus>(cancellationToken);
 
-    /// <summary>Returns all groups of a schedule, with their charts.</summary>
+    /// <summary>Returns all groups of a schedule, with their charts and judged values.</summary>
     public async Task<List<GroupState>> ReadGroupsAsync(
         string tenant,
         string name,
         CancellationToken cancellationToken
     ) =>
         [
-            .. (await ReadAsync("chart", "tenant = $1 AND schedule = $2", [tenant, name], cancellationToken))[
+            .. (await ReadAsync("chart", "judged", "tenant = $1 AND schedule = $2", [tenant, name], cancellationToken))[
                 (tenant, name)
             ],
         ];
@@ -71,29 +72,36 @@ sealed class ScheduleStates(NpgsqlDataSource database)
     public Task<ILookup<(string Tenant, string Name), GroupState>> ReadGroupsNotOkAsync(
         string tenant,
         CancellationToken cancellationToken
-    ) => ReadAsync("NULL", "tenant = $1 AND state <> 2", [tenant], cancellationToken);
+    ) => ReadAsync("NULL", "NULL", "tenant = $1 AND state <> 2", [tenant], cancellationToken);
 
     /// <summary>Returns the groups of all tenants that have an alert.</summary>
     public Task<ILookup<(string Tenant, string Name), GroupState>> ReadAlertsAsync(
         CancellationToken cancellationToken
-    ) => ReadAsync("chart", "alert IS NOT NULL AND (alert_until > now()) IS NOT FALSE", [], cancellationToken);
+    ) => ReadAsync("chart", "NULL", "alert IS NOT NULL AND (alert_until > now()) IS NOT FALSE", [], cancellationToken);
 
     /// <returns>The newest changes first.</returns>
-    public Task<List<StateChange>> ReadHistoryAsync(string tenant, string name, CancellationToken cancellationToken) =>
+    public ValueTask<List<StateChange>> ReadHistoryAsync(
+        string tenant,
+        string name,
+        CancellationToken cancellationToken
+    ) =>
         database
             .Command(
-                "SELECT at, state, reason FROM control.schedule_history WHERE tenant = $1 AND schedule = $2 ORDER BY at DESC LIMIT $3",
+                "SELECT at, state, reason, finding::text FROM control.schedule_history WHERE tenant = $1 AND schedule = $2 ORDER BY at DESC LIMIT $3",
                 tenant,
                 name,
                 HistoryMax
             )
-            .ToListAsync<StateChange>(cancellationToken);
+            .StreamAsync<(DateTime At, ScheduleState State, string Reason, string? Finding)>(cancellationToken)
+            .Select(row => new StateChange(row.At, row.State, row.Reason, Parse<AlertFinding>(row.Finding)))
+            .ToListAsync(cancellationToken);
 
     /// <returns>
     /// Groups with an alert first, and among them the oldest alerts, so that a new one displaces none.
     /// </returns>
     async Task<ILookup<(string Tenant, string Name), GroupState>> ReadAsync(
         string chart,
+        string judged,
         string condition,
         object?[] arguments,
         CancellationToken cancellationToken
@@ -101,7 +109,7 @@ sealed class ScheduleStates(NpgsqlDataSource database)
     {
         var sql = $"""
             SELECT tenant, schedule, project_id, user_id, group_label, state, reason, alert, alert_since, alert_until,
-                last_event_at, {chart}::text AS chart
+                last_event_at, finding::text, {chart}::text AS chart, {judged}::text AS judged
             FROM control.schedule_groups WHERE {condition} ORDER BY alert_since, state DESC, project_id, user_id, group_label
             """;
         var rows = await database.Command(sql, arguments).ToListAsync<Row>(cancellationToken);
@@ -113,10 +121,14 @@ sealed class ScheduleStates(NpgsqlDataSource database)
                 AlertSince = row.AlertSince,
                 AlertUntil = row.AlertUntil,
                 LastEventAt = row.LastEventAt,
-                Chart = JsonSerializer.Deserialize<ScheduleChart>(row.Chart ?? "null"),
+                Chart = Parse<ScheduleChart>(row.Chart),
+                Finding = Parse<AlertFinding>(row.Finding),
+                Judged = Parse<JudgedBuckets>(row.Judged),
             }
         );
     }
+
+    static T? Parse<T>(string? json) => JsonSerializer.Deserialize<T>(json ?? "null");
 
     sealed record Row(
         string Tenant,
@@ -130,6 +142,8 @@ sealed class ScheduleStates(NpgsqlDataSource database)
         DateTime? AlertSince,
         DateTime? AlertUntil,
         DateTime? LastEventAt,
-        string? Chart
+        string? Finding,
+        string? Chart,
+        string? Judged
     );
 }

@@ -1,4 +1,5 @@
 using Pipeline.Analysis.Schedules;
+using Pipeline.Analysis.Schedules.Judging;
 using Pipeline.Analysis.Schedules.Running;
 using Pipeline.Support;
 
@@ -48,6 +49,6 @@ public sealed class ScheduleRegistryTests
         await registry.RegisterAsync(old, isJustLoaded: false, default);
         Assert.Equal([old.Key], await registry.TouchAsync([old], default));
         // The other definition's run can no longer set the state.
-        Assert.Null(await runs.SaveAsync(started, [], default));
+        Assert.Null(await runs.SaveAsync(started, Verdict.Failure("Too late."), default));
     }
 }

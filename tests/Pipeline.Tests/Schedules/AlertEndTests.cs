@@ -12,14 +12,14 @@ public sealed class AlertEndTests
     const string Frames = "'name':'frame','metric':'max','value':'data.ms'";
 
     [Fact]
-    public async Task A_silent_sensor_fires_until_it_returns_or_is_forgotten_and_an_erasure_resolves_nothing()
+    public async Task A_silent_sensor_fires_until_it_returns_and_an_erasure_resolves_nothing()
     {
         await using var hosts = await StartAsync();
         await hosts.SendAsync([
             Event("frame", 1, "'ms':9000,'sensor':'front'"),
             Event("beat", 26, "'sensor':'silent'"),
             Event("beat", 3, "'sensor':'returns'"),
-            Event("beat", 100, "'sensor':'forgotten'"),
+            Event("beat", 100, "'sensor':'before the window'"),
             Event("beat", 0, "'sensor':'new'"),
             .. Enumerable.Range(0, 220).Select(i => Event("beat", 0.1, $"'sensor':'busy{i % 110}'")),
         ]);
@@ -41,7 +41,7 @@ public sealed class AlertEndTests
         await hosts.AlertsAreAsync([.. lasting, "AnalysisAnomaly stops data.sensor=returns", "ScheduleFailing of-eve"]);
 
         await hosts.SendAsync(Event("beat", 0, "'sensor':'returns'"));
-        Assert.Equal(HttpStatusCode.Accepted, (await hosts.CallAsync(HttpMethod.Post, "schedules/stops/run")).Status);
+        await hosts.RunAsync("stops");
         var before = await hosts.AlertsAreAsync([.. lasting, "ScheduleFailing of-eve"]);
 
         var (_, erasure) = await hosts.CallAsync(HttpMethod.Delete, "events/events/eve");

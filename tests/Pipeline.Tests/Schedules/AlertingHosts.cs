@@ -99,6 +99,15 @@ sealed class AlertingHosts : IAsyncDisposable
         return body;
     }
 
+    public async Task RunAsync(string name) =>
+        Assert.Equal(HttpStatusCode.Accepted, (await CallAsync(HttpMethod.Post, $"schedules/{name}/run")).Status);
+
+    public async Task DismissAsync(string name, string senders) =>
+        Assert.Equal(
+            HttpStatusCode.Accepted,
+            (await CallAsync(HttpMethod.Post, $"schedules/{name}/dismissals", Json(senders))).Status
+        );
+
     public Task<(HttpStatusCode Status, JsonElement Body)> CallAsync(
         HttpMethod method,
         string path,

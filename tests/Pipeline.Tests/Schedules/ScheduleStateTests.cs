@@ -92,6 +92,12 @@ public sealed class ScheduleStateTests
             Event("optional", 50),
             Event("optional", 0.999, "'sensor':'x'", "user_interaction"),
             Event("click", 1, "'target':'map'", "user_interaction"),
+            Event("list", 2, "'errors':['timeout'],'ms':[9000]"),
+            Event("list", 1, "'errors':'other','ms':300"),
+            Event("was-list", 20, "'errors':['timeout']"),
+            Event("was-list", 1, "'errors':'other'"),
+            Event("unplaced", 2, "'ms':300,'region':'eu'"),
+            Event("unplaced", 1, "'ms':9000"),
             Event("friday", 20, "'ms':300"),
             Event("now", 0, "'ms':9000"),
         ]);
@@ -111,6 +117,13 @@ public sealed class ScheduleStateTests
             ("one-hidden", Limit($"'name':'optional',{Max},'each':'data.sensor'"), "ok", "hidden"),
             ("one-interaction", Limit($"'name':'optional',{Max}"), "ok", ""),
             ("optional-field", Limit("'name':'optional','filter':['data.code=500']"), "ok", ""),
+            ("array-filter", Limit("'name':'list','filter':['data.errors=timeout']"), "failing", "array"),
+            ("array-share", Limit("'name':'list','metric':'share','share':'data.errors=x'"), "failing", "array"),
+            ("array-group", Limit("'name':'list','each':'data.errors'"), "failing", "array"),
+            ("array-value", Limit($"'name':'list',{Max}"), "failing", "array"),
+            ("array-exists", Limit("'name':'list','filter':['data.errors!=null']"), "ok", ""),
+            ("array-corrected", Limit("'name':'was-list','filter':['data.errors=timeout']"), "ok", ""),
+            ("without-field", Limit($"'name':'unplaced',{Max},'each':'data.region'"), "firing", "(none)"),
             ("weekend", Limit($"'name':'friday',{Max}"), "no_data", ""),
             ("never-sent", Limit("'name':'unknown'"), "no_data", ""),
             ("unknown-project", Limit("'metric':'errors','project_id':'unknown'"), "no_data", ""),
@@ -141,11 +154,23 @@ public sealed class ScheduleStateTests
         var alerts = await hosts.AlertsAreAsync([
             .. cases.Where(c => c.State == "failing").Select(c => $"ScheduleFailing {c.Name}"),
             "AnalysisAnomaly current-bucket",
+            "AnalysisAnomaly without-field data.region=(none)",
         ]);
-        Assert.Equal("now", alerts.Single(a => a.Name == "AnalysisAnomaly").Labels["notify"]);
+        Assert.Equal(
+            "now",
+            alerts.Single(a => a.Labels.GetValueOrDefault("schedule") == "current-bucket").Labels["notify"]
+        );
         await Steps.DoctorReportsAsync(hosts.Ingest, hosts.Processors, "renamed-filter");
         Assert.Equal(0, await hosts.Pipeline.CountAsync("pipeline.dead_letters"));
-        var (_, preview) = await hosts.CallAsync(HttpMethod.Post, "schedules/text/preview");
-        Assert.Equal("failing", $"{preview.GetProperty("state")}");
+        foreach (var name in (string[])["text", "array-filter"])
+        {
+            var (_, preview) = await hosts.CallAsync(HttpMethod.Post, $"schedules/{name}/preview");
+            Assert.Equal("failing", $"{preview.GetProperty("state")}");
+        }
+        foreach (var (name, definition, state, _) in cases)
+        {
+            var (_, preview) = await hosts.CallAsync(HttpMethod.Post, "schedules/preview", definition);
+            Assert.Equal((name, state), (name, $"{preview.GetProperty("state")}"));
+        }
     }
 }

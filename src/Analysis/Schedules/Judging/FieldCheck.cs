@@ -10,7 +10,14 @@ namespace Pipeline.Analysis.Schedules.Judging;
 /// <param name="Faults">
 /// Why a subject's events can't be judged. <see cref="Subject.Whole"/> stands for all subjects.
 /// </param>
-sealed record FieldFindings(bool HasEvents, Dictionary<Subject, string> Faults);
+sealed record FieldFindings(bool HasEvents, Dictionary<Subject, string> Faults)
+{
+    /// <summary>The group without the field of <c>each</c>, and the fault if that field seems to be gone.</summary>
+    public (Subject Subject, string Fault)? LostGroupKey { get; init; }
+
+    public string? FindFault(Subject subject) =>
+        Faults.GetValueOrDefault(Subject.Whole) ?? Faults.GetValueOrDefault(subject);
+}
 
 /// <summary>
 /// Checks that named events still have the fields that a schedule reads. Its jobs can't tell: to an algorithm, a
@@ -20,18 +27,8 @@ sealed class FieldCheck(NamedEventReader reader)
 {
     public async Task<FieldFindings> CheckAsync(Schedule schedule, DateTime due, CancellationToken cancellationToken)
     {
-        var (from, to) = schedule.GetWindow(due);
-        var all = NamedEventRequest.CreateQuery(schedule.Tenant, schedule.Input.Event!) with
-        {
-            GroupBy = schedule.Input.EventsWithAllKeys.GroupBy!,
-        };
-        List<DateTime> edges = schedule.Input.SilentFor is null
-            ? [.. schedule.EnumerateBuckets(schedule.GetBucketBefore(from, 0)).TakeWhile(start => start < to), to]
-            : [from, due];
-        all = all with { Scope = all.Scope with { Edges = edges } };
-        // Anyone with a public key can send an interaction with the name of a custom event.
-        if (all.EventType is null && await reader.IsCustomAsync(all, cancellationToken))
-            all = all with { Filters = [.. all.Filters, new KeyFilter("event_type", "=", "custom")] };
+        var all = await CreateQueryAsync(schedule, due, cancellationToken);
+        var edges = all.Scope.Edges;
         var named = new NamedEventQuery(all.Scope, all.Name)
         {
             Filters = [.. all.Filters.Where(f => f.Key == "event_type")],
@@ -40,7 +37,10 @@ sealed class FieldCheck(NamedEventReader reader)
             return new(HasEvents: false, []);
         if (all.EventType != "custom" && (await reader.ReadGapsAsync(all, cancellationToken)).HasHiddenTexts)
             return new(HasEvents: true, new() { [Subject.Whole] = NamedEventInputs.HiddenTexts });
+        if (await FindArrayAsync(schedule, due, all, cancellationToken) is { } array)
+            return new(HasEvents: true, new() { [Subject.Whole] = array });
 
+        var findings = new FieldFindings(HasEvents: true, []);
         foreach (
             var use in all.KeyUses.Where(use => use.Parameter != "value" && NamedEventQuery.IsField(use.Key)).Distinct()
         )
@@ -59,20 +59,80 @@ sealed class FieldCheck(NamedEventReader reader)
                         cancellationToken
                     )
                 );
-            if (FindFault(use, buckets) is { } fault)
+            if (FindFault(use, buckets) is not { } fault)
+                continue;
+            if (
+                use != new KeyUse("group_by", schedule.Input.GroupKey!)
+                || buckets.TrueForAll(bucket => bucket.Missing == bucket.Count)
+            )
                 return new(HasEvents: true, new() { [Subject.Whole] = fault });
+            findings = findings with
+            {
+                LostGroupKey = (NamedEventSubjects.CreateRun(schedule, due, all, [null]).Subject, fault),
+            };
         }
-        Dictionary<Subject, string> faults = [];
         if (all.Value is null || !NamedEventRequest.NeedsValue(schedule.Input.Metric))
-            return new(HasEvents: true, faults);
+            return findings;
         var rows = await reader.ReadSeriesAsync(all with { GroupBy = schedule.Input.EachKeys }, cancellationToken);
         foreach (
-            var group in rows.Where(row => row.Keys is [] or [not null, ..])
+            var group in rows.Where(row => !row.IsOther)
                 .GroupBy(row => NamedEventSubjects.CreateRun(schedule, due, all, row.Keys!).Subject)
         )
-            if (FindFault(new("value", all.Value), [.. group]) is { } fault)
-                faults[group.Key] = fault;
-        return new(HasEvents: true, faults);
+            // Events that lack both the grouping field and the value are of another kind.
+            if (
+                !(group.First().Keys is [null] && group.All(row => row.Missing == row.Count))
+                && FindFault(new("value", all.Value), [.. group]) is { } fault
+            )
+                findings.Faults[group.Key] = fault;
+        return findings;
+    }
+
+    /// <returns>The fault if a field that the schedule reads has recently been an array or an object.</returns>
+    public async Task<string?> FindArrayAsync(Schedule schedule, DateTime due, CancellationToken cancellationToken) =>
+        await FindArrayAsync(
+            schedule,
+            due,
+            await CreateQueryAsync(schedule, due, cancellationToken),
+            cancellationToken
+        );
+
+    async Task<string?> FindArrayAsync(
+        Schedule schedule,
+        DateTime due,
+        NamedEventQuery query,
+        CancellationToken cancellationToken
+    )
+    {
+        var recentFrom = due - schedule.Input.SilentFor ?? schedule.GetRecentFrom(due, null);
+        foreach (var key in query.KeyUses.Select(use => use.Key).Where(NamedEventQuery.IsField).Distinct())
+            if (
+                await reader.ReadLastArrayAsync(query, key, cancellationToken) is ({ } array, var plain)
+                && (array >= recentFrom || !(plain > array))
+            )
+                return $"{key} is an array or an object in recent events, so it can't be compared. Send a single text, number or boolean.";
+        return null;
+    }
+
+    /// <summary>Returns the query of the schedule's window, with all keys that it reads.</summary>
+    async Task<NamedEventQuery> CreateQueryAsync(Schedule schedule, DateTime due, CancellationToken cancellationToken)
+    {
+        var (from, to) = schedule.GetWindow(due);
+        var query = NamedEventRequest.CreateQuery(schedule.Tenant, schedule.Input.Event!);
+        List<DateTime> edges = schedule.Input.SilentFor is null
+            ? [.. schedule.EnumerateBuckets(schedule.GetBucketBefore(from, 0)).TakeWhile(start => start < to), to]
+            : [from, to.AddMinutes(1)];
+        query = query with
+        {
+            GroupBy = schedule.Input.EventsWithAllKeys.GroupBy!,
+            Scope = query.Scope with { Edges = edges },
+        };
+        // Anyone with a public key can send an interaction with the name of a custom event.
+        return query.EventType is null && await reader.IsCustomAsync(query, cancellationToken)
+            ? query with
+            {
+                Filters = [.. query.Filters, new KeyFilter("event_type", "=", "custom")],
+            }
+            : query;
     }
 
     /// <param name="buckets">The buckets that have events, oldest first.</param>

@@ -74,7 +74,10 @@ sealed class JudgedInput(JsonElement metadata)
                 [.. Values.TakeLast(times.Count)],
                 [.. times.Intersect(anomalies.Select(row => row.Time ?? default))],
                 low,
-                high
+                high,
+                GetItems(metadata, "dates") is [_, ..] dates
+                    ? [.. dates.TakeLast(times.Count).Select(d => $"{d}")]
+                    : null
             );
     }
 

@@ -8,7 +8,8 @@ namespace Pipeline.Analysis.Schedules.Judging;
 /// <param name="Metadata">A JSON object, if the job got as far as its algorithm.</param>
 sealed record JobOutcome(Subject Subject, string? Result, string? Metadata, string? ErrorCode, string? ErrorMessage)
 {
-    public const string Timeout = "timeout";
+    public const string Timeout = "timeout",
+        TooLarge = "too_large";
 
     /// <summary>
     /// The errors after which the same job may succeed. A timeout isn't one: its retry would delay other jobs.
@@ -38,14 +39,19 @@ sealed class ResultJudge(Schedule schedule, DateTime due, DateTime? previousDue,
 
     readonly DateTime _recentFrom = schedule.GetRecentFrom(due, previousDue);
 
+    public bool HasRunBefore { get; init; }
+
+    bool IsShare => schedule.Input.Event?.Share is not null;
+
+    /// <param name="baseline">The subject's values as they were last judged, if they are known.</param>
     /// <returns>
     /// The state of the job's subject, followed by one for each user who is unusual among the others.
     /// </returns>
-    public IEnumerable<GroupState> Judge(JobOutcome job)
+    public IEnumerable<GroupState> Judge(JobOutcome job, JudgedBuckets? baseline = null)
     {
         var input = new JudgedInput(Parse(job.Metadata));
         if (job.Result is null)
-            return [JudgeError(job, input)];
+            return [JudgeError(job, input) with { Judged = LateAnomalies.Remember(input, due, [], [], baseline) }];
         var result = Parse(job.Result);
         var field = Array.Find(IndexFields, name => JudgedInput.Get(result, name).ValueKind == JsonValueKind.Array)
             ?? (result.TryGetProperty("anomalies", out _) ? "anomalies" : null);
@@ -63,9 +69,13 @@ sealed class ResultJudge(Schedule schedule, DateTime due, DateTime? previousDue,
             JudgedInput.ToNumber(JudgedInput.Get(result, "high"))
         );
         var users = anomalies.Where(row => row.UserId is not null).DistinctBy(row => row.UserId).ToList();
-        var newest = anomalies.Where(row => row.UserId is null && !(row.Time < _recentFrom)).MaxBy(row => row.Time);
+        var recent = anomalies.FindAll(row => row.UserId is null && !(row.Time < _recentFrom));
+        var late = LateAnomalies.Find(schedule, input, anomalies.Where(row => row.Time < _recentFrom), baseline);
+        List<InputRow> firing = [.. recent, .. late];
+        // After a change or an erasure, any old anomaly may have fired already.
+        var reported = baseline is null && HasRunBefore ? anomalies : firing;
         var state =
-            newest is not null ? Fire(job.Subject, newest)
+            firing.MaxBy(row => row.Time) is { } newest ? Fire(job.Subject, newest)
             : !HasRecentData(input)
                 ? new(job.Subject, ScheduleState.NoData, $"There are no recent values to check.{input.Warnings}")
             : field is null
@@ -80,14 +90,25 @@ sealed class ResultJudge(Schedule schedule, DateTime due, DateTime? previousDue,
             state with
             {
                 Chart = input.CreateChart(anomalies, low, high),
+                Judged = LateAnomalies.Remember(input, due, anomalies, reported, baseline),
             },
             .. users.Select(row => Fire(job.Subject with { UserId = row.UserId }, row)),
         ];
 
         GroupState Fire(Subject subject, InputRow row)
         {
-            var summary = Summarize(subject, row, low, high);
-            return new(subject, ScheduleState.Firing, $"{summary}.") { Alert = summary };
+            var limit =
+                row.Value < low ? low
+                : row.Value > high ? high
+                : null;
+            var isLate = row.Time < _recentFrom;
+            var summary = Summarize(subject, row, limit) + (isLate ? ". It changed after an earlier run" : "");
+            var kind = IsShare ? FindingKind.Share : FindingKind.Value;
+            return new(subject, ScheduleState.Firing, $"{summary}.")
+            {
+                Alert = summary,
+                Finding = new($"{summary}.", subject, kind, row.Time, row.Value, limit, row.LocalDate, isLate),
+            };
         }
     }
 
@@ -102,6 +123,7 @@ sealed class ResultJudge(Schedule schedule, DateTime due, DateTime? previousDue,
             ),
             "too_few_values" => (ScheduleState.NoData, $"There is too little history. {job.ErrorMessage}"),
             "invalid_input" when isEmpty => (ScheduleState.NoData, "There are no recent values to check."),
+            JobOutcome.TooLarge => (ScheduleState.Failing, $"{job.ErrorMessage}"),
             _ when job.IsTemporary => (
                 ScheduleState.Failing,
                 $"The algorithm {schedule.Algorithm} couldn't run ({job.ErrorCode}). {job.ErrorMessage}"
@@ -137,9 +159,9 @@ sealed class ResultJudge(Schedule schedule, DateTime due, DateTime? previousDue,
     /// <summary>
     /// For example: <c>errors in the project "streets" was 31 on 2026-03-02, above the limit of 20</c>.
     /// </summary>
-    string Summarize(Subject subject, InputRow row, double? low, double? high)
+    string Summarize(Subject subject, InputRow row, double? limit)
     {
-        var what = schedule.Input.MetricLabel + subject.Describe();
+        var what = schedule.Input.MetricInFull + subject.Describe();
         var time = row.Time?.ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture);
         var when = (row, schedule.BucketName) switch
         {
@@ -150,7 +172,7 @@ sealed class ResultJudge(Schedule schedule, DateTime due, DateTime? previousDue,
             (_, "week") => $"in the week of {row.LocalDate}",
             _ => $"on {row.LocalDate}",
         };
-        var (side, limit) = row.Value < low ? ("below", low) : ("above", row.Value > high ? high : null);
+        var side = row.Value < limit ? "below" : "above";
         // Rounding must not make the value look equal to its limit.
         var isExact = Format(row.Value, isExact: false) == Format(limit, isExact: false);
         var reason = limit is null ? "which is unusual" : $"{side} the limit of {Format(limit, isExact)}";
@@ -159,8 +181,10 @@ sealed class ResultJudge(Schedule schedule, DateTime due, DateTime? previousDue,
             : $"{what} was {Format(row.Value, isExact)} {when}, {reason}";
     }
 
-    static string? Format(double? value, bool isExact)
+    string? Format(double? value, bool isExact)
     {
+        if (IsShare)
+            return (100 * value)?.ToString(isExact ? "G15" : "G4", CultureInfo.InvariantCulture) + "%";
         var rounded = value is (> -1 and < 1) or <= -1e15 or >= 1e15 ? "G4" : "0.##";
         return value?.ToString(isExact ? "R" : rounded, CultureInfo.InvariantCulture);
     }

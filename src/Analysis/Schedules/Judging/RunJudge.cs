@@ -7,26 +7,31 @@ namespace Pipeline.Analysis.Schedules.Judging;
 sealed class RunJudge(FieldCheck fields, ScheduledRuns runs)
 {
     /// <param name="previousDue">The due time of the last earlier run that judged its data.</param>
+    /// <param name="previous">The groups of the previous run.</param>
     public async Task<Verdict> JudgeAsync(
         Schedule schedule,
         DateTime due,
         DateTime? previousDue,
+        IReadOnlyList<GroupState> previous,
         IAsyncEnumerable<JobOutcome> jobs,
         CancellationToken cancellationToken
     )
     {
-        var (hasEvents, faults) = schedule.Input.Event is null
+        var findings = schedule.Input.Event is null
             ? new(await HasWorkAsync(schedule, due, cancellationToken), [])
             : await fields.CheckAsync(schedule, due, cancellationToken);
-        var judge = new ResultJudge(schedule, due, previousDue, hasEvents);
+        var judge = new ResultJudge(schedule, due, previousDue, findings.HasEvents)
+        {
+            HasRunBefore = previous.Count > 0 || previousDue is not null,
+        };
+        var getBaseline = LateAnomalies.GetBaselines(schedule, previous);
         var (groups, shouldRetry) = (new Dictionary<Subject, GroupState>(), false);
         await foreach (var job in jobs)
         {
             shouldRetry |= job.IsTemporary;
-            foreach (var group in judge.Judge(job))
+            foreach (var group in judge.Judge(job, getBaseline(job.Subject)))
                 groups[group.Subject] =
-                    group.State != ScheduleState.Failing
-                    && (faults.GetValueOrDefault(Subject.Whole) ?? faults.GetValueOrDefault(group.Subject)) is { } fault
+                    group.State != ScheduleState.Failing && findings.FindFault(group.Subject) is { } fault
                         ? group with
                         {
                             State = ScheduleState.Failing,
@@ -34,11 +39,31 @@ sealed class RunJudge(FieldCheck fields, ScheduledRuns runs)
                         }
                         : group;
         }
-        return groups.Count > 0 ? new([.. groups.Values], shouldRetry)
-            : faults.TryGetValue(Subject.Whole, out var reason) ? Verdict.Failure(reason)
-            : new([
-                new(Subject.Whole, ScheduleState.NoData, "No project, user or group has enough data in the window."),
-            ]);
+        // If the events without the grouping field are unusual, that matters more than why they lack it.
+        if (findings.LostGroupKey is var (subject, reason) && groups.GetValueOrDefault(subject)?.Alert is null)
+            groups[subject] = new(subject, ScheduleState.Failing, reason);
+        if (groups.Count == 0)
+            return findings.FindFault(Subject.Whole) is { } fault
+                ? Verdict.Failure(fault)
+                : new([
+                    new(Subject.Whole, ScheduleState.NoData, "No project, user or group has enough data in the window.")
+                    {
+                        Judged = new(due, [], []),
+                    },
+                ]);
+        // A retry follows within seconds, so it must find a late anomaly again for anyone to be notified.
+        return new(
+            [
+                .. from state in groups.Values
+                select shouldRetry || state.State == ScheduleState.Failing
+                    ? state with
+                    {
+                        Judged = getBaseline(state.Subject),
+                    }
+                    : state,
+            ],
+            shouldRetry
+        );
     }
 
     /// <summary>With <c>each</c>, only subjects with work get a job.</summary>

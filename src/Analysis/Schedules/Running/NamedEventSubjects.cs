@@ -33,7 +33,7 @@ sealed class NamedEventSubjects(NamedEventReader reader)
             days.Add(day);
         query = query with { Scope = query.Scope with { Edges = [.. days, to] } };
         var rows = await reader.ReadSeriesAsync(query, cancellationToken);
-        var runs = rows.Where(row => row.Keys is [not null, ..])
+        var runs = rows.Where(row => !row.IsOther)
             .CountBy(row => CreateRun(schedule, due, query, row.Keys!))
             .Where(run => run.Value >= input.MinDays)
             .Select(run => run.Key);

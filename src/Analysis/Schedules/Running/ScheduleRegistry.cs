@@ -32,8 +32,8 @@ sealed class ScheduleRegistry(NpgsqlDataSource database)
     /// <summary>A run that already has jobs is from an earlier release. Judging it continues its alerts.</summary>
     const string RegisterSql = $"""
         INSERT INTO control.schedules
-            (tenant, name, digest, is_stored, is_personal, algorithm, metric, bucket, is_urgent, next_run_at, phase, due_at, run_id)
-        SELECT @tenant, @name, @digest, @isStored, @isPersonal, nullif(@algorithm, ''), @metric, @bucket, @isUrgent, @nextRunAt,
+            (tenant, name, title, senders, digest, is_stored, is_personal, algorithm, metric, bucket, is_urgent, next_run_at, phase, due_at, run_id)
+        SELECT @tenant, @name, @title::text, @senders::bytea, @digest, @isStored, @isPersonal, nullif(@algorithm, ''), @metric, @bucket, @isUrgent, @nextRunAt,
             (due IS NOT NULL)::int, due, CASE WHEN @runsAtOnce THEN {ScheduleStore.NewRunId} ELSE 0 END
         FROM (SELECT CASE WHEN @runsAtOnce THEN date_trunc('minute', now())
             WHEN @latestDue::timestamptz > now() - @catchUpPeriod OR EXISTS (SELECT FROM control.scheduled_runs
@@ -42,7 +42,10 @@ sealed class ScheduleRegistry(NpgsqlDataSource database)
         ON CONFLICT (tenant, name) DO UPDATE SET {ScheduleStore.StartAgain}, due_at = date_trunc('minute', now()),
             digest = excluded.digest, is_stored = excluded.is_stored, is_personal = schedules.is_personal OR excluded.is_personal,
             algorithm = excluded.algorithm, metric = excluded.metric, bucket = excluded.bucket, is_urgent = excluded.is_urgent,
-            seen_at = now(), next_run_at = excluded.next_run_at, failures = 0, judged_due_at = NULL, previous_due_at = NULL
+            seen_at = now(), next_run_at = excluded.next_run_at, failures = 0, previous_due_at = NULL,
+            title = excluded.title, senders = excluded.senders,
+            judged_due_at = CASE WHEN schedules.senders = excluded.senders THEN schedules.judged_due_at END,
+            dismissed_before = CASE WHEN schedules.senders <> excluded.senders THEN NULL ELSE schedules.dismissed_before END
         WHERE schedules.digest <> excluded.digest AND (schedules.seen_at < now() - interval '30 seconds'
             OR CASE WHEN schedules.is_stored = excluded.is_stored THEN @isJustLoaded ELSE schedules.is_stored END)
         """;
@@ -149,6 +152,8 @@ sealed class ScheduleRegistry(NpgsqlDataSource database)
         {
             schedule.Tenant,
             schedule.Name,
+            schedule.Title,
+            senders = schedule.Input.DigestSenders(),
             schedule.Digest,
             schedule.IsStored,
             schedule.Input.IsPersonal,

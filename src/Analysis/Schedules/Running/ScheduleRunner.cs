@@ -14,6 +14,7 @@ sealed class ScheduleRunner(
     RunJobs jobs,
     RunJudge judge,
     SilenceJudge silence,
+    Dismissals dismissals,
     AnalysisSettings settings,
     ILogger<ScheduleRunner> log
 )
@@ -46,7 +47,7 @@ sealed class ScheduleRunner(
     Task<ScheduleRow?> StepAsync(Schedule schedule, ScheduleRow row, CancellationToken cancellationToken) =>
         row.Phase switch
         {
-            RunPhase.Done => store.SaveAsync(Start(schedule, row), groups: null, cancellationToken),
+            RunPhase.Done => store.SaveAsync(Start(schedule, row), verdict: null, cancellationToken),
             RunPhase.Waiting => WaitAsync(schedule, row, cancellationToken),
             _ => FollowAsync(schedule, row, cancellationToken),
         };
@@ -110,7 +111,7 @@ sealed class ScheduleRunner(
             {
                 Phase = subjects > limit ? RunPhase.Probing : RunPhase.Running,
             },
-            groups: null,
+            verdict: null,
             cancellationToken
         );
     }
@@ -149,7 +150,7 @@ sealed class ScheduleRunner(
                     State = ScheduleState.Failing,
                     Reason = reason,
                 },
-                groups: null,
+                verdict: null,
                 cancellationToken
             );
         return null;
@@ -168,11 +169,13 @@ sealed class ScheduleRunner(
             return await FinishAsync(schedule, row, Verdict.Failure(Reason, shouldRetry: true), cancellationToken);
         }
         var due = row.DueAt!.Value;
+        var previous = await ReadGroupsAsync(row, cancellationToken);
         var verdict = schedule.Input.SilentFor is null
             ? await judge.JudgeAsync(
                 schedule,
                 due,
                 row.EarlierDueAt,
+                previous,
                 jobs.ReadOutcomesAsync(row, cancellationToken),
                 cancellationToken
             )
@@ -180,31 +183,33 @@ sealed class ScheduleRunner(
                 schedule,
                 due,
                 row.ReadAt,
-                row.JudgedDueAt is null ? [] : await states.ReadGroupsAsync(row.Tenant, row.Name, cancellationToken),
+                await dismissals.ReadAsync(row.Tenant, row.Name, cancellationToken) ?? new(due),
+                previous,
                 // After a failure or an erasure, the stored groups are incomplete.
-                knownAt: row is { State: ScheduleState.Ok or ScheduleState.Firing, IsErased: false }
-                    ? row.JudgedDueAt
-                    : null,
+                previousDue: row is { State: not ScheduleState.Failing, IsErased: false } ? row.JudgedDueAt : null,
                 cancellationToken
             );
         if (!hasTimeout && !verdict.ShouldRetry && verdict.Groups.Any(group => group.State != ScheduleState.Failing))
             row = row with { PreviousDueAt = row.EarlierDueAt, JudgedDueAt = due };
-        return await FinishAsync(schedule, row, verdict, cancellationToken);
+        return await FinishAsync(schedule, row, verdict, cancellationToken, previous);
     }
+
+    /// <summary>Of the groups of an earlier definition, only the alerts continue.</summary>
+    async Task<List<GroupState>> ReadGroupsAsync(ScheduleRow row, CancellationToken cancellationToken) =>
+        (await states.ReadGroupsAsync(row.Tenant, row.Name, cancellationToken)).ConvertAll(group =>
+            row.JudgedDueAt is null ? group with { Judged = null, LastEventAt = null, Chart = null } : group
+        );
 
     /// <returns>Null, because no step follows.</returns>
     async Task<ScheduleRow?> FinishAsync(
         Schedule schedule,
         ScheduleRow row,
         Verdict verdict,
-        CancellationToken cancellationToken
+        CancellationToken cancellationToken,
+        List<GroupState>? previous = null
     )
     {
-        verdict = verdict.After(
-            await states.ReadGroupsAsync(row.Tenant, row.Name, cancellationToken),
-            schedule,
-            row.ReadAt
-        );
+        verdict = verdict.After(previous ?? await ReadGroupsAsync(row, cancellationToken), schedule, row.ReadAt);
         var finished = row with
         {
             Phase = RunPhase.Done,
@@ -214,7 +219,7 @@ sealed class ScheduleRunner(
             Failures = verdict.ShouldRetry ? row.Failures + 1 : 0,
             RetryAt = verdict.ShouldRetry ? row.ReadAt.AddSeconds(Math.Min(10 * Math.Pow(2, row.Failures), 900)) : null,
         };
-        if (await store.SaveAsync(finished, verdict.Groups, cancellationToken) is null)
+        if (await store.SaveAsync(finished, verdict, cancellationToken) is null)
             return null;
         _waits.Remove(schedule.Key);
         log.ScheduleJudged(schedule.Name, row.DueAt!.Value, verdict.State);

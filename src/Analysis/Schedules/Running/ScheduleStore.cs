@@ -1,3 +1,4 @@
+using Pipeline.Analysis.Schedules.Judging;
 using Pipeline.Sinks.AnalysisJobs;
 using Pipeline.Sinks.Schedules;
 
@@ -70,12 +71,13 @@ sealed class ScheduleStore(NpgsqlDataSource database)
             UPDATE control.schedules SET version = version + 1, phase = @phase, due_at = @dueAt, run_id = @runId,
                 is_complete = @isComplete, is_erased = @isErased, failures = @failures, retry_at = @retryAt,
                 next_run_at = @nextRunAt, judged_due_at = @judgedDueAt, previous_due_at = @previousDueAt,
+                dismissed = coalesce(@dismissed::text[], dismissed),
                 last_run_at = CASE WHEN @phase = 0 THEN now() ELSE last_run_at END,
                 state = @state, reason = @reason, state_since = CASE WHEN state = @state THEN state_since ELSE now() END
             WHERE tenant = @tenant AND name = @name AND version = @version RETURNING *
         ), history AS (
-            INSERT INTO control.schedule_history (tenant, schedule, state, reason)
-            SELECT tenant, name, state, reason FROM saved WHERE state_since = now()
+            INSERT INTO control.schedule_history (tenant, schedule, state, reason, finding)
+            SELECT tenant, name, state, reason, @finding::json FROM saved WHERE state_since = now()
         )
         SELECT is_personal FROM saved
         """;
@@ -84,9 +86,9 @@ sealed class ScheduleStore(NpgsqlDataSource database)
 
     const string InsertGroupsSql = """
         INSERT INTO control.schedule_groups (tenant, schedule, project_id, user_id, group_label, state, reason, alert,
-            alert_since, alert_until, last_event_at, chart, position)
+            alert_since, alert_until, last_event_at, chart, finding, judged, position)
         SELECT $1, $2, * FROM unnest($3, $4, $5, $6, $7, $8, $9::timestamptz[], $10::timestamptz[], $11::timestamptz[],
-            $12::json[]) WITH ORDINALITY
+            $12::json[], $13::json[], $14::json[]) WITH ORDINALITY
         """;
 
     const string DeleteOldSql = """
@@ -99,18 +101,14 @@ sealed class ScheduleStore(NpgsqlDataSource database)
     public Task<List<ScheduleRow>> ReadWorkAsync(CancellationToken cancellationToken) =>
         database.Command(ReadSql).ToListAsync<ScheduleRow>(cancellationToken);
 
-    /// <param name="groups">They replace the schedule's groups. Null keeps them.</param>
+    /// <param name="verdict">Its groups replace the schedule's. Null keeps them.</param>
     /// <returns>The saved row, or null if another process or an erasure was first.</returns>
-    public async Task<ScheduleRow?> SaveAsync(
-        ScheduleRow row,
-        IReadOnlyList<GroupState>? groups,
-        CancellationToken cancellationToken
-    )
+    public async Task<ScheduleRow?> SaveAsync(ScheduleRow row, Verdict? verdict, CancellationToken cancellationToken)
     {
         await using var session = await database.OpenConnectionAsync(cancellationToken);
         await using var transaction = await session.BeginTransactionAsync(cancellationToken);
         var wasErased =
-            groups is not null
+            verdict is not null
             && await ScheduledRuns.WasErasedSinceAsync(session, row.Tenant, row.ReadAt, cancellationToken);
         var values = new
         {
@@ -129,13 +127,15 @@ sealed class ScheduleStore(NpgsqlDataSource database)
             row.PreviousDueAt,
             state = (short)row.State,
             row.Reason,
+            dismissed = verdict?.Dismissed,
+            finding = JsonSerializer.Serialize(verdict?.Finding),
         };
         if (
             await session.NamedCommand(SaveSql, values).ToListAsync<bool>(cancellationToken) is not [var isPersonal]
             || isPersonal && wasErased
         )
             return null;
-        if (groups is not null)
+        if (verdict?.Groups is { } groups)
         {
             await session.Command(DeleteGroupsSql, row.Tenant, row.Name).RunAsync(cancellationToken);
             await session
@@ -152,7 +152,9 @@ sealed class ScheduleStore(NpgsqlDataSource database)
                     groups.Column(g => g.AlertSince),
                     groups.Column(g => g.AlertUntil),
                     groups.Column(g => g.LastEventAt),
-                    groups.Column(g => JsonSerializer.Serialize(g.Chart))
+                    groups.Column(g => JsonSerializer.Serialize(g.Chart)),
+                    groups.Column(g => JsonSerializer.Serialize(g.Finding)),
+                    groups.Column(g => JsonSerializer.Serialize(g.Judged))
                 )
                 .RunAsync(cancellationToken);
         }

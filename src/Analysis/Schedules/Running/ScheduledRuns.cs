@@ -92,7 +92,7 @@ sealed class ScheduledRuns(NpgsqlDataSource database)
             WHERE r.produced_at IS NULL AND {Lease.IsExpiredSince("r.claimed_at", "$2")}
                 AND r.tenant || '/' || r.schedule = ANY($1) AND t.state = 1
             LIMIT {BatchSize} FOR UPDATE OF r SKIP LOCKED)
-        RETURNING tenant, request_id, schedule, due_at, project_id, user_id, group_value, run_id, digest
+        RETURNING tenant, request_id, schedule, due_at, project_id, user_id, group_value, group_label, run_id, digest
         """;
 
     static readonly string DeleteSql = $"""
@@ -257,7 +257,10 @@ sealed class ScheduledRuns(NpgsqlDataSource database)
         return rows.ConvertAll(r =>
             (
                 new JobKey(r.Tenant, r.RequestId),
-                new ScheduledRun(r.Schedule, r.DueAt, r.ProjectId, r.UserId, r.GroupValue) { RunId = r.RunId },
+                new ScheduledRun(r.Schedule, r.DueAt, r.ProjectId, r.UserId, r.GroupValue, r.GroupLabel)
+                {
+                    RunId = r.RunId,
+                },
                 r.Digest
             )
         );
@@ -278,6 +281,7 @@ sealed class ScheduledRuns(NpgsqlDataSource database)
         string? ProjectId,
         string? UserId,
         string? GroupValue,
+        string? GroupLabel,
         long RunId,
         byte[] Digest
     );

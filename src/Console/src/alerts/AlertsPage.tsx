@@ -16,39 +16,56 @@ const REFRESH_MS = 3000;
 /** Each open card loads its chart, so only the first ones are open. */
 const OPEN_MAX = 3;
 
+/** A deleted alert keeps the place and the height of its card, so that no other one slides under the pointer. */
+interface Deleted {
+  schedule: Schedule;
+  index: number;
+  height: number;
+}
+
 export function AlertsPage(): VNode {
   const list = useQuery(SCHEDULES, {}, REFRESH_MS);
-  const [deleted, setDeleted] = useState<Schedule>();
+  const [deleted, setDeleted] = useState<Deleted[]>([]);
 
   async function restore({ name, definition }: Schedule): Promise<void> {
     await request('put', SCHEDULE, { path: { name }, body: definition });
-    setDeleted(undefined);
+    setDeleted(all => all.filter(({ schedule }) => schedule.name !== name));
     list.reload();
+  }
+
+  function renderCards(schedules: Schedule[], notifications: Schema<'Notifications'>): VNode[] {
+    const rows: (Deleted | { schedule: Schedule; height?: undefined })[] = schedules
+      .filter(({ name }) => !deleted.some(({ schedule }) => schedule.name === name))
+      .map(schedule => ({ schedule }));
+    for (const row of deleted.toSorted((a, b) => a.index - b.index)) rows.splice(row.index, 0, row);
+    return rows.map(({ schedule, height }, index) =>
+      height === undefined ? (
+        <ScheduleCard
+          key={schedule.name}
+          schedule={schedule}
+          isLinked={schedule.name === param('name')}
+          startsOpen={index < OPEN_MAX && schedule.state === 'firing'}
+          notifiesOfUsers={!notifications.is_set_up || notifications.includes_users}
+          onChanged={list.reload}
+          onDeleted={pixels => setDeleted(all => [...all, { schedule, index, height: pixels }])}
+        />
+      ) : (
+        <div key={schedule.name} class="card schedule" style={{ minHeight: `${height}px` }} role="status">
+          <p>{t('The alert {name} was deleted.', { name: schedule.title ?? schedule.name })}</p>
+          <ActionButton onClick={() => restore(schedule)}>{t('Undo')}</ActionButton>
+        </div>
+      ),
+    );
   }
 
   return (
     <Page title={t('Alerts')}>
-      {deleted && (
-        <Banner tone="accent" action={<ActionButton onClick={() => restore(deleted)}>{t('Undo')}</ActionButton>}>
-          {t('The alert {name} was deleted.', { name: deleted.name })}
-        </Banner>
-      )}
       <Load query={list}>
         {({ schedules, notifications }) => (
           <>
             <Headline schedules={schedules} />
             <NotificationStatus {...notifications} />
-            {schedules.map((schedule, i) => (
-              <ScheduleCard
-                key={schedule.name}
-                schedule={schedule}
-                isLinked={schedule.name === param('name')}
-                startsOpen={i < OPEN_MAX && schedule.state === 'firing'}
-                notifiesOfUsers={!notifications.is_set_up || notifications.includes_users}
-                onChanged={list.reload}
-                onDeleted={() => setDeleted(schedule)}
-              />
-            ))}
+            {renderCards(schedules, notifications)}
           </>
         )}
       </Load>

@@ -4,12 +4,8 @@ import { t } from '../i18n/messages';
 import { Dialog } from '../ui/Dialog';
 import { Field, Form } from '../ui/Form';
 import { NumberInput } from '../ui/NumberInput';
+import { type Definition, readDefinition, toMinutes } from './definition';
 import { SCHEDULE, type Schedule } from './states';
-
-interface Definition {
-  parameters?: Record<string, unknown>;
-  input: Record<string, unknown>;
-}
 
 interface Limit {
   label: string;
@@ -19,8 +15,6 @@ interface Limit {
   change: (value: number) => Definition;
 }
 
-const UNIT_MINUTES: Record<string, number> = { m: 1, h: 60, d: 1440 };
-
 /** The API takes up to 10,000 of each unit. */
 export const SILENCE_MINUTES_MAX = 10_000;
 
@@ -29,15 +23,23 @@ export function limitLabel(side: 'max' | 'min', isShare: boolean): string {
   return side === 'max' ? t('Upper limit') : t('Lower limit');
 }
 
+export function TitleField({ title }: { title?: string | null }): VNode {
+  return (
+    <Field label={t('Name (optional)')}>
+      <input name="title" defaultValue={title ?? ''} maxLength={100} autocomplete="off" />
+    </Field>
+  );
+}
+
 /** The limit of a saved schedule, if it has exactly one. */
 export function readLimit(schedule: Schedule): Limit | undefined {
-  const definition = schedule.definition as Definition | null;
+  const definition = readDefinition(schedule);
   if (!definition) return undefined;
   const { parameters, input } = definition;
   if (typeof input.silent_for === 'string')
     return {
       label: t('Minutes without an event'),
-      value: Number.parseInt(input.silent_for, 10) * (UNIT_MINUTES[input.silent_for.slice(-1)] ?? 1),
+      value: toMinutes(input.silent_for),
       isMinutes: true,
       change: minutes => ({ ...definition, input: { ...input, silent_for: `${minutes}m` } }),
     };
@@ -65,12 +67,12 @@ export function LimitDialog({
 }): VNode | null {
   const limit = readLimit(schedule);
   if (!limit) return null;
-  const save = ({ value }: Record<string, string>): Promise<void> =>
-    request('put', SCHEDULE, { path: { name: schedule.name }, body: limit.change(Number(value)) })
+  const save = ({ value, title }: Record<string, string>): Promise<void> =>
+    request('put', SCHEDULE, { path: { name: schedule.name }, body: { ...limit.change(Number(value)), title: title?.trim() || undefined } })
       .then(onSaved)
       .then(onClose);
   return (
-    <Dialog title={schedule.name} onClose={onClose}>
+    <Dialog title={schedule.title ?? schedule.name} onClose={onClose}>
       <Form submitLabel={t('Save')} onSubmit={save} onCancel={onClose}>
         <Field label={limit.label}>
           <NumberInput
@@ -80,6 +82,7 @@ export function LimitDialog({
             {...(limit.isMinutes && { min: 1, max: SILENCE_MINUTES_MAX, isInteger: true })}
           />
         </Field>
+        <TitleField title={schedule.title} />
       </Form>
     </Dialog>
   );

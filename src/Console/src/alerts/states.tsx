@@ -25,6 +25,6 @@ export function StateBadge({ state }: { state: Schedule['state'] }): VNode {
 }
 
 /** Empty for the group of all events. */
-export function groupName({ group, user_id, project_id }: Schema<'ScheduleGroup'>): string {
+export function groupName({ group, user_id, project_id }: Schema<'Subject'>): string {
   return [group, user_id, project_id].filter(part => part != null).join(' · ');
 }

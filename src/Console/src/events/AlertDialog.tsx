@@ -1,21 +1,23 @@
 import type { VNode } from 'preact';
-import { useState } from 'preact/hooks';
-import { LimitChart, type Line } from '../alerts/LimitChart';
-import { limitLabel, SILENCE_MINUTES_MAX } from '../alerts/LimitDialog';
+import { useRef, useState } from 'preact/hooks';
+import { limitLabel, SILENCE_MINUTES_MAX, TitleField } from '../alerts/LimitDialog';
 import { SCHEDULE, SCHEDULES } from '../alerts/states';
+import { ApiError } from '../api/ApiError';
 import { request } from '../api/client';
+import { useAsync } from '../api/useQuery';
 import { t } from '../i18n/messages';
 import { navigate, pageUrl } from '../shell/location';
 import { Dialog } from '../ui/Dialog';
 import { Choice, Field, Form } from '../ui/Form';
 import { sentences } from '../ui/format';
-import { Banner } from '../ui/Messages';
+import { Banner, Load } from '../ui/Messages';
 import { NumberInput } from '../ui/NumberInput';
+import { AlertPreview, type Outcome } from './AlertPreview';
 import { type Condition, chooseName, findObstacle, includesCurrent, toSchedule } from './alertRule';
-import { groupId, keyName, largestFirst, type Report, type Row, valueName } from './groups';
-import { STATISTICS, type View } from './view';
+import { keyName } from './groups';
+import type { View } from './view';
 
-const LINES_MAX = 4;
+const TYPING_PAUSE_MS = 300;
 
 const CONDITIONS: [Condition, string][] = [
   ['max', t('Above a limit')],
@@ -23,37 +25,41 @@ const CONDITIONS: [Condition, string][] = [
   ['stops', t('Events stop')],
 ];
 
+/** Until a limit is entered, the preview shows the values. */
+const NO_LIMITS = { max: Number.MAX_VALUE, min: -Number.MAX_VALUE, stops: SILENCE_MINUTES_MAX };
+
 interface AlertDialogProps {
   view: View;
-  report: Report;
-  /** One row for each group. */
-  totals: Row[];
+  /** The start of the chart. */
+  from: string;
   onClose: () => void;
 }
 
-/** Makes a schedule of the chart, and shows where it would have fired. */
-export function AlertDialog({ view, report, totals, onClose }: AlertDialogProps): VNode {
+/** Makes a schedule of the chart. The server previews it, so that both judge in the same way. */
+export function AlertDialog({ view, from, onClose }: AlertDialogProps): VNode {
   const [condition, setCondition] = useState<Condition>('max');
   const [entered, setEntered] = useState<Partial<Record<Condition, number>>>({ stops: 60 });
   const isShare = view.statistic === 'share' && condition !== 'stops';
   const value = entered[condition];
   const limit = value !== undefined && isShare ? Number((value / 100).toPrecision(15)) : value;
   const obstacle = findObstacle(view, condition);
-  const times = report.buckets.filter(start => Date.parse(start) < Date.now());
-  const lines = largestFirst(totals)
-    .filter(group => !group.is_other && view.groups.every(key => group.group[key] != null))
-    .map(group => preview({ view, report, times, condition, limit }, group));
-  const hits = times.filter((_, i) => lines.some(line => line.isUnusual[i])).length;
+  const body = toSchedule(view, condition, limit ?? NO_LIMITS[condition], from);
+  const judge = (signal?: AbortSignal): Promise<Outcome> => request('post', '/api/v1/schedules/preview', { body }, signal);
+  const preview = useAsync(obstacle ? null : JSON.stringify(body), signal =>
+    new Promise(resolve => setTimeout(resolve, TYPING_PAUSE_MS)).then(() => judge(signal)),
+  );
+  // A request whose response was lost may have saved the alert, so the next one must replace it.
+  const name = useRef<string>(undefined);
 
-  async function save(): Promise<void> {
-    const { schedules } = await request('get', SCHEDULES, {});
-    const name = chooseName(
-      view,
-      condition,
-      schedules.map(schedule => schedule.name),
-    );
-    await request('put', SCHEDULE, { path: { name }, body: toSchedule(view, condition, limit ?? 0) });
-    navigate(pageUrl('alerts', { name }));
+  async function save({ title = '' }: Record<string, string>): Promise<void> {
+    // An engine that is down doesn't make the alert wrong.
+    const outcome =
+      preview.data ??
+      (await judge().catch(error => (error instanceof ApiError && error.status > 500 ? null : Promise.reject(error))));
+    if (outcome?.state === 'failing') throw new Error(t("This alert couldn't check its data, so it wasn't created."));
+    name.current ??= chooseName(view, condition, title, (await request('get', SCHEDULES, {})).schedules);
+    await request('put', SCHEDULE, { path: { name: name.current }, body: { ...body, title: title.trim() || undefined } });
+    navigate(pageUrl('alerts', { name: name.current }));
   }
 
   return (
@@ -76,26 +82,14 @@ export function AlertDialog({ view, report, totals, onClose }: AlertDialogProps)
               {...(condition === 'stops' && { min: 1, max: SILENCE_MINUTES_MAX, isInteger: true })}
             />
           </Field>
-          {lines.length > 0 && (
-            <LimitChart
-              description={t('{name} over time', { name: view.name })}
-              times={times}
-              bucket={view.bucket}
-              lines={lines
-                .toSorted((a, b) => Number(b.isUnusual.includes(true)) - Number(a.isUnusual.includes(true)))
-                .slice(0, LINES_MAX)}
-              limits={limit === undefined || condition === 'stops' ? [] : [limit]}
-              isShare={isShare}
-            />
-          )}
-          <p role="status">
-            {limit === undefined
-              ? t('Enter a limit to see when the alert would have fired.')
-              : t('It would have fired in {hits, number} of the {count, number} intervals of this chart.', {
-                  hits,
-                  count: times.length,
-                })}
-          </p>
+          <TitleField />
+          <div class="stack">
+            <Load query={preview}>
+              {outcome => (
+                <AlertPreview view={view} condition={condition} outcome={outcome} hasLimit={limit !== undefined} />
+              )}
+            </Load>
+          </div>
         </Form>
       )}
     </Dialog>
@@ -106,7 +100,7 @@ function describe(view: View, condition: Condition): string {
   const [key] = view.groups;
   const when =
     condition === 'stops'
-      ? t('It is checked every five minutes. Gaps that are shorter than an interval of the chart are not previewed.')
+      ? t('It is checked every five minutes, by the times at which the events occurred.')
       : includesCurrent(view, condition)
         ? t('It is checked every five minutes, including the current interval.')
         : t('Each interval is checked after it has ended.');
@@ -115,35 +109,4 @@ function describe(view: View, condition: Condition): string {
     key && t('Each value of {key} gets its own alert.', { key: keyName(key) }),
     key && condition === 'min' && t('A group that stays silent is no longer checked. For that, use “Events stop”.'),
   );
-}
-
-interface Rule {
-  view: View;
-  report: Report;
-  times: string[];
-  condition: Condition;
-  limit?: number;
-}
-
-function preview({ view, report, times, condition, limit }: Rule, group: Row): Line {
-  const statistic = condition === 'stops' ? 'count' : view.statistic;
-  const id = groupId(group);
-  const rows = new Map(report.rows.filter(row => groupId(row) === id).map(row => [row.start, row[statistic]]));
-  const values = times.map(
-    start => rows.get(start) ?? (['count', 'distinct_count', 'sum'].includes(statistic) ? 0 : null),
-  );
-  const ends = times.map((_, i) => Date.parse(report.buckets[i + 1] ?? report.window.to ?? ''));
-  let lastEvent = Number.POSITIVE_INFINITY;
-  const isUnusual = values.map((value, i) => {
-    const end = ends[i] || Date.now();
-    if (limit === undefined || value == null) return false;
-    if (condition === 'stops') {
-      if (value > 0) lastEvent = end;
-      return Math.min(end, Date.now()) - lastEvent > limit * 60_000;
-    }
-    const isChecked = end < Date.now() || includesCurrent(view, condition);
-    return isChecked && (condition === 'max' ? value > limit : value < limit);
-  });
-  const label = view.groups.map(key => valueName(report, group, key)).join(' · ') || STATISTICS[statistic];
-  return { label, values, isUnusual };
 }

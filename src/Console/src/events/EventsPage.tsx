@@ -43,6 +43,7 @@ const NAME_COLUMNS: Column<Schema<'SeenEvent'>>[] = [
 export function EventsPage(): VNode {
   const names = useLiveQuery('/api/v1/stats/events', { query: { ...selectedWindow(), project_id: selectedProject() } });
   const name = param('name') ?? names.data?.events[0]?.name;
+  const [hasArrived, setHasArrived] = useState(false);
   // A shared link must keep its event when another one becomes the most frequent.
   useLayoutEffect(() => {
     if (name !== param('name')) navigate(currentUrl({ name }), { replace: true });
@@ -60,10 +61,15 @@ export function EventsPage(): VNode {
                 <Empty title={t('No events in this period')}>{t('Choose another period.')}</Empty>
               ) : (
                 <Card
-                  title={t('Send your first event')}
+                  title={hasArrived ? t('No events in this period') : t('Send your first event')}
                   subtitle={t('There are no events in this period. Choose another period, or run an example.')}
                 >
-                  <FirstEvent onArrival={names.reload} />
+                  <FirstEvent
+                    onArrival={() => {
+                      setHasArrived(true);
+                      names.reload();
+                    }}
+                  />
                 </Card>
               )}
             </>
@@ -157,8 +163,8 @@ function Explorer({ list, view }: { list: Schema<'EventList'>; view: View }): VN
         </Card>
       </div>
       {totals.data && totals.data.rows.length > 0 && <GroupTable view={view} report={totals.data} />}
-      {isAlerting && series.data && totals.data && (
-        <AlertDialog view={view} report={series.data} totals={totals.data.rows} onClose={() => setIsAlerting(false)} />
+      {isAlerting && series.data?.buckets[0] && (
+        <AlertDialog view={view} from={series.data.buckets[0]} onClose={() => setIsAlerting(false)} />
       )}
       {selection && <RowsDialog view={view} selection={selection} onClose={() => setSelection(undefined)} />}
     </>

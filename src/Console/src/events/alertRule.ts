@@ -8,7 +8,8 @@ import { selectEvents, type View } from './view';
 /** `max` and `min` are limits of the chart's values. */
 export type Condition = 'max' | 'min' | 'stops';
 
-const WINDOWS = { minute: '2h', hour: '2d', day: '28d', week: '84d' };
+/** Late events alert within these. Four days outlast a weekend offline. */
+const WINDOWS = { minute: '2h', hour: '4d', day: '31d', week: '91d' };
 
 /** These only rise while their bucket fills. */
 const RISING = ['count', 'distinct_count', 'max'];
@@ -35,8 +36,11 @@ export function includesCurrent({ statistic }: View, condition: Condition): bool
   return condition === 'max' ? RISING.includes(statistic) : condition === 'min' && statistic === 'min';
 }
 
-/** @param limit Minutes for `stops`, and otherwise in the API's unit. */
-export function toSchedule(view: View, condition: Condition, limit: number): unknown {
+/**
+ * @param limit Minutes for `stops`, and otherwise in the API's unit.
+ * @param from The start of the chart. Every sender since then is watched for silence.
+ */
+export function toSchedule(view: View, condition: Condition, limit: number, from: string): object {
   const { statistic, bucket } = view;
   const selected = selectEvents(view.name, view.filters);
   const [key] = view.groups;
@@ -46,7 +50,9 @@ export function toSchedule(view: View, condition: Condition, limit: number): unk
     filter: selected.filter?.length ? selected.filter : undefined,
     each: selected.user_id && each === 'user' ? undefined : each,
   };
-  if (condition === 'stops') return { cron: '*/5 * * * *', input: { ...events, silent_for: `${limit}m` } };
+  const days = Math.max(7, Math.ceil((Date.now() - Date.parse(from)) / 86_400_000));
+  if (condition === 'stops')
+    return { cron: '*/5 * * * *', input: { ...events, silent_for: `${limit}m`, window: `${days}d` } };
   const isCurrent = includesCurrent(view, condition);
   return {
     algorithm: 'threshold',
@@ -68,16 +74,19 @@ export function toSchedule(view: View, condition: Condition, limit: number): unk
   };
 }
 
-/** A name that no schedule has. It leaves out the values of filters, which may be personal data. */
-export function chooseName({ name, statistic }: View, condition: Condition, taken: string[]): string {
-  const event =
-    name
-      .replace(/[^A-Za-z0-9_-]+/g, '-')
-      .replace(/^-+|-+$/g, '')
-      .slice(0, 36) || 'event';
-  const base =
-    condition === 'stops' ? `${event}-stops` : `${event}-${statistic}-${condition === 'max' ? 'high' : 'low'}`;
+/** A name that no schedule has. Notifications show it. It leaves out the filters, which may have personal data. */
+export function chooseName(view: View, condition: Condition, title: string, taken: { name: string }[]): string {
+  const event = slug(view.name, 36) || 'event';
+  const suffix = condition === 'stops' ? 'stops' : `${view.statistic}-${condition === 'max' ? 'high' : 'low'}`;
+  const base = slug(title, 60) || `${event}-${suffix}`;
   let candidate = base;
-  for (let n = 2; taken.includes(candidate); n++) candidate = `${base}-${n}`;
+  for (let n = 2; taken.some(({ name }) => name === candidate); n++) candidate = `${base}-${n}`;
   return candidate;
+}
+
+function slug(text: string, length: number): string {
+  return text
+    .replace(/[^A-Za-z0-9_-]+/g, '-')
+    .replace(/^-+|-+$/g, '')
+    .slice(0, length);
 }

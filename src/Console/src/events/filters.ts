@@ -43,3 +43,11 @@ export function readFilters(text = '[]'): Filter[] {
     return [];
   }
 }
+
+/** The reverse of `filterText`. A text that isn't a filter gives none. */
+export function parseFilter(text: string): Filter[] {
+  const [, key, operator, value] = /^((?:\\.|[^\\=<>!]|!(?!=))+)(!=|[<>]=?|=)(.*)$/s.exec(text) ?? [];
+  if (key === undefined || value === undefined) return [];
+  const start = [key.replace(/\\(.)/gs, '$1'), operator as Filter[1]] as const;
+  return [value.startsWith('\\') ? [...start, value.slice(1), true] : [...start, value === 'null' ? null : value]];
+}

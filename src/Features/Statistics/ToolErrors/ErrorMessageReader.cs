@@ -1,6 +1,6 @@
 namespace Pipeline.Features.Statistics.ToolErrors;
 
-/// <param name="Message">The first 200 characters of <c>data.message</c>.</param>
+/// <param name="Message"><c>data.message</c>. One of more than 200 characters is cut there, and ends with an ellipsis.</param>
 /// <param name="Tools">The tools that reported it. An empty name stands for events without a tool.</param>
 sealed record ErrorMessage(string Message, long Count, DateTime LastAt, IReadOnlyList<string> Tools);
 
@@ -81,7 +81,8 @@ sealed class ErrorMessageReader(NpgsqlDataSource database)
         // The token excludes the quotes, which the JSON reader needs.
         var token = parsed[DataField.Message];
         var message = JsonSerializer.Deserialize<string>(parsed.Text(value).Slice(token.Start - 1, token.Length + 2))!;
-        return string.Concat(message.EnumerateRunes().Take(CharactersMax));
+        var start = string.Concat(message.EnumerateRunes().Take(CharactersMax));
+        return start.Length < message.Length ? $"{start}…" : start;
     }
 
     sealed record Row(long Errors, string? Tool, DateTime? OccurredAt, byte[]? Value);

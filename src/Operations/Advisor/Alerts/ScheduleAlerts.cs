@@ -55,20 +55,24 @@ sealed class ScheduleAlerts(ScheduleStates states, AdvisorOptions options)
     IEnumerable<Alert> CreateAnomalies(ScheduleStatus schedule, IEnumerable<GroupState> firing)
     {
         var groups = firing.Where(group => options.AlertOnUsers || group.Subject.UserId is null).ToList();
+        var unlisted = groups.Find(group => group.Finding?.Kind == FindingKind.Unlisted);
+        groups.Remove(unlisted!);
+        var rest = Math.Max(0, groups.Count - AlertsMax) + (unlisted?.Finding!.Value ?? 0);
         foreach (var group in groups.Take(AlertsMax))
-            yield return Create(group.Alert!, group.Subject, isOverflow: false) with
+            yield return Create(group.Alert!, group.Subject, isOverflow: false, group.Finding?.IsLate == true) with
             {
                 // A schedule that watches for silence has no results for Grafana.
                 DashboardUrl = schedule.Algorithm is null ? null : GetDashboardUrl(schedule, group),
             };
-        if (groups.Count > AlertsMax)
+        if (rest > 0)
             yield return Create(
-                $"Groups that are firing without an alert of their own: {groups.Count - AlertsMax}",
+                $"Groups that are firing without an alert of their own: {rest}",
                 Subject.Whole,
-                isOverflow: true
+                isOverflow: true,
+                groups.Skip(AlertsMax).Any(group => group.Finding?.IsLate == true)
             );
 
-        Alert Create(string summary, Subject subject, bool isOverflow) =>
+        Alert Create(string summary, Subject subject, bool isOverflow, bool isLate = false) =>
             new(
                 "AnalysisAnomaly",
                 summary,
@@ -81,7 +85,7 @@ sealed class ScheduleAlerts(ScheduleStates states, AdvisorOptions options)
                 ("overflow", isOverflow ? "true" : null),
                 // With either label, Alertmanager doesn't hold the alert until working hours.
                 ("bucket", schedule.Bucket == "hour" ? schedule.Bucket : null),
-                ("notify", schedule.IsUrgent ? "now" : null)
+                ("notify", schedule.IsUrgent || isLate && schedule.Bucket != "hour" ? "now" : null)
             );
     }
 

@@ -121,6 +121,35 @@ BEGIN
     USING p_from, p_to, p_limit;
 END $$;
 
+-- The times between a group's events that are longer than p_minimum, which is at least a minute, and the time after its
+-- newest event. Only the first and the last event of each minute are sorted.
+CREATE FUNCTION internal_event_pauses(p_tenant text, p_from timestamptz, p_to timestamptz, p_name text, p_filters jsonb,
+    p_group_by text[], p_conditions text[], p_minimum interval)
+RETURNS TABLE (keys text[], starts_at timestamptz, ends_at timestamptz)
+LANGUAGE plpgsql STABLE SET jit = off SET work_mem = '32MB' AS $$
+BEGIN
+    RETURN QUERY EXECUTE format($sql$
+        SELECT * FROM (
+            SELECT keys, last_at, lead(first_at) OVER (PARTITION BY keys ORDER BY first_at) AS next_at
+            FROM (SELECT ARRAY[%s]::text[] COLLATE "default" AS keys, min(e.occurred_at) AS first_at, max(e.occurred_at) AS last_at
+                FROM %s GROUP BY 1, date_bin('1 minute', e.occurred_at, 'epoch')) AS minutes) AS pauses
+        WHERE (next_at - last_at > $3) IS NOT FALSE ORDER BY next_at DESC, last_at DESC$sql$,
+        array_to_string(ARRAY(SELECT pipeline.internal_event_key(p_tenant, key) FROM unnest(p_group_by) AS key), ', '),
+        pipeline.internal_event_source(p_tenant, p_name, p_filters, p_conditions))
+    USING p_from, p_to, p_minimum;
+END $$;
+
+-- When a field was last an array or an object, which are stored as null, and when it last had another value.
+CREATE FUNCTION internal_event_last_array(p_tenant text, p_from timestamptz, p_to timestamptz, p_name text, p_filters jsonb,
+    p_field text, p_conditions text[], OUT array_at timestamptz, OUT plain_at timestamptz)
+LANGUAGE plpgsql STABLE SET jit = off AS $$
+BEGIN
+    EXECUTE format($sql$SELECT max(e.occurred_at) FILTER (WHERE e.texts -> $3 = 'null'),
+            max(e.occurred_at) FILTER (WHERE e.texts -> $3 <> 'null' OR e.numbers ? $3) FROM %s$sql$,
+        pipeline.internal_event_source(p_tenant, p_name, p_filters, p_conditions))
+    INTO array_at, plain_at USING p_from, p_to, substr(p_field, 6);
+END $$;
+
 CREATE FUNCTION internal_event_is_custom(p_tenant text, p_name text) RETURNS boolean LANGUAGE sql STABLE SET enable_seqscan = off AS $$
     SELECT EXISTS (SELECT FROM {revision}.named_events_custom WHERE tenant = p_tenant AND name = p_name)
 $$;
@@ -163,4 +192,5 @@ BEGIN
 END $$;
 
 REVOKE ALL ON FUNCTION internal_event_part, internal_event_groups, internal_event_series, internal_event_values,
-    internal_event_last_times, internal_event_is_custom, internal_event_rows FROM PUBLIC;
+    internal_event_last_times, internal_event_pauses, internal_event_last_array, internal_event_is_custom,
+    internal_event_rows FROM PUBLIC;

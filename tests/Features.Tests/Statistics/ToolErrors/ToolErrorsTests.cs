@@ -55,6 +55,15 @@ public sealed class ToolErrorsTests(TeamHost host)
     }
 
     [Fact]
+    public async Task A_message_that_is_cut_ends_with_an_ellipsis()
+    {
+        var (whole, cut) = (new string('a', 200), new string('b', 200));
+        var team = await host.AddTeamAsync(Error(March(3, 9), "ann", whole), Error(March(3, 9), "ann", $"{cut}b"));
+
+        Assert.Equal($"1 {whole}, 1 {cut}…, 0 of 2 unlisted", await ListAsync(team));
+    }
+
+    [Fact]
     public async Task Only_the_latest_errors_are_read_and_none_from_before_the_retention_period()
     {
         await using var store = new AttentionStore();

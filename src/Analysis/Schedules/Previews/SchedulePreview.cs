@@ -1,6 +1,3 @@
-using System.Buffers;
-using Pipeline.Analysis.Http;
-using Pipeline.Analysis.Jobs;
 using Pipeline.Analysis.NamedEvents;
 using Pipeline.Analysis.Schedules.Judging;
 using Pipeline.Analysis.Schedules.Running;
@@ -8,27 +5,20 @@ using Pipeline.Hosting.Http;
 using Pipeline.Metrics;
 using Pipeline.Sinks.Queries;
 
-namespace Pipeline.Analysis.Schedules;
+namespace Pipeline.Analysis.Schedules.Previews;
 
-/// <summary>Runs a schedule's analyses on this engine. It creates no job, and bypasses the result cache.</summary>
+/// <summary>Previews a run of a schedule in the file or the database, with the responses of its first jobs.</summary>
 sealed class SchedulePreview(
     AnalysisSettings settings,
-    ScheduledRuns runs,
     ScheduleRegistry stored,
-    RunJudge judge,
-    SilenceJudge silence,
-    AlgorithmRegistry registry,
-    AlgorithmRunner runner,
+    Dismissals dismissals,
+    FieldCheck fields,
+    PreviewRunner runner,
     StoredInputs inputs,
     TimeProvider clock
 )
 {
     const int MaxJobs = 20;
-
-    /// <summary>No job starts after this time, so that a slow algorithm still gives a partial preview.</summary>
-    static readonly TimeSpan StartWithin = TimeSpan.FromMinutes(1);
-
-    readonly AnalysisEngine _engine = new(registry, runner, TieredResultCache.Disabled, inputs);
 
     /// <param name="at">The due time. A date means its midnight in the schedule's time zone, and null means now.</param>
     /// <param name="projectId">Selects the jobs of one project.</param>
@@ -75,34 +65,14 @@ sealed class SchedulePreview(
             return QueryTime.Invalid("at", acceptsDate: true);
 
         var (from, to) = schedule.GetWindow(due);
-        if (await FindUnknownNameAsync(schedule, from, to, cancellationToken) is { } fault)
+        if (
+            schedule.Fault is null
+            && await FindUnknownNameAsync(schedule, from, to, cancellationToken) is { } fault
+            && await fields.FindArrayAsync(schedule, due, cancellationToken) is null
+        )
             return new Problem(422, fault.Code, fault.Message);
-        var subjects = schedule.Input.SilentFor is null
-            ? await runs.FindSubjectsAsync(schedule, due, cancellationToken)
-            : [];
-        subjects.RemoveAll(s => projectId is not null && s.ProjectId != projectId);
-        List<object> jobs = [];
-        List<JobOutcome> outcomes = [];
-        var started = clock.GetTimestamp();
-        foreach (var run in subjects.Take(MaxJobs).TakeWhile(_ => clock.GetElapsedTime(started) < StartWithin))
-        {
-            var response = await ExecuteAsync(tenant, schedule.Request(run).Request, cancellationToken);
-            outcomes.Add(ToOutcome(run, response));
-            jobs.Add(
-                new
-                {
-                    project_id = run.ProjectId,
-                    user_id = run.UserId,
-                    group = run.GroupLabel,
-                    response,
-                }
-            );
-        }
-        var verdict =
-            ScheduleFaults.Find(schedule, due) is { } reason ? Verdict.Failure(reason)
-            : schedule.Input.SilentFor is not null
-                ? await silence.JudgeAsync(schedule, due, due, [], null, cancellationToken)
-            : await judge.JudgeAsync(schedule, due, null, outcomes.ToAsyncEnumerable(), cancellationToken);
+        var watch = at is null ? await dismissals.ReadAsync(tenant, name, cancellationToken) : null;
+        var run = await runner.RunAsync(schedule, (due, due), watch, projectId, MaxJobs, cancellationToken);
         return TypedResults.Json(
             new
             {
@@ -111,27 +81,18 @@ sealed class SchedulePreview(
                 metric = schedule.Input.MetricLabel,
                 from,
                 to,
-                state = verdict.State,
-                reason = (verdict with { ShouldRetry = false }).Reason,
-                total_jobs = subjects.Count,
-                jobs,
+                state = run.Verdict.State,
+                reason = run.Verdict.Reason,
+                total_jobs = run.TotalJobs,
+                jobs = run.Jobs.Select(job => new
+                {
+                    project_id = job.ProjectId,
+                    user_id = job.UserId,
+                    group = job.Group,
+                    response = job.Response,
+                }),
             }
         );
-    }
-
-    static JobOutcome ToOutcome(ScheduledRun run, JsonElement response)
-    {
-        var error = JudgedInput.Get(response, "error");
-        return new(
-            run.Subject,
-            GetText(response, "result"),
-            GetText(response, "metadata"),
-            GetText(error, "code"),
-            GetText(error, "message")
-        );
-
-        static string? GetText(JsonElement json, string name) =>
-            $"{JudgedInput.Get(json, name)}" is { Length: > 0 } text ? text : null;
     }
 
     /// <summary>Checks a named event like a direct request. Scheduled jobs accept names that no event has.</summary>
@@ -177,20 +138,5 @@ sealed class SchedulePreview(
             return null;
         var time = QueryTime.FromUnixUs(unixUs);
         return time > TimeLimits.Beginning && time < TimeLimits.End ? time : null;
-    }
-
-    async Task<JsonElement> ExecuteAsync(string tenant, byte[] request, CancellationToken cancellationToken)
-    {
-        var (id, outcome, _) = await AnalysisEndpoints.ExecuteAsync(_engine, tenant, request, cancellationToken);
-        var buffer = new ArrayBufferWriter<byte>();
-        using (var json = new Utf8JsonWriter(buffer))
-            AnalysisResponseWriter.Write(
-                json,
-                id,
-                JobLimits.EnforceSizeLimit(outcome),
-                withMetadata: true,
-                outcome.Metadata?.Output
-            );
-        return JsonElement.Parse(buffer.WrittenSpan);
     }
 }

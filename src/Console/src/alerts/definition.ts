@@ -1,0 +1,106 @@
+// Reads the definition of a saved schedule: what it watches, and the chart that shows it.
+import { describeFilter, type Filter, groupFilter, parseFilter, writeFilters } from '../events/filters';
+import { keyName } from '../events/groups';
+import { BUCKETS, formatStatistic, STATISTICS, type Statistic } from '../events/view';
+import { t } from '../i18n/messages';
+import { pageUrl } from '../shell/location';
+import { periodParams, timeZone } from '../shell/selection';
+import type { Schedule } from './states';
+
+export interface Definition {
+  title?: string;
+  time_zone?: string;
+  parameters?: Record<string, unknown>;
+  input: Partial<Record<TextField, string>> & { filter?: Conditions; share?: Conditions };
+}
+
+type TextField = 'name' | 'metric' | 'value' | 'distinct' | 'bucket' | 'each' | 'project_id' | 'user_id' | 'silent_for';
+
+type Conditions = string | string[] | Record<string, unknown>;
+
+const UNIT_MINUTES: Record<string, number> = { m: 1, h: 60, d: 1440 };
+
+/** A schedule from the file has none. */
+export function readDefinition(schedule: Schedule): Definition | null {
+  return schedule.definition as Definition | null;
+}
+
+export function toMinutes(duration: string): number {
+  return Number.parseInt(duration, 10) * (UNIT_MINUTES[duration.slice(-1)] ?? 1);
+}
+
+/** Phrases for the statistic, the limits, the filters and the groups. */
+export function describeSchedule(schedule: Schedule): string[] {
+  const definition = readDefinition(schedule);
+  if (!definition) return [schedule.metric];
+  const { input, parameters, time_zone: zone = 'UTC' } = definition;
+  const limit = (side: string): string | false =>
+    schedule.algorithm === 'threshold' &&
+    typeof parameters?.[side] === 'number' &&
+    formatStatistic(input.share ? 'share' : 'sum', parameters[side]);
+  const [max, min, key] = [limit('max'), limit('min'), groupKey(definition)];
+  const rule = input.silent_for
+    ? [t('No event for {count, plural, one {# minute} other {# minutes}}', { count: toMinutes(input.silent_for) })]
+    : [
+        input.name ? describeStatistic(definition) : schedule.metric,
+        BUCKETS[schedule.bucket as keyof typeof BUCKETS],
+        hasDays(schedule) && zone !== timeZone() && t('Days in {zone}', { zone }),
+        max && t('Above {limit}', { limit: max }),
+        min && t('Below {limit}', { limit: min }),
+        schedule.algorithm !== 'threshold' && schedule.algorithm,
+      ];
+  return [
+    input.name,
+    ...rule,
+    input.project_id && describeFilter(['project_id', '=', input.project_id]),
+    ...readFilters(definition).map(describeFilter),
+    key && t('For each {key}', { key: keyName(key) }),
+  ].filter(part => typeof part === 'string');
+}
+
+/** The address of the chart under Events, if the schedule reads a custom event. */
+export function chartUrl(schedule: Schedule): string | undefined {
+  const definition = readDefinition(schedule);
+  if (!definition?.input.name) return undefined;
+  const { input } = definition;
+  const bucket = input.silent_for ? 'day' : schedule.bucket;
+  const period = { minute: 'today', hour: 'last_7_days', week: 'last_90_days' }[bucket ?? ''] ?? 'last_30_days';
+  return pageUrl('events', {
+    ...periodParams(period),
+    ...(hasDays(schedule) && { tz: definition.time_zone ?? 'UTC' }),
+    name: input.name,
+    field: input.value,
+    statistic: input.metric,
+    distinct: input.distinct,
+    share: writeFilters(readConditions(input.share)),
+    bucket,
+    group: groupKey(definition),
+    filter: writeFilters(readFilters(definition)),
+    project: input.project_id,
+  });
+}
+
+function describeStatistic({ input }: Definition): string {
+  if (input.share) return t('Share with {filter}', { filter: readConditions(input.share).map(describeFilter).join(', ') });
+  const statistic = STATISTICS[(input.metric ?? 'count') as Statistic] ?? input.metric;
+  const key = input.distinct ?? input.value;
+  return key ? t('{statistic} of {key}', { statistic, key: keyName(key) }) : statistic;
+}
+
+function hasDays({ bucket }: Schedule): boolean {
+  return bucket === 'day' || bucket === 'week';
+}
+
+function groupKey({ input: { each } }: Definition): string | undefined {
+  return each === 'user' || each === 'project' ? `${each}_id` : each;
+}
+
+function readFilters({ input }: Definition): Filter[] {
+  return [...readConditions(input.filter), ...(input.user_id ? [groupFilter('user_id', input.user_id)] : [])];
+}
+
+function readConditions(conditions: Conditions = []): Filter[] {
+  return typeof conditions === 'string' || Array.isArray(conditions)
+    ? [conditions].flat().flatMap(parseFilter)
+    : Object.entries(conditions ?? {}).map(([key, value]) => groupFilter(key, `${value}`));
+}
