@@ -21,7 +21,7 @@ quoted() { printf "'%s'" "$(printf %s "$1" | sed "s/'/''/g")"; }
 
 has_email() { [ -n "${ALERT_EMAIL_TO-}" ] && [ -n "${ALERT_EMAIL_FROM-}" ] && [ -n "${ALERT_SMTP-}" ]; }
 
-has_webhook() { [ -n "${ALERT_WEBHOOK_URL-}${ALERT_FEISHU_URL-}${ALERT_DINGTALK_URL-}" ]; }
+has_robot() { [ -n "${ALERT_FEISHU_URL-}${ALERT_DINGTALK_URL-}" ]; }
 
 # webhook URL [PAYLOAD]: an entry of webhook_configs, unless the URL is empty.
 webhook() {
@@ -31,13 +31,13 @@ webhook() {
   [ -z "${2-}" ] || echo "        payload: $2"
 }
 
-# receiver NAME [MORE-ADDRESSES]: everything that is configured.
+# receiver NAME WEBHOOK-URL [MORE-ADDRESSES]: that webhook, and e-mail and the chats that are configured.
 receiver() {
   echo "  - name: $1"
   if has_email; then
     cat <<END
     email_configs:
-      - to: $(quoted "$ALERT_EMAIL_TO${2:+, $2}")
+      - to: $(quoted "$ALERT_EMAIL_TO${3:+, $3}")
         send_resolved: true
         headers: { Subject: '{{ template "pipeline.title" . }}' }
         text: '{{ template "pipeline.text" . }}'
@@ -54,10 +54,10 @@ END
         text: '{{ template "pipeline.text" . }}'
 END
   fi
-  if has_webhook; then
+  if [ -n "$2" ] || has_robot; then
     text=$(quoted '{{ template "pipeline.robot" . }}')
     echo "    webhook_configs:"
-    webhook "${ALERT_WEBHOOK_URL-}"
+    webhook "$2"
     webhook "${ALERT_FEISHU_URL-}" "{ msg_type: text, content: { text: $text } }"
     webhook "${ALERT_DINGTALK_URL-}" "{ msgtype: text, text: { content: $text } }"
   fi
@@ -78,12 +78,18 @@ if has_email; then
 elif [ -n "${ALERT_EMAIL_TO-}${ALERT_ESCALATION_EMAIL_TO-}" ]; then
   echo "E-mail notifications are disabled: they need ALERT_EMAIL_TO, ALERT_EMAIL_FROM and ALERT_SMTP" >&2
 fi
-has_email || has_webhook || [ -n "${ALERT_SLACK_URL-}" ] ||
+has_email || has_robot || [ -n "${ALERT_SLACK_URL-}${ALERT_WEBHOOK_URL-}" ] ||
   echo "Alert notifications are disabled, so alerts appear only in Alertmanager's web UI. Configure e-mail, Slack, Feishu, DingTalk or a webhook (docs/alerts.md)" >&2
 
 echo "receivers:"
-receiver team
-receiver escalation "${ALERT_ESCALATION_EMAIL_TO-}"
+receiver team "${ALERT_WEBHOOK_URL-}"
+receiver escalation "${ALERT_WEBHOOK_URL-}" "${ALERT_ESCALATION_EMAIL_TO-}"
+receiver people ""
+echo "  - name: webhook"
+if [ -n "${ALERT_WEBHOOK_URL-}" ]; then
+  echo "    webhook_configs:"
+  webhook "$ALERT_WEBHOOK_URL"
+fi
 echo "  - name: heartbeat"
 if [ -n "${ALERT_HEARTBEAT_URL-}" ]; then
   echo "    webhook_configs:"

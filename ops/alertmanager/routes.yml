@@ -1,4 +1,5 @@
 # Who is notified of which alerts, and when. configure.sh adds the configured receivers and fills in the time zone.
+# The receiver people is e-mail and chats, webhook is the generic webhook, and team is both.
 route:
   receiver: team
   # One notification for all tickets and one for all pages, because an outage triggers many alerts.
@@ -22,7 +23,10 @@ route:
       repeat_interval: 5m
     - matchers: [alertname="NoEvents"]
       group_by: [alertname]
-      active_time_intervals: [people-annotate]
+      # Alertmanager drops what happens outside an interval, even an alert's end, so the generic webhook has none.
+      routes:
+        - { receiver: webhook, continue: true }
+        - { receiver: people, active_time_intervals: [people-annotate] }
     # An anomaly in hourly buckets resolves after a few hours, so it would be lost if it waited for the morning.
     - matchers: [alertname="AnalysisAnomaly", bucket="hour"]
       group_by: [tenant, schedule]
@@ -31,9 +35,13 @@ route:
     # These are about the annotation work, and there can be many, so they stay out of the operator's tickets.
     - matchers: [alertname=~"AnalysisAnomaly|ScheduleFailing"]
       group_by: [tenant, schedule]
-      active_time_intervals: [working-hours]
+      routes:
+        - { receiver: webhook, continue: true }
+        - { receiver: people, active_time_intervals: [working-hours] }
     - matchers: [severity="ticket"]
-      active_time_intervals: [working-hours]
+      routes:
+        - { receiver: webhook, continue: true }
+        - { receiver: people, active_time_intervals: [working-hours] }
 
 # Suppress alerts that are a consequence of another alert.
 inhibit_rules:

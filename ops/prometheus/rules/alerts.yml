@@ -176,7 +176,7 @@ groups:
           runbook_url: docs/alerts.md#deadletters
 
       - alert: NoEvents
-        # This also fires at night, but Alertmanager only sends it during working hours.
+        # This also fires at night, but e-mail and chats get it only during working hours.
         expr: (sum(increase(pipeline_ingest_events_total{verdict="accepted"}[1h])) or vector(0)) == 0
         for: 30m
         labels: { severity: ticket }

@@ -36,7 +36,7 @@ public sealed class AlertmanagerTests
     [Theory]
     [InlineData(3, false)]
     [InlineData(13, true)]
-    public async Task A_ticket_alert_is_sent_only_during_local_working_hours(int hour, bool isSent)
+    public async Task A_ticket_alert_is_sent_to_chat_only_during_local_working_hours(int hour, bool isSent)
     {
         await using var receiver = new Receiver();
         await using var alertmanager = await StartAsync(receiver, hour);
@@ -47,21 +47,54 @@ public sealed class AlertmanagerTests
         await RaiseAnomaliesAsync(alertmanager, "urgent", "ada", bucket: "", notify: "now");
         await ReadSlackTextAsync(receiver, "urgent");
         Assert.Contains($"\nChart: {Chart}ada\n", (await ReadSlackTextAsync(receiver, "hourly")).GetString());
+        string[] waiting = ["DeadLetters", "NoEvents", "daily"];
+        await Until.TrueAsync("the webhook gets each alert", Within, () =>
+            waiting.All(a => receiver.Has("/webhook", a))
+        );
         if (isSent)
         {
-            await Until.TrueAsync("the DeadLetters alert is sent", Within, () =>
-                receiver.Has("/webhook", "\"DeadLetters\"")
-            );
-            await Until.TrueAsync("the NoEvents alert is sent", Within, () => receiver.Has("/webhook", "\"NoEvents\""));
-            await ReadSlackTextAsync(receiver, "daily");
+            await Until.TrueAsync("Slack gets each alert", Within, () => waiting.All(a => receiver.Has("/slack", a)));
             return;
         }
         // An alert that is raised later is delivered, which shows that the earlier ones are being held back.
         await RaiseAsync(alertmanager, "IngestRefuses", "page");
-        await Until.TrueAsync("the later alert is sent", Within, () => receiver.Has("/webhook", "\"IngestRefuses\""));
-        Assert.False(receiver.Has("/webhook", "\"DeadLetters\""));
-        Assert.False(receiver.Has("/webhook", "\"NoEvents\""));
-        Assert.False(receiver.Has("/webhook", "daily"));
+        await ReadSlackTextAsync(receiver, "IngestRefuses");
+        Assert.DoesNotContain(waiting, alert => receiver.Has("/slack", alert));
+    }
+
+    [Theory]
+    [InlineData("AnalysisAnomaly")]
+    [InlineData("NoEvents")]
+    [InlineData("DeadLetters")]
+    public async Task The_webhook_gets_the_end_of_an_alert_at_night(string name)
+    {
+        await using var receiver = new Receiver();
+        await using var alertmanager = await StartAsync(receiver, hour: 3);
+        await RaiseAsync(alertmanager, name, "ticket");
+        await Until.TrueAsync("the alert is sent", Within, () => receiver.Has("/webhook", "\"status\":\"firing\""));
+        await RaiseAsync(alertmanager, name, "ticket", endsAt: TimeProvider.System.GetUtcNow());
+        await Until.TrueAsync("its end is sent", Within, () => receiver.Has("/webhook", "\"status\":\"resolved\""));
+    }
+
+    [Fact]
+    public async Task An_alert_and_its_end_reach_a_mail_server()
+    {
+        await using var receiver = new Receiver();
+        await using var mail = new MailServer();
+        await using var alertmanager = await StartAsync(
+            receiver,
+            hour: 13,
+            settings: $"ALERT_SMTP={mail.Address} ALERT_SMTP_TLS=false ALERT_EMAIL_FROM=pipeline@example.com ALERT_EMAIL_TO=ops@example.com"
+        );
+        await RaiseAsync(alertmanager, "DeadLetters", "ticket");
+        await Until.TrueAsync("the alert is sent", Within, () => mail.Find("Subject: DeadLetters fires") is not null);
+        var message = mail.Find("Subject: DeadLetters fires");
+        Assert.Contains("MAIL FROM:<pipeline@example.com>", message);
+        Assert.Contains("RCPT TO:<ops@example.com>", message);
+        Assert.Contains("Of a test.\nWhat to do: docs/alerts.md", message);
+
+        await RaiseAsync(alertmanager, "DeadLetters", "ticket", endsAt: TimeProvider.System.GetUtcNow());
+        await Until.TrueAsync("its end is sent", Within, () => mail.Find("Subject: Resolved: DeadLetters") is not null);
     }
 
     [Theory]
@@ -128,7 +161,7 @@ public sealed class AlertmanagerTests
         var yaml = new YamlStream();
         yaml.Load(new StringReader(output));
         var receivers = (YamlSequenceNode)yaml.Documents[0].RootNode["receivers"];
-        foreach (var name in (string[])["team", "escalation"])
+        foreach (var name in (string[])["team", "people", "escalation"])
         {
             var robot = Assert.Single(
                 (YamlSequenceNode)receivers.Single(r => $"{r["name"]}" == name)["webhook_configs"]
@@ -182,7 +215,12 @@ public sealed class AlertmanagerTests
     }
 
     /// <param name="hour">The current hour in the time zone that defines working hours.</param>
-    static async Task<OwnProcess> StartAsync(Receiver receiver, int hour, string template = "pipeline.text")
+    static async Task<OwnProcess> StartAsync(
+        Receiver receiver,
+        int hour,
+        string template = "pipeline.text",
+        string settings = ""
+    )
     {
         Assert.SkipWhen(
             (await Bash.RunAsync($"command -v {Program}", Within)).ExitCode != 0,
@@ -194,7 +232,7 @@ public sealed class AlertmanagerTests
         var (exit, configuration) = await Bash.RunAsync(
             $"ALERT_WEBHOOK_URL={receiver.Url}webhook ALERT_SLACK_URL={receiver.Url}slack "
                 + $"ALERT_HEARTBEAT_URL={receiver.Url}heartbeat ALERT_PLACE={TimeZoneAt(hour)} "
-                + $"sh {process.Folder}/configure.sh",
+                + $"{settings} sh {process.Folder}/configure.sh",
             Within
         );
         Assert.True(exit == 0, configuration);
@@ -211,11 +249,12 @@ public sealed class AlertmanagerTests
     }
 
     /// <summary>
-    /// Shortens the group wait of 30 seconds, and makes every day a working day so that tests also pass on weekends.
+    /// Shortens the waits of groups, and makes every day a working day so that tests also pass on weekends.
     /// </summary>
     static string WithoutDelays(string configuration) =>
         configuration
             .Replace("group_wait: 30s", "group_wait: 1s", StringComparison.Ordinal)
+            .Replace("group_interval: 5m", "group_interval: 1s", StringComparison.Ordinal)
             .Replace("monday:friday", "sunday:saturday", StringComparison.Ordinal);
 
     /// <summary>
@@ -241,11 +280,13 @@ public sealed class AlertmanagerTests
     }
 
     /// <summary>Posts an alert the way Prometheus does.</summary>
-    static async Task RaiseAsync(OwnProcess alertmanager, string name, string severity)
+    static async Task RaiseAsync(OwnProcess alertmanager, string name, string severity, DateTimeOffset? endsAt = null)
     {
         var alert = new
         {
             labels = new { alertname = name, severity },
+            endsAt = endsAt ?? TimeProvider.System.GetUtcNow().AddHours(1),
+            startsAt = endsAt ?? TimeProvider.System.GetUtcNow(),
             annotations = new
             {
                 summary = $"{name} fires",

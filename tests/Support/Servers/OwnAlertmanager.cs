@@ -52,7 +52,7 @@ public sealed class OwnAlertmanager(OwnProcess process) : IAsyncDisposable
         await process.WriteAsync(
             "alertmanager.yml",
             routes.Replace("PLACE", "UTC", StringComparison.Ordinal)
-                + "receivers: [{ name: team }, { name: escalation }, { name: heartbeat }]"
+                + "receivers: [{ name: team }, { name: people }, { name: webhook }, { name: escalation }, { name: heartbeat }]"
         );
         await process.WriteAsync("web.yml", $"basic_auth_users: {{ ada: '{PasswordHash}' }}");
         var alertmanager = new OwnAlertmanager(process);
@@ -80,11 +80,12 @@ public sealed class OwnAlertmanager(OwnProcess process) : IAsyncDisposable
     public Task<List<ReceivedAlert>> UntilAsync(string what, Func<List<ReceivedAlert>, bool> condition) =>
         Until.TrueAsync(what, UsualTime, () => GetAsync<ReceivedAlert>("api/v2/alerts"), condition);
 
+    /// <summary>Waits for this many groups for e-mail and chats.</summary>
     public Task<List<AlertGroup>> GroupsAsync(int count) =>
         Until.TrueAsync(
             "grouped",
             UsualTime,
-            () => GetAsync<AlertGroup>("api/v2/alerts/groups"),
+            () => GetAsync<AlertGroup>("api/v2/alerts/groups?receiver=team|people"),
             g => g.Count == count
         );
 
