@@ -94,7 +94,7 @@ static class EventSeriesEndpoint
         var rows = (await reader.ReadSeriesAsync(query, cancellationToken)).ConvertAll(group => ToRow(query, group));
         CompletenessHeaders.Add(parameters.Http.Response, reasons, missingFields);
         if (!format.IsJson)
-            return await ToFileAsync(format, query, rows);
+            return await ToFileAsync(format, parameters, query, rows);
         var series = new EventSeries(
             query.Name!,
             ReportWindow.Of(query.Scope),
@@ -137,7 +137,12 @@ static class EventSeriesEndpoint
             group.Share
         );
 
-    static Task<TableStream> ToFileAsync(TableFormat format, NamedEventQuery query, List<EventSeriesRow> rows)
+    static Task<TableStream> ToFileAsync(
+        TableFormat format,
+        WindowQuery window,
+        NamedEventQuery query,
+        List<EventSeriesRow> rows
+    )
     {
         List<(TableColumn Column, Func<EventSeriesRow, object?> Read)> columns =
         [
@@ -154,6 +159,7 @@ static class EventSeriesEndpoint
             columns.Add((new("distinct_count"), row => row.DistinctCount));
         if (query.Share.Count > 0)
             columns.Add((new("share", Decimals: null), row => row.Share));
+        columns.Add((new("date"), row => window.LocalDate(row.Start)));
         var cells = rows.Select(IReadOnlyList<object?> (row) => columns.ConvertAll(column => column.Read(row)));
         return format.StreamAsync(
             "events",

@@ -35,7 +35,7 @@ static class ExportEndpoint
             FromQuery(Name = "columns"),
             Description(
                 "The columns to export, in order and separated by commas: user_id, project_id, start, end, any "
-                    + "metric, user_name and project_name. Default: all."
+                    + "metric, user_name, project_name and date (of start, in tz). Default: all."
             )
         ]
             string? columns,
@@ -46,7 +46,7 @@ static class ExportEndpoint
         if ((parameters.Read(userId, projectId, out var query) ?? team.Check(query)) is { } problem)
             return problem;
         query = await team.ApplyAsync(query);
-        if (ExportColumn.Read(columns, out var chosen) is { } invalidColumns)
+        if (ExportColumn.Read(columns, parameters, out var chosen) is { } invalidColumns)
             return invalidColumns;
         return await format.StreamAsync(
             "metrics",

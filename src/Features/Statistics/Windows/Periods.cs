@@ -66,6 +66,6 @@ static class Periods
         return query with { Edges = [previous.From, previous.To] };
     }
 
-    static DateOnly DateOf(DateTime time, TimeZoneInfo zone) =>
+    public static DateOnly DateOf(DateTime time, TimeZoneInfo zone) =>
         DateOnly.FromDateTime(TimeZoneInfo.ConvertTimeFromUtc(DateTime.SpecifyKind(time, DateTimeKind.Utc), zone));
 }

@@ -71,6 +71,10 @@ class WindowQuery
     /// <summary>Whether the window has a start, which it needs to be split into buckets.</summary>
     internal bool IsClosed => Days is not null || DefaultDays is not null || From is not null || Period is not null;
 
+    /// <summary>Returns the date of a UTC time in <c>tz</c>. The parameters must be valid.</summary>
+    internal DateOnly? LocalDate(DateTime? time) =>
+        time is { } utc && TimeParameters.ReadZone(Zone, out var zone) is null ? Periods.DateOf(utc, zone) : null;
+
     /// <returns>Null if the parameters are valid.</returns>
     internal virtual Problem? Read(string? userId, string? projectId, out MetricsQuery query)
     {

@@ -250,6 +250,21 @@ public sealed class EventApiTests
     }
 
     [Fact]
+    public async Task An_exported_series_has_the_local_date_of_each_bucket()
+    {
+        var team = await Team.CreateAsync();
+        await team.TrackAsync(Custom("""{"name":"n"}"""));
+        const string Path = "stats/events/series?name=n&bucket=month&from=2024-01-01&tz=Asia/Tokyo";
+
+        var file = Csv.Read((await team.SendAsync("GET", $"{Path}&format=csv")).Text);
+
+        Assert.Equal(["start", "end", "is_other", "count", "date"], file[0]);
+        // Midnight in Tokyo is still the previous month in UTC.
+        var nextDay = DateOnly.ParseExact(file[1][0][..10], "O", null).AddDays(1);
+        Assert.Equal((1, $"{nextDay:O}"), (nextDay.Day, file[1][^1]));
+    }
+
+    [Fact]
     public async Task A_file_for_a_spreadsheet_keeps_small_numbers_and_escapes_formulas()
     {
         var team = await Team.CreateAsync();

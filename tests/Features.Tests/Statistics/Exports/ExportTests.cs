@@ -40,11 +40,13 @@ public sealed class ExportTests
                 .. MetricCatalog.All.Select(m => m.Name),
                 "user_name",
                 "project_name",
+                "date",
             ],
             lines[0]
         );
         Assert.Equal(["=é\"", project, "2024-03-29T23:00:00Z", "2024-03-30T23:00:00Z"], lines[1][..4]);
         Assert.Equal(["=é\"", project, "2024-03-30T23:00:00Z", "2024-03-31T22:00:00Z"], lines[2][..4]);
+        Assert.Equal(("2024-03-30", "2024-03-31"), (Field(lines, 1, "date"), Field(lines, 2, "date")));
         Assert.Equal([""], lines[^1]);
         Assert.Equal(4, lines.Count);
         Assert.EndsWith("\r\n", csv.Text, StringComparison.Ordinal);
