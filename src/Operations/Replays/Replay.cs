@@ -82,4 +82,5 @@ sealed record Replay(
 /// <param name="Remaining">
 /// Offsets that the live revision has stored, within the replay's range, and the replay hasn't.
 /// </param>
-sealed record ReplayProgress(long Processed, long Remaining);
+/// <param name="IsNearLive">Whether a promotion could make up the remainder.</param>
+sealed record ReplayProgress(long Processed, long Remaining, bool IsNearLive);

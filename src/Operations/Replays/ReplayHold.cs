@@ -43,7 +43,7 @@ sealed class ReplayHold(NpgsqlDataSource database, string revision) : IAsyncDisp
         """;
 
     /// <summary>The lag per partition that a replay can make up in a moment.</summary>
-    const int LagMax = 5000;
+    public const int LagMax = 5000;
 
     /// <summary>About as many records as arrive in a partition while one batch is stored.</summary>
     const int NearLagMax = 250;

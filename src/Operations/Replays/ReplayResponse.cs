@@ -7,6 +7,7 @@ namespace Pipeline.Operations.Replays;
 /// </param>
 /// <param name="Passed">The number of offsets that the replay has processed.</param>
 /// <param name="Left">The number of offsets that the replay has yet to process.</param>
+/// <param name="IsNearLive">Whether so few offsets are left that a promotion could make them up.</param>
 /// <param name="PerS">The average number of offsets per second so far; null if unknown.</param>
 /// <param name="LeftS">The estimated seconds until the replay has caught up; null if unknown.</param>
 /// <param name="ReplacedAt">When another revision replaced this one. It is kept for seven days after that.</param>
@@ -31,6 +32,7 @@ sealed record ReplayResponse(
     double? LongestDurationS,
     long Passed,
     long Left,
+    bool IsNearLive,
     double? PerS,
     double? LeftS,
     DateTime RequestedAt,
@@ -50,7 +52,7 @@ sealed record ReplayResponse(
         CancellationToken cancellationToken
     )
     {
-        var (processed, remaining) = await replays.ProgressAsync(replay, cancellationToken);
+        var (processed, remaining, isNearLive) = await replays.ProgressAsync(replay, cancellationToken);
         var points = await replays.PointsAsync(replay, cancellationToken);
         var seconds = (TimeProvider.System.GetUtcNow().UtcDateTime - replay.StartedAt)?.TotalSeconds ?? 0;
         var hasRate = processed > 0 && remaining > 0 && seconds > 0;
@@ -65,6 +67,7 @@ sealed record ReplayResponse(
             replay.LongestDuration?.TotalSeconds,
             processed,
             remaining,
+            isNearLive,
             hasRate ? Math.Round(processed / seconds) : null,
             hasRate ? Math.Round(seconds * remaining / processed) : null,
             replay.RequestedAt,

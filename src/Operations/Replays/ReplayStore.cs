@@ -90,18 +90,19 @@ sealed class ReplayStore(NpgsqlDataSource database)
     {
         const string Progress = $$"""
             SELECT (SELECT coalesce(sum(next_offset - first_offset), 0)::bigint FROM {0}.offsets) AS processed,
-                coalesce(sum(greatest(0, coalesce(r.ends_at, o.next_offset) - coalesce(m.next_offset, r.starts_at,
-                    o.first_offset))), 0)::bigint + {{EarlierDays.PendingCount}} AS remaining
+                coalesce(sum(lag), 0)::bigint + {{EarlierDays.PendingCount}} AS remaining,
+                coalesce(max(lag), 0) <= $3 AND {{EarlierDays.PendingCount}} = 0 AS is_near_live
             FROM pipeline.offsets o LEFT JOIN {0}.offsets m USING (consumer, topic_id, partition)
                 LEFT JOIN control.replay_logs r ON r.revision = $1 AND r.topic_id = o.topic_id
-                    AND r.partition = o.partition
+                    AND r.partition = o.partition,
+                greatest(0, coalesce(r.ends_at, o.next_offset) - coalesce(m.next_offset, r.starts_at, o.first_offset)) AS lag
             WHERE NOT $2 OR r.ends_at IS NOT NULL
             """;
         return replay.State is ReplayState.Running or ReplayState.Live
             ? await database
-                .Command(Progress.In(replay.Revision), replay.Revision, replay.IsPartial)
+                .Command(Progress.In(replay.Revision), replay.Revision, replay.IsPartial, ReplayHold.LagMax)
                 .SingleAsync<ReplayProgress>(cancellationToken)
-            : new ReplayProgress(0, 0);
+            : new ReplayProgress(0, 0, false);
     }
 
     /// <returns>The first day that the replay recomputes, or null if it recomputes all.</returns>

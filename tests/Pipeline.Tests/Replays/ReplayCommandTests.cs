@@ -9,6 +9,41 @@ namespace Pipeline.Pipeline.Tests.Replays;
 public sealed class ReplayCommandTests
 {
     [Fact]
+    [Release]
+    public async Task Waiting_ends_although_steady_traffic_keeps_the_replay_behind()
+    {
+        await using var pipeline = await PipelineUnderTest.CreateAsync(2);
+        await pipeline.StartProcessorsAsync();
+        var ingest = (await pipeline.StartIngestAsync(ReplayCalls.Operations)).Url;
+        var (sample, random) = (Support.Oracle.RealEvents.Sample(100), CurrentTest.NewRandom());
+        await pipeline.Topic.PublishAsync(Load.Records(sample, 5, 2, random));
+        await pipeline.WaitUntilStoredAsync();
+
+        var started = await RunUnderTrafficAsync("start", "--name", "steady", "--rate", "200");
+        Assert.InRange((int)started["passed"]!, 500, int.MaxValue);
+        Assert.Equal("live", (string?)(await RunUnderTrafficAsync("promote", "steady"))["state"]);
+
+        // Refills the replay's backlog at each poll, so that it never reaches 0.
+        async Task<JsonNode> RunUnderTrafficAsync(params string[] args)
+        {
+            var command = CommandLineTests.RunAsync(ingest, ["replay", .. args, "--wait", "--json"]);
+            await Until.TrueAsync("the command ends", TimeSpan.FromMinutes(2), async () =>
+            {
+                var (_, list) = await CommandLineTests.RunAsync(ingest, "replay", "list", "--json");
+                if (JsonNode.Parse(list)!.AsArray().Sum(replay => (long)replay!["left"]!) < 400)
+                {
+                    await pipeline.Topic.PublishAsync(Load.Records(sample, 1, 2, random));
+                    await pipeline.WaitUntilStoredAsync();
+                }
+                return command.IsCompleted;
+            });
+            var (code, output) = await command;
+            Assert.True(code == 0, output);
+            return JsonNode.Parse(output)![0]!;
+        }
+    }
+
+    [Fact]
     public async Task The_command_starts_compares_promotes_rolls_back_and_discards_a_replay()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1);

@@ -21,9 +21,6 @@ static class ReplayCommands
         ("per second", "per_s")
     );
 
-    /// <summary>A replay counts as caught up after this many consecutive polls that estimate 0 seconds left.</summary>
-    const int CaughtUpPolls = 5;
-
     /// <summary>How long <c>replay start</c> waits for a processor to accept or reject the replay.</summary>
     static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(10),
         StallWarningAfter = TimeSpan.FromMinutes(1);
@@ -129,7 +126,8 @@ static class ReplayCommands
         CancellationToken cancellationToken
     )
     {
-        var (startedAt, caughtUpPolls) = (TimeProvider.System.GetTimestamp(), 0);
+        var startedAt = TimeProvider.System.GetTimestamp();
+        long? target = null;
         var (lastProgressAt, lastProgress) = (startedAt, "");
         while (true)
         {
@@ -145,14 +143,14 @@ static class ReplayCommands
                 throw new CommandFailedException($"replay {name} is stalled: {error}");
             if ((string?)replay["state"] == "live")
                 return replay;
-            // Under steady traffic, the replay stays one batch behind the live revision, so "left" may never reach 0.
-            caughtUpPolls =
-                (string?)replay["state"] == "running" && (double?)replay["left_s"] is 0 ? caughtUpPolls + 1 : 0;
-            if (
-                (string?)replay["state"] == "running"
-                && (!untilCaughtUp || (long)replay["left"]! == 0 || caughtUpPolls >= CaughtUpPolls)
-            )
-                return replay;
+            if ((string?)replay["state"] == "running")
+            {
+                // Under steady traffic, "left" may never reach 0. So wait for what was stored when the wait began.
+                var (passed, left) = ((long)replay["passed"]!, (long)replay["left"]!);
+                target ??= passed + left;
+                if (!untilCaughtUp || left == 0 || passed >= target && (bool?)replay["is_near_live"] == true)
+                    return replay;
+            }
             if (!untilCaughtUp && TimeProvider.System.GetElapsedTime(startedAt) > StartTimeout)
                 return replay;
             if ($"{replay["state"]} {replay["passed"]}" is var progress && progress != lastProgress)
