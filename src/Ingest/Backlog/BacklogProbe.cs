@@ -49,11 +49,7 @@ sealed class BacklogProbe(
         if (_stored.TopicId != description.Id)
             _stored = await ReadStoredOffsetsAsync(description.Id, cancellationToken)
                 ?? await ReadCommittedOffsetsAsync(topic, description);
-        backlog.Offsets = new SeenLogs(
-            topic.Topic,
-            clock.GetUtcNow(),
-            [.. ranges.OrderBy(p => p.Key).Select(p => DescribePartition(p.Key, p.Value))]
-        );
+        backlog.Offsets = new SeenLogs(topic.Topic, clock.GetUtcNow(), SeenLog.Of(ranges, _stored.NextOffsets));
         // 3. Update the capacity that the producers check.
         UpdateCapacity(description, ranges);
         if (!IsDue(_ageMeasuredAt, AgeRefreshInterval))
@@ -84,12 +80,6 @@ sealed class BacklogProbe(
             .ToList();
         backlog.OpenTransactions = [.. open.Intersect(_previouslyOpen)];
         _previouslyOpen = open;
-    }
-
-    SeenLog DescribePartition(int partition, OffsetRange range)
-    {
-        long? next = _stored.NextOffsets.TryGetValue(partition, out var stored) ? stored : null;
-        return new SeenLog(partition, range.Start, next, range.End, Math.Max(0, range.End - (next ?? range.Start)));
     }
 
     async Task RefreshRetentionAsync(TopicInspector topic)

@@ -148,7 +148,17 @@ sealed record SeenLogs(string Topic, DateTimeOffset At, IReadOnlyList<SeenLog> P
 /// <param name="Stored">The first offset that events-postgres has not stored, or null if it hasn't started.</param>
 /// <param name="End">One past the last offset.</param>
 /// <param name="Lag">The number of offsets that are not stored yet.</param>
-sealed record SeenLog(int Partition, long Start, long? Stored, long End, long Lag);
+sealed record SeenLog(int Partition, long Start, long? Stored, long End, long Lag)
+{
+    public static List<SeenLog> Of(Dictionary<int, OffsetRange> ranges, IReadOnlyDictionary<int, long> stored) =>
+        [
+            .. from range in ranges
+            orderby range.Key
+            let next = stored.TryGetValue(range.Key, out var offset) ? offset : (long?)null
+            let lag = Math.Max(0, range.Value.End - (next ?? range.Value.Start))
+            select new SeenLog(range.Key, range.Value.Start, next, range.Value.End, lag),
+        ];
+}
 
 /// <param name="Oldest">The time of the oldest unstored event. Null if all arrived since the last measurement.</param>
 sealed record UnstoredSummary(long Events, DateTimeOffset? Oldest);

@@ -9,7 +9,7 @@ namespace Pipeline.Ingest.Backlog;
 sealed record DescribedTopic(string Id, int Partitions);
 
 /// <summary>
-/// Reads the state of the events topic. It uses an admin client, because the producer's client can be replaced while a
+/// Reads the state of an event topic. It uses an admin client, because the producer's client can be replaced while a
 /// request is pending. Not thread-safe.
 /// </summary>
 /// <param name="sharedAdmin">The host's admin client, which is recreated if it is stuck.</param>
@@ -23,7 +23,7 @@ sealed class TopicInspector(KafkaOptions options, TimeProvider clock, SharedClie
     DescribedTopic? _description;
     long? _describedAt;
 
-    public string Topic => options.EventsTopic;
+    public string Topic { get; init; } = options.EventsTopic;
 
     SharedClient<IAdminClient> Admin =>
         sharedAdmin ?? (_ownAdmin ??= new(ClusterProbe.CreateAdmin(options.CreateAdminConfig())));

@@ -1,25 +1,74 @@
+using Confluent.Kafka;
 using Microsoft.AspNetCore.Http.HttpResults;
+using Pipeline.Hosting.Kafka;
 using Pipeline.Ingest.Backlog;
+using Pipeline.Operations.Instances;
+using Pipeline.Sinks.Offsets;
+using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Ingest.Kafka;
+
+/// <summary>The lag in the topic that Ingest writes to, and in the other event topics.</summary>
+/// <param name="At">The time of the measurement.</param>
+/// <param name="OtherTopics">A topic whose offsets Ingest can't read has no partitions.</param>
+sealed record TopicLags(
+    string Topic,
+    DateTimeOffset At,
+    IReadOnlyList<SeenLog> Partitions,
+    IReadOnlyList<SeenLogs> OtherTopics
+);
 
 /// <summary>Reports the lag of events-postgres in each partition, even when no processor is running.</summary>
 static class LagEndpoints
 {
     public static void MapLag(this IEndpointRouteBuilder operations) =>
         operations
-            .MapLazyGet("logs", Read)
+            .MapLazyGet("logs", ReadAsync)
             .WithName("ListLogs")
-            .WithSummary("List the offsets and the lag of each partition of the events topic")
-            .Produces<SeenLogs>()
+            .WithSummary("List the offsets and the lag of each partition of the event topics")
+            .Produces<TopicLags>()
             .ProducesProblems(400, 503);
 
-    static Results<JsonHttpResult<SeenLogs>, Problem> Read(TopicBacklog backlog) =>
-        backlog.Offsets is { } offsets
-            ? TypedResults.Json(offsets, ApiJson.Options)
-            : new Problem(
+    static async Task<Results<JsonHttpResult<TopicLags>, Problem>> ReadAsync(
+        TopicBacklog backlog,
+        TopicDirectory directory,
+        StoredOffsetReader offsets,
+        KafkaOptions kafka,
+        SharedClient<IAdminClient> admin,
+        TimeProvider clock,
+        CancellationToken cancellationToken
+    )
+    {
+        if (backlog.Offsets is not { } own)
+            return new Problem(
                 503,
                 "broker_unavailable",
                 "Ingest has not received the topic's offsets from Kafka yet. Retry later."
             );
+        var others = await Task.WhenAll(
+            from topic in await directory.ListAsync(cancellationToken)
+            where topic.Holds == TopicUse.Events && topic.Name != own.Topic
+            select MeasureAsync(topic.Name)
+        );
+        return TypedResults.Json(new TopicLags(own.Topic, own.At, own.Partitions, others), ApiJson.Options);
+
+        async Task<SeenLogs> MeasureAsync(string name)
+        {
+            try
+            {
+                using var topic = new TopicInspector(kafka, clock, admin) { Topic = name };
+                var description = await topic.DescribeAsync();
+                var ranges = await topic.GetOffsetRangesAsync(description.Partitions);
+                var stored = await offsets
+                    .ReadAsync(description.Id, cancellationToken)
+                    .WaitAsync(TopicDirectory.PostgresTimeout, clock, cancellationToken);
+                return new(name, clock.GetUtcNow(), SeenLog.Of(ranges, stored));
+            }
+            catch (Exception e)
+                when (e is KafkaException or TimeoutException or ObjectDisposedException || StoreErrors.TryLog(e))
+            {
+                return new(name, clock.GetUtcNow(), []);
+            }
+        }
+    }
 }

@@ -40,15 +40,12 @@ static class TopicEndpoints
 
     static async Task<Results<JsonHttpResult<TopicList>, Problem>> ListAsync(
         IOptions<KafkaOptions> kafka,
-        IOptions<IngestOptions> ingest
+        IOptions<IngestOptions> ingest,
+        TopicDirectory directory,
+        CancellationToken cancellationToken
     )
     {
-        (string Name, string Contents)[] topics =
-        [
-            (kafka.Value.EventsTopic, "events"),
-            (kafka.Value.RequestsTopic, "analysis jobs"),
-            (Topics.AnalysisResults, "analysis results"),
-        ];
+        var topics = await directory.ListAsync(cancellationToken);
         try
         {
             // Don't use the shared admin client, because a partition without an in-sync replica can crash a client.

@@ -15,6 +15,7 @@ static class StatusEndpoints
     public static void AddStatus(this IServiceCollection services)
     {
         services.AddSingleton<StatusReader>().AddSingleton<FindingsReader>().AddRegistration<IngestHeartbeat>();
+        services.AddSingleton<Kafka.TopicDirectory>();
         services.AddSingleton<BacklogSampler>().AddSingleton<IPendingWork, PendingWork>();
         services.AddOverview();
     }

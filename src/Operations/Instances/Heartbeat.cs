@@ -14,6 +14,7 @@ namespace Pipeline.Operations.Instances;
 /// <param name="IsEventTopicMissing">Whether Kafka lacks or denies one of its event topics.</param>
 /// <param name="AcceptedPerS">The rate at which an Ingest accepts events.</param>
 /// <param name="RabbitMq">Null for Ingest and earlier builds.</param>
+/// <param name="Topics">The topics that a processor's roles use, even if they don't exist.</param>
 sealed record Heartbeat(
     string Name,
     string Version,
@@ -27,7 +28,8 @@ sealed record Heartbeat(
     int Weight = 1,
     bool IsEventTopicMissing = false,
     double? AcceptedPerS = null,
-    RabbitMqLoad? RabbitMq = null
+    RabbitMqLoad? RabbitMq = null,
+    IReadOnlyList<TopicUse>? Topics = null
 )
 {
     public const string IngestRole = "ingest";
@@ -46,6 +48,14 @@ sealed record Heartbeat(
         && (!url.IsLoopback || Name.StartsWith($"{Environment.MachineName}:", StringComparison.Ordinal))
             ? url
             : null;
+}
+
+/// <param name="Holds">One of this type's constants.</param>
+sealed record TopicUse(string Name, string Holds)
+{
+    public const string Events = "events",
+        Jobs = "analysis jobs",
+        Results = "analysis results";
 }
 
 /// <summary>The progress of one consumer in one partition. Unknown values are null.</summary>

@@ -17,6 +17,7 @@ sealed class ProcessorHeartbeat(
     RetryMetrics retries,
     ServerStateMonitor servers,
     ProcessorsOptions options,
+    KafkaOptions topics,
     SchemaReady schema,
     TimeProvider clock,
     ILogger<ProcessorHeartbeat> log,
@@ -47,7 +48,21 @@ sealed class ProcessorHeartbeat(
                 _published.Add(retries.PublishedTotal),
                 retries.QueueLengths.Where(q => RabbitMqNames.IsRetryQueue(q.Key)).Sum(q => q.Value),
                 retries.OutboxBacklog
-            )
+            ),
+            Topics: [.. ListTopics(options.RoleSet)]
         );
     }
+
+    IEnumerable<TopicUse> ListTopics(IReadOnlySet<string> roles) =>
+        [
+            .. roles.Overlaps([Roles.EventsPostgres, Roles.EventsInflux])
+                ? topics.Events.Select(topic => new TopicUse(topic.Name, TopicUse.Events))
+                : [],
+            .. roles.Contains(Roles.Analysis)
+                ? topics.Requests.Select(topic => new TopicUse(topic.Name, TopicUse.Jobs))
+                : [],
+            .. roles.Overlaps([Roles.Analysis, Roles.ResultsPostgres])
+                ? [new TopicUse(topics.ResultsTopic, TopicUse.Results)]
+                : Array.Empty<TopicUse>(),
+        ];
 }

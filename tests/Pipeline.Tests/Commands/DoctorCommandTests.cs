@@ -72,7 +72,7 @@ public sealed class DoctorCommandTests
         await Until.DoneAsync(
             "lag shows the backlog",
             async () => (await CommandLineTests.RunAsync(ingest.Url, "lag")).Output.Split('\n')[1],
-            line => line == "0\t0\t100\t150\t50"
+            line => line == $"0\t0\t100\t150\t50\t{pipeline.Topic.Name}"
         );
         await processors.KillAsync();
         Assert.Contains("processors: is not responding", (await RunDoctorAsync()).Findings, StringComparison.Ordinal);
