@@ -53,7 +53,7 @@ export interface Asked {
 }
 
 /** The only safe way to pass a variable to SQL. Any other format lets a value's `$word(…)` expand as a macro. */
-export const variable = (name: string) => `pipeline.panel_variable('${hole(`${name}:percentencode`)}')`;
+export const variable = (name: string) => `pipeline.panel_variable('${hole(`${name}:percentencode`)}', true)`;
 export const project = variable('project');
 export const person = variable('person');
 export const tool = variable('tool');

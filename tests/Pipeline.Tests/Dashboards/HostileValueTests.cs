@@ -19,6 +19,7 @@ public sealed class HostileValueTests(LoadedQuarter quarter)
         "$__unixEpochFilter(x)",
         "$__timeFilter(",
         "); SELECT 1 / 0; --",
+        "{a,b}",
         @"$__interval ${person} [[tool]] '\"" %27%27 雷达",
     ];
 
@@ -79,7 +80,7 @@ public sealed class HostileValueTests(LoadedQuarter quarter)
     public void Every_variable_in_SQL_is_passed_through_panel_variable_and_in_InfluxQL_as_a_regex()
     {
         Assert.All(DashboardFiles.Queries("sql"), query =>
-            AssertOnly(query, @"pipeline\.panel_variable\('\$\{\w+:percentencode\}'\)|\$__time(From|To|Filter)\(")
+            AssertOnly(query, @"pipeline\.panel_variable\('\$\{\w+:percentencode\}', true\)|\$__time(From|To|Filter)\(")
         );
         Assert.All(DashboardFiles.Queries("influxql"), query =>
             AssertOnly(query, @"/\^\$\{\w+:regex\}\$/|'\$\{\w+:percentencode\}'|\$timeFilter|\$__interval")

@@ -27,9 +27,17 @@ END $$;
 
 -- Decodes a Grafana variable that is passed as '${name:percentencode}'. Every other format keeps the $, and Grafana
 -- expands $word(...) as a macro even inside a string. "All" arrives as two single quotes, and becomes ''. A value that
--- the database can't hold, such as one with NUL, stays encoded.
-CREATE FUNCTION panel_variable(p_value text) RETURNS text LANGUAGE plpgsql IMMUTABLE STRICT AS $$
+-- the database can't hold, such as one with NUL, stays encoded. Grafana writes a list as {a,b}, which could also be an
+-- id, so such a value needs p_single.
+CREATE FUNCTION panel_variable(p_value text, p_single boolean DEFAULT false) RETURNS text LANGUAGE plpgsql IMMUTABLE STRICT AS $$
 BEGIN
+    IF p_value LIKE '$%' THEN
+        RAISE USING MESSAGE = format('Grafana did not replace the variable %s. Check its name. '
+            'Alert rules and externally shared dashboards have no variables, so write the id there.', p_value);
+    ELSIF NOT p_single AND starts_with(p_value, '%7B') AND right(p_value, 3) = '%7D' THEN
+        RAISE USING MESSAGE = 'The variable is a list, but a panel function takes one id. Turn off Multi-value, and set the '
+            'custom all value to two single quotes. If the value is one id in braces, pass true as the second argument of panel_variable.';
+    END IF;
     RETURN coalesce((
         SELECT convert_from(string_agg(coalesce(decode(part[1], 'hex'), convert_to(part[2], 'UTF8')), '' ORDER BY n), 'UTF8')
         FROM regexp_matches(nullif(p_value, '%27%27'), '%([0-9A-Fa-f]{2})|(.)', 'g') WITH ORDINALITY AS parts (part, n)), '');
