@@ -27,7 +27,7 @@ _COUNT = {"type": "integer", "minimum": 1, "maximum": 1000, "description": "The 
 
 
 @algorithm(
-    version="1.2",
+    version="1.3",
     parameters={
         "k": _COUNT,
         "n_clusters": {**_COUNT, "description": "An alias for k"},
@@ -46,7 +46,7 @@ _COUNT = {"type": "integer", "minimum": 1, "maximum": 1000, "description": "The 
 )  # fmt: skip
 def kmeans(given: Input, params: Parameters) -> Result:
     """Clusters points with k-means and returns each point's label, the centers and the inertia (the sum of squared
-    distances to the nearest center).
+    distances to the nearest center). Clusters are numbered in the order of their centers.
     """
     k = params.get("k", params.get("n_clusters"))
     if k is None:
@@ -68,11 +68,14 @@ def kmeans(given: Input, params: Parameters) -> Result:
     sizes = np.bincount(fitted.labels_, minlength=k)
     if not sizes.all():
         raise InvalidInput(f"{k} clusters need {k} distinct points, but there are {len(np.unique(points, axis=0))}.")
+    # scikit-learn's numbering depends on its version. The means of the members depend only on the clusters.
+    means = [np.bincount(fitted.labels_, weights=column) / sizes for column in points.T]
+    order = np.lexsort(means[::-1])
     return {
-        "labels": in_place(fitted.labels_, kept),
-        "centers": fitted.cluster_centers_ * scale,
+        "labels": in_place(np.argsort(order)[fitted.labels_], kept),
+        "centers": fitted.cluster_centers_[order] * scale,
         "columns": names,
-        "sizes": sizes.tolist(),
+        "sizes": sizes[order].tolist(),
         "inertia": fitted.inertia_,
         "iterations": fitted.n_iter_,
         "n": len(points),

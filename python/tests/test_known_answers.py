@@ -33,6 +33,13 @@ def test_kmeans_is_the_same_with_the_same_seed(run: Run) -> None:
     assert np.array_equal(first["labels"], second["labels"]) and first["inertia"] == second["inertia"]
 
 
+@pytest.mark.parametrize("seed", range(5))
+def test_kmeans_numbers_the_clusters_by_their_centers(run: Run, seed: int) -> None:
+    result = run("kmeans", values(50, 1, 100, 2, 101, 3), k=3, seed=seed)
+    assert list(result["labels"]) == [1, 0, 2, 0, 2, 0] and result["sizes"] == [3, 1, 2]
+    assert result["centers"].ravel() == pytest.approx([2, 50, 100.5])
+
+
 def test_kmeans_takes_plain_values(run: Run) -> None:
     result = run("kmeans", values(1, 2, 3, 4, 5), k=2)
     assert sorted(result["sizes"]) == [2, 3] and result["inertia"] == pytest.approx(2.5)
