@@ -37,7 +37,8 @@ jobs:
   # These tests start containers, so they run on the runner itself. The other tests of --deploy need a systemd host and
   # a Kubernetes cluster from PIPELINE_TOOLBOX.
   install:
-    runs-on: ubuntu-latest
+    # Ubuntu 26.04 has Compose 5, and replaces GNU's core utilities and sudo. None of these has been tested with ./dev.
+    runs-on: ubuntu-24.04
     timeout-minutes: 90
     strategy:
       fail-fast: false

@@ -9,7 +9,10 @@ compose_works() {
   esac
   if [ -z "${engine_runs:-}" ]; then
     engine_runs=no
-    if command -v docker && timeout 10 docker info && timeout 10 docker compose version; then engine_runs=yes; fi >/dev/null 2>&1
+    # podman-compose also answers to "docker compose", but lacks this option and others that are used below.
+    if command -v docker && timeout 10 docker info && [[ $(timeout 10 docker compose ps --help) == *--status* ]]; then
+      engine_runs=yes
+    fi >/dev/null 2>&1
   fi
   [ "$engine_runs" = yes ]
 }
@@ -30,7 +33,7 @@ compose_up() { # PART…
   compose up -d --wait --wait-timeout 300 "$@" || {
     compose ps
     compose logs --tail 15 "$@"
-    die "Docker Compose could not start: $*"
+    die "Docker Compose could not start: $*. To run the servers without it, set PIPELINE_SERVERS=local"
   }
 }
 

@@ -22,7 +22,7 @@ doctor_command() {
   doctor_node
   doctor_python
   doctor_grpc
-  if compose_works; then :; else absent "Docker engine" "not running; the servers will run as local processes"; fi
+  if compose_works; then :; else absent "Docker engine" "not running, or without Docker Compose; the servers will run as local processes"; fi
   found "toolbox" "${PIPELINE_TOOLBOX:-none (PIPELINE_TOOLBOX); tests/README.md lists the tests that need it}"
   found "larger trace" "${PIPELINE_TRACE:-none (PIPELINE_TRACE); the tests use an excerpt}"
   doctor_room
