@@ -81,161 +81,150 @@ sealed class StoredInputs(
                     : "project_id or user_id is required."
             );
         BucketUnit? unit = HasBuckets(input.Metric) ? ParseBucketUnit(input) : null;
-        var window = StoredWindow.Resolve(input, unit, ParseTimeZone(input.Zone), clock.GetUtcNow().UtcDateTime);
+        var now = clock.GetUtcNow().UtcDateTime;
+        var window = StoredWindow.Resolve(input, unit, ParseTimeZone(input.Zone), now);
         var (from, to) = (window.From, window.To);
         if (from >= to)
             throw Invalid(
                 "to",
                 unit is not null && input is { To: null, ToDate: null, EndsNow: false }
-                    ? $"The window has no whole bucket: from is {FormatTime(from)}, and the last whole bucket ends at {FormatTime(to)}. To include the unfinished bucket, add \"to\": \"now\"."
+                    ? $"The window has no whole bucket: from is {FormatTime(from)}, and the last whole bucket ends at {FormatTime(to)}."
+                        + (from <= now ? " To include the unfinished bucket, add \"to\": \"now\"." : "")
                     : $"from must be before to, but from is {FormatTime(from)} and to is {FormatTime(to)}."
             );
-        var result = input.Metric switch
-        {
-            _ when named is not null => await namedEvents.ReadAsync(
-                named,
-                input,
+        var edges = GetBucketEdges(window);
+        var result = named is null
+            ? await ReadWorkAsync(tenant, input, window, edges, requireKnown, cancellationToken)
+            : await namedEvents.ReadAsync(named, input, window, edges, requireKnown, cancellationToken);
+        return result with { Events = result.Events with { Window = result.Events.Window ?? window } };
+    }
+
+    async Task<StoredInput> ReadWorkAsync(
+        string tenant,
+        EventsInput input,
+        StoredWindow window,
+        List<DateTime> edges,
+        bool requireKnown,
+        CancellationToken cancellationToken
+    )
+    {
+        if (!MetricNames.Contains(input.Metric))
+            throw Invalid(
+                "metric",
+                $"There is no metric {NearNames.Shown(input.Metric)}. Similar names: {string.Join(", ", NearNames.Like(input.Metric, MetricNames).DefaultIfEmpty("none"))}. GET metrics/definitions lists them."
+            );
+        if (input is { Metric: Durations, Bucket: not null })
+            throw Invalid("bucket", "The metric durations has one value per event and takes no bucket.");
+        // The features compare all users, whichever one the request names.
+        var scope = MetricsQuery.For(tenant, input.Metric == UserFeatures ? null : input.UserId, input.ProjectId);
+        scope = await queries.RunAsync(
+            token => members.ApplyMergesAsync(scope with { Edges = edges }, token),
+            cancellationToken
+        );
+        if (requireKnown)
+            await RequireKnownIdsAsync(scope, cancellationToken);
+        // An erasure searches for the normalized id.
+        var userId = input.UserId is null ? null : IdText.Normal(input.UserId);
+        if (HasBuckets(input.Metric))
+            return await ReadSeriesAsync(
+                scope,
+                input with
+                {
+                    UserId = userId,
+                },
                 window,
-                GetBucketEdges(window),
                 requireKnown,
                 cancellationToken
-            ),
-            Durations => await ReadDurationsAsync(
-                tenant,
-                await ResolveIdsAsync(tenant, input, cancellationToken),
-                (from, to),
-                cancellationToken
-            ),
-            UserFeatures => await ReadFeaturesAsync(
-                tenant,
-                await ResolveIdsAsync(tenant, input, cancellationToken),
-                from,
-                to,
-                cancellationToken
-            ),
-            _ => await ReadSeriesAsync(tenant, input, window, cancellationToken),
-        };
-        if (requireKnown && named is null)
-            await RequireKnownIdsAsync(tenant, input, cancellationToken);
-        return result with { Events = result.Events with { Window = window } };
+            );
+        scope = await queries.RunAsync(token => members.ResolveSpellingAsync(scope, token), cancellationToken);
+        return input.Metric == Durations
+            ? await ReadDurationsAsync(scope, userId, cancellationToken)
+            : await ReadFeaturesAsync(scope, input.SkipEmpty, cancellationToken);
     }
 
     /// <summary>Rejects unknown ids. A misspelled id would otherwise be analyzed as a series of zeros.</summary>
-    async Task RequireKnownIdsAsync(string tenant, EventsInput input, CancellationToken cancellationToken)
+    async Task RequireKnownIdsAsync(MetricsQuery scope, CancellationToken cancellationToken)
     {
-        if (input.ProjectId is { } project && !await IsKnownAsync(null, project))
+        if (scope.ProjectId is { } project && !await IsKnownAsync(scope with { UserId = null }))
             throw Invalid(
                 "project_id",
                 $"No events are stored for project {NearNames.Shown(project)}. GET projects lists the known projects."
             );
         // Errors are stored with jobs, so this one must not contain the user's id.
-        if (input.UserId is { } user && !await IsKnownAsync(user, null))
+        if (scope.UserId is not null && !await IsKnownAsync(scope))
             throw Invalid("user_id", "No events are stored for this user_id. GET users lists the known users.");
 
-        Task<bool> IsKnownAsync(string? userId, string? projectId) =>
-            queries.RunAsync(
-                token => metrics.IsKnownAsync(MetricsQuery.For(tenant, userId, projectId), token),
-                cancellationToken
-            );
-    }
-
-    /// <summary>Replaces the user and project ids with their stored spelling.</summary>
-    async Task<EventsInput> ResolveIdsAsync(string tenant, EventsInput input, CancellationToken cancellationToken)
-    {
-        var stored = await queries.RunAsync(
-            token => members.ResolveSpellingAsync(MetricsQuery.For(tenant, input.UserId, input.ProjectId), token),
-            cancellationToken
-        );
-        return input with { UserId = stored.UserId, ProjectId = stored.ProjectId };
+        Task<bool> IsKnownAsync(MetricsQuery query) =>
+            queries.RunAsync(token => metrics.IsKnownAsync(query, token), cancellationToken);
     }
 
     async Task<StoredInput> ReadSeriesAsync(
-        string tenant,
+        MetricsQuery scope,
         EventsInput input,
         StoredWindow window,
+        bool requireKnown,
         CancellationToken cancellationToken
     )
     {
-        if (!MetricSelectors.TryGetValue(input.Metric, out var selectMetric))
-            throw Invalid(
-                "metric",
-                $"There is no metric {NearNames.Shown(input.Metric)}. Similar names: {string.Join(", ", NearNames.Like(input.Metric, MetricNames).DefaultIfEmpty("none"))}. GET metrics/definitions lists them."
-            );
-        var edges = GetBucketEdges(window);
-        var result = await queries.RunAsync(
-            token =>
-                metrics.ReadAsync(
-                    MetricsQuery.For(tenant, input.UserId, input.ProjectId) with
-                    {
-                        Edges = edges,
-                    },
-                    token
-                ),
-            cancellationToken
-        );
-        var buckets = edges
-            .SkipLast(1)
-            .Select((start, i) => (Start: start, Value: selectMetric(result.Values(i))))
-            .Where(b => !(input.SkipEmpty && double.IsNaN(b.Value)))
+        var result = await queries.RunAsync(token => metrics.ReadAsync(scope, token), cancellationToken);
+        var all = scope
+            .Edges.SkipLast(1)
+            .Select((start, i) => (Start: start, Value: MetricSelectors[input.Metric](result.Values(i))))
             .ToList();
+        // Time and verdicts can count in a bucket that has no event.
+        var first = Enumerable
+            .Range(0, all.Count)
+            .FirstOrDefault(i => all[i].Value is not (0 or double.NaN) || result.Values(i).Events > 0, -1);
+        if (first != 0 && !await queries.RunAsync(t => metrics.HasEarlierEventsAsync(scope, t), cancellationToken))
+            all.RemoveRange(0, CountBucketsBeforeFirstEvent(first, requireKnown));
+        var buckets = all.FindAll(b => !(input.SkipEmpty && double.IsNaN(b.Value)));
         var values = buckets.Select(b => b.Value).ToArray();
         return new StoredInput(
             new ValuesInput(values),
-            new AnalysedEvents(
-                [.. buckets.Select(b => FormatTime(b.Start))],
-                null,
-                // An erasure searches for the normalized id.
-                input.UserId
-                    is null
-                    ? null
-                    : IdText.Normal(input.UserId)
-            )
+            new AnalysedEvents([.. buckets.Select(b => FormatTime(b.Start))], null, input.UserId)
             {
+                Window = window with { From = all[0].Start },
                 Dates = window.GetLocalDates(buckets.Select(b => b.Start)),
                 Values = values,
-                HasSkippedBuckets = buckets.Count < edges.Count - 1,
+                HasSkippedBuckets = buckets.Count < all.Count,
             }
         );
     }
 
-    async Task<StoredInput> ReadDurationsAsync(
-        string tenant,
-        EventsInput input,
-        (DateTime, DateTime) window,
-        CancellationToken cancellationToken
-    )
+    /// <summary>
+    /// The buckets before the first event ever aren't zeros, so a series leaves them out. A schedule whose events
+    /// haven't started keeps them all, because each failed run would be a dead letter.
+    /// </summary>
+    /// <param name="first">The bucket of the first event, or -1 if there is none by the end of the window.</param>
+    public static int CountBucketsBeforeFirstEvent(int first, bool requireKnown) =>
+        first < 0 && requireKnown
+            ? throw new AnalysisException(
+                new(AnalysisFaultCode.TooFewValues, "The window ends before the first event.", "/input/events")
+            )
+            : Math.Max(first, 0);
+
+    async Task<StoredInput> ReadDurationsAsync(MetricsQuery scope, string? userId, CancellationToken cancellationToken)
     {
-        if (input.Bucket is not null)
-            throw Invalid("bucket", "The metric durations has one value per event and takes no bucket.");
         var values = await queries.RunAsync(
-            token => durations.ReadAsync(tenant, input.ProjectId, input.UserId, window, EventValuesMax + 1, token),
+            token => durations.ReadAsync(scope, EventValuesMax + 1, token),
             cancellationToken
         );
         var known = values.Where(value => !double.IsNaN(value.Ms));
         return values.Length <= EventValuesMax
             ? new StoredInput(
                 new ValuesInput(known.Select(value => value.Ms).ToArray()),
-                new AnalysedEvents(null, null, input.UserId)
-                {
-                    EventTimes = [.. known.Select(value => value.OccurredAt)],
-                }
+                new AnalysedEvents(null, null, userId) { EventTimes = [.. known.Select(value => value.OccurredAt)] }
             )
             : throw TooMany($"There are more than {EventValuesMax} durations. Choose a shorter time range.");
     }
 
-    async Task<StoredInput> ReadFeaturesAsync(
-        string tenant,
-        EventsInput input,
-        DateTime from,
-        DateTime to,
-        CancellationToken cancellationToken
-    )
+    async Task<StoredInput> ReadFeaturesAsync(MetricsQuery scope, bool skipEmpty, CancellationToken cancellationToken)
     {
-        var (project, users) = (input.ProjectId!, new List<string>());
+        List<string> users = [];
         for (Member? last = null; ; )
         {
             var page = await queries.RunAsync(
-                token => members.ReadAsync(tenant, project, null, last, UserPageSize, token),
+                token => members.ReadAsync(scope, last, UserPageSize, token),
                 cancellationToken
             );
             users.AddRange(page.Select(m => m.UserId));
@@ -248,9 +237,9 @@ sealed class StoredInputs(
         var result = await queries.RunAsync(
             token =>
                 metrics.ReadAsync(
-                    new MetricsQuery(tenant, null, project)
+                    scope with
                     {
-                        Edges = [FloorTo15Minutes(from), FloorTo15Minutes(to)],
+                        Edges = [.. scope.Edges.Select(FloorTo15Minutes)],
                         Split = MetricsSplit.User,
                     },
                     token
@@ -260,7 +249,7 @@ sealed class StoredInputs(
         // Leave out users without activity in the window.
         var activeUsers = result.Parts.ToHashSet();
         users.RemoveAll(u => !activeUsers.Contains(u));
-        if (input.SkipEmpty)
+        if (skipEmpty)
             users.RemoveAll(u =>
                 result.Values(u) is var values && Features.Any(name => double.IsNaN(MetricSelectors[name](values)))
             );
@@ -285,7 +274,9 @@ sealed class StoredInputs(
         if (window.Unit is not { } unit)
             return [from, to];
         if (unit == BucketUnit.Minute && (to - from).TotalMinutes > TimeBuckets.MinutesMax)
-            throw TooMany("Buckets of a minute need a window of at most a day. Set days, or from and to.");
+            throw TooMany(
+                "Buckets of a minute need a window of at most a day. Use a shorter window or larger buckets."
+            );
         var edge = TimeBuckets.Begin(from, unit, zone);
         var edges = new List<DateTime> { edge };
         while (edge < to)

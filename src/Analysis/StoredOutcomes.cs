@@ -100,16 +100,19 @@ static class StoredOutcomes
             ? "Some users have no value for a feature, because they did no such work in the window."
             : "The metric has no value in buckets without work, such as weekends.";
         cause += string.Concat(events.Warnings.Select(warning => $" {warning.Message}"));
-        var parameterHint = MissingValueOptions
+        var setting = MissingValueOptions
             .Where(o =>
                 algorithm.Parameters.TryGetProperty("properties", out var properties)
-                && properties.TryGetProperty(o.Name, out _)
+                && properties.TryGetProperty(o.Name, out var parameter)
+                && parameter.ValueKind == JsonValueKind.Object
+                && parameter.TryGetProperty("enum", out var choices)
+                && choices.EnumerateArray().Any(choice => $"{choice}" == o.Value)
             )
-            .Select(o => $"parameters.{o.Name} to \"{o.Value}\", or ")
-            .FirstOrDefault();
+            .Select(o => $"parameters.{o.Name} to \"{o.Value}\"")
+            .FirstOrDefault("input.events.skip_empty to true (input.skip_empty in a schedule without points.ahead)");
         return new AnalysisFault(
             AnalysisFaultCode.InvalidInput,
-            $"{cause} To leave out these missing values, set {parameterHint}input.events.skip_empty to true.",
+            $"{cause} To leave out these missing values, set {setting}.",
             "/input"
         );
     }

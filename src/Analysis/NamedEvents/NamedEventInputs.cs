@@ -1,3 +1,4 @@
+using Pipeline.Metrics;
 using Pipeline.Sinks.NamedEvents;
 using static Pipeline.Analysis.StoredInputs;
 
@@ -10,7 +11,7 @@ sealed class NamedEventInputs(NamedEventReader reader, StoredQueries queries)
     const int KnownNamesMax = 10_000;
 
     public const string HiddenTexts =
-        "The texts of user_interaction events are hidden, so they can't be grouped or filtered. Add \"event_type\": \"custom\" to filter, or ask an operator to allow it with PUT ops/interaction-texts.";
+        "The texts of user_interaction events are hidden, so they can't be grouped or filtered. Filter on the event_type custom, or ask an operator to allow it with PUT ops/interaction-texts.";
 
     /// <param name="allTime">The input's query, without its window.</param>
     /// <param name="edges">The edges of the window's buckets, or its start and end.</param>
@@ -45,7 +46,13 @@ sealed class NamedEventInputs(NamedEventReader reader, StoredQueries queries)
         {
             var rows = await queries.RunAsync(token => reader.ReadSeriesAsync(query, token), cancellationToken);
             await RequireKnownNamesAsync(hasValues: rows.Exists(row => query.Value is null || row.Sum is not null));
-            result = NamedEventSeries.CreateInput(input, window, query.Scope, rows, gaps);
+            // The first event may be among those that have expired or need a replay.
+            var start =
+                rows is [{ Bucket: 0 }, ..] || (gaps.ExpiredBefore ?? gaps.ReplayNeededBefore) is not null
+                    ? 0
+                    : await queries.RunAsync(token => FindFirstBucketAsync(query, token), cancellationToken);
+            start = CountBucketsBeforeFirstEvent(start, requireKnown);
+            result = NamedEventSeries.CreateInput(input, window with { From = edges[start] }, query.Scope, rows, gaps);
         }
         return result with { Events = result.Events with { Warnings = [.. FindWarnings(input, gaps)] } };
 
@@ -59,6 +66,18 @@ sealed class NamedEventInputs(NamedEventReader reader, StoredQueries queries)
                     gaps.ReplayNeededBefore is null ? "GET stats/events lists the names and fields." : ReplayNeeded
                 );
         }
+    }
+
+    /// <summary>Ignores the filters, because a count of 0 is true once events of this name arrive.</summary>
+    /// <returns>The bucket of the name's first event, 0 if that is before the window, or else -1.</returns>
+    async Task<int> FindFirstBucketAsync(NamedEventQuery query, CancellationToken cancellationToken)
+    {
+        var before = query.Scope with { Edges = [TimeLimits.Beginning, query.Scope.Edges[0]] };
+        if ((await reader.ReadRowsAsync(new(before, query.Name), 1, null, cancellationToken)).Rows.Count > 0)
+            return 0;
+        return await reader.ReadSeriesAsync(new(query.Scope, query.Name), cancellationToken) is [var first, ..]
+            ? first.Bucket
+            : -1;
     }
 
     const string ReplayNeeded = "An earlier release stored events without what this query needs. A replay adds it.";

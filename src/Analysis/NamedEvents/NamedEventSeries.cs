@@ -25,7 +25,7 @@ static class NamedEventSeries
 
     public static IEnumerable<string> Metrics => Statistics.Keys;
 
-    /// <summary>Creates one value per bucket, in one column per group.</summary>
+    /// <summary>Creates one value per bucket of the window, in one column per group.</summary>
     public static StoredInput CreateInput(
         EventsInput input,
         StoredWindow window,
@@ -42,21 +42,20 @@ static class NamedEventSeries
             : [.. cells.Keys.Select(key => key.Group).Distinct().Order(StringComparer.Ordinal)];
         if (groups.Count == 0)
             throw NoGroups();
-        var buckets = Enumerable
-            .Range(0, scope.Edges.Count - 1)
-            .Where(bucket => !input.SkipEmpty || groups.TrueForAll(group => GetValue(group, bucket) is not null))
-            .ToList();
+        var all = Enumerable.Range(0, scope.Edges.Count - 1).Where(b => scope.Edges[b] >= window.From).ToList();
+        var buckets = all.FindAll(b => !input.SkipEmpty || groups.TrueForAll(group => GetValue(group, b) is not null));
         var columns = groups.ConvertAll(group => buckets.Select(b => GetValue(group, b) ?? double.NaN).ToArray());
         var starts = buckets.ConvertAll(bucket => scope.Edges[bucket]);
         return new StoredInput(
             input.GroupBy is null ? new ValuesInput(columns[0]) : new ColumnsInput(groups, [.. columns]),
             new AnalysedEvents(starts.ConvertAll(FormatTime), null, scope.UserId)
             {
+                Window = window,
                 Event = input,
                 Groups = input.GroupBy is null ? null : groups,
                 Dates = window.GetLocalDates(starts),
                 Values = columns is [var only] ? only : null,
-                HasSkippedBuckets = buckets.Count < scope.Edges.Count - 1,
+                HasSkippedBuckets = buckets.Count < all.Count,
             }
         );
 

@@ -175,6 +175,8 @@ sealed record Schedule(
         json.WriteString("to", to);
         if (Input.Bucket is not null)
             json.WriteString("bucket", Input.Bucket);
+        if (Input.SkipEmpty)
+            json.WriteBoolean("skip_empty", true);
         if (Due.Zone.Id != TimeZoneInfo.Utc.Id && !Input.HasNoBuckets)
             json.WriteString("tz", Due.Zone.Id);
         json.WriteEndObject();

@@ -41,6 +41,7 @@ static class ScheduleEntry
             "distinct",
             "share",
             "include_current",
+            "skip_empty",
             "silent_for",
         ],
         EventFields = ["value", "filter", "group_by", "distinct", "share"],
@@ -83,6 +84,11 @@ static class ScheduleEntry
             throw input.Error(
                 "include_current",
                 "include_current needs the algorithm threshold, with only max for a count or the metric max, or with only min for the metric min. Otherwise, an unfinished bucket could raise a false alert."
+            );
+        if (schedule is { Input.SkipEmpty: true, Points.Ahead.Count: > 0 })
+            throw input.Error(
+                "skip_empty",
+                "skip_empty can't be combined with points.ahead, because the steps of a forecast would no longer be buckets."
             );
         if (isSilence)
             return schedule;
@@ -182,6 +188,7 @@ static class ScheduleEntry
             Bucket = fields.GetString("bucket"),
             Window = ReadDuration(fields, "window"),
             IncludesCurrent = fields.GetBoolean("include_current"),
+            SkipEmpty = fields.GetBoolean("skip_empty"),
         };
         var (length, bucketsMax) = input.Bucket switch
         {

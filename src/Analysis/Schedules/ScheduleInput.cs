@@ -48,6 +48,9 @@ sealed record ScheduleInput(
     /// <summary>Whether the unfinished bucket follows the window.</summary>
     public bool IncludesCurrent { get; init; }
 
+    /// <summary>Whether buckets and users without a value are left out.</summary>
+    public bool SkipEmpty { get; init; }
+
     /// <summary>
     /// If set, the schedule has no algorithm, and fires for each group that has had no event for this long.
     /// </summary>

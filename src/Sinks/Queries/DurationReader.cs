@@ -10,7 +10,7 @@ sealed class DurationReader(NpgsqlDataSource database)
     const string Sql = $"""
         SELECT value, grown_us, occurred_at FROM pipeline.events
         WHERE tenant = $1 AND event_type = 1
-            AND ($2::text IS NULL OR project_id = $2) AND ($3::text IS NULL OR user_id = $3)
+            AND ($2::text IS NULL OR project_id = $2) AND (cardinality($3::text[]) = 0 OR user_id = ANY ($3))
             AND occurred_at >= $4 AND occurred_at < $5 AND logged_at >= $4 - {EventSql.MaxSkew}
             AND grown_us IS DISTINCT FROM 0
         ORDER BY occurred_at, event_id LIMIT $6
@@ -23,15 +23,20 @@ sealed class DurationReader(NpgsqlDataSource database)
     /// running total, the duration is its increase. A duration that is marked as unknown is NaN.
     /// </summary>
     public async Task<(DateTime OccurredAt, double Ms)[]> ReadAsync(
-        string tenant,
-        string? projectId,
-        string? userId,
-        (DateTime From, DateTime To) window,
+        MetricsQuery query,
         int limit,
         CancellationToken cancellationToken
     )
     {
-        var command = database.Command(Sql, tenant, projectId, userId, window.From, window.To, limit);
+        var command = database.Command(
+            Sql,
+            query.Tenant,
+            query.ProjectId,
+            query.UserIds,
+            query.Edges[0],
+            query.Edges[^1],
+            limit
+        );
         command.CommandTimeout = 0;
         return await command
             .StreamAsync<Row>(cancellationToken)

@@ -36,6 +36,17 @@ sealed class MetricsReader(NpgsqlDataSource database)
         return (bool)(await batch.ExecuteScalarAsync(cancellationToken))!;
     }
 
+    /// <summary>Returns whether the query's user and project have events before its window.</summary>
+    public Task<bool> HasEarlierEventsAsync(MetricsQuery query, CancellationToken cancellationToken)
+    {
+        var sql = new QuerySql(query);
+        return sql.Command(
+                database,
+                $"SELECT EXISTS (SELECT FROM {sql.Activity(TimeLimits.Beginning, query.Edges[0])})"
+            )
+            .SingleAsync<bool>(cancellationToken);
+    }
+
     public async Task<MetricsResult> ReadAsync(MetricsQuery query, CancellationToken cancellationToken)
     {
         var tasks = await ReadTaskSnapshotAsync(cancellationToken);

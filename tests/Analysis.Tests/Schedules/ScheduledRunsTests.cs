@@ -56,6 +56,23 @@ public sealed class ScheduledRunsTests
     ) => (await new ScheduledRuns(store.Pool).SubmitAsync(Styles, isComplete, Due, [(Task(id), run)], Cancellation))!;
 
     [Fact]
+    public async Task A_person_gets_a_run_in_a_project_where_only_their_merged_id_worked()
+    {
+        await using var store = await Store.MigratedAsync();
+        await MembersAsync(store, "guest");
+        Assert.Empty(await SubmitAsync(store, "before", Run("ada")));
+        await ExecuteAsync(
+            store,
+            "INSERT INTO control.people (tenant, user_id, person_id, merged_into) VALUES ('default', 'guest', 'ada', 'ada')"
+        );
+        Assert.Single(await SubmitAsync(store, "after", Run("ada")));
+        Assert.Equal(
+            ("p", "ada"),
+            await new ScheduledRuns(store.Pool).ResolveIdsAsync("default", "p", "guest", Cancellation)
+        );
+    }
+
+    [Fact]
     public async Task Groups_that_were_read_before_an_erasure_finished_are_not_stored()
     {
         await using var store = await Store.MigratedAsync();

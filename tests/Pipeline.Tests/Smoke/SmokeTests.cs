@@ -190,7 +190,7 @@ public sealed class AllServersSmokeTests(SmokePipeline pipeline) : SmokeTests(pi
             var end = body.GetProperty("metadata").GetProperty("window").GetProperty("to").GetDateTime();
             Assert.InRange(end, today, TimeProvider.System.GetUtcNow().UtcDateTime);
             Assert.Equal(
-                (28, $"{end.AddDays(-1):yyyy-MM-dd}"),
+                ((end - today.AddDays(-20)).Days, $"{end.AddDays(-1):yyyy-MM-dd}"),
                 (Texts(body, "dates").Length, Texts(body, "dates")[^1])
             );
             Assert.Equal([$"{end:yyyy-MM-dd}", $"{end.AddDays(1):yyyy-MM-dd}"], Texts(body, "forecast_dates"));

@@ -5,6 +5,7 @@ using Pipeline.Analysis;
 using Pipeline.Analysis.Http;
 using Pipeline.Analysis.Jobs;
 using Pipeline.Analysis.Native;
+using Pipeline.Contracts.Analysis;
 
 namespace Pipeline.Unit.Tests.Analysis;
 
@@ -57,6 +58,31 @@ public sealed class StoredOutcomesTests
         Assert.Equal(result, Encoding.UTF8.GetString(outcome.Result.Span));
         Assert.Equal(times, outcome.Metadata!.Events!.IndexRows?.Count);
         Assert.Null(outcome.Metadata.Events.EventTimes);
+    }
+
+    [Theory]
+    [InlineData("""{"nan":{"enum":["raise","omit"]}}""", "parameters.nan")]
+    [InlineData("""{"nan":{"enum":["raise","propagate"]}}""", "input.skip_empty")]
+    [InlineData("""{"missing":{"type":"number"}}""", "input.skip_empty")]
+    public void A_missing_value_advises_only_a_setting_that_the_algorithm_accepts(string properties, string setting)
+    {
+        var outcome = StoredOutcomes.Enrich(
+            AnalysisOutcome.Failed(AnalysisFaultCode.InvalidInput, "The value is not a finite number.") with
+            {
+                Metadata = new("python", "1.0", TimeSpan.Zero, 2) { Events = Days },
+            },
+            NativeAlgorithms.ByName["mean"].Description with
+            {
+                Parameters = JsonElement.Parse($$"""{"properties":{{properties}} }"""),
+            }
+        );
+
+        Assert.Equal(
+            [setting],
+            ((string[])["parameters.nan", "parameters.missing", "input.skip_empty"]).Where(
+                outcome.Fault!.Message.Contains
+            )
+        );
     }
 
     static AnalysisOutcome Complete(AnalysedEvents events, string result) =>

@@ -25,9 +25,10 @@ sealed class ScheduledRuns(NpgsqlDataSource database)
                 AS g(tenant, request_id, digest, algorithm, priority, schedule, due_at, project_id, user_id,
                     group_value, group_label, run_id)
         ), member AS (
-            SELECT m.tenant, m.project_id, m.user_id FROM given g
-            JOIN pipeline.members m ON m.tenant = g.tenant AND m.user_id = g.user_id
-                AND (g.project_id IS NULL OR m.project_id = g.project_id)
+            SELECT m.tenant, m.project_id, g.user_id FROM given g
+            JOIN pipeline.members m ON m.tenant = g.tenant AND (g.project_id IS NULL OR m.project_id = g.project_id)
+                AND m.user_id = ANY (g.user_id
+                    || ARRAY(SELECT p.user_id FROM control.people p WHERE p.tenant = g.tenant AND p.person_id = g.user_id))
             FOR KEY SHARE OF m
         ), run AS (
             INSERT INTO control.scheduled_runs (tenant, request_id, digest, schedule, due_at, project_id, user_id,
@@ -81,8 +82,10 @@ sealed class ScheduledRuns(NpgsqlDataSource database)
                 WHERE (a.tenant, a.user_id, a.project_id) = (c.tenant, c.user_id, c.project_id) AND event_type = 1
                     AND bucket >= greatest(day, $3::timestamptz) AND bucket < least(day + interval '24 hours', $4))
         )
-        SELECT project_id, CASE WHEN $7 THEN user_id END FROM worked WHERE {PeopleSql.IsPerson("user_id")}
-        GROUP BY 1, 2 HAVING count(DISTINCT day) >= $5 AND count(DISTINCT user_id) >= $6 ORDER BY 1, 2
+        SELECT project_id, CASE WHEN $7 THEN coalesce(p.person_id, w.user_id) END
+        FROM worked w LEFT JOIN control.people p ON p.tenant = $1 AND p.user_id = w.user_id
+        WHERE {PeopleSql.IsPerson("w.user_id")} GROUP BY 1, 2
+        HAVING count(DISTINCT day) >= $5 AND count(DISTINCT coalesce(p.person_id, w.user_id)) >= $6 ORDER BY 1, 2
         """;
 
     static readonly string ClaimSql = $"""
@@ -105,7 +108,7 @@ sealed class ScheduledRuns(NpgsqlDataSource database)
     public Task<DateTime> GetDatabaseTimeAsync(CancellationToken cancellationToken) =>
         database.Command("SELECT clock_timestamp()").SingleAsync<DateTime>(cancellationToken);
 
-    /// <summary>Resolves the ids in a schedule to the form in which they are stored.</summary>
+    /// <summary>Resolves the ids in a schedule to the form in which they are stored, and a merged id to its person.</summary>
     public async Task<(string? ProjectId, string? UserId)> ResolveIdsAsync(
         string tenant,
         string? projectId,
@@ -113,10 +116,9 @@ sealed class ScheduledRuns(NpgsqlDataSource database)
         CancellationToken cancellationToken
     )
     {
-        var stored = await new MemberReader(database).ResolveSpellingAsync(
-            MetricsQuery.For(tenant, userId, projectId),
-            cancellationToken
-        );
+        var members = new MemberReader(database);
+        var merged = await members.ApplyMergesAsync(MetricsQuery.For(tenant, userId, projectId), cancellationToken);
+        var stored = await members.ResolveSpellingAsync(merged, cancellationToken);
         return (stored.ProjectId, stored.UserId);
     }
 

@@ -1,6 +1,5 @@
 using Pipeline.Contracts.Labels;
 using Pipeline.Features.Labels.Agreement;
-using Pipeline.Features.People.Team;
 
 namespace Pipeline.Features.Labels.Scoring;
 

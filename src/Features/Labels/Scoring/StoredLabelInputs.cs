@@ -4,7 +4,6 @@ using Pipeline.Analysis.Labels;
 using Pipeline.Contracts.Analysis;
 using Pipeline.Contracts.Labels;
 using Pipeline.Features.Labels.Agreement;
-using Pipeline.Features.People.Team;
 using Pipeline.Hosting;
 
 namespace Pipeline.Features.Labels.Scoring;

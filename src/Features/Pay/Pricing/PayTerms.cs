@@ -1,5 +1,4 @@
 using Pipeline.Features.Pay.Rates;
-using Pipeline.Features.People.Team;
 
 namespace Pipeline.Features.Pay.Pricing;
 

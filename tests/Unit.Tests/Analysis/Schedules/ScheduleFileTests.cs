@@ -36,6 +36,16 @@ public sealed class ScheduleFileTests
     }
 
     [Fact]
+    public void Skip_empty_reaches_the_request_but_is_rejected_for_a_forecast()
+    {
+        var skipping = Good.Replace("least_days: 10", "skip_empty: true", StringComparison.Ordinal);
+        var (_, bytes) = Assert.Single(Read(skipping)).Request(DateTime.UnixEpoch, "p", "anna");
+        Assert.Null(AnalysisRequestReader.Read(bytes, out var request));
+        Assert.True(Assert.IsType<EventsInput>(request!.Input).SkipEmpty);
+        Assert.Throws<ScheduleException>(() => Read(skipping.Replace("rows:", "ahead:", StringComparison.Ordinal)));
+    }
+
+    [Fact]
     public void A_schedule_gives_a_valid_request_that_is_the_same_in_every_process()
     {
         var schedule = Assert.Single(Read(Good));

@@ -1,4 +1,4 @@
-namespace Pipeline.Features.People.Team;
+namespace Pipeline.Sinks.Queries;
 
 static class MergeReader
 {
