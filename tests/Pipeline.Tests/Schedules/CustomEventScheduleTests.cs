@@ -70,7 +70,14 @@ public sealed class CustomEventScheduleTests : IDisposable
             3,
             await pipeline.CountAsync("pipeline.panel_latest_runs WHERE metadata ->> 'group' = group_label")
         );
-        Assert.Equal(2, await pipeline.CountAsync("pipeline.panel_anomalies WHERE user_id IS NOT NULL"));
+        // Only Ada has a day without events. Bob's first one was yesterday.
+        Assert.Equal(
+            ["ada"],
+            await pipeline.Database.RowsAsync(
+                "SELECT user_id FROM pipeline.panel_anomalies WHERE user_id IS NOT NULL",
+                r => r.GetString(0)
+            )
+        );
         Assert.Equal(
             ["many too_large"],
             await pipeline.Database.RowsAsync(

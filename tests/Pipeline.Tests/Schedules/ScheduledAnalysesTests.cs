@@ -207,7 +207,8 @@ public sealed class ScheduledAnalysesTests
         foreach (var day in Enumerable.Range(1, Days))
         {
             var pace = (20 + (4 * user) + (2 * random.NextDouble())) * (user == 0 && day == UnusualDaysAgo ? 3 : 1);
-            foreach (var i in Enumerable.Range(0, 12))
+            // A forecast needs days that differ.
+            foreach (var i in Enumerable.Range(0, 12 + (user == 1 ? day % 3 : 0)))
             foreach (var type in (string[])["create", "save"])
                 yield return new TopicRecord(
                     Encoding.UTF8.GetBytes($"user-{user}"),
