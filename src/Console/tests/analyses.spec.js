@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { coveredDays } from '../src/analyses/form/coveredDays.ts';
 import { readColumns, readLabels } from '../src/analyses/form/pasted.ts';
 import { learnWorkingDays } from '../src/analyses/trend/workingDays.ts';
 import { bridgeDaysOff } from '../src/ui/chartGaps.ts';
@@ -113,6 +114,52 @@ test('results over stored events have dates, and the browser remembers the jobs'
   await page.evaluate(key => localStorage.setItem(key, '{'), storageKey);
   await run(page, 'median');
   await expectRows(page, 'Your analyses', [{ Algorithm: 'Median', Project: 'streets' }]);
+});
+
+test('the form says which days it covers, and days before the project are not zeros', async ({ page }) => {
+  await open(page, lead, 'analyses');
+  await expect(setting(page, 'Project')).toHaveValue('streets');
+  await setting(page, 'Metric').selectOption('annotations_completed');
+  await expect(page.getByText(`Covers ${shown(60)} to ${shown(1)}. Today isn't over`)).toBeVisible();
+  await run(page, 'median');
+  await expect(result(page).getByRole('status')).toHaveText('16');
+  await expect(result(page)).toContainText(`${shown(28)} – ${shown(1)}`);
+});
+
+test('the covered days are whole buckets', () => {
+  expect(coveredDays('2026-03-04', 7, 'day')).toEqual(['2026-02-25', '2026-03-03']);
+  expect(coveredDays('2026-03-04', 8, 'week')).toEqual(['2026-02-16', '2026-03-01']);
+  expect(coveredDays('2026-03-04', 30, 'month')).toEqual(['2026-01-01', '2026-02-28']);
+  expect(coveredDays('2026-03-04', 1, 'hour')).toEqual(['2026-03-03', '2026-03-04']);
+  expect(coveredDays('2026-03-04', 1)).toEqual(['2026-03-03', '2026-03-04']);
+});
+
+test('a custom event is analyzed from the form, and from its chart with its filters', async ({ page }) => {
+  const { key } = await createTenant();
+  const events = [10, 20, 90].map((ms, i) => ({
+    event_type: 'custom',
+    timestamp: `${daysAgo(i + 1)}T09:00:00Z`,
+    user_id: 'ada',
+    project_id: 'lidar',
+    data: { name: 'load', ms },
+  }));
+  await api(key, 'POST', 'events/batch', { events });
+  await expect.poll(async () => (await api(key, 'GET', 'stats/events')).events[0]?.count).toBe(3);
+
+  await open(page, key, 'analyses');
+  await expect(setting(page, 'Event')).toHaveValue('load');
+  await setting(page, 'Statistic').selectOption('max');
+  await expect(setting(page, 'Field')).toHaveValue('data.ms');
+  await run(page, 'median');
+  await expect(result(page).getByRole('status')).toHaveText('20');
+  await expectAccessible(page);
+
+  const filter = JSON.stringify([['data.ms', '>=', '20']]);
+  await open(page, key, `events?${new URLSearchParams({ name: 'load', field: 'data.ms', statistic: 'max', filter })}`);
+  await page.getByRole('link', { name: 'Analyze', exact: true }).click();
+  await run(page, 'mean');
+  await expect(result(page).getByRole('status')).toHaveText('55');
+  await expect(result(page)).toContainText('Mean · max · data.ms · load · data.ms>=20 · ');
 });
 
 test('a long analysis runs as a job without RabbitMQ', async ({ page }) => {

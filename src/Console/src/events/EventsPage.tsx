@@ -24,7 +24,7 @@ import { EventChart } from './EventChart';
 import { GroupTable } from './GroupTable';
 import { keyName, valueName } from './groups';
 import { RowsDialog, type Selection } from './RowsDialog';
-import { readView, SERIES, toQuery, type View } from './view';
+import { analysisUrl, readView, SERIES, toQuery, type View } from './view';
 import './events.css';
 
 const NAME_COLUMNS: Column<Schema<'SeenEvent'>>[] = [
@@ -110,6 +110,11 @@ function Explorer({ list, view }: { list: Schema<'EventList'>; view: View }): VN
       <Icon name="bell" /> {t('Alert when…')}
     </button>
   );
+  const analyzeLink = can('analyses') && (
+    <a key="analyze" class="button quiet" href={analysisUrl(view, totals.data?.window.from)}>
+      <Icon name="chart" /> {t('Analyze')}
+    </a>
+  );
   const downloads = (['csv', 'xlsx'] as const).map(format => (
     <ActionButton
       key={format}
@@ -138,7 +143,13 @@ function Explorer({ list, view }: { list: Schema<'EventList'>; view: View }): VN
         />
         <Card
           title={view.name}
-          actions={[alertButton, listButton, <CopyAs key="copy" route={SERIES} query={query} />, downloads]}
+          actions={[
+            alertButton,
+            analyzeLink,
+            listButton,
+            <CopyAs key="copy" route={SERIES} query={query} />,
+            downloads,
+          ]}
         >
           <Controls view={view} fields={event?.fields ?? []} />
           <Load query={totals}>

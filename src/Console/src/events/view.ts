@@ -1,7 +1,7 @@
 // What the page shows. The URL holds all of it.
 import type { Input } from '../api/client';
 import { t } from '../i18n/messages';
-import { currentUrl, type Params, param } from '../shell/location';
+import { currentUrl, type Params, pageUrl, param } from '../shell/location';
 import { periodParams, rangeParams, selectedProject, selectedWindow } from '../shell/selection';
 import { formatSignificant } from '../ui/chartScale';
 import { escapeKey, type Filter, filterText, readFilters, withFilter, writeFilters } from './filters';
@@ -89,6 +89,24 @@ export function groupParams(groups: string[]): Params {
 export function filterUrl({ filters }: View, key: string, value: string): string {
   if (key === 'project_id') return currentUrl({ project: value });
   return currentUrl({ filter: writeFilters(withFilter(filters, [key, '=', value])) });
+}
+
+/** The address of the form that analyzes the chart's events, as far back as `from`. */
+export function analysisUrl(
+  { name, field, statistic, distinct, share, bucket, groups, filters }: View,
+  from?: string | null,
+): string {
+  return pageUrl('analyses', {
+    name,
+    field,
+    statistic,
+    distinct,
+    share: writeFilters(share),
+    filter: writeFilters(filters),
+    ...groupParams(groups.slice(0, 1)),
+    bucket: bucket === 'minute' ? 'hour' : bucket,
+    days: from && Math.max(1, Math.floor((Date.now() - Date.parse(from)) / 86_400_000)),
+  });
 }
 
 /** The API's parameters that select the events. The API takes the person and the project apart from the filters. */

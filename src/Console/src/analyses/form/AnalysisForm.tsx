@@ -1,6 +1,10 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
+import { canSeeTeam } from '../../api/identity';
+import { useAsync } from '../../api/useQuery';
 import { t } from '../../i18n/messages';
+import { listProjects } from '../../shell/Filters';
+import { param } from '../../shell/location';
 import { Card } from '../../ui/Card';
 import { Field, Form } from '../../ui/Form';
 import { algorithmName, describeAlgorithm, groupByPurpose } from '../algorithms';
@@ -20,7 +24,9 @@ export function AnalysisForm({ algorithms, onSubmit }: AnalysisFormProps): VNode
   const [inputId, setInputId] = useState('');
   const algorithm = (algorithms.find(one => one.name === name) ?? algorithms[0]) as Algorithm;
   const inputs = INPUTS.filter(({ provides }) => provides.some(kind => algorithm.reads.includes(kind)));
-  const input = inputs.find(({ id }) => id === inputId) ?? inputs[0];
+  const hasNoWork = useAsync(canSeeTeam() ? 'projects' : null, listProjects).data?.length === 0;
+  const preferred = inputId || (param('name') || hasNoWork ? 'custom' : '');
+  const input = inputs.find(({ id }) => id === preferred) ?? inputs[0];
 
   const submit = (form: Record<string, string>): unknown =>
     onSubmit({

@@ -4,6 +4,7 @@ import { t } from '../../i18n/messages';
 import { Field } from '../../ui/Form';
 import { formatList } from '../../ui/format';
 import type { Algorithm, AnalysisInput } from '../engine';
+import { CustomEventFields, readCustomEvents } from './custom';
 import { lines, readColumns, readJson, readLabels } from './pasted';
 import { EventFields, LabelFields, readEvents } from './stored';
 
@@ -31,6 +32,13 @@ export const INPUTS: InputChoice[] = [
     provides: ['values', 'columns'],
     Fields: EventFields,
     read: readEvents,
+  },
+  {
+    id: 'custom',
+    label: t('Custom events'),
+    provides: ['values', 'columns'],
+    Fields: CustomEventFields,
+    read: readCustomEvents,
   },
   {
     id: 'numbers',

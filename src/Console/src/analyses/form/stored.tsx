@@ -5,14 +5,14 @@ import { canSeeTeam, me } from '../../api/identity';
 import { useQuery } from '../../api/useQuery';
 import { apiText } from '../../i18n/apiText';
 import { t } from '../../i18n/messages';
-import { selectedProject, timeZone } from '../../shell/selection';
+import { selectedProject } from '../../shell/selection';
 import { Field } from '../../ui/Form';
 import { compareText, projectName } from '../../ui/format';
-import { NumberInput } from '../../ui/NumberInput';
 import type { Algorithm, AnalysisInput } from '../engine';
 import { COMMON_METRICS, metricName } from '../metrics';
 import { usePersonNames, useProjectNames } from '../names';
-import { acceptsMissingValues } from './parameters';
+import { options } from './options';
+import { readWindow, WindowFields } from './window';
 
 /** The only stored input with several columns. */
 const FEATURES = 'user_features';
@@ -21,8 +21,6 @@ const HINTS: Record<string, string> = {
   [FEATURES]: t('This needs events from the tracker. Imported work lacks some of the metrics, such as rework.'),
   annotations_per_hour: t('If your spreadsheets have no hours, choose Objects.'),
 };
-
-const BUCKETS = { day: t('By day'), week: t('By week'), month: t('By month'), hour: t('By hour') };
 
 export function EventFields({ algorithm }: { algorithm: Algorithm }): VNode {
   const definitions = useQuery('/api/v1/metrics/definitions', {}).data?.metrics ?? [];
@@ -51,14 +49,7 @@ export function EventFields({ algorithm }: { algorithm: Algorithm }): VNode {
           <select name="user_id">{options([['', t('Everyone')], ...people])}</select>
         </Field>
       )}
-      <Field label={t('Days to look back')}>
-        <NumberInput name="days" isInteger min={1} max={3650} value={60} required />
-      </Field>
-      {metric !== FEATURES && metric !== 'durations' && (
-        <Field label={t('series::Interval')}>
-          <select name="bucket">{options(Object.entries(BUCKETS))}</select>
-        </Field>
-      )}
+      <WindowFields isSeries={metric !== FEATURES && metric !== 'durations'} />
     </div>
   );
 }
@@ -70,11 +61,7 @@ export function readEvents(form: Record<string, string>, algorithm: Algorithm): 
       metric: form.metric,
       project_id: form.project_id || undefined,
       user_id: form.user_id || undefined,
-      days: Number(form.days),
-      bucket: form.bucket,
-      tz: timeZone(),
-      // A forecast has dates only if the gaps keep their positions.
-      skip_empty: !acceptsMissingValues(algorithm),
+      ...readWindow(form, algorithm),
     },
   };
 }
@@ -113,12 +100,4 @@ function ProjectField({ names, isRequired, hint }: ProjectFieldProps): VNode {
       </select>
     </Field>
   );
-}
-
-function options(entries: [value: string, label: string][]): VNode[] {
-  return entries.map(([value, label]) => (
-    <option key={value} value={value}>
-      {label}
-    </option>
-  ));
 }

@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 import type { CellValue } from '../../ui/files';
-import { formatList } from '../../ui/format';
+import { formatList, formatTime, localDate } from '../../ui/format';
 import { type Column, Table } from '../../ui/Table';
 import type { Axis, Group } from './layout';
 import { fieldName, formatBucket, formatValue, isNested, isNumbers } from './values';
@@ -20,7 +20,7 @@ export function ResultTable({ title, group: { axis, fields }, people, inputColum
   const columns = fields.flatMap(([name, items]) => columnsOf(name, items, inputColumns));
   const rowName: Column<number> = {
     label: axis.label,
-    value: row => axis.keys[row],
+    value: row => (axis.kind === 'time' ? toLocal(`${axis.keys[row]}`) : axis.keys[row]),
     cell: row => formatKey(axis, row, people),
     wraps: axis.kind !== 'time',
   };
@@ -38,6 +38,11 @@ export function ResultTable({ title, group: { axis, fields }, people, inputColum
 export function formatKey({ keys, kind }: Axis, row: number, people: Map<string, string>): string {
   const key = `${keys[row]}`;
   return kind === 'time' ? formatBucket(key) : (kind === 'person' && people.get(key)) || key;
+}
+
+/** A downloaded table has local dates and times, as the page does. */
+function toLocal(start: string): string {
+  return start.includes('T') ? `${localDate(start)} ${formatTime(start, true)}` : start;
 }
 
 /** Objects and the rows of a matrix get a column for each part. */

@@ -1,4 +1,5 @@
 import type { VNode } from 'preact';
+import { filterText } from '../../events/filters';
 import { t } from '../../i18n/messages';
 import { Card, Properties } from '../../ui/Card';
 import { saveFile } from '../../ui/files';
@@ -72,20 +73,30 @@ export function ResultView({ algorithm, outcome, input }: ResultViewProps): VNod
 
 /** What was analyzed, as far as it is known. */
 function Subject({ analysis, people }: { analysis: Analysis; people: Map<string, string> }): VNode {
-  const { metric, user_id: user, project_id: project, name, value, filter } = analysis.input?.events ?? {};
+  const events = analysis.input?.events ?? {};
+  const { metric, user_id: user, project_id: project, name, value, filter } = events;
   const projects = useProjectNames();
   const times = analysis.metadata.dates ?? analysis.metadata.rows ?? [];
   const parts = [
     algorithmName(analysis.algorithm),
     metric && metricName(metric),
     value,
+    events.distinct,
+    ...filterTexts(events.share),
     name,
-    ...Object.entries(filter ?? {}).map(pair => pair.join('=')),
+    ...filterTexts(filter),
+    events.group_by && t('Grouped by {keys}', { keys: formatList([events.group_by].flat().map(String)) }),
     project && (projects.get(project) ?? project),
     user && (people.get(user) ?? user),
     [...times.slice(0, 1), ...times.slice(1).slice(-1)].map(formatBucket).join(' – '),
   ];
   return <>{parts.filter(Boolean).join(' · ')}</>;
+}
+
+/** A request has one filter, a list of them, or the value of each key. */
+function filterTexts(filters: unknown): string[] {
+  if (typeof filters === 'string' || Array.isArray(filters)) return [filters].flat();
+  return Object.entries(filters ?? {}).map(([key, value]) => filterText([key, '=', `${value}`]));
 }
 
 function summarize({ result, metadata }: Analysis, { outliers }: Layout, people: Map<string, string>): string | false {

@@ -1,0 +1,136 @@
+// The fields that select a custom event. A link from its chart fills them in.
+import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import { canSeeTeam, me } from '../../api/identity';
+import { useQuery } from '../../api/useQuery';
+import { describeFilter, filterText, readFilters, writeFilters } from '../../events/filters';
+import { ATTRIBUTES, valueName } from '../../events/groups';
+import { keyOptions, type Option } from '../../events/Select';
+import { COUNTS, readView, SERIES, STATISTICS, selectEvents } from '../../events/view';
+import { t } from '../../i18n/messages';
+import { currentUrl, param } from '../../shell/location';
+import { selectedProject } from '../../shell/selection';
+import { Field } from '../../ui/Form';
+import { compareText } from '../../ui/format';
+import { Icon } from '../../ui/Icon';
+import type { Algorithm, AnalysisInput } from '../engine';
+import { options } from './options';
+import { initialDays, readWindow, WindowFields } from './window';
+
+export function CustomEventFields({ algorithm }: { algorithm: Algorithm }): VNode {
+  const linked = readView(param('name') ?? '');
+  const [days, setDays] = useState(initialDays);
+  const [chosen, setChosen] = useState<Record<string, string | undefined>>({
+    name: linked.name,
+    metric: linked.statistic,
+    value: linked.field,
+    distinct: linked.distinct,
+    group_by: linked.groups[0],
+    project_id: selectedProject(),
+  });
+  const scope = { days, project_id: me.project_id ?? undefined };
+  const events = useQuery('/api/v1/stats/events', canSeeTeam() ? { query: scope } : null).data?.events;
+  const name = chosen.name || events?.[0]?.name;
+  const fields = events?.find(event => event.name === name)?.fields ?? [];
+  const keys = [...fields.map(field => `data.${field.name}`).sort(compareText), ...ATTRIBUTES.keys()];
+  const numbers = keys.filter(key => fields.some(field => field.kind === 'number' && `data.${field.name}` === key));
+  // The usual list of projects lacks those that have only custom events.
+  const { data } = useQuery(
+    SERIES,
+    name && canSeeTeam() ? { query: { ...scope, name, group_by: 'project_id' } } : null,
+  );
+  const projects = new Map([['', t('All projects')]]);
+  if (chosen.project_id) projects.set(chosen.project_id, chosen.project_id);
+  for (const row of data?.rows ?? [])
+    if (data && row.group.project_id) projects.set(row.group.project_id, valueName(data, row, 'project_id'));
+
+  const canMeasure = numbers.length > 0 || chosen.value;
+  const statistics = Object.entries(canMeasure ? { ...STATISTICS, values: t("Each event's value") } : COUNTS).filter(
+    ([key]) => key !== 'share' || linked.share.length > 0,
+  );
+  const metric = statistics.find(([key]) => key === chosen.metric)?.[0] ?? 'count';
+  const names = new Set([...(events ?? []).map(event => event.name), ...(name ? [name] : [])]);
+  const noGroups: Option[] = algorithm.reads.includes('values') ? [['', t('None')]] : [];
+
+  function select(field: string, label: string, choices: Option[], hint?: string | false): VNode {
+    const [value] = choices.find(([key]) => key === chosen[field]) ?? choices[0] ?? [];
+    // Another event has other fields.
+    const kept = field === 'name' ? { metric: chosen.metric, project_id: chosen.project_id } : chosen;
+    return (
+      <Field label={label} hint={hint}>
+        <select
+          name={field}
+          value={value}
+          required={field === 'name'}
+          onChange={event => setChosen({ ...kept, [field]: event.currentTarget.value })}
+        >
+          {options(choices)}
+        </select>
+      </Field>
+    );
+  }
+
+  return (
+    <>
+      <div class="analysis-fields">
+        {select(
+          'name',
+          t('Event'),
+          [...names].map(one => [one, one]),
+          events?.length === 0 && t('No events in this period'),
+        )}
+        {select(
+          'metric',
+          t('Statistic'),
+          statistics,
+          metric === 'share' && t('Share with {filter}', { filter: linked.share.map(describeFilter).join(', ') }),
+        )}
+        {!(metric in COUNTS) && select('value', t('Field'), keyOptions(numbers, chosen.value))}
+        {metric === 'distinct_count' && select('distinct', t('Values of'), keyOptions(keys, chosen.distinct))}
+        {algorithm.reads.includes('columns') &&
+          select('group_by', t('Group by'), [...noGroups, ...keyOptions(keys, chosen.group_by)])}
+        {select('project_id', t('Project'), [...projects])}
+        <WindowFields isSeries={metric !== 'values'} onDays={setDays} />
+      </div>
+      <LinkedFilters />
+    </>
+  );
+}
+
+function LinkedFilters(): VNode {
+  const filters = readFilters(param('filter'));
+  if (filters.length === 0)
+    return <p class="muted small">{t('To filter the events, start from their chart on the Events page.')}</p>;
+  return (
+    <div class="row">
+      {filters.map(filter => (
+        <a
+          key={filterText(filter)}
+          class="button"
+          href={currentUrl({ filter: writeFilters(filters.filter(other => other !== filter)) })}
+        >
+          <span class="visually-hidden">{t('Remove')}</span>
+          <bdi>{describeFilter(filter)}</bdi>
+          <Icon name="close" />
+        </a>
+      ))}
+    </div>
+  );
+}
+
+export function readCustomEvents(form: Record<string, string>, algorithm: Algorithm): AnalysisInput {
+  const { name = '', metric, value, distinct } = form;
+  const { filters, share } = readView(name);
+  return {
+    events: {
+      ...selectEvents(name, filters),
+      project_id: form.project_id || undefined,
+      metric,
+      value,
+      distinct,
+      share: metric === 'share' ? share.map(filterText) : undefined,
+      group_by: form.group_by || undefined,
+      ...readWindow(form, algorithm),
+    },
+  };
+}
