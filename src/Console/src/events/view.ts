@@ -91,9 +91,9 @@ export function filterUrl({ filters }: View, key: string, value: string): string
   return currentUrl({ filter: writeFilters(withFilter(filters, [key, '=', value])) });
 }
 
-/** The address of the form that analyzes the chart's events, as far back as `from`. */
+/** The address of the form that analyzes the chart's events, as far back as `from`. Most algorithms take no groups. */
 export function analysisUrl(
-  { name, field, statistic, distinct, share, bucket, groups, filters }: View,
+  { name, field, statistic, distinct, share, bucket, filters }: View,
   from?: string | null,
 ): string {
   return pageUrl('analyses', {
@@ -103,7 +103,6 @@ export function analysisUrl(
     distinct,
     share: writeFilters(share),
     filter: writeFilters(filters),
-    ...groupParams(groups.slice(0, 1)),
     bucket: bucket === 'minute' ? 'hour' : bucket,
     days: from && Math.max(1, Math.floor((Date.now() - Date.parse(from)) / 86_400_000)),
   });

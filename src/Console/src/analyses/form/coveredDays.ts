@@ -1,6 +1,6 @@
 const DAY_MS = 86_400_000;
 
-/** The first and last date that the engine reads for `days`. A series has only whole buckets, and weeks start on Monday. */
+/** The first and last date that the engine reads for `days`. A series has only whole buckets. */
 export function coveredDays(today: string, days: number, bucket?: string): string[] {
   function startOfBucket(time: number): number {
     const date = new Date(time);

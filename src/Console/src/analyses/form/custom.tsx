@@ -25,7 +25,6 @@ export function CustomEventFields({ algorithm }: { algorithm: Algorithm }): VNod
     metric: linked.statistic,
     value: linked.field,
     distinct: linked.distinct,
-    group_by: linked.groups[0],
     project_id: selectedProject(),
   });
   const scope = { days, project_id: me.project_id ?? undefined };

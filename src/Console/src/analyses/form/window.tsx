@@ -35,7 +35,7 @@ export function WindowFields({ isSeries, onDays }: { isSeries: boolean; onDays?:
   const hint = sentences(
     t('Covers {first} to {last}.', { first: `${first}`, last: `${last}` }),
     isSeries && UNFINISHED[bucket],
-    isSeries && t('So is the time before the first event.'),
+    isSeries && t('The time before the first event is left out too.'),
   );
 
   function change(value?: number): void {
