@@ -115,9 +115,14 @@ sealed class ResultJudge(Schedule schedule, DateTime due, DateTime? previousDue,
     GroupState JudgeError(JobOutcome job, JudgedInput input)
     {
         var isEmpty = input.Values is [_, ..] values && Array.TrueForAll(values, value => value is null);
+        // A series starts with its first event, so a short one will grow.
+        var isFull =
+            input.Values is [_, ..] all
+            && !Array.Exists(all, value => value is null or 0)
+            && input.Times.FirstOrDefault() <= schedule.GetWindow(due).From;
         var (state, reason) = job.ErrorCode switch
         {
-            "too_few_values" when input.Values is [_, ..] all && !Array.Exists(all, value => value is null or 0) => (
+            "too_few_values" when isFull => (
                 ScheduleState.Failing,
                 $"The window is too short for the algorithm. {job.ErrorMessage}"
             ),

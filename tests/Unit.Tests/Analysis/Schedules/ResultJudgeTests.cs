@@ -118,6 +118,7 @@ public sealed class ResultJudgeTests
     [InlineData("invalid_input", """{"values":[1,null]}""", "Failing", false)]
     [InlineData("too_few_values", """{"values":[0,2]}""", "NoData", false)]
     [InlineData("too_few_values", """{"values":[1,2]}""", "Failing", false)]
+    [InlineData("too_few_values", """{"values":[1],"rows":["2026-03-29T00:00:00Z"]}""", "NoData", false)]
     [InlineData("timeout", """{"engine":"python"}""", "Failing", false)]
     [InlineData("timeout", """{"schedule":"s"}""", "Failing", true)]
     [InlineData("unavailable", null, "Failing", true)]
