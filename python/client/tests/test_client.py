@@ -118,13 +118,21 @@ def test_analyze_takes_numpy_and_pandas_values_and_treats_nan_as_missing(client)
 
 
 def test_the_warnings_of_analyses_and_jobs_are_passed_on(client, loads):
-    # Without a metric, the algorithm gets counts and not the values.
-    counts = {"events": {"name": loads, "value": "data.ms", "bucket": "hour", "days": 1}}
+    # The window ends before the first event, so no event in it has the field.
+    window = {"from": (START - timedelta(hours=2)).isoformat(), "to": START.isoformat()}
+    counts = {"events": {"name": loads, "filter": "data.ms>=0", "bucket": "hour", **window}}
     with pytest.warns(PipelineWarning) as caught:
         responses = [client.analyze("max", counts), client.wait_for_job(client.submit_job("max", counts))]
 
-    assert [response["result"]["value"] for response in responses] == [20, 20]
+    assert [response["result"]["value"] for response in responses] == [0, 0]
     assert [warning.message.code for warning in caught] == [r["metadata"]["warnings"][0]["code"] for r in responses]
+
+
+def test_a_mistyped_filter_raises_with_the_right_spelling(client, loads):
+    with pytest.raises(PipelineError, match="data.sensor!=null"):
+        client.series(loads, filter=f"data.sensor!={None}", days=2)
+    with pytest.raises(PipelineError, match="data.ms>=1000"):
+        client.wait_for_job(client.submit_job("max", {"events": {"name": loads, "filter": "data.ms=>1000", "days": 1}}))
 
 
 def test_a_job_survives_lost_responses_and_is_submitted_once(proxy):

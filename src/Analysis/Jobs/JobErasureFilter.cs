@@ -81,7 +81,7 @@ sealed class JobErasureFilter
         };
 
     static bool IsImpersonal(string keyOrFilter) =>
-        NamedEventRequest.IsImpersonal(KeyFilter.Parse(keyOrFilter)?.Key ?? keyOrFilter);
+        NamedEventRequest.IsImpersonal(KeyFilter.Parse(keyOrFilter) is { Key: not "" and var key } ? key : keyOrFilter);
 
     /// <summary>
     /// Abandons each result that names a user who was erased during or after the job's submission. Call it in the

@@ -47,7 +47,7 @@ sealed class NamedEventInputs(NamedEventReader reader, StoredQueries queries)
             await RequireKnownNamesAsync(hasValues: rows.Exists(row => query.Value is null || row.Sum is not null));
             result = NamedEventSeries.CreateInput(input, window, query.Scope, rows, gaps);
         }
-        return result with { Events = result.Events with { Warnings = [.. FindWarnings(input, gaps)] } };
+        return result with { Events = result.Events with { Warnings = [.. FindWarnings(gaps)] } };
 
         // Rejects a misspelled name or field, which would otherwise be analyzed as an empty series.
         async Task RequireKnownNamesAsync(bool hasValues)
@@ -63,13 +63,8 @@ sealed class NamedEventInputs(NamedEventReader reader, StoredQueries queries)
 
     const string ReplayNeeded = "An earlier release stored events without what this query needs. A replay adds it.";
 
-    static IEnumerable<AnalysisWarning> FindWarnings(EventsInput input, NamedEventGaps gaps)
+    static IEnumerable<AnalysisWarning> FindWarnings(NamedEventGaps gaps)
     {
-        if (input.Value is { } value && !NamedEventRequest.NeedsValue(input.Metric))
-            yield return new(
-                "value_not_measured",
-                $"The metric is {input.Metric}, so {value} isn't measured. Set metric to p95, max or another statistic, or to values."
-            );
         if (gaps.MissingKeys.Count > 0)
             yield return new("missing_fields", $"No event in the window has {string.Join(", ", gaps.MissingKeys)}.");
         if (gaps.HasHiddenTexts)

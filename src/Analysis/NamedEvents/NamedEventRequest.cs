@@ -22,7 +22,7 @@ static class NamedEventRequest
             GroupBy = input.GroupBy ?? [],
             Filters = ReadFilters(input),
             Distinct = input.Distinct,
-            Share = KeyFilter.ParseAll(input.Share) ?? throw Invalid("share", $"share {KeyFilter.Syntax}"),
+            Share = KeyFilter.ParseAll(input.Share),
         };
         return query.Validate() is var (field, message) ? throw Invalid(field, $"{field} {message}") : query;
     }
@@ -47,6 +47,13 @@ static class NamedEventRequest
             );
         if (NeedsValue(metric) && input.Value is null)
             throw Invalid("value", $"The metric {metric} requires value, such as data.points.");
+        if (!NeedsValue(metric) && input.Value is not null)
+            throw Invalid(
+                "value",
+                metric == "count"
+                    ? "The metric is count, which ignores value. To measure the field, set metric to mean, p95, max or another statistic, or to values. To count events, remove value."
+                    : $"The metric is {metric}, which ignores value. Remove value."
+            );
         if (metric == Values && input.Bucket is not null)
             throw Invalid("bucket", "The metric values has one value per event and takes no bucket.");
     }
@@ -65,19 +72,14 @@ static class NamedEventRequest
 
     /// <summary>Returns the filters and the conditions of the share. One that can't be parsed has no key.</summary>
     public static IEnumerable<KeyFilter> ReadConditions(EventsInput input) =>
-        [
-            .. (input.Conditions ?? [])
-                .Concat(input.Share ?? [])
-                .Select(text => KeyFilter.Parse(text) ?? new("", "=", text)),
-            .. input.Filter?.Select(pair => new KeyFilter(pair.Key, "=", pair.Value)) ?? [],
-        ];
+        [.. ReadFilters(input), .. KeyFilter.ParseAll(input.Share)];
 
     /// <summary>A schedule adds its job's group to <see cref="EventsInput.Filter"/>, so that value wins.</summary>
     static List<KeyFilter> ReadFilters(EventsInput input)
     {
-        var filters = KeyFilter.ParseAll(input.Conditions) ?? throw Invalid("filter", $"filter {KeyFilter.Syntax}");
+        var filters = KeyFilter.ParseAll(input.Conditions);
         filters.RemoveAll(filter => filter.IsEquality && input.Filter?.ContainsKey(filter.Key) == true);
-        return [.. filters, .. input.Filter?.Select(pair => new KeyFilter(pair.Key, "=", pair.Value)) ?? []];
+        return [.. filters, .. input.Filter?.Select(pair => KeyFilter.Exact(pair.Key, pair.Value)) ?? []];
     }
 
     /// <summary>Writes the fields that select the events and the statistic, as a request has them.</summary>

@@ -1,5 +1,4 @@
 using System.Security.Cryptography;
-using Pipeline.Analysis.NamedEvents;
 using Pipeline.Sinks.NamedEvents;
 using YamlDotNet.RepresentationModel;
 
@@ -84,19 +83,16 @@ static class ScheduleEntry
                 "include_current",
                 "include_current needs the algorithm threshold, with only max for a count or the metric max, or with only min for the metric min. Otherwise, an unfinished bucket could raise a false alert."
             );
+        // A changed digest starts a run, so a schedule whose query has become invalid doesn't keep its last state.
+        if (ScheduleFaults.FindInQuery(schedule.Input) is { } invalid)
+            return schedule with { Fault = invalid, Digest = SHA256.HashData([.. schedule.Digest, 0]) };
         if (isSilence)
             return schedule;
         // Validate a sample request now. Otherwise an invalid schedule would fail on every run.
         var (_, request) = schedule.Request(DateTime.UnixEpoch, schedule.Input.ProjectId, schedule.Input.UserId);
         return AnalysisRequestReader.Read(request, out _) is { } fault
             ? throw fields.Error(fault.Path.Split('/').ElementAtOrDefault(1) ?? "name", fault.Message)
-            : schedule with
-            {
-                Fault =
-                    input.Has("value") && !input.Has("metric") && schedule.Input.Metric == "count"
-                        ? "input has a value but no metric, so it would count events. Set metric to max, p95 or another statistic."
-                        : null,
-            };
+            : schedule;
     }
 
     /// <summary>Whether later events in a bucket can only take its value further past the limit.</summary>
@@ -218,21 +214,13 @@ static class ScheduleEntry
         };
         foreach (var field in (string[])["name", "metric", "value", "distinct", "project_id", "user_id"])
             json[field] = input.GetString(field);
-        try
-        {
-            var sample = $$$"""{"algorithm":"sum","input":{"events":{{{json.ToJsonString()}}} }}""";
-            if (AnalysisRequestReader.Read(Encoding.UTF8.GetBytes(sample), out var request) is { } fault)
-                throw new AnalysisException(fault);
-            var named = (EventsInput)request!.Input!;
-            var query = NamedEventRequest.CreateQuery(Topics.DefaultTenant, named);
-            return groupKey is not null && query.Filters.Count == NamedEventQuery.FiltersMax
-                ? throw input.Error("filter", $"filter and each take up to {NamedEventQuery.FiltersMax} keys together.")
-                : named;
-        }
-        catch (AnalysisException e)
-        {
-            throw input.Error(e.Fault.Path.Split('/').ElementAtOrDefault(3) ?? "name", e.Message);
-        }
+        var sample = $$$"""{"algorithm":"sum","input":{"events":{{{json.ToJsonString()}}} }}""";
+        if (AnalysisRequestReader.Read(Encoding.UTF8.GetBytes(sample), out var request) is { } fault)
+            throw input.Error(fault.Path.Split('/').ElementAtOrDefault(3) ?? "name", fault.Message);
+        var named = (EventsInput)request!.Input!;
+        return groupKey is not null && (named.Conditions?.Count ?? named.Filter?.Count) >= NamedEventQuery.FiltersMax
+            ? throw input.Error("filter", $"filter and each take up to {NamedEventQuery.FiltersMax} keys together.")
+            : named;
     }
 
     static DueTimes ReadDueTimes(YamlFields fields)

@@ -1,3 +1,4 @@
+using Pipeline.Analysis.NamedEvents;
 using Pipeline.Metrics;
 
 namespace Pipeline.Analysis.Schedules;
@@ -22,6 +23,21 @@ static class ScheduleFaults
         )
             return $"No job can ever run, because least_days is {input.MinDays} and the window has fewer days. Lengthen window, or lower least_days.";
         return schedule.Fault;
+    }
+
+    /// <returns>The error that every job would get for its named event, or null.</returns>
+    public static string? FindInQuery(ScheduleInput input)
+    {
+        try
+        {
+            if (input.Event is { } named)
+                NamedEventRequest.CreateQuery(Topics.DefaultTenant, named);
+            return null;
+        }
+        catch (AnalysisException e)
+        {
+            return e.Message;
+        }
     }
 
     /// <summary>Work is counted by days in UTC, and named events by days in the schedule's time zone.</summary>

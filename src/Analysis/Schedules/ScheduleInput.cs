@@ -85,13 +85,15 @@ sealed record ScheduleInput(
         : SilentFor is not null ? $"minutes since the last {Event.Name}"
         : Metric == "count" ? $"count of {Event.Name}"
         : Metric == "share"
-            ? $"share of {string.Join(" and ", KeyFilter.ParseAll(Event.Share)!.Select(Describe))} in {Event.Name}"
+            ? $"share of {string.Join(" and ", KeyFilter.ParseAll(Event.Share).Select(Describe))} in {Event.Name}"
         : Metric == "distinct_count" ? $"distinct {Event.Distinct} of {Event.Name}"
         : $"{Metric} of {Event.Value} of {Event.Name}";
 
     /// <summary>Leaves out a value that may be personal data, because an erasure doesn't change the label.</summary>
     static string Describe(KeyFilter filter) =>
-        filter.IsComparison || filter.Value is "true" or "false" ? filter.ToString() : filter.Key;
+        filter is { IsComparison: true, Number: not null } or { Value: "null" } || bool.TryParse(filter.Value, out _)
+            ? filter.ToString()
+            : filter.Key;
 
     /// <summary>
     /// Selects a job's named events. A job without the subject of <see cref="Each"/> requests all groups.

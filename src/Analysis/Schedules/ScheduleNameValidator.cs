@@ -6,8 +6,8 @@ using Pipeline.Analysis.Schedules.Running;
 namespace Pipeline.Analysis.Schedules;
 
 /// <summary>
-/// Finds schedules that would fail on every run because of an unknown algorithm or metric. The host still starts,
-/// because an algorithm's file may be added later.
+/// Finds schedules that would fail on every run because of an unknown algorithm or metric, or an invalid query. The
+/// host still starts, because an algorithm's file may be added later, and the other schedules must run.
 /// </summary>
 static class ScheduleNameValidator
 {
@@ -45,6 +45,8 @@ static class ScheduleNameValidator
     {
         var (python, warnings) = (new AlgorithmFiles(settings).GuessNames(), new List<string>());
         List<string> algorithms = [.. NativeAlgorithms.ByName.Keys, .. python];
+        foreach (var schedule in schedules.Where(s => s.Fault is not null))
+            warnings.Add($"{file}, line {schedule.Lines.Metric}, {schedule.Name}: {schedule.Fault}");
         foreach (var schedule in schedules.Where(s => s.Input.SilentFor is null))
         {
             // Skip the algorithm check if no Python files were found, because the list of names is then incomplete.

@@ -75,9 +75,9 @@ sealed class SchedulePreview(
             return QueryTime.Invalid("at", acceptsDate: true);
 
         var (from, to) = schedule.GetWindow(due);
-        if (await FindUnknownNameAsync(schedule, from, to, cancellationToken) is { } fault)
+        if (schedule.Fault is null && await FindUnknownNameAsync(schedule, from, to, cancellationToken) is { } fault)
             return new Problem(422, fault.Code, fault.Message);
-        var subjects = schedule.Input.SilentFor is null
+        var subjects = schedule is { Fault: null, Input.SilentFor: null }
             ? await runs.FindSubjectsAsync(schedule, due, cancellationToken)
             : [];
         subjects.RemoveAll(s => projectId is not null && s.ProjectId != projectId);

@@ -58,14 +58,14 @@ static class StoredSchedule
     public static string[] GetOtherValues(Schedule schedule) =>
         Normalize(
             GetValues(schedule, f =>
-                !PersonFields.HoldsId(f.Key) && (f.Value.Length > 4 || !f.Value.All(char.IsAsciiDigit))
+                !PersonFields.HoldsId(f.Key) && f.Text is { } text && (text.Length > 4 || !text.All(char.IsAsciiDigit))
             )
         );
 
     static IEnumerable<string?> GetValues(Schedule schedule, Predicate<KeyFilter> matches) =>
         from filter in schedule.Input.Event is { } named ? NamedEventRequest.ReadConditions(named) : []
         where !filter.IsComparison && !NamedEventRequest.IsImpersonal(filter.Key) && matches(filter)
-        select filter.Value;
+        select filter.Text;
 
     static string[] Normalize(IEnumerable<string?> values) =>
         [.. values.OfType<string>().Select(IdText.Normal).Where(value => value.Length > 0)];

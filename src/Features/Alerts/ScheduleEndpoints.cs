@@ -100,6 +100,8 @@ static class ScheduleEndpoints
             }
             definition = JsonSerializer.SerializeToElement(body);
             schedule = StoredSchedule.Read(http.Tenant(), name, definition);
+            if (schedule.Fault is { } fault)
+                throw new ScheduleException(name, 0, fault);
         }
         catch (Exception e) when (e is ScheduleException or JsonException or InvalidOperationException)
         {

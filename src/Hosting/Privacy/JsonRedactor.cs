@@ -90,7 +90,7 @@ sealed class JsonRedactor(Pseudonyms pseudonyms, string tenant, PersonFields per
                 break;
             case JsonTokenType.String when ReadUserFilter(ref reader) is { } filter:
                 WriteSeparator();
-                WriteText((filter with { Value = GetPseudonym(filter.Value) }).ToString());
+                WriteText(filter.ReplaceText(GetPseudonym).ToString());
                 break;
             case JsonTokenType.String
                 when rules is { Patterns.HasRules: true } && !IsExemptFromPatterns() && !IsExemptInType():
@@ -122,7 +122,7 @@ sealed class JsonRedactor(Pseudonyms pseudonyms, string tenant, PersonFields per
     KeyFilter? ReadUserFilter(ref Utf8JsonReader reader) =>
         IsInAnalysisJobs
         && (_path.EndsWith("input.events.filter"u8) || _path.EndsWith("input.events.share"u8))
-        && KeyFilter.Parse(ReadIdText(ref reader)) is { } filter
+        && KeyFilter.Parse(ReadIdText(ref reader)) is var filter
         && PersonFields.HoldsId(filter.Key)
             ? filter
             : null;

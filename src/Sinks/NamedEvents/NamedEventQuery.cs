@@ -48,7 +48,7 @@ sealed record NamedEventQuery(MetricsQuery Scope, string? Name)
     /// <summary>The only event type that the filters allow, or null if they allow both.</summary>
     public string? EventType =>
         Filters.FirstOrDefault(filter => filter.Key == "event_type") is not { } type ? null
-        : type.IsEquality == (type.Value == "custom") ? "custom"
+        : type.IsEquality == (type.Text == "custom") ? "custom"
         : "user_interaction";
 
     public static bool IsField(string key) =>
@@ -59,8 +59,11 @@ sealed record NamedEventQuery(MetricsQuery Scope, string? Name)
 
     static bool IsKey(string key) => IsFilterKey(key) || key is "user_id" or "project_id";
 
+    /// <param name="showsValues">
+    /// Whether a message may quote a filter's value. It can be personal data, and the errors of jobs are stored.
+    /// </param>
     /// <returns>The invalid parameter and a message that follows its name, or null if the query is valid.</returns>
-    public (string Parameter, string Message)? Validate()
+    public (string Parameter, string Message)? Validate(bool showsValues = false)
     {
         if (Name is not null && !IdRules.IsValid(Name))
             return ("name", "must have 1 to 128 characters and no control characters.");
@@ -72,26 +75,29 @@ sealed record NamedEventQuery(MetricsQuery Scope, string? Name)
             return ("group_by", $"takes up to {GroupKeysMax} different keys.");
         if (Distinct is not null && !IsKey(Distinct))
             return ("distinct", $"contains {NearNames.Shown(Distinct)}. Use {KeyNames}.");
-        return Validate(Filters) is { } invalidFilter ? ("filter", invalidFilter)
-            : Validate(Share) is { } invalidShare ? ("share", invalidShare)
+        return Validate(Filters, showsValues) is { } invalidFilter ? ("filter", invalidFilter)
+            : Validate(Share, showsValues) is { } invalidShare ? ("share", invalidShare)
             : null;
     }
 
-    /// <remarks>A message never quotes a value, which may be personal data: the errors of jobs are stored.</remarks>
-    static string? Validate(IReadOnlyList<KeyFilter> filters)
+    static string? Validate(IReadOnlyList<KeyFilter> filters, bool showsValues)
     {
         if (filters.Count > FiltersMax || filters.Any(filter => filter.Value.Contains('\0')))
             return $"takes up to {FiltersMax} values, without NUL characters.";
         foreach (var filter in filters)
         {
             var key = NearNames.Shown(filter.Key);
+            if (filter.Operator == "")
+                return "must be a key, one of = != > >= < <=, and a value, such as data.sensor=front or data.ms>=1000.";
             if (!IsFilterKey(filter.Key))
                 return $"contains {key}. Use {FilterKeyNames}. user_id and project_id are separate parameters.";
+            if (filter.FindMistake(showsValues) is { } mistake)
+                return mistake;
             if (filter.IsComparison && !IsField(filter.Key))
                 return $"compares {key}, which is a text. Use = or != for it.";
-            if (filter.IsComparison && ParseNumber(filter.Value) is null)
+            if (filter.IsComparison && filter.Number is null)
                 return $"compares {key} with something that isn't a number. Write it like data.ms>=1000.";
-            if (filter is { Key: "event_type", Value: not ("custom" or "user_interaction") })
+            if (filter is { Key: "event_type", Text: not ("custom" or "user_interaction") })
                 return "takes the event_type custom or user_interaction.";
             if (filter.IsEquality && filters.Count(other => other.IsEquality && other.Key == filter.Key) > 1)
                 return $"uses = twice for {key}. All filters must match, so group by the key to see several values.";
@@ -112,21 +118,13 @@ sealed record NamedEventQuery(MetricsQuery Scope, string? Name)
         return JsonSerializer.Serialize(allowed);
     }
 
-    /// <summary>An argument <c>p_conditions</c> of the SQL functions, with the values as they are stored.</summary>
+    /// <summary>An argument <c>p_conditions</c> of the SQL functions.</summary>
     public static string[] ToConditions(IEnumerable<KeyFilter> filters) =>
         [
             .. from filter in filters
-            let value = filter.IsComparison
-                ? ParseNumber(filter.Value)!.Value.ToString(CultureInfo.InvariantCulture)
-                : NamedEvent.Shorten(filter.Value)
+            let value = filter.IsComparison ? filter.Number!.Value.ToString(CultureInfo.InvariantCulture) : filter.Value
             select (filter with { Value = value }).ToString(),
         ];
-
-    static double? ParseNumber(string text) =>
-        double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number)
-        && double.IsFinite(number)
-            ? number
-            : null;
 }
 
 /// <param name="IsCompared">Whether a filter compares the key with a number.</param>

@@ -131,13 +131,14 @@ public sealed class EventRecipeTests : IDisposable
     {
         Assert.Equal("1900", await MaxAsync("'metric':'values','value':'data.ms'"));
         Assert.Equal("900", await MaxAsync("'metric':'values','value':'data.ms','filter':'version!=1.1'"));
-        Assert.Equal("20 value_not_measured", await MaxAsync("'value':'data.ms'"));
+        Assert.Equal("/input/events/value", await MaxAsync("'value':'data.ms'"));
         Assert.Equal("1881", await MaxAsync("'metric':'p99','value':'data.ms','bucket':'minute','skip_empty':true"));
         Assert.Equal("0.25", await MaxAsync("'share':['data.ms>=500','data.ms<1000'],'skip_empty':true"));
         Assert.Equal("4", await MaxAsync("'distinct':'user_id','filter':{'data.browser.name':'firefox'}"));
         Assert.Equal("/input/events/filter", await MaxAsync("'filter':['data.sensr!=front']"));
         Assert.Equal("/input/events/filter", await MaxAsync("'filter':['data.sensor>1']"));
         Assert.Equal("/input/events/filter", await MaxAsync("'filter':{'data.ms>':1000}"));
+        Assert.Equal("/input/events/filter", await MaxAsync("'filter':['data.ms=>1000']"));
         Assert.Equal("/input/events/share", await MaxAsync("'share':'data.failed'"));
         Assert.Equal("/input/events/share", await MaxAsync("'share':'data.failed=true','metric':'count'"));
         Assert.Equal("/input/events/bucket", await MaxAsync("'metric':'values','value':'data.ms','bucket':'day'"));
@@ -190,7 +191,7 @@ public sealed class EventRecipeTests : IDisposable
             StringComparison.Ordinal
         );
         var counted = await PipelineCommand.RunAsync(["schedules", "run", "counted"], ("INGEST_URL", $"{_api}"));
-        Assert.Contains("Warning:", counted.Output, StringComparison.Ordinal);
+        Assert.Contains("ignores value", counted.Output, StringComparison.Ordinal);
         Assert.Contains("State: failing", counted.Output, StringComparison.Ordinal);
         Assert.Equal(1, counted.ExitCode);
 

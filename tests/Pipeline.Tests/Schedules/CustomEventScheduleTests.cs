@@ -103,7 +103,10 @@ public sealed class CustomEventScheduleTests : IDisposable
         Assert.Equal("[0,0]", await AnalyzeAsync(api, "'filter':{'data.sensor':'roof'}"));
         Assert.Equal("[0,0]", await AnalyzeAsync(api, "'filter':{'data.z10000':1}"));
         Assert.Equal("invalid_input /input/events/name", await AnalyzeAsync(api, "'user_id':'adda'"));
-        Assert.Equal("invalid_input /input/events/value", await AnalyzeAsync(api, "'value':'data.pionts'"));
+        Assert.Equal(
+            "invalid_input /input/events/value",
+            await AnalyzeAsync(api, "'metric':'sum','value':'data.pionts'")
+        );
         Assert.Equal("invalid_input /input/events/filter", await AnalyzeAsync(api, "'filter':{'data.senser':'a'}"));
         var (_, grouped) = await PostAsync(api, Request("correlation", "'group_by':['user_id','project_id']"));
         Assert.Contains(

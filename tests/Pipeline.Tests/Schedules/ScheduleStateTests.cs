@@ -103,7 +103,6 @@ public sealed class ScheduleStateTests
             ("renamed-filter", Limit("'name':'renamed','filter':['data.sensor=a']"), "failing", "data.sensor"),
             ("renamed-by-one", Limit($"'name':'mixed',{Max},'each':'data.sensor'"), "failing", "1 of 2"),
             ("boolean", Limit("'name':'mixed','metric':'mean','value':'data.failed'"), "failing", "share"),
-            ("no-metric", Limit("'name':'mixed','value':'data.ms'"), "failing", "metric"),
             ("misspelled-algorithm", Limit("'name':'mixed'", "treshold"), "failing", "treshold"),
             ("misspelled-metric", Limit("'metric':'erors','each':'project'"), "failing", "errors"),
             ("too-few-days", Limit("'name':'mixed','each':'data.sensor','least_days':4"), "failing", "least_days"),

@@ -101,7 +101,7 @@ sealed class ScheduleList(
             ? null
             : $"There is no algorithm {NearNames.Shown(schedule.Algorithm)}. GET algorithms lists them.";
 
-    /// <returns>One message for each unknown algorithm or metric in the file.</returns>
+    /// <returns>One message for each unknown algorithm or metric and each invalid query in the file.</returns>
     /// <exception cref="ScheduleException"/>
     public IReadOnlyList<string> FindUnknownNames() =>
         ScheduleNameValidator.FindUnknown(ScheduleFile.Read(settings.SchedulesPath), FileName, settings, runsAnalyses);

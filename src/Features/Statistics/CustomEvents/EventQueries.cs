@@ -29,7 +29,7 @@ class EventListQuery : WindowQuery
     internal virtual Problem? Read(out NamedEventQuery query)
     {
         var problem = Read(UserId, ProjectId, out var scope);
-        query = new(scope, Name: null) { Filters = Tool is null ? [] : [new("tool", "=", Tool)] };
+        query = new(scope, Name: null) { Filters = Tool is null ? [] : [KeyFilter.Exact("tool", Tool)] };
         return problem;
     }
 }
@@ -46,7 +46,8 @@ class FilteredEventQuery : EventListQuery
     [FromQuery(Name = "filter")]
     [Description(
         "A key, one of = != > >= < <=, and a value, such as data.sensor=front or data.ms>=1000. The key is "
-            + $"{NamedEventQuery.FilterKeyNames}. Repeat it for up to ten filters, which must all match."
+            + $"{NamedEventQuery.FilterKeyNames}. The value null means that the key has none, and a leading backslash "
+            + "makes the rest of a value plain text. Repeat it for up to ten filters, which must all match."
     )]
     public string[]? Filters { get; init; }
 
@@ -56,14 +57,14 @@ class FilteredEventQuery : EventListQuery
             return invalidWindow;
         if (Name is null)
             return Problem.InvalidParameter("name", "is required. GET stats/events lists the names.");
-        if (KeyFilter.ParseAll(Filters) is not { } filters)
-            return Problem.InvalidParameter("filter", KeyFilter.Syntax);
-        query = query with { Name = Name, Filters = [.. query.Filters, .. filters] };
+        query = query with { Name = Name, Filters = [.. query.Filters, .. KeyFilter.ParseAll(Filters)] };
         return Validate(query);
     }
 
     private protected static Problem? Validate(NamedEventQuery query) =>
-        query.Validate() is var (parameter, message) ? Problem.InvalidParameter(parameter, message) : null;
+        query.Validate(showsValues: true) is var (parameter, message)
+            ? Problem.InvalidParameter(parameter, message)
+            : null;
 }
 
 /// <summary>Also what to compute.</summary>
@@ -98,8 +99,6 @@ sealed partial class EventSeriesQuery : FilteredEventQuery
         var scope = query.Scope;
         if (SplitIntoBuckets(Bucket, ref scope) is { } invalidBuckets)
             return invalidBuckets;
-        if (KeyFilter.ParseAll(Share) is not { } share)
-            return Problem.InvalidParameter("share", KeyFilter.Syntax);
         query = query with
         {
             Scope = scope,
@@ -109,7 +108,7 @@ sealed partial class EventSeriesQuery : FilteredEventQuery
                 .. GroupKey().Matches(GroupBy ?? "").Select(key => KeyFilter.UnescapeKey(key.Value.TrimStart())),
             ],
             Distinct = Distinct,
-            Share = share,
+            Share = KeyFilter.ParseAll(Share),
         };
         return Validate(query);
     }

@@ -23,31 +23,62 @@ BEGIN
 END $$;
 
 -- The SQL condition that a key has a value, or one of an array of values. Any id of a merged person selects all of their
--- ids. A fraction has several spellings, such as 0.00001 and 1e-5, so it is also compared as a number.
-CREATE FUNCTION internal_event_equals(p_tenant text, p_key text, p_values jsonb) RETURNS text LANGUAGE sql STABLE AS $$
-    SELECT format('(%s = ANY (%L::text[]) OR (e.numbers ->> %L)::float8 = ANY (%L::float8[]))',
-        pipeline.internal_event_key(p_tenant, p_key), texts, CASE WHEN fractions IS NOT NULL THEN substr(p_key, 6) END, fractions)
-    FROM (
-        SELECT array_agg(coalesce(p.person_id, allowed)) AS texts, array_agg(allowed) FILTER (WHERE p_key LIKE 'data.%'
-            AND allowed ~ '[.eE]' AND allowed ~ '^-?[0-9]{1,40}([.][0-9]{1,40})?([eE][-+]?[0-9]{1,2})?$') AS fractions
-        FROM jsonb_array_elements_text('[]' || p_values) AS allowed
-        LEFT JOIN control.people p ON p_key = 'user_id' AND p.tenant = p_tenant AND p.user_id = allowed) AS a
-$$;
+-- ids. A text selects exactly its group, unless p_is_exact is false: then it also matches a boolean in any letter case, and
+-- a number in any notation, such as 0.00001 and 1e-5. A long text is cut as NamedEvent.Shorten cuts the stored ones.
+CREATE FUNCTION internal_event_equals(p_tenant text, p_key text, p_values jsonb, p_is_exact boolean DEFAULT true) RETURNS text
+LANGUAGE plpgsql STABLE AS $$
+BEGIN
+    IF p_values @? '$[*] ? (@ == null || @.type() == "object")' THEN
+        RAISE invalid_parameter_value USING MESSAGE = format(
+            'The filter for %L must be a text, a number, a boolean or an array of them. For events without a value, use the condition %1$s=null.', p_key);
+    ELSIF p_key = 'event_type' AND NOT '["custom", "user_interaction"]' @> p_values THEN
+        RAISE invalid_parameter_value USING MESSAGE = 'The event_type must be custom or user_interaction.';
+    END IF;
+    RETURN (
+        SELECT format('(%s = ANY (%L::text[]) OR (e.numbers ->> %L)::float8 = ANY (%L::float8[]) OR e.texts -> %L = %L::jsonb)',
+            pipeline.internal_event_key(p_tenant, p_key), texts, CASE WHEN fractions IS NOT NULL THEN substr(p_key, 6) END, fractions,
+            substr(p_key, 6), flag)
+        FROM (
+            SELECT array_agg(coalesce(p.person_id,
+                    CASE WHEN length(allowed) > 256 THEN left(allowed, 256) || convert_from('\xe280a6', 'UTF8') ELSE allowed END)) AS texts,
+                array_agg(allowed) FILTER (WHERE p_key LIKE 'data.%' AND (NOT p_is_exact OR jsonb_typeof(item) = 'number')
+                    AND allowed ~ '[.eE]' AND allowed ~ '^-?[0-9]{1,40}([.][0-9]{1,40})?([eE][-+]?[0-9]{1,2})?$') AS fractions,
+                min(lower(allowed)) FILTER (WHERE p_key LIKE 'data.%' AND NOT p_is_exact
+                    AND lower(allowed) IN ('true', 'false') AND allowed <> lower(allowed)) AS flag
+            FROM jsonb_array_elements('[]' || p_values) AS item CROSS JOIN LATERAL (SELECT item #>> '{}') AS t (allowed)
+            LEFT JOIN control.people p ON p_key = 'user_id' AND p.tenant = p_tenant AND p.user_id = allowed) AS a);
+END $$;
 
--- The SQL condition for a text such as data.ms>=1000. It splits the text as KeyFilter.cs does.
+-- The SQL condition for a text such as data.ms>=1000. It accepts and rejects the same spellings as KeyFilter.cs.
 CREATE FUNCTION internal_event_condition(p_tenant text, p_condition text) RETURNS text LANGUAGE plpgsql STABLE AS $$
 DECLARE
-    parts text[] := regexp_match(p_condition, '^((?:\\.|[^\\=<>!]|!(?!=))+)(!=|[<>]=?|=)(.*)$');
-    key   text := regexp_replace(parts[1], '\\([\\,=<>!])', '\1', 'g');
+    spaces   constant text := ' \t\n\r\u00a0\u3000';
+    quotes   constant text := '"''`\u201c\u201d\u2018\u2019\u201e\u00ab\u00bb\u300c\u300d';
+    no_value constant text := '^([Nn][Uu][Ll][Ll]|None|undefined|\(none\))$';
+    parts    text[] := regexp_match(p_condition, format('^((?:\\.|[^\\=<>!]|!(?!=))+)([<>][=<>!~]*|!?=[=<>!~%s]*)(.*)$', spaces));
+    key      text := regexp_replace(parts[1], format('\\([\\,=<>!%s])', spaces), '\1', 'g');
+    -- Null if a space comes before the operator.
+    operator text := CASE WHEN parts[1] !~ format('^(?:\\.|[^\\])*[%s]$', spaces) THEN parts[2] END;
+    value    text := parts[3];
+    is_exact boolean := starts_with(value, '\');
+    meant    text;
 BEGIN
-    IF parts[2] IN ('=', '!=') THEN
-        RETURN format(CASE parts[2] WHEN '=' THEN '%s' ELSE '%s IS NOT TRUE' END,
-            pipeline.internal_event_equals(p_tenant, key, to_jsonb(parts[3])));
-    ELSIF key LIKE 'data._%' AND parts[3] ~ '^[-+]?([0-9]+[.]?[0-9]*|[.][0-9]+)([eE][-+]?[0-9]+)?$' THEN
-        RETURN format('(e.numbers ->> %L)::float8 %s %L::float8', substr(key, 6), parts[2], parts[3]);
+    IF operator IN ('=', '!=') AND value = 'null' AND key <> 'event_type' THEN
+        RETURN pipeline.internal_event_key(p_tenant, key) || CASE operator WHEN '=' THEN ' IS NULL' ELSE ' IS NOT NULL' END;
+    ELSIF operator IN ('=', '!=') AND (is_exact OR key = 'event_type'
+        OR value !~ format('%s|^[%s]|[%s]$|[ ,;&|]data\.[^=<>]{1,130}[=<>]', no_value, quotes, spaces)) THEN
+        RETURN pipeline.internal_event_equals(p_tenant, key, to_jsonb(substr(value, 1 + is_exact::int)), is_exact)
+            || CASE operator WHEN '=' THEN '' ELSE ' IS NOT TRUE' END;
+    ELSIF operator IN ('>', '>=', '<', '<=') AND key LIKE 'data._%'
+        AND value ~ '^[\t-\r ]*[-+]?([0-9]+[.]?[0-9]*|[.][0-9]+)([eE][-+]?[0-9]+)?[\t-\r ]*$' THEN
+        RETURN format('(e.numbers ->> %L)::float8 %s %L::float8', substr(key, 6), operator, value);
     END IF;
+    meant := rtrim(parts[1])
+        || CASE WHEN parts[2] ~ '!|<>' THEN '!=' ELSE concat(substring(parts[2] FROM '[<>]'), substring(parts[2] FROM '=')) END
+        || regexp_replace(regexp_replace(value, no_value, 'null'), format('^[%1$s]+|[%1$s]+$', quotes || spaces), '', 'g');
     RAISE invalid_parameter_value USING MESSAGE = format(
-        '%L is not a valid filter. Write KEY=VALUE or KEY!=VALUE, or compare a field with a number, as in data.ms>=1000.', p_condition);
+        '%L is not a valid filter. %sWrite KEY=VALUE, KEY!=VALUE or KEY=null, or compare a field with a number, as in data.ms>=1000. To match a text as it is, put a backslash before it.',
+        p_condition, CASE WHEN meant <> p_condition AND parts[2] !~ '~' THEN format('Did you mean %s? ', meant) END);
 END $$;
 
 -- The SQL condition for the tenant's rows that pass all filters and conditions. Filters are a JSON object that maps keys

@@ -11,6 +11,12 @@ LANGUAGE plpgsql STABLE SECURITY DEFINER SET search_path = pg_catalog, pg_temp A
 DECLARE
     edges timestamptz[];
 BEGIN
+    IF EXISTS (SELECT FROM (SELECT 1, unnest(p_conditions) UNION ALL SELECT 2, unnest(p_share)) AS c (list, condition),
+            substring(condition FROM '^((?:\\.|[^\\=<>!]|!(?!=))+)=(?!null$|[<>!])') AS key
+        GROUP BY list, key HAVING count(key) > 1) THEN
+        RAISE invalid_parameter_value USING MESSAGE =
+            'Two conditions use = for one key, and all must match. To allow several values, put an array of them in p_filters.';
+    END IF;
     IF p_bucket IS DISTINCT FROM 'minute' THEN
         edges := pipeline.panel_edges(p_from, p_to, p_bucket, p_zone);
     ELSIF p_to - p_from <= interval '25 hours' THEN

@@ -98,14 +98,14 @@ public sealed class EventApiTests
         Assert.Equal(["5 5"], await RowsAsync(team, $"{query}&filter=data.{key}=5", "sum"));
         Assert.Equal(
             ["5 1"],
-            await RowsAsync(team, $"{query}&filter=data.{key}!={escaped}&share=data.{key}>4", "share")
+            await RowsAsync(team, $"{query}&filter=data.{key}!=%5C{escaped}&share=data.{key}>4", "share")
         );
         Assert.Single(
-            (await team.OkAsync("GET", $"stats/events/rows?name={escaped}&filter=data.{key}={escaped}"))[
+            (await team.OkAsync("GET", $"stats/events/rows?name={escaped}&filter=data.{key}=%5C{escaped}"))[
                 "rows"
             ]!.AsArray()
         );
-        query += $"&filter=data.{key}={escaped}";
+        query += $"&filter=data.{key}=%5C{escaped}";
         Assert.Equal([$"{text} 1"], await RowsAsync(team, query, "non_numeric"));
         var csv = Csv.Read((await team.SendAsync("GET", $"stats/events/series?{query}&format=csv")).Text);
         Assert.Equal([$"data.{text}", text], csv[..^1].Select(row => row[2]));

@@ -145,10 +145,7 @@ public sealed class ScheduleFileTests
     [InlineData("points:", "priority: urgent\n  points:", "line 11", "high, normal or low")]
     [InlineData("points:", "timeout_seconds: 0\n  points:", "line 11", "86400")]
     [InlineData("each: user", "each: data.sensor", "line 6", "input.name")]
-    [InlineData("each: user", "name: e", "line 6", "p95")]
-    [InlineData("metric: annotations_per_hour", "name: e\n    metric: p95", "line 6", "requires value")]
-    [InlineData("metric: annotations_per_hour", "name: e\n    value: points", "line 7", "data.FIELD")]
-    [InlineData("metric: annotations_per_hour", "name: e\n    filter: { user_id: u }", "line 7", "user_id")]
+    [InlineData("metric: annotations_per_hour", "name: e\n    filter: 7", "line 7", "filter")]
     public void An_error_names_its_line(string part, string wrong, string line, string text)
     {
         Assert.Contains(part.Replace("\\n", "\n", StringComparison.Ordinal), Good, StringComparison.Ordinal);
@@ -157,6 +154,27 @@ public sealed class ScheduleFileTests
             .Message;
         Assert.Contains(line, message, StringComparison.Ordinal);
         Assert.Contains(text, message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("metric: annotations_per_hour", "p95")]
+    [InlineData("metric: p95", "requires value")]
+    [InlineData("metric: p95\n    value: points", "data.FIELD")]
+    [InlineData("value: data.ms", "ignores value")]
+    [InlineData("filter: { user_id: u }", "user_id")]
+    [InlineData("filter: [data.ms=>5]", "data.ms>=5")]
+    [InlineData("share: data.failed==true", "data.failed=true")]
+    [InlineData("share: failed", "data.sensor=front")]
+    public void An_invalid_query_loads_with_a_fault_that_validation_reports(string fields, string cause)
+    {
+        var schedules = Read(
+            Good.Replace("metric: annotations_per_hour", $"name: e\n    {fields}", StringComparison.Ordinal)
+        );
+
+        Assert.Contains(cause, ScheduleFaults.Find(schedules[0], DateTime.UnixEpoch), StringComparison.Ordinal);
+        Assert.EndsWith(" e", schedules[0].Input.MetricLabel, StringComparison.Ordinal);
+        var warning = Assert.Single(ScheduleNameValidator.FindUnknown(schedules, "f", new(), runsAnalyses: false));
+        Assert.Matches("^f, line [67], speed: ", warning);
     }
 
     [Theory]

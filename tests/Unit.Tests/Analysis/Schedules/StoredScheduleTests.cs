@@ -96,6 +96,7 @@ public sealed class StoredScheduleTests
         "4 | eve",
         true
     )]
+    [InlineData(@"'filter':['data.assignee=\\ada','data.user_id!=null','data.owner=null']", "ada | ", true)]
     [InlineData("'each':'data.sensor'", " | ", true)]
     [InlineData("'each':'tool','group_by':['user_id']", " | ", true)]
     [InlineData("'each':'tool','filter':['event_type=custom'],'project_id':'p'", " | ", false)]

@@ -106,6 +106,14 @@ public sealed class PseudonymTests
         """{"input":{"events":{"filter":{"data.review.assignee":"ada"}}}}""",
         """{"input":{"events":{"filter":{"data.review.assignee":"p_vusc3ws3737uh6pgebbjnvfxrv"}}}}"""
     )]
+    [InlineData(
+        """{"input":{"events":{"filter":["data.assignee!=null","data.assignee=None","data.assignee=\\ada"]}}}""",
+        """{"input":{"events":{"filter":["data.assignee!=null","data.assignee=None","data.assignee=\\p_vusc3ws3737uh6pgebbjnvfxrv"]}}}"""
+    )]
+    [InlineData(
+        """{"input":{"events":{"filter":["data.assignee == ada","data.assignee='ada'"]}}}""",
+        """{"input":{"events":{"filter":["data.assignee == p_vusc3ws3737uh6pgebbjnvfxrv","data.assignee='p_vusc3ws3737uh6pgebbjnvfxrv'"]}}}"""
+    )]
     [InlineData("""{"user_id": """, """{"user_id": """)]
     public void The_user_id_in_an_analysis_request_is_replaced_with_its_pseudonym(string request, string expected) =>
         Assert.Equal(
