@@ -167,7 +167,7 @@ test('a filter, a share and a click on a point lead to the events behind it @jou
   async function apply(key, operator, value) {
     await dialog.getByRole('combobox').first().selectOption(key);
     await dialog.getByRole('combobox').last().selectOption(operator);
-    await dialog.getByLabel('Value').fill(value);
+    await dialog.getByRole('textbox', { name: 'Value' }).fill(value);
     await expectAccessible(page);
     await button(dialog, 'Apply').click();
   }
@@ -201,6 +201,52 @@ test('a filter, a share and a click on a point lead to the events behind it @jou
   expect((await downloadedText(page, dialog.getByRole('button', { name: /as CSV/ }))).trim().split('\n')).toHaveLength(
     3,
   );
+});
+
+test('a click selects exactly its group, and a filter can ask for a value or for any text', async ({ page }) => {
+  const team = await createTenant();
+  const texts = ['True', 'TRUE', 'null', 'None', '=x', '"a"', '\\a', '1.10'];
+  const events = [true, 1.1, ...texts, null, undefined].map(value => ({ 'v ': value }));
+  await track(page, team, (tracker, all) => all.map(fields => tracker.trackCustom('load', fields)), events);
+  const dialog = page.getByRole('dialog');
+  const address = 'events?name=load&period=today&group=data.v%20';
+  const groups = async () => (await readTable(page, TABLE)).map(row => Object.values(row).join(' ')).sort();
+  async function expectFiltered(act, expected) {
+    await act();
+    await expect.poll(groups).toEqual(expected);
+    await page.getByRole('link', { name: /^Remove/ }).click();
+    await expect.poll(groups).toHaveLength(11);
+  }
+  const add = (comparison, value) => async () => {
+    await button(page, 'Add a filter').click();
+    await dialog.getByRole('combobox').last().selectOption(comparison);
+    if (value) await dialog.getByRole('textbox', { name: 'Value' }).fill(value);
+    await expectAccessible(page);
+    await button(dialog, 'Apply').click();
+  };
+
+  await open(page, team.key, address);
+  for (const text of texts) await expectFiltered(() => link(page, text).click(), [`${text} 1`]);
+  await expectFiltered(() => link(page, '(none)').click(), ['(none) 2']);
+  await expectFiltered(add('has no value'), ['(none) 2']);
+  await expectFiltered(add('has a value'), ['true', '1.1', ...texts].map(text => `${text} 1`).sort());
+  await expectFiltered(add('=', 'True '), ['True 1', 'true 1']);
+  await expectFiltered(add('=', '"a"'), ['"a" 1']);
+
+  await link(page, '=x').click();
+  await expect.poll(groups).toEqual(['=x 1']);
+  await button(page, 'Copy as').click();
+  const env = { ...process.env, PIPELINE_API_KEY: team.key, no_proxy: '*' };
+  const { rows } = JSON.parse(execSync(await dialog.locator('pre').textContent(), { env }));
+  expect(rows.map(row => row.group)).toEqual([{ 'data.v ': '=x' }]);
+
+  // The group (none) has the most events, so its point is the highest.
+  await open(page, team.key, `${address}&bucket=day`);
+  await expect(page.locator('.u-legend')).toBeVisible();
+  const { width } = await page.locator('.u-over').boundingBox();
+  await page.locator('.u-over').click({ position: { x: width / 2, y: 2 } });
+  await expect(dialog).toContainText('has no value');
+  await expect(dialog.getByRole('row')).toHaveCount(3);
 });
 
 test('the page names a field that no event has, and says who may list events', async ({ page }) => {

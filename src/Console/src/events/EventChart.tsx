@@ -4,7 +4,7 @@ import { Chart, type Series } from '../ui/Chart';
 import { formatSignificant } from '../ui/chartScale';
 import { formatDate } from '../ui/format';
 import { Empty } from '../ui/Messages';
-import { type Filter, withFilter } from './filters';
+import { type Filter, groupFilter, withFilter } from './filters';
 import { groupId, largestFirst, type Report, type Row, valueName } from './groups';
 import type { Selection } from './RowsDialog';
 import { STATISTICS, type View } from './view';
@@ -44,17 +44,18 @@ export function EventChart({ view, report, totals, onSelect }: EventChartProps):
   const [factor, unit] = statistic === 'share' ? [100, '%'] : [1, ''];
 
   function select(bucket: number, series: number): void {
-    const group = Object.entries(shown[series]?.group ?? {});
-    const ofGroup = group.flatMap(([key, value]): Filter[] => (value == null ? [] : [[key, '=', value]]));
-    const filters = ofGroup.reduce(withFilter, view.filters);
-    // The API takes only one = for a key.
-    const isFree = ([key, operator]: Filter): boolean =>
-      operator !== '=' || !filters.some(other => other[0] === key && other[1] === '=');
+    const row = shown[series];
+    const group = Object.entries(row?.is_other ? {} : (row?.group ?? {}));
+    const filters = group.map(([key, value]) => groupFilter(key, value ?? null)).reduce(withFilter, view.filters);
+    // The API takes only one = with a value for a key.
+    const isEquality = ([, operator, value]: Filter): boolean => operator === '=' && value !== null;
+    const isFree = (filter: Filter): boolean =>
+      !isEquality(filter) || !filters.some(other => other[0] === filter[0] && isEquality(other));
     onSelect({
       title: labels[bucket] ?? '',
       window: { from: buckets[bucket], to: report.buckets[first + bucket + 1] ?? report.window.to ?? undefined },
       filters: [...filters, ...view.share.filter(isFree)],
-      hasOtherGroups: ofGroup.length < group.length,
+      hasOtherGroups: row?.is_other,
     });
   }
 

@@ -7,6 +7,8 @@ import { NumberInput } from '../ui/NumberInput';
 import { type Filter, OPERATORS } from './filters';
 import { keyOptions, Select } from './Select';
 
+const PRESENCE = { '!=null': t('has a value'), '=null': t('has no value') };
+
 interface FilterDialogProps {
   title: string;
   keys: string[];
@@ -19,12 +21,16 @@ interface FilterDialogProps {
 export function FilterDialog({ title, keys, numbers, onSubmit, onClose }: FilterDialogProps): VNode {
   const [key, setKey] = useState(keys[0] ?? '');
   const [chosen, setChosen] = useState('=');
-  const operators = Object.entries(OPERATORS).slice(0, numbers.includes(key) ? undefined : 2);
-  const operator = (operators.some(([option]) => option === chosen) ? chosen : '=') as Filter[1];
+  const operators = [
+    ...Object.entries(OPERATORS).slice(0, numbers.includes(key) ? undefined : 2),
+    ...(key === 'event_type' ? [] : Object.entries(PRESENCE)),
+  ];
+  const choice = operators.some(([option]) => option === chosen) ? chosen : '=';
+  const operator = choice.replace('null', '') as Filter[1];
   const isComparison = !['=', '!='].includes(operator);
 
-  function submit({ value = '' }: Record<string, string>): void {
-    onSubmit([key, operator, value]);
+  function submit({ value }: Record<string, string>): void {
+    onSubmit([key, operator, value?.trim() ?? null]);
     onClose();
   }
 
@@ -32,10 +38,12 @@ export function FilterDialog({ title, keys, numbers, onSubmit, onClose }: Filter
     <Dialog title={title} onClose={onClose}>
       <Form submitLabel={t('Apply')} onSubmit={submit} onCancel={onClose}>
         <Select label={t('Field')} value={key} options={keyOptions(keys)} onChange={setKey} />
-        <Select label={t('Comparison')} value={operator} options={operators} onChange={setChosen} />
-        <Field label={t('Value')} hint={operator === '!=' && t('Events without this field match too.')}>
-          {isComparison ? <NumberInput name="value" required /> : <input name="value" />}
-        </Field>
+        <Select label={t('Comparison')} value={choice} options={operators} onChange={setChosen} />
+        {!(choice in PRESENCE) && (
+          <Field label={t('Value')} hint={operator === '!=' && t('Events without this field match too.')}>
+            {isComparison ? <NumberInput name="value" required /> : <input name="value" />}
+          </Field>
+        )}
       </Form>
     </Dialog>
   );

@@ -15,8 +15,8 @@ export function GroupTable({ view, report }: { view: View; report: Report }): VN
     label: keyName(key),
     value: row => valueName(report, row, key),
     cell: row => {
-      const [value, name] = [row.group[key], valueName(report, row, key)];
-      return value == null ? (
+      const [value, name] = [row.group[key] ?? null, valueName(report, row, key)];
+      return row.is_other ? (
         <span class="muted">{name}</span>
       ) : (
         <a href={filterUrl(view, key, value)} title={name}>

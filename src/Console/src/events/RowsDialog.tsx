@@ -29,7 +29,7 @@ export interface Selection {
   title: string;
   window: Pick<RowsQuery, 'from' | 'to' | 'period' | 'tz'>;
   filters: Filter[];
-  /** Whether the point is of the group (none) or (other). */
+  /** Whether the point is of the group (other). */
   hasOtherGroups?: boolean;
 }
 

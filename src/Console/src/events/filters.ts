@@ -1,21 +1,39 @@
+import { t } from '../i18n/messages';
 import { keyName } from './groups';
 
 export const OPERATORS = { '=': '=', '!=': '≠', '>': '>', '>=': '≥', '<': '<', '<=': '≤' };
 
-/** A key is data.FIELD, or an attribute of the event such as user_id. */
-export type Filter = [key: string, operator: keyof typeof OPERATORS, value: string];
+/**
+ * A key is data.FIELD, or an attribute of the event such as user_id. The value null means that the key has none. An
+ * exact value doesn't match other spellings of a boolean or a number.
+ */
+export type Filter = [key: string, operator: keyof typeof OPERATORS, value: string | null, isExact?: true];
+
+/** The texts that the API would reject, or read as something else, without a backslash. */
+const SPECIAL_TEXT = /^[\\=<>!~`\p{Quotation_Mark}\s]|\s$|[ ,;&|]data\.|^(null|none|undefined|\(none\))$/iu;
+
+const OTHER_SPELLING = /^((?!true|false)([Tt][Rr][Uu][Ee]|[Ff][Aa][Ll][Ss][Ee])|-?\d+[.eE][-+.eE\d]+)$/;
+
+/** Selects exactly the events of the group with this value. */
+export function groupFilter(key: string, value: string | null): Filter {
+  return key.startsWith('data.') && OTHER_SPELLING.test(value ?? '') ? [key, '=', value, true] : [key, '=', value];
+}
 
 export function describeFilter([key, operator, value]: Filter): string {
-  return `${keyName(key)} ${OPERATORS[operator]} ${value}`;
+  if (value !== null) return `${keyName(key)} ${OPERATORS[operator]} ${value}`;
+  return operator === '='
+    ? t('{key} has no value', { key: keyName(key) })
+    : t('{key} has a value', { key: keyName(key) });
 }
 
 export function escapeKey(key: string): string {
-  return key.replace(/[\\,=<>!]/g, '\\$&');
+  return key.replace(/[\\,=<>!]|[ \u00a0\u3000]$/g, '\\$&');
 }
 
 /** The filter as the API takes it. */
-export function filterText([key, operator, value]: Filter): string {
-  return escapeKey(key) + operator + value;
+export function filterText([key, operator, value, isExact]: Filter): string {
+  const isEscaped = value !== null && (isExact || SPECIAL_TEXT.test(value));
+  return `${escapeKey(key)}${operator}${isEscaped ? '\\' : ''}${value}`;
 }
 
 /** Adds a filter. It replaces one with the same key and operator, unless both exclude a value. */
@@ -38,7 +56,10 @@ export function readFilters(text = '[]'): Filter[] {
     const list: unknown[][] = Array.isArray(parsed) ? parsed : Object.entries(parsed).map(([k, v]) => [k, '=', v]);
     return list
       .filter(([, operator]) => Object.hasOwn(OPERATORS, `${operator}`))
-      .map(([key, operator, value]) => [`${key}`, `${operator}`, `${value}`] as Filter);
+      .map(
+        ([key, operator, value, isExact]) =>
+          [`${key}`, `${operator}`, value === null ? null : `${value}`, ...(isExact ? [true] : [])] as Filter,
+      );
   } catch {
     return [];
   }

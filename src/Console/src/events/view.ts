@@ -4,7 +4,7 @@ import { t } from '../i18n/messages';
 import { currentUrl, type Params, param } from '../shell/location';
 import { periodParams, rangeParams, selectedProject, selectedWindow } from '../shell/selection';
 import { formatSignificant } from '../ui/chartScale';
-import { escapeKey, type Filter, filterText, readFilters, withFilter, writeFilters } from './filters';
+import { escapeKey, type Filter, filterText, groupFilter, readFilters, withFilter, writeFilters } from './filters';
 
 export const SERIES = '/api/v1/stats/events/series';
 export const ROWS = '/api/v1/stats/events/rows';
@@ -86,9 +86,9 @@ export function groupParams(groups: string[]): Params {
 }
 
 /** The address that shows only the events with this value. */
-export function filterUrl({ filters }: View, key: string, value: string): string {
+export function filterUrl({ filters }: View, key: string, value: string | null): string {
   if (key === 'project_id') return currentUrl({ project: value });
-  return currentUrl({ filter: writeFilters(withFilter(filters, [key, '=', value])) });
+  return currentUrl({ filter: writeFilters(withFilter(filters, groupFilter(key, value))) });
 }
 
 /** The API's parameters that select the events. The API takes the person and the project apart from the filters. */
