@@ -136,7 +136,7 @@ sealed class AnalysisEngine(
         deadline.CancelAfter(request.Options.TimeoutMs);
         try
         {
-            // Schedules skip this check. Otherwise, each run for a project without events would be a dead letter.
+            // Schedules skip this check, because a project without events is no failure of theirs.
             var requireKnown =
                 request.RequestId?.StartsWith(Topics.ScheduledRequests, StringComparison.Ordinal) != true;
             var loaded = await storedEvents.ReadAsync(request.Tenant, eventsInput, requireKnown, deadline.Token);

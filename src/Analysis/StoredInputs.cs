@@ -193,7 +193,7 @@ sealed class StoredInputs(
 
     /// <summary>
     /// The buckets before the first event ever aren't zeros, so a series leaves them out. A schedule whose events
-    /// haven't started keeps them all, because each failed run would be a dead letter.
+    /// haven't started keeps them all, so that a lower limit fires for events that never come.
     /// </summary>
     /// <param name="first">The bucket of the first event, or -1 if there is none by the end of the window.</param>
     public static int CountBucketsBeforeFirstEvent(int first, bool requireKnown) =>

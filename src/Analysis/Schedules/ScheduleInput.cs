@@ -101,7 +101,7 @@ sealed record ScheduleInput(
 
     /// <summary>The metric in alerts and charts, such as <c>p95 of data.points of lidar_frame_loaded</c>.</summary>
     /// <remarks>It leaves out a value that may be personal data, because an erasure doesn't change it.</remarks>
-    public string MetricLabel => Describe(filter => filter.IsComparison || filter.Value is "true" or "false");
+    public string MetricLabel => Describe(filter => filter is { IsComparison: true, Number: not null } or { Value: "null" } || bool.TryParse(filter.Value, out _));
 
     /// <summary>The metric in a reason, which an erasure does remove.</summary>
     public string MetricInFull => Describe(filter => !PersonFields.HoldsId(filter.Key));
@@ -111,7 +111,7 @@ sealed record ScheduleInput(
         : SilentFor is not null ? $"minutes since the last {Event.Name}"
         : Metric == "count" ? $"count of {Event.Name}"
         : Metric == "share"
-            ? $"share of {string.Join(" and ", KeyFilter.ParseAll(Event.Share)!.Select(f => showsValue(f) ? $"{f}" : f.Key))} in {Event.Name}"
+            ? $"share of {string.Join(" and ", KeyFilter.ParseAll(Event.Share).Select(f => showsValue(f) ? $"{f}" : f.Key))} in {Event.Name}"
         : Metric == "distinct_count" ? $"distinct {Event.Distinct} of {Event.Name}"
         : $"{Metric} of {Event.Value} of {Event.Name}";
 
