@@ -62,6 +62,7 @@ sealed class NamedEventInputs(NamedEventReader reader, StoredQueries queries)
             if (requireKnown && !(hasValues && gaps.MissingKeys.Count == 0))
                 CheckNames(
                     query,
+                    gaps,
                     await queries.RunAsync(token => ListNamesAsync(allTime, token), cancellationToken),
                     gaps.ReplayNeededBefore is null ? "GET stats/events lists the names and fields." : ReplayNeeded
                 );
@@ -99,11 +100,13 @@ sealed class NamedEventInputs(NamedEventReader reader, StoredQueries queries)
             yield return new("too_many_fields", "Some events have too many nested fields, so some count as missing.");
     }
 
-    static void CheckNames(NamedEventQuery query, List<NamedEventField> stored, string advice)
+    static void CheckNames(NamedEventQuery query, NamedEventGaps gaps, List<NamedEventField> stored, string advice)
     {
         var fields = stored.FindAll(field => field.Name == query.Name);
         Require("name", "the name", query.Name!, stored.Select(field => field.Name));
-        foreach (var use in query.KeyUses.Where(use => NamedEventQuery.IsField(use.Key)))
+        // The list lacks the fields that are arrays.
+        var uses = query.KeyUses.Where(use => !use.IsNullTest || gaps.MissingKeys.Contains(use.Key));
+        foreach (var use in uses.Where(use => NamedEventQuery.IsField(use.Key)))
             Require(
                 use.Parameter,
                 use.NeedsNumber ? "this name and a number in" : "this name and the field",

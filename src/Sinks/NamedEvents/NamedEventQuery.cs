@@ -40,9 +40,9 @@ sealed record NamedEventQuery(MetricsQuery Scope, string? Name)
         [
             .. new[] { Value }.OfType<string>().Select(key => new KeyUse("value", key)),
             .. GroupBy.Select(key => new KeyUse("group_by", key)),
-            .. Filters.Select(filter => new KeyUse("filter", filter.Key, filter.IsComparison)),
+            .. Filters.Select(filter => KeyUse.Of("filter", filter)),
             .. new[] { Distinct }.OfType<string>().Select(key => new KeyUse("distinct", key)),
-            .. Share.Select(filter => new KeyUse("share", filter.Key, filter.IsComparison)),
+            .. Share.Select(filter => KeyUse.Of("share", filter)),
         ];
 
     /// <summary>The only event type that the filters allow, or null if they allow both.</summary>
@@ -128,8 +128,12 @@ sealed record NamedEventQuery(MetricsQuery Scope, string? Name)
 }
 
 /// <param name="IsCompared">Whether a filter compares the key with a number.</param>
-sealed record KeyUse(string Parameter, string Key, bool IsCompared = false)
+/// <param name="IsNullTest">Whether a filter only asks if the key has a value.</param>
+sealed record KeyUse(string Parameter, string Key, bool IsCompared = false, bool IsNullTest = false)
 {
+    public static KeyUse Of(string parameter, KeyFilter filter) =>
+        new(parameter, filter.Key, filter.IsComparison, filter.Value == "null");
+
     /// <summary>Whether only the key's numbers matter.</summary>
     public bool NeedsNumber => IsCompared || Parameter == "value";
 }

@@ -200,10 +200,11 @@ sealed class NamedEventReader(NpgsqlDataSource database)
         if (query.Name is null || keys.Length == 0)
             return gaps;
         var (missingKeys, outdatedBefore, hasCutFields) = await Call(
-                "internal_event_key_gaps($1, $2, $3, $4, $5::jsonb, $6, $7)",
+                "internal_event_key_gaps($1, $2, $3, $4, $5::jsonb, $6, $7, $8)",
                 query,
                 keys,
-                GetKeys(use => use.IsCompared)
+                GetKeys(use => use.IsCompared),
+                keys.Except(GetKeys(use => !use.IsNullTest)).ToArray()
             )
             .SingleAsync<KeyGaps>(cancellationToken);
         return gaps with

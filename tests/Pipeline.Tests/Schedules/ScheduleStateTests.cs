@@ -123,6 +123,7 @@ public sealed class ScheduleStateTests
             ("array-exists", Limit("'name':'list','filter':['data.errors!=null']"), "ok", ""),
             ("array-corrected", Limit("'name':'was-list','filter':['data.errors=timeout']"), "ok", ""),
             ("without-field", Limit($"'name':'unplaced',{Max},'each':'data.region'"), "firing", "(none)"),
+            ("counts-missing", Limit("'name':'unplaced','filter':['data.region=null']"), "ok", ""),
             ("weekend", Limit($"'name':'friday',{Max}"), "no_data", ""),
             ("never-sent", Limit("'name':'unknown'"), "no_data", ""),
             ("unknown-project", Limit("'metric':'errors','project_id':'unknown'"), "no_data", ""),

@@ -104,7 +104,8 @@ sealed class FieldCheck(NamedEventReader reader)
     )
     {
         var recentFrom = due - schedule.Input.SilentFor ?? schedule.GetRecentFrom(due, null);
-        foreach (var key in query.KeyUses.Select(use => use.Key).Where(NamedEventQuery.IsField).Distinct())
+        var keys = query.KeyUses.Where(use => !use.IsNullTest).Select(use => use.Key);
+        foreach (var key in keys.Where(NamedEventQuery.IsField).Distinct())
             if (
                 await reader.ReadLastArrayAsync(query, key, cancellationToken) is ({ } array, var plain)
                 && (array >= recentFrom || !(plain > array))
@@ -141,6 +142,8 @@ sealed class FieldCheck(NamedEventReader reader)
         var lastWithField = buckets.FindLastIndex(bucket => bucket.Missing < bucket.Count);
         if (lastWithField < 0)
             return buckets is [] ? null : $"No recent event has {use.Key}. It may be misspelled, or have been renamed.";
+        if (use.IsNullTest)
+            return null;
         var last = buckets[lastWithField];
         if (use.NeedsNumber && 2 * last.NonNumeric >= last.Count - last.Missing)
             return $"{use.Key} isn't a number in the newest events. Send it as a number, or use share for true and false.";

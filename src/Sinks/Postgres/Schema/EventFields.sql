@@ -79,10 +79,12 @@ BEGIN
     END IF;
 END $$;
 
--- What the window's events lack of a query's keys. p_compared has the keys that need a number, and * in p_keys stands
--- for all keys. Rows of 0.4.0 lack a nested field only if they have an object or array, which is stored as null, above it.
+-- What the window's events lack of a query's keys. p_compared has the keys that need a number, p_compared_with_null
+-- those for which an array will do, and * in p_keys stands for all keys.
+-- Rows of 0.4.0 lack a nested field only if they have an object or array, which is stored as null, above it.
 CREATE FUNCTION internal_event_key_gaps(p_tenant text, p_from timestamptz, p_to timestamptz, p_name text, p_filters jsonb,
-    p_keys text[], p_compared text[], OUT missing_keys text[], OUT outdated_before timestamptz, OUT has_cut_fields boolean)
+    p_keys text[], p_compared text[], p_compared_with_null text[],
+    OUT missing_keys text[], OUT outdated_before timestamptz, OUT has_cut_fields boolean)
 LANGUAGE plpgsql STABLE SET enable_seqscan = off SET jit = off AS $$
 DECLARE
     source  text := pipeline.internal_event_source(p_tenant, p_name, p_filters);
@@ -95,6 +97,7 @@ BEGIN
     FOREACH key IN ARRAY array_remove(p_keys, '*') LOOP
         EXECUTE format('SELECT true FROM %s AND %s ORDER BY e.bucket DESC LIMIT 1', source, CASE
             WHEN key = ANY (p_compared) THEN 'e.numbers ? $3'
+            WHEN key LIKE 'data.%' AND key = ANY (p_compared_with_null) THEN '(e.numbers ? $3 OR e.texts ? $3)'
             WHEN key LIKE 'data.%' THEN '(e.numbers ? $3 OR e.texts ->> $3 IS NOT NULL)'
             ELSE pipeline.internal_event_key(p_tenant, key) || ' IS NOT NULL' END)
         INTO is_seen USING p_from, p_to, substr(key, 6);

@@ -64,7 +64,9 @@ DECLARE
     meant    text;
 BEGIN
     IF operator IN ('=', '!=') AND value = 'null' AND key <> 'event_type' THEN
-        RETURN pipeline.internal_event_key(p_tenant, key) || CASE operator WHEN '=' THEN ' IS NULL' ELSE ' IS NOT NULL' END;
+        -- An array or an object is a value too. It is stored as null.
+        RETURN format($sql$(%s IS NOT NULL OR e.texts -> %L = 'null') IS %s TRUE$sql$, pipeline.internal_event_key(p_tenant, key),
+            CASE WHEN key LIKE 'data.%' THEN substr(key, 6) END, CASE operator WHEN '=' THEN 'NOT' END);
     ELSIF operator IN ('=', '!=') AND (is_exact OR key = 'event_type'
         OR value !~ format('%s|^[%s]|[%s]$|[ ,;&|]data\.[^=<>]{1,130}[=<>]', no_value, quotes, spaces)) THEN
         RETURN pipeline.internal_event_equals(p_tenant, key, to_jsonb(substr(value, 1 + is_exact::int)), is_exact)

@@ -60,7 +60,7 @@ public sealed class FilterSyntaxTests
     [InlineData("data.v=fAlse", "no")]
     [InlineData(@"data.v=\True", "True")]
     [InlineData(@"data.v=\true", "yes true")]
-    [InlineData("data.v=null", "null array absent")]
+    [InlineData("data.v=null", "null absent")]
     [InlineData(@"data.v=\null", "null-text")]
     [InlineData(@"data.v=\None", "None")]
     [InlineData("data.v=none", "none")]
@@ -168,7 +168,7 @@ public sealed class FilterSyntaxTests
         {
             await AssertSelectsAsync(
                 group.Key is null ? "data.v=null" : $"{KeyFilter.Exact("data.v", group.Key)}",
-                group
+                group.Except(["array"])
             );
             if (group.Key is not null)
                 Assert.Equivalent(
@@ -187,9 +187,9 @@ public sealed class FilterSyntaxTests
         const string Both = "p_conditions => string_to_array($2, ' ')";
         var team = await Shared.Value;
 
-        Assert.Equal(["3"], await RowsAsync(team, "name=n&filter=data.v=null&filter=data.v=null&filter=data.v!=a"));
+        Assert.Equal(["2"], await RowsAsync(team, "name=n&filter=data.v=null&filter=data.v=null&filter=data.v!=a"));
         Assert.Empty(await RowsAsync(team, "name=n&filter=data.v=null&filter=data.v=a"));
-        Assert.Equal(["absent", "array", "null"], await PanelAsync(Both, "data.v=null data.v=null data.v!=a"));
+        Assert.Equal(["absent", "null"], await PanelAsync(Both, "data.v=null data.v=null data.v!=a"));
         Assert.Empty(await PanelAsync(Both, "data.v=null data.v=a"));
         await PanelErrorAsync(Both, "data.v=a data.v=b");
     }
@@ -217,6 +217,17 @@ public sealed class FilterSyntaxTests
         }
         Assert.Equal(["2"], await RowsAsync(team, "name=n&filter=data.v=null"));
         Assert.Contains("texts_hidden", Reasons(await SeriesAsync(team, "name=n&filter=data.v!=null")));
+    }
+
+    [Fact]
+    public async Task A_field_that_only_holds_arrays_has_a_value_and_is_not_missing()
+    {
+        var team = await Team.CreateAsync();
+        await team.TrackAsync(Custom("""{"name":"n","errors":["a"]}"""), Custom("""{"name":"n","errors":null}"""));
+
+        var series = await SeriesAsync(team, "name=n&filter=data.errors!=null");
+
+        Assert.Equal((1, 0), ((int)series["rows"]![0]!["count"]!, series["missing_fields"]!.AsArray().Count));
     }
 
     static async Task AssertSelectsAsync(string filter, IEnumerable<string> labels)
