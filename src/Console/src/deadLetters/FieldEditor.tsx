@@ -11,7 +11,7 @@ interface FieldEditorProps {
 export function FieldEditor({ fields, onChange }: FieldEditorProps): VNode {
   return (
     <>
-      <div class="event-fields">
+      <div class="field-editor">
         {fields.map((field, index) => {
           const change = (changes: Partial<EventField>): void => onChange(fields.with(index, { ...field, ...changes }));
           const name = field.name || 'the new field';
