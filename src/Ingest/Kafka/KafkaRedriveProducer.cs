@@ -42,7 +42,9 @@ sealed class KafkaRedriveProducer(RecordProducer producer, TopicBacklog backlog,
         capacity?.Complete(reservation, delivery.Partition, delivery.Offset);
         return new RedriveDelivery(
             delivery.Error?.Reason,
-            delivery.Error is { Code: not (ErrorCode.MsgSizeTooLarge or ErrorCode.RecordListTooLarge) }
+            delivery.Error is { Code: not (ErrorCode.MsgSizeTooLarge or ErrorCode.RecordListTooLarge) },
+            delivery.Partition,
+            delivery.Offset
         );
     }
 

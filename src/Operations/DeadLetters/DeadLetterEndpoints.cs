@@ -15,6 +15,7 @@ static class DeadLetterEndpoints
             .AddOnQueryPool<DeadLetterReader>()
             .AddOnQueryPool<DeadLetterBatches>()
             .AddOnQueryPool<EventConflicts>()
+            .AddOnQueryPool<PendingRedrives>()
             .AddSingleton<Redriver>();
 
     public static void MapDeadLetters(this IEndpointRouteBuilder operations)

@@ -62,8 +62,8 @@ sealed class DeadLetterQuery
 
     [
         FromQuery(Name = "state"),
-        AllowedValues("open", "closed", "all"),
-        Description("open, closed or all. Default open.")
+        AllowedValues("open", "closed", "discarded", "all"),
+        Description("open, closed (stored or discarded), discarded or all. Default open.")
     ]
     public string? State { get; init; }
 

@@ -104,12 +104,17 @@ sealed class Promotion(NpgsqlDataSource database, Action? beforeCommit = null)
         END $do$
         """;
 
+    /// <summary>Returning to a replaced revision is a rollback, unless that revision was itself rolled back.</summary>
     const string Exchange = """
         UPDATE control.live SET revision = '{0}';
-        INSERT INTO control.replays (name, revision, state, started_at, replaced_at)
-        VALUES ('{1}', '{1}', 'running', clock_timestamp(), clock_timestamp())
-        ON CONFLICT (revision) DO UPDATE SET state = 'running', replaced_at = excluded.replaced_at;
-        UPDATE control.replays SET state = 'live', replaced_at = NULL, error = NULL WHERE revision = '{0}';
+        INSERT INTO control.replays (name, revision, state, started_at, replaced_at, is_rolled_back)
+        SELECT '{1}', '{1}', 'running', clock_timestamp(), clock_timestamp(),
+            replaced_at IS NOT NULL AND NOT is_rolled_back
+        FROM control.replays WHERE revision = '{0}'
+        ON CONFLICT (revision) DO UPDATE SET state = 'running', replaced_at = excluded.replaced_at,
+            is_rolled_back = excluded.is_rolled_back;
+        UPDATE control.replays SET state = 'live', replaced_at = NULL, is_rolled_back = false, error = NULL
+        WHERE revision = '{0}';
         INSERT INTO control.replay_logs (revision, topic_id, partition, needs_rows)
         SELECT '{1}', topic_id, partition, false FROM {1}.offsets WHERE closed_at IS NULL
         ON CONFLICT (revision, topic_id, partition) DO UPDATE SET needs_rows = false, held_at = NULL, held_until = NULL

@@ -68,6 +68,9 @@ sealed record Replay(
     /// <inheritdoc cref="ReplayRequest.ToOffsets"/>
     public IReadOnlyList<TopicOffset>? ToOffsets { get; init; }
 
+    /// <summary>Whether it was replaced by a rollback. Making it live again is then a promotion.</summary>
+    public bool IsRolledBack { get; init; }
+
     /// <summary>A partial replay can be compared, but not promoted.</summary>
     public bool IsPartial =>
         From is not null || To is not null || FromOffsets is not null || ToOffsets is not null || Topics is not null;

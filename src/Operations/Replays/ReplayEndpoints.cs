@@ -185,7 +185,7 @@ static class ReplayEndpoints
                 ? new Problem(
                     409,
                     "replay_differs",
-                    $"{differing} of {diff.Compared} 15-minute buckets differ from live. Check the diff, and use --force (force=true) to promote the replay anyway."
+                    $"{differing} of {diff.Compared} 15-minute buckets differ from live. Check the differences. If they are intended, promote the replay with the force option."
                 )
             : null;
     }

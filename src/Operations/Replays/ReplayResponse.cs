@@ -5,11 +5,13 @@ namespace Pipeline.Operations.Replays;
 /// <param name="State">
 /// One of requested, running, live, refused or discarding. A running replay also stores new events as they arrive.
 /// </param>
+/// <param name="LongestDurationS">The longest duration that counts as work in this revision.</param>
 /// <param name="Passed">The number of offsets that the replay has processed.</param>
 /// <param name="Left">The number of offsets that the replay has yet to process.</param>
 /// <param name="PerS">The average number of offsets per second so far; null if unknown.</param>
 /// <param name="LeftS">The estimated seconds until the replay has caught up; null if unknown.</param>
 /// <param name="ReplacedAt">When another revision replaced this one. It is kept for seven days after that.</param>
+/// <param name="IsRolledBack">Whether a rollback replaced it. Making it live again is then a promotion.</param>
 /// <param name="Topics">The topics that a partial replay is limited to; null for all.</param>
 /// <param name="Points">
 /// For the live revision, the progress of rewriting InfluxDB's points: waiting, writing, written, kept (outdated
@@ -36,6 +38,7 @@ sealed record ReplayResponse(
     DateTime RequestedAt,
     DateTime? StartedAt,
     DateTime? ReplacedAt,
+    bool IsRolledBack,
     string? FromOffsets,
     string? ToOffsets,
     IReadOnlyList<string>? Topics,
@@ -62,7 +65,7 @@ sealed record ReplayResponse(
             replay.From,
             replay.To,
             replay.RateMax,
-            replay.LongestDuration?.TotalSeconds,
+            (await replays.LongestDurationAsync(replay, cancellationToken))?.TotalSeconds,
             processed,
             remaining,
             hasRate ? Math.Round(processed / seconds) : null,
@@ -70,6 +73,7 @@ sealed record ReplayResponse(
             replay.RequestedAt,
             replay.StartedAt,
             replay.ReplacedAt,
+            replay.IsRolledBack,
             replay.FromOffsets is null ? null : string.Join(',', replay.FromOffsets),
             replay.ToOffsets is null ? null : string.Join(',', replay.ToOffsets),
             replay.Topics,

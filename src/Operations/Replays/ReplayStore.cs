@@ -10,7 +10,7 @@ sealed class ReplayStore(NpgsqlDataSource database)
 {
     const string Columns = """
         name, revision, state, error, logged_from, logged_to, rate_max, duration_max_ms, requested_at, started_at,
-        replaced_at, places_from, places_to, topics
+        replaced_at, places_from, places_to, topics, is_rolled_back
         """;
 
     const string Select = $"SELECT {Columns} FROM control.replays";
@@ -104,6 +104,18 @@ sealed class ReplayStore(NpgsqlDataSource database)
             : new ReplayProgress(0, 0);
     }
 
+    /// <returns>The limit that the revision counts by. Without a revision, it is the requested one or null.</returns>
+    public async Task<TimeSpan?> LongestDurationAsync(Replay replay, CancellationToken cancellationToken)
+    {
+        const string Limit =
+            "SELECT coalesce((SELECT duration_max_ms FROM {0}.own_counting), duration_max_ms) FROM control.counting";
+        return replay.State is ReplayState.Running or ReplayState.Live
+            ? TimeSpan.FromMilliseconds(
+                await database.Command(Limit.In(replay.Revision)).SingleAsync<int>(cancellationToken)
+            )
+            : replay.LongestDuration;
+    }
+
     /// <returns>The first day that the replay recomputes, or null if it recomputes all.</returns>
     public Task<DateTime?> RestatedFromAsync(Replay replay, CancellationToken cancellationToken) =>
         database
@@ -177,6 +189,7 @@ sealed class ReplayStore(NpgsqlDataSource database)
             FromOffsets = Offsets(row.PlacesFrom),
             ToOffsets = Offsets(row.PlacesTo),
             Topics = row.Topics,
+            IsRolledBack = row.IsRolledBack,
         });
 
     static IReadOnlyList<TopicOffset>? Offsets(string[]? texts) =>
@@ -196,6 +209,7 @@ sealed class ReplayStore(NpgsqlDataSource database)
         DateTime? ReplacedAt,
         string[]? PlacesFrom,
         string[]? PlacesTo,
-        string[]? Topics
+        string[]? Topics,
+        bool IsRolledBack
     );
 }

@@ -4,9 +4,10 @@ namespace Pipeline.Operations.Trail;
 
 /// <summary>Where an event is, and how it got there.</summary>
 /// <param name="State">
-/// <c>stored</c>; <c>row_gone</c> (stored, then erased or expired); <c>dead_letter</c>; <c>in_flight</c> (in the topic
-/// but not processed yet); <c>passed</c> (processed without a row: a duplicate, an erased event or an offset without a
-/// record); or <c>unknown</c>.
+/// <c>stored</c>; <c>row_gone</c> (stored, then erased or expired); <c>dead_letter</c> (an open one); <c>redriven</c>
+/// (a dead letter that a redrive has closed); <c>discarded</c>; <c>in_flight</c> (in the topic but not processed yet);
+/// <c>passed</c> (processed without a row: a duplicate, an erased event or an offset without a record); or
+/// <c>unknown</c>.
 /// </param>
 /// <param name="Topic">Null, like the partition and the offset, if the event's position is unknown.</param>
 /// <param name="Steps">The known steps, in time order.</param>

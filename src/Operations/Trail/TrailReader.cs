@@ -36,24 +36,17 @@ sealed class TrailReader(NpgsqlDataSource database)
 
     public async Task<EventTrail> FindAsync(string tenant, Guid eventId, CancellationToken cancellationToken)
     {
-        var (steps, deadLetters) = await FindDeadLettersAsync(
-            "tenant = $1 AND (position($2 IN value) > 0 OR $3 = ANY (event_ids))",
-            [tenant, Encoding.ASCII.GetBytes(eventId.ToString()), eventId],
+        // Senders may write an id in any letter case.
+        var (failure, steps, deadLetters) = await FindDeadLettersAsync(
+            """tenant = $1 AND (strpos(lower(encode(value, 'escape') COLLATE "C"), $2) > 0 OR $3 = ANY (event_ids))""",
+            [tenant, eventId.ToString(), eventId],
             cancellationToken
         );
         if (
             await database.Command(SelectEvent, eventId, tenant).FirstOrDefaultAsync<LedgerRow>(cancellationToken)
             is not { } row
         )
-            return new(
-                eventId,
-                deadLetters.Count > 0 ? "dead_letter" : "unknown",
-                null,
-                null,
-                null,
-                steps,
-                deadLetters
-            );
+            return new(eventId, failure ?? "unknown", null, null, null, steps, deadLetters);
         steps.Insert(0, new(row.LoggedAt, "logged", $"{row.Topic}/{row.Partition}/{row.Offset}"));
         if (row.OccurredAt is { } occurredAt)
             steps.AddRange([new(occurredAt, "occurred", "the event's timestamp"), .. IntakeSteps(row)]);
@@ -75,17 +68,16 @@ sealed class TrailReader(NpgsqlDataSource database)
             return new(null, "unknown", null, null, null, [], []);
         if (row.EventId is { } eventId)
             return await FindAsync(row.Tenant!, eventId, cancellationToken);
-        var (steps, deadLetters) = await FindDeadLettersAsync(
+        var (failure, steps, deadLetters) = await FindDeadLettersAsync(
             """topic = $1 AND partition = $2 AND "offset" = $3 AND topic_id = $4""",
             [topic, partition, offset, row.TopicId],
             cancellationToken
         );
         var state =
-            deadLetters.Count > 0 ? "dead_letter"
-            : offset >= row.NextOffset ? "in_flight"
+            offset >= row.NextOffset ? "in_flight"
             : offset < row.FirstOffset ? "unknown"
             : "passed";
-        return new(null, state, topic, partition, offset, steps, deadLetters);
+        return new(null, failure ?? state, topic, partition, offset, steps, deadLetters);
     }
 
     /// <summary>The steps between the client and the topic, from the record's ingest header.</summary>
@@ -102,26 +94,30 @@ sealed class TrailReader(NpgsqlDataSource database)
             yield return new(DateTime.UnixEpoch.AddMilliseconds(sentAtMs), "sent", "according to the sender's clock");
     }
 
-    async Task<(List<TrailStep> Steps, List<DeadLetterPosition> Positions)> FindDeadLettersAsync(
+    /// <returns>The state is that of an open dead letter, or else of the last one closed, or null.</returns>
+    async Task<(string? State, List<TrailStep> Steps, List<DeadLetterPosition> Positions)> FindDeadLettersAsync(
         string condition,
         object?[] values,
         CancellationToken cancellationToken
     )
     {
         var sql = $"""
-            SELECT consumer, topic_id, partition, "offset", logged_at, failed_last, closed_at, reason
-            FROM pipeline.dead_letters WHERE {condition} ORDER BY failed_first LIMIT {DeadLettersMax}
+            SELECT consumer, topic, topic_id, partition, "offset", logged_at, failed_last, closed_at, reason,
+                CASE WHEN closed_at IS NULL THEN 'dead_letter' WHEN discarded THEN 'discarded' ELSE 'redriven' END
+                    AS state
+            FROM pipeline.dead_letters WHERE {condition} ORDER BY closed_at DESC, failed_first LIMIT {DeadLettersMax}
             """;
         var (steps, positions) = (new List<TrailStep>(), new List<DeadLetterPosition>());
-        foreach (var row in await database.Command(sql, values).ToListAsync<FailureRow>(cancellationToken))
+        var rows = await database.Command(sql, values).ToListAsync<FailureRow>(cancellationToken);
+        foreach (var row in rows)
         {
             positions.Add(new(row.Consumer, row.TopicId, row.Partition, row.Offset));
-            steps.Add(new(row.LoggedAt, "logged", $"{row.TopicId}/{row.Partition}/{row.Offset}"));
+            steps.Add(new(row.LoggedAt, "logged", $"{row.Topic}/{row.Partition}/{row.Offset}"));
             steps.Add(new(row.FailedLast, "failed", $"{row.Consumer}: {row.Reason}"));
             if (row.ClosedAt is { } closedAt)
-                steps.Add(new(closedAt, "closed", row.Consumer));
+                steps.Add(new(closedAt, "closed", $"{row.Consumer}: {row.State}"));
         }
-        return ([.. steps.OrderBy(s => s.At)], positions);
+        return (rows.FirstOrDefault()?.State, [.. steps.OrderBy(s => s.At)], positions);
     }
 
     sealed record LedgerRow(
@@ -138,12 +134,14 @@ sealed class TrailReader(NpgsqlDataSource database)
 
     sealed record FailureRow(
         string Consumer,
+        string Topic,
         string TopicId,
         int Partition,
         long Offset,
         DateTime LoggedAt,
         DateTime FailedLast,
         DateTime? ClosedAt,
-        string Reason
+        string Reason,
+        string State
     );
 }

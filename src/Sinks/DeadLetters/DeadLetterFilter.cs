@@ -5,6 +5,7 @@ enum DeadLetterState
 {
     Open,
     Closed,
+    Discarded,
     All,
 }
 
@@ -59,5 +60,7 @@ sealed record DeadLetterFilter(
             where.And(HasKnownTenant);
         if (State != DeadLetterState.All)
             where.And(State == DeadLetterState.Open ? "closed_at IS NULL" : "closed_at IS NOT NULL");
+        if (State == DeadLetterState.Discarded)
+            where.And("discarded");
     }
 }

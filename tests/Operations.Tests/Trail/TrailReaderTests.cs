@@ -1,3 +1,4 @@
+using System.Text;
 using Pipeline.Contracts;
 using Pipeline.Operations.Trail;
 using Pipeline.Support;
@@ -25,6 +26,32 @@ public sealed class TrailReaderTests
         Assert.Equal(["stored", "dead_letter", "passed", "in_flight"], trails.Select(t => t.State));
         Assert.Equal(1, Assert.Single(trails[1].DeadLetters).Offset);
         Assert.Equal("unknown", (await reader.FindAsync("other", 0, 0, Cancellation)).State);
+    }
+
+    [Theory]
+    [InlineData("closed_at = NULL", "dead_letter")]
+    [InlineData("closed_at = now()", "redriven")]
+    [InlineData("closed_at = now(), discarded = true", "discarded")]
+    public async Task A_dead_letter_is_found_by_an_upper_case_id_and_by_its_shown_position_with_its_outcome(
+        string change,
+        string state
+    )
+    {
+        await using var store = await Store.MigratedAsync();
+        var (batch, id) = (Batch(0, 1), Id(0xabcdef));
+        batch.DeadLetters.Add(DeadLetter(0));
+        await (await store.AcquireWriterAsync()).WriteAsync(batch, Cancellation);
+        var value = Convert.ToHexString(
+            Encoding.ASCII.GetBytes($$"""{"event_id":"{{id.ToString().ToUpperInvariant()}}"}""")
+        );
+        await store.ExecuteAsync($@"UPDATE rev_1.dead_letters SET value = '\xff00{value}', {change}");
+        var (reader, topic) = (new TrailReader(store.Pool), Store.PartitionOf().Topic);
+
+        var byId = await reader.FindAsync("default", id, Cancellation);
+        var byOffset = await reader.FindAsync(topic, 0, 0, Cancellation);
+
+        Assert.Equal((state, state), (byId.State, byOffset.State));
+        Assert.Equal($"{topic}/0/0", byId.Steps.Single(s => s.Step == "logged").Detail);
     }
 
     [Theory]

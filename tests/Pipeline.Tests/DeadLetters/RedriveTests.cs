@@ -178,6 +178,80 @@ public sealed class RedriveTests
         await pipeline.Conservation.AssertAlwaysZeroAsync();
     }
 
+    [Fact]
+    [Release]
+    public async Task A_dead_letter_cannot_be_discarded_while_its_redriven_event_waits_in_Kafka()
+    {
+        await using var pipeline = await PipelineUnderTest.CreateAsync(2);
+        var processors = await pipeline.StartProcessorsAsync();
+        var ingest = await pipeline.StartIngestAsync(("Pipeline__Ingest__Operations", "true"));
+        await pipeline.Topic.PublishAsync([Broken("ann"), Broken("bob"), Broken("cy"), Broken("dee")]);
+        await pipeline.WaitUntilStoredAsync();
+        await processors.StopAsync(WaitLimits.Default.Total);
+
+        Assert.Equal("1 produced", await OutcomesAsync(ingest, "redrive?user_id=ann", AddProjectPatch));
+        Assert.Equal("1 produced", await OutcomesAsync(ingest, "redrive?user_id=bob", "{}"));
+        Assert.Equal("1 produced", await OutcomesAsync(ingest, "redrive?user_id=cy", AddProjectPatch));
+        Assert.Equal("1 discarded", await OutcomesAsync(ingest, "discard?user_id=dee", "{}"));
+        Assert.Equal("3 refused", await OutcomesAsync(ingest, "discard", """{"dry_run":true}"""));
+        Assert.Equal("3 refused", await OutcomesAsync(ingest, "discard", "{}"));
+
+        // One event is stored, one fails again, and one is dropped without changing its dead letter.
+        using var rule = await PipelineUnderTest.Http.PostAsync(
+            new Uri(ingest.Url, "api/v1/ops/switches?kind=drop&minutes=10&user_id=cy"),
+            null,
+            Cancellation
+        );
+        rule.EnsureSuccessStatusCode();
+        await pipeline.StartProcessorsAsync();
+        await pipeline.WaitUntilStoredAsync();
+        Assert.Equal("2 discarded", await OutcomesAsync(ingest, "discard", "{}"));
+        Assert.Equal(["ann"], (await EventsAsync(pipeline)).Select(e => e.User));
+        Assert.Equal(
+            "3 ready",
+            await OutcomesAsync(
+                ingest,
+                "redrive?state=discarded",
+                """{"dry_run":true,"patch":[{"op":"add","path":"/project_id","value":"p"},{"op":"add","path":"/user_id","value":"eve"}]}"""
+            )
+        );
+        await pipeline.Conservation.AssertAlwaysZeroAsync();
+    }
+
+    [Fact]
+    [Release]
+    public async Task A_dry_run_finds_the_records_that_a_patch_gives_the_same_id()
+    {
+        await using var pipeline = await PipelineUnderTest.CreateAsync(1);
+        await pipeline.StartProcessorsAsync();
+        var ingest = await pipeline.StartIngestAsync(("Pipeline__Ingest__Operations", "true"));
+        await pipeline.Topic.PublishAsync([Broken("ann"), Broken("ann"), Broken("bob"), Broken("cy")]);
+        await pipeline.WaitUntilStoredAsync();
+        var patch = AddProjectPatch.Replace(
+            "]",
+            $$""",{"op":"add","path":"/event_id","value":"{{Guid.NewGuid()}}"}]""",
+            StringComparison.Ordinal
+        );
+
+        Assert.Equal(
+            "1 ready,1 duplicate,2 would_fail",
+            await OutcomesAsync(ingest, "redrive", patch.Insert(1, "\"dry_run\":true,"))
+        );
+
+        await PostAsync(ingest, "redrive", patch);
+        await pipeline.WaitUntilStoredAsync();
+        Assert.Equal(["ann"], (await EventsAsync(pipeline)).Select(e => e.User));
+        Assert.Equal(
+            [
+                "ann 1 missing_field closed",
+                "ann 1 missing_field closed",
+                "bob 2 missing_field open",
+                "cy 2 missing_field open",
+            ],
+            await DeadLettersAsync(pipeline)
+        );
+    }
+
     /// <summary>
     /// Headers from an untrusted topic must not become trusted because Ingest republishes the record, and an erased
     /// user must not reappear.

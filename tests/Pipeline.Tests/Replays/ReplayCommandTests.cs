@@ -39,6 +39,15 @@ public sealed class ReplayCommandTests
         Assert.Equal("rev_2", await pipeline.Database.ValueAsync<string>("SELECT revision FROM control.live"));
         Assert.Contains("\tnot_configured\t", (await RunAsync("list")).Output, StringComparison.Ordinal);
         await LiveAsync("rollback");
+        // A second rollback must not apply the replay again.
+        Assert.Equal(1, (await RunAsync("rollback")).Code);
+        Assert.Equal(
+            [("rev_1", 1800, false), ("again", 1800, true)],
+            JsonNode
+                .Parse((await RunAsync("list", "--json")).Output)!
+                .AsArray()
+                .Select(r => ((string)r!["name"]!, (int)r["longest_duration_s"]!, (bool)r["is_rolled_back"]!))
+        );
         Assert.Equal("rev_1", await pipeline.Database.ValueAsync<string>("SELECT revision FROM control.live"));
         Assert.Equal(0, (await RunAsync("discard", "again", "--wait")).Code);
         Assert.DoesNotContain("again", (await RunAsync("list")).Output, StringComparison.Ordinal);

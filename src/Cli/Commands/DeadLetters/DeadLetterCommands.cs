@@ -25,7 +25,7 @@ static class DeadLetterCommands
         Filter("from", "Only dead letters that first failed at or after this time"),
         Filter("to", "Only dead letters that first failed before this time"),
         Filter("days", "Only dead letters that first failed within this many days before now"),
-        Filter("state", "open (default), closed or all"),
+        Filter("state", "open (default), closed, discarded or all"),
     ];
 
     static readonly Option<int> Limit = new("--limit")

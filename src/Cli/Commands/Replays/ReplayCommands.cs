@@ -18,7 +18,9 @@ static class ReplayCommands
         ("points from", "points_from"),
         ("restated from", "restated_from"),
         ("error", "error"),
-        ("per second", "per_s")
+        ("per second", "per_s"),
+        ("longest duration (s)", "longest_duration_s"),
+        ("rolled back", "is_rolled_back")
     );
 
     /// <summary>A replay counts as caught up after this many consecutive polls that estimate 0 seconds left.</summary>

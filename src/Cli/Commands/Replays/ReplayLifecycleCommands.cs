@@ -65,11 +65,14 @@ static class ReplayLifecycleCommands
                     .Where(r =>
                         (string?)r!["state"] == "running"
                         && (string?)r["replaced_at"] is not null
+                        && (bool?)r["is_rolled_back"] != true
                         && (parsed.GetValue(nameArgument) is not { } name || (string?)r["name"] == name)
                     )
                     .MaxBy(r => (string?)r!["replaced_at"], StringComparer.Ordinal);
                 return replaced is null
-                    ? throw new CommandFailedException("there is no replaced revision to roll back to")
+                    ? throw new CommandFailedException(
+                        "there is no replaced revision to roll back to. To apply a replay that was rolled back, use pipeline replay promote"
+                    )
                     : await PromoteAsync(parsed, api, (string)replaced["name"]!, isForced: true, cancellationToken);
             }
         );

@@ -72,10 +72,7 @@ sealed class DeadLetterBatches(NpgsqlDataSource database, DeadLetterCipher? ciph
                     in_revision AS ({Discard(live)}), in_control AS ({Discard("control")})
                 SELECT * FROM in_revision UNION ALL SELECT * FROM in_control
                 """,
-                positions.Select(p => p.Consumer).ToArray(),
-                positions.Select(p => p.TopicId).ToArray(),
-                positions.Select(p => p.Partition).ToArray(),
-                positions.Select(p => p.Offset).ToArray()
+                PendingRedrives.ToColumns(positions)
             )
             .ToListAsync<DeadLetterPosition>(cancellationToken);
         await transaction.CommitAsync(cancellationToken);

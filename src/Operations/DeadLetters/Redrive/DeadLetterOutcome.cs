@@ -19,8 +19,8 @@ sealed record DiscardRequest(
 
 /// <param name="Outcome">
 /// <c>produced</c> (the event is in the topic again), <c>discarded</c> or <c>refused</c> (nothing was done). A dry run
-/// reports <c>ready</c> (it would succeed), <c>would_fail</c> (the event would not be stored) or <c>uncertain</c> (only
-/// a real attempt can tell).
+/// reports <c>ready</c> (it would succeed), <c>would_fail</c> (the event would not be stored), <c>duplicate</c> (it
+/// would count as a copy of an earlier event of this request) or <c>uncertain</c> (only a real attempt can tell).
 /// </param>
 /// <param name="Detail">Why it was rejected or would fail again. Otherwise null.</param>
 sealed record DeadLetterOutcome(
@@ -37,6 +37,7 @@ sealed record DeadLetterOutcome(
         Discarded = "discarded",
         Ready = "ready",
         WouldFail = "would_fail",
+        Duplicate = "duplicate",
         Uncertain = "uncertain";
 
     internal static DeadLetterOutcome Rejected(StoredDeadLetter source, string detail) => Of(source, "refused", detail);

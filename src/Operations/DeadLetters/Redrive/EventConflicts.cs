@@ -17,7 +17,10 @@ sealed class EventConflicts(NpgsqlDataSource database)
         byte[] value,
         CancellationToken cancellationToken
     ) =>
-        !EventIdentity.IsOfSource(eventId)
-        && await database.Command(Sql, eventId, tenant).FirstOrDefaultAsync<byte[]>(cancellationToken) is { } stored
-        && !JsonComparison.AreEquivalent(stored, value);
+        await database.Command(Sql, eventId, tenant).FirstOrDefaultAsync<byte[]>(cancellationToken) is { } stored
+        && AreConflicting(eventId, stored, value);
+
+    /// <summary>An imported event is identified by its id alone.</summary>
+    public static bool AreConflicting(Guid eventId, byte[] first, byte[] second) =>
+        !EventIdentity.IsOfSource(eventId) && !JsonComparison.AreEquivalent(first, second);
 }

@@ -20,4 +20,4 @@ sealed record RedriveRecord(byte[]? Key, byte[] Value, IReadOnlyList<DeadLetterH
 
 /// <param name="Error">Null if Kafka acknowledged the record.</param>
 /// <param name="IsTransient">Whether a later attempt may succeed.</param>
-readonly record struct RedriveDelivery(string? Error, bool IsTransient);
+readonly record struct RedriveDelivery(string? Error, bool IsTransient, int Partition, long Offset);

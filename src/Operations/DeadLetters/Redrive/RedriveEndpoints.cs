@@ -75,6 +75,7 @@ static partial class RedriveEndpoints
         [AsParameters] DeadLetterQuery query,
         [Description(DeadLetterEndpoints.CursorDescription)] Cursor<DeadLetterCursor>? cursor,
         DeadLetterBatches batches,
+        PendingRedrives pending,
         ILogger<DeadLetterOutcomes> log,
         CancellationToken cancellationToken
     )
@@ -91,13 +92,20 @@ static partial class RedriveEndpoints
             cursor?.After,
             cancellationToken
         );
-        var discarded = request.DryRun
-            ? batch.DeadLetters.Where(d => d.ClosedAt is null).Select(d => d.Position).ToHashSet()
-            : await batches.DiscardAsync([.. batch.DeadLetters.Select(d => d.Position)], cancellationToken);
+        var open = batch.DeadLetters.Where(d => d.ClosedAt is null).Select(d => d.Position).ToHashSet();
+        var redriven = await pending.FindAsync(open, cancellationToken);
+        open.ExceptWith(redriven);
+        var discarded = request.DryRun ? open : await batches.DiscardAsync(open, cancellationToken);
         var outcomes = batch.DeadLetters.Select(d =>
             discarded.Contains(d.Position)
                 ? DeadLetterOutcome.Of(d, request.DryRun ? DeadLetterOutcome.Ready : DeadLetterOutcome.Discarded)
-                : DeadLetterOutcome.Rejected(d, "The dead letter is already closed.")
+            : redriven.Contains(d.Position)
+                ? DeadLetterOutcome.Rejected(
+                    d,
+                    "The event was redriven and is waiting in Kafka, so it can't be taken back. "
+                        + "If it fails again, you can discard it then."
+                )
+            : DeadLetterOutcome.Rejected(d, "The dead letter is already closed.")
         );
         return Respond(query.Http.Request, log, request.DryRun, [.. outcomes], batch);
     }

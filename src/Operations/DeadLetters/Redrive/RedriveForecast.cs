@@ -19,6 +19,9 @@ sealed class RedriveForecast(IReadOnlyList<EventRule> rules, EventConflicts conf
         FaultReason.KilledProcessor,
     ];
 
+    /// <summary>The events that the records so far would store.</summary>
+    readonly Dictionary<(string Tenant, Guid EventId), byte[]> _earlier = [];
+
     /// <param name="record">The record that the redrive would produce.</param>
     public async Task<DeadLetterOutcome> PredictAsync(
         StoredDeadLetter deadLetter,
@@ -28,8 +31,11 @@ sealed class RedriveForecast(IReadOnlyList<EventRule> rules, EventConflicts conf
     {
         var reason = EventFault.ReasonOf(deadLetter.Reason);
         // Parsing a record that crashed the processors could crash this process too.
-        if (reason != FaultReason.KilledProcessor && await FindFailureAsync(record, cancellationToken) is { } failure)
-            return DeadLetterOutcome.Of(deadLetter, DeadLetterOutcome.WouldFail, failure);
+        if (
+            reason != FaultReason.KilledProcessor
+            && await CheckAsync(deadLetter, record, cancellationToken) is var (outcome, detail)
+        )
+            return DeadLetterOutcome.Of(deadLetter, outcome, detail);
         return Unpredictable.Contains(reason)
             ? DeadLetterOutcome.Of(
                 deadLetter,
@@ -39,16 +45,32 @@ sealed class RedriveForecast(IReadOnlyList<EventRule> rules, EventConflicts conf
             : DeadLetterOutcome.Of(deadLetter, DeadLetterOutcome.Ready);
     }
 
-    async Task<string?> FindFailureAsync(RedriveRecord record, CancellationToken cancellationToken)
+    /// <returns>Null if no check keeps the event out.</returns>
+    async Task<(string Outcome, string Detail)?> CheckAsync(
+        StoredDeadLetter deadLetter,
+        RedriveRecord record,
+        CancellationToken cancellationToken
+    )
     {
         if (Validate(record, out var target, out var read) is { Exists: true } fault)
-            return Describe(fault, read.Message);
+            return (DeadLetterOutcome.WouldFail, Describe(fault, read.Message));
         if (TrafficRuleFilter.FindBlockingRule(rules, target) is { } rule)
-            return $"Traffic rule {rule.Id} would {(rule.Kind == TrafficRuleKind.Redirect ? "redirect" : "drop")} it. "
-                + $"Run pipeline switch end {rule.Id} first.";
-        return await conflicts.ExistsAsync(target.Tenant, target.EventId, read.Event, cancellationToken)
-            ? Describe(new EventFault(FaultReason.ConflictingDuplicate))
-            : null;
+            return (
+                DeadLetterOutcome.WouldFail,
+                $"Traffic rule {rule.Id} would {(rule.Kind == TrafficRuleKind.Redirect ? "redirect" : "drop")} it. "
+                    + $"Run pipeline switch end {rule.Id} first."
+            );
+        var (key, conflict) = ((target.Tenant, target.EventId), new EventFault(FaultReason.ConflictingDuplicate));
+        if (await conflicts.ExistsAsync(target.Tenant, target.EventId, read.Event, cancellationToken))
+            return (DeadLetterOutcome.WouldFail, Describe(conflict));
+        // The events of other consumers' dead letters are already stored.
+        if (deadLetter.Consumer != RedriveRecordBuilder.EventsPostgres || _earlier.TryAdd(key, read.Event))
+            return null;
+        var detail =
+            $"An earlier record of this redrive also has the event_id {target.EventId}, so only one is stored.";
+        return EventConflicts.AreConflicting(target.EventId, _earlier[key], read.Event)
+            ? (DeadLetterOutcome.WouldFail, Describe(conflict, detail))
+            : (DeadLetterOutcome.Duplicate, detail);
     }
 
     static EventFault Validate(RedriveRecord record, out EventAttributes target, out ParsedRecord read)

@@ -13,7 +13,7 @@ sealed class RedriveRecordBuilder(string topic, EventPatch? patch, bool allowPoi
 {
     public static readonly string PoisonReason = new EventFault(FaultReason.KilledProcessor).Code;
 
-    const string EventsPostgres = "events-postgres",
+    public const string EventsPostgres = "events-postgres",
         EventsInflux = "events-influx",
         Analysis = "analysis";
 

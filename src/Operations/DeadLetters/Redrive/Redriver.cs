@@ -7,7 +7,12 @@ namespace Pipeline.Operations.DeadLetters.Redrive;
 /// Sends dead-lettered events back through the events topic, which remains the only way into the stores. The consumer
 /// that stores an event closes its dead letter. Until then, the dead letter stays open and can be redriven again.
 /// </summary>
-sealed class Redriver(IRedriveProducer producer, TrafficRuleReader rules, EventConflicts conflicts)
+sealed class Redriver(
+    IRedriveProducer producer,
+    TrafficRuleReader rules,
+    EventConflicts conflicts,
+    PendingRedrives pending
+)
 {
     /// <returns>
     /// The outcomes in order, up to the first event that the backlog has no room for. Null if Kafka accepted none and a
@@ -24,6 +29,8 @@ sealed class Redriver(IRedriveProducer producer, TrafficRuleReader rules, EventC
             return null;
         if (deliveries.Any(d => d.IsTransient) && deliveries.All(d => d.Error is not null))
             return null;
+        var sent = built.Where(b => b.Record is not null).Select(b => b.DeadLetter).Zip(deliveries);
+        await pending.AddAsync(producer.Topic, [.. sent.Where(s => s.Second.Error is null)]);
         var (outcomes, next) = (new List<DeadLetterOutcome>(), 0);
         foreach (var (deadLetter, _, rejection) in built)
             if (rejection is not null)
