@@ -48,7 +48,26 @@ async function confirm(page, name) {
   await page.getByRole('dialog').getByRole('button', { name }).press('Enter');
 }
 
-test.beforeEach(() => sql('TRUNCATE control.snapshots, control.tuning_steps, control.baseline'));
+test.beforeEach(() => {
+  sql('TRUNCATE control.snapshots, control.tuning_steps, control.baseline');
+  addHeartbeat();
+});
+
+/** Without a processor's heartbeat, the advice is to start one. */
+function addHeartbeat() {
+  const heartbeat = {
+    name: PROCESS,
+    version: '1.0.0',
+    roles: ['events-postgres'],
+    consumers: [],
+    partitions: [],
+    health: { roads: {} },
+    servers: [],
+  };
+  sql("INSERT INTO control.instances VALUES (gen_random_uuid(), now() + interval '1 hour', :'row')", {
+    row: JSON.stringify(heartbeat),
+  });
+}
 
 test('without snapshots, the page has no score and explains why it cannot save a baseline', async ({ page }) => {
   const advice = await show(page);
@@ -158,12 +177,14 @@ test('while PostgreSQL is unavailable, the advice is withdrawn and Status lists 
   page,
   context,
 }) => {
+  sql("DELETE FROM control.instances WHERE seen_at > now() + interval '1 minute'");
   const status = await context.newPage();
   await status.goto('/console/status?part=analysis');
   await expect(card(status, 'Analysis engines').locator('.empty')).toBeVisible();
   await status.goto('/console/status?part=processors');
   await expect(status.getByRole('table', { name: 'Instances' })).toContainText('ingest');
   await expect(status.getByRole('dialog')).toContainText('No processor is running');
+  addHeartbeat();
   insert('snapshots', 0, snapshot());
   await page.clock.install();
   await show(page);

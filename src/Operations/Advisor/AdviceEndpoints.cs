@@ -38,7 +38,15 @@ static class AdviceEndpoints
         AdviceReader reader,
         [Description("Advise on this moment in the past. Default: now.")] Instant? at,
         CancellationToken cancellationToken
-    ) => TypedResults.Json(await reader.ReadAsync(at?.Utc, cancellationToken), ApiJson.Options);
+    ) =>
+        TypedResults.Json(
+            await (
+                at is { } past
+                    ? reader.ReadAsync(past.Utc, cancellationToken)
+                    : reader.ReadCurrentAsync(cancellationToken)
+            ),
+            ApiJson.Options
+        );
 
     static async Task<Results<JsonHttpResult<SavedBaseline>, Problem>> SaveBaselineAsync(
         AdviceReader reader,

@@ -1,5 +1,6 @@
 using Pipeline.Operations.Advisor.Rules;
 using Pipeline.Operations.Advisor.Snapshots;
+using Pipeline.Operations.Instances;
 
 namespace Pipeline.Operations.Advisor;
 
@@ -7,6 +8,23 @@ namespace Pipeline.Operations.Advisor;
 sealed class AdviceReader(NpgsqlDataSource database, AdvisorOptions options)
 {
     readonly SnapshotStore _store = new(database, options);
+
+    /// <summary>The advice for now, with an outage that the snapshots don't show yet.</summary>
+    public async Task<Advice> ReadCurrentAsync(CancellationToken cancellationToken)
+    {
+        var advice = await ReadAsync(null, cancellationToken);
+        var outage = Outages.Find(await new InstanceStore(database).ListAsync(cancellationToken));
+        // For the same kind, the snapshots have more evidence.
+        return outage is null || outage.Kind == advice.Bottleneck?.Kind
+            ? advice
+            : advice with
+            {
+                State = "limited",
+                Summary = outage.Summary,
+                Bottleneck = outage,
+                Headroom = null,
+            };
+    }
 
     /// <param name="at">Null for now.</param>
     public async Task<Advice> ReadAsync(DateTime? at, CancellationToken cancellationToken)

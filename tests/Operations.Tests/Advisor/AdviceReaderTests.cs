@@ -49,6 +49,22 @@ public sealed class AdviceReaderTests
     }
 
     [Fact]
+    public async Task Current_advice_reports_stopped_processors_although_their_last_snapshot_is_recent()
+    {
+        await using var store = await Store.MigratedAsync();
+        var reader = new AdviceReader(store.Pool, new());
+        await SaveAsync(store, Processor, [0]);
+
+        var current = await reader.ReadCurrentAsync(Cancellation);
+
+        Assert.Equal(
+            ("limited", "consumer_stopped", "No processor is running.", null),
+            (current.State, current.Bottleneck?.Kind, current.Summary, current.Headroom)
+        );
+        Assert.Equal("ok", (await reader.ReadAsync(await NewestAsync(store), Cancellation)).State);
+    }
+
+    [Fact]
     public async Task Trends_compare_with_the_baseline_and_with_the_previous_version()
     {
         await using var store = await Store.MigratedAsync();

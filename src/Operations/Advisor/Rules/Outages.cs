@@ -1,0 +1,35 @@
+using Pipeline.Hosting.Health;
+using Pipeline.Operations.Doctor;
+using Pipeline.Operations.Instances;
+using static Pipeline.Operations.Advisor.Rules.Wording;
+
+namespace Pipeline.Operations.Advisor.Rules;
+
+/// <summary>Finds an outage in the heartbeats, as Status does. Snapshots show it only after a minute or two.</summary>
+static class Outages
+{
+    public static Bottleneck? Find(List<Instance> instances)
+    {
+        var groups = FindingGroup.Of(InstanceFindings.Of(instances, ingestServers: [], usesRegistered: false));
+        if (groups.Find(group => Causes.IsCritical(group.Main)) is not { Main: var finding, Fix: var fix })
+            return null;
+        var (kind, summary) = finding.Cause switch
+        {
+            Causes.ServerDown => (finding.Subject, $"{ServerName(finding.Subject)} is unavailable."),
+            Causes.ServerFailing => (finding.Subject, $"Requests to {ServerName(finding.Subject)} are failing."),
+            Causes.TopicMissing => (Dependencies.Kafka, $"The Kafka topic {finding.Subject} is missing or denied."),
+            Causes.ProcessorsDown when !instances.Exists(i => i.IsLive && !i.Heartbeat.IsIngest) => (
+                "consumer_stopped",
+                "No processor is running."
+            ),
+            _ => ("consumer_stopped", "A consumer isn't running."),
+        };
+        return new Bottleneck(
+            kind,
+            summary,
+            [$"{finding.Processor ?? finding.Host}: {finding.What}"],
+            $"To fix it, {fix}.",
+            Process: finding.Processor
+        );
+    }
+}
