@@ -92,7 +92,9 @@ test('behind a path prefix, a deep link survives a denied login, and signing out
   expect(response.headers()['content-security-policy']).toContain(`; connect-src 'self' ${ISSUER}; `);
   await expect(companyButton(page)).toBeFocused();
   const scripts = urls.filter(url => url.endsWith('.js')).map(url => url.replace(/(-[\w-]{8})?\.js$/, ''));
-  expect(scripts.sort()).toEqual(['base', 'console', 'shell', 'start'].map(name => `${proxyUrl}/console/${name}`));
+  expect(scripts.sort()).toEqual(
+    ['base', 'console', 'rolldown-runtime', 'shell', 'start'].map(name => `${proxyUrl}/console/${name}`),
+  );
 
   await chooseAccount(page, 'deny');
   await expectAlert(page, '<b>No</b>');
