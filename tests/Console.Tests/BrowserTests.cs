@@ -1,3 +1,4 @@
+using Microsoft.AspNetCore.Builder;
 using Pipeline.Support;
 
 namespace Pipeline.Console.Tests;
@@ -10,6 +11,7 @@ public sealed class BrowserTests
         CompanySpec = "company.spec.js",
         DefaultsSpec = "defaults.spec.js",
         FirefoxSpec = "firefox.spec.js",
+        OutagesSpec = "outages.spec.js",
         PerformanceSpec = "performance.spec.js",
         ReplaysSpec = "replays.spec.js";
 
@@ -23,7 +25,7 @@ public sealed class BrowserTests
             from path in Directory.GetFiles(Path.Combine(Repository.Root, "src/Console/tests"), "*.spec.js")
             where
                 Path.GetFileName(path)
-                    is not (CompanySpec or DefaultsSpec or FirefoxSpec or PerformanceSpec or ReplaysSpec)
+                    is not (CompanySpec or DefaultsSpec or FirefoxSpec or OutagesSpec or PerformanceSpec or ReplaysSpec)
             select $"tests/{Path.GetFileName(path)}"
         );
 
@@ -85,6 +87,37 @@ public sealed class BrowserTests
             $"test -- tests/{PerformanceSpec}",
             $"INGEST_URL={ingest.Url.GetLeftPart(UriPartial.Authority)} DATABASE_URL='{own.Database.Uri}' "
                 + $"PIPELINE_CHROMIUM={Chromium.HeadlessShell}"
+        );
+    }
+
+    /// <summary>The spec stops and starts the servers through CONTROL_URL, so that its page can stay open.</summary>
+    [Fact]
+    [Release]
+    public async Task The_console_follows_outages_of_RabbitMQ_and_of_the_processors()
+    {
+        await Npm.RequireAsync();
+        Chromium.Require();
+        await using var rabbit = await OwnRabbit.StartAsync();
+        await using var own = await PipelineUnderTest.CreateAsync(1);
+        var key = await ConsolePipeline.CreateAdminKeyAsync(own);
+        var processors = await own.StartProcessorsAsync(
+            ("Pipeline__RabbitMq__Uri", rabbit.Uri),
+            ("Pipeline__Processors__Roles", "events-postgres,failures")
+        );
+        var ingest = await own.StartIngestAsync(("Pipeline__Auth__Mode", "Keys"));
+        await using var control = WebApplication
+            .CreateSlimBuilder(["--urls", "http://127.0.0.1:0", "--Logging:LogLevel:Default=Warning"])
+            .Build();
+        control.MapPost("rabbitmq/stop", () => rabbit.StopAsync());
+        control.MapPost("rabbitmq/start", rabbit.EnsureRunningAsync);
+        control.MapPost("processors/stop", () => processors.StopAsync(WaitLimits.Default.Total));
+        await control.StartAsync(TestContext.Current.CancellationToken);
+
+        await Npm.RunAsync(
+            $"test -- tests/{OutagesSpec}",
+            $"INGEST_URL={ingest.Url.GetLeftPart(UriPartial.Authority)} CONTROL_URL={control.Urls.Single()} "
+                + $"PIPELINE_API_KEY={key} KAFKA={own.Topic.Servers} TOPIC={own.Topic.Name} "
+                + $"DEVTOOL={HostBuild.Program("DevTool")} PIPELINE_CHROMIUM={Chromium.HeadlessShell}"
         );
     }
 

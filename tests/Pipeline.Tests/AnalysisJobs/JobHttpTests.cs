@@ -1,5 +1,6 @@
 using System.Net;
 using Pipeline.Support;
+using RabbitMQ.Client;
 using static Pipeline.Pipeline.Tests.AnalysisJobs.JobCalls;
 
 namespace Pipeline.Pipeline.Tests.AnalysisJobs;
@@ -192,6 +193,49 @@ public sealed class JobHttpTests
             )
         );
         await queues.WaitUntilEmptyAsync();
+    }
+
+    [Theory]
+    [Release]
+    [InlineData("00:00:10")]
+    [InlineData("00:00:00")]
+    public async Task A_job_that_is_cancelled_while_it_waits_for_a_retry_never_runs_again(string longFrom)
+    {
+        await using var queues = RabbitQueues.Create(consumer: "analysis", firstDelayMs: 3_600_000);
+        await using var pipeline = await (await PipelineUnderTest.CreateAsync(1)).WithAnalysisAsync(1);
+        var (host, api) = await StartAsync(pipeline, WithPython(queues, ("Pipeline__Analysis__LongFrom", longFrom)));
+        await PythonAsync(host);
+        var job = new Uri(api, "api/v1/task/a");
+        await SendAsync(
+            HttpMethod.Post,
+            new Uri(api, "api/v1/compute"),
+            """{"request_id":"a","algorithm":"sleeps","input":{"values":[1]},"timeout_seconds":1}"""
+        );
+        await Until.DoneAsync("the retry is waiting", () => queues.CountAsync(queues.Retry), count => count == 1);
+        Assert.Equal("retrying", (await SendAsync(HttpMethod.Get, job)).Body.GetProperty("status").GetString());
+
+        var (status, cancelled) = await SendAsync(HttpMethod.Delete, job);
+        Assert.Equal((HttpStatusCode.OK, "cancelled"), (status, cancelled.GetProperty("status").GetString()));
+
+        // Deliver the retry, as RabbitMQ does at the end of its delay.
+        await queues.WithChannelAsync(async channel =>
+        {
+            var retry = (await channel.BasicGetAsync(queues.Retry, autoAck: true))!;
+            await channel.BasicPublishAsync(
+                "",
+                queues.Work,
+                true,
+                new BasicProperties(retry.BasicProperties),
+                retry.Body
+            );
+        });
+        await queues.WaitUntilEmptyAsync();
+        // The host finishes the messages that it has received before it exits.
+        Assert.Equal(0, await host.StopAsync(WaitLimits.Default.Total));
+        await queues.WaitUntilEmptyAsync();
+        Assert.Equal(cancelled.GetRawText(), (await SendAsync(HttpMethod.Get, job)).Body.GetRawText());
+        Assert.Equal(1, cancelled.GetProperty("attempts").GetInt32());
+        Assert.Equal(0, await pipeline.Database.ValueAsync<long>("SELECT count(*) FROM pipeline.dead_letters"));
     }
 
     [Theory]
