@@ -133,3 +133,80 @@ test('a binary record is shown, and a discard covers only the records that were 
   await button(page, 'Closed').click();
   await expect(title(page)).toHaveText('3 closed dead letters');
 });
+
+test('a record with two faults shows the second one and keeps the first fix', async ({ page }) => {
+  const { tenant, key } = await createTenant();
+  await produce(tenant, 'ada', [event({ project_id: undefined, timestamp: 'never' })]);
+  await expectOpenDeadLetters(key, 1);
+  await open(page, key, 'dead-letters');
+  for (const table of ['Causes', 'Records']) await page.getByRole('table', { name: table }).getByRole('link').click();
+
+  await button(page, 'Fix and redrive…').click();
+  await page.getByLabel('Value of project_id').fill('streets');
+  const edges = await page
+    .getByLabel(/^Value of/)
+    .evaluateAll(boxes => boxes.map(box => box.getBoundingClientRect().x));
+  expect(new Set(edges).size).toBe(1);
+  await button(page, 'Redrive 1 record').click();
+  await expect(outcomes(page)).toContainText(/Nothing was changed.*would fail again.*timestamp/);
+
+  await button(page, 'Redrive anyway').click();
+  await button(page, 'Done').click();
+  await expect(title(page)).toHaveText('Failed again');
+  await expect(page.getByText('Last attempt:')).toContainText('timestamp');
+  await button(page, 'Fix and redrive…').click();
+  await expect(page.getByLabel('Value of project_id')).toHaveValue('streets');
+  await page.getByLabel('Value of timestamp').fill(new Date().toISOString());
+  await button(page, 'Redrive 1 record').click();
+  await button(page, 'Done').click();
+  await expect(title(page)).toContainText('Stored on');
+});
+
+test('a closed group offers a redrive only of its discarded records, and Search says how each ended', async ({
+  page,
+}) => {
+  const { tenant, key } = await createTenant();
+  await produce(tenant, 'ada', [event({ project_id: undefined }), event({ project_id: undefined })]);
+  await expectOpenDeadLetters(key, 2);
+  const patch = [{ op: 'add', path: '/project_id', value: 'streets' }];
+  const [repaired] = (await api(key, 'POST', 'ops/dead-letters/redrive?limit=1', { patch })).outcomes;
+  await expectOpenDeadLetters(key, 1);
+  await open(page, key, 'dead-letters?state=closed');
+  await page.getByRole('link', { name: 'Missing field' }).click();
+  await expect(title(page)).toHaveText('1 closed dead letter');
+  await expect(page.getByRole('button', { name: /redrive/i })).toHaveCount(0);
+
+  const [discarded] = (await api(key, 'POST', 'ops/dead-letters/discard', {})).outcomes;
+  await page.reload();
+  await expect(title(page)).toHaveText('2 closed dead letters');
+  await button(page, 'Redrive discarded…').click();
+  await expect(button(page, 'Redrive 1 record')).toBeVisible();
+
+  for (const [{ topic, partition, offset }, ending] of [
+    [repaired, 'stored after a redrive'],
+    [discarded, 'discarded'],
+  ]) {
+    await open(page, adminKey, `search?q=${topic}/${partition}/${offset}`);
+    await expect(title(page)).toContainText(ending);
+    await expect(page.getByRole('row', { name: 'Written to Kafka' })).toContainText(`${topic}/${partition}/${offset}`);
+  }
+});
+
+test("a selected tenant is named, and Status leads to every tenant's dead letters", async ({ page }) => {
+  const [own, other] = [await createTenant(), await createTenant()];
+  await produce(other.tenant, 'ada', ['junk']);
+  await expectOpenDeadLetters(other.key, 1);
+  const row = page.getByRole('row', { name: other.tenant });
+
+  await open(page, adminKey, `dead-letters?tenant=${own.tenant}`);
+  await expect(page.getByText(`This page shows only tenant ${own.tenant}.`)).toBeVisible();
+  await expectAccessible(page);
+  await page.getByRole('link', { name: 'Show all tenants' }).click();
+  await expect(row).toBeVisible();
+
+  for (const name of ['Open dead letters', /^\d+ dead letters?$/]) {
+    await open(page, adminKey, `status?tenant=${own.tenant}`);
+    await page.getByRole('link', { name }).first().click();
+    await expect(row).toBeVisible();
+  }
+});

@@ -24,6 +24,10 @@ test('every page opens without signing in, and the console names the setting for
   await expect(page.getByRole('button', { name: 'Sign out' })).toHaveCount(0);
   await expect(page.getByRole('navigation')).toContainText(SETTING);
 
+  await page.goto('/console/access');
+  await expect(page.getByRole('main')).toContainText('Pipeline__Auth__Mode=Keys');
+  await page.goto('/console/calendar');
+  await expect(page.getByRole('main')).toContainText(SETTING);
   await page.goto('/console/status');
   await expect(page.getByRole('main')).toContainText(SETTING);
   await expectAccessible(page);

@@ -82,6 +82,11 @@ test('an operator finds jobs, reads their arguments and results, and resubmits o
   await expect(card(page, 'Arguments')).toContainText('again');
   await expect(answer(page)).toHaveText('Completed');
   expect((await ended(key, 'again')).result).toEqual(completed.result);
+
+  // The job's tenant doesn't stay selected.
+  await expect(page.getByRole('link', { name: 'Dead letters' })).not.toHaveAttribute('href', /tenant/);
+  await page.getByRole('main').getByRole('link', { name: 'Analysis jobs' }).click();
+  await expect(page.getByRole('button', { name: 'Tenant: default' })).toBeVisible();
 });
 
 test('a waiting job is cancelled, and runs when it is resubmitted', async ({ page }) => {

@@ -85,22 +85,41 @@ test('an operator starts a replay, compares it, promotes it, rolls back and disc
   await act(page, 'Promote');
   await expect(page.getByRole('alert')).toContainText('buckets differ');
   await expectAccessible(page);
+  await expect(page.getByRole('dialog')).not.toContainText('--force');
   await page.getByLabel('Force it').check();
   await confirmUntilDone(page, 'Promote');
   await expect(answer(page)).toHaveText('Live');
   expect(await outliers()).toBe(0);
 
   await page.getByRole('button', { name: 'Roll back' }).click();
+  await expect(page.getByRole('dialog')).toContainText(/up to 30 min will count as work, instead of 60 min/);
   await confirmUntilDone(page, 'Roll back');
-  await expect(answer(page)).toHaveText('Replaced');
+  await expect(answer(page)).toHaveText('Rolled back');
+  await expect(page.getByText('All statistics now come from')).toContainText(
+    'rev_1, which counts events of up to 30 min',
+  );
   expect(await outliers()).toBe(40);
+
+  // Applying the replay again is a promotion, with its check.
+  await page.getByRole('link', { name: 'rev_1' }).click();
+  await expect(answer(page)).toHaveText('Live');
+  await expect(page.getByRole('button', { name: 'Roll back' })).toHaveCount(0);
+  await page.goBack();
+  await page.getByRole('button', { name: 'Promote' }).click();
+  await expect(async () => {
+    await confirm(page, 'Promote');
+    await expect(page.getByRole('alert')).toContainText('buckets differ', { timeout: 2000 });
+  }).toPass();
+  await page.keyboard.press('Escape');
 
   await act(page, 'Discard');
   await expect.poll(async () => (await replays()).map(replay => replay.name)).not.toContain(tenant);
   const live = (await replays()).find(replay => replay.state === 'live');
   await expect
     .poll(() => readTable(page, 'All replays'))
-    .toMatchObject([{ Replay: live.name, State: 'Live', Processed: number(live.passed), Left: '0' }]);
+    .toMatchObject([
+      { Replay: live.name, State: 'Live', 'Longest duration': '30 min', Processed: number(live.passed), Left: '0' },
+    ]);
   await expectAccessible(page);
 });
 

@@ -1,6 +1,18 @@
 import { sign } from 'node:crypto';
 import { createServer, request } from 'node:http';
-import { adminKey, api, chooseFromMenu, createKey, expect, expectAccessible, loaded, open, test } from './support.js';
+import {
+  adminKey,
+  api,
+  button,
+  chooseFromMenu,
+  createKey,
+  createTenant,
+  expect,
+  expectAccessible,
+  loaded,
+  open,
+  test,
+} from './support.js';
 
 const menu = page => page.getByRole('navigation').locator('a:not([target])');
 
@@ -23,6 +35,39 @@ test('a browser that opens / signs in with the keyboard, and signs out again @jo
   await page.getByRole('button', { name: 'Sign out' }).click();
   await expect(page.getByRole('heading', { name: 'Sign in' })).toBeVisible();
   expect(await page.evaluate(() => sessionStorage.length + localStorage.length)).toBe(0);
+});
+
+test('signing out ends the other tabs with the same key, and no others', async ({ page, context }) => {
+  const [key, duplicate, other] = [await createKey('reader'), await context.newPage(), await context.newPage()];
+  await open(page, key, 'people');
+  await open(duplicate, key, 'people');
+  await open(other, await createKey('reader'), 'people');
+
+  await button(page, 'Sign out').click();
+  await expect(duplicate.getByRole('heading', { level: 1 })).toHaveText('Sign in');
+  expect(await duplicate.evaluate(() => sessionStorage.length)).toBe(0);
+  await other.reload();
+  await expect(other.getByRole('heading', { level: 1 })).toHaveText('People');
+});
+
+test("the menu shows an annotator's name instead of the key's", async ({ page }) => {
+  const { tenant, key } = await createTenant();
+  const annotator = await createKey('reader', { tenant, user_id: 'u7' });
+  await open(page, annotator, '');
+  await expect(page.getByText('Signed in as')).toHaveText('Signed in as u7');
+  await api(key, 'PUT', 'names', [{ kind: 'user', id: 'u7', name: 'Ada' }]);
+  await page.reload();
+  await expect(page.getByText('Signed in as')).toHaveText('Signed in as Ada');
+});
+
+test("a page that can't be downloaded says so, and opens after a reload", async ({ page, context }) => {
+  await open(page, adminKey, 'search');
+  await context.setOffline(true);
+  await chooseFromMenu(page, 'Replays');
+  await expect(page.getByRole('alert')).toContainText('that Ingest is running');
+  await context.setOffline(false);
+  await button(page, 'Try again').click();
+  await expect(page.getByRole('heading', { level: 1 })).toHaveText('Replays');
 });
 
 test('an annotator signs in with a token, but not with one that has expired', async ({ page }) => {

@@ -1,6 +1,6 @@
 import { loadCompanySignIn } from '../company/load';
 import { t } from '../i18n/messages';
-import { param, rootUrl } from '../shell/location';
+import { requestTenant, rootUrl } from '../shell/location';
 import { saveFile } from '../ui/files';
 import { ApiError } from './ApiError';
 import { type CompanySession, forgetRejectedCredential, readCompanySession, readCredential } from './credential';
@@ -64,7 +64,7 @@ async function send(method: Method, route: string, input: UntypedInput, signal?:
     for (const item of [value].flat()) if (item !== undefined) url.searchParams.append(name, `${item}`);
 
   const headers = new Headers();
-  const tenant = param('tenant');
+  const tenant = requestTenant();
   // Headers are bytes, and the server reads them as UTF-8.
   if (tenant) headers.set('X-Tenant', String.fromCharCode(...new TextEncoder().encode(tenant)));
   const isJson = input.body !== undefined && !(input.body instanceof Blob);
@@ -128,6 +128,9 @@ async function fetchWith(url: URL, init: RequestInit, credential: string | null)
   });
   if (response.ok) return response;
   const problem = (await response.json().catch(() => null)) ?? {};
+  // Unless it accepts tokens, the API takes a Bearer value that isn't a key for a proxy's, and ignores it.
+  if (problem.code === 'no_key' && credential)
+    throw new ApiError(401, 'wrong_key', t("This isn't a valid API key. A key starts with plk_. Copy it again."));
   const message = problem.detail ?? t('The request failed with HTTP status {status}.', { status: response.status });
   throw new ApiError(response.status, problem.code ?? 'unknown', message, problem);
 }

@@ -34,6 +34,9 @@ export function forgetCredential(): void {
   localStorage.removeItem(STORAGE_KEY);
 }
 
+/** Tells the other tabs which credential has signed out, because each has its own sessionStorage and its own data. */
+export const signOuts = new BroadcastChannel('pipeline.sign-out');
+
 /** Keeps any other credential, because a key that another tab has saved may be its only copy. */
 export function forgetRejectedCredential(credential: string | null): void {
   for (const storage of [sessionStorage, localStorage])

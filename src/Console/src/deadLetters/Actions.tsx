@@ -11,7 +11,7 @@ import { buildPatch, type EventField, isEdited, readFields } from './patch';
 import { causeOf, type DeadLetter, type Filter, positionOf, subjectOf } from './selection';
 
 /** One dead letter or a group, as the user saw it. */
-interface Target {
+export interface Target {
   filter: Filter;
   count: number;
   example: DeadLetter;
@@ -30,11 +30,15 @@ interface Run {
 const OUTCOMES: Record<string, string> = {
   ready: 'would be stored',
   would_fail: 'would fail again',
+  duplicate: 'would be dropped as a duplicate',
   uncertain: 'may fail again',
   produced: 'sent again. Each dead letter closes when its event is stored.',
   discarded: 'discarded',
   refused: 'skipped',
 };
+
+/** The edits of each redrive since the page was loaded. A record that fails again is still the original. */
+const sentEdits = new Map<string, EventField[] | undefined>();
 
 /** An open dialog keeps its target, even if the page behind it refreshes. */
 export function Actions({ target, onDone }: { target?: Target; onDone: () => void }): VNode {
@@ -53,7 +57,7 @@ export function Actions({ target, onDone }: { target?: Target; onDone: () => voi
       {target &&
         (['events-postgres', 'events-influx'].includes(target.example.consumer) ? (
           <button type="button" class="primary" onClick={() => setOpen({ verb: 'Redrive', target })}>
-            Fix and redrive…
+            {target.example.discarded ? 'Redrive discarded…' : 'Fix and redrive…'}
           </button>
         ) : (
           <span class="muted">Only events can be redriven.</span>
@@ -74,7 +78,8 @@ function ActionDialog({ verb, target, onClose }: { verb: Verb; target: Target; o
     '/api/v1/ops/dead-letters/{consumer}/{topic_id}/{partition}/{offset}',
     canPatch ? { path } : null,
   );
-  const [edits, setEdits] = useState<EventField[]>();
+  const editsKey = JSON.stringify([path, count > 1]);
+  const [edits, setEdits] = useState(canPatch ? sentEdits.get(editsKey) : undefined);
   const [onlySameValues, setOnlySameValues] = useState(true);
   const [run, setRun] = useState<Run>();
   const fields = edits ?? (whole.data && initialFields(whole.data));
@@ -86,7 +91,7 @@ function ActionDialog({ verb, target, onClose }: { verb: Verb; target: Target; o
     [],
   );
 
-  const action = useAction(async (isDry: boolean) => {
+  async function send(isDry: boolean): Promise<Run> {
     setRun(undefined);
     const patch = buildPatch(fields ?? [], onlySameValues && count > 1);
     const progress: Run = { isDry, isComplete: false, handled: 0, outcomes: {} };
@@ -104,6 +109,17 @@ function ActionDialog({ verb, target, onClose }: { verb: Verb; target: Target; o
       cursor = page.next_cursor ?? undefined;
       setRun({ ...progress, isComplete: !cursor });
     } while (cursor && isOpen.current);
+    return progress;
+  }
+
+  const action = useAction(async (isDry: boolean) => {
+    if (isRedrive && !isDry) {
+      // A record reports one fault at a time, so the next one must appear while the edits are still in the form.
+      const isChecked = run?.isComplete;
+      if (!isChecked && (predictsFailure(await send(true)) || !isOpen.current)) return;
+      sentEdits.set(editsKey, edits);
+    }
+    await send(isDry);
   });
   const isDone = run?.isComplete && !run.isDry;
   const records = formatCount(count, 'record');
@@ -147,7 +163,7 @@ function ActionDialog({ verb, target, onClose }: { verb: Verb; target: Target; o
             aria-busy={action.isRunning}
             onClick={() => (isDone ? onClose() : action.run(false))}
           >
-            {isDone ? 'Done' : `${verb} ${records}`}
+            {isDone ? 'Done' : run && predictsFailure(run) ? 'Redrive anyway' : `${verb} ${records}`}
           </button>
           {!isDone && (
             <button type="button" class="quiet" onClick={onClose}>
@@ -158,6 +174,10 @@ function ActionDialog({ verb, target, onClose }: { verb: Verb; target: Target; o
       </div>
     </Dialog>
   );
+}
+
+function predictsFailure({ outcomes }: Run): boolean {
+  return 'would_fail' in outcomes || 'duplicate' in outcomes;
 }
 
 function Outcomes({ run, count }: { run: Run; count: number }): VNode {

@@ -2,6 +2,7 @@ import type { VNode } from 'preact';
 import { useQuery } from '../api/useQuery';
 import { pageUrl, param, setParams } from '../shell/location';
 import { Page } from '../shell/Page';
+import { TenantNotice } from '../shell/TenantNotice';
 import { Choice } from '../ui/Form';
 import { formatCount, formatDateTime } from '../ui/format';
 import { Banner, Load } from '../ui/Messages';
@@ -52,6 +53,7 @@ function CausesPage(): VNode {
         />
       }
     >
+      <TenantNotice />
       <Load query={query}>
         {({ groups, total, more }) => (
           <>

@@ -7,8 +7,8 @@ import { Page } from '../shell/Page';
 import { formatCount, formatDateTime } from '../ui/format';
 import { Banner, Load } from '../ui/Messages';
 import { type Column, downloadRows, Table } from '../ui/Table';
-import { Actions } from './Actions';
-import { bytesText, recordText, stateOf } from './RecordPage';
+import { Actions, type Target } from './Actions';
+import { bytesText, Failure, recordText, stateOf } from './RecordPage';
 import { causeOf, type DeadLetter, type Filter, type Group, groupFilter, listFilter, recordUrl } from './selection';
 import './deadLetters.css';
 
@@ -52,14 +52,16 @@ export function GroupPage(): VNode {
       const [group] = (await request('get', '/api/v1/ops/dead-letters/groups', { query: filter }, signal)).groups;
       if (!group) return null;
       setTitle(causeOf(group));
-      const query = { ...groupFilter(group), limit: LISTED_MAX };
-      return { group, rows: (await request('get', '/api/v1/ops/dead-letters', { query }, signal)).dead_letters };
+      const rows = await listNewest(groupFilter(group), LISTED_MAX, signal);
+      const target = state
+        ? await findDiscarded(group, signal)
+        : rows[0] && { filter: groupFilter(group), count: group.count, example: rows[0] };
+      return { group, rows, target };
     },
     3000,
   );
-  const { group, rows: [newest] = [] } = query.data ?? {};
+  const { group, target } = query.data ?? {};
   const parent = { label: 'Dead letters', href: pageUrl('dead-letters', { state, user }) };
-  const target = group && newest && { filter: groupFilter(group), count: group.count, example: newest };
   return (
     <Page
       title={title}
@@ -82,16 +84,32 @@ export function GroupPage(): VNode {
   );
 }
 
+async function listNewest(filter: Filter, limit: number, signal: AbortSignal): Promise<DeadLetter[]> {
+  return (await request('get', '/api/v1/ops/dead-letters', { query: { ...filter, limit } }, signal)).dead_letters;
+}
+
+/** Of a closed group, only the discarded records can be redriven. The others are stored. */
+async function findDiscarded(group: Group, signal: AbortSignal): Promise<Target | undefined> {
+  const filter: Filter = { ...groupFilter(group), state: 'discarded' };
+  const [example] = await listNewest(filter, 1, signal);
+  if (!example) return undefined;
+  const { total } = await request('get', '/api/v1/ops/dead-letters/groups', { query: filter }, signal);
+  return { filter, count: total, example };
+}
+
 function Records({ group, rows }: { group: Group; rows: DeadLetter[] }): VNode {
   const { state } = listFilter();
   return (
     <>
       <Banner tone={state ? 'neutral' : 'warn'} title={formatCount(group.count, `${state ?? 'open'} dead letter`)}>
-        {rows[0]?.message}
+        {rows[0] && <Failure record={rows[0]} />}
       </Banner>
       <Table
         title="Records"
-        subtitle={group.count > LISTED_MAX && `The newest ${LISTED_MAX}. The download and the buttons above cover all.`}
+        subtitle={
+          group.count > LISTED_MAX &&
+          `The newest ${LISTED_MAX}. The download and the buttons above aren't limited to them.`
+        }
         columns={COLUMNS}
         rows={rows}
         empty={null}

@@ -54,10 +54,15 @@ function Details({ record }: { record: DeadLetter }): VNode {
     <>
       <Banner
         tone={state === 'Stored' ? 'good' : closed_at ? 'neutral' : 'warn'}
-        title={closed_at ? `${state} on ${formatDateTime(closed_at)}` : causeOf(record)}
+        title={
+          closed_at
+            ? `${state} on ${formatDateTime(closed_at)}`
+            : hasFailedAgain(record)
+              ? 'Failed again'
+              : causeOf(record)
+        }
       >
-        {closed_at && 'It had failed with this message: '}
-        {record.message}
+        <Failure record={record} />
       </Banner>
       <Card title="Record" subtitle={formatCount(record.value_bytes ?? 0, 'byte')} actions={download}>
         <Code value={recordText(record)} />
@@ -82,6 +87,26 @@ function Details({ record }: { record: DeadLetter }): VNode {
           </details>
         )}
       </Card>
+    </>
+  );
+}
+
+/** A job's attempts are retries before it became a dead letter. */
+function hasFailedAgain({ consumer, attempts }: DeadLetter): boolean {
+  return consumer.startsWith('events-') && attempts > 1;
+}
+
+/** A dead letter keeps its first cause and its original bytes, but has the message of its last attempt. */
+export function Failure({ record }: { record: DeadLetter }): VNode {
+  if (record.closed_at) return <p>It had failed with this message: {record.message}</p>;
+  if (!hasFailedAgain(record)) return <p>{record.message}</p>;
+  return (
+    <>
+      <p>Last attempt: {record.message}</p>
+      <p>
+        First attempt: {causeOf(record)}.{' '}
+        {record.consumer === 'events-postgres' && 'A redrive starts from the original record, so it needs all fixes.'}
+      </p>
     </>
   );
 }

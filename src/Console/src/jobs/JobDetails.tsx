@@ -50,7 +50,7 @@ export function JobDetails({ id }: { id: string }): VNode {
     <Page
       title={algorithmName(job.data?.algorithm ?? '') || 'Analysis job'}
       subtitle={<bdi>{id}</bdi>}
-      parent={{ label: 'Analysis jobs', href: currentUrl({ job: null }) }}
+      parent={{ label: 'Analysis jobs', href: currentUrl({ job: null, job_tenant: null }) }}
       controls={
         <>
           {isUnfinished && (

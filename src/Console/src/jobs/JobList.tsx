@@ -124,5 +124,5 @@ function JobLink({ job }: { job: Job }): VNode {
   const label = <bdi>{job.task_id}</bdi>;
   const isOwn = job.tenant === me.tenant;
   if (!can('analyses') || !(isOwn || me.requires_key)) return label;
-  return <a href={currentUrl({ job: job.task_id, ...(!isOwn && { tenant: job.tenant, project: null }) })}>{label}</a>;
+  return <a href={currentUrl({ job: job.task_id, ...(!isOwn && { job_tenant: job.tenant }) })}>{label}</a>;
 }

@@ -3,6 +3,7 @@ import { canOperateAllTenants } from '../api/identity';
 import { lazy } from '../shell/lazy';
 import { param, setParams } from '../shell/location';
 import { Page } from '../shell/Page';
+import { TenantNotice } from '../shell/TenantNotice';
 import { Choice } from '../ui/Form';
 import { JobList } from './JobList';
 import { AlgorithmTable, JobCounts, useStatistics } from './JobStatistics';
@@ -29,6 +30,7 @@ function Overview(): VNode {
       title="Analysis jobs"
       controls={<Choice label="Period" options={PERIODS} value={within} onChange={within => setParams({ within })} />}
     >
+      <TenantNotice />
       <JobCounts query={statistics} />
       {canOperateAllTenants() && <Workers />}
       <JobList algorithms={statistics.data?.algorithms.map(row => row.algorithm) ?? []} />

@@ -7,11 +7,11 @@ import { Page } from '../shell/Page';
 import { Card, Properties } from '../ui/Card';
 import { Dialog } from '../ui/Dialog';
 import { Form } from '../ui/Form';
-import { formatCode, formatDate, formatDateTime, formatDuration, formatNumber } from '../ui/format';
+import { formatCode, formatDate, formatDateTime, formatNumber } from '../ui/format';
 import { Banner, Empty, Load } from '../ui/Messages';
 import { Progress } from '../ui/Stat';
 import { ReplayDiff } from './ReplayDiff';
-import { describeState, hasCaughtUp, isPartial, REFRESH_MS, type Replay } from './state';
+import { describeState, formatLimit, hasCaughtUp, isPartial, REFRESH_MS, type Replay } from './state';
 
 type Action = 'Promote' | 'Roll back' | 'Discard';
 
@@ -21,6 +21,7 @@ export function ReplayDetails({ name }: { name: string }): VNode {
   const [action, setAction] = useState<[Action, Replay]>();
   const replays = list.data?.replays ?? [];
   const replay = replays.find(other => other.name === name);
+  const live = replays.find(other => other.state === 'live');
 
   function finish(): void {
     if (action?.[0] === 'Discard') setParams({ replay: null });
@@ -49,14 +50,20 @@ export function ReplayDetails({ name }: { name: string }): VNode {
       <Load query={list}>
         {() =>
           replay ? (
-            <Overview replay={replay} />
+            <Overview replay={replay} live={live} />
           ) : (
             <Empty title="No replay has this name">It may have been discarded. Go back to the list.</Empty>
           )
         }
       </Load>
       {action && (
-        <Confirmation action={action[0]} name={action[1].name} onDone={finish} onClose={() => setAction(undefined)} />
+        <Confirmation
+          action={action[0]}
+          replay={action[1]}
+          live={live}
+          onDone={finish}
+          onClose={() => setAction(undefined)}
+        />
       )}
     </Page>
   );
@@ -68,7 +75,8 @@ export function ReplayProgress({ replay: { name, passed, left } }: { replay: Rep
 
 /** Each action with the replay that it applies to. A rollback promotes a replaced revision, by default the latest. */
 function actionsOf(replay: Replay, replays: Replay[]): [Action, Replay][] {
-  const isReplaced = (other: Replay): boolean => other.state === 'running' && other.replaced_at !== null;
+  const isReplaced = (other: Replay): boolean =>
+    other.state === 'running' && other.replaced_at !== null && !other.is_rolled_back;
   if (replay.state === 'live')
     return replays
       .filter(isReplaced)
@@ -81,12 +89,18 @@ function actionsOf(replay: Replay, replays: Replay[]): [Action, Replay][] {
   return actions.map(action => [action, replay]);
 }
 
-function Overview({ replay }: { replay: Replay }): VNode {
+function Overview({ replay, live }: { replay: Replay; live?: Replay }): VNode {
   const [label, tone, explanation] = describeState(replay);
   return (
     <>
       <Banner tone={tone} title={label}>
         {replay.error} {explanation} {label === 'Replaying' && <ReplayProgress replay={replay} />}
+        {replay.replaced_at && live && (
+          <p>
+            All statistics now come from <a href={pageUrl('replays', { replay: live.name })}>{live.name}</a>, which
+            counts events of up to {formatLimit(live)} as work.
+          </p>
+        )}
       </Banner>
       {replay.state === 'running' && <ReplayDiff name={replay.name} hasCaughtUp={hasCaughtUp(replay)} />}
       <Card title="Details">
@@ -96,7 +110,7 @@ function Overview({ replay }: { replay: Replay }): VNode {
             ['Records left', formatNumber(replay.left)],
             ['Created', formatDateTime(replay.requested_at)],
             ['Replaced', replay.replaced_at && formatDateTime(replay.replaced_at)],
-            ['Longest duration', replay.longest_duration_s && formatDuration(replay.longest_duration_s)],
+            ['Longest duration', formatLimit(replay)],
             ['From', replay.from ? formatDateTime(replay.from) : replay.from_offsets],
             ['To', replay.to ? formatDateTime(replay.to) : replay.to_offsets],
             ['Topics', replay.topics?.join(', ')],
@@ -111,12 +125,15 @@ function Overview({ replay }: { replay: Replay }): VNode {
 
 interface ConfirmationProps {
   action: Action;
-  name: string;
+  replay: Replay;
+  /** The first revision isn't listed until it has been replaced once. */
+  live?: Replay;
   onDone: () => void;
   onClose: () => void;
 }
 
-function Confirmation({ action, name, onDone, onClose }: ConfirmationProps): VNode {
+function Confirmation({ action, replay, live, onDone, onClose }: ConfirmationProps): VNode {
+  const { name } = replay;
   async function submit(values: Record<string, string>): Promise<void> {
     const [path, force] = [{ name }, action === 'Roll back' || 'force' in values];
     if (action === 'Discard') await request('delete', '/api/v1/ops/replays/{name}', { path });
@@ -132,6 +149,12 @@ function Confirmation({ action, name, onDone, onClose }: ConfirmationProps): VNo
             ? "It stops and its data is deleted, so it can't become live. Live statistics and events stay as they are."
             : `The statistics of all tenants switch to ${name}, and InfluxDB's points are rewritten. You can undo this for 7 days.`}
         </p>
+        {action !== 'Discard' && (
+          <p>
+            Events of up to <strong>{formatLimit(replay)}</strong> will count as work
+            {live && live.longest_duration_s !== replay.longest_duration_s && `, instead of ${formatLimit(live)}`}.
+          </p>
+        )}
         {action === 'Promote' && (
           <label>
             <input type="checkbox" name="force" /> Force it, even if more than 1% of the buckets differ

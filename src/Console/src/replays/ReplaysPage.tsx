@@ -11,7 +11,7 @@ import { Badge, Empty, Load } from '../ui/Messages';
 import { NumberInput } from '../ui/NumberInput';
 import { type Column, Table } from '../ui/Table';
 import { ReplayDetails, ReplayProgress } from './ReplayDetails';
-import { describeState, REFRESH_MS, type Replay } from './state';
+import { describeState, formatLimit, REFRESH_MS, type Replay } from './state';
 
 const COLUMNS: Column<Replay>[] = [
   {
@@ -24,6 +24,13 @@ const COLUMNS: Column<Replay>[] = [
     isAnswer: true,
     value: replay => describeState(replay)[0],
     cell: replay => <Badge tone={describeState(replay)[1]}>{describeState(replay)[0]}</Badge>,
+  },
+  {
+    label: 'Longest duration',
+    definition: 'The longest event that it counts as work. The download has seconds.',
+    isNumber: true,
+    value: replay => replay.longest_duration_s,
+    cell: formatLimit,
   },
   { label: 'Created', value: replay => replay.requested_at, cell: replay => formatDateTime(replay.requested_at) },
   { label: 'Progress', cell: replay => <ReplayProgress replay={replay} /> },

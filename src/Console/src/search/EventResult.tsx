@@ -8,6 +8,8 @@ import { type Column, Table } from '../ui/Table';
 const STATES: Record<string, [tone: Tone, title: string, explanation?: string]> = {
   stored: ['good', 'This event is stored'],
   dead_letter: ['warn', 'This event became a dead letter'],
+  redriven: ['good', 'This event failed, and was stored after a redrive'],
+  discarded: ['neutral', 'This event failed, and its dead letter was discarded', "It isn't stored."],
   in_flight: [
     'accent',
     "This offset hasn't been processed yet",

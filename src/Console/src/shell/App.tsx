@@ -1,16 +1,22 @@
 import type { VNode } from 'preact';
 import { useEffect, useErrorBoundary, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import type { ApiError } from '../api/ApiError';
+import { ApiError } from '../api/ApiError';
 import { UNAUTHORIZED } from '../api/client';
-import { forgetCredential, readCompanySession, readCredential } from '../api/credential';
+import {
+  forgetCredential,
+  forgetRejectedCredential,
+  readCompanySession,
+  readCredential,
+  signOuts,
+} from '../api/credential';
 import { lacksOperationsApi, loadIdentity, me } from '../api/identity';
 import { useAsync } from '../api/useQuery';
 import { loadCompanySignIn } from '../company/load';
 import { companySettings, REDIRECT_PAGE } from '../company/settings';
 import { API_TEXT_LOADED } from '../i18n/apiText';
-import { ENGLISH, t } from '../i18n/messages';
+import { ENGLISH, rich, t } from '../i18n/messages';
 import { Banner, Empty, ErrorMessage } from '../ui/Messages';
-import { currentUrl, followLink, NAVIGATED, navigate, pageName, pageUrl, param } from './location';
+import { currentUrl, followLink, NAVIGATED, navigate, pageName, pageUrl, param, requestTenant } from './location';
 import { Navigation } from './Navigation';
 import { OperationsHint } from './OperationsHint';
 import { Page } from './Page';
@@ -33,7 +39,7 @@ export function App(): VNode | null {
     number: 0,
     progress: companySettings && pageName() === REDIRECT_PAGE ? t('Signing in…') : undefined,
   });
-  const sessionKey = `${session.number} ${param('tenant')}`;
+  const sessionKey = `${session.number} ${requestTenant()}`;
   const identity = useAsync(session.progress ? null : sessionKey, signal => loadIdentity(signal).then(() => true));
   const restart = (): void => setSession(last => ({ number: last.number + 1 }));
   const fail = (rejection: ApiError): void => setSession(last => ({ number: last.number + 1, rejection }));
@@ -46,6 +52,10 @@ export function App(): VNode | null {
       if (readCredential()) return restart();
       setSession(last => ({ ...last, rejection: last.rejection ?? (event as CustomEvent<ApiError>).detail }));
     });
+    signOuts.addEventListener('message', ({ data: credential }) => {
+      forgetRejectedCredential(credential);
+      if (!readCredential()) restart();
+    });
     if (session.progress)
       loadCompanySignIn()
         .then(company => company.finishSignIn())
@@ -54,6 +64,7 @@ export function App(): VNode | null {
 
   function signOut(): void {
     const companySession = readCompanySession();
+    signOuts.postMessage(readCredential());
     forgetCredential();
     navigate(pageUrl('', { project: null, tenant: null, tz: null }));
     if (companySession) {
@@ -77,7 +88,7 @@ export function App(): VNode | null {
       <main class="centered">
         <h1>Pipeline</h1>
         <ErrorMessage error={identity.error} onRetry={identity.reload} />
-        {(readCredential() || param('tenant')) && (
+        {(readCredential() || requestTenant()) && (
           <button type="button" onClick={signOut}>
             {t('Sign out')}
           </button>
@@ -116,9 +127,14 @@ function Main(): VNode {
     <main id="main" ref={main} tabIndex={-1} lang={entry?.isEnglish && entry.isAllowed() ? ENGLISH : undefined}>
       {error ? (
         <Page title={t('This page failed')}>
-          <Banner tone="bad">
-            {t('Reload the page. If it fails again, report this message: {error}', { error: `${error}` })}
-          </Banner>
+          {error instanceof ApiError ? (
+            // Browsers may remember a failed import, so only a reload tries it again.
+            <ErrorMessage error={error} onRetry={() => location.reload()} />
+          ) : (
+            <Banner tone="bad">
+              {t('Reload the page. If it fails again, report this message: {error}', { error: `${error}` })}
+            </Banner>
+          )}
         </Page>
       ) : me.scopes.length === 0 ? (
         <Page title={t('No access')}>
@@ -128,8 +144,17 @@ function Main(): VNode {
         </Page>
       ) : entry?.isAllowed() ? (
         <entry.component key={entry.name} />
-      ) : entry?.menu && needsOperationsApi(entry) && lacksOperationsApi() ? (
-        <Page title={entry.menu.label}>
+      ) : entry?.needsKeys && !me.requires_key ? (
+        <Page title={entry.menu?.label ?? t('No access')}>
+          <Empty title={t('This page needs API keys')}>
+            {rich('Without keys, nobody signs in. To use them, start both hosts with <code>{setting}</code>.', {
+              code: text => <code>{text}</code>,
+              setting: 'Pipeline__Auth__Mode=Keys',
+            })}
+          </Empty>
+        </Page>
+      ) : entry && (needsOperationsApi(entry) || !me.requires_key) && lacksOperationsApi() ? (
+        <Page title={entry.menu?.label ?? t('No access')}>
           <Empty title={t('The operations API is off')}>
             <OperationsHint />
           </Empty>

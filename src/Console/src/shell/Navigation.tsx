@@ -1,7 +1,8 @@
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { readCompanySession, readCredential } from '../api/credential';
-import { isClient, lacksOperationsApi, me } from '../api/identity';
+import { can, isClient, lacksOperationsApi, me } from '../api/identity';
+import { useQuery } from '../api/useQuery';
 import { LanguageSwitch } from '../i18n/LanguageSwitch';
 import { t } from '../i18n/messages';
 import { Dialog } from '../ui/Dialog';
@@ -74,12 +75,19 @@ export function Navigation({ onSignOut }: { onSignOut: () => void }): VNode {
               <Icon name="signOut" /> {t('Sign out')}
             </button>
           )}
-          {me.name && (isTeam || readCompanySession()) && (
-            <p class="menu-section">{t('Signed in as {name}', { name: readCompanySession()?.name || me.name })}</p>
-          )}
+          {me.name && (isTeam || readCompanySession()) && <SignedInAs keyName={me.name} />}
         </div>
       </nav>
     </header>
+  );
+}
+
+/** The name of an annotator's key doesn't say who they are, because it appears in the audit log. */
+function SignedInAs({ keyName }: { keyName: string }): VNode {
+  const names = useQuery('/api/v1/names', me.user_id && can('figures') ? {} : null).data;
+  const person = names?.find(({ kind, id }) => kind === 'user' && id === me.user_id)?.name ?? me.user_id;
+  return (
+    <p class="menu-section">{t('Signed in as {name}', { name: readCompanySession()?.name || person || keyName })}</p>
   );
 }
 

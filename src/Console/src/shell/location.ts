@@ -21,6 +21,11 @@ export function param(name: string): string | undefined {
   return new URLSearchParams(location.search).get(name) || undefined;
 }
 
+/** The tenant that requests name. That of an opened job applies only to its page, and the selected one to all pages. */
+export function requestTenant(): string | undefined {
+  return param('job_tenant') ?? param('tenant');
+}
+
 /** The address of a page, with the shared parameters. A null value removes a parameter. */
 export function pageUrl(page: string, params: Params = {}): string {
   return buildUrl(page, { ...Object.fromEntries(SHARED_PARAMS.map(name => [name, param(name)])), ...params });

@@ -56,6 +56,8 @@ export interface PageEntry {
   params?: Params;
   /** The page isn't translated, like the logs, settings and commands that it quotes. */
   isEnglish?: boolean;
+  /** The page exists only on an installation that requires API keys. */
+  needsKeys?: boolean;
 }
 
 const inSection =
@@ -68,7 +70,13 @@ const canSeeSources = (): boolean =>
   can('events') || canCorrect() || canOperate() || (canSeeTeam() && me.project_id === null);
 
 export const PAGES: PageEntry[] = [
-  { name: 'my-work', component: PersonPage, isAllowed: isAnnotator, menu: team(t('My work'), 'person') },
+  {
+    name: 'my-work',
+    component: PersonPage,
+    isAllowed: isAnnotator,
+    menu: team(t('My work'), 'person'),
+    needsKeys: true,
+  },
   { name: 'projects', component: ProjectsPage, isAllowed: canSeeTeam, menu: team(t('Projects'), 'folder') },
   { name: 'people', component: PeoplePage, isAllowed: canSeeTeam, menu: team(t('People'), 'people') },
   { name: 'quality', component: QualityPage, isAllowed: canSeeTeam, menu: team(t('Quality'), 'check') },
@@ -93,6 +101,7 @@ export const PAGES: PageEntry[] = [
     isAllowed: isClient,
     menu: team(t('Progress'), 'folder'),
     params: { project: null },
+    needsKeys: true,
   },
   { name: 'person', component: PersonPage, isAllowed: canRead },
   { name: 'manage-people', component: ManagePeoplePage, isAllowed: () => canManage('team') },
@@ -126,7 +135,13 @@ export const PAGES: PageEntry[] = [
     isAllowed: () => canManage('team'),
     menu: more(t('Calendar'), 'calendar'),
   },
-  { name: 'access', component: AccessPage, isAllowed: canManageAccess, menu: more(t('Access'), 'key') },
+  {
+    name: 'access',
+    component: AccessPage,
+    isAllowed: canManageAccess,
+    menu: more(t('Access'), 'key'),
+    needsKeys: true,
+  },
   {
     name: 'jobs',
     component: JobsPage,

@@ -3,7 +3,7 @@ import { t } from '../i18n/messages';
 import { currentUrl, navigate, pageUrl, param } from '../shell/location';
 import { Dialog } from '../ui/Dialog';
 import { Engines, Instances } from './Instances';
-import type { Overview } from './names';
+import { allTenantsUrl, type Overview } from './names';
 import { Problems } from './Problems';
 import { describeParts, type PartId, partOf } from './parts';
 import { Consumers, Servers, Topics } from './tables';
@@ -80,7 +80,8 @@ export function PartDetails({ overview }: { overview: Overview }): VNode | null 
   return (
     <Dialog key={id} title={title} isWide onClose={close}>
       <p class="muted">
-        {text} {state === 'absent' && setUp} {link && <a href={pageUrl(link[0])}>{link[1]}</a>}
+        {text} {state === 'absent' && setUp}{' '}
+        {link && <a href={link === TAIL ? pageUrl(link[0]) : allTenantsUrl(link[0])}>{link[1]}</a>}
       </p>
       {problems.length > 0 && <Problems problems={problems} overview={overview} />}
       {state !== 'absent' && tables.map((Table, i) => <Table key={i} overview={overview} />)}

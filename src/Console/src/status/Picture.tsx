@@ -1,9 +1,9 @@
 import type { VNode } from 'preact';
 import { t } from '../i18n/messages';
-import { currentUrl, pageUrl } from '../shell/location';
+import { currentUrl } from '../shell/location';
 import { formatNumber, NONE } from '../ui/format';
 import { Icon } from '../ui/Icon';
-import { describeState, type Overview } from './names';
+import { allTenantsUrl, describeState, type Overview } from './names';
 import { type Connection, describeConnections, describeParts, type Part, type PartId } from './parts';
 import './picture.css';
 
@@ -98,7 +98,7 @@ function Box({ id, part, style }: { id: PartId; part: Part; style: Record<string
       <State {...part} />
       {note && <span class="picture-note">{note}</span>}
       {!!deadLetters && (
-        <a class="picture-note" href={pageUrl('dead-letters')}>
+        <a class="picture-note" href={allTenantsUrl('dead-letters')}>
           {t('{n, plural, one {# dead letter} other {# dead letters}}', { n: deadLetters })}
         </a>
       )}

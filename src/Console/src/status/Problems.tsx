@@ -4,7 +4,7 @@ import { t } from '../i18n/messages';
 import { currentUrl, pageUrl } from '../shell/location';
 import { sentences } from '../ui/format';
 import { Badge } from '../ui/Messages';
-import type { Overview, Problem } from './names';
+import { allTenantsUrl, type Overview, type Problem } from './names';
 import { partOf } from './parts';
 import { describeProblem, hostName } from './wording';
 
@@ -19,9 +19,11 @@ function pageLink({ page, cause, subject }: Problem): { href: string; label: str
   if (cause === 'records_lost') return { href: '#incidents', label: t('See the incidents') };
   if (page === 'status')
     return { href: '#traffic-rules', label: cause === 'paused' ? t('See why, or resume') : t('See the traffic rules') };
+  const label = PAGES[page] ?? page;
+  if (page === 'dead-letters') return { href: allTenantsUrl(page), label };
   // The subject of a schedule or a connector is TENANT/NAME, and their pages show one tenant.
-  const tenant = page === 'dead-letters' ? me.tenant : subject.slice(0, subject.lastIndexOf('/'));
-  return { href: pageUrl(page, tenant === me.tenant ? {} : { tenant }), label: PAGES[page] ?? page };
+  const tenant = subject.slice(0, subject.lastIndexOf('/'));
+  return { href: pageUrl(page, tenant === me.tenant ? {} : { tenant }), label };
 }
 
 /** Leads to the page that fixes a problem, or else to its details. */

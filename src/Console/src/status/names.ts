@@ -1,5 +1,6 @@
 import type { Schema } from '../api/client';
 import { t } from '../i18n/messages';
+import { pageUrl, param } from '../shell/location';
 import { formatCode } from '../ui/format';
 import type { Tone } from '../ui/Messages';
 
@@ -44,4 +45,9 @@ export const consumerOf = (overview: Overview, name: string): Schema<'ConsumerSt
 export function countDeadLetters(overview: Overview, consumers?: string[]): number {
   const counts = overview.dead_letters?.filter(({ consumer }) => consumers?.includes(consumer) ?? true) ?? [];
   return counts.reduce((sum, { count }) => sum + count, 0);
+}
+
+/** Status counts the records of all tenants, so its links must not keep a selected one. */
+export function allTenantsUrl(page: string): string {
+  return pageUrl(page, param('tenant') ? { tenant: null, project: null } : {});
 }
