@@ -18,7 +18,9 @@ static class ReplayCommands
         ("points from", "points_from"),
         ("restated from", "restated_from"),
         ("error", "error"),
-        ("per second", "per_s")
+        ("per second", "per_s"),
+        ("longest duration (s)", "longest_duration_s"),
+        ("rolled back", "is_rolled_back")
     );
 
     /// <summary>How long <c>replay start</c> waits for a processor to accept or reject the replay.</summary>
