@@ -101,7 +101,11 @@ sealed record ScheduleInput(
 
     /// <summary>The metric in alerts and charts, such as <c>p95 of data.points of lidar_frame_loaded</c>.</summary>
     /// <remarks>It leaves out a value that may be personal data, because an erasure doesn't change it.</remarks>
-    public string MetricLabel => Describe(filter => filter is { IsComparison: true, Number: not null } or { Value: "null" } || bool.TryParse(filter.Value, out _));
+    public string MetricLabel =>
+        Describe(filter =>
+            filter is { IsComparison: true, Number: not null } or { Value: "null" }
+            || bool.TryParse(filter.Value, out _)
+        );
 
     /// <summary>The metric in a reason, which an erasure does remove.</summary>
     public string MetricInFull => Describe(filter => !PersonFields.HoldsId(filter.Key));

@@ -68,7 +68,10 @@ export function LimitDialog({
   const limit = readLimit(schedule);
   if (!limit) return null;
   const save = ({ value, title }: Record<string, string>): Promise<void> =>
-    request('put', SCHEDULE, { path: { name: schedule.name }, body: { ...limit.change(Number(value)), title: title?.trim() || undefined } })
+    request('put', SCHEDULE, {
+      path: { name: schedule.name },
+      body: { ...limit.change(Number(value)), title: title?.trim() || undefined },
+    })
       .then(onSaved)
       .then(onClose);
   return (

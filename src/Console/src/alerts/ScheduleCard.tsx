@@ -36,7 +36,9 @@ export function ScheduleCard(props: ScheduleCardProps): VNode {
   const runNow = (): Promise<void> =>
     request('post', '/api/v1/schedules/{name}/run', { path: { name } }).then(onChanged);
   const remove = (): Promise<void> =>
-    request('delete', SCHEDULE, { path: { name } }).then(() => props.onDeleted(card.current?.offsetHeight ?? 0)).then(onChanged);
+    request('delete', SCHEDULE, { path: { name } })
+      .then(() => props.onDeleted(card.current?.offsetHeight ?? 0))
+      .then(onChanged);
   const chart = chartUrl(schedule);
   const facts = [
     schedule.title && name,

@@ -25,7 +25,16 @@ export function ScheduleDetails({ schedule, onChanged }: { schedule: Schedule; o
     <Load query={details}>
       {({ charts, history }) => (
         <div class="stack">
-          {charts.length > 0 && <LimitChart name={metric} label={schedule.title ?? name} charts={charts} bucket={schedule.bucket} hasLimits isShare={isShare} />}
+          {charts.length > 0 && (
+            <LimitChart
+              name={metric}
+              label={schedule.title ?? name}
+              charts={charts}
+              bucket={schedule.bucket}
+              hasLimits
+              isShare={isShare}
+            />
+          )}
           {groups.length > 0 && (
             <ul class="state-list" aria-label={t('Groups that are not OK')}>
               {groups.slice(0, listed).map(group => (

@@ -81,7 +81,8 @@ export function chartUrl(schedule: Schedule): string | undefined {
 }
 
 function describeStatistic({ input }: Definition): string {
-  if (input.share) return t('Share with {filter}', { filter: readConditions(input.share).map(describeFilter).join(', ') });
+  if (input.share)
+    return t('Share with {filter}', { filter: readConditions(input.share).map(describeFilter).join(', ') });
   const statistic = STATISTICS[(input.metric ?? 'count') as Statistic] ?? input.metric;
   const key = input.distinct ?? input.value;
   return key ? t('{statistic} of {key}', { statistic, key: keyName(key) }) : statistic;

@@ -26,10 +26,13 @@ function describeFinding({ kind, at, date, value, limit }: Finding): string {
   if (!at) return t('A value is unusual compared with the others.');
   const time = date ? formatDate(date) : formatDateTime(at);
   if (kind === 'silence')
-    return t('The newest event occurred on {time}, over {limit, plural, one {# minute} other {# minutes}} before the check.', {
-      time,
-      limit: limit ?? 0,
-    });
+    return t(
+      'The newest event occurred on {time}, over {limit, plural, one {# minute} other {# minutes}} before the check.',
+      {
+        time,
+        limit: limit ?? 0,
+      },
+    );
   if (value === null) return t('The value for {time} was unusual.', { time });
   const format = (number: number): string => formatStatistic(kind === 'share' ? 'share' : 'sum', number);
   if (limit === null) return t('The value for {time} was {value}, which is unusual.', { time, value: format(value) });

@@ -44,7 +44,8 @@ export function AlertDialog({ view, from, onClose }: AlertDialogProps): VNode {
   const limit = value !== undefined && isShare ? Number((value / 100).toPrecision(15)) : value;
   const obstacle = findObstacle(view, condition);
   const body = toSchedule(view, condition, limit ?? NO_LIMITS[condition], from);
-  const judge = (signal?: AbortSignal): Promise<Outcome> => request('post', '/api/v1/schedules/preview', { body }, signal);
+  const judge = (signal?: AbortSignal): Promise<Outcome> =>
+    request('post', '/api/v1/schedules/preview', { body }, signal);
   const preview = useAsync(obstacle ? null : JSON.stringify(body), signal =>
     new Promise(resolve => setTimeout(resolve, TYPING_PAUSE_MS)).then(() => judge(signal)),
   );
@@ -58,7 +59,10 @@ export function AlertDialog({ view, from, onClose }: AlertDialogProps): VNode {
       (await judge().catch(error => (error instanceof ApiError && error.status > 500 ? null : Promise.reject(error))));
     if (outcome?.state === 'failing') throw new Error(t("This alert couldn't check its data, so it wasn't created."));
     name.current ??= chooseName(view, condition, title, (await request('get', SCHEDULES, {})).schedules);
-    await request('put', SCHEDULE, { path: { name: name.current }, body: { ...body, title: title.trim() || undefined } });
+    await request('put', SCHEDULE, {
+      path: { name: name.current },
+      body: { ...body, title: title.trim() || undefined },
+    });
     navigate(pageUrl('alerts', { name: name.current }));
   }
 

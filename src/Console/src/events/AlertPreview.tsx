@@ -20,7 +20,8 @@ interface AlertPreviewProps {
 /** The server's judgment of a schedule that isn't saved yet. */
 export function AlertPreview({ view, condition, outcome, hasLimit }: AlertPreviewProps): VNode {
   const { state, firings, charts, silences } = outcome;
-  const since = view.bucket === 'minute' || view.bucket === 'hour' ? formatDateTime(outcome.from) : formatDate(outcome.from);
+  const since =
+    view.bucket === 'minute' || view.bucket === 'hour' ? formatDateTime(outcome.from) : formatDate(outcome.from);
   const history =
     condition === 'stops'
       ? t('Since {since}, it would have fired {firings, plural, one {# time} other {# times}}.', { since, firings })
