@@ -701,6 +701,18 @@ CREATE TABLE control.redacted_events (
     PRIMARY KEY (event_id, tenant)
 );
 
+-- The positions of redriven records in the events topic.
+CREATE TABLE control.redrives (
+    consumer text COLLATE "C" NOT NULL,
+    topic_id text COLLATE "C" NOT NULL,
+    partition integer NOT NULL,
+    "offset" bigint NOT NULL,
+    to_topic_id text COLLATE "C" NOT NULL,
+    to_partition integer NOT NULL,
+    to_offset bigint NOT NULL
+);
+CREATE INDEX redrives_consumer_topic_id_partition_offset_idx ON control.redrives (consumer, topic_id, partition, "offset");
+
 -- A replay's range in each partition.
 CREATE TABLE control.replay_logs (
     revision text COLLATE "C" NOT NULL,
@@ -753,6 +765,7 @@ CREATE TABLE control.replays (
     places_from text[],
     places_to text[],
     topics text[],
+    is_rolled_back boolean NOT NULL DEFAULT false,
     PRIMARY KEY (name),
     CHECK (rate_max > 0),
     CHECK (state = ANY (ARRAY['requested'::text, 'running'::text, 'live'::text, 'refused'::text, 'discarding'::text])),
@@ -829,6 +842,8 @@ CREATE TABLE control.schedule_groups (
     alert_until timestamp with time zone,
     last_event_at timestamp with time zone,
     chart json,
+    finding json,
+    judged json,
     PRIMARY KEY (tenant, schedule, "position")
 );
 
@@ -839,6 +854,7 @@ CREATE TABLE control.schedule_history (
     at timestamp with time zone NOT NULL DEFAULT clock_timestamp(),
     state smallint NOT NULL,
     reason text NOT NULL,
+    finding json,
     PRIMARY KEY (tenant, schedule, at)
 );
 
@@ -900,6 +916,11 @@ CREATE TABLE control.schedules (
     state smallint NOT NULL DEFAULT 0,
     state_since timestamp with time zone NOT NULL DEFAULT now(),
     reason text NOT NULL DEFAULT 'The schedule has not run yet.'::text,
+    title text,
+    senders bytea,
+    watched_since timestamp with time zone NOT NULL DEFAULT now(),
+    dismissed_before timestamp with time zone,
+    dismissed text[] NOT NULL DEFAULT '{}'::text[],
     PRIMARY KEY (tenant, name)
 ) WITH (fillfactor=50);
 

@@ -14,6 +14,7 @@ sealed record StoredInput(AnalysisInput Input, AnalysedEvents Events);
 sealed class StoredInputs(
     MetricsReader metrics,
     MemberReader members,
+    IPersonMerges merges,
     DurationReader durations,
     NamedEventInputs namedEvents,
     StoredQueries queries,
@@ -117,10 +118,8 @@ sealed class StoredInputs(
             throw Invalid("bucket", "The metric durations has one value per event and takes no bucket.");
         // The features compare all users, whichever one the request names.
         var scope = MetricsQuery.For(tenant, input.Metric == UserFeatures ? null : input.UserId, input.ProjectId);
-        scope = await queries.RunAsync(
-            token => members.ApplyMergesAsync(scope with { Edges = edges }, token),
-            cancellationToken
-        );
+        var people = await queries.RunAsync(token => merges.ReadAsync(tenant, token), cancellationToken);
+        scope = (scope with { Edges = edges }).WithMerges(people);
         if (requireKnown)
             await RequireKnownIdsAsync(scope, cancellationToken);
         // An erasure searches for the normalized id.

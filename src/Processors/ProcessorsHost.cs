@@ -7,6 +7,7 @@ using Pipeline.Analysis.Schedules;
 using Pipeline.Features;
 using Pipeline.Features.Imports;
 using Pipeline.Features.Labels;
+using Pipeline.Features.People;
 using Pipeline.Features.Progress;
 using Pipeline.Hosting.Access;
 using Pipeline.Hosting.Health;
@@ -166,6 +167,7 @@ static class ProcessorsHost
     {
         services.AddSingleton(AllFeatures.Catalog);
         services.AddLabelInputs();
+        services.AddPersonMerges();
         if (roles.Contains(Roles.EventsPostgres))
         {
             services.AddImportWorkers();

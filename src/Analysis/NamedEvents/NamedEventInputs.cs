@@ -50,7 +50,10 @@ sealed class NamedEventInputs(NamedEventReader reader, StoredQueries queries)
             var start =
                 rows is [{ Bucket: 0 }, ..] || (gaps.ExpiredBefore ?? gaps.ReplayNeededBefore) is not null
                     ? 0
-                    : await queries.RunAsync(token => FindFirstBucketAsync(query, token), cancellationToken);
+                    : await queries.RunAsync(
+                        token => FindFirstBucketAsync(query, isScheduled: !requireKnown, token),
+                        cancellationToken
+                    );
             start = CountBucketsBeforeFirstEvent(start, requireKnown);
             result = NamedEventSeries.CreateInput(input, window with { From = edges[start] }, query.Scope, rows, gaps);
         }
@@ -71,9 +74,11 @@ sealed class NamedEventInputs(NamedEventReader reader, StoredQueries queries)
 
     /// <summary>Ignores the filters, because a count of 0 is true once events of this name arrive.</summary>
     /// <returns>The bucket of the name's first event, 0 if that is before the window, or else -1.</returns>
-    async Task<int> FindFirstBucketAsync(NamedEventQuery query, CancellationToken cancellationToken)
+    async Task<int> FindFirstBucketAsync(NamedEventQuery query, bool isScheduled, CancellationToken cancellationToken)
     {
-        var before = query.Scope with { Edges = [TimeLimits.Beginning, query.Scope.Edges[0]] };
+        // No index finds one user's events, so each run for a new user would read the name's whole history.
+        var from = isScheduled ? query.Scope.Edges[0].AddDays(-90) : TimeLimits.Beginning;
+        var before = query.Scope with { Edges = [from, query.Scope.Edges[0]] };
         if ((await reader.ReadRowsAsync(new(before, query.Name), 1, null, cancellationToken)).Rows.Count > 0)
             return 0;
         return await reader.ReadSeriesAsync(new(query.Scope, query.Name), cancellationToken) is [var first, ..]

@@ -79,7 +79,7 @@ static class ScheduleEntry
             Lines = (fields.GetLine("algorithm"), input.GetLine("metric")),
             Digest = SHA256.HashData(
                 JsonSerializer.SerializeToUtf8Bytes(
-                    ScheduleFields.Where(fields.Has).ToDictionary(f => f, fields.GetValue)
+                    ScheduleFields.Except(["title"]).Where(fields.Has).ToDictionary(f => f, fields.GetValue)
                 )
             ),
         };

@@ -100,22 +100,19 @@ sealed record ScheduleInput(
             );
 
     /// <summary>The metric in alerts and charts, such as <c>p95 of data.points of lidar_frame_loaded</c>.</summary>
-    /// <remarks>It leaves out a value that may be personal data, because an erasure doesn't change it.</remarks>
-    public string MetricLabel =>
-        Describe(filter =>
-            filter is { IsComparison: true, Number: not null } or { Value: "null" }
-            || bool.TryParse(filter.Value, out _)
-        );
+    public string MetricLabel => Describe(filter => filter.IsComparison);
 
-    /// <summary>The metric in a reason, which an erasure does remove.</summary>
-    public string MetricInFull => Describe(filter => !PersonFields.HoldsId(filter.Key));
+    /// <summary>The metric in a reason. It also has codes, such as the 500 of <c>data.status=500</c>.</summary>
+    public string MetricInFull =>
+        Describe(filter => filter.IsComparison || filter.Value.Length <= 4 && !PersonFields.HoldsId(filter.Key));
 
-    string Describe(Predicate<KeyFilter> showsValue) =>
+    /// <summary>Leaves out the values that may be personal data, because an erasure doesn't change the schedule.</summary>
+    string Describe(Predicate<KeyFilter> showsNumber) =>
         Event is null ? Metric
         : SilentFor is not null ? $"minutes since the last {Event.Name}"
         : Metric == "count" ? $"count of {Event.Name}"
         : Metric == "share"
-            ? $"share of {string.Join(" and ", KeyFilter.ParseAll(Event.Share).Select(f => showsValue(f) ? $"{f}" : f.Key))} in {Event.Name}"
+            ? $"share of {string.Join(" and ", KeyFilter.ParseAll(Event.Share).Select(f => f.Value == "null" || bool.TryParse(f.Value, out _) || f.Number is not null && showsNumber(f) ? $"{f}" : f.Key))} in {Event.Name}"
         : Metric == "distinct_count" ? $"distinct {Event.Distinct} of {Event.Name}"
         : $"{Metric} of {Event.Value} of {Event.Name}";
 

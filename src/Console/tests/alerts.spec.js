@@ -158,18 +158,18 @@ test('a share is a percentage with its condition, in English and in Chinese', as
   await send(key, [[24, { status: 500 }]]);
   await api(key, 'PUT', 'schedules/errors', {
     algorithm: 'threshold',
-    parameters: { max: 0.1 },
+    parameters: { max: 0.100001 },
     cron: '5 * * * *',
-    input: { name: 'frame', metric: 'share', share: 'data.status=500', window: '7d' },
+    input: { name: 'frame', share: 'data.status=500', window: '7d' },
   });
   await open(page, key, 'alerts');
   const card = page.getByRole('region', { name: 'errors' });
 
-  await expect(card).toContainText('was 100%, above the limit of 10%.', JUDGED);
-  await expect(card).toContainText('Share with data.status = 500 · Daily · Above 10%');
-  expect((await api(key, 'GET', 'schedules/errors')).reason).toMatch(/data.status=500 .* 100% .* 10%/);
+  await expect(card).toContainText('was 100%, above the limit of 10.0001%.', JUDGED);
+  await expect(card).toContainText('Share with data.status = 500 · Daily · Above 10.0001%');
+  expect((await api(key, 'GET', 'schedules/errors')).reason).toMatch(/data.status=500 .* 100% .* 10.0001%/);
   await page.getByLabel('Language').selectOption({ label: '简体中文' });
-  await expect(card).toContainText('100%，高于限值 10%');
+  await expect(card).toContainText('100%，高于限值 10.0001%');
   await expect(card).not.toContainText(/limit|frame was/);
 });
 

@@ -117,6 +117,7 @@ test('results over stored events have dates, and the browser remembers the jobs'
 });
 
 test('the form says which days it covers, and days before the project are not zeros', async ({ page }) => {
+  await page.clock.setFixedTime(NOW);
   await open(page, lead, 'analyses');
   await expect(setting(page, 'Project')).toHaveValue('streets');
   await setting(page, 'Metric').selectOption('annotations_completed');

@@ -209,7 +209,8 @@ test('a click selects exactly its group, and a filter can ask for a value or for
   const events = [true, 1.1, ...texts, null, undefined].map(value => ({ 'v ': value }));
   await track(page, team, (tracker, all) => all.map(fields => tracker.trackCustom('load', fields)), events);
   const dialog = page.getByRole('dialog');
-  const address = 'events?name=load&period=today&group=data.v%20';
+  const date = (await api(team.key, 'GET', 'stats/events/rows?name=load')).rows[0].timestamp.slice(0, 10);
+  const address = `events?name=load&from=${date}&to=${date}&group=data.v%20`;
   const groups = async () => (await readTable(page, TABLE)).map(row => Object.values(row).join(' ')).sort();
   async function expectFiltered(act, expected) {
     await act();

@@ -57,11 +57,17 @@ sealed class ScheduleReader(ScheduleStates states, ScheduleRegistry registry, In
         [
             .. from s in schedules
             let own = s.IsActive ? groups[(tenant, s.Name)] : []
+            let definition = s.IsStored
+                ? JsonNode.Parse(definitions.GetValueOrDefault(s.Name, "null"))?.AsObject()
+                : null
             orderby s.State == ScheduleState.Firing
                 || own.Any(g => g.State == ScheduleState.Firing) descending, s.State descending
             select new ScheduleResponse(
                 s.Name,
-                s.Title,
+                // The row gets a new title only when a processor loads it.
+                definition is null
+                    ? s.Title
+                    : definition["title"]?.ToString(),
                 s.IsStored ? "api" : "file",
                 s.Algorithm,
                 s.Metric,
@@ -75,7 +81,7 @@ sealed class ScheduleReader(ScheduleStates states, ScheduleRegistry registry, In
                 s.NextRunAt,
                 s.IsRunning,
                 [.. own.Where(g => g.Subject != Subject.Whole).Take(GroupsMax).Select(ScheduleGroup.Of)],
-                s.IsStored ? JsonNode.Parse(definitions.GetValueOrDefault(s.Name, "null"))?.AsObject() : null
+                definition
             ),
         ];
     }

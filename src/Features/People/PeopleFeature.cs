@@ -1,3 +1,4 @@
+using Pipeline.Analysis;
 using Pipeline.Features.People.Calendar;
 using Pipeline.Features.People.Invitations;
 using Pipeline.Features.People.Names;
@@ -22,6 +23,10 @@ static class PeopleFeature
         // This one uses the main pool, so that an erasure doesn't wait behind slow reports.
         services.AddSingleton<IPeopleDirectory, Invitees>();
     }
+
+    /// <summary>Lets analyses and schedules count a merged person as one.</summary>
+    public static void AddPersonMerges(this IServiceCollection services) =>
+        services.AddSingleton<IPersonMerges, PersonMerges>();
 
     public static void MapPeople(this FeatureRoutes routes)
     {

@@ -128,10 +128,11 @@ sealed class NamedEventReader(NpgsqlDataSource database)
         CancellationToken cancellationToken
     ) =>
         Call(
-                "internal_event_last_array($1, $2, $3, $4, $5::jsonb, $6, $7)",
+                "internal_event_last_array($1, $2, $3, $4, $5::jsonb, $6, $7, $8)",
                 query,
                 field,
-                NamedEventQuery.ToConditions(query.Filters.Where(filter => filter.Key != field))
+                NamedEventQuery.ToConditions(query.Filters.Where(filter => filter.Key != field)),
+                query.Filters.Select(filter => filter.Key).Where(key => key != field).ToArray()
             )
             .SingleAsync<(DateTime?, DateTime?)>(cancellationToken);
 

@@ -9,13 +9,6 @@ sealed record Member(string ProjectId, string UserId);
 /// </summary>
 sealed class MemberReader(NpgsqlDataSource database)
 {
-    /// <summary>Returns the query with the tenant's merges.</summary>
-    public async Task<MetricsQuery> ApplyMergesAsync(MetricsQuery query, CancellationToken cancellationToken)
-    {
-        await using var session = await database.OpenConnectionAsync(cancellationToken);
-        return query.WithMerges(await MergeReader.ReadAsync(session, query.Tenant, cancellationToken));
-    }
-
     /// <summary>Returns the query with its normalized ids if they match a member, or else its raw ids.</summary>
     public async Task<MetricsQuery> ResolveSpellingAsync(MetricsQuery query, CancellationToken cancellationToken)
     {

@@ -12,6 +12,9 @@ sealed class PersonMap(IReadOnlyDictionary<string, string> primaryIds)
 
     public bool IsEmpty => primaryIds.Count == 0;
 
+    /// <summary>An object that maps each merged id to its primary id.</summary>
+    public string Json => _json.Value;
+
     /// <summary>Returns whether the user has more than one id.</summary>
     public bool IsMerged(string userId) => _mergedIds.Contains(PersonOf(userId));
 
@@ -23,7 +26,7 @@ sealed class PersonMap(IReadOnlyDictionary<string, string> primaryIds)
     /// <summary>Returns SQL for the primary id. Without merges, that is the bare column, so indexes apply.</summary>
     /// <param name="bind">Binds the map as JSON. The subquery makes PostgreSQL parse the JSON only once.</param>
     public string PersonSql(string column, Func<string, string> bind) =>
-        IsEmpty ? column : $"coalesce((SELECT {bind(_json.Value)}::jsonb) ->> {column}, {column})";
+        IsEmpty ? column : $"coalesce((SELECT {bind(Json)}::jsonb) ->> {column}, {column})";
 
     /// <summary>Returns an indexable SQL condition that is true if the column holds one of a person's ids.</summary>
     public string IsIdOfSql(string column, string person, Func<string, string> bind)

@@ -5,6 +5,8 @@ using Pipeline.Analysis;
 using Pipeline.Analysis.Schedules;
 using Pipeline.Analysis.Schedules.Running;
 using Pipeline.Contracts;
+using Pipeline.Features.People;
+using Pipeline.Features.People.Team;
 using Pipeline.Hosting;
 using Pipeline.Hosting.Health;
 using Pipeline.Processors.AnalysisJobs;
@@ -35,7 +37,7 @@ public sealed class ScheduleWorkerTests
     {
         await using var store = await Store.MigratedAsync();
         await using var topic = await TestTopic.CreateAsync($"schedules-{Guid.NewGuid():N}", 1);
-        var now = await new ScheduledRuns(store.Pool).GetDatabaseTimeAsync(Cancellation);
+        var now = await new ScheduledRuns(store.Pool, new PersonMerges(store.Pool)).GetDatabaseTimeAsync(Cancellation);
         // Due daily, an hour ago. By the wrong clock, that is the same hour of another day.
         var due = new DateTime(now.Ticks - (now.Ticks % TimeSpan.TicksPerMinute), DateTimeKind.Utc).AddHours(-1);
         var settings = new AnalysisSettings { SchedulesFile = Path.GetTempFileName() };
@@ -76,6 +78,7 @@ public sealed class ScheduleWorkerTests
             .AddSingleton<IScheduledJobProducer>(requests)
             .AddSingleton<WorkPoller>();
         services.AddKeyedSingleton(Dependencies.Postgres, Breaker.NeverOpen(Dependencies.Postgres));
+        services.AddPersonMerges();
         services.AddSchedules(withInflux: false, runsAnalyses: false);
         services.AddSingleton(new EventBacklog(null!, requests, store.Pool, NullLogger<EventBacklog>.Instance));
         await using var provider = services.BuildServiceProvider();

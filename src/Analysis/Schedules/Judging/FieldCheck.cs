@@ -25,7 +25,12 @@ sealed record FieldFindings(bool HasEvents, Dictionary<Subject, string> Faults)
 /// </summary>
 sealed class FieldCheck(NamedEventReader reader)
 {
-    public async Task<FieldFindings> CheckAsync(Schedule schedule, DateTime due, CancellationToken cancellationToken)
+    public async Task<FieldFindings> CheckAsync(
+        Schedule schedule,
+        DateTime due,
+        DateTime? previousDue,
+        CancellationToken cancellationToken
+    )
     {
         var all = await CreateQueryAsync(schedule, due, cancellationToken);
         var edges = all.Scope.Edges;
@@ -37,7 +42,10 @@ sealed class FieldCheck(NamedEventReader reader)
             return new(HasEvents: false, []);
         if (all.EventType != "custom" && (await reader.ReadGapsAsync(all, cancellationToken)).HasHiddenTexts)
             return new(HasEvents: true, new() { [Subject.Whole] = NamedEventInputs.HiddenTexts });
-        if (await FindArrayAsync(schedule, due, all, cancellationToken) is { } array)
+        if (
+            await FindArrayAsync(schedule, GetRecentFrom(schedule, due, previousDue), all, cancellationToken) is
+            { } array
+        )
             return new(HasEvents: true, new() { [Subject.Whole] = array });
 
         var findings = new FieldFindings(HasEvents: true, []);
@@ -88,27 +96,39 @@ sealed class FieldCheck(NamedEventReader reader)
     }
 
     /// <returns>The fault if a field that the schedule reads has recently been an array or an object.</returns>
-    public async Task<string?> FindArrayAsync(Schedule schedule, DateTime due, CancellationToken cancellationToken) =>
-        await FindArrayAsync(
-            schedule,
-            due,
+    public async Task<string?> FindArrayAsync(
+        Schedule schedule,
+        DateTime due,
+        DateTime? previousDue,
+        CancellationToken cancellationToken
+    )
+    {
+        var (query, from) = (
             await CreateQueryAsync(schedule, due, cancellationToken),
-            cancellationToken
+            GetRecentFrom(schedule, due, previousDue)
         );
+        // A sender whose older events can't be compared is silent, so it isn't missed.
+        if (schedule.Input.SilentFor is not null)
+            query = query with { Scope = query.Scope with { Edges = [from, query.Scope.Edges[^1]] } };
+        return await FindArrayAsync(schedule, from, query, cancellationToken);
+    }
+
+    static DateTime GetRecentFrom(Schedule schedule, DateTime due, DateTime? previousDue) =>
+        (previousDue ?? due) - schedule.Input.SilentFor ?? schedule.GetRecentFrom(due, previousDue);
 
     async Task<string?> FindArrayAsync(
         Schedule schedule,
-        DateTime due,
+        DateTime recentFrom,
         NamedEventQuery query,
         CancellationToken cancellationToken
     )
     {
-        var recentFrom = due - schedule.Input.SilentFor ?? schedule.GetRecentFrom(due, null);
         var keys = query.KeyUses.Where(use => !use.IsNullTest).Select(use => use.Key);
         foreach (var key in keys.Where(NamedEventQuery.IsField).Distinct())
             if (
                 await reader.ReadLastArrayAsync(query, key, cancellationToken) is ({ } array, var plain)
-                && (array >= recentFrom || !(plain > array))
+                // A chart shows these events in the group (none), but that group's job doesn't get them.
+                && (array >= recentFrom || !(plain > array) || key == schedule.Input.GroupKey)
             )
                 return $"{key} is an array or an object in recent events, so it can't be compared. Send a single text, number or boolean.";
         return null;

@@ -13,9 +13,19 @@ static class LateAnomalies
     /// <summary>Returns what each subject's values are compared with. With null, none of its anomalies is late.</summary>
     public static Func<Subject, JudgedBuckets?> GetBaselines(Schedule schedule, IReadOnlyList<GroupState> previous)
     {
-        var known = previous.ToDictionary(group => group.Subject, group => group.Judged);
+        var lastDue = previous.Max(group => group.Judged?.DueAt);
         // A subject that the last run didn't find had no events, unless it only had too few.
-        var empty = known.Values.Max(judged => judged?.DueAt) is { } due ? new JudgedBuckets(due, [], []) : null;
+        var empty = lastDue is { } due ? new JudgedBuckets(due, [], []) : null;
+        var known = previous.ToDictionary(
+            group => group.Subject,
+            group =>
+                group is { State: ScheduleState.NoData, Judged: { } old }
+                    ? old with
+                    {
+                        DueAt = lastDue!.Value,
+                    }
+                    : group.Judged
+        );
         var needsMinimum = schedule.Input is { MinDays: > 1 } or { MinUsers: > 1 };
         return subject =>
             known.GetValueOrDefault(subject, empty) is { } judged && !(needsMinimum && judged.Values.Count == 0)

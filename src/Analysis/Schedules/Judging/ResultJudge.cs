@@ -1,3 +1,4 @@
+using Pipeline.Analysis.Schedules.Running;
 using Pipeline.Metrics;
 using Pipeline.Sinks.Schedules;
 
@@ -68,6 +69,9 @@ sealed class ResultJudge(Schedule schedule, DateTime due, DateTime? previousDue,
             JudgedInput.ToNumber(JudgedInput.Get(result, "low")),
             JudgedInput.ToNumber(JudgedInput.Get(result, "high"))
         );
+        // The events without the grouping field are no sender, so their absence is normal.
+        if (schedule.Input.GroupKey is { } key && job.Subject.Group == NamedEventSubjects.Label(key, null))
+            anomalies.RemoveAll(row => row.Value == 0 && schedule.Input.Metric is "count" or "sum" or "distinct_count");
         var users = anomalies.Where(row => row.UserId is not null).DistinctBy(row => row.UserId).ToList();
         var recent = anomalies.FindAll(row => row.UserId is null && !(row.Time < _recentFrom));
         var late = LateAnomalies.Find(schedule, input, anomalies.Where(row => row.Time < _recentFrom), baseline);
@@ -180,7 +184,7 @@ sealed class ResultJudge(Schedule schedule, DateTime due, DateTime? previousDue,
         var side = row.Value < limit ? "below" : "above";
         // Rounding must not make the value look equal to its limit.
         var isExact = Format(row.Value, isExact: false) == Format(limit, isExact: false);
-        var reason = limit is null ? "which is unusual" : $"{side} the limit of {Format(limit, isExact)}";
+        var reason = limit is null ? "which is unusual" : $"{side} the limit of {Format(limit, isExact || IsShare)}";
         return row.Value is null
             ? $"{what} was unusual {when}"
             : $"{what} was {Format(row.Value, isExact)} {when}, {reason}";

@@ -19,16 +19,17 @@ sealed class RunJudge(FieldCheck fields, ScheduledRuns runs)
     {
         var findings = schedule.Input.Event is null
             ? new(await HasWorkAsync(schedule, due, cancellationToken), [])
-            : await fields.CheckAsync(schedule, due, cancellationToken);
+            : await fields.CheckAsync(schedule, due, previousDue, cancellationToken);
         var judge = new ResultJudge(schedule, due, previousDue, findings.HasEvents)
         {
             HasRunBefore = previous.Count > 0 || previousDue is not null,
         };
         var getBaseline = LateAnomalies.GetBaselines(schedule, previous);
-        var (groups, shouldRetry) = (new Dictionary<Subject, GroupState>(), false);
+        var (groups, shouldRetry, hasTimeout) = (new Dictionary<Subject, GroupState>(), false, false);
         await foreach (var job in jobs)
         {
             shouldRetry |= job.IsTemporary;
+            hasTimeout |= job.ErrorCode == JobOutcome.Timeout;
             foreach (var group in judge.Judge(job, getBaseline(job.Subject)))
                 groups[group.Subject] =
                     group.State != ScheduleState.Failing && findings.FindFault(group.Subject) is { } fault
@@ -63,7 +64,10 @@ sealed class RunJudge(FieldCheck fields, ScheduledRuns runs)
                     : state,
             ],
             shouldRetry
-        );
+        )
+        {
+            HasTimeout = hasTimeout,
+        };
     }
 
     /// <summary>With <c>each</c>, only subjects with work get a job.</summary>

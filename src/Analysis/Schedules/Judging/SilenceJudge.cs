@@ -35,7 +35,7 @@ sealed class SilenceJudge(NamedEventReader reader, FieldCheck fields, RunJudge r
         CancellationToken cancellationToken
     )
     {
-        if (await fields.FindArrayAsync(schedule, due, cancellationToken) is { } fault)
+        if (await fields.FindArrayAsync(schedule, due, previousDue, cancellationToken) is { } fault)
             return Verdict.Failure(fault);
         var known = previous.ToDictionary(group => group.Subject);
         // The groups that were only counted are known from their events alone.
@@ -58,8 +58,10 @@ sealed class SilenceJudge(NamedEventReader reader, FieldCheck fields, RunJudge r
             )
             .GroupBy(sender => sender.Subject, (_, same) => same.MaxBy(sender => sender.Last)!)
             .ToLookup(watch.IsDismissed);
-        var verdict = senders.Contains(false)
-            ? Judge(schedule, due, senders[false], known)
+        var verdict =
+            senders.Contains(false) ? Judge(schedule, due, senders[false], known)
+            : senders.Count > 0 || watch.DismissedBefore is not null
+                ? new([new(Subject.Whole, ScheduleState.NoData, "All senders have been dismissed.")])
             // This finds out whether a field is the cause.
             : await runs.JudgeAsync(schedule, due, null, [], AsyncEnumerable.Empty<JobOutcome>(), cancellationToken);
         // This drops the digests of senders that have returned or were erased.

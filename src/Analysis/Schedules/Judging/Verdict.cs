@@ -22,6 +22,9 @@ sealed record Verdict(IReadOnlyList<GroupState> Groups, bool ShouldRetry = false
     /// <summary>The dismissals that still apply. Null unless the run read all senders.</summary>
     public string[]? Dismissed { get; init; }
 
+    /// <summary>Whether a job timed out, which cancels the others.</summary>
+    public bool HasTimeout { get; init; }
+
     public ScheduleState State => Groups.Max(group => group.State);
 
     /// <summary>The finding that <see cref="Reason"/> begins with, if the schedule fires.</summary>
@@ -60,9 +63,11 @@ sealed record Verdict(IReadOnlyList<GroupState> Groups, bool ShouldRetry = false
         var keepUntil = now.AddHours(schedule.BucketName is "minute" or "hour" ? 4 : 65);
         var earlier = previous.ToDictionary(group => group.Subject);
         var failure = Groups.FirstOrDefault(group => group.State == ScheduleState.Failing);
+        // One group's fault doesn't explain why another has no result.
+        var isCutShort = ShouldRetry || HasTimeout || Groups.All(group => group.State == ScheduleState.Failing);
         var missing = previous
             .ExceptBy(Groups.Select(group => group.Subject), group => group.Subject)
-            .ToLookup(old => failure is not null && old.Reason != LeftWindow);
+            .ToLookup(old => isCutShort && failure is not null && old.Reason != LeftWindow);
         var failed =
             from old in missing[true]
             where HasAlert(old) || old.LastEventAt is not null || old.Judged is { Values.Count: > 0 }

@@ -68,7 +68,7 @@ sealed class SchedulePreview(
         if (
             schedule.Fault is null
             && await FindUnknownNameAsync(schedule, from, to, cancellationToken) is { } fault
-            && await fields.FindArrayAsync(schedule, due, cancellationToken) is null
+            && await fields.FindArrayAsync(schedule, due, null, cancellationToken) is null
         )
             return new Problem(422, fault.Code, fault.Message);
         var watch = at is null ? await dismissals.ReadAsync(tenant, name, cancellationToken) : null;

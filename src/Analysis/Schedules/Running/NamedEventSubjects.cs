@@ -48,14 +48,11 @@ sealed class NamedEventSubjects(NamedEventReader reader)
     {
         var whole = new ScheduledRun(schedule.Name, due, query.Scope.ProjectId, query.Scope.UserId);
         return keys is [] ? whole
-            : schedule.Input.GroupKey is { } key
-                ? whole with
-                {
-                    GroupValue = keys[0],
-                    GroupLabel = $"{key}={NamedEventSeries.FormatValue(keys[0])}",
-                }
+            : schedule.Input.GroupKey is { } key ? whole with { GroupValue = keys[0], GroupLabel = Label(key, keys[0]) }
             : whole with { ProjectId = keys[0], UserId = keys.ElementAtOrDefault(1) };
     }
+
+    public static string Label(string key, string? value) => $"{key}={NamedEventSeries.FormatValue(value)}";
 
     async Task<bool> HasEventsAsync(NamedEventQuery query, CancellationToken cancellationToken) =>
         (await reader.ReadSeriesAsync(new(query.Scope, query.Name), cancellationToken)).Count > 0;

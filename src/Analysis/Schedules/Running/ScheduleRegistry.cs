@@ -21,9 +21,11 @@ sealed class ScheduleRegistry(NpgsqlDataSource database)
     /// <summary>It skips locked rows, so that nothing can delay the others until they look removed.</summary>
     const string TouchSql = """
         WITH current AS (
-            SELECT tenant, name FROM control.schedules JOIN unnest($1, $2, $3) AS g(tenant, name, digest) USING (tenant, name, digest)
+            SELECT tenant, name, g.title FROM control.schedules
+            JOIN unnest($1, $2, $3, $4) AS g(tenant, name, digest, title) USING (tenant, name, digest)
         ), touched AS (
-            UPDATE control.schedules SET seen_at = now() WHERE (tenant, name) IN (
+            UPDATE control.schedules s SET seen_at = now(), title = c.title FROM current c
+            WHERE (s.tenant, s.name) = (c.tenant, c.name) AND (s.tenant, s.name) IN (
                 SELECT tenant, name FROM control.schedules JOIN current USING (tenant, name) FOR NO KEY UPDATE OF schedules SKIP LOCKED)
         )
         SELECT tenant || '/' || name FROM current
@@ -45,7 +47,8 @@ sealed class ScheduleRegistry(NpgsqlDataSource database)
             seen_at = now(), next_run_at = excluded.next_run_at, failures = 0, previous_due_at = NULL,
             title = excluded.title, senders = excluded.senders,
             judged_due_at = CASE WHEN schedules.senders = excluded.senders THEN schedules.judged_due_at END,
-            dismissed_before = CASE WHEN schedules.senders <> excluded.senders THEN NULL ELSE schedules.dismissed_before END
+            watched_since = CASE WHEN schedules.metric = excluded.metric THEN schedules.watched_since ELSE now() END,
+            dismissed_before = CASE WHEN schedules.metric = excluded.metric THEN schedules.dismissed_before END
         WHERE schedules.digest <> excluded.digest AND (schedules.seen_at < now() - interval '30 seconds'
             OR CASE WHEN schedules.is_stored = excluded.is_stored THEN @isJustLoaded ELSE schedules.is_stored END)
         """;
@@ -84,7 +87,8 @@ sealed class ScheduleRegistry(NpgsqlDataSource database)
                 TouchSql,
                 schedules.Column(s => s.Tenant),
                 schedules.Column(s => s.Name),
-                schedules.Column(s => s.Digest)
+                schedules.Column(s => s.Digest),
+                schedules.Column(s => s.Title)
             )
             .ToListAsync<string>(cancellationToken);
 

@@ -13,7 +13,7 @@ namespace Pipeline.Analysis.Schedules.Running;
 sealed record ScheduleSubjectFilter(string Tenant, string? ProjectId, int MinDays, int MinUsers, bool EachUser);
 
 /// <summary>The jobs that schedules created. Each run has one row, however many processes submit it.</summary>
-sealed class ScheduledRuns(NpgsqlDataSource database)
+sealed class ScheduledRuns(NpgsqlDataSource database, IPersonMerges merges)
 {
     const int BatchSize = 500;
 
@@ -27,8 +27,7 @@ sealed class ScheduledRuns(NpgsqlDataSource database)
         ), member AS (
             SELECT m.tenant, m.project_id, g.user_id FROM given g
             JOIN pipeline.members m ON m.tenant = g.tenant AND (g.project_id IS NULL OR m.project_id = g.project_id)
-                AND m.user_id = ANY (g.user_id
-                    || ARRAY(SELECT p.user_id FROM control.people p WHERE p.tenant = g.tenant AND p.person_id = g.user_id))
+                AND m.user_id = ANY (ARRAY(SELECT jsonb_array_elements_text((SELECT @idsOfPeople::jsonb) -> g.user_id)))
             FOR KEY SHARE OF m
         ), run AS (
             INSERT INTO control.scheduled_runs (tenant, request_id, digest, schedule, due_at, project_id, user_id,
@@ -82,10 +81,10 @@ sealed class ScheduledRuns(NpgsqlDataSource database)
                 WHERE (a.tenant, a.user_id, a.project_id) = (c.tenant, c.user_id, c.project_id) AND event_type = 1
                     AND bucket >= greatest(day, $3::timestamptz) AND bucket < least(day + interval '24 hours', $4))
         )
-        SELECT project_id, CASE WHEN $7 THEN coalesce(p.person_id, w.user_id) END
-        FROM worked w LEFT JOIN control.people p ON p.tenant = $1 AND p.user_id = w.user_id
-        WHERE {PeopleSql.IsPerson("w.user_id")} GROUP BY 1, 2
-        HAVING count(DISTINCT day) >= $5 AND count(DISTINCT coalesce(p.person_id, w.user_id)) >= $6 ORDER BY 1, 2
+        SELECT project_id, CASE WHEN $7 THEN person_id END
+        FROM worked, LATERAL (SELECT coalesce((SELECT $8::jsonb) ->> user_id, user_id)) AS p (person_id)
+        WHERE {PeopleSql.IsPerson("user_id")}
+        GROUP BY 1, 2 HAVING count(DISTINCT day) >= $5 AND count(DISTINCT person_id) >= $6 ORDER BY 1, 2
         """;
 
     static readonly string ClaimSql = $"""
@@ -116,9 +115,9 @@ sealed class ScheduledRuns(NpgsqlDataSource database)
         CancellationToken cancellationToken
     )
     {
-        var members = new MemberReader(database);
-        var merged = await members.ApplyMergesAsync(MetricsQuery.For(tenant, userId, projectId), cancellationToken);
-        var stored = await members.ResolveSpellingAsync(merged, cancellationToken);
+        var people = await merges.ReadAsync(tenant, cancellationToken);
+        var merged = MetricsQuery.For(tenant, userId, projectId).WithMerges(people);
+        var stored = await new MemberReader(database).ResolveSpellingAsync(merged, cancellationToken);
         return (stored.ProjectId, stored.UserId);
     }
 
@@ -156,13 +155,13 @@ sealed class ScheduledRuns(NpgsqlDataSource database)
             new(schedule.Name, due, ids.ProjectId, ids.UserId);
     }
 
-    public Task<List<(string? ProjectId, string? UserId)>> FindSubjectsAsync(
+    public async Task<List<(string? ProjectId, string? UserId)>> FindSubjectsAsync(
         ScheduleSubjectFilter filter,
         DateTime from,
         DateTime to,
         CancellationToken cancellationToken
     ) =>
-        database
+        await database
             .Command(
                 SubjectsSql,
                 filter.Tenant,
@@ -171,7 +170,8 @@ sealed class ScheduledRuns(NpgsqlDataSource database)
                 to,
                 filter.MinDays,
                 filter.MinUsers,
-                filter.EachUser
+                filter.EachUser,
+                (await merges.ReadAsync(filter.Tenant, cancellationToken)).Json
             )
             .ToListAsync<(string?, string?)>(cancellationToken);
 
@@ -189,6 +189,8 @@ sealed class ScheduledRuns(NpgsqlDataSource database)
         CancellationToken cancellationToken
     )
     {
+        var people = await merges.ReadAsync(schedule.Tenant, cancellationToken);
+        var users = runs.Select(r => r.Run.UserId).OfType<string>().Distinct();
         await using var session = await database.OpenConnectionAsync(cancellationToken);
         await using var transaction = await session.BeginTransactionAsync(cancellationToken);
         var isNamedEvent = schedule.Input.Event is not null;
@@ -215,6 +217,7 @@ sealed class ScheduledRuns(NpgsqlDataSource database)
                 groupValues = runs.Column(r => r.Run.GroupValue),
                 groupLabels = runs.Column(r => r.Run.GroupLabel),
                 runIds = runs.Column(r => r.Run.RunId),
+                idsOfPeople = JsonSerializer.Serialize(users.ToDictionary(id => id, people.IdsOf)),
                 isNamedEvent,
                 isComplete,
                 metric = schedule.Input.MetricLabel,

@@ -52,6 +52,7 @@ export function AlertsPage(): VNode {
       ) : (
         <div key={schedule.name} class="card schedule" style={{ minHeight: `${height}px` }} role="status">
           <p>{t('The alert {name} was deleted.', { name: schedule.title ?? schedule.name })}</p>
+          <p class="muted small">{t('Undo creates it as a new alert, without its history and its known senders.')}</p>
           <ActionButton onClick={() => restore(schedule)}>{t('Undo')}</ActionButton>
         </div>
       ),

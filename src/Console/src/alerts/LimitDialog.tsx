@@ -4,7 +4,7 @@ import { t } from '../i18n/messages';
 import { Dialog } from '../ui/Dialog';
 import { Field, Form } from '../ui/Form';
 import { NumberInput } from '../ui/NumberInput';
-import { type Definition, readDefinition, toMinutes } from './definition';
+import { type Definition, isShare, readDefinition, toMinutes } from './definition';
 import { SCHEDULE, type Schedule } from './states';
 
 interface Limit {
@@ -18,8 +18,8 @@ interface Limit {
 /** The API takes up to 10,000 of each unit. */
 export const SILENCE_MINUTES_MAX = 10_000;
 
-export function limitLabel(side: 'max' | 'min', isShare: boolean): string {
-  if (isShare) return side === 'max' ? t('Upper limit in percent') : t('Lower limit in percent');
+export function limitLabel(side: 'max' | 'min', isPercentage: boolean): string {
+  if (isPercentage) return side === 'max' ? t('Upper limit in percent') : t('Lower limit in percent');
   return side === 'max' ? t('Upper limit') : t('Lower limit');
 }
 
@@ -36,16 +36,18 @@ export function readLimit(schedule: Schedule): Limit | undefined {
   const definition = readDefinition(schedule);
   if (!definition) return undefined;
   const { parameters, input } = definition;
-  if (typeof input.silent_for === 'string')
+  const current = input.silent_for && toMinutes(input.silent_for);
+  if (current)
     return {
       label: t('Minutes without an event'),
-      value: toMinutes(input.silent_for),
+      value: current,
       isMinutes: true,
-      change: minutes => ({ ...definition, input: { ...input, silent_for: `${minutes}m` } }),
+      change: minutes =>
+        minutes === current ? definition : { ...definition, input: { ...input, silent_for: `${minutes}m` } },
     };
   const [side, other] = (['max', 'min'] as const).filter(name => typeof parameters?.[name] === 'number');
   if (schedule.algorithm !== 'threshold' || !side || other) return undefined;
-  const factor = input.share ? 100 : 1;
+  const factor = isShare(schedule) ? 100 : 1;
   return {
     label: limitLabel(side, factor > 1),
     value: Number((factor * Number(parameters?.[side])).toPrecision(15)),
@@ -82,7 +84,7 @@ export function LimitDialog({
             name="value"
             value={limit.value}
             required
-            {...(limit.isMinutes && { min: 1, max: SILENCE_MINUTES_MAX, isInteger: true })}
+            {...(limit.isMinutes && { min: 1, max: Math.max(SILENCE_MINUTES_MAX, limit.value), isInteger: true })}
           />
         </Field>
         <TitleField title={schedule.title} />

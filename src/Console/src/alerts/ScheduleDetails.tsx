@@ -6,6 +6,7 @@ import { t } from '../i18n/messages';
 import { formatDateTime } from '../ui/format';
 import { Load } from '../ui/Messages';
 import { DismissButton } from './DismissButton';
+import { isShare } from './definition';
 import { LimitChart } from './LimitChart';
 import { describeReason } from './reasons';
 import { groupName, type Schedule, StateBadge } from './states';
@@ -15,8 +16,6 @@ const GROUPS_MAX = 20;
 export function ScheduleDetails({ schedule, onChanged }: { schedule: Schedule; onChanged: () => void }): VNode {
   const { name, groups, metric } = schedule;
   const [listed, setListed] = useState(GROUPS_MAX);
-  // Not translated: the API's label.
-  const isShare = metric.startsWith('share of ');
   const details = useQuery('/api/v1/schedules/{name}/details', { path: { name } });
   useEffect(details.reload, [schedule.last_run_at, schedule.state]);
   // The card already shows the schedule's reason.
@@ -32,7 +31,7 @@ export function ScheduleDetails({ schedule, onChanged }: { schedule: Schedule; o
               charts={charts}
               bucket={schedule.bucket}
               hasLimits
-              isShare={isShare}
+              isShare={isShare(schedule)}
             />
           )}
           {groups.length > 0 && (

@@ -1,28 +1,44 @@
 // Reads the definition of a saved schedule: what it watches, and the chart that shows it.
-import { describeFilter, type Filter, groupFilter, parseFilter, writeFilters } from '../events/filters';
+import {
+  type Conditions,
+  describeFilter,
+  type Filter,
+  groupFilter,
+  readConditions,
+  writeFilters,
+} from '../events/filters';
 import { keyName } from '../events/groups';
-import { BUCKETS, formatStatistic, STATISTICS, type Statistic } from '../events/view';
-import { t } from '../i18n/messages';
+import { BUCKETS, STATISTICS, type Statistic } from '../events/view';
+import { getNumberFormat, language, t } from '../i18n/messages';
 import { pageUrl } from '../shell/location';
 import { periodParams, timeZone } from '../shell/selection';
 import type { Schedule } from './states';
 
 export interface Definition {
   title?: string;
-  time_zone?: string;
+  time_zone?: string | null;
   parameters?: Record<string, unknown>;
-  input: Partial<Record<TextField, string>> & { filter?: Conditions; share?: Conditions };
+  input: Partial<Record<TextField, string>> & { filter?: Conditions; share?: Conditions; group_by?: string | string[] };
 }
 
 type TextField = 'name' | 'metric' | 'value' | 'distinct' | 'bucket' | 'each' | 'project_id' | 'user_id' | 'silent_for';
-
-type Conditions = string | string[] | Record<string, unknown>;
 
 const UNIT_MINUTES: Record<string, number> = { m: 1, h: 60, d: 1440 };
 
 /** A schedule from the file has none. */
 export function readDefinition(schedule: Schedule): Definition | null {
   return schedule.definition as Definition | null;
+}
+
+export function isShare(schedule: Schedule): boolean {
+  // Not translated: the API's label.
+  return schedule.metric.startsWith('share of ');
+}
+
+/** A limit keeps its digits, because 99.999% isn't 100%. */
+export function formatExact(value: number, isPercentage: boolean): string {
+  const style = isPercentage ? 'percent' : 'decimal';
+  return getNumberFormat(language, { style, maximumSignificantDigits: 12 }).format(value);
 }
 
 export function toMinutes(duration: string): number {
@@ -33,11 +49,12 @@ export function toMinutes(duration: string): number {
 export function describeSchedule(schedule: Schedule): string[] {
   const definition = readDefinition(schedule);
   if (!definition) return [schedule.metric];
-  const { input, parameters, time_zone: zone = 'UTC' } = definition;
+  const { input, parameters } = definition;
+  const zone = definition.time_zone ?? 'UTC';
   const limit = (side: string): string | false =>
     schedule.algorithm === 'threshold' &&
     typeof parameters?.[side] === 'number' &&
-    formatStatistic(input.share ? 'share' : 'sum', parameters[side]);
+    formatExact(parameters[side], isShare(schedule));
   const [max, min, key] = [limit('max'), limit('min'), groupKey(definition)];
   const rule = input.silent_for
     ? [t('No event for {count, plural, one {# minute} other {# minutes}}', { count: toMinutes(input.silent_for) })]
@@ -55,6 +72,7 @@ export function describeSchedule(schedule: Schedule): string[] {
     input.project_id && describeFilter(['project_id', '=', input.project_id]),
     ...readFilters(definition).map(describeFilter),
     key && t('For each {key}', { key: keyName(key) }),
+    ...[input.group_by ?? []].flat().map(column => t('Grouped by {keys}', { keys: keyName(column) })),
   ].filter(part => typeof part === 'string');
 }
 
@@ -63,27 +81,33 @@ export function chartUrl(schedule: Schedule): string | undefined {
   const definition = readDefinition(schedule);
   if (!definition?.input.name) return undefined;
   const { input } = definition;
+  const statistic = readMetric(definition);
   const bucket = input.silent_for ? 'day' : schedule.bucket;
   const period = { minute: 'today', hour: 'last_7_days', week: 'last_90_days' }[bucket ?? ''] ?? 'last_30_days';
   return pageUrl('events', {
     ...periodParams(period),
-    ...(hasDays(schedule) && { tz: definition.time_zone ?? 'UTC' }),
     name: input.name,
     field: input.value,
-    statistic: input.metric,
+    statistic: statistic === 'values' ? 'max' : statistic,
     distinct: input.distinct,
     share: writeFilters(readConditions(input.share)),
     bucket,
-    group: groupKey(definition),
+    group: groupKey(definition) ?? [input.group_by].flat()[0],
     filter: writeFilters(readFilters(definition)),
     project: input.project_id,
   });
 }
 
-function describeStatistic({ input }: Definition): string {
-  if (input.share)
+/** The API infers a metric that is left out. */
+function readMetric({ input }: Definition): string {
+  return input.metric ?? (readConditions(input.share).length ? 'share' : input.distinct ? 'distinct_count' : 'count');
+}
+
+function describeStatistic(definition: Definition): string {
+  const [{ input }, metric] = [definition, readMetric(definition)];
+  if (metric === 'share')
     return t('Share with {filter}', { filter: readConditions(input.share).map(describeFilter).join(', ') });
-  const statistic = STATISTICS[(input.metric ?? 'count') as Statistic] ?? input.metric;
+  const statistic = STATISTICS[metric as Statistic] ?? t("Each event's value");
   const key = input.distinct ?? input.value;
   return key ? t('{statistic} of {key}', { statistic, key: keyName(key) }) : statistic;
 }
@@ -98,10 +122,4 @@ function groupKey({ input: { each } }: Definition): string | undefined {
 
 function readFilters({ input }: Definition): Filter[] {
   return [...readConditions(input.filter), ...(input.user_id ? [groupFilter('user_id', input.user_id)] : [])];
-}
-
-function readConditions(conditions: Conditions = []): Filter[] {
-  return typeof conditions === 'string' || Array.isArray(conditions)
-    ? [conditions].flat().flatMap(parseFilter)
-    : Object.entries(conditions ?? {}).map(([key, value]) => groupFilter(key, `${value}`));
 }

@@ -4,6 +4,7 @@ import { formatStatistic } from '../events/view';
 import { apiText } from '../i18n/apiText';
 import { t } from '../i18n/messages';
 import { formatDate, formatDateTime, sentences } from '../ui/format';
+import { formatExact } from './definition';
 import { groupName } from './states';
 
 type Finding = Schema<'AlertFinding'>;
@@ -37,9 +38,9 @@ function describeFinding({ kind, at, date, value, limit }: Finding): string {
   const format = (number: number): string => formatStatistic(kind === 'share' ? 'share' : 'sum', number);
   if (limit === null) return t('The value for {time} was {value}, which is unusual.', { time, value: format(value) });
   // Rounding must not make the value look equal to its limit.
-  const exact = (number: number): string => (kind === 'share' ? `${(100 * number).toPrecision(12)}%` : `${number}`);
-  const [shown = '', bound = ''] = [value, limit].map(format(value) === format(limit) ? exact : format);
-  const values = { time, value: shown, limit: bound };
+  const bound = formatExact(limit, kind === 'share');
+  const isRoundedToLimit = format(value) === format(limit);
+  const values = { time, value: isRoundedToLimit ? formatExact(value, kind === 'share') : format(value), limit: bound };
   return value < limit
     ? t('The value for {time} was {value}, below the limit of {limit}.', values)
     : t('The value for {time} was {value}, above the limit of {limit}.', values);

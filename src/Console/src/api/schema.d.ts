@@ -70,6 +70,12 @@ export interface paths {
         };
         get: operations["GetMetricDefinitions"];
     };
+    "/api/v1/names": {
+        parameters: {
+        };
+        get: operations["GetNames"];
+        put: operations["SetNames"];
+    };
     "/api/v1/users": {
         parameters: {
         };
@@ -319,6 +325,11 @@ export interface paths {
         };
         get: operations["Algorithms"];
     };
+    "/api/v1/schedules/preview": {
+        parameters: {
+        };
+        post: operations["PreviewDraftSchedule"];
+    };
     "/api/v1/compute": {
         parameters: {
         };
@@ -351,6 +362,11 @@ export interface paths {
         parameters: {
         };
         post: operations["RunSchedule"];
+    };
+    "/api/v1/schedules/{name}/dismissals": {
+        parameters: {
+        };
+        post: operations["DismissSilentSenders"];
     };
     "/api/v1/schedules": {
         parameters: {
@@ -555,6 +571,16 @@ export interface components {
         };
         AgreementOverview: {
             projects: components["schemas"]["ProjectAgreement"][];
+        };
+        AlertFinding: {
+            text: string;
+            subject: components["schemas"]["Subject"];
+            kind: components["schemas"]["FindingKind"];
+            at: null | string;
+            value: null | number;
+            limit: null | number;
+            date?: null | string;
+            is_late: boolean;
         };
         AlgorithmFault: {
             file: string;
@@ -883,6 +909,16 @@ export interface components {
         Dismissal: {
             dismissed: number;
         };
+        DraftOutcome: {
+            state: components["schemas"]["ScheduleState"];
+            reason: string;
+            finding: null | components["schemas"]["AlertFinding"];
+            is_complete: boolean;
+            from: string;
+            charts: components["schemas"]["ScheduleGroupChart"][];
+            firings: number;
+            silences: components["schemas"]["Silence"][];
+        };
         EarlierDay: {
             source: string;
             user_id: string;
@@ -1076,6 +1112,7 @@ export interface components {
             steps: components["schemas"]["TrailStep"][];
             dead_letters: components["schemas"]["DeadLetterPosition"][];
         };
+        FindingKind: "value" | "share" | "silence" | "unlisted";
         FindingResponse: {
             host: string;
             processor: null | string;
@@ -1548,6 +1585,16 @@ export interface components {
             review_time_p90_s?: null | number;
             review_time_mean_s?: null | number;
         };
+        NameRow: {
+            kind: string;
+            id: string;
+            name: null | string;
+        };
+        NamesSet: {
+            set: number;
+            removed: number;
+            left_out: number;
+        };
         NewClient: {
             name: string;
             project_ids: string[];
@@ -1986,11 +2033,13 @@ export interface components {
             longest_duration_s: null | number;
             passed: number;
             left: number;
+            is_near_live: boolean;
             per_s: null | number;
             left_s: null | number;
             requested_at: string;
             started_at: null | string;
             replaced_at: null | string;
+            is_rolled_back: boolean;
             from_offsets: null | string;
             to_offsets: null | string;
             topics: null | string[];
@@ -2061,6 +2110,7 @@ export interface components {
             anomalies: string[];
             low: null | number;
             high: null | number;
+            dates?: null | string[];
         };
         ScheduleDetails: {
             charts: components["schemas"]["ScheduleGroupChart"][];
@@ -2072,6 +2122,7 @@ export interface components {
             group: null | string;
             state: components["schemas"]["ScheduleState"];
             reason: string;
+            finding: null | components["schemas"]["AlertFinding"];
         };
         ScheduleGroupChart: {
             group: components["schemas"]["ScheduleGroup"];
@@ -2083,12 +2134,14 @@ export interface components {
         };
         ScheduleResponse: {
             name: string;
+            title: null | string;
             source: string;
             algorithm: null | string;
             metric: string;
             bucket: null | string;
             state: components["schemas"]["ScheduleState"];
             reason: string;
+            finding: null | components["schemas"]["AlertFinding"];
             state_since: string;
             last_run_at: null | string;
             next_run_at: null | string;
@@ -2110,9 +2163,20 @@ export interface components {
             kind: string;
             count: number;
         };
+        SenderDismissal: {
+            all?: boolean;
+            project_id?: null | string;
+            user_id?: null | string;
+            group?: null | string;
+        };
         SharedCacheCounts: {
             hits: number;
             misses: number;
+        };
+        Silence: {
+            subject: components["schemas"]["Subject"];
+            from: string;
+            to: null | string;
         };
         SingleEvent: {
             timestamp: string;
@@ -2143,6 +2207,7 @@ export interface components {
             at: string;
             state: components["schemas"]["ScheduleState"];
             reason: string;
+            finding: null | components["schemas"]["AlertFinding"];
         };
         Statement: {
             month: string;
@@ -2266,6 +2331,11 @@ export interface components {
             expires_at: string;
             ended_at: null | string;
             ended_by: null | string;
+        };
+        Subject: {
+            project_id: null | string;
+            user_id: null | string;
+            group: null | string;
         };
         SuggestedTotals: {
             rows: number;
@@ -2991,6 +3061,42 @@ export interface operations {
             200: {
                 content: {
                     "application/json": components["schemas"]["MetricDefinitions"];
+                };
+            };
+        };
+    };
+    GetNames: {
+        parameters: {
+            query?: {
+                format?: string;
+                bom?: boolean;
+                escape_formulas?: boolean;
+                separator?: string;
+                decimal?: string;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["NameRow"][];
+                    "text/csv": components["schemas"]["NameRow"][];
+                };
+            };
+        };
+    };
+    SetNames: {
+        parameters: {
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["NameRow"][];
+                "text/csv": components["schemas"]["NameRow"][];
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["NamesSet"];
                 };
             };
         };
@@ -4011,6 +4117,22 @@ export interface operations {
         };
         responses: never;
     };
+    PreviewDraftSchedule: {
+        parameters: {
+        };
+        requestBody: {
+            content: {
+                "application/json": unknown;
+            };
+        };
+        responses: {
+            200: {
+                content: {
+                    "application/json": components["schemas"]["DraftOutcome"];
+                };
+            };
+        };
+    };
     Compute: {
         parameters: {
         };
@@ -4182,6 +4304,25 @@ export interface operations {
         parameters: {
             path: {
                 name: string;
+            };
+        };
+        responses: {
+            202: {
+                content: {
+                    "application/json": components["schemas"]["ScheduleResponse"];
+                };
+            };
+        };
+    };
+    DismissSilentSenders: {
+        parameters: {
+            path: {
+                name: string;
+            };
+        };
+        requestBody: {
+            content: {
+                "application/json": components["schemas"]["SenderDismissal"];
             };
         };
         responses: {

@@ -161,7 +161,8 @@ function ActionDialog({ verb, target, onClose }: { verb: Verb; target: Target; o
             type="button"
             class={isRedrive || isDone ? 'primary' : 'danger'}
             aria-busy={action.isRunning}
-            onClick={() => (isDone ? onClose() : action.run(false))}
+            // The second click of a double click must not confirm a warning that the first one has just caused.
+            onClick={event => event.detail < 2 && (isDone ? onClose() : action.run(false))}
           >
             {isDone ? 'Done' : run && predictsFailure(run) ? 'Redrive anyway' : `${verb} ${records}`}
           </button>

@@ -50,20 +50,26 @@ export function AlertDialog({ view, from, onClose }: AlertDialogProps): VNode {
     new Promise(resolve => setTimeout(resolve, TYPING_PAUSE_MS)).then(() => judge(signal)),
   );
   // A request whose response was lost may have saved the alert, so the next one must replace it.
-  const name = useRef<string>(undefined);
+  const unconfirmed = useRef<string>(undefined);
 
   async function save({ title = '' }: Record<string, string>): Promise<void> {
-    // An engine that is down doesn't make the alert wrong.
+    // A failure may have been temporary. And an engine that is down doesn't make the alert wrong.
     const outcome =
-      preview.data ??
-      (await judge().catch(error => (error instanceof ApiError && error.status > 500 ? null : Promise.reject(error))));
+      preview.data && preview.data.state !== 'failing'
+        ? preview.data
+        : await judge().catch(error =>
+            error instanceof ApiError && error.status > 500 ? null : Promise.reject(error),
+          );
     if (outcome?.state === 'failing') throw new Error(t("This alert couldn't check its data, so it wasn't created."));
-    name.current ??= chooseName(view, condition, title, (await request('get', SCHEDULES, {})).schedules);
-    await request('put', SCHEDULE, {
-      path: { name: name.current },
-      body: { ...body, title: title.trim() || undefined },
-    });
-    navigate(pageUrl('alerts', { name: name.current }));
+    const name =
+      unconfirmed.current ?? chooseName(view, condition, title, (await request('get', SCHEDULES, {})).schedules);
+    await request('put', SCHEDULE, { path: { name }, body: { ...body, title: title.trim() || undefined } }).catch(
+      error => {
+        if (!(error.status >= 400 && error.status < 500)) unconfirmed.current = name;
+        throw error;
+      },
+    );
+    navigate(pageUrl('alerts', { name }));
   }
 
   return (

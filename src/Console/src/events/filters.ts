@@ -65,8 +65,17 @@ export function readFilters(text = '[]'): Filter[] {
   }
 }
 
+/** A request has one filter, a list of them, or the value of each key. */
+export type Conditions = string | string[] | Record<string, unknown> | null;
+
+export function readConditions(conditions?: Conditions): Filter[] {
+  return typeof conditions === 'string' || Array.isArray(conditions)
+    ? [conditions].flat().flatMap(parseFilter)
+    : Object.entries(conditions ?? {}).map(([key, value]) => groupFilter(key, `${value}`));
+}
+
 /** The reverse of `filterText`. A text that isn't a filter gives none. */
-export function parseFilter(text: string): Filter[] {
+function parseFilter(text: string): Filter[] {
   const [, key, operator, value] = /^((?:\\.|[^\\=<>!]|!(?!=))+)(!=|[<>]=?|=)(.*)$/s.exec(text) ?? [];
   if (key === undefined || value === undefined) return [];
   const start = [key.replace(/\\(.)/gs, '$1'), operator as Filter[1]] as const;

@@ -1,5 +1,6 @@
 using Pipeline.Contracts.Labels;
 using Pipeline.Features.Labels.Agreement;
+using Pipeline.Features.People.Team;
 
 namespace Pipeline.Features.Labels.Scoring;
 

@@ -4,6 +4,7 @@ using Pipeline.Analysis.Labels;
 using Pipeline.Contracts.Analysis;
 using Pipeline.Contracts.Labels;
 using Pipeline.Features.Labels.Agreement;
+using Pipeline.Features.People.Team;
 using Pipeline.Hosting;
 
 namespace Pipeline.Features.Labels.Scoring;

@@ -1,4 +1,5 @@
 using Pipeline.Features.Pay.Rates;
+using Pipeline.Features.People.Team;
 
 namespace Pipeline.Features.Pay.Pricing;
 

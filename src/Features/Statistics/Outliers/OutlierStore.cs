@@ -1,3 +1,5 @@
+using Pipeline.Features.People.Team;
+
 namespace Pipeline.Features.Statistics.Outliers;
 
 /// <summary>Looks up open outliers for a team lead, and records the decisions.</summary>

@@ -57,7 +57,8 @@ sealed class ScheduleAlerts(ScheduleStates states, AdvisorOptions options)
         var groups = firing.Where(group => options.AlertOnUsers || group.Subject.UserId is null).ToList();
         var unlisted = groups.Find(group => group.Finding?.Kind == FindingKind.Unlisted);
         groups.Remove(unlisted!);
-        var rest = Math.Max(0, groups.Count - AlertsMax) + (unlisted?.Finding!.Value ?? 0);
+        // If none of the listed groups may be sent, the unlisted ones are people too.
+        var rest = groups is [] ? 0 : Math.Max(0, groups.Count - AlertsMax) + (unlisted?.Finding!.Value ?? 0);
         foreach (var group in groups.Take(AlertsMax))
             yield return Create(group.Alert!, group.Subject, isOverflow: false, group.Finding?.IsLate == true) with
             {

@@ -10,7 +10,12 @@ static class Outages
 {
     public static Bottleneck? Find(List<Instance> instances)
     {
-        var groups = FindingGroup.Of(InstanceFindings.Of(instances, ingestServers: [], usesRegistered: false));
+        // This subject means that live processors have all of the dead one's consumers.
+        var groups = FindingGroup.Of([
+            .. InstanceFindings
+                .Of(instances, ingestServers: [], usesRegistered: false)
+                .Where(found => found is not { Cause: Causes.ProcessorsDown, Subject: "engine" }),
+        ]);
         if (groups.Find(group => Causes.IsCritical(group.Main)) is not { Main: var finding, Fix: var fix })
             return null;
         var (kind, summary) = finding.Cause switch

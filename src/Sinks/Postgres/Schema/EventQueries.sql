@@ -139,14 +139,17 @@ BEGIN
     USING p_from, p_to, p_minimum;
 END $$;
 
--- When a field was last an array or an object, which are stored as null, and when it last had another value.
+-- When a field was last an array or an object, which are stored as null, and when it last had another value. An event
+-- also passes a condition if that condition's key, in p_keys, is an array.
 CREATE FUNCTION internal_event_last_array(p_tenant text, p_from timestamptz, p_to timestamptz, p_name text, p_filters jsonb,
-    p_field text, p_conditions text[], OUT array_at timestamptz, OUT plain_at timestamptz)
+    p_field text, p_conditions text[], p_keys text[], OUT array_at timestamptz, OUT plain_at timestamptz)
 LANGUAGE plpgsql STABLE SET jit = off AS $$
 BEGIN
     EXECUTE format($sql$SELECT max(e.occurred_at) FILTER (WHERE e.texts -> $3 = 'null'),
-            max(e.occurred_at) FILTER (WHERE e.texts -> $3 <> 'null' OR e.numbers ? $3) FROM %s$sql$,
-        pipeline.internal_event_source(p_tenant, p_name, p_filters, p_conditions))
+            max(e.occurred_at) FILTER (WHERE e.texts -> $3 <> 'null' OR e.numbers ? $3) FROM %s %s$sql$,
+        pipeline.internal_event_source(p_tenant, p_name, p_filters),
+        (SELECT string_agg(format($sql$AND (%s OR e.texts -> %L = 'null')$sql$, pipeline.internal_event_condition(p_tenant, c),
+            CASE WHEN key LIKE 'data.%' THEN substr(key, 6) END), ' ') FROM unnest(p_conditions, p_keys) AS u (c, key)))
     INTO array_at, plain_at USING p_from, p_to, substr(p_field, 6);
 END $$;
 

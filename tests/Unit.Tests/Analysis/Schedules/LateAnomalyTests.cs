@@ -62,6 +62,22 @@ public sealed class LateAnomalyTests
         );
 
     [Fact]
+    public void A_new_title_is_no_new_definition()
+    {
+        byte[] Digest(string title) =>
+            StoredSchedule
+                .Read(
+                    "default",
+                    "s",
+                    JsonElement.Parse(
+                        $$"""{"title":"{{title}}","cron":"0 * * * *","input":{"name":"a","silent_for":"1h"} }"""
+                    )
+                )
+                .Digest;
+        Assert.Equal(Digest("Old"), Digest("New"));
+    }
+
+    [Fact]
     public void A_mean_of_zero_in_an_empty_bucket_is_a_change() =>
         Assert.Equal("Ok Firing", Runs([5, null, 5, 5, 5, 5], [5, 0, 5, 5, 5, 5]));
 
@@ -85,6 +101,32 @@ public sealed class LateAnomalyTests
         _schedule = Read(input);
         Run(Rear, [5, 5, 5, 5, 5, 5]);
         Assert.Equal(state, $"{Run(Front, [0, 0, value, 5, 5, 5]).State}");
+    }
+
+    [Fact]
+    public void A_group_that_returns_does_not_fire_for_the_zeros_of_its_absence()
+    {
+        _schedule = Read("metric: count");
+        _groups = [new(Front, ScheduleState.Ok, "") { Judged = new(Due.AddDays(-9), [], []) }];
+        Run(Rear, [5, 5, 5, 5, 5, 5]);
+        Assert.Equal("Ok", Runs([0, 0, 0, 0, 0, 5]));
+    }
+
+    [Fact]
+    public void The_group_without_the_field_does_not_fire_for_empty_buckets()
+    {
+        _schedule = Read("metric: count");
+        Assert.Equal(ScheduleState.Ok, Run(new(null, null, "data.sensor=(none)"), [5, 0, 0, 0, 0, 0]).State);
+        Assert.Equal(ScheduleState.Firing, Run(Front, [5, 0, 0, 0, 0, 0]).State);
+    }
+
+    [Fact]
+    public void One_groups_fault_is_not_reported_for_a_group_that_has_left()
+    {
+        Run(Front, [5, 5, 5, 5, 5, 5]);
+        var other = Rear with { Group = "data.sensor=other" };
+        var verdict = Finish(new([new(Rear, ScheduleState.Failing, "Wrong."), new(other, ScheduleState.Ok, "Fine.")]));
+        Assert.Equal(ScheduleState.NoData, verdict.Groups.Single(group => group.Subject == Front).State);
     }
 
     [Fact]

@@ -1,6 +1,6 @@
 // The fields that select a custom event. A link from its chart fills them in.
 import type { VNode } from 'preact';
-import { useState } from 'preact/hooks';
+import { useRef, useState } from 'preact/hooks';
 import { canSeeTeam, me } from '../../api/identity';
 import { useQuery } from '../../api/useQuery';
 import { describeFilter, filterText, readFilters, writeFilters } from '../../events/filters';
@@ -13,6 +13,7 @@ import { selectedProject } from '../../shell/selection';
 import { Field } from '../../ui/Form';
 import { compareText } from '../../ui/format';
 import { Icon } from '../../ui/Icon';
+import { ErrorMessage } from '../../ui/Messages';
 import type { Algorithm, AnalysisInput } from '../engine';
 import { options } from './options';
 import { initialDays, readWindow, WindowFields } from './window';
@@ -28,7 +29,11 @@ export function CustomEventFields({ algorithm }: { algorithm: Algorithm }): VNod
     project_id: selectedProject(),
   });
   const scope = { days, project_id: me.project_id ?? undefined };
-  const events = useQuery('/api/v1/stats/events', canSeeTeam() ? { query: scope } : null).data?.events;
+  const list = useQuery('/api/v1/stats/events', canSeeTeam() ? { query: scope } : null);
+  // Without the fields, the form would fall back to a count while other days load.
+  const loaded = useRef(list.data);
+  loaded.current = list.data ?? loaded.current;
+  const events = loaded.current?.events;
   const name = chosen.name || events?.[0]?.name;
   const fields = events?.find(event => event.name === name)?.fields ?? [];
   const keys = [...fields.map(field => `data.${field.name}`).sort(compareText), ...ATTRIBUTES.keys()];
@@ -91,6 +96,7 @@ export function CustomEventFields({ algorithm }: { algorithm: Algorithm }): VNod
         {select('project_id', t('Project'), [...projects])}
         <WindowFields isSeries={metric !== 'values'} onDays={setDays} />
       </div>
+      <ErrorMessage error={list.error} onRetry={list.reload} />
       <LinkedFilters />
     </>
   );

@@ -1,5 +1,5 @@
 import type { VNode } from 'preact';
-import { filterText } from '../../events/filters';
+import { type Conditions, filterText, readConditions } from '../../events/filters';
 import { t } from '../../i18n/messages';
 import { Card, Properties } from '../../ui/Card';
 import { saveFile } from '../../ui/files';
@@ -82,21 +82,15 @@ function Subject({ analysis, people }: { analysis: Analysis; people: Map<string,
     metric && metricName(metric),
     value,
     events.distinct,
-    ...filterTexts(events.share),
+    ...readConditions(events.share as Conditions).map(filterText),
     name,
-    ...filterTexts(filter),
+    ...readConditions(filter as Conditions).map(filterText),
     events.group_by && t('Grouped by {keys}', { keys: formatList([events.group_by].flat().map(String)) }),
     project && (projects.get(project) ?? project),
     user && (people.get(user) ?? user),
     [...times.slice(0, 1), ...times.slice(1).slice(-1)].map(formatBucket).join(' – '),
   ];
   return <>{parts.filter(Boolean).join(' · ')}</>;
-}
-
-/** A request has one filter, a list of them, or the value of each key. */
-function filterTexts(filters: unknown): string[] {
-  if (typeof filters === 'string' || Array.isArray(filters)) return [filters].flat();
-  return Object.entries(filters ?? {}).map(([key, value]) => filterText([key, '=', `${value}`]));
 }
 
 function summarize({ result, metadata }: Analysis, { outliers }: Layout, people: Map<string, string>): string | false {

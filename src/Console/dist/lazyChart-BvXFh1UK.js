@@ -1,1 +1,0 @@
-export{t as Chart}from"./Chart-6dCLw3Ev.js";
