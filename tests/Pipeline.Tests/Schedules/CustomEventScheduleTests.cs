@@ -51,7 +51,8 @@ public sealed class CustomEventScheduleTests : IDisposable
         await AssertRequestsAsync(api);
         await AssertPreviewsAsync(api);
 
-        await EndedAsync(pipeline, 8);
+        // The events of misspelled and of hidden are in the group (none).
+        await EndedAsync(pipeline, 10);
         var alerts = await alertmanager.UntilAsync("both fire", all =>
             all.Count(a => a.Name == "AnalysisAnomaly") >= 2
         );
@@ -67,7 +68,7 @@ public sealed class CustomEventScheduleTests : IDisposable
         var page = await new Viewer(pipeline.Database.Uri).FollowAsync($"/grafana{alert.Annotations["dashboard_url"]}");
         Assert.Equal("data.sensor=front", Assert.Single(page["Did the runs succeed?"].Column("For")).Text);
         Assert.Equal(
-            3,
+            5,
             await pipeline.CountAsync("pipeline.panel_latest_runs WHERE metadata ->> 'group' = group_label")
         );
         // Only Ada has a day without events. Bob's first one was yesterday.

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Pipeline.Operations.Doctor;
+using Pipeline.Operations.Advisor.Rules;
 using Pipeline.Operations.Instances;
 
 namespace Pipeline.Unit.Tests.Operations.Instances;
@@ -63,6 +64,15 @@ public sealed class InstanceFindingsTests
         var engine = Process(name, "events-postgres,engine");
         engine = engine with { Heartbeat = engine.Heartbeat with { Address = "http://127.0.0.1:1/" } };
         Assert.Empty(InstanceFindings.Of([Ingest, Process(name, "ingest"), engine], [], usesRegistered: true));
+    }
+
+    [Fact]
+    public void A_dead_processor_is_an_outage_only_if_no_other_has_its_consumers()
+    {
+        var (live, dead) = (Process("a", "events-postgres"), Process("b", "events-postgres") with { IsLive = false });
+
+        Assert.Null(Outages.Find([live, dead]));
+        Assert.Equal("consumer_stopped", Outages.Find([dead])?.Kind);
     }
 
     static Instance Process(string name, string roles, string version = "1") =>
