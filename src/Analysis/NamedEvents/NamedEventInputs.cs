@@ -78,11 +78,9 @@ sealed class NamedEventInputs(NamedEventReader reader, StoredQueries queries)
     {
         // No index finds one user's events, so each run for a new user would read the name's whole history.
         var from = isScheduled ? query.Scope.Edges[0].AddDays(-90) : TimeLimits.Beginning;
-        var before = query.Scope with { Edges = [from, query.Scope.Edges[0]] };
-        if ((await reader.ReadRowsAsync(new(before, query.Name), 1, null, cancellationToken)).Rows.Count > 0)
-            return 0;
-        return await reader.ReadSeriesAsync(new(query.Scope, query.Name), cancellationToken) is [var first, ..]
-            ? first.Bucket
+        var all = new NamedEventQuery(query.Scope with { Edges = [from, query.Scope.Edges[^1]] }, query.Name);
+        return await reader.ReadFirstTimeAsync(all, cancellationToken) is { } first
+            ? query.Scope.Edges.Skip(1).Count(end => end <= first)
             : -1;
     }
 

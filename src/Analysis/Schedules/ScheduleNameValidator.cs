@@ -11,6 +11,12 @@ namespace Pipeline.Analysis.Schedules;
 /// </summary>
 static class ScheduleNameValidator
 {
+    /// <returns>The reason for the state <c>failing</c>, or null if the algorithm may exist.</returns>
+    public static string? FindUnknownAlgorithm(Schedule schedule, AnalysisSettings settings, bool runsAnalyses) =>
+        FindUnknown([schedule], schedule.Name, settings, runsAnalyses) is []
+            ? null
+            : $"There is no algorithm {NearNames.Shown(schedule.Algorithm)}. GET algorithms lists them.";
+
     /// <summary>
     /// Returns the errors for <c>--validate</c>. There are none if this process has no schedules, or if the file or the
     /// settings are invalid, which is reported elsewhere.

@@ -101,6 +101,10 @@ sealed class NamedEventReader(NpgsqlDataSource database)
             )
             .ToListAsync<(string?[], DateTime)>(cancellationToken);
 
+    /// <returns>The time of the oldest event of the query's name, window, user and project, if there is one.</returns>
+    public Task<DateTime?> ReadFirstTimeAsync(NamedEventQuery query, CancellationToken cancellationToken) =>
+        Call("internal_event_first_time($1, $2, $3, $4, $5::jsonb)", query).SingleAsync<DateTime?>(cancellationToken);
+
     /// <returns>
     /// Each group's times without events that are longer than <paramref name="minimum"/>, newest first. The time after
     /// a group's newest event has no end, and is always returned.

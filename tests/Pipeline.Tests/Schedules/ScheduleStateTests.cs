@@ -127,6 +127,7 @@ public sealed class ScheduleStateTests
             ("two-arrays", Limit("'name':'list','filter':['data.errors=timeout','data.tags=gpu']"), "failing", "array"),
             ("array-elsewhere", Limit("'name':'list','filter':['data.errors=other','tool!=null']"), "ok", ""),
             ("old-array-group", Limit("'name':'was-list','each':'data.errors'"), "failing", "array"),
+            ("misspelled-without-job", Limit("'name':'unknown','each':'user'", "treshold"), "failing", "treshold"),
             ("weekend", Limit($"'name':'friday',{Max}"), "no_data", ""),
             ("never-sent", Limit("'name':'unknown'"), "no_data", ""),
             ("unknown-project", Limit("'metric':'errors','project_id':'unknown'"), "no_data", ""),

@@ -17,6 +17,7 @@ sealed record PreviewRun(Verdict Verdict, List<PreviewJob> Jobs, int TotalJobs);
 /// cache.
 /// </summary>
 sealed class PreviewRunner(
+    AnalysisSettings settings,
     ScheduledRuns runs,
     RunJudge judge,
     SilenceJudge silence,
@@ -53,6 +54,8 @@ sealed class PreviewRunner(
             );
 
         var subjects = await runs.FindSubjectsAsync(schedule, due, cancellationToken);
+        if (subjects is [] && ScheduleNameValidator.FindUnknownAlgorithm(schedule, settings, true) is { } unknown)
+            return new(Verdict.Failure(unknown), [], 0);
         subjects.RemoveAll(s => projectId is not null && s.ProjectId != projectId);
         List<PreviewJob> jobs = [];
         var started = clock.GetTimestamp();

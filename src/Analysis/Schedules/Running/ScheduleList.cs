@@ -97,9 +97,7 @@ sealed class ScheduleList(
 
     /// <returns>The reason for the state <c>failing</c>, or null if the algorithm may exist.</returns>
     public string? FindUnknownAlgorithm(Schedule schedule) =>
-        ScheduleNameValidator.FindUnknown([schedule], FileName, settings, runsAnalyses) is []
-            ? null
-            : $"There is no algorithm {NearNames.Shown(schedule.Algorithm)}. GET algorithms lists them.";
+        ScheduleNameValidator.FindUnknownAlgorithm(schedule, settings, runsAnalyses);
 
     /// <returns>One message for each unknown algorithm or metric and each invalid query in the file.</returns>
     /// <exception cref="ScheduleException"/>

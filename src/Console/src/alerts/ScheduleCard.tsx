@@ -77,7 +77,9 @@ export function ScheduleCard(props: ScheduleCardProps): VNode {
       <div>
         <p>{describeReason(schedule)}</p>
         <p class="muted">
-          {describeSchedule(schedule).join(' · ')} {chart && <a href={chart}>{t('Open the chart')}</a>}
+          {describeSchedule(schedule).join(' · ')}
+          {chart && ' · '}
+          {chart && <a href={chart}>{t('Open the chart')}</a>}
         </p>
         <p class="muted small">{facts.filter(Boolean).join(' · ')}</p>
         {!props.notifiesOfUsers && schedule.groups.some(group => group.state === 'firing' && group.user_id) && (

@@ -121,8 +121,18 @@ BEGIN
     USING p_from, p_to, p_limit;
 END $$;
 
--- The times between a group's events that are longer than p_minimum, which is at least a minute, and the time after its
--- newest event. Only the first and the last event of each minute are sorted.
+-- The time of the name's oldest event. The index has the buckets in order, so the search ends with the first one.
+CREATE FUNCTION internal_event_first_time(p_tenant text, p_from timestamptz, p_to timestamptz, p_name text, p_filters jsonb,
+    OUT first_at timestamptz)
+LANGUAGE plpgsql STABLE SET jit = off SET enable_seqscan = off SET enable_bitmapscan = off AS $$
+BEGIN
+    EXECUTE format('SELECT e.occurred_at FROM %s ORDER BY e.bucket, e.occurred_at LIMIT 1',
+        pipeline.internal_event_source(p_tenant, p_name, p_filters))
+    INTO first_at USING p_from, p_to;
+END $$;
+
+-- The times between a group's events that are longer than p_minimum, and the time after its newest event. No such
+-- pause fits into a bin of that length, so only the first and the last event of each bin are sorted.
 CREATE FUNCTION internal_event_pauses(p_tenant text, p_from timestamptz, p_to timestamptz, p_name text, p_filters jsonb,
     p_group_by text[], p_conditions text[], p_minimum interval)
 RETURNS TABLE (keys text[], starts_at timestamptz, ends_at timestamptz)
@@ -132,7 +142,7 @@ BEGIN
         SELECT * FROM (
             SELECT keys, last_at, lead(first_at) OVER (PARTITION BY keys ORDER BY first_at) AS next_at
             FROM (SELECT ARRAY[%s]::text[] COLLATE "default" AS keys, min(e.occurred_at) AS first_at, max(e.occurred_at) AS last_at
-                FROM %s GROUP BY 1, date_bin('1 minute', e.occurred_at, 'epoch')) AS minutes) AS pauses
+                FROM %s GROUP BY 1, date_bin($3, e.occurred_at, 'epoch')) AS bins) AS pauses
         WHERE (next_at - last_at > $3) IS NOT FALSE ORDER BY next_at DESC, last_at DESC$sql$,
         array_to_string(ARRAY(SELECT pipeline.internal_event_key(p_tenant, key) FROM unnest(p_group_by) AS key), ', '),
         pipeline.internal_event_source(p_tenant, p_name, p_filters, p_conditions))
@@ -195,5 +205,5 @@ BEGIN
 END $$;
 
 REVOKE ALL ON FUNCTION internal_event_part, internal_event_groups, internal_event_series, internal_event_values,
-    internal_event_last_times, internal_event_pauses, internal_event_last_array, internal_event_is_custom,
-    internal_event_rows FROM PUBLIC;
+    internal_event_last_times, internal_event_first_time, internal_event_pauses, internal_event_last_array,
+    internal_event_is_custom, internal_event_rows FROM PUBLIC;

@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
-using Pipeline.Operations.Doctor;
 using Pipeline.Operations.Advisor.Rules;
+using Pipeline.Operations.Doctor;
 using Pipeline.Operations.Instances;
 
 namespace Pipeline.Unit.Tests.Operations.Instances;
