@@ -175,7 +175,11 @@ sealed class StoredInputs(
             .Range(0, all.Count)
             .FirstOrDefault(i => all[i].Value is not (0 or double.NaN) || result.Values(i).Events > 0, -1);
         if (first != 0 && !await queries.RunAsync(t => metrics.HasEarlierEventsAsync(scope, t), cancellationToken))
-            all.RemoveRange(0, CountBucketsBeforeFirstEvent(first, requireKnown));
+        {
+            var isKnown =
+                requireKnown || await queries.RunAsync(t => metrics.IsKnownAsync(scope, t), cancellationToken);
+            all.RemoveRange(0, CountBucketsBeforeFirstEvent(first, isKnown));
+        }
         var buckets = all.FindAll(b => !(input.SkipEmpty && double.IsNaN(b.Value)));
         var values = buckets.Select(b => b.Value).ToArray();
         return new StoredInput(
@@ -195,8 +199,9 @@ sealed class StoredInputs(
     /// haven't started keeps them all, so that a lower limit fires for events that never come.
     /// </summary>
     /// <param name="first">The bucket of the first event, or -1 if there is none by the end of the window.</param>
-    public static int CountBucketsBeforeFirstEvent(int first, bool requireKnown) =>
-        first < 0 && requireKnown
+    /// <param name="hasEvents">Whether there are events at any time.</param>
+    public static int CountBucketsBeforeFirstEvent(int first, bool hasEvents) =>
+        first < 0 && hasEvents
             ? throw new AnalysisException(
                 new(AnalysisFaultCode.TooFewValues, "The window ends before the first event.", "/input/events")
             )

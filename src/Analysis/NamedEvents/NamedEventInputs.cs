@@ -47,14 +47,17 @@ sealed class NamedEventInputs(NamedEventReader reader, StoredQueries queries)
             var rows = await queries.RunAsync(token => reader.ReadSeriesAsync(query, token), cancellationToken);
             await RequireKnownNamesAsync(hasValues: rows.Exists(row => query.Value is null || row.Sum is not null));
             // The first event may be among those that have expired or need a replay.
-            var start =
+            var first =
                 rows is [{ Bucket: 0 }, ..] || (gaps.ExpiredBefore ?? gaps.ReplayNeededBefore) is not null
-                    ? 0
+                    ? edges[0]
                     : await queries.RunAsync(
-                        token => FindFirstBucketAsync(query, isScheduled: !requireKnown, token),
+                        token => FindFirstTimeAsync(query, isScheduled: !requireKnown, token),
                         cancellationToken
                     );
-            start = CountBucketsBeforeFirstEvent(start, requireKnown);
+            var start = CountBucketsBeforeFirstEvent(
+                first < edges[^1] ? edges.Skip(1).Count(end => end <= first) : -1,
+                hasEvents: requireKnown || first is not null
+            );
             result = NamedEventSeries.CreateInput(input, window with { From = edges[start] }, query.Scope, rows, gaps);
         }
         return result with { Events = result.Events with { Warnings = [.. FindWarnings(gaps)] } };
@@ -73,15 +76,12 @@ sealed class NamedEventInputs(NamedEventReader reader, StoredQueries queries)
     }
 
     /// <summary>Ignores the filters, because a count of 0 is true once events of this name arrive.</summary>
-    /// <returns>The bucket of the name's first event, 0 if that is before the window, or else -1.</returns>
-    async Task<int> FindFirstBucketAsync(NamedEventQuery query, bool isScheduled, CancellationToken cancellationToken)
+    Task<DateTime?> FindFirstTimeAsync(NamedEventQuery query, bool isScheduled, CancellationToken cancellationToken)
     {
         // No index finds one user's events, so each run for a new user would read the name's whole history.
         var from = isScheduled ? query.Scope.Edges[0].AddDays(-90) : TimeLimits.Beginning;
-        var all = new NamedEventQuery(query.Scope with { Edges = [from, query.Scope.Edges[^1]] }, query.Name);
-        return await reader.ReadFirstTimeAsync(all, cancellationToken) is { } first
-            ? query.Scope.Edges.Skip(1).Count(end => end <= first)
-            : -1;
+        var all = new NamedEventQuery(query.Scope with { Edges = [from, TimeLimits.End] }, query.Name);
+        return reader.ReadFirstTimeAsync(all, cancellationToken);
     }
 
     const string ReplayNeeded = "An earlier release stored events without what this query needs. A replay adds it.";

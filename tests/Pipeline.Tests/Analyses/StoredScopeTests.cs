@@ -23,6 +23,10 @@ public sealed class StoredScopeTests : IDisposable
                 input: { metric: annotations_completed, window: 9d, each: user, least_days: 3 } }
             - { name: gaps, algorithm: threshold, parameters: { max: 5 }, cron: "0 0 1 1 *",
                 input: { name: load, metric: max, value: data.ms, window: 9d, skip_empty: true } }
+            - { name: work, algorithm: threshold, parameters: { min: 1 }, cron: "0 0 1 1 *",
+                input: { metric: annotations_completed, project_id: p, window: 9d } }
+            - { name: loads, algorithm: threshold, parameters: { min: 1 }, cron: "0 0 1 1 *",
+                input: { name: load, window: 9d } }
             """
         );
         await using var pipeline = await (await PipelineUnderTest.CreateAsync(1)).WithAnalysisAsync(1);
@@ -61,6 +65,12 @@ public sealed class StoredScopeTests : IDisposable
         // Neither id has three days on its own, and the days before Ada's first aren't below the limit.
         Assert.Matches(@"ada\b.*\n  Anomalies: 2024-03-08\S*( \(0\))?\n", await PreviewAsync("people"));
         Assert.Contains("Anomalies: 2024-03-08", await PreviewAsync("gaps"), StringComparison.Ordinal);
+        // On the day of the first event, the window has only the days before it.
+        foreach (var (schedule, day) in ((string, int)[])[("work", 4), ("loads", 5)])
+            Assert.Equal(
+                "no_data",
+                $"{(await PostAsync($"schedules/{schedule}/preview?at=2024-03-0{day}", "{}"))["state"]}"
+            );
     }
 
     static string Work(string user, int day) =>
