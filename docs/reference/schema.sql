@@ -712,6 +712,7 @@ CREATE TABLE control.redrives (
     to_offset bigint NOT NULL
 );
 CREATE INDEX redrives_consumer_topic_id_partition_offset_idx ON control.redrives (consumer, topic_id, partition, "offset");
+ALTER TABLE control.redrives REPLICA IDENTITY FULL;
 
 -- A replay's range in each partition.
 CREATE TABLE control.replay_logs (

@@ -118,8 +118,8 @@ def test_analyze_takes_numpy_and_pandas_values_and_treats_nan_as_missing(client)
 
 
 def test_the_warnings_of_analyses_and_jobs_are_passed_on(client, loads):
-    # The window ends before the first event, so no event in it has the field.
-    window = {"from": (START - timedelta(hours=2)).isoformat(), "to": START.isoformat()}
+    # The window starts after the last event, so no event in it has the field.
+    window = {"from": (START + timedelta(hours=1)).isoformat(), "to": (START + timedelta(hours=2)).isoformat()}
     counts = {"events": {"name": loads, "filter": "data.ms>=0", "bucket": "hour", **window}}
     with pytest.warns(PipelineWarning) as caught:
         responses = [client.analyze("max", counts), client.wait_for_job(client.submit_job("max", counts))]

@@ -46,7 +46,7 @@ public sealed class PythonEngineTests
         );
         var outcome = await CallAsync(engine, "kmeans", [1, 2, 3, 4, 5], """{"k": 2}""");
         Assert.Equal(2.5, outcome.Result!.Json.GetProperty("inertia").GetDouble(), 1e-12);
-        Assert.Equal("1.2", outcome.Version);
+        Assert.Equal("1.3", outcome.Version);
         outcome = await engine.CallAsync(
             new PythonCall
             {

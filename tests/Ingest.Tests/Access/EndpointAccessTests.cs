@@ -79,7 +79,11 @@ public sealed partial class EndpointAccessTests
         };
 
     static bool ChangesSchedule(string method, string path) =>
-        (method, path) is ("PUT" or "DELETE", "/api/v1/schedules/1") or ("POST", "/api/v1/schedules/1/run");
+        (method, path)
+            is
+                ("PUT" or "DELETE", "/api/v1/schedules/1")
+                or
+                ("POST", "/api/v1/schedules/1/run" or "/api/v1/schedules/1/dismissals");
 
     static bool IsOwnPay(string path) => $"{path}/".StartsWith("/api/v1/pay/me/", StringComparison.Ordinal);
 

@@ -59,7 +59,7 @@ public sealed class CommandLineTests
         );
         var (partition, offset) = ((int)deadLetter["partition"]!, (long)deadLetter["offset"]!);
         (code, printed) = await RunAsync(ingest, "trail", $"{pipeline.Topic.Name}/{partition}/{offset}");
-        Assert.Equal((0, "dead_letter"), (code, printed.Split('\n')[0]));
+        Assert.Equal((0, "discarded"), (code, printed.Split('\n')[0]));
         (code, printed) = await RunAsync(ingest, "trail", $"{pipeline.Topic.Name}/{partition}/{offset + 1000}");
         Assert.Equal((0, "in_flight"), (code, printed.Split('\n')[0]));
         Assert.Equal(1, (await RunAsync(ingest, "trail", $"{Guid.NewGuid()}")).Code);

@@ -22,10 +22,20 @@ public sealed class SimulationTests
 
     /// <summary>
     /// Returns the transitions that never occurred, except for one that occurs once in 10,000 seeds: a process acquires
-    /// a deleted topic's partition after another process has closed it.
+    /// a deleted topic's partition after another process has closed it. Another rare one has a seed of its own.
     /// </summary>
     static IEnumerable<Transition> Uncovered(Coverage coverage) =>
-        coverage.Missing.Where(t => t != Transition.StaleTopicRefused);
+        coverage.Missing.Where(t => t is not (Transition.StaleTopicRefused or Transition.SharedSessionEnded));
+
+    /// <summary>20,000 random seeds can miss this transition.</summary>
+    [Fact]
+    public void Ending_the_shared_session_of_a_suspended_process_breaks_no_invariant()
+    {
+        var seeds = new SeedRunner(3304).Run(TimeSpan.FromMinutes(5), seedsMax: 1);
+
+        AssertNoViolation(seeds);
+        Assert.DoesNotContain(Transition.SharedSessionEnded, seeds.Coverage.Missing);
+    }
 
     [Fact]
     public void A_short_simulation_breaks_no_invariant() =>

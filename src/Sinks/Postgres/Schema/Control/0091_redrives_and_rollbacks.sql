@@ -9,6 +9,7 @@ CREATE TABLE redrives (
     to_offset     bigint NOT NULL
 );
 CREATE INDEX ON redrives (consumer, topic_id, partition, "offset");
+ALTER TABLE redrives REPLICA IDENTITY FULL;
 
 -- Whether the revision stopped being live because its promotion was undone.
 ALTER TABLE replays ADD COLUMN is_rolled_back boolean NOT NULL DEFAULT false;
