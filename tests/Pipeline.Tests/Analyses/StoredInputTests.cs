@@ -318,6 +318,15 @@ public sealed class StoredInputTests
             "INSERT INTO pipeline.members (tenant, project_id, user_id) VALUES ('default', 'p', 'u')",
             _ => 0
         );
+        // A series needs an event that isn't after its window.
+        await pipeline.Database.RowsAsync(
+            """
+            INSERT INTO rev_1.activity (log_id, tenant, user_id, project_id, bucket, event_type, tool, annotation_type,
+                events, succeeded, durations, duration_us, duration_outliers, first_at, last_at)
+            VALUES (1, 'default', 'u', 'p', '2024-01-01Z', 1, '', '', 1, 1, 0, 0, 0, '2024-01-01Z', '2024-01-01Z')
+            """,
+            _ => 0
+        );
         var tableLock = await pipeline.Database.LockAsync("pipeline.activity");
         var statistics = Enumerable
             .Range(0, Queries)
