@@ -136,7 +136,7 @@ sealed class AnalysisEngine(
         deadline.CancelAfter(request.Options.TimeoutMs);
         try
         {
-            // Schedules skip this check, because a project without events is no failure of theirs.
+            // Schedules skip this check, so that a project without events doesn't make them fail.
             var requireKnown =
                 request.RequestId?.StartsWith(Topics.ScheduledRequests, StringComparison.Ordinal) != true;
             var loaded = await storedEvents.ReadAsync(request.Tenant, eventsInput, requireKnown, deadline.Token);

@@ -198,7 +198,7 @@ sealed class StoredInputs(
     /// The buckets before the first event ever aren't zeros, so a series leaves them out. A schedule whose events
     /// haven't started keeps them all, so that a lower limit fires for events that never come.
     /// </summary>
-    /// <param name="first">The bucket of the first event, or -1 if there is none by the end of the window.</param>
+    /// <param name="first">The bucket of the first event, or -1 if no event precedes the end of the window.</param>
     /// <param name="hasEvents">Whether there are events at any time.</param>
     public static int CountBucketsBeforeFirstEvent(int first, bool hasEvents) =>
         first < 0 && hasEvents

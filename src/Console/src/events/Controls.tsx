@@ -2,11 +2,11 @@ import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { Schema } from '../api/client';
 import { t } from '../i18n/messages';
-import { currentUrl, setParams } from '../shell/location';
+import { setParams } from '../shell/location';
 import { compareText } from '../ui/format';
-import { Icon } from '../ui/Icon';
 import { FilterDialog } from './FilterDialog';
-import { describeFilter, type Filter, filterText, withFilter, writeFilters } from './filters';
+import { FilterLinks } from './FilterLinks';
+import { describeFilter, type Filter, withFilter, writeFilters } from './filters';
 import { ATTRIBUTES } from './groups';
 import { keyOptions, Select } from './Select';
 import { availableBuckets, bucketParams, COUNTS, GROUP_PARAMS, groupParams, STATISTICS, type View } from './view';
@@ -71,17 +71,7 @@ export function Controls({ view, fields }: { view: View; fields: Schema<'SeenFie
             <bdi>{t('Share with {filter}', { filter: share.map(describeFilter).join(', ') })}</bdi>
           </button>
         )}
-        {filters.map(filter => (
-          <a
-            key={filterText(filter)}
-            class="button"
-            href={currentUrl({ filter: writeFilters(filters.filter(other => other !== filter)) })}
-          >
-            <span class="visually-hidden">{t('Remove')}</span>
-            <bdi>{describeFilter(filter)}</bdi>
-            <Icon name="close" />
-          </a>
-        ))}
+        <FilterLinks filters={filters} />
         <button type="button" onClick={() => setEditing('filter')}>
           {t('Add a filter')}
         </button>

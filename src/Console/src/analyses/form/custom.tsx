@@ -3,16 +3,16 @@ import type { VNode } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 import { canSeeTeam, me } from '../../api/identity';
 import { useQuery } from '../../api/useQuery';
-import { describeFilter, filterText, readFilters, writeFilters } from '../../events/filters';
+import { FilterLinks } from '../../events/FilterLinks';
+import { describeFilter, filterText, readFilters } from '../../events/filters';
 import { ATTRIBUTES, valueName } from '../../events/groups';
 import { keyOptions, type Option } from '../../events/Select';
 import { COUNTS, readView, SERIES, STATISTICS, selectEvents } from '../../events/view';
 import { t } from '../../i18n/messages';
-import { currentUrl, param } from '../../shell/location';
+import { param } from '../../shell/location';
 import { selectedProject } from '../../shell/selection';
 import { Field } from '../../ui/Form';
 import { compareText } from '../../ui/format';
-import { Icon } from '../../ui/Icon';
 import { ErrorMessage } from '../../ui/Messages';
 import type { Algorithm, AnalysisInput } from '../engine';
 import { options } from './options';
@@ -108,17 +108,7 @@ function LinkedFilters(): VNode {
     return <p class="muted small">{t('To filter the events, start from their chart on the Events page.')}</p>;
   return (
     <div class="row">
-      {filters.map(filter => (
-        <a
-          key={filterText(filter)}
-          class="button"
-          href={currentUrl({ filter: writeFilters(filters.filter(other => other !== filter)) })}
-        >
-          <span class="visually-hidden">{t('Remove')}</span>
-          <bdi>{describeFilter(filter)}</bdi>
-          <Icon name="close" />
-        </a>
-      ))}
+      <FilterLinks filters={filters} />
     </div>
   );
 }
