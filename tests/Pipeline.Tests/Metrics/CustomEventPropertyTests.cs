@@ -129,6 +129,10 @@ public sealed class CustomEventPropertyTests
 
     static string NameOf(PipelineEvent e) => (string)(e.Data["name"] ?? e.Data["action"])!;
 
+    // A filter needs a backslash before the text NULL, which could also mean that there is no value.
+    static string Parameter(string key, string value) =>
+        key is "user_id" or "project_id" ? $"&{key}={value}" : $"&filter={key}={(value == "NULL" ? "%5C" : "")}{value}";
+
     async Task CompareAsync()
     {
         Assert.Equal(
@@ -138,6 +142,7 @@ public sealed class CustomEventPropertyTests
                 .ToDictionary(e => (string)e!["name"]!, e => (int)e!["count"]!)
         );
         await CompareAsync(["data.frame", "data.sensor"], []);
+        await CompareAsync(["data.sensor"], new() { ["data.sensor"] = "NULL" });
         for (var i = 0; i < 20; i++)
             await CompareAsync(
                 [.. _random.GetItems(Keys, _random.Next(4)).Distinct()],
@@ -153,9 +158,7 @@ public sealed class CustomEventPropertyTests
         var (zone, bucket) = (Pick("UTC", "Europe/Berlin", "Asia/Kathmandu"), Pick("hour", "day", "month"));
         var path =
             $"stats/events/series?name=loaded&value=data.points&from=2025-10-23&to=2025-10-28&tz={zone}&bucket={bucket}&group_by={string.Join(',', keys)}"
-            + string.Concat(
-                filters.Select(f => $"&{(f.Key is "user_id" or "project_id" ? "" : "filter=")}{f.Key}={f.Value}")
-            );
+            + string.Concat(filters.Select(f => Parameter(f.Key, f.Value)));
         DateTimeOffset Local(DateTimeOffset time) => TimeZoneInfo.ConvertTimeBySystemTimeZoneId(time, zone);
         string BucketOf(DateTimeOffset time) =>
             Local(time)
