@@ -918,6 +918,7 @@ CREATE TABLE control.schedules (
     state_since timestamp with time zone NOT NULL DEFAULT now(),
     reason text NOT NULL DEFAULT 'The schedule has not run yet.'::text,
     title text,
+    outline json,
     senders bytea,
     watched_since timestamp with time zone NOT NULL DEFAULT now(),
     dismissed_before timestamp with time zone,

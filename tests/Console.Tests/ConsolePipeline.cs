@@ -36,7 +36,7 @@ public sealed class ConsolePipeline : IAsyncDisposable
             ("Pipeline__Kafka__EventTopics__0__TrustHeaders", "true"),
             ("Pipeline__Kafka__RequestTopics__0__TrustHeaders", "true"),
             ("Pipeline__Processors__Roles", "events-postgres,analysis,results-postgres,schedules"),
-            ("Pipeline__Analysis__SchedulesFile", "/dev/null"),
+            ("Pipeline__Analysis__SchedulesFile", Path.Combine(Repository.Root, "src/Console/tests/schedules.yaml")),
             ("Pipeline__Advisor__AlertmanagerUrl", _alertmanager.Url),
             ("Pipeline__Analysis__PythonFolder", Path.Combine(Repository.Root, "python"))
         );

@@ -46,6 +46,9 @@ sealed record Schedule(
     /// <summary>What the console shows instead of the name.</summary>
     public string? Title { get; init; }
 
+    /// <summary>See <see cref="ScheduleOutline"/>. A schedule of the API has its whole definition instead.</summary>
+    public string? Outline { get; init; }
+
     public JsonObject? Parameters { get; init; }
 
     public AnalysisPriority Priority { get; init; }

@@ -96,6 +96,7 @@ static class ScheduleEntry
         // A changed digest starts a run, so a schedule whose query has become invalid doesn't keep its last state.
         if (ScheduleFaults.FindInQuery(schedule.Input) is { } invalid)
             return schedule with { Fault = invalid, Digest = SHA256.HashData([.. schedule.Digest, 0]) };
+        schedule = schedule with { Outline = ScheduleOutline.Write(schedule, input) };
         if (isSilence)
             return schedule;
         // Validate a sample request now. Otherwise an invalid schedule would fail on every run.

@@ -42,7 +42,7 @@ static class StoredSchedule
             .ToList();
         if (times.Zip(times.Skip(1), (one, next) => next - one).Any(gap => gap < IntervalMin))
             throw Invalid("cron must leave at least five minutes between runs, as */5 * * * * does.");
-        return schedule with { IsStored = true, Digest = SHA256.HashData(schedule.Digest) };
+        return schedule with { IsStored = true, Outline = null, Digest = SHA256.HashData(schedule.Digest) };
 
         ScheduleException Invalid(string problem) => new(name, 0, problem);
     }

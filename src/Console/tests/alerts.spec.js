@@ -153,6 +153,19 @@ test('a card has its name, its rule and its reason in the reader’s terms, and 
   expect(Object.fromEntries(new URL(page.url()).searchParams)).toMatchObject(chart);
 });
 
+test('the card of a schedule from the file has its rule and its chart, and no way to change it', async ({ page }) => {
+  await open(page, await createKey('admin', { tenant: 'spec-file' }), 'alerts');
+  const card = page.getByRole('region', { name: 'slow-frames' });
+
+  await expect(card).toContainText('Maximum of data.ms · Daily · Above 500 · Project = 7 · data.cached = false');
+  await expect(card.getByRole('button')).toHaveText(['Run now']);
+  await card.getByRole('link', { name: 'Open the chart' }).click();
+  const chart = { name: 'frame', statistic: 'max', field: 'data.ms', project: '7' };
+  const params = Object.fromEntries(new URL(page.url()).searchParams);
+  expect(params).toMatchObject(chart);
+  expect(JSON.parse(params.filter)).toContainEqual(['data.ms', '>=', '10']);
+});
+
 test('a share is a percentage with its condition, in English and in Chinese', async ({ page }) => {
   const { key } = await createTenant();
   await send(key, [[24, { status: 500 }]]);

@@ -19,6 +19,7 @@ sealed record Notifications(bool IsSetUp, bool IsFailing, bool IncludesUsers);
 /// <param name="LastRunAt">When the last run ended.</param>
 /// <param name="Groups">The first 1,000 projects, users or groups that aren't ok, firing ones first.</param>
 /// <param name="Definition">As it was saved. Null for a schedule from the file.</param>
+/// <param name="Outline">The input, limits and time zone of a file's entry, unless they could name a person.</param>
 sealed record ScheduleResponse(
     string Name,
     string? Title,
@@ -34,7 +35,8 @@ sealed record ScheduleResponse(
     DateTime? NextRunAt,
     bool IsRunning,
     IReadOnlyList<ScheduleGroup> Groups,
-    JsonObject? Definition
+    JsonObject? Definition,
+    JsonObject? Outline
 );
 
 /// <param name="Charts">The newest values of the first 10 groups, firing ones first.</param>
@@ -81,7 +83,8 @@ sealed class ScheduleReader(ScheduleStates states, ScheduleRegistry registry, In
                 s.NextRunAt,
                 s.IsRunning,
                 [.. own.Where(g => g.Subject != Subject.Whole).Take(GroupsMax).Select(ScheduleGroup.Of)],
-                definition
+                definition,
+                JsonNode.Parse(s.Outline ?? "null")?.AsObject()
             ),
         ];
     }

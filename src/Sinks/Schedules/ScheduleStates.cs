@@ -8,6 +8,7 @@ sealed record ScheduleStatus(
     string Tenant,
     string Name,
     string? Title,
+    string? Outline,
     bool IsStored,
     string? Algorithm,
     string Metric,
@@ -41,7 +42,7 @@ sealed class ScheduleStates(NpgsqlDataSource database)
     public const int HistoryMax = 50;
 
     const string ListSql = $"""
-        SELECT tenant, name, title, is_stored, algorithm, metric, bucket, is_urgent, last_run_at, least(retry_at, next_run_at) AS next_run_at,
+        SELECT tenant, name, title, outline::text, is_stored, algorithm, metric, bucket, is_urgent, last_run_at, least(retry_at, next_run_at) AS next_run_at,
             is_active, is_erased, is_active AND phase <> 0 AS is_running,
             CASE WHEN NOT is_active OR is_late THEN 4 ELSE state END::smallint AS state,
             CASE WHEN NOT is_active THEN seen_at WHEN is_late THEN next_run_at ELSE state_since END AS state_since,

@@ -1,6 +1,8 @@
+using System.Text.Json.Nodes;
 using Pipeline.Analysis.Schedules;
 using Pipeline.Analysis.Schedules.Judging;
 using Pipeline.Analysis.Schedules.Running;
+using Pipeline.Sinks.Schedules;
 using Pipeline.Support;
 
 namespace Pipeline.Analysis.Tests.Schedules;
@@ -30,6 +32,42 @@ public sealed class ScheduleRegistryTests
 
         var row = Assert.Single(await new ScheduleStore(store.Pool).ReadWorkAsync(default));
         Assert.Equal(("upgraded", _due, 0), (row.Name, row.DueAt, row.RunId));
+    }
+
+    [Theory]
+    [InlineData("filter: { data.failed: True }", """ "filter":{"data.failed":true}""")]
+    [InlineData("filter: [tool=pc, data.ms>10]", """ "filter":["tool=pc","data.ms>10"]""")]
+    [InlineData("project_id: 12", """ "project_id":"12" """)]
+    [InlineData("user_id: ada", null)]
+    [InlineData("filter: { data.reviewer: ada }", null)]
+    [InlineData("filter: { data.reviewer: 42 }", null)]
+    [InlineData("filter: [data.user_id>=471100]", null)]
+    [InlineData("filter: [data.note!=ada]", null)]
+    [InlineData("share: [data.note=ada]", null)]
+    public async Task A_schedule_of_the_file_has_an_outline_unless_it_could_name_a_person(string input, string? json)
+    {
+        await using var store = await Store.MigratedAsync();
+        var schedule = ScheduleFile.Parse(
+            $"- {{ name: s, algorithm: threshold, parameters: {{ max: 5 }}, cron: '0 0 * * *', time_zone: Asia/Tokyo, input: {{ name: e, window: 7d, {input} }} }}",
+            "schedules.yaml"
+        )[0];
+        var expected = json is null
+            ? null
+            : JsonNode.Parse($$"""{"time_zone":"Asia/Tokyo","parameters":{"max":5},"input":{"name":"e",{{json}} } }""");
+        var registry = new ScheduleRegistry(store.Pool);
+
+        await registry.RegisterAsync(schedule, isJustLoaded: true, default);
+        await AssertOutlineAsync();
+        // The migration leaves the column empty, and an unchanged schedule isn't registered again.
+        await store.Database.RowsAsync("UPDATE control.schedules SET outline = NULL", _ => 0);
+        await registry.TouchAsync([schedule], default);
+        await AssertOutlineAsync();
+
+        async Task AssertOutlineAsync()
+        {
+            var outline = Assert.Single(await new ScheduleStates(store.Pool).ListAsync(null, default)).Outline;
+            Assert.Equal(expected?.ToJsonString(), JsonNode.Parse(outline ?? "null")?.ToJsonString());
+        }
     }
 
     [Fact]

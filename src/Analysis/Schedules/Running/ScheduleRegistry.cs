@@ -21,10 +21,10 @@ sealed class ScheduleRegistry(NpgsqlDataSource database)
     /// <summary>It skips locked rows, so that nothing can delay the others until they look removed.</summary>
     const string TouchSql = """
         WITH current AS (
-            SELECT tenant, name, g.title FROM control.schedules
-            JOIN unnest($1, $2, $3, $4) AS g(tenant, name, digest, title) USING (tenant, name, digest)
+            SELECT tenant, name, g.title, g.outline FROM control.schedules
+            JOIN unnest($1, $2, $3, $4, $5) AS g(tenant, name, digest, title, outline) USING (tenant, name, digest)
         ), touched AS (
-            UPDATE control.schedules s SET seen_at = now(), title = c.title FROM current c
+            UPDATE control.schedules s SET seen_at = now(), title = c.title, outline = c.outline::json FROM current c
             WHERE (s.tenant, s.name) = (c.tenant, c.name) AND (s.tenant, s.name) IN (
                 SELECT tenant, name FROM control.schedules JOIN current USING (tenant, name) FOR NO KEY UPDATE OF schedules SKIP LOCKED)
         )
@@ -34,8 +34,8 @@ sealed class ScheduleRegistry(NpgsqlDataSource database)
     /// <summary>A run that already has jobs is from an earlier release. Judging it continues its alerts.</summary>
     const string RegisterSql = $"""
         INSERT INTO control.schedules
-            (tenant, name, title, senders, digest, is_stored, is_personal, algorithm, metric, bucket, is_urgent, next_run_at, phase, due_at, run_id)
-        SELECT @tenant, @name, @title::text, @senders::bytea, @digest, @isStored, @isPersonal, nullif(@algorithm, ''), @metric, @bucket, @isUrgent, @nextRunAt,
+            (tenant, name, title, outline, senders, digest, is_stored, is_personal, algorithm, metric, bucket, is_urgent, next_run_at, phase, due_at, run_id)
+        SELECT @tenant, @name, @title::text, @outline::text::json, @senders::bytea, @digest, @isStored, @isPersonal, nullif(@algorithm, ''), @metric, @bucket, @isUrgent, @nextRunAt,
             (due IS NOT NULL)::int, due, CASE WHEN @runsAtOnce THEN {ScheduleStore.NewRunId} ELSE 0 END
         FROM (SELECT CASE WHEN @runsAtOnce THEN date_trunc('minute', now())
             WHEN @latestDue::timestamptz > now() - @catchUpPeriod OR EXISTS (SELECT FROM control.scheduled_runs
@@ -45,7 +45,7 @@ sealed class ScheduleRegistry(NpgsqlDataSource database)
             digest = excluded.digest, is_stored = excluded.is_stored, is_personal = schedules.is_personal OR excluded.is_personal,
             algorithm = excluded.algorithm, metric = excluded.metric, bucket = excluded.bucket, is_urgent = excluded.is_urgent,
             seen_at = now(), next_run_at = excluded.next_run_at, failures = 0, previous_due_at = NULL,
-            title = excluded.title, senders = excluded.senders,
+            title = excluded.title, outline = excluded.outline, senders = excluded.senders,
             judged_due_at = CASE WHEN schedules.senders = excluded.senders THEN schedules.judged_due_at END,
             watched_since = CASE WHEN schedules.metric = excluded.metric THEN schedules.watched_since ELSE now() END,
             dismissed_before = CASE WHEN schedules.metric = excluded.metric THEN schedules.dismissed_before END
@@ -88,7 +88,8 @@ sealed class ScheduleRegistry(NpgsqlDataSource database)
                 schedules.Column(s => s.Tenant),
                 schedules.Column(s => s.Name),
                 schedules.Column(s => s.Digest),
-                schedules.Column(s => s.Title)
+                schedules.Column(s => s.Title),
+                schedules.Column(s => s.Outline)
             )
             .ToListAsync<string>(cancellationToken);
 
@@ -157,6 +158,7 @@ sealed class ScheduleRegistry(NpgsqlDataSource database)
             schedule.Tenant,
             schedule.Name,
             schedule.Title,
+            schedule.Outline,
             senders = schedule.Input.DigestSenders(),
             schedule.Digest,
             schedule.IsStored,

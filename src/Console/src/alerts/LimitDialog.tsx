@@ -34,7 +34,7 @@ export function TitleField({ title }: { title?: string | null }): VNode {
 /** The limit of a saved schedule, if it has exactly one. */
 export function readLimit(schedule: Schedule): Limit | undefined {
   const definition = readDefinition(schedule);
-  if (!definition) return undefined;
+  if (!definition || schedule.source === 'file') return undefined;
   const { parameters, input } = definition;
   const current = input.silent_for && toMinutes(input.silent_for);
   if (current)

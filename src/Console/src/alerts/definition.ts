@@ -25,9 +25,9 @@ type TextField = 'name' | 'metric' | 'value' | 'distinct' | 'bucket' | 'each' | 
 
 const UNIT_MINUTES: Record<string, number> = { m: 1, h: 60, d: 1440 };
 
-/** A schedule from the file has none. */
+/** A schedule from the file has an outline instead, unless it could name a person. */
 export function readDefinition(schedule: Schedule): Definition | null {
-  return schedule.definition as Definition | null;
+  return (schedule.definition ?? schedule.outline) as Definition | null;
 }
 
 export function isShare(schedule: Schedule): boolean {

@@ -2148,6 +2148,7 @@ export interface components {
             is_running: boolean;
             groups: components["schemas"]["ScheduleGroup"][];
             definition: null | components["schemas"]["JsonObject"];
+            outline: null | components["schemas"]["JsonObject"];
         };
         ScheduleState: "new" | "no_data" | "ok" | "firing" | "failing";
         SeenEvent: {

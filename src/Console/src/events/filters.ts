@@ -79,5 +79,6 @@ function parseFilter(text: string): Filter[] {
   const [, key, operator, value] = /^((?:\\.|[^\\=<>!]|!(?!=))+)(!=|[<>]=?|=)(.*)$/s.exec(text) ?? [];
   if (key === undefined || value === undefined) return [];
   const start = [key.replace(/\\(.)/gs, '$1'), operator as Filter[1]] as const;
+  if (/[<>]/.test(start[1])) return [[...start, value.trim()]];
   return [value.startsWith('\\') ? [...start, value.slice(1), true] : [...start, value === 'null' ? null : value]];
 }
