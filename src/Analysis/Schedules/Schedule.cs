@@ -43,7 +43,7 @@ sealed record Schedule(
     SchedulePoints Points
 )
 {
-    /// <summary>What the console shows instead of the name.</summary>
+    /// <summary>What the console shows instead of the name. A schedule of the API has it in its definition.</summary>
     public string? Title { get; init; }
 
     /// <summary>See <see cref="ScheduleOutline"/>. A schedule of the API has its whole definition instead.</summary>

@@ -42,7 +42,14 @@ static class StoredSchedule
             .ToList();
         if (times.Zip(times.Skip(1), (one, next) => next - one).Any(gap => gap < IntervalMin))
             throw Invalid("cron must leave at least five minutes between runs, as */5 * * * * does.");
-        return schedule with { IsStored = true, Outline = null, Digest = SHA256.HashData(schedule.Digest) };
+        // The title and the input stay in the definition alone, because an erasure deletes that, but not the state.
+        return schedule with
+        {
+            IsStored = true,
+            Title = null,
+            Outline = null,
+            Digest = SHA256.HashData(schedule.Digest),
+        };
 
         ScheduleException Invalid(string problem) => new(name, 0, problem);
     }

@@ -153,6 +153,19 @@ test('a card has its name, its rule and its reason in the reader’s terms, and 
   expect(Object.fromEntries(new URL(page.url()).searchParams)).toMatchObject(chart);
 });
 
+test('the title of an alert for one person stays out of its name', async ({ page }) => {
+  const { key } = await createTenant();
+  await send(key, [[0, {}]]);
+  await open(page, key, `events?${new URLSearchParams({ name: 'frame', filter: '[["user_id","=","ada"]]' })}`);
+  await button(page, 'Alert when…').click();
+  await page.getByLabel('Upper limit').fill('5');
+  await page.getByLabel('Name (optional)').fill('Frames of ada');
+  await button(page, 'Create alert').click();
+
+  await expect(page.getByRole('region', { name: 'Frames of ada' })).toBeVisible();
+  expect((await api(key, 'GET', 'schedules')).schedules).toMatchObject([{ name: 'frame-count-high' }]);
+});
+
 test('the card of a schedule from the file has its rule and its chart, and no way to change it', async ({ page }) => {
   await open(page, await createKey('admin', { tenant: 'spec-file' }), 'alerts');
   const card = page.getByRole('region', { name: 'slow-frames' });

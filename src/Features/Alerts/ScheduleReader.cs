@@ -66,10 +66,7 @@ sealed class ScheduleReader(ScheduleStates states, ScheduleRegistry registry, In
                 || own.Any(g => g.State == ScheduleState.Firing) descending, s.State descending
             select new ScheduleResponse(
                 s.Name,
-                // The row gets a new title only when a processor loads it.
-                definition is null
-                    ? s.Title
-                    : definition["title"]?.ToString(),
+                s.Title ?? definition?["title"]?.ToString(),
                 s.IsStored ? "api" : "file",
                 s.Algorithm,
                 s.Metric,

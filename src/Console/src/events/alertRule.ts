@@ -11,6 +11,9 @@ export type Condition = 'max' | 'min' | 'stops';
 /** Late events alert within these. Four days outlast a weekend offline. */
 const WINDOWS = { minute: '2h', hour: '4d', day: '31d', week: '91d' };
 
+/** An erasure deletes the schedules that select its user by one of these. */
+const PERSON_KEY = /(^|\.)(user_id|userId|assignee)$/;
+
 /** These only rise while their bucket fills. */
 const RISING = ['count', 'distinct_count', 'max'];
 
@@ -74,11 +77,15 @@ export function toSchedule(view: View, condition: Condition, limit: number, from
   };
 }
 
-/** A name that no schedule has. Notifications show it. It leaves out the filters, which may have personal data. */
+/**
+ * A name that no schedule has. Notifications and metrics show it, and no erasure removes it. So it leaves out the
+ * filters, and the title of an alert that selects a person.
+ */
 export function chooseName(view: View, condition: Condition, title: string, taken: { name: string }[]): string {
   const event = slug(view.name, 36) || 'event';
   const suffix = condition === 'stops' ? 'stops' : `${view.statistic}-${condition === 'max' ? 'high' : 'low'}`;
-  const base = slug(title, 60) || `${event}-${suffix}`;
+  const selectsPerson = [...view.filters, ...view.share].some(([key]) => PERSON_KEY.test(key));
+  const base = (!selectsPerson && slug(title, 60)) || `${event}-${suffix}`;
   let candidate = base;
   for (let n = 2; taken.some(({ name }) => name === candidate); n++) candidate = `${base}-${n}`;
   return candidate;

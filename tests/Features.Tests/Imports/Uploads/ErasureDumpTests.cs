@@ -253,7 +253,17 @@ public sealed class ErasureDumpTests
                 silent_for = "1m",
                 window = "9000d",
             };
-            await team.OkAsync("PUT", $"schedules/{name}", new { cron = "0 0 29 2 *", input });
+            var title = $"Handovers of {userId ?? "anyone"}";
+            await team.OkAsync(
+                "PUT",
+                $"schedules/{name}",
+                new
+                {
+                    title,
+                    cron = "0 0 29 2 *",
+                    input,
+                }
+            );
         }
         await Until.DoneAsync(
             "the schedule fires",

@@ -1,0 +1,1 @@
+export{t as Chart}from"./Chart-CFYK27Qv.js";
