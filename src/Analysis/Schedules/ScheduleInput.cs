@@ -111,10 +111,19 @@ sealed record ScheduleInput(
         Event is null ? Metric
         : SilentFor is not null ? $"minutes since the last {Event.Name}"
         : Metric == "count" ? $"count of {Event.Name}"
-        : Metric == "share"
-            ? $"share of {string.Join(" and ", KeyFilter.ParseAll(Event.Share).Select(f => f.Value == "null" || bool.TryParse(f.Value, out _) || f.Number is not null && showsNumber(f) ? $"{f}" : f.Key))} in {Event.Name}"
+        : Metric == "share" ? $"share of {DescribeShare(showsNumber)} in {Event.Name}"
         : Metric == "distinct_count" ? $"distinct {Event.Distinct} of {Event.Name}"
         : $"{Metric} of {Event.Value} of {Event.Name}";
+
+    string DescribeShare(Predicate<KeyFilter> showsNumber) =>
+        string.Join(
+            " and ",
+            from filter in KeyFilter.ParseAll(Event!.Share)
+            let showsValue = filter.Value == "null"
+                || bool.TryParse(filter.Value, out _)
+                || filter.Number is not null && showsNumber(filter)
+            select showsValue ? $"{filter}" : filter.Key
+        );
 
     /// <summary>
     /// Selects a job's named events. A job without the subject of <see cref="Each"/> requests all groups.

@@ -15,7 +15,7 @@ static class LagCommand
                 var response = await api.GetAsync("api/v1/ops/logs", [], cancellationToken);
                 Listing.Write(
                     parsed,
-                    (response["other_topics"]?.AsArray() ?? []).Prepend(response).SelectMany(topic => ToRows(topic!)),
+                    response["other_topics"]!.AsArray().Prepend(response).SelectMany(topic => ToRows(topic!)),
                     ("partition", "partition"),
                     ("start", "start"),
                     ("stored", "stored"),

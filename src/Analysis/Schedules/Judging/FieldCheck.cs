@@ -42,10 +42,8 @@ sealed class FieldCheck(NamedEventReader reader)
             return new(HasEvents: false, []);
         if (all.EventType != "custom" && (await reader.ReadGapsAsync(all, cancellationToken)).HasHiddenTexts)
             return new(HasEvents: true, new() { [Subject.Whole] = NamedEventInputs.HiddenTexts });
-        if (
-            await FindArrayAsync(schedule, GetRecentFrom(schedule, due, previousDue), all, cancellationToken) is
-            { } array
-        )
+        var recentFrom = GetRecentFrom(schedule, due, previousDue);
+        if (await FindArrayAsync(schedule, recentFrom, all, cancellationToken) is { } array)
             return new(HasEvents: true, new() { [Subject.Whole] = array });
 
         var findings = new FieldFindings(HasEvents: true, []);
@@ -103,10 +101,8 @@ sealed class FieldCheck(NamedEventReader reader)
         CancellationToken cancellationToken
     )
     {
-        var (query, from) = (
-            await CreateQueryAsync(schedule, due, cancellationToken),
-            GetRecentFrom(schedule, due, previousDue)
-        );
+        var query = await CreateQueryAsync(schedule, due, cancellationToken);
+        var from = GetRecentFrom(schedule, due, previousDue);
         // A sender whose older events can't be compared is silent, so it isn't missed.
         if (schedule.Input.SilentFor is not null)
             query = query with { Scope = query.Scope with { Edges = [from, query.Scope.Edges[^1]] } };

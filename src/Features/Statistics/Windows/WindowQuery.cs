@@ -7,6 +7,8 @@ namespace Pipeline.Features.Statistics.Windows;
 /// <remarks><c>from</c> and <c>to</c> are strings because the meaning of a date depends on <c>tz</c>.</remarks>
 class WindowQuery
 {
+    TimeZoneInfo? _zone;
+
     [FromQuery(Name = "from")]
     [Description(
         "The start of the window: an RFC 3339 time that is a multiple of 15 minutes, or a date, which starts at "
@@ -72,8 +74,12 @@ class WindowQuery
     internal bool IsClosed => Days is not null || DefaultDays is not null || From is not null || Period is not null;
 
     /// <summary>Returns the date of a UTC time in <c>tz</c>. The parameters must be valid.</summary>
-    internal DateOnly? LocalDate(DateTime? time) =>
-        time is { } utc && TimeParameters.ReadZone(Zone, out var zone) is null ? Periods.DateOf(utc, zone) : null;
+    internal DateOnly? LocalDate(DateTime? time)
+    {
+        if (_zone is null)
+            TimeParameters.ReadZone(Zone, out _zone);
+        return time is { } utc ? Periods.DateOf(utc, _zone) : null;
+    }
 
     /// <returns>Null if the parameters are valid.</returns>
     internal virtual Problem? Read(string? userId, string? projectId, out MetricsQuery query)
