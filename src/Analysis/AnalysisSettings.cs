@@ -8,7 +8,7 @@ namespace Pipeline.Analysis;
 /// How analyses run, and their limits. Section <c>Pipeline:Analysis</c>, which also has the settings of the Python
 /// workers.
 /// </summary>
-public sealed class AnalysisSettings : PythonOptions, IValidatableObject
+sealed class AnalysisSettings : PythonOptions, IValidatableObject
 {
     public const string Section = "Pipeline:Analysis";
 

@@ -7,7 +7,7 @@ namespace Pipeline.Contracts;
 /// Each header costs the Kafka client up to 1 µs per event, so this header is omitted if
 /// <see cref="IngestHeader.SentAtMs"/> gives the same clock skew.
 /// </summary>
-public static class AttemptHeader
+static class AttemptHeader
 {
     /// <summary>Returns the header's value, or null if the header wouldn't change the clock skew.</summary>
     public static byte[]? Of(long? batchSentAtMs, long attemptSentAtMs, long receivedAtMs) =>

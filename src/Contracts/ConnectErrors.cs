@@ -7,7 +7,7 @@ namespace Pipeline.Contracts;
 /// expect for every connection failure. <see cref="SocketsHttpHandler"/> throws the unwrapped exception if the server
 /// resets a connection right after accepting it.
 /// </summary>
-public sealed class ConnectErrors(HttpMessageHandler inner) : DelegatingHandler(inner)
+sealed class ConnectErrors(HttpMessageHandler inner) : DelegatingHandler(inner)
 {
     /// <inheritdoc/>
     protected override async Task<HttpResponseMessage> SendAsync(

@@ -9,7 +9,7 @@ namespace Pipeline.Contracts;
 /// milliseconds, and absent fields are empty. The fields share one header because each header costs the Kafka client
 /// 0.5–1 µs per event.
 /// </summary>
-public sealed record IngestHeader(
+sealed record IngestHeader(
     long ReceivedAtMs,
     string Tenant,
     string? BatchId,

@@ -1,7 +1,7 @@
 namespace Pipeline.Contracts;
 
 /// <summary>Finds "did you mean" suggestions for a misspelled name.</summary>
-public static class NearNames
+static class NearNames
 {
     const int MaxSuggestions = 3,
         MaxLengthDifference = 20,

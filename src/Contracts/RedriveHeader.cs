@@ -10,7 +10,7 @@ namespace Pipeline.Contracts;
 /// The id to use if the event has none. It can't be derived again, because the offset is new and the bytes may have
 /// been patched. A stable id lets the consumer recognize a second redrive as a duplicate.
 /// </param>
-public sealed record RedriveHeader(string TopicId, int Partition, long Offset, Guid DerivedId)
+sealed record RedriveHeader(string TopicId, int Partition, long Offset, Guid DerivedId)
 {
     const int FieldCount = 5,
         MaxBytes = 1024;

@@ -1,7 +1,7 @@
 namespace Pipeline.Contracts;
 
 /// <summary>The Kafka topic and header names that producers and consumers share.</summary>
-public static class Topics
+static class Topics
 {
     public const string EfficiencyEvents = "efficiency.events";
 

@@ -3,7 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 namespace Pipeline.Hosting;
 
 /// <summary>Parses absolute URLs from untrusted text without throwing.</summary>
-public static class Addresses
+static class Addresses
 {
     public static bool TryRead(string? text, [NotNullWhen(true)] out Uri? address)
     {

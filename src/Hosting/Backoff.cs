@@ -4,7 +4,7 @@ namespace Pipeline.Hosting;
 /// Exponential backoff for retries. The delay doubles from 100 ms to 5 s. Jitter reduces it by up to half, so that
 /// callers don't all retry at once.
 /// </summary>
-public static class Backoff
+static class Backoff
 {
     public static readonly TimeSpan Min = TimeSpan.FromMilliseconds(100),
         Max = TimeSpan.FromSeconds(5);

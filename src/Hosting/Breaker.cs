@@ -6,13 +6,13 @@ using Polly.CircuitBreaker;
 namespace Pipeline.Hosting;
 
 /// <summary>An operation wasn't attempted, for a reason unrelated to the operation itself. It can be retried.</summary>
-public class NotTriedException(string message, TimeSpan retryAfter, Exception? inner = null) : Exception(message, inner)
+class NotTriedException(string message, TimeSpan retryAfter, Exception? inner = null) : Exception(message, inner)
 {
     public TimeSpan RetryAfter { get; } = retryAfter;
 }
 
 /// <summary>A call wasn't made because the dependency's circuit breaker is open.</summary>
-public sealed class DependencyUnavailableException(string dependency, TimeSpan retryAfter, Exception? inner = null)
+sealed class DependencyUnavailableException(string dependency, TimeSpan retryAfter, Exception? inner = null)
     : NotTriedException(
         $"The circuit breaker for {dependency} is open after repeated failures. The next attempt is in {retryAfter.TotalSeconds:F1} s",
         retryAfter,
@@ -26,13 +26,13 @@ public sealed class DependencyUnavailableException(string dependency, TimeSpan r
 /// Returns whether a failure indicates that the dependency is unhealthy. A server that rejects an invalid request is
 /// healthy.
 /// </summary>
-public delegate bool CountsForBreaker(Exception failure);
+delegate bool CountsForBreaker(Exception failure);
 
 /// <summary>
 /// The circuit breaker of one dependency. It opens when too many calls fail, and then rejects calls, so that a
 /// recovering server isn't hit by all partitions at once. After a delay, one test call decides whether it closes.
 /// </summary>
-public sealed class Breaker
+sealed class Breaker
 {
     readonly ResiliencePipeline? _pipeline;
     readonly CircuitBreakerStateProvider _state = new();
@@ -150,4 +150,4 @@ public sealed class Breaker
 }
 
 /// <summary>The counter and logger to which circuit breakers report their state changes.</summary>
-public sealed record BreakerReport(Counter<long> Openings, ILogger Log);
+sealed record BreakerReport(Counter<long> Openings, ILogger Log);

@@ -3,7 +3,7 @@ using System.ComponentModel.DataAnnotations;
 namespace Pipeline.Hosting;
 
 /// <summary>The circuit breaker settings, which apply to every dependency. Section <c>Pipeline:Breakers</c>.</summary>
-public sealed class BreakerOptions
+sealed class BreakerOptions
 {
     public const string Section = "Pipeline:Breakers";
 

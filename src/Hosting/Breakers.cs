@@ -8,7 +8,7 @@ namespace Pipeline.Hosting;
 /// Holds one circuit breaker per dependency. To inject a single breaker, use its name as the service key:
 /// <c>[FromKeyedServices(Dependencies.Postgres)] Breaker</c>.
 /// </summary>
-public sealed class Breakers
+sealed class Breakers
 {
     public const string MeterName = "Pipeline.Breakers";
 
@@ -47,7 +47,7 @@ public sealed class Breakers
     public IEnumerable<Breaker> All => _breakers.Values;
 }
 
-public static class BreakerServices
+static class BreakerServices
 {
     /// <param name="counts">Returns whether a failure indicates an unhealthy dependency.</param>
     public static void AddBreakers(this IServiceCollection services, CountsForBreaker counts)

@@ -6,7 +6,7 @@ namespace Pipeline.Hosting;
 /// rejected.
 /// </param>
 /// <param name="Budget">How long work in progress may take to finish after the delay. New work is rejected.</param>
-public sealed record StopTimes(TimeSpan Delay, TimeSpan Budget)
+sealed record StopTimes(TimeSpan Delay, TimeSpan Budget)
 {
     /// <summary>The time allowed for leaving the consumer group and closing sessions after the work ends.</summary>
     public static readonly TimeSpan Closing = TimeSpan.FromSeconds(5);
@@ -26,7 +26,7 @@ public sealed record StopTimes(TimeSpan Delay, TimeSpan Budget)
 /// work in progress finishes. When the time budget runs out, the remaining work is abandoned. No data is lost, because
 /// that work was neither committed nor acknowledged.
 /// </summary>
-public sealed class GracefulStop(
+sealed class GracefulStop(
     StopTimes times,
     IHostApplicationLifetime lifetime,
     TimeProvider clock,
@@ -108,4 +108,4 @@ public sealed class GracefulStop(
 
 /// <param name="Refusing">Canceled when no new work may start.</param>
 /// <param name="Abandoning">Canceled when work in progress must be abandoned.</param>
-public sealed record StopTokens(CancellationToken Refusing, CancellationToken Abandoning);
+sealed record StopTokens(CancellationToken Refusing, CancellationToken Abandoning);

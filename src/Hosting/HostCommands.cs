@@ -4,10 +4,10 @@ namespace Pipeline.Hosting;
 /// <param name="Word">The command's name.</param>
 /// <param name="Arguments">The syntax of its arguments, if any. A command with arguments must come first.</param>
 /// <param name="Effect">The command's description.</param>
-public sealed record HostCommand(string Word, string Arguments, string Effect);
+sealed record HostCommand(string Word, string Arguments, string Effect);
 
 /// <summary>Validates and describes a host's command line, which has an optional command and .NET settings.</summary>
-public sealed class HostCommands(string name, IReadOnlyList<HostCommand> own)
+sealed class HostCommands(string name, IReadOnlyList<HostCommand> own)
 {
     public const string Version = "--version",
         Validate = "--validate",

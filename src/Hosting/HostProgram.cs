@@ -10,7 +10,7 @@ namespace Pipeline.Hosting;
 
 /// <summary>The entry point of both hosts. Each host supplies its own services, endpoints and commands.</summary>
 /// <param name="Sections">The configuration sections that the host reads, for the help text.</param>
-public sealed record HostProgram(string Name, string Version, string[] Sections)
+sealed record HostProgram(string Name, string Version, string[] Sections)
 {
     /// <summary>Adds the services.</summary>
     public required Action<WebApplicationBuilder> Add { get; init; }

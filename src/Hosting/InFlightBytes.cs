@@ -4,7 +4,7 @@ namespace Pipeline.Hosting;
 /// Limits the total size of the request bodies that are being read or processed, so that an overloaded host responds
 /// with 503 instead of running out of memory.
 /// </summary>
-public class InFlightBytes(long max)
+class InFlightBytes(long max)
 {
     long _bytes;
 

@@ -9,7 +9,7 @@ namespace Pipeline.Hosting;
 /// wake-up and a copy, which dominates the CPU time for a large body (see src/Analysis/README.md). A connection that
 /// is waiting for data holds no block.
 /// </summary>
-public sealed class LargeBlocks(int blockBytes) : IMemoryPoolFactory<byte>
+sealed class LargeBlocks(int blockBytes) : IMemoryPoolFactory<byte>
 {
     /// <summary>The maximum total size of the free blocks in the pool. The rest are garbage collected.</summary>
     public const int KeptBytesMax = 16 * 1024 * 1024;

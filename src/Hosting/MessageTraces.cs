@@ -6,18 +6,13 @@ namespace Pipeline.Hosting;
 /// <param name="Destination">A Kafka topic or a RabbitMQ queue.</param>
 /// <param name="Consumer">The name of the Kafka consumer, or null for a queue.</param>
 /// <param name="Count">The number of messages in the batch.</param>
-public readonly record struct MessageSource(
-    string Destination,
-    string? Consumer = null,
-    int Partition = 0,
-    int Count = 1
-);
+readonly record struct MessageSource(string Destination, string? Consumer = null, int Partition = 0, int Count = 1);
 
 /// <summary>
 /// Creates spans that follow OpenTelemetry's semantic conventions for messaging. A consumer span is a child of the span
 /// in the message's <c>traceparent</c> header.
 /// </summary>
-public static class MessageTraces
+static class MessageTraces
 {
     /// <summary>Starts a batch's processing span in the first sampled trace, with links to the others.</summary>
     /// <param name="parents">The messages' <c>traceparent</c> headers. Most messages have none.</param>

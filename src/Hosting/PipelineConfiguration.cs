@@ -7,7 +7,7 @@ namespace Pipeline.Hosting;
 /// Binds and validates the <c>Pipeline</c> configuration section for both hosts. Environment variables have the form
 /// <c>Pipeline__Section__Key</c>. Unknown keys are rejected, and all errors are reported together.
 /// </summary>
-public static class PipelineConfiguration
+static class PipelineConfiguration
 {
     public const string Root = "Pipeline";
 

@@ -1,7 +1,7 @@
 namespace Pipeline.Hosting;
 
 /// <summary>Sets up the configuration sources for all Pipeline programs.</summary>
-public static class SettingSources
+static class SettingSources
 {
     /// <summary>
     /// Creates a builder that reads <c>appsettings.json</c> from the program's directory, then environment variables,

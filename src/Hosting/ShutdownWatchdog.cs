@@ -49,12 +49,3 @@ sealed class ShutdownWatchdog : IDisposable
         _signals.ForEach(s => s.Dispose());
     }
 }
-
-/// <summary>A public wrapper of <see cref="ShutdownWatchdog"/>, kept for API compatibility.</summary>
-[Obsolete("HostProgram starts the shutdown watchdog itself.")]
-public sealed class LastWord(TimeSpan most, TimeProvider clock, CancellationToken stopping) : IDisposable
-{
-    readonly ShutdownWatchdog _watchdog = new(most, clock, stopping);
-
-    public void Dispose() => _watchdog.Dispose();
-}

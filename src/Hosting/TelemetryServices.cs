@@ -9,7 +9,7 @@ using Pipeline.Hosting.Access;
 
 namespace Pipeline.Hosting;
 
-public static class TelemetryServices
+static class TelemetryServices
 {
     /// <summary>
     /// The text format that every Prometheus version reads. With OpenMetrics, the label <c>le="1"</c> would become

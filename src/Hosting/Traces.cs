@@ -7,7 +7,7 @@ namespace Pipeline.Hosting;
 /// Traces a sampled request through HTTP, Kafka, the consumer, its SQL statements and the RabbitMQ queues. Only sampled
 /// records carry the <c>traceparent</c> header, because a header costs the Kafka client 0.5–1 µs per event.
 /// </summary>
-public static class Traces
+static class Traces
 {
     public const string SourceName = "Pipeline";
 

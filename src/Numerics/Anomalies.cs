@@ -6,7 +6,7 @@ namespace Pipeline.Numerics;
 /// Outlier bounds. A value below <see cref="Low"/> or above <see cref="High"/> is an outlier. For Tukey's fences,
 /// <see cref="From"/> and <see cref="To"/> are Q1 and Q3. Otherwise, both are the center (mean or median).
 /// </summary>
-public readonly record struct Fences(double Low, double High, double From, double To, double Spread)
+readonly record struct Fences(double Low, double High, double From, double To, double Spread)
 {
     /// <summary>
     /// Returns the signed distance from the interval [From, To] in units of <see cref="Spread"/>. If the spread is 0,
@@ -22,7 +22,7 @@ public readonly record struct Fences(double Low, double High, double From, doubl
 /// Detects outliers by z-score, median absolute deviation or interquartile range. A propagated NaN or an infinite mean
 /// makes the bounds NaN, and then no value is an outlier.
 /// </summary>
-public static unsafe class Anomalies
+static unsafe class Anomalies
 {
     /// <summary>√(π/2), the ratio of standard deviation to mean absolute deviation for normal data.</summary>
     const double MeanDeviationScale = 1.2533141373155001;

@@ -11,7 +11,7 @@ namespace Pipeline.Numerics;
 /// The sums are computed directly, eight lags at a time, over blocks that fit in the L1 cache. This takes O(n × lags)
 /// time and uses a pooled copy of the input. An FFT would be less accurate, and faster only for many hundreds of lags.
 /// </remarks>
-public static unsafe class Autocorrelation
+static unsafe class Autocorrelation
 {
     public static Outcome<double> Of(ReadOnlySpan<double> x, int lag, NanPolicy nan)
     {

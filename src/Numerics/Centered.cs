@@ -6,7 +6,7 @@ namespace Pipeline.Numerics;
 /// Subtracts the mean from a series. Very large or small values are first scaled by a power of two, so that their
 /// squares fit in a double. The mean has double-double precision, so a large mean costs no accuracy.
 /// </summary>
-public static class Centered
+static class Centered
 {
     /// <summary>
     /// A sum of squares below this fraction of the squared mean is rounding noise. Even one value that differs in its

@@ -5,7 +5,7 @@ using System.Runtime.Intrinsics.X86;
 namespace Pipeline.Numerics;
 
 /// <summary>Emulates the AVX-512 compress instruction, which moves the lanes selected by a mask to the front.</summary>
-public static unsafe class Compression
+static unsafe class Compression
 {
     /// <summary>The permutation for each 4-bit mask. Each double takes two 32-bit indexes.</summary>
     static readonly int[] Permutations = BuildPermutations();

@@ -6,7 +6,7 @@ namespace Pipeline.Numerics;
 /// Computes Pearson's correlation coefficient on a pooled copy of the columns. The result is NaN if a column is
 /// constant or contains an infinity.
 /// </summary>
-public static class Correlation
+static class Correlation
 {
     /// <summary>Correlates two columns of at least two rows. The NaN policy applies to whole rows.</summary>
     public static Outcome<double> Of(ReadOnlySpan<double> x, ReadOnlySpan<double> y, NanPolicy nan)

@@ -5,7 +5,7 @@ namespace Pipeline.Numerics;
 /// waits only for segments in progress, which take tens of microseconds, so a busy thread pool can't block it. A thread
 /// that starts after all segments are claimed returns without accessing the data.
 /// </summary>
-public sealed class Crew<TWork>(TWork work, int count) : IThreadPoolWorkItem
+sealed class Crew<TWork>(TWork work, int count) : IThreadPoolWorkItem
     where TWork : struct, ISegmentWork
 {
     int _claimedCount;

@@ -7,7 +7,7 @@ namespace Pipeline.Numerics;
 /// multiply-adds in 32 lanes, and then combined with compensated summation. TensorPrimitives.Dot isn't used because its
 /// result depends on the CPU's vector width.
 /// </summary>
-public static unsafe class Dot
+static unsafe class Dot
 {
     public static double Of(ReadOnlySpan<double> a, ReadOnlySpan<double> b)
     {
@@ -28,7 +28,7 @@ public static unsafe class Dot
     }
 }
 
-public readonly unsafe struct DotFold<T>(double* first, double* other) : IFold<Twofold>
+readonly unsafe struct DotFold<T>(double* first, double* other) : IFold<Twofold>
     where T : struct, ILanes<T>
 {
     const int BlockLength = 2048,

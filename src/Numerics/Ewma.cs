@@ -9,7 +9,7 @@ namespace Pipeline.Numerics;
 /// (1−α) yₜ₋₁ + α xₜ. A propagated NaN makes all later results NaN. An omitted NaN repeats the previous average (NaN at
 /// the start) and doesn't decay the weights.
 /// </remarks>
-public static class Ewma
+static class Ewma
 {
     public static double AlphaOfSpan(double span) => 2 / (span + 1);
 

@@ -7,7 +7,7 @@ namespace Pipeline.Numerics;
 /// the loop also multiplies each value by zero and sums the products. That sum is NaN if any value isn't finite, and −0
 /// only if every product is −0.
 /// </summary>
-public readonly unsafe struct ExtremeFold<T, TSide> : IFold<Extreme>
+readonly unsafe struct ExtremeFold<T, TSide> : IFold<Extreme>
     where T : struct, ILanes<T>
     where TSide : struct, IExtreme
 {

@@ -3,7 +3,7 @@ using System.Numerics.Tensors;
 namespace Pipeline.Numerics;
 
 /// <summary>Computes the minimum and maximum, treating −0 as less than +0.</summary>
-public static class Extremes
+static class Extremes
 {
     public static Outcome<double> Min(ReadOnlySpan<double> x, NanPolicy nan) => FindExtreme<Least>(x, nan);
 
@@ -33,7 +33,7 @@ public static class Extremes
 }
 
 /// <summary>Specializes a kernel for the minimum or the maximum.</summary>
-public interface IExtreme
+interface IExtreme
 {
     /// <summary>−0 for the minimum, and +0 for the maximum.</summary>
     static abstract double OuterZero { get; }
@@ -48,7 +48,7 @@ public interface IExtreme
     static abstract double WithNan(ReadOnlySpan<double> x);
 }
 
-public readonly struct Least : IExtreme
+readonly struct Least : IExtreme
 {
     public static double OuterZero => -0.0;
 
@@ -60,7 +60,7 @@ public readonly struct Least : IExtreme
     public static double WithNan(ReadOnlySpan<double> x) => TensorPrimitives.Min(x);
 }
 
-public readonly struct Greatest : IExtreme
+readonly struct Greatest : IExtreme
 {
     public static double OuterZero => 0.0;
 
@@ -77,4 +77,4 @@ public readonly struct Greatest : IExtreme
 /// NaN if any value isn't finite. For finite input, it is +0 if at least one value has the same sign as
 /// <see cref="IExtreme.OuterZero"/>, and −0 if none does.
 /// </param>
-public readonly record struct Extreme(double Value, double Signs);
+readonly record struct Extreme(double Value, double Signs);

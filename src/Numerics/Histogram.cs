@@ -5,7 +5,7 @@ namespace Pipeline.Numerics;
 /// its upper edge. A zero-width range is widened by 0.5 on each side, and values outside the range are ignored. A NaN
 /// that isn't omitted causes <see cref="KernelFault.NotFinite"/>, as does an infinity if no range is specified.
 /// </summary>
-public static class Histogram
+static class Histogram
 {
     /// <param name="range">The range that the bins cover, or null to use the minimum and maximum.</param>
     /// <param name="counts">Receives the count of each bin.</param>

@@ -8,7 +8,7 @@ namespace Pipeline.Numerics;
 /// </summary>
 /// <param name="Packed">The matrix A in column-major order. <see cref="Factor"/> overwrites it.</param>
 /// <param name="Factors">The scalar factor (tau) of each column's reflection.</param>
-public readonly record struct Householder(Memory<double> Packed, Memory<double> Factors, int Rows, int Columns)
+readonly record struct Householder(Memory<double> Packed, Memory<double> Factors, int Rows, int Columns)
 {
     /// <summary>A column is linearly dependent if orthogonalization leaves at most this fraction of its norm.</summary>
     const double RankTolerance = 1.0 / (1L << 46);

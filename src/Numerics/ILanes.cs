@@ -8,7 +8,7 @@ namespace Pipeline.Numerics;
 /// and the JIT specializes it for each implementation. Multiply-adds are always fused, so all implementations round
 /// identically.
 /// </summary>
-public unsafe interface ILanes<T>
+unsafe interface ILanes<T>
     where T : struct, ILanes<T>
 {
     /// <summary>Broadcasts a value to all lanes.</summary>
@@ -57,7 +57,7 @@ public unsafe interface ILanes<T>
     static abstract int Keep(T value, T low, T high, double* to, ref long aboveLow, ref long belowHigh);
 }
 
-public static unsafe class Lanes
+static unsafe class Lanes
 {
     public const int Count = 8;
 

@@ -1,7 +1,7 @@
 namespace Pipeline.Numerics;
 
 /// <summary>A partial aggregate of consecutive values. The aggregates of adjacent ranges can be merged.</summary>
-public interface IWindow<TPart>
+interface IWindow<TPart>
     where TPart : unmanaged
 {
     static abstract TPart Of(double value);
@@ -11,7 +11,7 @@ public interface IWindow<TPart>
     static abstract double Result(in TPart part, int window, int ddof);
 }
 
-public readonly record struct WindowSum(Twofold Total) : IWindow<WindowSum>
+readonly record struct WindowSum(Twofold Total) : IWindow<WindowSum>
 {
     public static WindowSum Of(double value) => new(new Twofold(value, 0));
 
@@ -20,7 +20,7 @@ public readonly record struct WindowSum(Twofold Total) : IWindow<WindowSum>
     public static double Result(in WindowSum part, int window, int ddof) => (part.Total / window).Value;
 }
 
-public readonly record struct WindowMoments(double Count, Twofold Mean, double Squares) : IWindow<WindowMoments>
+readonly record struct WindowMoments(double Count, Twofold Mean, double Squares) : IWindow<WindowMoments>
 {
     public static WindowMoments Of(double value) =>
         new(1, new Twofold(value, 0), double.IsFinite(value) ? 0 : double.NaN);
@@ -41,7 +41,7 @@ public readonly record struct WindowMoments(double Count, Twofold Mean, double S
         Math.Sqrt(part.Squares / (window - ddof));
 }
 
-public readonly record struct WindowLeast(double Value) : IWindow<WindowLeast>
+readonly record struct WindowLeast(double Value) : IWindow<WindowLeast>
 {
     public static WindowLeast Of(double value) => new(value);
 
@@ -51,7 +51,7 @@ public readonly record struct WindowLeast(double Value) : IWindow<WindowLeast>
     public static double Result(in WindowLeast part, int window, int ddof) => part.Value;
 }
 
-public readonly record struct WindowGreatest(double Value) : IWindow<WindowGreatest>
+readonly record struct WindowGreatest(double Value) : IWindow<WindowGreatest>
 {
     public static WindowGreatest Of(double value) => new(value);
 

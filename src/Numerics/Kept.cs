@@ -6,7 +6,7 @@ namespace Pipeline.Numerics;
 /// A series after a <see cref="NanPolicy"/> has been applied. It is either the original span, or a pooled copy without
 /// NaN values. Disposing it returns the copy to the pool.
 /// </summary>
-public ref struct Kept : IDisposable
+ref struct Kept : IDisposable
 {
     double[]? _rented;
 

@@ -1,7 +1,7 @@
 namespace Pipeline.Numerics;
 
 /// <summary>The reason that a kernel couldn't compute a result.</summary>
-public enum KernelFault
+enum KernelFault
 {
     None,
     Empty,
@@ -19,7 +19,7 @@ public enum KernelFault
 /// allocate.
 /// </summary>
 /// <param name="Parameter">The name of the invalid parameter, or null.</param>
-public readonly record struct KernelError(KernelFault Fault, long Needed = 0, long Got = 0, string? Parameter = null)
+readonly record struct KernelError(KernelFault Fault, long Needed = 0, long Got = 0, string? Parameter = null)
 {
     public static KernelError None => default;
 
@@ -53,7 +53,7 @@ public readonly record struct KernelError(KernelFault Fault, long Needed = 0, lo
 /// <summary>
 /// A result or an error. For <see cref="KernelFault.Overflow"/>, the value is the infinity that IEEE 754 would give.
 /// </summary>
-public readonly record struct Outcome<T>(T Value, KernelError Error)
+readonly record struct Outcome<T>(T Value, KernelError Error)
 {
     public bool Failed => Error.Fault != KernelFault.None;
 

@@ -6,7 +6,7 @@ using System.Runtime.Intrinsics.X86;
 namespace Pipeline.Numerics;
 
 /// <summary>Eight doubles in two AVX2 registers, or in four registers on CPUs with only 128-bit SIMD.</summary>
-public readonly unsafe struct Lanes256(Vector256<double> low, Vector256<double> high) : ILanes<Lanes256>
+readonly unsafe struct Lanes256(Vector256<double> low, Vector256<double> high) : ILanes<Lanes256>
 {
     readonly Vector256<double> _low = low,
         _high = high;

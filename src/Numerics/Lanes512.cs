@@ -6,7 +6,7 @@ using System.Runtime.Intrinsics.X86;
 namespace Pipeline.Numerics;
 
 /// <summary>Eight doubles in one AVX-512 register.</summary>
-public readonly unsafe struct Lanes512(Vector512<double> v) : ILanes<Lanes512>
+readonly unsafe struct Lanes512(Vector512<double> v) : ILanes<Lanes512>
 {
     readonly Vector512<double> _v = v;
 

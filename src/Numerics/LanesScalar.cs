@@ -4,7 +4,7 @@ using System.Runtime.CompilerServices;
 namespace Pipeline.Numerics;
 
 /// <summary>Eight scalar doubles. This is the fallback for CPUs without SIMD, and the reference for tests.</summary>
-public readonly unsafe struct LanesScalar : ILanes<LanesScalar>
+readonly unsafe struct LanesScalar : ILanes<LanesScalar>
 {
     readonly LaneArray _v;
 

@@ -6,7 +6,7 @@ namespace Pipeline.Numerics;
 /// Minimizes ‖b − A x‖. A must be in column-major order, with each column scaled to a magnitude of about 1. MathNet's
 /// QR solver isn't used because it has no iterative refinement or extended-precision residuals.
 /// </summary>
-public static class LeastSquares
+static class LeastSquares
 {
     /// <summary>Three steps are typical. The accuracy gained per step depends on the condition number of A.</summary>
     const int MaxRefinements = 8;

@@ -6,14 +6,14 @@ namespace Pipeline.Numerics;
 /// Goodness-of-fit statistics. R² is 1 − Σr² / Σ(y − ȳ)², or 1 − Σr² / Σy² without an intercept. The residual standard
 /// deviation is √(Σr² / (rows − parameters)). Each is NaN if its denominator is zero.
 /// </summary>
-public readonly record struct RegressionFigures(int Rows, int Parameters, double RSquared, double ResidualDeviation);
+readonly record struct RegressionFigures(int Rows, int Parameters, double RSquared, double ResidualDeviation);
 
 /// <summary>
 /// Computes ordinary least squares by Householder QR, with iterative refinement in double-double precision (Björck
 /// 1967). Each column is first scaled by a power of two. The coefficients have nearly full precision unless the columns
 /// are collinear to within about 10⁻¹³. A fit uses about (2 · parameters + 4) × rows doubles of pooled memory.
 /// </summary>
-public static class LinearRegression
+static class LinearRegression
 {
     /// <param name="columns">
     /// The predictors, each with y's length. If there are none, the intercept is y's mean.

@@ -7,7 +7,7 @@ namespace Pipeline.Numerics;
 /// the result is identical at every SIMD width. A 4 × 16 tile of C stays in registers, and a panel of B stays in the L1
 /// cache (Goto and van de Geijn 2008). Elements that overflow become infinite, as in IEEE 754.
 /// </summary>
-public static unsafe class MatrixProduct
+static unsafe class MatrixProduct
 {
     /// <param name="a">The left matrix, of size rows × inner.</param>
     /// <param name="b">The right matrix, of size inner × columns.</param>

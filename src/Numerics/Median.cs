@@ -4,7 +4,7 @@ using System.Numerics.Tensors;
 namespace Pipeline.Numerics;
 
 /// <summary>Computes the median and the median absolute deviation.</summary>
-public static class Median
+static class Median
 {
     public static Outcome<double> Of(ReadOnlySpan<double> x, NanPolicy nan)
     {

@@ -7,7 +7,7 @@ namespace Pipeline.Numerics;
 /// Computes the <see cref="Moments"/> of a series. If the computation would overflow or underflow, the values are first
 /// scaled by a power of two to a magnitude of about 1.
 /// </summary>
-public static class Moment
+static class Moment
 {
     /// <summary>
     /// If the variance is within these limits, the fourth powers or squares of deviations safely fit in a double.

@@ -3,25 +3,25 @@ using System.Runtime.CompilerServices;
 namespace Pipeline.Numerics;
 
 /// <summary>Selects the highest moment that <see cref="MomentFold{T, TOrder}"/> computes.</summary>
-public interface IOrder
+interface IOrder
 {
     static abstract bool Fourth { get; }
 }
 
 /// <summary>Selects moments up to the second (the variance).</summary>
-public readonly struct ToSecond : IOrder
+readonly struct ToSecond : IOrder
 {
     public static bool Fourth => false;
 }
 
 /// <summary>Selects moments up to the fourth, and also the minimum and maximum, which take no extra time.</summary>
-public readonly struct ToFourth : IOrder
+readonly struct ToFourth : IOrder
 {
     public static bool Fourth => true;
 }
 
 /// <summary>Selects the reference value (origin) from which a block's deviations are measured.</summary>
-public interface IOrigin
+interface IOrigin
 {
     /// <summary>
     /// Whether the origin is only an estimate of the mean. If so, the deviations are also summed, to correct the higher
@@ -31,13 +31,13 @@ public interface IOrigin
 }
 
 /// <summary>The block's own mean, in double-double precision.</summary>
-public readonly struct OwnMean : IOrigin
+readonly struct OwnMean : IOrigin
 {
     public static bool Guessed => false;
 }
 
 /// <summary>The previous block's mean, as a single double.</summary>
-public readonly struct MeanBefore : IOrigin
+readonly struct MeanBefore : IOrigin
 {
     public static bool Guessed => true;
 }
@@ -52,7 +52,7 @@ public readonly struct MeanBefore : IOrigin
 /// summed, so the mean's error is up to Σ|x| / |Σx| ulps. For last-bit accuracy, use the <see cref="Sum"/> class
 /// instead.
 /// </remarks>
-public readonly unsafe struct MomentFold<T, TOrder> : IFold<Moments>
+readonly unsafe struct MomentFold<T, TOrder> : IFold<Moments>
     where T : struct, ILanes<T>
     where TOrder : struct, IOrder
 {

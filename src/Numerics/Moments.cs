@@ -8,7 +8,7 @@ namespace Pipeline.Numerics;
 /// The moments of adjacent ranges can be merged (Chan, Golub and LeVeque 1983; Pébay 2008). Double-double precision
 /// distinguishes means that differ by far less than 1 ulp, and keeps thousands of merges from losing accuracy.
 /// </remarks>
-public readonly record struct Moments(
+readonly record struct Moments(
     long Count,
     Twofold Sum,
     Twofold SquaresSum,

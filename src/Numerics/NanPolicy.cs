@@ -1,7 +1,7 @@
 namespace Pipeline.Numerics;
 
 /// <summary>Specifies how a kernel handles NaN. Only <see cref="Raise"/> also rejects infinities.</summary>
-public enum NanPolicy
+enum NanPolicy
 {
     /// <summary>A NaN among the values makes the result NaN, as in numpy.</summary>
     Propagate,

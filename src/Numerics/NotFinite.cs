@@ -3,7 +3,7 @@ using System.Numerics.Tensors;
 namespace Pipeline.Numerics;
 
 /// <summary>The counts of NaN values, positive infinities and negative infinities in a series.</summary>
-public readonly record struct NotFinite(int Nan, int Positive, int Negative)
+readonly record struct NotFinite(int Nan, int Positive, int Negative)
 {
     public bool None => Nan + Positive + Negative == 0;
 

@@ -1,7 +1,7 @@
 namespace Pipeline.Numerics;
 
 /// <summary>The sample quantile definitions (Hyndman and Fan 1996), with R's numbers and NumPy's names.</summary>
-public enum QuantileMethod
+enum QuantileMethod
 {
     /// <summary>inverted_cdf</summary>
     R1 = 1,
@@ -32,7 +32,7 @@ public enum QuantileMethod
 }
 
 /// <summary>A quantile's position, as two zero-based ranks and the interpolation weight of the upper rank.</summary>
-public readonly record struct QuantilePlace(int Lower, int Upper, double Weight)
+readonly record struct QuantilePlace(int Lower, int Upper, double Weight)
 {
     /// <summary>Computes the position exactly as NumPy does, so that rounding selects the same ranks.</summary>
     public static QuantilePlace Of(double p, int count, QuantileMethod method)

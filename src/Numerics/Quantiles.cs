@@ -7,7 +7,7 @@ namespace Pipeline.Numerics;
 /// together, without a full sort. A propagated NaN makes every result NaN. The pooled scratch memory is at most about
 /// the size of the input.
 /// </summary>
-public static class Quantiles
+static class Quantiles
 {
     /// <summary>A field, because a constant span allocates in a Debug build.</summary>
     static readonly double[] Quartiles = [0.25, 0.75];

@@ -4,7 +4,7 @@ namespace Pipeline.Numerics;
 /// Selects several order statistics in place (Hoare 1961). Like introselect, it has a depth limit, after which it sorts
 /// the remaining values.
 /// </summary>
-public static class Quickselect
+static class Quickselect
 {
     const int SortThreshold = 24;
 

@@ -7,7 +7,7 @@ namespace Pipeline.Numerics;
 /// <see cref="SlidingFold"/> never subtracts from a running sum, so a NaN, an infinity or a large value has no effect
 /// after it leaves the window. The time is O(n) for any window size, except for the median, which takes O(n × window).
 /// </summary>
-public static class Rolling
+static class Rolling
 {
     /// <returns>The number of results, n − window + 1, where n is the count after applying the NaN policy.</returns>
     public static Outcome<int> Mean(ReadOnlySpan<double> x, int window, NanPolicy nan, Span<double> results) =>

@@ -1,7 +1,7 @@
 namespace Pipeline.Numerics;
 
 /// <summary>Validates the columns of a table and applies a <see cref="NanPolicy"/> to its rows.</summary>
-public static class Rows
+static class Rows
 {
     /// <summary>Returns an error if there are no columns or their lengths differ.</summary>
     public static KernelError Uneven(ReadOnlySpan<ReadOnlyMemory<double>> columns)

@@ -4,7 +4,7 @@ namespace Pipeline.Numerics;
 /// Estimates a <see cref="Bracket"/> for each rank from a sorted sample. The sample has one value from each of up to
 /// 4,096 equal slices of the input. The positions are pseudorandom, so periodic input causes no bias.
 /// </summary>
-public static class Sample
+static class Sample
 {
     const int MaxSampleSize = 4096;
 

@@ -3,13 +3,13 @@ using System.Buffers;
 namespace Pipeline.Numerics;
 
 /// <summary>Work that is divided into numbered segments, which can run independently.</summary>
-public interface ISegmentWork
+interface ISegmentWork
 {
     void Do(int segment);
 }
 
 /// <summary>A reduction that computes a partial result for each segment and merges adjacent results.</summary>
-public unsafe interface IFold<TPart>
+unsafe interface IFold<TPart>
     where TPart : unmanaged
 {
     TPart Of(double* values, int count);
@@ -22,7 +22,7 @@ public unsafe interface IFold<TPart>
 /// right, so the result doesn't depend on the number of cores. A parallel call allocates one small object, and a
 /// sequential call allocates nothing.
 /// </summary>
-public static unsafe class Segments
+static unsafe class Segments
 {
     public const int Length = 1 << 15;
 

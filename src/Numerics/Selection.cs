@@ -8,7 +8,7 @@ namespace Pipeline.Numerics;
 /// few percent of the input to search. This takes linear time. If a bracket misses its rank or there are many ties, the
 /// fallback is <see cref="Quickselect"/>, so the worst case is O(n log n).
 /// </summary>
-public static class Selection
+static class Selection
 {
     /// <summary>Shorter inputs use quickselect, because the sample would be a large part of the input.</summary>
     const int MinLengthForBrackets = 8192;
@@ -101,7 +101,7 @@ public static class Selection
 }
 
 /// <summary>A value range that is expected to contain certain ranks, with the counts from scanning the input.</summary>
-public struct Bracket
+struct Bracket
 {
     public double Low,
         High;

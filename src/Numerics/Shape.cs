@@ -5,7 +5,7 @@ namespace Pipeline.Numerics;
 /// needs at least three values for skewness and four for kurtosis. The result is NaN if the series is constant or
 /// contains an infinity.
 /// </summary>
-public static class Shape
+static class Shape
 {
     public static Outcome<double> Skewness(ReadOnlySpan<double> x, bool bias, NanPolicy nan)
     {

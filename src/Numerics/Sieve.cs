@@ -4,7 +4,7 @@ using System.Runtime.CompilerServices;
 namespace Pipeline.Numerics;
 
 /// <summary>Collects the values inside each <see cref="Bracket"/> and fills in its counts, in one pass.</summary>
-public static unsafe class Sieve
+static unsafe class Sieve
 {
     /// <summary>Small enough that a block stays in the L1 cache while it is scanned for each bracket.</summary>
     const int BlockLength = 2048;

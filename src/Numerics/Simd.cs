@@ -7,7 +7,7 @@ namespace Pipeline.Numerics;
 /// <c>PIPELINE_SIMD=scalar|256|512</c> overrides the detection, and a width that the CPU lacks is emulated. The width
 /// affects only speed, because every <see cref="ILanes{T}"/> implementation sums the same lanes in the same order.
 /// </summary>
-public static class Simd
+static class Simd
 {
     public static readonly int Width = Choose(Environment.GetEnvironmentVariable("PIPELINE_SIMD"));
 

@@ -7,7 +7,7 @@ namespace Pipeline.Numerics;
 /// window-sized blocks, so each window is a precomputed suffix of one block plus a running prefix of the next. This
 /// needs three merges per value and a window-sized pooled buffer.
 /// </summary>
-public static class SlidingFold
+static class SlidingFold
 {
     /// <param name="results">Receives x.Length − window + 1 results. It must not overlap the input.</param>
     /// <returns>The number of results.</returns>

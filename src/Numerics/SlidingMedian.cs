@@ -6,7 +6,7 @@ namespace Pipeline.Numerics;
 /// Computes a rolling median by keeping the window sorted in a pooled buffer. Each step removes one value and inserts
 /// another, using a binary search and shifting the later values.
 /// </summary>
-public static class SlidingMedian
+static class SlidingMedian
 {
     public static int Run(ReadOnlySpan<double> x, int window, Span<double> results, CancellationToken cancel)
     {

@@ -7,7 +7,7 @@ namespace Pipeline.Numerics;
 /// rounding once. For any order of the values, the error is within 1 ulp if Σ|x| / |Σx| is below about 10¹⁴.
 /// Intermediate overflow is handled. A result that doesn't fit in a double causes <see cref="KernelFault.Overflow"/>.
 /// </summary>
-public static class Sum
+static class Sum
 {
     public static Outcome<double> Of(ReadOnlySpan<double> x, NanPolicy nan) => SumAndDivide(x, nan, 1);
 
@@ -46,12 +46,12 @@ public static class Sum
     }
 }
 
-public static class Mean
+static class Mean
 {
     public static Outcome<double> Of(ReadOnlySpan<double> x, NanPolicy nan) => Sum.SumAndDivide(x, nan, x.Length);
 }
 
-public readonly unsafe struct SumFold<T> : IFold<Twofold>
+readonly unsafe struct SumFold<T> : IFold<Twofold>
     where T : struct, ILanes<T>
 {
     public Twofold Of(double* values, int count)

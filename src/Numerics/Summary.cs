@@ -4,7 +4,7 @@ namespace Pipeline.Numerics;
 /// Summary statistics of a series. The standard deviation is NaN for fewer than ddof + 1 values. Skewness and kurtosis
 /// are NaN for a constant series.
 /// </summary>
-public readonly record struct SummaryFigures(
+readonly record struct SummaryFigures(
     long Count,
     double Min,
     double Max,
@@ -18,7 +18,7 @@ public readonly record struct SummaryFigures(
 /// Computes summary statistics in one pass. A minimum or maximum of zero can be either −0 or +0, because finding the
 /// sign would take a second pass. Use <see cref="Extremes"/> if the sign matters.
 /// </summary>
-public static class Summary
+static class Summary
 {
     public static Outcome<SummaryFigures> Of(ReadOnlySpan<double> x, int ddof, bool bias, NanPolicy nan)
     {

@@ -6,7 +6,7 @@ namespace Pipeline.Numerics;
 /// A double-double number, which is the unevaluated sum of two doubles and has about 106 bits of precision (Dekker
 /// 1971). If <see cref="High"/> isn't finite, <see cref="Low"/> is ignored.
 /// </summary>
-public readonly record struct Twofold(double High, double Low)
+readonly record struct Twofold(double High, double Low)
 {
     public double Value => double.IsFinite(High) ? High + Low : High;
 

@@ -5,7 +5,7 @@ namespace Pipeline.Numerics;
 /// 1 for a sample, and must be less than n. Both results are NaN if the input contains an infinity. The variance can
 /// overflow, but the standard deviation overflows only if max − min overflows.
 /// </summary>
-public static class Variance
+static class Variance
 {
     public static Outcome<double> Of(ReadOnlySpan<double> x, int ddof, NanPolicy nan)
     {

@@ -10,7 +10,7 @@ namespace Pipeline.Processors;
 /// The settings of a consumed topic. They specify the tenant and whether headers are trusted, because Kafka doesn't
 /// identify a record's producer.
 /// </summary>
-public sealed class TopicOptions
+sealed class TopicOptions
 {
     [Required]
     public string Name { get; set; } = "";
@@ -27,7 +27,7 @@ public sealed class TopicOptions
 }
 
 /// <summary>The processors' Kafka settings. Section <c>Pipeline:Kafka</c>.</summary>
-public sealed class KafkaOptions : IValidatableObject
+sealed class KafkaOptions : IValidatableObject
 {
     public const string Section = "Pipeline:Kafka";
 

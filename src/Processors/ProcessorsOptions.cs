@@ -4,7 +4,7 @@ using Pipeline.Operations.Advisor.Tuning;
 
 namespace Pipeline.Processors;
 
-public static class Roles
+static class Roles
 {
     public const string EventsPostgres = "events-postgres";
     public const string EventsInflux = "events-influx";
@@ -42,7 +42,7 @@ public static class Roles
 }
 
 /// <summary>The roles of a processor and its limits. Section <c>Pipeline:Processors</c>.</summary>
-public sealed class ProcessorsOptions : IValidatableObject, ITunableSettings
+sealed class ProcessorsOptions : IValidatableObject, ITunableSettings
 {
     public const string Section = "Pipeline:Processors";
 

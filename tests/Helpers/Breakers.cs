@@ -10,7 +10,7 @@ public static class TestBreaker
     static readonly Counter<long> Openings = new Meter("Pipeline.Support").CreateCounter<long>("openings");
 
     /// <param name="counts">If null, every failure counts against the dependency.</param>
-    public static Breaker New(
+    internal static Breaker New(
         string dependency,
         BreakerOptions? options = null,
         CountsForBreaker? counts = null,
@@ -26,7 +26,7 @@ public static class TestBreaker
 }
 
 /// <summary>Calls a test's callback at each failpoint of one type.</summary>
-public sealed class CallbackFailpoints<TPoint>(Action<TPoint>? onReached) : Failpoints
+sealed class CallbackFailpoints<TPoint>(Action<TPoint>? onReached) : Failpoints
     where TPoint : struct, Enum
 {
     public override Action<T>? Of<T>() => onReached as Action<T>;

@@ -2,7 +2,7 @@ using System.ComponentModel.DataAnnotations;
 
 namespace Pipeline.Analysis.Python;
 
-public enum PythonUse
+enum PythonUse
 {
     /// <summary>Workers are forked and isolated. Linux only.</summary>
     On,
@@ -17,7 +17,7 @@ public enum PythonUse
 /// <summary>
 /// Where the Python algorithms are, how they run, and their limits. Part of the section <c>Pipeline:Analysis</c>.
 /// </summary>
-public class PythonOptions : IValidatableObject
+class PythonOptions : IValidatableObject
 {
     /// <summary>
     /// <c>on</c>: isolated workers, Linux only. <c>embedded</c>: workers for every system, without isolation.

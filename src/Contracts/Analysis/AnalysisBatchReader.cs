@@ -4,7 +4,7 @@ namespace Pipeline.Contracts.Analysis;
 /// Splits a batch, <c>{"requests": [ … ]}</c>, into requests without validating them, so that each request can be
 /// accepted or rejected separately.
 /// </summary>
-public static class AnalysisBatchReader
+static class AnalysisBatchReader
 {
     public const int RequestsMax = 1000;
 

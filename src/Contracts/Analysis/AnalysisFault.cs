@@ -1,7 +1,7 @@
 namespace Pipeline.Contracts.Analysis;
 
 /// <summary>The error code of a failed analysis, used in responses, dead letters and metric labels.</summary>
-public enum AnalysisFaultCode : byte
+enum AnalysisFaultCode : byte
 {
     None = 0,
     MalformedRequest,
@@ -24,7 +24,7 @@ public enum AnalysisFaultCode : byte
 /// <summary>An error in an analysis request or during its execution.</summary>
 /// <param name="Path">A JSON Pointer (RFC 6901) to the invalid value, or empty for the whole request.</param>
 /// <param name="Message">A human-readable description.</param>
-public sealed record AnalysisFault(AnalysisFaultCode Reason, string Message, string Path = "")
+sealed record AnalysisFault(AnalysisFaultCode Reason, string Message, string Path = "")
 {
     /// <summary>Whether the same request may succeed if it is retried.</summary>
     public bool IsTransient =>
@@ -57,7 +57,7 @@ public sealed record AnalysisFault(AnalysisFaultCode Reason, string Message, str
 }
 
 /// <summary>Carries an <see cref="AnalysisFault"/> to the code that handles the request.</summary>
-public sealed class AnalysisException(AnalysisFault fault) : Exception(fault.Message)
+sealed class AnalysisException(AnalysisFault fault) : Exception(fault.Message)
 {
     public AnalysisFault Fault { get; } = fault;
 }

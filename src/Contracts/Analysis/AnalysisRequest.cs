@@ -4,14 +4,14 @@ namespace Pipeline.Contracts.Analysis;
 /// The priority of a long job. The high, normal and low queues share the workers in the ratio 8:3:1. The numeric values
 /// are stored and must not change.
 /// </summary>
-public enum AnalysisPriority : byte
+enum AnalysisPriority : byte
 {
     High = 1,
     Normal = 2,
     Low = 3,
 }
 
-public static class AnalysisPriorities
+static class AnalysisPriorities
 {
     public static string Name(this AnalysisPriority priority) =>
         priority switch
@@ -38,7 +38,7 @@ public static class AnalysisPriorities
 /// <param name="Algorithm">A name from <c>GET algorithms</c>. The engine checks that it exists.</param>
 /// <param name="Parameters">A JSON object, or null. The engine validates it against the algorithm's schema.</param>
 /// <param name="Input">Null if the parameters contain all the data, as for <c>matrix_multiply</c>.</param>
-public sealed record AnalysisRequest(
+sealed record AnalysisRequest(
     string? RequestId,
     string Algorithm,
     JsonElement? Parameters,
@@ -57,7 +57,7 @@ public sealed record AnalysisRequest(
 /// <param name="AllowPython">Whether a Python worker may run the request.</param>
 /// <param name="TimeoutMs">The timeout of each attempt, from 1 ms to 24 h. The default is 30 s.</param>
 /// <param name="IncludeMetadata">Whether the result includes details of how it was computed.</param>
-public sealed record AnalysisOptions(
+sealed record AnalysisOptions(
     bool PreferNative = true,
     bool AllowPython = true,
     int TimeoutMs = AnalysisLimits.TimeoutMsDefault,
@@ -68,20 +68,19 @@ public sealed record AnalysisOptions(
 }
 
 /// <summary>The input data of an algorithm. A request has at most one kind of input.</summary>
-public abstract record AnalysisInput;
+abstract record AnalysisInput;
 
 /// <summary>A one-dimensional series of numbers.</summary>
-public sealed record ValuesInput(ReadOnlyMemory<double> Values) : AnalysisInput;
+sealed record ValuesInput(ReadOnlyMemory<double> Values) : AnalysisInput;
 
 /// <summary>Named columns in request order. Each algorithm decides whether their lengths may differ.</summary>
-public sealed record ColumnsInput(IReadOnlyList<string> Names, IReadOnlyList<ReadOnlyMemory<double>> Columns)
-    : AnalysisInput;
+sealed record ColumnsInput(IReadOnlyList<string> Names, IReadOnlyList<ReadOnlyMemory<double>> Columns) : AnalysisInput;
 
-public sealed record TextsInput(IReadOnlyList<string> Texts) : AnalysisInput;
+sealed record TextsInput(IReadOnlyList<string> Texts) : AnalysisInput;
 
 /// <summary>A query that reads a metric of stored events as a series or columns, without an export.</summary>
 /// <param name="From">The start of the time window, or null if it isn't specified.</param>
-public sealed record EventsInput(
+sealed record EventsInput(
     string Metric,
     string? ProjectId,
     string? UserId,
@@ -130,7 +129,7 @@ public sealed record EventsInput(
     public IReadOnlyList<string>? GroupBy { get; init; }
 }
 
-public static class AnalysisLimits
+static class AnalysisLimits
 {
     public const int TimeoutMsDefault = 30_000,
         TimeoutMsMax = 24 * 3600 * 1000;

@@ -7,7 +7,7 @@ namespace Pipeline.Contracts.Analysis;
 /// request is never rejected as malformed later. Only the engine checks the algorithm's name, parameters and minimum
 /// input size.
 /// </summary>
-public static class AnalysisRequestReader
+static class AnalysisRequestReader
 {
     static readonly JsonReaderOptions ReaderOptions = new() { MaxDepth = AnalysisLimits.DepthMax };
 

@@ -5,7 +5,7 @@ namespace Pipeline.Contracts.Analysis;
 /// <param name="Result">A serialized JSON object, or null if the job failed.</param>
 /// <param name="ErrorCode">An <see cref="AnalysisFault.Code"/>. A newer version may write unknown codes.</param>
 /// <param name="Metadata">A serialized JSON object that describes how the result was computed.</param>
-public sealed record AnalysisResult(
+sealed record AnalysisResult(
     string RequestId,
     TaskState State,
     string? Result,
@@ -15,7 +15,7 @@ public sealed record AnalysisResult(
     string? Metadata
 );
 
-public static class AnalysisResultReader
+static class AnalysisResultReader
 {
     /// <summary>Parses a Kafka record value. Invalid input doesn't throw.</summary>
     /// <returns>Null on success, or an error message.</returns>

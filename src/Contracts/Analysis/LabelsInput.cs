@@ -3,7 +3,7 @@ using Pipeline.Contracts.Labels;
 namespace Pipeline.Contracts.Analysis;
 
 /// <summary>One label, as indexes into the lists of its <see cref="LabelsInput"/>.</summary>
-public readonly record struct LabelRow(int Task, int Worker, int Answer);
+readonly record struct LabelRow(int Task, int Worker, int Answer);
 
 /// <summary>Labels that are sent inline in an analysis request.</summary>
 /// <param name="Kind">
@@ -11,7 +11,7 @@ public readonly record struct LabelRow(int Task, int Worker, int Answer);
 /// </param>
 /// <param name="Rows">The rows in the order they were sent. Rows without a label are omitted.</param>
 /// <param name="Digest">The SHA-256 hash of the JSON in <c>input.labels</c>.</param>
-public sealed record LabelsInput(
+sealed record LabelsInput(
     AnswerKind Kind,
     ReadOnlyMemory<LabelRow> Rows,
     IReadOnlyList<string> Tasks,
@@ -26,4 +26,4 @@ public sealed record LabelsInput(
 
 /// <summary>The stored labels of a project and its linked projects.</summary>
 /// <param name="Question">The question to analyze. Optional if the algorithm applies to only one question.</param>
-public sealed record ProjectLabelsInput(string ProjectId, string? Question) : AnalysisInput;
+sealed record ProjectLabelsInput(string ProjectId, string? Question) : AnalysisInput;

@@ -1,7 +1,7 @@
 namespace Pipeline.Contracts.Analysis;
 
 /// <summary>The state of an analysis job. The numeric values are stored in PostgreSQL and must not change.</summary>
-public enum TaskState : byte
+enum TaskState : byte
 {
     None = 0,
 
@@ -27,7 +27,7 @@ public enum TaskState : byte
     Cancelled = 9,
 }
 
-public static class TaskStates
+static class TaskStates
 {
     static readonly Dictionary<string, TaskState> ByName = Enum.GetValues<TaskState>()
         .Where(s => s != TaskState.None)

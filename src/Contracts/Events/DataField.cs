@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 namespace Pipeline.Contracts.Events;
 
 /// <summary>The known fields of an event's <c>data</c>. Other fields are preserved but not interpreted.</summary>
-public enum DataField : sbyte
+enum DataField : sbyte
 {
     Unknown = -1,
     Type,
@@ -61,7 +61,7 @@ public enum DataField : sbyte
     Unattended,
 }
 
-public static class DataFields
+static class DataFields
 {
     public const int Count = 33;
 
@@ -122,7 +122,7 @@ public static class DataFields
 
     /// <summary>
     /// Returns whether an invalid value of the field is ignored instead of rejected, unless the event's type
-    /// requires it. Earlier releases didn't validate these fields, and the events that they accepted must stay valid.
+    /// requires it. Stored events have such values, and a replay must not turn them into dead letters.
     /// </summary>
     public static bool IsLenient(this DataField field) =>
         field
@@ -147,7 +147,7 @@ public static class DataFields
 /// <summary>The position of a JSON token in a buffer. It avoids allocating a string until one is needed.</summary>
 /// <param name="Start">The offset of the first byte. For a string, this is after the opening quote.</param>
 /// <param name="Length">The length in bytes, before unescaping.</param>
-public readonly record struct Token(int Start, int Length, JsonTokenType Kind, bool Escaped)
+readonly record struct Token(int Start, int Length, JsonTokenType Kind, bool Escaped)
 {
     public bool Exists => Kind != JsonTokenType.None;
 
@@ -155,7 +155,7 @@ public readonly record struct Token(int Start, int Length, JsonTokenType Kind, b
 }
 
 [InlineArray(DataFields.Count)]
-public struct DataTokens
+struct DataTokens
 {
     Token _first;
 }

@@ -4,7 +4,7 @@ namespace Pipeline.Contracts.Events;
 /// The actions that metrics distinguish. They come from <c>data.type</c> in annotation and task_status events, and from
 /// <c>data.action</c> in tool_efficiency events.
 /// </summary>
-public enum EventAction : byte
+enum EventAction : byte
 {
     /// <summary>Any other action. The event is counted, but no action-specific metric uses it.</summary>
     Other,
@@ -24,7 +24,7 @@ public enum EventAction : byte
 }
 
 /// <summary>The origin of an annotated object, from <c>data.source</c>.</summary>
-public enum ObjectSource : byte
+enum ObjectSource : byte
 {
     None,
     Manual,
@@ -35,7 +35,7 @@ public enum ObjectSource : byte
     Other,
 }
 
-public static class EventActions
+static class EventActions
 {
     public static EventAction Of(in ParsedEvent parsed, ReadOnlySpan<byte> body)
     {

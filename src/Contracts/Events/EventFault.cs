@@ -1,7 +1,7 @@
 namespace Pipeline.Contracts.Events;
 
 /// <summary>The error code of an unprocessed record, used in responses, dead letters and metric labels.</summary>
-public enum FaultReason : byte
+enum FaultReason : byte
 {
     None = 0,
     MalformedJson,
@@ -39,7 +39,7 @@ public enum FaultReason : byte
 /// An error in an event, with the affected field if there is one. The field name always comes from the event schema,
 /// never from the sender's input.
 /// </summary>
-public readonly record struct EventFault(FaultReason Reason, string? Field = null)
+readonly record struct EventFault(FaultReason Reason, string? Field = null)
 {
     public static readonly EventFault None;
 

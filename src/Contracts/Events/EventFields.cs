@@ -5,7 +5,7 @@ namespace Pipeline.Contracts.Events;
 /// <summary>Describes an event field for docs/reference/event-types.md and the JSON Schema.</summary>
 /// <param name="Example">An example value, as JSON.</param>
 /// <param name="Words">The allowed values, if the field is an enumeration.</param>
-public sealed record EventField(
+sealed record EventField(
     string Name,
     FieldKind Kind,
     bool Required,
@@ -22,7 +22,7 @@ public sealed record EventField(
 }
 
 /// <summary>The descriptions of event fields. <see cref="FieldRule"/> has the validation rules.</summary>
-public static class EventFields
+static class EventFields
 {
     /// <summary>The top-level fields of an event.</summary>
     public static readonly EventField[] Own =

@@ -10,7 +10,7 @@ namespace Pipeline.Contracts.Events;
 /// </summary>
 public static class EventIdentity
 {
-    public const int DigestBytes = 16;
+    internal const int DigestBytes = 16;
 
     /// <summary>Reused because initializing OpenSSL's state takes longer than hashing an event.</summary>
     [ThreadStatic]
@@ -19,7 +19,7 @@ public static class EventIdentity
     static IncrementalHash Sha256 => _sha256 ??= IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
 
     /// <summary>Writes the first 16 bytes of the event's SHA-256 hash.</summary>
-    public static void Digest(ReadOnlySpan<byte> value, Span<byte> digest)
+    internal static void Digest(ReadOnlySpan<byte> value, Span<byte> digest)
     {
         Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
         var sha = Sha256;
@@ -29,11 +29,11 @@ public static class EventIdentity
     }
 
     /// <summary>Derives an id from the batch id, the event's position in the batch and the event's bytes.</summary>
-    public static Guid FromBatch(string batchId, int position, ReadOnlySpan<byte> value) =>
+    internal static Guid FromBatch(string batchId, int position, ReadOnlySpan<byte> value) =>
         Derive(1, batchId, position, value);
 
     /// <summary>Derives an id from the Kafka topic id, partition and offset, for a record without a batch id.</summary>
-    public static Guid FromLog(string topicId, int partition, long offset)
+    internal static Guid FromLog(string topicId, int partition, long offset)
     {
         Span<byte> offsetBytes = stackalloc byte[sizeof(long)];
         BinaryPrimitives.WriteInt64BigEndian(offsetBytes, offset);
@@ -49,7 +49,7 @@ public static class EventIdentity
     /// id is a duplicate even if its content differs.
     /// </summary>
     /// <param name="ownId">The event's id in the other tool.</param>
-    public static Guid OfSource(string source, string ownId)
+    internal static Guid OfSource(string source, string ownId)
     {
         Span<byte> id = stackalloc byte[16];
         Derive(3, source, 0, Encoding.UTF8.GetBytes(ownId)).TryWriteBytes(id, bigEndian: true, out _);
@@ -58,7 +58,7 @@ public static class EventIdentity
     }
 
     /// <summary>Returns whether the id belongs to an imported event (see <see cref="OfSource"/>).</summary>
-    public static bool IsOfSource(Guid eventId)
+    internal static bool IsOfSource(Guid eventId)
     {
         Span<byte> id = stackalloc byte[16];
         eventId.TryWriteBytes(id, bigEndian: true, out _);

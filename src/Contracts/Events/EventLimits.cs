@@ -1,7 +1,7 @@
 namespace Pipeline.Contracts.Events;
 
 /// <summary>The size limits of events and batches. They apply to every source of events.</summary>
-public static class EventLimits
+static class EventLimits
 {
     /// <summary>The maximum number of code points in an identifier, such as a user id or tool name.</summary>
     public const int KeyCharactersMax = 128;

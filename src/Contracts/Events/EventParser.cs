@@ -8,7 +8,7 @@ namespace Pipeline.Contracts.Events;
 /// validation later. An event in the canonical format is parsed in one pass. If that fails,
 /// <see cref="EventNormalizer"/> tries to normalize the event and parses it again.
 /// </summary>
-public static class EventParser
+static class EventParser
 {
     /// <summary>
     /// The JSON reader's depth limit. It is far above <see cref="EventLimits.DepthMax"/>, so that a deeply nested event

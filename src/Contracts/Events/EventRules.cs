@@ -1,6 +1,6 @@
 namespace Pipeline.Contracts.Events;
 
-public enum FieldKind : byte
+enum FieldKind : byte
 {
     /// <summary>An identifier of 1 to 128 characters, such as a user id, tool name or enum value.</summary>
     Key,

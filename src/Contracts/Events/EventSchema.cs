@@ -3,7 +3,7 @@ using Pipeline.Contracts.Labels;
 namespace Pipeline.Contracts.Events;
 
 /// <summary>Generates the JSON Schema (draft 2020-12) of canonical events from the validation rules.</summary>
-public static class EventSchema
+static class EventSchema
 {
     public const string Path = "/schemas/event.json";
 

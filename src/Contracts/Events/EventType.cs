@@ -17,7 +17,7 @@ public enum EventType : byte
     Custom = 9,
 }
 
-public static class EventTypes
+static class EventTypes
 {
     public static EventType Parse(ReadOnlySpan<byte> name) =>
         name.Length switch

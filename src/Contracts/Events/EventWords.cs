@@ -3,14 +3,14 @@ using System.Collections.Frozen;
 namespace Pipeline.Contracts.Events;
 
 /// <summary>A canonical enum value (<c>Word</c>) and the aliases that clients send for it (<c>Forms</c>).</summary>
-public sealed record EventWord(string Word, params string[] Forms);
+sealed record EventWord(string Word, params string[] Forms);
 
 /// <summary>
 /// The allowed values of an enum field. Matching ignores case, underscores, hyphens, dots and spaces, and allows a
 /// prefix, as in <c>annotation_save</c>. Ambiguous aliases (<c>end</c>, <c>cancel</c>, <c>accepted</c>,
 /// <c>in_progress</c>) are deliberately not listed. They are stored as sent, and no action-specific metric uses them.
 /// </summary>
-public sealed class WordList
+sealed class WordList
 {
     const int MaxAliasLength = 64;
 
@@ -40,7 +40,7 @@ public sealed class WordList
 }
 
 /// <summary>The allowed values of each enum field. <c>data.action</c> is free text, so it has no list.</summary>
-public static class EventWords
+static class EventWords
 {
     /// <summary>The event types. Python formats enum members as <c>EventType.NAME</c>, hence the prefix.</summary>
     public static readonly WordList Types = new(

@@ -3,7 +3,7 @@ using Pipeline.Contracts.Labels;
 namespace Pipeline.Contracts.Events;
 
 /// <summary>Builds the error message for a rejected event, with the field, its value and the expected value.</summary>
-public static class FaultDetail
+static class FaultDetail
 {
     /// <param name="value">The bytes of the rejected event.</param>
     public static string Of(EventFault fault, ReadOnlySpan<byte> value) => Describe(fault, value, isHttp: true);

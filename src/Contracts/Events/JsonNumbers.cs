@@ -2,7 +2,7 @@ using System.Buffers.Text;
 
 namespace Pipeline.Contracts.Events;
 
-public static class JsonNumbers
+static class JsonNumbers
 {
     /// <summary>Converts a number token that the JSON reader has validated to the nearest double.</summary>
     public static double ToDouble(ReadOnlySpan<byte> token) =>

@@ -1,7 +1,7 @@
 namespace Pipeline.Contracts.Events;
 
 /// <summary>Validates and unescapes strings in UTF-8 JSON. Here, a key is an identifier such as a user id.</summary>
-public static class JsonStrings
+static class JsonStrings
 {
     /// <summary>The size of the longest valid key, which has 128 code points of four bytes each.</summary>
     public const int DecodedKeyBytesMax = EventLimits.KeyCharactersMax * 4;

@@ -1,10 +1,10 @@
 namespace Pipeline.Contracts.Events;
 
 /// <summary>The byte range of a NaN or Infinity literal, excluding its sign.</summary>
-public readonly record struct NonFinitePlace(int Start, int Length);
+readonly record struct NonFinitePlace(int Start, int Length);
 
 /// <summary>Handles the NaN and Infinity literals (invalid JSON) that serializers such as Python's emit.</summary>
-public static class NonFinite
+static class NonFinite
 {
     /// <summary>Replaces each literal with a number of the same length, so that the JSON can be parsed.</summary>
     /// <returns>The positions of the replaced literals, in order.</returns>

@@ -1,7 +1,7 @@
 namespace Pipeline.Contracts.Events;
 
 /// <summary>Corrects an event's timestamp for the sender's clock skew. All times are Unix microseconds.</summary>
-public static class OccurredAt
+static class OccurredAt
 {
     /// <summary>Small, because an accurate clock never reports a send time after the arrival time.</summary>
     const long ClockAheadToleranceUs = 5 * Rfc3339.MicrosecondsPerSecond;

@@ -4,7 +4,7 @@ namespace Pipeline.Contracts.Events;
 /// A parsed event, stored as token positions in the buffer that <see cref="Text"/> returns. Callers reuse this struct
 /// so that parsing doesn't allocate.
 /// </summary>
-public struct ParsedEvent
+struct ParsedEvent
 {
     /// <summary>The offset of the event's JSON object in the original bytes.</summary>
     public int Start;

@@ -1,7 +1,7 @@
 namespace Pipeline.Contracts.Events;
 
 /// <summary>The codes of normalization warnings. They appear in responses and statistics.</summary>
-public static class NoteCodes
+static class NoteCodes
 {
     public const string NumberInText = "number_in_text",
         Boolean = "boolean_form",
@@ -22,4 +22,4 @@ public static class NoteCodes
 /// <param name="Field">The field's name in the event schema.</param>
 /// <param name="Sent">The original value, truncated if it is long.</param>
 /// <param name="ReadAs">The value that was used, or null if the value was ignored.</param>
-public sealed record ReadingNote(string Code, string Field, string Sent, string? ReadAs);
+sealed record ReadingNote(string Code, string Field, string Sent, string? ReadAs);

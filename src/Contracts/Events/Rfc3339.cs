@@ -4,7 +4,7 @@ namespace Pipeline.Contracts.Events;
 /// Parses RFC 3339 timestamps into Unix microseconds. Finer precision is truncated, and a leap second is treated as the
 /// following second.
 /// </summary>
-public static class Rfc3339
+static class Rfc3339
 {
     public const long MicrosecondsPerSecond = 1_000_000;
 

@@ -1,7 +1,7 @@
 namespace Pipeline.Contracts.Events;
 
 /// <summary>The action that a task_status event reports. The numeric values are stored and must not change.</summary>
-public enum TaskAction : byte
+enum TaskAction : byte
 {
     /// <summary>The event has another type, or its action isn't recognized.</summary>
     None,
@@ -31,7 +31,7 @@ public enum TaskAction : byte
     ReviewFix,
 }
 
-public static class TaskActions
+static class TaskActions
 {
     static readonly (byte[] Word, TaskAction Action)[] ActionNames =
     [

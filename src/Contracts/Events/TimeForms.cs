@@ -4,7 +4,7 @@ namespace Pipeline.Contracts.Events;
 /// Parses RFC 3339 and other unambiguous time formats. A date and time without a UTC offset is rejected, because it
 /// could be local time or UTC.
 /// </summary>
-public static class TimeForms
+static class TimeForms
 {
     /// <summary>A description of the accepted formats, for error messages.</summary>
     public const string Wanted = "RFC 3339 with an offset, like 2024-01-01T00:00:00Z, or unix seconds or milliseconds";

@@ -6,7 +6,7 @@ namespace Pipeline.Contracts.Ids;
 /// Normalizes user and project ids for storage and queries, so that ids that look the same are equal. For example,
 /// macOS writes accents as separate combining characters, and web pages use non-breaking spaces.
 /// </summary>
-public static class IdText
+static class IdText
 {
     const char NoBreakSpace = '\u00A0',
         FigureSpace = '\u2007',

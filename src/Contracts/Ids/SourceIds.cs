@@ -1,7 +1,7 @@
 namespace Pipeline.Contracts.Ids;
 
 /// <summary>The ids of users imported from other tools, in the format <c>SOURCE:NUMBER</c>.</summary>
-public static class SourceIds
+static class SourceIds
 {
     /// <summary>The placeholder that replaces <c>NUMBER</c> if an event has no known user.</summary>
     public const string Nobody = "nobody";

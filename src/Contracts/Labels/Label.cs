@@ -1,7 +1,7 @@
 namespace Pipeline.Contracts.Labels;
 
 /// <summary>The purpose of a label. The numeric values are stored and must not change.</summary>
-public enum LabelRole : byte
+enum LabelRole : byte
 {
     Annotation = 0,
 
@@ -23,7 +23,7 @@ public enum LabelRole : byte
 }
 
 /// <summary>The <c>data</c> of a label event: one submission for one annotation task.</summary>
-public sealed record Label(string TaskId, IReadOnlyList<LabelAnswer> Answers)
+sealed record Label(string TaskId, IReadOnlyList<LabelAnswer> Answers)
 {
     /// <summary>The wildcard task id, for a withdrawal whose sender knows only the submission id.</summary>
     public const string AnyTask = "*";
@@ -40,7 +40,7 @@ public sealed record Label(string TaskId, IReadOnlyList<LabelAnswer> Answers)
     public bool IsPartial { get; init; }
 }
 
-public enum AnswerKind : byte
+enum AnswerKind : byte
 {
     /// <summary>The answer has no choices, spans or boxes to compare.</summary>
     Other,
@@ -50,7 +50,7 @@ public enum AnswerKind : byte
 }
 
 /// <summary>The answer to one question.</summary>
-public sealed record LabelAnswer(string Question, AnswerKind Kind)
+sealed record LabelAnswer(string Question, AnswerKind Kind)
 {
     public IReadOnlyList<string> Choices { get; init; } = [];
 
@@ -63,7 +63,7 @@ public sealed record LabelAnswer(string Question, AnswerKind Kind)
 
 /// <summary>A bounding box in any unit, or a text span represented as a box of height 1.</summary>
 /// <param name="Class">Empty if the region has no class.</param>
-public readonly record struct LabelRegion(double X, double Y, double Width, double Height, string Class)
+readonly record struct LabelRegion(double X, double Y, double Width, double Height, string Class)
 {
     /// <param name="end">The offset after the span's last character.</param>
     public static LabelRegion Span(double start, double end, string className) =>
@@ -71,7 +71,7 @@ public readonly record struct LabelRegion(double X, double Y, double Width, doub
 }
 
 /// <summary>The size limits of a label. For ids and question names, see <see cref="EventLimits"/>.</summary>
-public static class LabelLimits
+static class LabelLimits
 {
     public const int AnswersMax = 100;
 

@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 namespace Pipeline.Contracts.Labels;
 
 /// <summary>Reads labels. Invalid labels cause a <see cref="FormatException"/> with a user-facing message.</summary>
-public static class LabelReader
+static class LabelReader
 {
     internal static readonly string[] Roles = ["annotation", "gold", "imported_gold", "model", "withdrawal"];
 

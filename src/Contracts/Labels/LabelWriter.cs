@@ -3,7 +3,7 @@ using System.Buffers;
 namespace Pipeline.Contracts.Labels;
 
 /// <summary>Serializes labels in the JSON format that <see cref="LabelReader"/> parses.</summary>
-public static class LabelWriter
+static class LabelWriter
 {
     /// <summary>Reused, because creating a writer takes longer than writing a label.</summary>
     [ThreadStatic]

@@ -9,7 +9,7 @@ namespace Pipeline.Contracts.Tls;
 /// Private certificate authorities (CAs) that replace the system trust store for validating a server's certificate.
 /// Revocation isn't checked, because private CAs rarely support it.
 /// </summary>
-public sealed class Authorities
+sealed class Authorities
 {
     readonly X509Certificate2Collection _certificates;
     readonly string _settingName;

@@ -6,7 +6,7 @@ namespace Pipeline.Contracts.Tls;
 /// Gets a useful message for a failed connection. For TLS errors, the outer exception's message is generic and the
 /// cause is in an inner exception.
 /// </summary>
-public static class Reason
+static class Reason
 {
     /// <summary>Appears in .NET's error message if a library such as Npgsql rejects the certificate.</summary>
     const string CallbackRejectionMarker = "RemoteCertificateValidationCallback";

@@ -6,7 +6,7 @@ namespace Pipeline.Hosting.Access;
 /// <summary>A stored API key. The hosts have only its hash, not its secret.</summary>
 /// <param name="Id">The public part of the key.</param>
 /// <param name="Role">A role or a list of scopes, in the format of <see cref="Rights.TryRead"/>.</param>
-public sealed record AccessKey(
+sealed record AccessKey(
     string Id,
     byte[] Hash,
     string Name,
@@ -27,7 +27,7 @@ public sealed record AccessKey(
 /// slow password hash is unnecessary.
 /// </summary>
 /// <param name="Text">The full key. It is shown once and never stored.</param>
-public sealed record NewKeyText(string Id, string Text, byte[] Hash)
+sealed record NewKeyText(string Id, string Text, byte[] Hash)
 {
     const string Prefix = "plk_";
 

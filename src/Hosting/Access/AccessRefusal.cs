@@ -5,7 +5,7 @@ using Microsoft.AspNetCore.Mvc;
 namespace Pipeline.Hosting.Access;
 
 /// <summary>An authentication or authorization error. It is sent as problem details, like all API errors.</summary>
-public sealed record AccessRefusal(int Status, string Code, string Detail)
+sealed record AccessRefusal(int Status, string Code, string Detail)
 {
     /// <summary>The keys aren't loaded yet. This is a 503, because a 401 would make clients drop events.</summary>
     public static readonly AccessRefusal KeysNotRead = new(

@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Authorization;
 
 namespace Pipeline.Hosting.Access;
 
-public static class AccessServices
+static class AccessServices
 {
     /// <summary>The header that selects a tenant, for callers with access to all tenants.</summary>
     public const string TenantHeader = "X-Tenant";

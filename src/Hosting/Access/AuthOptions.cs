@@ -2,7 +2,7 @@ using System.ComponentModel.DataAnnotations;
 
 namespace Pipeline.Hosting.Access;
 
-public enum AuthMode
+enum AuthMode
 {
     /// <summary>Anyone who can reach the port has full access.</summary>
     None,
@@ -12,7 +12,7 @@ public enum AuthMode
 }
 
 /// <summary>Authentication. Section <c>Pipeline:Auth</c>.</summary>
-public sealed class AuthOptions : IValidatableObject
+sealed class AuthOptions : IValidatableObject
 {
     public const string Section = "Pipeline:Auth";
 

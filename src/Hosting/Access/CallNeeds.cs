@@ -2,13 +2,13 @@ namespace Pipeline.Hosting.Access;
 
 /// <summary>Endpoint metadata that lists the required scopes. An endpoint without it requires all scopes.</summary>
 /// <param name="ForAllTenants">Whether the endpoint requires access to all tenants.</param>
-public sealed record CallNeeds(Scope Scope, bool ForAllTenants = false);
+sealed record CallNeeds(Scope Scope, bool ForAllTenants = false);
 
 /// <summary>
 /// Endpoint metadata that lists the route or query parameters that restrict the whole response to one user or project.
 /// It lets a key that is bound to that user or project call the endpoint.
 /// </summary>
-public sealed record CallConfines(params string[] Parameters);
+sealed record CallConfines(params string[] Parameters);
 
 /// <summary>A scope that an endpoint accepts instead of the scopes in <see cref="CallNeeds"/>.</summary>
 sealed record AlternativeScope(Scope Scope);
@@ -16,7 +16,7 @@ sealed record AlternativeScope(Scope Scope);
 /// <summary>Marks an endpoint that shows callers their own pay. See <see cref="Caller.HidesPay"/>.</summary>
 sealed record ShowsOwnPay;
 
-public static class CallAccess
+static class CallAccess
 {
     /// <summary>Sets the scopes that the endpoints require.</summary>
     /// <param name="scope">With <see cref="Scope.None"/>, any valid key is accepted.</param>

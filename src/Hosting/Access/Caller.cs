@@ -7,13 +7,7 @@ namespace Pipeline.Hosting.Access;
 /// <param name="Tenant">The tenant whose data the caller can access, or null for all tenants.</param>
 /// <param name="UserId">If set, the caller can read only this user's statistics.</param>
 /// <param name="ProjectId">If set, the caller can read only this project's statistics.</param>
-public sealed record Caller(
-    string Name,
-    Scope Scopes,
-    string? Tenant = null,
-    string? UserId = null,
-    string? ProjectId = null
-)
+sealed record Caller(string Name, Scope Scopes, string? Tenant = null, string? UserId = null, string? ProjectId = null)
 {
     /// <summary>The caller of every request when authentication is disabled. It has full access.</summary>
     public static readonly Caller Anybody = new("", Rights.All);
@@ -58,7 +52,7 @@ sealed class CallerIdentity(Caller caller) : ClaimsIdentity("pipeline")
     public static ClaimsPrincipal CreatePrincipal(Caller caller) => new(new CallerIdentity(caller));
 }
 
-public static class CallerOfRequest
+static class CallerOfRequest
 {
     public static Caller Caller(this HttpContext http) =>
         http.User.Identity is CallerIdentity identity ? identity.Caller : Access.Caller.Anybody;

@@ -3,13 +3,13 @@ namespace Pipeline.Hosting.Access;
 /// <summary>The number of keys and tokens from one address that were rejected for the same reason.</summary>
 /// <param name="Address">The client's IP address.</param>
 /// <param name="Reason">The error code, such as <c>wrong_key</c>.</param>
-public sealed record FailedLogin(string Address, string Reason, long Count);
+sealed record FailedLogin(string Address, string Reason, long Count);
 
 /// <summary>
 /// Counts rejected keys and tokens by address and reason until they are written to the audit log. The number of
 /// counters is limited, so a brute-force attack can't fill the memory or the log.
 /// </summary>
-public sealed class FailedLogins
+sealed class FailedLogins
 {
     /// <summary>Beyond this limit, new addresses share one counter per reason.</summary>
     const int MaxCounters = 16;

@@ -6,14 +6,14 @@ namespace Pipeline.Hosting.Access;
 /// <param name="Read">Reads all active keys.</param>
 /// <param name="NoteUse">Records when each key was last used.</param>
 /// <param name="EnterFailure">Writes a failed login to the audit log.</param>
-public sealed record KeySource(
+sealed record KeySource(
     Func<CancellationToken, Task<IEnumerable<AccessKey>>> Read,
     Func<IReadOnlyDictionary<string, DateTime>, CancellationToken, Task> NoteUse,
     Func<FailedLogin, CancellationToken, Task> EnterFailure
 );
 
 /// <summary>Reloads the API keys every few seconds, so that new keys and revocations take effect.</summary>
-public sealed class KeyWatch(KeySource source, KnownKeys keys, TimeProvider clock, ILogger<KeyWatch> log)
+sealed class KeyWatch(KeySource source, KnownKeys keys, TimeProvider clock, ILogger<KeyWatch> log)
     : BackgroundService,
         IUpkeep
 {

@@ -5,7 +5,7 @@ using System.Security.Cryptography;
 namespace Pipeline.Hosting.Access;
 
 /// <summary>Caches the active API keys, so that clients can authenticate while PostgreSQL is unavailable.</summary>
-public sealed class KnownKeys(TimeProvider clock)
+sealed class KnownKeys(TimeProvider clock)
 {
     static readonly byte[] DummyHash = new byte[SHA256.HashSizeInBytes];
 

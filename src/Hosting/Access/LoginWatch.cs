@@ -3,7 +3,7 @@ using Pipeline.Hosting.Workers;
 namespace Pipeline.Hosting.Access;
 
 /// <summary>Writes failed logins to the audit log, once a minute and when the host stops.</summary>
-public sealed class LoginWatch(KeySource source, FailedLogins logins, TimeProvider clock, ILogger<LoginWatch> log)
+sealed class LoginWatch(KeySource source, FailedLogins logins, TimeProvider clock, ILogger<LoginWatch> log)
     : BackgroundService,
         IUpkeep
 {

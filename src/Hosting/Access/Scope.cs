@@ -2,7 +2,7 @@ namespace Pipeline.Hosting.Access;
 
 /// <summary>The permissions that endpoints require and that keys and tokens grant.</summary>
 [Flags]
-public enum Scope
+enum Scope
 {
     None = 0,
 
@@ -35,11 +35,11 @@ public enum Scope
 }
 
 /// <summary>Defines the roles, which are named sets of scopes.</summary>
-public static class Rights
+static class Rights
 {
     public const Scope All = OriginalScopes | Scope.Team | Scope.Pay | Scope.Progress;
 
-    /// <summary>The scopes of the first release.</summary>
+    /// <summary>The scopes that a token's roles can grant without a role map.</summary>
     internal const Scope OriginalScopes =
         Scope.Events | Scope.Figures | Scope.Analyses | Scope.Metrics | Scope.Operations | Scope.Keys;
 

@@ -1,7 +1,7 @@
 namespace Pipeline.Hosting.Health;
 
 /// <summary>The names of the hosts' dependencies, as used in <c>/health</c>, metrics and circuit breakers.</summary>
-public static class Dependencies
+static class Dependencies
 {
     public const string Kafka = "kafka",
         Postgres = "postgres",

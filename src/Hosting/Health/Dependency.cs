@@ -4,7 +4,7 @@ namespace Pipeline.Hosting.Health;
 
 /// <summary>A server that a host depends on, and its health probe.</summary>
 /// <param name="ask">The probe, which throws if the server is unhealthy.</param>
-public sealed class Dependency(string name, TimeProvider clock, Func<CancellationToken, Task> ask)
+sealed class Dependency(string name, TimeProvider clock, Func<CancellationToken, Task> ask)
 {
     static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
 
@@ -61,4 +61,4 @@ public sealed class Dependency(string name, TimeProvider clock, Func<Cancellatio
 
 /// <param name="LatencyMs">The duration of the last probe.</param>
 /// <param name="LastError">The most recent failure. It is kept after recovery, for troubleshooting.</param>
-public sealed record DependencyState(bool Healthy, double LatencyMs, string? LastError, DateTimeOffset? LastErrorAt);
+sealed record DependencyState(bool Healthy, double LatencyMs, string? LastError, DateTimeOffset? LastErrorAt);

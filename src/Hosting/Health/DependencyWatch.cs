@@ -8,7 +8,7 @@ namespace Pipeline.Hosting.Health;
 /// Probes each dependency in its own background loop, so that a hung dependency delays neither health requests nor
 /// the other probes. The interval is one second, and three seconds after ten successes in a row.
 /// </summary>
-public sealed class DependencyWatch : BackgroundService
+sealed class DependencyWatch : BackgroundService
 {
     public const string MeterName = "Pipeline.Health";
     static readonly TimeSpan Interval = TimeSpan.FromSeconds(1),

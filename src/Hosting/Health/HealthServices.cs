@@ -1,6 +1,6 @@
 namespace Pipeline.Hosting.Health;
 
-public static class HealthServices
+static class HealthServices
 {
     /// <summary>Adds the background service that probes all registered dependencies.</summary>
     public static void AddDependencyWatch(this IServiceCollection services) =>

@@ -7,9 +7,9 @@ namespace Pipeline.Hosting.Health;
 /// <param name="Name">One of the names in <see cref="Dependencies"/>.</param>
 /// <param name="Setting">The setting that configures the server.</param>
 /// <param name="Effect">A message that names the server, the setting and the features that are unavailable.</param>
-public sealed record MissingServer(string Name, string Setting, string Effect);
+sealed record MissingServer(string Name, string Setting, string Effect);
 
-public static class MissingServers
+static class MissingServers
 {
     /// <summary>
     /// Returns whether the section has any key. An incomplete section counts as configured, so that its errors are

@@ -3,7 +3,7 @@ using Confluent.Kafka;
 namespace Pipeline.Hosting.Kafka;
 
 /// <summary>Verifies that the broker really acknowledged a record.</summary>
-public static class Acknowledgement
+static class Acknowledgement
 {
     static readonly Error NotAcknowledged = new(
         ErrorCode.Local_MsgTimedOut,

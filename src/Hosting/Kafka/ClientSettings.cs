@@ -3,7 +3,7 @@ using Confluent.Kafka;
 namespace Pipeline.Hosting.Kafka;
 
 /// <summary>Converts and validates the settings that both hosts pass through to librdkafka.</summary>
-public static class ClientSettings
+static class ClientSettings
 {
     /// <summary>
     /// Converts setting names to librdkafka property names, such as <c>security_protocol</c> to

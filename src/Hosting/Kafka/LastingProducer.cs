@@ -10,7 +10,7 @@ namespace Pipeline.Hosting.Kafka;
 /// <param name="build">Configures the client, without an error handler.</param>
 /// <param name="reports">The timeout for the outstanding delivery reports of a replaced client.</param>
 /// <param name="onError">Called for every error.</param>
-public sealed class LastingProducer<TKey, TValue>(
+sealed class LastingProducer<TKey, TValue>(
     Func<ProducerBuilder<TKey, TValue>> build,
     TimeSpan reports,
     Action<Error> onError

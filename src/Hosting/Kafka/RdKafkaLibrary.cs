@@ -8,7 +8,7 @@ namespace Pipeline.Hosting.Kafka;
 /// the default build needs libsasl2, which Debian and Ubuntu don't preinstall. This class tries the builds in the same
 /// order as Confluent.Kafka, so that both load the same library.
 /// </summary>
-public static class RdKafkaLibrary
+static class RdKafkaLibrary
 {
     public const string Name = "librdkafka";
 

@@ -7,7 +7,7 @@ using Pipeline.Sinks.AnalysisJobs;
 namespace Pipeline.Processors.AnalysisJobs;
 
 /// <summary>The fault injection points in the handling of a job.</summary>
-public enum JobFailpoint
+enum JobFailpoint
 {
     RequestsAdmitted,
     ResultsProduced,

@@ -7,7 +7,7 @@ using Pipeline.Sinks.Influx;
 namespace Pipeline.Processors.Consuming;
 
 /// <summary>The category of a failure, which determines how it is handled.</summary>
-public enum FailureKind
+enum FailureKind
 {
     /// <summary>A dependency is unavailable or slow, or a transaction had a conflict. A retry can succeed.</summary>
     Transient,
@@ -29,13 +29,13 @@ public enum FailureKind
 
 /// <param name="Dependency">The dependency that failed (one of <see cref="Dependencies"/>), or null.</param>
 /// <param name="IsRecognized">False for an unrecognized exception, which is treated as a bug.</param>
-public readonly record struct Failure(FailureKind Kind, string? Dependency = null, bool IsRecognized = true);
+readonly record struct Failure(FailureKind Kind, string? Dependency = null, bool IsRecognized = true);
 
 /// <summary>
 /// Classifies the exceptions of a partition's processor. Analysis jobs have their own rules, in
 /// <see cref="AnalysisJobs.JobOutcomes"/> and <see cref="Retries.RecordMessageHandler"/>.
 /// </summary>
-public static class FailureClassifier
+static class FailureClassifier
 {
     public static Failure Classify(Exception exception) =>
         exception switch

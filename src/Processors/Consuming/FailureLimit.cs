@@ -36,4 +36,4 @@ sealed class FailureLimit(int maxFailures, TimeProvider clock)
 }
 
 /// <summary>Thrown if too many records fail. The process stops without committing the batch.</summary>
-public sealed class ProcessorFaultyException(string message, Exception inner) : Exception(message, inner);
+sealed class ProcessorFaultyException(string message, Exception inner) : Exception(message, inner);

@@ -8,7 +8,7 @@ namespace Pipeline.Processors.Consuming;
 /// <param name="LostOffsets">Offsets that Kafka deleted before this consumer read them.</param>
 /// <param name="UntrustedHeaders">Records whose <c>ingest</c> header was ignored as untrusted.</param>
 /// <remarks>Only the worker replaces this immutable value, so other threads never see a partial update.</remarks>
-public sealed record PartitionCounts(
+sealed record PartitionCounts(
     long DeadLetters = 0,
     long Duplicates = 0,
     long HandedOver = 0,

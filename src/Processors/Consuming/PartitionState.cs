@@ -1,7 +1,7 @@
 namespace Pipeline.Processors.Consuming;
 
 /// <summary>The state of a partition's worker, as shown in <c>/health</c>.</summary>
-public enum PartitionState
+enum PartitionState
 {
     Acquiring,
     Running,
@@ -13,7 +13,7 @@ public enum PartitionState
 }
 
 /// <param name="Last">The message of the most recent failure.</param>
-public sealed record PartitionFailures(long Count, string? Last, DateTimeOffset? LastAt)
+sealed record PartitionFailures(long Count, string? Last, DateTimeOffset? LastAt)
 {
     /// <summary>The server that caused the most recent failure, if a retry can succeed.</summary>
     public string? Dependency { get; init; }

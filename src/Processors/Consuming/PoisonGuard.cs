@@ -4,7 +4,7 @@ namespace Pipeline.Processors.Consuming;
 /// The mode in which a partition's next records are parsed. Repeated crashes narrow the search for a poison record by
 /// moving to later modes.
 /// </summary>
-public enum ParseMode
+enum ParseMode
 {
     /// <summary>Records are parsed in normal batches.</summary>
     Together,

@@ -5,7 +5,7 @@ namespace Pipeline.Processors.Consuming;
 /// <summary>A range of a partition's offsets, with its records in offset order.</summary>
 /// <param name="From">The first offset of the range, which is where the previous batch ended.</param>
 /// <param name="Next">The exclusive end of the range. The last offsets before it may have no record.</param>
-public sealed record RecordBatch(IReadOnlyList<ConsumeResult<byte[], byte[]>> Records, long From, long Next)
+sealed record RecordBatch(IReadOnlyList<ConsumeResult<byte[], byte[]>> Records, long From, long Next)
 {
     /// <summary>Whether some offsets have no record, because of transaction markers or deleted records.</summary>
     public bool HasGaps => Next - From != Records.Count;

@@ -4,14 +4,14 @@ namespace Pipeline.Processors.DeadLetters;
 /// <param name="DeadLetters">The number of dead letters in the window when the quota was last exceeded.</param>
 /// <param name="Records">The number of the tenant's records in that window, including dead letters.</param>
 /// <param name="Until">The time at which the flood expires, one window after the quota was last exceeded.</param>
-public sealed record Flood(string Tenant, long DeadLetters, long Records, DateTimeOffset Until);
+sealed record Flood(string Tenant, long DeadLetters, long Records, DateTimeOffset Until);
 
 /// <summary>
 /// Detects floods by counting each tenant's records and dead letters over a sliding window. A flood requires both a
 /// minimum number and a minimum ratio of dead letters. Floods are only reported, and the tenant's records are still
 /// processed. Each process counts only its own partitions.
 /// </summary>
-public sealed class DeadLetterQuota(DeadLetterQuotaOptions options, TimeProvider clock)
+sealed class DeadLetterQuota(DeadLetterQuotaOptions options, TimeProvider clock)
 {
     /// <summary>The window advances one bucket at a time, so it covers between 11 and 12 buckets of time.</summary>
     const int BucketCount = 12;

@@ -6,7 +6,7 @@ namespace Pipeline.Processors.DeadLetters;
 /// The thresholds at which a tenant's dead letters count as a flood, which health and metrics report. Section
 /// <c>Pipeline:DeadLetterQuota</c>.
 /// </summary>
-public sealed class DeadLetterQuotaOptions
+sealed class DeadLetterQuotaOptions
 {
     public const string Section = "Pipeline:DeadLetterQuota";
 

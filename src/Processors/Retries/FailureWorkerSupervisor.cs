@@ -6,7 +6,7 @@ namespace Pipeline.Processors.Retries;
 /// <param name="Running">False while the worker waits to retry after a failure.</param>
 /// <param name="Since">The time at which <paramref name="Running"/> last changed.</param>
 /// <param name="Restarts">The number of times that the worker has failed and restarted.</param>
-public sealed record FailureWorkerState(bool Running, DateTimeOffset Since, long Restarts, string? LastError);
+sealed record FailureWorkerState(bool Running, DateTimeOffset Since, long Restarts, string? LastError);
 
 /// <summary>
 /// Supervises the workers that handle failed records: the RabbitMQ receivers and the dead-letter outbox. It retries

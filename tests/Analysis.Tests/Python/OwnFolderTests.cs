@@ -13,7 +13,7 @@ public sealed class OwnFolderTests
     [Theory]
     [InlineData(PythonUse.On)]
     [InlineData(PythonUse.Embedded)]
-    public async Task Own_algorithms_are_added_to_the_built_in_ones_and_win_on_equal_names(PythonUse mode)
+    internal async Task Own_algorithms_are_added_to_the_built_in_ones_and_win_on_equal_names(PythonUse mode)
     {
         await using var folder = new PythonFolder(misbehaving: false);
         folder.Write("models.py", Define("kmeans"));

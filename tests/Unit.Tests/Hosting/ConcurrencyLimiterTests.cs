@@ -121,17 +121,4 @@ public sealed class ConcurrencyLimiterTests
             .AcquireAsync(exclusive: true, Cancellation)
             .WaitAsync(TimeSpan.FromSeconds(10), Cancellation);
     }
-
-    [Fact]
-    public async Task The_released_wrapper_waits_for_an_exclusive_permit()
-    {
-        var limiter = new Turns(max: 2);
-        var first = await limiter.TakeAsync(alone: true, stop: default);
-        var second = limiter.TakeAsync(alone: false, stop: default);
-        Assert.False(second.IsCompleted);
-
-        first.Dispose();
-
-        await second.WaitAsync(TimeSpan.FromMinutes(1));
-    }
 }

@@ -6,7 +6,7 @@ using RabbitMQ.Client;
 namespace Pipeline.Processors.Retries.RabbitMq;
 
 /// <summary>The RabbitMQ connection and the retry schedule. Section <c>Pipeline:RabbitMq</c>.</summary>
-public sealed class RabbitMqOptions : IValidatableObject
+sealed class RabbitMqOptions : IValidatableObject
 {
     public const string Section = "Pipeline:RabbitMq";
 

@@ -6,7 +6,7 @@ using RabbitMQ.Client.Exceptions;
 namespace Pipeline.Processors.Retries.RabbitMq;
 
 /// <summary>The failpoints between sending messages to RabbitMQ and returning to the caller.</summary>
-public enum PublishFailpoint
+enum PublishFailpoint
 {
     BeforeConfirm,
     AfterConfirm,

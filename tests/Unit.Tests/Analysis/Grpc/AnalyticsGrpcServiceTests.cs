@@ -246,7 +246,7 @@ public sealed class AnalyticsGrpcServiceTests : IAsyncLifetime
     [InlineData(AnalysisFaultCode.AlgorithmFailed, "0", "algorithm_failed")]
     [InlineData(AnalysisFaultCode.NotAllowed, "0", "not_allowed")]
     [InlineData(AnalysisFaultCode.TooFewValues, "0", "too_few_values")]
-    public async Task An_error_becomes_a_gRPC_status_only_if_the_request_did_not_cause_it_and_never_in_a_batch(
+    internal async Task An_error_becomes_a_gRPC_status_only_if_the_request_did_not_cause_it_and_never_in_a_batch(
         AnalysisFaultCode code,
         string status,
         string name

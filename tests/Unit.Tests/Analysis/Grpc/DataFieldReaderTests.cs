@@ -57,7 +57,7 @@ public sealed class DataFieldReaderTests
     [Theory]
     [InlineData(AnalysisFaultCode.Timeout)]
     [InlineData(AnalysisFaultCode.Cancelled)]
-    public async Task Later_calls_do_not_overwrite_values_that_a_kernel_may_still_read(AnalysisFaultCode fault)
+    internal async Task Later_calls_do_not_overwrite_values_that_a_kernel_may_still_read(AnalysisFaultCode fault)
     {
         var engine = new MeanEngine();
         await using var server = await GrpcServer.StartAsync(engine);

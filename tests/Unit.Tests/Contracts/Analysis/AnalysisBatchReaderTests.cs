@@ -27,7 +27,7 @@ public sealed class AnalysisBatchReaderTests
     [InlineData("""{"\ud83d":[1]}""", AnalysisFaultCode.InvalidRequest)]
     [InlineData("""{"requests":[1}""", AnalysisFaultCode.MalformedRequest)]
     [InlineData("""{"requests":[1]} x""", AnalysisFaultCode.MalformedRequest)]
-    public void An_invalid_batch_is_rejected(string json, AnalysisFaultCode code) =>
+    internal void An_invalid_batch_is_rejected(string json, AnalysisFaultCode code) =>
         Assert.Equal(code, AnalysisBatchReader.Read(Encoding.UTF8.GetBytes(json), out _)!.Reason);
 
     [Fact]

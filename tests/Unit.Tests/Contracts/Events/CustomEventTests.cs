@@ -18,7 +18,7 @@ public sealed class CustomEventTests
     [InlineData("custom", """{"name":""}""", FaultReason.InvalidLength)]
     [InlineData("custom", """{"name":{}}""", FaultReason.WrongType)]
     [InlineData("user_interaction", """{"action":"a","name":{},"name":""}""", FaultReason.None)]
-    public void Only_a_custom_event_needs_a_name(string type, string data, FaultReason expected)
+    internal void Only_a_custom_event_needs_a_name(string type, string data, FaultReason expected)
     {
         ParsedEvent parsed = default;
 

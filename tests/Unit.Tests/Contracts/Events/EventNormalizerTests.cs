@@ -75,7 +75,7 @@ public sealed class EventNormalizerTests
     [InlineData("timestamp", "\" 9999-12-31T23:59:59-23:59\"", FaultReason.InvalidTimestamp)]
     [InlineData("event_id", "5", FaultReason.WrongType)]
     [InlineData("event_id", "\"evt-5\"", FaultReason.InvalidEventId)]
-    public void An_ambiguous_or_invalid_value_is_rejected(string field, string sent, FaultReason reason) =>
+    internal void An_ambiguous_or_invalid_value_is_rejected(string field, string sent, FaultReason reason) =>
         Assert.Equal(reason, Fault(With(field, sent)).Reason);
 
     [Theory]
@@ -147,7 +147,7 @@ public sealed class EventNormalizerTests
     [InlineData("Reopened", TaskAction.Reopen, EventAction.Prepare)]
     [InlineData("prefill", TaskAction.Prefill, EventAction.Prepare)]
     [InlineData("resubmit", TaskAction.Resubmit, EventAction.Modify)]
-    public void A_task_word_is_read_as_its_own_action(string word, TaskAction task, EventAction counted)
+    internal void A_task_word_is_read_as_its_own_action(string word, TaskAction task, EventAction counted)
     {
         var value = OfType("task_status", $$"""{"type":"{{word}}","taskId":"t"}""").Bytes();
         var parsed = Valid(value);
@@ -174,7 +174,7 @@ public sealed class EventNormalizerTests
     [InlineData("text_load", EventAction.Load)]
     [InlineData("point_cloud_loading", EventAction.Load)]
     [InlineData("text_search", EventAction.Other)]
-    public void The_actions_of_Xtreme1_count_as_saves_and_loads(string action, EventAction expected)
+    internal void The_actions_of_Xtreme1_count_as_saves_and_loads(string action, EventAction expected)
     {
         var value = OfType("tool_efficiency", $$"""{"tool":"t","action":"{{action}}","duration":5,"success":true}""")
             .Bytes();
@@ -202,7 +202,7 @@ public sealed class EventNormalizerTests
     [InlineData("\"sam-2\"", ObjectSource.Other)]
     [InlineData("\"\"", ObjectSource.None)]
     [InlineData("null", ObjectSource.None)]
-    public void An_unknown_source_is_Other_and_an_empty_source_is_None(string json, ObjectSource source)
+    internal void An_unknown_source_is_Other_and_an_empty_source_is_None(string json, ObjectSource source)
     {
         var value = With("data.source", json).Bytes();
         var parsed = Valid(value);

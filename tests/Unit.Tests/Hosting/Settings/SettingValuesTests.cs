@@ -9,7 +9,7 @@ namespace Pipeline.Unit.Tests.Hosting.Settings;
 
 public sealed class SettingValuesTests
 {
-    public sealed class Example
+    sealed class Example
     {
         [Range(typeof(TimeSpan), "00:00:01", "00:05:00")]
         public TimeSpan Timeout { get; set; } = TimeSpan.FromSeconds(5);

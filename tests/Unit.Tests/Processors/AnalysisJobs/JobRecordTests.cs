@@ -181,7 +181,7 @@ public sealed class JobRecordTests
     [InlineData(AnalysisFaultCode.WorkerCrashed, "transient", "processor_failed", "engine:worker_crashed")]
     [InlineData(AnalysisFaultCode.Timeout, "transient", "processor_failed", "engine:timeout")]
     [InlineData(AnalysisFaultCode.AlgorithmFailed, "invalid", "analysis_refused", "engine:algorithm_failed")]
-    public void An_engine_fault_maps_to_the_causes_of_dead_letters(
+    internal void An_engine_fault_maps_to_the_causes_of_dead_letters(
         AnalysisFaultCode code,
         string kind,
         string reason,

@@ -13,7 +13,7 @@ public sealed class FailureClassifierTests
 {
     static PostgresException State(string state) => new("m", "ERROR", "ERROR", state);
 
-    public static TheoryData<Exception, FailureKind, string?> Cases =>
+    public static TheoryData<Exception, object, string?> Cases =>
         new()
         {
             { State("40P01"), FailureKind.Transient, Dependencies.Postgres },
@@ -50,12 +50,12 @@ public sealed class FailureClassifierTests
     [MemberData(nameof(Cases))]
     public void Each_exception_maps_to_a_failure_kind_and_a_dependency(
         Exception exception,
-        FailureKind kind,
+        object kind,
         string? dependency
     )
     {
         var failure = FailureClassifier.Classify(exception);
-        Assert.Equal((kind, dependency), (failure.Kind, failure.Dependency));
+        Assert.Equal(((FailureKind)kind, dependency), (failure.Kind, failure.Dependency));
     }
 
     [Fact]

@@ -251,7 +251,7 @@ public sealed class EventRecordReaderTests
     [InlineData("", FaultReason.MalformedJson)]
     [InlineData("{}", FaultReason.MissingField)]
     [InlineData("\ufeff{}", FaultReason.MissingField)]
-    public void An_invalid_record_has_a_fault_reason_a_tenant_and_a_log_time(string? value, FaultReason reason)
+    internal void An_invalid_record_has_a_fault_reason_a_tenant_and_a_log_time(string? value, FaultReason reason)
     {
         var (fault, origin) = Read(Record(7, value?.Bytes(), Header($"1;{Logged};team;b;0;;;")));
         Assert.Equal((reason, "team", Logged * 1000), (fault.Reason, origin.Tenant, origin.LoggedAtUs));
