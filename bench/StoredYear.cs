@@ -148,10 +148,10 @@ static class StoredYear
             {
                 try
                 {
-                    var outcome = await writer.WriteAsync(
-                        builder.Build(new RecordBatch(records, records[0].Offset, records[^1].Offset + 1)),
-                        CancellationToken.None
-                    );
+                    var batch = builder.Build(new RecordBatch(records, records[0].Offset, records[^1].Offset + 1));
+                    var outcome = (
+                        await EventWriter.WriteAsync([(writer, batch)], isShared: false, CancellationToken.None)
+                    )[0];
                     if (outcome.Stored != records.Count)
                         throw new InvalidOperationException(
                             $"of {records.Count} simulated events {outcome.Stored} were stored"

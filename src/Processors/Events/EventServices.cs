@@ -27,7 +27,7 @@ static class EventServices
         services.AddSessions(DataSourceKey);
         services.AddSingleton<EventStoreFactory>(p => CreateStoreFactory(p));
         services.AddSingleton<LiveLoad>().AddSingleton<StoredBatchReporter>().AddConsumer<EventsPostgresProcessor>();
-        services.AddSingleton<CompactionGaps>().AddSingleton<PostgresRound>();
+        services.AddSingleton<CompactionGaps>().AddSingleton<SharedPostgresRounds>();
         services.AddSingleton<PartitionModeFactory>(p =>
             (partition, _) => ActivatorUtilities.CreateInstance<LiveMode>(p, partition)
         );

@@ -23,7 +23,7 @@ sealed class EventsPostgresProcessor(
     TimeProvider clock,
     ILogger<EventsPostgresProcessor> logger,
     PartitionModeFactory createMode,
-    PostgresRound? round = null
+    SharedPostgresRounds? round = null
 ) : IProcessor
 {
     public string Name => Roles.EventsPostgres;

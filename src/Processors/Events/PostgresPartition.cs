@@ -2,7 +2,6 @@ using System.Diagnostics;
 using Confluent.Kafka;
 using Pipeline.Processors.Consuming;
 using Pipeline.Processors.Verification;
-using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.Postgres.Events;
 
 namespace Pipeline.Processors.Events;
@@ -22,6 +21,7 @@ sealed class PostgresPartition(
 ) : IPartitionProcessor
 {
     readonly PoisonGuard _poisonGuard = new(options.BatchEventsMax);
+    readonly PostgresRound _round = new(postgres, isShared: false);
     PostgresBatchBuilder? _builder;
     ConsumerPartition? _consumerPartition;
 
@@ -141,7 +141,7 @@ sealed class PostgresPartition(
     public bool HasTopicId(string topicId) =>
         PartitionHistory.GetKafkaId(topicId) == PartitionHistory.GetKafkaId(_consumerPartition!.TopicId);
 
-    /// <summary>Whether the records can be stored in a round, because they have no gaps and aren't suspected.</summary>
+    /// <summary>Whether the records can share a round, because they have no gaps and aren't suspected.</summary>
     public bool CanShare(RecordBatch records) =>
         !records.HasGaps && _poisonGuard.PlanNextPart(records) == (ParseMode.Together, records.Records.Count);
 
@@ -150,24 +150,21 @@ sealed class PostgresPartition(
     {
         if (mode == ParseMode.Never)
         {
-            await WriteAsync(
-                _builder!.BuildForPoisonRecord(
-                    records,
-                    $"{PoisonGuard.MaxCrashes} processes in a row crashed while reading this record, and the last one was reading nothing else"
-                ),
-                cancellationToken
+            var deadLetter = _builder!.BuildForPoisonRecord(
+                records,
+                $"{PoisonGuard.MaxCrashes} processes in a row crashed while reading this record, and the last one was reading nothing else"
             );
+            await _round.WriteAsync([(this, deadLetter)], cancellationToken);
             logger.PoisonRecordFound(Roles.EventsPostgres, _consumerPartition!.ToString(), records.Records[0].Offset);
         }
         else
         {
-            // Hold the permit until the records are stored, because writing them can also crash the process. One permit
-            // covers the whole loop, so an exclusive worker waits for the other workers only once.
+            // One permit covers the whole loop, so an exclusive worker waits for the other workers only once.
             using var permit = await parseGuard.AcquireAsync(exclusive: mode == ParseMode.Alone, cancellationToken);
             for (var rest = records; rest.From < rest.Next; )
             {
                 (var next, rest) = rest.Split(mode == ParseMode.Alone ? 1 : rest.Records.Count);
-                await WriteAsync(await BuildBatchAsync(next, mode, cancellationToken), cancellationToken);
+                await _round.StoreAsync([(this, next)], mode, cancellationToken);
             }
         }
     }
@@ -230,42 +227,7 @@ sealed class PostgresPartition(
         partitionMode.OnStored(batch, outcome, untrusted);
     }
 
-    /// <summary>
-    /// Stores the batch. If PostgreSQL rejects the data, the batch is bisected to find the invalid record, which
-    /// becomes a dead letter.
-    /// </summary>
-    async Task WriteAsync(EventBatch batch, CancellationToken cancellationToken)
-    {
-        using var trace = StartTrace(batch);
-        try
-        {
-            OnStored(batch, await postgres.RunAsync(token => writer.WriteAsync(batch, token), cancellationToken));
-        }
-        catch (PostgresException e) when (FailureClassifier.Classify(e).Kind == FailureKind.Invalid)
-        {
-            if (batch.TrySplit(out var first, out var second))
-            {
-                Counts += new PartitionCounts(HalvedWrites: 1);
-                await WriteAsync(first, cancellationToken);
-                await WriteAsync(second, cancellationToken);
-            }
-            else if (batch.Events.Count == 1)
-            {
-                await WriteAsync(
-                    batch.WithEventDeadLettered(new EventFault(FaultReason.StoreRefused), e.MessageText),
-                    cancellationToken
-                );
-            }
-            else if (StorableText.TryEscape(batch))
-            {
-                await WriteAsync(batch, cancellationToken);
-            }
-            else
-            {
-                throw;
-            }
-        }
-    }
+    public void CountHalvedWrites(int count) => Counts += new PartitionCounts(HalvedWrites: count);
 
     /// <summary>
     /// Returns the whole batch if its gaps are confirmed, and otherwise the records before the first gap. The rest is

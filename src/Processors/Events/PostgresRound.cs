@@ -1,54 +1,70 @@
-using Pipeline.Hosting.Health;
 using Pipeline.Processors.Consuming;
-using Pipeline.Processors.Consuming.Rounds;
-using Pipeline.Processors.Verification;
+using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.Postgres.Events;
 
 namespace Pipeline.Processors.Events;
 
-/// <summary>Stores the small batches of several partitions in one transaction.</summary>
-sealed class PostgresRound(
-    ITopicMetadata metadata,
-    RoundVerifier verifier,
-    [FromKeyedServices(Dependencies.Postgres)] Breaker postgres,
-    ParseGuard parseGuard
-) : IRoundProcessor
+/// <summary>
+/// Parses the verified records of one or more partitions, and stores them in one transaction. A partition that works
+/// alone uses a round of one.
+/// </summary>
+/// <param name="isShared">
+/// Whether other partitions wait for the round. It then gives way to locks, and leaves errors to each partition.
+/// </param>
+sealed class PostgresRound(Breaker postgres, bool isShared)
 {
-    public async Task ProcessAsync(IReadOnlyList<RoundBatch> round, CancellationToken cancellationToken)
+    /// <summary>The caller holds a permit of the <see cref="ParseGuard"/>, because writing can crash a process too.</summary>
+    public async Task StoreAsync(
+        IEnumerable<(PostgresPartition Partition, RecordBatch Records)> members,
+        ParseMode mode,
+        CancellationToken cancellationToken
+    )
     {
-        // 1. Leave out the batches with gaps or suspected records. They need steps of their own.
-        var members = round.Where(member => PartitionOf(member).CanShare(member.Records)).ToList();
-        // 2. Request each topic's id. All records were fetched before, so an unchanged id proves their topic.
-        foreach (var topic in members.GroupBy(member => PartitionOf(member).Topic).ToList())
+        List<(PostgresPartition, EventBatch)> batches = [];
+        foreach (var (partition, records) in members)
+            batches.Add((partition, await partition.BuildBatchAsync(records, mode, cancellationToken)));
+        await WriteAsync(batches, cancellationToken);
+    }
+
+    /// <summary>Stores each batch under its own fence. After a failure, the fences decide what is stored again.</summary>
+    public async Task WriteAsync(
+        List<(PostgresPartition Partition, EventBatch Batch)> batches,
+        CancellationToken cancellationToken
+    )
+    {
+        var traces = batches.ConvertAll(b => b.Partition.StartTrace(b.Batch));
+        var writes = batches.ConvertAll(b => (b.Partition.Writer, b.Batch));
+        try
         {
-            var topicId = await metadata.ReadIdAsync(topic.Key);
-            members.RemoveAll(member => topic.Contains(member) && !PartitionOf(member).HasTopicId(topicId));
+            var outcomes = await postgres.RunAsync(
+                token => EventWriter.WriteAsync(writes, isShared, token),
+                cancellationToken
+            );
+            foreach (var ((partition, batch), outcome) in batches.Zip(outcomes))
+                partition.OnStored(batch, outcome);
         }
-        // 3. Compare the records with the partitions' histories, and append the new ones. Repeating this is harmless.
-        members = await verifier.VerifyAsync(members, cancellationToken);
-        if (members.Count == 0)
-            return;
-        // 4. Parse the records. As for a single partition, the permit also covers the write.
-        using var permit = await parseGuard.AcquireAsync(exclusive: false, cancellationToken);
-        List<(EventWriter Writer, EventBatch Batch)> batches = [];
-        foreach (var member in members)
+        catch (PostgresException e) when (!isShared && FailureClassifier.Classify(e).Kind == FailureKind.Invalid)
         {
-            var partition = PartitionOf(member);
-            var batch = await partition.BuildBatchAsync(member.Records, ParseMode.Together, cancellationToken);
-            member.Trace = partition.StartTrace(batch);
-            batches.Add((partition.Writer, batch));
+            var (partition, batch) = batches.Single();
+            var retries = Isolate(batch, e);
+            if (retries is [])
+                throw;
+            partition.CountHalvedWrites(retries.Length - 1);
+            foreach (var retry in retries)
+                await WriteAsync([(partition, retry)], cancellationToken);
         }
-        // 5. Store the batches, each under its own fence. After a failure, the fences decide what is stored again.
-        var outcomes = await postgres.RunAsync(
-            token => EventWriter.WriteTogetherAsync(batches, token),
-            cancellationToken
-        );
-        foreach (var (member, (_, batch), outcome) in members.Zip(batches, outcomes))
+        finally
         {
-            member.IsProcessed = true;
-            PartitionOf(member).OnStored(batch, outcome);
+            traces.ForEach(trace => trace?.Dispose());
         }
     }
 
-    static PostgresPartition PartitionOf(RoundBatch member) => (PostgresPartition)member.Partition;
+    /// <summary>Halves a batch that PostgreSQL rejects, until the invalid record is found and becomes a dead letter.</summary>
+    /// <returns>The batches to write instead, or none if nothing can help.</returns>
+    static EventBatch[] Isolate(EventBatch batch, PostgresException rejection) =>
+        batch.TrySplit(out var first, out var second) ? [first, second]
+        : batch.Events.Count == 1
+            ? [batch.WithEventDeadLettered(new EventFault(FaultReason.StoreRefused), rejection.MessageText)]
+        : StorableText.TryEscape(batch) ? [batch]
+        : [];
 }

@@ -48,28 +48,18 @@ sealed class EventWriter(IEventStore store) : IAsyncDisposable
         _session!.MarkRangeAttemptAsync(CurrentFence, endOffset, tries, cancellationToken);
 
     /// <summary>
-    /// Stores the batch exactly once. If this method throws, nothing was stored, unless COMMIT got no response. In that
-    /// case, acquire the partition again: the stored offset shows whether the batch was committed.
+    /// Stores the batches of one or more partitions exactly once, in one transaction, in the session of one of them. If
+    /// this method throws, nothing was stored, unless COMMIT got no response. Each writer can try again, because its
+    /// fence rejects a batch that was committed after all.
     /// </summary>
-    /// <exception cref="FencedException">
-    /// The partition has another owner, the batch conflicted with a concurrent change, or the commit's outcome is
-    /// unknown. The caller must acquire the partition again.
-    /// </exception>
-    public async Task<BatchOutcome> WriteAsync(EventBatch batch, CancellationToken cancellationToken)
-    {
-        var prepared = Prepare(batch);
-        await WriteAsync(_session!, [prepared], lockTimeout: null, cancellationToken);
-        return prepared.Outcome;
-    }
-
-    /// <summary>
-    /// Stores the batches of several partitions in one transaction, in the session of one of them. If this method
-    /// throws, each writer can go on with <see cref="WriteAsync(EventBatch, CancellationToken)"/>, whose fence rejects
-    /// a batch that was committed after all.
-    /// </summary>
+    /// <param name="isShared">Whether other partitions wait for this transaction, so that it must not wait long.</param>
     /// <returns>The outcome of each batch.</returns>
-    public static async Task<BatchOutcome[]> WriteTogetherAsync(
+    /// <exception cref="FencedException">
+    /// A partition has another owner, a batch conflicted with a concurrent change, or the commit's outcome is unknown.
+    /// </exception>
+    public static async Task<BatchOutcome[]> WriteAsync(
         IReadOnlyList<(EventWriter Writer, EventBatch Batch)> batches,
+        bool isShared,
         CancellationToken cancellationToken
     )
     {
@@ -79,9 +69,14 @@ sealed class EventWriter(IEventStore store) : IAsyncDisposable
         var session = batches.MinBy(b => b.Writer.LogId).Writer._session!;
         try
         {
-            await WriteAsync(session, [.. prepared.OrderBy(b => b.Fence.LogId)], SharedLockTimeout, cancellationToken);
+            await RunTransactionAsync(
+                session,
+                [.. prepared.OrderBy(b => b.Fence.LogId)],
+                isShared ? SharedLockTimeout : null,
+                cancellationToken
+            );
         }
-        catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.LockNotAvailable)
+        catch (PostgresException e) when (isShared && e.SqlState == PostgresErrorCodes.LockNotAvailable)
         {
             throw new FencedException("one of the partitions has to wait for a lock", e);
         }
@@ -105,7 +100,7 @@ sealed class EventWriter(IEventStore store) : IAsyncDisposable
         return new PartitionBatch(fence, batch, _recentRows);
     }
 
-    static async Task WriteAsync(
+    static async Task RunTransactionAsync(
         IEventSession session,
         List<PartitionBatch> batches,
         TimeSpan? lockTimeout,

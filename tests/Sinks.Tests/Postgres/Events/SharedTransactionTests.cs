@@ -19,11 +19,12 @@ public sealed class SharedTransactionTests
         await using var store = await Store.MigratedAsync();
         var (a, b) = (await store.AcquireWriterAsync(0), await store.AcquireWriterAsync(1));
 
-        var outcomes = await EventWriter.WriteTogetherAsync(
+        var outcomes = await EventWriter.WriteAsync(
             [
                 (b, Batch(0, 3, Row(0, Id(1)), Row(1, Id(2), content: "other"), Completion(2, Id(4)))),
                 (a, Batch(0, 3, Row(0, Id(1)), Row(1, Id(2)), Completion(2, Id(3)))),
             ],
+            isShared: true,
             Cancellation
         );
 
@@ -64,11 +65,12 @@ public sealed class SharedTransactionTests
 
         // One object exists by the second time, and the other is new.
         Task WriteAsync(int offset) =>
-            EventWriter.WriteTogetherAsync(
+            EventWriter.WriteAsync(
                 [
                     (a, Batch(offset, offset + 1, Completion(offset, Id(offset)))),
                     (b, Batch(offset, offset + 1, Completion(offset, Id(10 + offset), $"o{offset}"))),
                 ],
+                isShared: true,
                 Cancellation
             );
     }
@@ -185,8 +187,9 @@ public sealed class SharedTransactionTests
         Row(offset, id, action: EventAction.Complete, objectId: objectId, taskId: "t");
 
     static Task<BatchOutcome[]> WriteOneEachAsync(EventWriter a, EventWriter b) =>
-        EventWriter.WriteTogetherAsync(
+        EventWriter.WriteAsync(
             [(a, Batch(0, 1, Row(0, Id(1)))), (b, Batch(0, 1, Row(0, Id(2))))],
+            isShared: true,
             Cancellation
         );
 

@@ -111,7 +111,7 @@ sealed class SimulatedProcess
             clock,
             NullLogger<EventsPostgresProcessor>.Instance,
             (partition, _) => new VerifiedMode(new(partition, PastHeadAction.Reacquire, history, _metadata, detector)),
-            new PostgresRound(_metadata, new RoundVerifier(history), postgres, parseGuard)
+            new SharedPostgresRounds(_metadata, new RoundVerifier(history), postgres, parseGuard)
         );
     }
 
