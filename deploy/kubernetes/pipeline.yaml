@@ -262,8 +262,6 @@ spec:
               value: "http://pipeline-engines:8080"
             - name: "PROCESSORS_URL"
               value: "http://pipeline-processors:8080"
-            - name: "Pipeline__Analysis__Engines__0"
-              value: "http://pipeline-engines:8080"
             - name: "Pipeline__Auth__Mode"
               value: "Keys"
             - name: "Pipeline__Ingest__StopDelay"

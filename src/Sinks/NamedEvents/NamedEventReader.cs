@@ -1,3 +1,5 @@
+using System.Text.Json;
+
 namespace Pipeline.Sinks.NamedEvents;
 
 /// <summary>The events of one bucket and group. The statistics are null unless an event has a number.</summary>
@@ -77,12 +79,15 @@ sealed class NamedEventReader(NpgsqlDataSource database)
         CancellationToken cancellationToken
     ) =>
         Call(
-                "internal_event_values($1, $2, $3, $4, $6, $7, $5::jsonb, $8, $9)",
+                "internal_event_values",
                 query,
-                query.Value,
-                query.GroupBy.ToArray(),
-                NamedEventQuery.ToConditions(query.Filters),
-                limit
+                new
+                {
+                    query.Value,
+                    GroupBy = query.GroupBy.ToArray(),
+                    Conditions = NamedEventQuery.ToConditions(query.Filters),
+                    limit,
+                }
             )
             .StreamAsync<NamedEventValue>(cancellationToken);
 
@@ -93,17 +98,20 @@ sealed class NamedEventReader(NpgsqlDataSource database)
         CancellationToken cancellationToken
     ) =>
         Call(
-                "internal_event_last_times($1, $2, $3, $4, $5::jsonb, $6, $7, $8)",
+                "internal_event_last_times",
                 query,
-                query.GroupBy.ToArray(),
-                NamedEventQuery.ToConditions(query.Filters),
-                limit
+                new
+                {
+                    GroupBy = query.GroupBy.ToArray(),
+                    Conditions = NamedEventQuery.ToConditions(query.Filters),
+                    limit,
+                }
             )
             .ToListAsync<(string?[], DateTime)>(cancellationToken);
 
     /// <returns>The time of the oldest event of the query's name, window, user and project, if there is one.</returns>
     public Task<DateTime?> ReadFirstTimeAsync(NamedEventQuery query, CancellationToken cancellationToken) =>
-        Call("internal_event_first_time($1, $2, $3, $4, $5::jsonb)", query).SingleAsync<DateTime?>(cancellationToken);
+        Call("internal_event_first_time", query, new { }).SingleAsync<DateTime?>(cancellationToken);
 
     /// <returns>
     /// Each group's times without events that are longer than <paramref name="minimum"/>, newest first. The time after
@@ -115,11 +123,14 @@ sealed class NamedEventReader(NpgsqlDataSource database)
         CancellationToken cancellationToken
     ) =>
         Call(
-                "internal_event_pauses($1, $2, $3, $4, $5::jsonb, $6, $7, $8)",
+                "internal_event_pauses",
                 query,
-                query.GroupBy.ToArray(),
-                NamedEventQuery.ToConditions(query.Filters),
-                minimum
+                new
+                {
+                    GroupBy = query.GroupBy.ToArray(),
+                    Conditions = NamedEventQuery.ToConditions(query.Filters),
+                    minimum,
+                }
             )
             .StreamAsync<(string?[], DateTime, DateTime?)>(cancellationToken);
 
@@ -132,11 +143,14 @@ sealed class NamedEventReader(NpgsqlDataSource database)
         CancellationToken cancellationToken
     ) =>
         Call(
-                "internal_event_last_array($1, $2, $3, $4, $5::jsonb, $6, $7, $8)",
+                "internal_event_last_array",
                 query,
-                field,
-                NamedEventQuery.ToConditions(query.Filters.Where(filter => filter.Key != field)),
-                query.Filters.Select(filter => filter.Key).Where(key => key != field).ToArray()
+                new
+                {
+                    field,
+                    Conditions = NamedEventQuery.ToConditions(query.Filters.Where(filter => filter.Key != field)),
+                    Keys = query.Filters.Select(filter => filter.Key).Where(key => key != field).ToArray(),
+                }
             )
             .SingleAsync<(DateTime?, DateTime?)>(cancellationToken);
 
@@ -155,14 +169,17 @@ sealed class NamedEventReader(NpgsqlDataSource database)
     )
     {
         var rows = await Call(
-                "internal_event_rows($1, $2, $3, $4, $5::jsonb, $6, $7, $8, $9, $10, $11)",
+                "internal_event_rows",
                 query,
-                NamedEventQuery.ToConditions(query.Filters),
-                limit,
-                after?.OccurredAt,
-                after?.LoggedAt,
-                after?.LogId,
-                after?.Offset
+                new
+                {
+                    Conditions = NamedEventQuery.ToConditions(query.Filters),
+                    limit,
+                    after?.OccurredAt,
+                    after?.LoggedAt,
+                    after?.LogId,
+                    after?.Offset,
+                }
             )
             .ToListAsync<NamedEventRow>(cancellationToken);
         return rows is [.., var last, { IsExtra: true }]
@@ -178,11 +195,14 @@ sealed class NamedEventReader(NpgsqlDataSource database)
         CancellationToken cancellationToken
     ) =>
         Call(
-                "internal_event_fields($1, $2, $3, $5::jsonb, $4, $6, $7, $8)",
+                "internal_event_fields",
                 query,
-                maxNames,
-                maxFields,
-                NamedEventQuery.ToConditions(query.Filters)
+                new
+                {
+                    NamesMax = maxNames,
+                    FieldsMax = maxFields,
+                    Conditions = NamedEventQuery.ToConditions(query.Filters),
+                }
             )
             .ToListAsync<NamedEventField>(cancellationToken);
 
@@ -194,10 +214,15 @@ sealed class NamedEventReader(NpgsqlDataSource database)
 
         string[] texts = [.. all, .. GetKeys(use => !use.NeedsNumber && NamedEventQuery.IsField(use.Key))];
         var gaps = await Call(
-                "internal_event_gaps($1, $2, $3, $4, $6, $5::jsonb, $7)",
+                "internal_event_gaps",
                 query,
-                texts,
-                NamedEventQuery.ToConditions(query.Filters.Where(filter => !NamedEventQuery.IsField(filter.Key)))
+                new
+                {
+                    Keys = texts,
+                    Conditions = NamedEventQuery.ToConditions(
+                        query.Filters.Where(filter => !NamedEventQuery.IsField(filter.Key))
+                    ),
+                }
             )
             .SingleAsync<NamedEventGaps>(cancellationToken);
         // Every event has a user, a project and a type.
@@ -205,11 +230,14 @@ sealed class NamedEventReader(NpgsqlDataSource database)
         if (query.Name is null || keys.Length == 0)
             return gaps;
         var (missingKeys, outdatedBefore, hasCutFields) = await Call(
-                "internal_event_key_gaps($1, $2, $3, $4, $5::jsonb, $6, $7, $8)",
+                "internal_event_key_gaps",
                 query,
-                keys,
-                GetKeys(use => use.IsCompared),
-                keys.Except(GetKeys(use => !use.IsNullTest)).ToArray()
+                new
+                {
+                    keys,
+                    Compared = GetKeys(use => use.IsCompared),
+                    ComparedWithNull = keys.Except(GetKeys(use => !use.IsNullTest)).ToArray(),
+                }
             )
             .SingleAsync<KeyGaps>(cancellationToken);
         return gaps with
@@ -220,19 +248,29 @@ sealed class NamedEventReader(NpgsqlDataSource database)
         };
     }
 
-    /// <summary>The parameters $1 to $5 are the tenant, the window's start and end, the name and the scope.</summary>
-    NpgsqlCommand Call(string function, NamedEventQuery query, params object?[] arguments) =>
-        database.Command(
-            $"SELECT * FROM pipeline.{function}",
+    /// <summary>
+    /// Passes the query's tenant, window, name and scope, and each property of <paramref name="arguments"/> by its
+    /// name: <c>GroupBy</c> is <c>p_group_by</c>.
+    /// </summary>
+    NpgsqlCommand Call(string function, NamedEventQuery query, object arguments)
+    {
+        var properties = arguments.GetType().GetProperties();
+        var named = properties.Select(
+            (p, i) => $", p_{JsonNamingPolicy.SnakeCaseLower.ConvertName(p.Name)} => ${i + 6}"
+        );
+        return database.Command(
+            $"SELECT * FROM pipeline.{function}(p_tenant => $1, p_from => $2, p_to => $3, p_name => $4, "
+                + $"p_filters => $5::jsonb{string.Concat(named)})",
             [
                 query.Scope.Tenant,
                 query.Scope.Edges[0],
                 query.Scope.Edges[^1],
                 query.Name,
                 query.SerializeScope(),
-                .. arguments,
+                .. properties.Select(p => p.GetValue(arguments)),
             ]
         );
+    }
 
     sealed record KeyGaps(string[] MissingKeys, DateTime? OutdatedBefore, bool? HasCutFields);
 }

@@ -174,9 +174,7 @@ public sealed class ChartTests
             objects["Deployment/pipeline-ingest-candidate"].Variables()
         );
         Assert.Equal(stable, candidate);
-        // Releases without discovery use the static entry, and reject settings that they don't know.
-        Assert.Equal(stable["ENGINES_DNS_URL"], stable["Pipeline__Analysis__Engines__0"]);
-        Assert.DoesNotContain(stable.Keys, name => name.Contains("Discovery", StringComparison.Ordinal));
+        Assert.DoesNotContain("Pipeline__Analysis__Engines__0", stable.Keys);
 
         var service = objects[$"Service/{new Uri(stable["ENGINES_DNS_URL"]!).Host}"]["spec"]!;
         Assert.Equal(("None", "true"), ((string?)service["clusterIP"], (string?)service["publishNotReadyAddresses"]));

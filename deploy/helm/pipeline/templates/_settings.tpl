@@ -52,8 +52,7 @@ the settings that it reads from Secrets.
 
 {{/*
 XDG_DATA_HOME makes /run/pipeline/connector.key the default of Pipeline:Connectors:KeyFile, and ENGINES_DNS_URL is the
-default of Pipeline:Discovery:Dns. Earlier releases would reject those settings themselves. They find the engines
-through the static entry, which later releases ignore.
+default of Pipeline:Discovery:Dns.
 */}}
 {{- define "pipeline.ingestSettings" -}}
 {{- $name := include "pipeline.name" . }}
@@ -64,7 +63,7 @@ through the static entry, which later releases ignore.
   "PROCESSORS_URL" (printf "http://%s-processors:8080" $name) }}
 {{- $engines := printf "http://%s-engines:8080" $name }}
 {{- range include "pipeline.groups" . | fromJson }}
-  {{- if .isEngine }}{{ $_ := merge $plain (dict "ENGINES_DNS_URL" $engines "Pipeline__Analysis__Engines__0" $engines) }}{{ end }}
+  {{- if .isEngine }}{{ $_ := set $plain "ENGINES_DNS_URL" $engines }}{{ end }}
 {{- end }}
 {{- $secret := dict }}
 {{- with .Values.postgres.replicaKey }}

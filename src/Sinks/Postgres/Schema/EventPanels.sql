@@ -28,7 +28,7 @@ BEGIN
     RETURN QUERY
     SELECT edges[s.bucket + 1], coalesce(array_to_string(s.keys, ', ', '(none)'), '(other)'), s.keys, s.is_other, s.count,
         s.missing, s.non_numeric, s.sum, s.min, s.max, s.mean, s.p50, s.p95, s.p99, s.distinct_count, s.share
-    FROM pipeline.internal_event_groups(pipeline.panel_own('pipeline.activity'), edges, p_name, nullif(p_value, ''),
+    FROM pipeline.internal_event_groups(pipeline.internal_own('pipeline.activity'), edges, p_name, nullif(p_value, ''),
         array_remove(p_group_by, ''), p_filters, array_remove(p_conditions, ''), nullif(p_distinct, ''), array_remove(p_share, '')) AS s;
 END $$;
 
@@ -36,7 +36,7 @@ END $$;
 CREATE FUNCTION panel_event_fields(p_from timestamptz, p_to timestamptz, p_filters jsonb DEFAULT '{}', p_name text DEFAULT NULL)
 RETURNS TABLE (name text, field text, kind text, count bigint, has_more_names boolean, has_more_fields boolean)
 LANGUAGE sql STABLE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
-    SELECT * FROM pipeline.internal_event_fields(pipeline.panel_own('pipeline.activity'),
+    SELECT * FROM pipeline.internal_event_fields(pipeline.internal_own('pipeline.activity'),
         date_bin('15 minutes', p_from, '2000-01-01 00:00Z'),
         date_bin('15 minutes', p_to + interval '899.999999 seconds', '2000-01-01 00:00Z'), p_filters, p_name) AS f
     WHERE f.field IS NOT NULL OR f.kind IS NULL

@@ -87,15 +87,6 @@ BEGIN
     END LOOP;
 END $$;
 
--- Hosts of 0.4.0 call this during an upgrade, and accept no other columns.
-CREATE FUNCTION internal_event_series(text, timestamptz[], text, text, text[], jsonb)
-RETURNS TABLE (bucket int, keys text[], is_other boolean, count bigint, missing bigint, non_numeric bigint, sum float8,
-    min float8, max float8, mean float8, p50 float8, p95 float8)
-LANGUAGE sql STABLE AS $$
-    SELECT bucket, keys, is_other, count, missing, non_numeric, sum, min, max, mean, p50, p95
-    FROM pipeline.internal_event_groups($1, $2, $3, $4, $5, $6, '{}', NULL, '{}')
-$$;
-
 -- The numbers in a field, oldest first.
 CREATE FUNCTION internal_event_values(p_tenant text, p_from timestamptz, p_to timestamptz, p_name text, p_value text,
     p_group_by text[], p_filters jsonb, p_conditions text[], p_limit int)
@@ -204,6 +195,6 @@ BEGIN
     END LOOP;
 END $$;
 
-REVOKE ALL ON FUNCTION internal_event_part, internal_event_groups, internal_event_series, internal_event_values,
+REVOKE ALL ON FUNCTION internal_event_part, internal_event_groups, internal_event_values,
     internal_event_last_times, internal_event_first_time, internal_event_pauses, internal_event_last_array,
     internal_event_is_custom, internal_event_rows FROM PUBLIC;

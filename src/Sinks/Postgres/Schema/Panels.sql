@@ -1,12 +1,12 @@
 -- The functions that Grafana's panels call. They return the metrics under the API's names, by hour, day, week or month
 -- of a time zone. SqlMetricsTests checks that they agree with MetricValues.cs. Functions that read views run as their
--- owner, because tenant roles cannot read those views, and panel_own selects the tenant. An empty project, person or
+-- owner, because tenant roles cannot read those views, and internal_own selects the tenant. An empty project, person or
 -- tool means all. Any id of a merged person selects all of their ids, and results have the kept one.
 DO $$
 DECLARE
     old record;
 BEGIN
-    FOR old IN SELECT oid::regprocedure AS name FROM pg_proc WHERE pronamespace = 'pipeline'::regnamespace AND proname ~ '^(panel|internal_event)_' LOOP
+    FOR old IN SELECT oid::regprocedure AS name FROM pg_proc WHERE pronamespace = 'pipeline'::regnamespace AND proname ~ '^(panel|internal)_' LOOP
         EXECUTE format('DROP FUNCTION %s', old.name);
     END LOOP;
 END $$;
@@ -17,7 +17,7 @@ CREATE FUNCTION panel_tenant() RETURNS text LANGUAGE sql STABLE SECURITY DEFINER
 RETURN coalesce((SELECT r.tenant FROM control.panel_roles r WHERE r.role = session_user), nullif(current_setting('pipeline.tenant', true), ''), 'default');
 
 -- The same, for a function that reads a view. A role that is not bound to a tenant needs SELECT on that view.
-CREATE FUNCTION panel_own(p_view text) RETURNS text LANGUAGE plpgsql STABLE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
+CREATE FUNCTION internal_own(p_view text) RETURNS text LANGUAGE plpgsql STABLE SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
 BEGIN
     IF NOT has_table_privilege(session_user, p_view, 'SELECT') AND NOT EXISTS (SELECT FROM control.panel_roles WHERE role = session_user) THEN
         RAISE insufficient_privilege USING MESSAGE = format('permission denied for view %s', p_view);
@@ -67,7 +67,7 @@ END $$;
 
 -- The start of a local date. If midnight occurs twice, it is the first. If the clocks skip midnight, it is the moment
 -- when they first show the date.
-CREATE FUNCTION panel_midnight(p_date date, p_zone text) RETURNS timestamptz LANGUAGE sql STABLE AS $$
+CREATE FUNCTION internal_midnight(p_date date, p_zone text) RETURNS timestamptz LANGUAGE sql STABLE AS $$
     SELECT CASE WHEN (begun - interval '1 hour') AT TIME ZONE p_zone >= p_date THEN begun - interval '1 hour' ELSE begun END
     FROM (SELECT p_date::timestamp AT TIME ZONE p_zone AS begun) AS m
 $$;
@@ -86,7 +86,7 @@ BEGIN
         RAISE EXCEPTION '% is not a valid bucket. Use hour, day, week, month or window.', p_bucket USING ERRCODE = 'invalid_parameter_value';
     END IF;
     IF p_bucket = 'window' THEN
-        RETURN ARRAY[pipeline.panel_midnight(first::date, zone), pipeline.panel_midnight(last::date + 1, zone)];
+        RETURN ARRAY[pipeline.internal_midnight(first::date, zone), pipeline.internal_midnight(last::date + 1, zone)];
     END IF;
     IF (extract(epoch FROM last - first) / extract(epoch FROM ('1 ' || unit)::interval)) > buckets_max THEN
         RAISE EXCEPTION 'The time range has more than % buckets. Choose a shorter range or larger buckets.', buckets_max USING ERRCODE = 'invalid_parameter_value';
@@ -100,7 +100,7 @@ BEGIN
             WHERE t >= (SELECT max(e) FROM unnest(edges) AS e WHERE e <= p_from) AND t <= (SELECT min(e) FROM unnest(edges) AS e WHERE e >= p_to));
     END IF;
     -- A date that the zone skipped starts with the next date, so it is no bucket.
-    RETURN (SELECT array_agg(DISTINCT pipeline.panel_midnight(d::date, zone) ORDER BY pipeline.panel_midnight(d::date, zone))
+    RETURN (SELECT array_agg(DISTINCT pipeline.internal_midnight(d::date, zone) ORDER BY pipeline.internal_midnight(d::date, zone))
         FROM generate_series(first, last + ('1 ' || unit)::interval, ('1 ' || unit)::interval) AS d);
 END $$;
 
@@ -121,14 +121,14 @@ $$;
 -- Sums and histograms by bucket and part ('', a person, a project or a tool). A rolled-up day is used if all its events
 -- lie in one bucket, so a team that does not work at night is read by day in any zone. Everything else comes from the
 -- 15-minute buckets.
-CREATE FUNCTION panel_work_sums(p_from timestamptz, p_to timestamptz, p_bucket text, p_zone text, p_project text, p_person text, p_split text, p_tool text)
+CREATE FUNCTION internal_work_sums(p_from timestamptz, p_to timestamptz, p_bucket text, p_zone text, p_project text, p_person text, p_split text, p_tool text)
 RETURNS TABLE (starts timestamptz, part text, events bigint, annotations bigint, annotations_succeeded bigint, annotation_durations bigint, annotation_us bigint, duration_outliers bigint,
     errors bigint, saves bigint, saves_succeeded bigint, undos bigint, timed_completions bigint, completion_us bigint, completed bigint, net bigint, sourced bigint, from_model bigint,
     from_model_changed bigint, objects_saved bigint, objects_reworked bigint, tasks_submitted bigint, tasks_first_pass bigint, items bigint,
     completion_times bytea, load_times bytea, frame_switch_times bytea, save_times bytea, fps bytea) LANGUAGE plpgsql STABLE SECURITY DEFINER ROWS 100 SET jit = off SET search_path = pg_catalog, pg_temp AS $$
 #variable_conflict use_column
 DECLARE
-    own      text := pipeline.panel_own('pipeline.activity');
+    own      text := pipeline.internal_own('pipeline.activity');
     edges    timestamptz[] := pipeline.panel_edges(p_from, p_to, p_bucket, p_zone);
     first    timestamptz := edges[1];
     last     timestamptz := edges[cardinality(edges)];
@@ -189,7 +189,7 @@ END $$;
 
 -- Fills the gaps between set bits that are at most p_gap apart. It extends each bit by p_gap - 1 and then shrinks the
 -- runs by as much, in doubling steps.
-CREATE FUNCTION panel_filled(p_bits varbit, p_gap int) RETURNS varbit LANGUAGE plpgsql IMMUTABLE STRICT AS $$
+CREATE FUNCTION internal_filled(p_bits varbit, p_gap int) RETURNS varbit LANGUAGE plpgsql IMMUTABLE STRICT AS $$
 DECLARE
     bits varbit := p_bits;
     step int;
@@ -216,7 +216,7 @@ RETURNS TABLE (starts timestamptz, part text, active_time_s bigint, session_time
 LANGUAGE plpgsql STABLE SECURITY DEFINER ROWS 100 SET jit = off SET search_path = pg_catalog, pg_temp AS $$
 #variable_conflict use_column
 DECLARE
-    own      text := pipeline.panel_own('pipeline.activity');
+    own      text := pipeline.internal_own('pipeline.activity');
     edges    timestamptz[] := pipeline.panel_edges(p_from, p_to, p_bucket, p_zone);
     -- Extend the window by the reach of an event and a gap.
     first    timestamptz := date_trunc('day', edges[1] - interval '1 hour', 'UTC');
@@ -264,8 +264,8 @@ BEGIN
     ), filled AS (
         -- Slots near midnight appear in two days. Gaps are filled only in the part that has events, plus 180 slots of
         -- room, because a whole day takes many times as long.
-        SELECT user_id, project, day, min(low) * 90 AS before, pipeline.panel_filled(substring(bit_or(work) FROM min(low) * 90 + 1 FOR (max(high) - min(low)) * 90 + 180), 10) AS active,
-            pipeline.panel_filled(substring(bit_or(every) FROM min(low) * 90 + 1 FOR (max(high) - min(low)) * 90 + 180), 180) AS present
+        SELECT user_id, project, day, min(low) * 90 AS before, pipeline.internal_filled(substring(bit_or(work) FROM min(low) * 90 + 1 FOR (max(high) - min(low)) * 90 + 180), 10) AS active,
+            pipeline.internal_filled(substring(bit_or(every) FROM min(low) * 90 + 1 FOR (max(high) - min(low)) * 90 + 180), 180) AS present
         FROM (
             SELECT * FROM united
             UNION ALL SELECT user_id, project, day - interval '24 hours', work >> 8640, every >> 8640, low + 96, 100 FROM united WHERE low < 4 AND bit_count(substring(every FROM 1 FOR 360)) > 0
@@ -291,7 +291,7 @@ RETURNS TABLE (starts timestamptz, part text, tasks_submitted bigint, tasks_judg
     reviews_timed bigint, review_time_p50_s float8, review_time_p90_s float8, review_time_mean_s float8) LANGUAGE plpgsql STABLE SECURITY DEFINER ROWS 100 SET jit = off SET search_path = pg_catalog, pg_temp AS $$
 #variable_conflict use_column
 DECLARE
-    own   text := pipeline.panel_own('pipeline.task_outcomes');
+    own   text := pipeline.internal_own('pipeline.task_outcomes');
     edges timestamptz[] := pipeline.panel_edges(p_from, p_to, p_bucket, p_zone);
     first timestamptz := edges[1];
     last  timestamptz := edges[cardinality(edges)];
@@ -331,7 +331,7 @@ RETURNS TABLE (starts timestamptz, part text, items bigint, submitted bigint, ac
     left_to_do bigint, left_in_work bigint, left_submitted bigint, left_accepted bigint, left_returned bigint, left_skipped bigint) LANGUAGE plpgsql STABLE SECURITY DEFINER ROWS 100 SET jit = off SET search_path = pg_catalog, pg_temp AS $$
 #variable_conflict use_column
 DECLARE
-    own   text := pipeline.panel_own('pipeline.task_moves');
+    own   text := pipeline.internal_own('pipeline.task_moves');
     edges timestamptz[] := pipeline.panel_edges(p_from, p_to, p_bucket, p_zone);
     first timestamptz := edges[1];
     last  timestamptz := edges[cardinality(edges)];
@@ -411,7 +411,7 @@ RETURNS TABLE (starts timestamptz, part text, events bigint, total_annotations b
         {revision}.histogram_percentile(frame_switch_times, 0.5) / 1000, {revision}.histogram_percentile(frame_switch_times, 0.95) / 1000,
         {revision}.histogram_percentile(save_times, 0.5) / 1000, {revision}.histogram_percentile(save_times, 0.95) / 1000,
         {revision}.histogram_percentile(fps, 0.05) / 1000000, {revision}.histogram_percentile(fps, 0.5) / 1000000
-    FROM pipeline.panel_work_sums(p_from, p_to, p_bucket, p_zone, p_project, p_person, p_split, p_tool)
+    FROM pipeline.internal_work_sums(p_from, p_to, p_bucket, p_zone, p_project, p_person, p_split, p_tool)
 $$;
 
 -- Active time and the metrics that are divided by it. Hourly rates are null below one minute.
@@ -421,7 +421,7 @@ LANGUAGE sql STABLE AS $$
     SELECT starts, part, coalesce(active_time_s, 0), coalesce(completed, 0), coalesce(items, 0), CASE WHEN active_time_s >= 60 THEN coalesce(completed, 0) * 3600.0::float8 / active_time_s END,
         CASE WHEN active_time_s >= 60 THEN coalesce(items, 0) * 3600.0::float8 / active_time_s END, coalesce(active_time_s, 0)::float8 / nullif(items, 0),
         CASE WHEN active_time_s >= 60 THEN coalesce(errors, 0) * 3600.0::float8 / active_time_s END
-    FROM pipeline.panel_work_sums(p_from, p_to, p_bucket, p_zone, p_project, p_person, p_split, '') FULL JOIN pipeline.panel_time(p_from, p_to, p_bucket, p_zone, p_project, p_person, p_split) USING (starts, part)
+    FROM pipeline.internal_work_sums(p_from, p_to, p_bucket, p_zone, p_project, p_person, p_split, '') FULL JOIN pipeline.panel_time(p_from, p_to, p_bucket, p_zone, p_project, p_person, p_split) USING (starts, part)
 $$;
 
 -- Events that Ingest rejected or clients dropped, and that were never stored.
@@ -432,7 +432,7 @@ CREATE FUNCTION panel_quality(p_from timestamptz, p_to timestamptz, p_bucket tex
 RETURNS TABLE (starts timestamptz, received bigint, late_share float8, skewed bigint, outliers bigint, duplicates bigint, dead_letters bigint, delivery_p95_ms float8) LANGUAGE plpgsql STABLE SECURITY DEFINER ROWS 100 SET jit = off SET search_path = pg_catalog, pg_temp AS $$
 #variable_conflict use_column
 DECLARE
-    own   text := pipeline.panel_own('pipeline.quality');
+    own   text := pipeline.internal_own('pipeline.quality');
     edges timestamptz[] := pipeline.panel_edges(p_from, p_to, p_bucket, p_zone);
 BEGIN
     RETURN QUERY
@@ -448,7 +448,7 @@ CREATE FUNCTION panel_coverage(p_from timestamptz, p_to timestamptz, p_bucket te
 RETURNS TABLE (starts timestamptz, sessions bigint, sessions_with_performance bigint, coverage float8) LANGUAGE plpgsql STABLE SECURITY DEFINER ROWS 100 SET jit = off SET search_path = pg_catalog, pg_temp AS $$
 #variable_conflict use_column
 DECLARE
-    own   text := pipeline.panel_own('pipeline.activity');
+    own   text := pipeline.internal_own('pipeline.activity');
     edges timestamptz[] := pipeline.panel_edges(p_from, p_to, p_bucket, p_zone);
     first timestamptz := edges[1] - interval '90 minutes';
     -- A session that starts in the window may have its first performance event after it.

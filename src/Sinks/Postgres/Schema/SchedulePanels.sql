@@ -9,10 +9,10 @@ EXCEPTION WHEN data_exception OR feature_not_supported THEN
     RETURN regexp_replace(p_json::text, E'\\\\u[0-9a-fA-F]{4}', E'\\\\u003f', 'g')::jsonb;
 END $$;
 
-CREATE FUNCTION panel_array(p_json jsonb) RETURNS jsonb LANGUAGE sql IMMUTABLE
+CREATE FUNCTION internal_array(p_json jsonb) RETURNS jsonb LANGUAGE sql IMMUTABLE
 RETURN CASE jsonb_typeof(p_json) WHEN 'array' THEN p_json END;
 
-CREATE FUNCTION panel_index(p_json jsonb) RETURNS int LANGUAGE sql IMMUTABLE
+CREATE FUNCTION internal_index(p_json jsonb) RETURNS int LANGUAGE sql IMMUTABLE
 RETURN CASE WHEN p_json::text ~ '^[0-9]{1,9}([.]0+)?$' THEN p_json::int END;
 
 CREATE FUNCTION panel_number(p_json jsonb) RETURNS float8 LANGUAGE sql IMMUTABLE
@@ -45,20 +45,20 @@ FROM panel_latest_runs r, LATERAL (
     SELECT 'row', name, r.metadata #>> ARRAY['users', i::text], (r.metadata #>> ARRAY['rows', i::text])::timestamptz, value
     FROM unnest(r.row_points) AS name,
          jsonb_array_length(coalesce(r.metadata -> 'rows', r.metadata -> 'users')) AS row_count,
-         jsonb_array_length(panel_array(r.result -> name)) AS length,
-         jsonb_array_length(panel_array(r.result -> 'indexes')) AS index_count,
-         jsonb_array_elements(panel_array(r.result -> name)) WITH ORDINALITY AS a (value, n),
+         jsonb_array_length(internal_array(r.result -> name)) AS length,
+         jsonb_array_length(internal_array(r.result -> 'indexes')) AS index_count,
+         jsonb_array_elements(internal_array(r.result -> name)) WITH ORDINALITY AS a (value, n),
          LATERAL (SELECT CASE WHEN length >= row_count THEN n - 1
-                              WHEN length = index_count THEN panel_index(r.result #> ARRAY['indexes', (n - 1)::text])
+                              WHEN length = index_count THEN internal_index(r.result #> ARRAY['indexes', (n - 1)::text])
                               ELSE n - 1 + row_count - length END) AS x (i)
     WHERE i < row_count
     UNION ALL
     SELECT 'ahead', name, NULL, CASE r.bucket
                WHEN 'minute' THEN ends + (n - 1) * interval '1 minute'
                WHEN 'hour' THEN ends + (n - 1) * interval '1 hour'
-               ELSE panel_midnight((ends AT TIME ZONE zone)::date + (n - 1)::int * CASE r.bucket WHEN 'week' THEN 7 ELSE 1 END, zone) END, value
+               ELSE internal_midnight((ends AT TIME ZONE zone)::date + (n - 1)::int * CASE r.bucket WHEN 'week' THEN 7 ELSE 1 END, zone) END, value
     FROM unnest(r.ahead_points) AS name, panel_zone(r.time_zone) AS zone, CAST(r.metadata #>> '{window,to}' AS timestamptz) AS ends,
-         jsonb_array_elements(panel_array(r.result -> name)) WITH ORDINALITY AS a (value, n)) AS p;
+         jsonb_array_elements(internal_array(r.result -> name)) WITH ORDINALITY AS a (value, n)) AS p;
 
 -- A row for each index in a result's anomalies, or else in its indexes. An index refers to a bucket, a person or, for
 -- the metric durations, an event. low and high are the limits of normal values, if the result has them.
@@ -70,10 +70,10 @@ SELECT r.tenant, r.schedule, r.project_id, coalesce(r.user_id, x.user_id) AS use
        f.low, f.high, (r.metadata #>> '{rows,0}')::timestamptz AS first_bucket, (r.metadata #>> '{rows,-1}')::timestamptz AS last_bucket,
        r.group_label
 FROM panel_latest_runs r,
-     LATERAL (SELECT panel_array(r.result -> 'anomalies') IS NOT NULL AS has_anomalies,
+     LATERAL (SELECT internal_array(r.result -> 'anomalies') IS NOT NULL AS has_anomalies,
                      panel_number(r.result -> 'low') AS low, panel_number(r.result -> 'high') AS high OFFSET 0) AS f,
-     jsonb_array_elements(coalesce(panel_array(r.result -> 'anomalies'), panel_array(r.result -> 'indexes'))) WITH ORDINALITY AS a (item, n),
-     CAST(panel_index(item) AS text) AS i,
+     jsonb_array_elements(coalesce(internal_array(r.result -> 'anomalies'), internal_array(r.result -> 'indexes'))) WITH ORDINALITY AS a (item, n),
+     CAST(internal_index(item) AS text) AS i,
      LATERAL (SELECT r.metadata #>> ARRAY['users', i] AS user_id,
                      (r.metadata #>> CASE WHEN r.metadata ? 'rows' THEN ARRAY['rows', i] ELSE ARRAY['index_rows', (n - 1)::text] END)::timestamptz AS starts) AS x
 WHERE x.starts IS NOT NULL OR x.user_id IS NOT NULL;
@@ -85,7 +85,7 @@ SELECT tenant, project_id, schedule, due_at,
        coalesce((metadata #>> ARRAY['forecast_rows', i])::timestamptz, (metadata #>> '{rows,-1}')::timestamptz + n * interval '24 hours') AS starts,
        panel_number(value) AS forecast, panel_number(result #> ARRAY['low', i]) AS low, panel_number(result #> ARRAY['high', i]) AS high,
        group_label
-FROM panel_latest_runs, jsonb_array_elements(panel_array(result -> 'forecast')) WITH ORDINALITY AS a (value, n), CAST(n - 1 AS text) AS i
+FROM panel_latest_runs, jsonb_array_elements(internal_array(result -> 'forecast')) WITH ORDINALITY AS a (value, n), CAST(n - 1 AS text) AS i
 WHERE user_id IS NULL;
 
 CREATE VIEW panel_unusual_days WITH (security_barrier) AS
