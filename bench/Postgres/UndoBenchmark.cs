@@ -16,7 +16,7 @@ static class UndoBenchmark
 
     /// <summary>The simulated tasks aren't derived, because that takes longer than everything else.</summary>
     const string SkipFollower = """
-        INSERT INTO rev_1.followed_logs SELECT log_id, next_offset, 3 FROM rev_1.offsets
+        INSERT INTO rev_1.followed_logs SELECT log_id, next_offset, 4 FROM rev_1.offsets
         """;
 
     const string Followed = "SELECT coalesce(sum(next_offset), 0)::bigint FROM rev_1.followed_logs";

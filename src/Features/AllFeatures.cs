@@ -1,6 +1,7 @@
 using Pipeline.Analysis;
 using Pipeline.Features.Alerts;
 using Pipeline.Features.Connectors;
+using Pipeline.Features.Conversions;
 using Pipeline.Features.Imports;
 using Pipeline.Features.Imports.Uploads.Api;
 using Pipeline.Features.Labels;
@@ -26,7 +27,15 @@ static class AllFeatures
                 typeof(OperationsTables),
                 typeof(FeatureTables)
             ),
-            [.. PayFeature.Steps, .. ImportsFeature.Steps, .. LabelsFeature.Steps]
+            [
+                .. PayFeature.Steps,
+                .. ImportsFeature.Steps,
+                .. LabelsFeature.Steps,
+                new LedgerRefill(),
+                new MissedErasures(),
+                new ReviewBuckets(),
+                new ReplayAnonymousSteps(),
+            ]
         );
 
     /// <summary>Adds what Ingest runs. The processors add each feature's workers by role.</summary>

@@ -62,7 +62,7 @@ static class IngestHost
         {
             Add = builder => builder.AddIngest(),
             Stop = services => services.GetRequiredService<IngestOptions>().StopTimes,
-            Migrate = services => Migrations.RunAsync(services.GetRequiredService<NpgsqlDataSource>()),
+            Migrate = Migrations.RunAsync,
             DescribeError = PostgresErrors.Describe,
             Map = app => app.MapIngest(),
         };

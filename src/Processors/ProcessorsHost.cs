@@ -66,7 +66,7 @@ static class ProcessorsHost
         {
             Add = builder => builder.AddProcessors(),
             Stop = services => services.GetRequiredService<ProcessorsOptions>().StopTimes,
-            Migrate = services => Migrations.RunAsync(services.GetRequiredService<NpgsqlDataSource>()),
+            Migrate = Migrations.RunAsync,
             Command = (services, args) =>
                 args switch
                 {

@@ -47,6 +47,7 @@ public sealed class ProjectTests
             "Labels",
             "Progress",
             "Alerts",
+            "Conversions",
         ];
         var files = SourceTree.Files(["src/Features"], ".cs").Where(f => f.Path.Count('/') > 2).ToList();
         Assert.Equal(order.Order(), files.Select(f => f.Path.Split('/')[2]).Distinct().Order());

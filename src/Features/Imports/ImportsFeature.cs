@@ -74,7 +74,7 @@ static class ImportsFeature
     {
         // There is no command timeout, because an undo may scan all events. That can take long, but holds no locks.
         services.AddSessions(UndoWorker.Sessions, commandTimeout: 0);
-        services.AddHostedService<MissedErasureWorker>().AddHostedService<UndoWorker>();
+        services.AddHostedService<UndoWorker>();
     }
 
     /// <summary>For a process that writes points to InfluxDB.</summary>

@@ -81,8 +81,11 @@ sealed partial class BackupRestorer(
                 );
             }
         }
-        // 3. Apply newer migrations and create the views.
-        var applied = await new Migrations(database) { RestoredRevision = revision }.ApplyAsync(cancellationToken);
+        // 3. Apply newer migrations and conversions, and create the views.
+        var applied = await new Migrations(database) { RestoredRevision = revision }.ApplyAndConvertAsync(
+            catalog,
+            cancellationToken
+        );
         await using var session = await database.OpenConnectionAsync(cancellationToken);
         if (await catalog.CheckDeclaredAsync(session, cancellationToken) is { } error)
             throw new BackupException($"{error} Then run the same command again to finish the restore.");

@@ -52,7 +52,10 @@ sealed record UndoneIds(string Tenant, DateTime ReceivedFrom, DateTime ReceivedU
 {
     public const int IdBytes = 16;
 
-    /// <summary>Before release 0.4.0, the table has no <c>is_restored</c>, so the name refers to the outer column.</summary>
+    /// <summary>
+    /// The list is read from a database that may not be migrated. If its table has no <c>is_restored</c>, the name
+    /// refers to the outer column.
+    /// </summary>
     public const string Select = """
         SELECT t.* FROM (SELECT false AS is_restored) AS earlier, LATERAL (
             SELECT tenant, received_from, received_until, is_restored, string_agg(uuid_send(event_id), '') AS event_ids

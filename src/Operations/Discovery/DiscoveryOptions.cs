@@ -18,7 +18,7 @@ sealed class DiscoveryOptions : IValidatableObject
 
     /// <summary>
     /// A URL such as <c>http://engines.example:8080</c>. Ingest uses every address of its host name as an engine.
-    /// Default: the variable <c>ENGINES_DNS_URL</c>, which earlier releases ignore instead of rejecting it.
+    /// Default: the variable <c>ENGINES_DNS_URL</c>.
     /// </summary>
     public string? Dns { get; set; } = Environment.GetEnvironmentVariable("ENGINES_DNS_URL");
 

@@ -47,7 +47,6 @@ sealed class ErasureRequests(NpgsqlDataSource database, Pseudonyms? pseudonyms =
         var requests = new List<ErasureRequest>();
         var merged = MergedIds(people ?? PersonMap.Empty, userId, pseudonym);
         await using var session = await database.OpenConnectionAsync(cancellationToken);
-        // The parts run first, because the receipt of an earlier release doesn't wait for them.
         var parts = new List<Guid>();
         foreach (var other in merged)
             parts.Add(await AddAsync(other, pseudonyms?.ForLookup(tenant, other)));

@@ -38,8 +38,7 @@ sealed class KeyStore(NpgsqlDataSource database)
 {
     public const string IsActive = "(expires_at IS NULL OR expires_at > clock_timestamp())";
 
-    /// <summary>An erasure by an earlier release only empties the user id.</summary>
-    public const string IsInvited = "(invited_until > clock_timestamp() AND user_id IS DISTINCT FROM '')";
+    public const string IsInvited = "invited_until > clock_timestamp()";
 
     /// <summary>Revoking brings the expiry forward. The tolerance covers the clock readings of one INSERT.</summary>
     public const string Columns = $"""

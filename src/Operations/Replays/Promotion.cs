@@ -124,8 +124,7 @@ sealed class Promotion(NpgsqlDataSource database, Action? beforeCommit = null)
     /// <exception cref="ReplayBehindException">The replay doesn't catch up in time.</exception>
     public async Task RunAsync(Replay replay, CancellationToken cancellationToken)
     {
-        await EnsureCompleteAsync(replay, cancellationToken);
-        var erasures = await CopyAnonymousStepsAsync(replay.Revision, cancellationToken);
+        var erasures = await EnsureCompleteAsync(replay, cancellationToken);
         for (var attempt = 1; ; attempt++)
         {
             try
@@ -146,7 +145,8 @@ sealed class Promotion(NpgsqlDataSource database, Action? beforeCommit = null)
         }
     }
 
-    async Task EnsureCompleteAsync(Replay replay, CancellationToken cancellationToken)
+    /// <returns>How many erasures the replay reflects.</returns>
+    async Task<long> EnsureCompleteAsync(Replay replay, CancellationToken cancellationToken)
     {
         var (name, revision) = (replay.Name, replay.Revision);
         if (replay.IsPartial)
@@ -184,23 +184,7 @@ sealed class Promotion(NpgsqlDataSource database, Action? beforeCommit = null)
                 $"Replay {name} is still computing the states of annotation tasks, with {left} offsets to go. Try again later.",
                 isTransient: true
             );
-    }
-
-    /// <summary>For a replay that an earlier release started. Newer replays have the steps already.</summary>
-    /// <returns>How many erasures the replay reflects.</returns>
-    async Task<long> CopyAnonymousStepsAsync(string revision, CancellationToken cancellationToken)
-    {
-        await using var session = await database.OpenConnectionAsync(cancellationToken);
-        await using var transaction = await session.BeginTransactionAsync(cancellationToken);
-        var erasures = await FinishedErasuresAsync(session, cancellationToken);
-        await AnonymousSteps.CopyAsync(
-            session,
-            revision,
-            await RevisionSql.LiveAsync(session, cancellationToken),
-            cancellationToken
-        );
-        await transaction.CommitAsync(cancellationToken);
-        return erasures;
+        return await FinishedErasuresAsync(session, cancellationToken);
     }
 
     async Task ExchangeAsync(ReplayHold hold, string revision, long erasures, CancellationToken cancellationToken)

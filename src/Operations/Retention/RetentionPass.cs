@@ -50,7 +50,8 @@ sealed class RetentionPass(
             var slowest = now;
             foreach (var revision in revisions)
             {
-                await new LedgerRefill(session, revision).RunAsync(cancellationToken);
+                foreach (var step in catalog.Steps<IRetentionStep>())
+                    await step.RunAsync(session, revision, cancellationToken);
                 if (window is { Length: not null, Error: null })
                 {
                     var at = await SlowestAsync(store, window, revision, now, cancellationToken);

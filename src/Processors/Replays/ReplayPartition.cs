@@ -317,8 +317,8 @@ sealed class ReplayPartition(
     public Task MaintainAsync(CancellationToken cancellationToken) => RecheckOrphanedAsync(cancellationToken);
 
     /// <summary>
-    /// Replays rows that were added to orphaned partitions since the last check. During a rolling update, an older host
-    /// may still consume a topic that this host isn't configured with.
+    /// Replays rows that were added to orphaned partitions since the last check. Another host may consume a topic that
+    /// this host isn't configured with.
     /// </summary>
     async Task RecheckOrphanedAsync(CancellationToken cancellationToken)
     {

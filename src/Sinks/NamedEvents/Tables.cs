@@ -27,11 +27,7 @@ static partial class SinkTables
         };
 
     static TableDeclaration NamedEventsGap =>
-        new(
-            "revision.named_events_gap",
-            TableKind.State,
-            "Until when `named_events` lacks the interactions of earlier releases"
-        )
+        new("revision.named_events_gap", TableKind.State, "Until when `named_events` lacks interactions")
         {
             Replay = ReplayRule.Rebuild,
         };

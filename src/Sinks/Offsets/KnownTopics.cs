@@ -5,15 +5,8 @@ namespace Pipeline.Sinks.Offsets;
 /// <summary>Remembers how many partitions each topic id had when events-postgres first saw it.</summary>
 static class KnownTopics
 {
-    /// <summary>
-    /// Prefers the count from <c>offsets</c>, as releases up to 0.3.0 didn't record topics, but have a row there for
-    /// each partition that they read.
-    /// </summary>
-    static readonly string InsertSql = $"""
-        INSERT INTO control.known_topics (topic_id, partitions)
-        SELECT $1, coalesce(max(partition) + 1, $2) FROM offsets WHERE {KafkaIdSql("topic_id")} = $1
-        ON CONFLICT DO NOTHING
-        """;
+    const string InsertSql =
+        "INSERT INTO control.known_topics (topic_id, partitions) VALUES ($1, $2) ON CONFLICT DO NOTHING";
 
     /// <summary>
     /// Opens incidents for unread events that Ingest wrote to an earlier topic with this name. It covers the partitions

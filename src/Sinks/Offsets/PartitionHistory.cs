@@ -18,7 +18,7 @@ sealed record PartitionHistory(string Topic, string TopicId, int Partition, IRea
 
     /// <summary>
     /// The offset up to which events-postgres has stored the partition. It can exceed <see cref="Head"/> for records
-    /// that release 0.2.0 stored.
+    /// that were stored without checksums.
     /// </summary>
     public long StoredTo { get; init; }
 

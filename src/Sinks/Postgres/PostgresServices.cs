@@ -31,6 +31,7 @@ static class PostgresServices
             .AddSingleton(new SchemaRequirements(needsSessionState))
             .AddSingleton<SchemaUpdate>()
             .AddHostedService<SchemaInitializer>();
+        services.AddSessions(Migrations.Sessions, commandTimeout: 0);
         services.AddSingleton<WorkPoller>().AddHostedService(p => p.GetRequiredService<WorkPoller>());
     }
 

@@ -14,53 +14,43 @@ sealed class WorkSessions(NpgsqlDataSource dataSource, SchemaReady schema)
         return await dataSource.OpenConnectionAsync(cancellationToken);
     }
 
+    /// <param name="settings">
+    /// SET statements for the session, such as a timeout after which a frozen process loses its locks. Startup options
+    /// can't be used, because poolers reject them.
+    /// </param>
+    public async Task<NpgsqlConnection> OpenAsync(string settings, CancellationToken cancellationToken) =>
+        (await TryOpenAsync($"{settings}SELECT true", cancellationToken))!;
+
     /// <summary>
     /// Opens a session with an exclusive advisory lock, for work that only one process may do at a time. The lock is
     /// released when the session ends for any reason.
     /// </summary>
     /// <param name="lockName">The lock's name, which must be the same in every process.</param>
-    /// <param name="settings">
-    /// SET statements for the session, such as a timeout after which a frozen process loses the lock. Startup options
-    /// can't be used, because poolers reject them.
-    /// </param>
+    /// <param name="settings">As for <see cref="OpenAsync(string, CancellationToken)"/>.</param>
     /// <returns>The session, or null if another process holds the lock.</returns>
     public Task<NpgsqlConnection?> TryLockExclusiveAsync(
         string lockName,
         string settings,
         CancellationToken cancellationToken
-    ) => TryLockAsync("pg_try_advisory_lock", lockName, settings, cancellationToken);
+    ) =>
+        TryOpenAsync(
+            $"{settings}SELECT pg_try_advisory_lock(hashtextextended('pipeline.{lockName}', 0))",
+            cancellationToken
+        );
 
-    /// <summary>Opens a session with a shared advisory lock, for work that all processes share.</summary>
-    /// <returns>The session, or null if a process of an earlier release holds the lock exclusively.</returns>
-    public Task<NpgsqlConnection?> TryLockSharedAsync(
-        string lockName,
-        string settings,
-        CancellationToken cancellationToken
-    ) => TryLockAsync("pg_try_advisory_lock_shared", lockName, settings, cancellationToken);
-
-    async Task<NpgsqlConnection?> TryLockAsync(
-        string function,
-        string lockName,
-        string settings,
-        CancellationToken cancellationToken
-    )
+    async Task<NpgsqlConnection?> TryOpenAsync(string condition, CancellationToken cancellationToken)
     {
         var session = await OpenAsync(cancellationToken);
+        var isKept = false;
         try
         {
-            await using var command = new NpgsqlCommand(
-                $"{settings}SELECT {function}(hashtextextended('pipeline.{lockName}', 0))",
-                session
-            );
-            if ((bool)(await command.ExecuteScalarAsync(cancellationToken))!)
-                return session;
+            isKept = await session.Command(condition).SingleAsync<bool>(cancellationToken);
+            return isKept ? session : null;
         }
-        catch
+        finally
         {
-            await session.DisposeAsync();
-            throw;
+            if (!isKept)
+                await session.DisposeAsync();
         }
-        await session.DisposeAsync();
-        return null;
     }
 }

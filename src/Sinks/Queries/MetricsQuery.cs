@@ -16,8 +16,8 @@ enum MetricsSplit
 sealed record MetricsQuery(string Tenant, string? UserId, string? ProjectId)
 {
     /// <summary>
-    /// Creates a query that matches both the normalized and the raw ids, because earlier releases stored ids without
-    /// normalizing them.
+    /// Creates a query that matches both the normalized and the raw ids, because the first release stored ids as they
+    /// were sent. Those can't be converted: they are part of the stored events, and of the keys of objects and tasks.
     /// </summary>
     public static MetricsQuery For(string tenant, string? userId, string? projectId) =>
         new(tenant, Normalize(userId), Normalize(projectId))

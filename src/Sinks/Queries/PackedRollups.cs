@@ -16,7 +16,7 @@ static class PackedRollups
     /// reads rolled-up days, changed days and unfinished days in one snapshot. The first and last day can have entries
     /// outside the window.
     /// </summary>
-    /// <param name="entrySql">Computes the column for days that don't have it.</param>
+    /// <param name="entrySql">Computes the column for days that aren't rolled up.</param>
     public static string Select(QuerySql sql, string column, EntrySql entrySql)
     {
         var (from, to) = (sql.Bind(sql.Query.Edges[0]), sql.Bind(sql.Query.Edges[^1]));
@@ -33,7 +33,7 @@ static class PackedRollups
         var computedDay = Computed("d.day", "d.day + interval '24 hours'");
         return $"""
             SELECT m.project_id, m.user_id, (SELECT coalesce(string_agg(entries, ''), '') FROM (
-                SELECT coalesce(d.{column}, {computedDay}) AS entries FROM pipeline.activity_days d
+                SELECT d.{column} AS entries FROM pipeline.activity_days d
                 WHERE {ofMember} AND day <> ALL (ARRAY({changedDays}))
                 UNION ALL SELECT {computedDay} FROM ({changedDays}) AS d
                 UNION ALL SELECT {Computed($"greatest({from}, {rolledUpBefore})", to)}) AS parts) AS entries

@@ -18,7 +18,7 @@ sealed record ErasureRequest(
 
     /// <summary>
     /// True for the erasures of 0.5.0 and earlier, which take any nested text or filter value that equals the id for
-    /// the user. Later ones change other people's data only in the fields for user ids.
+    /// the user. What they removed can't be brought back, so they keep that meaning.
     /// </summary>
     public bool CoversOtherTexts { get; init; }
 

@@ -46,8 +46,8 @@ sealed class Tombstones
     readonly Dictionary<(string Tenant, string Hash), List<Tombstone>> _tombstones = [];
 
     /// <summary>
-    /// Every erasure, including those whose tombstones have expired. Earlier releases didn't remove erased users from
-    /// <c>data.assignee</c> in stored records, so a replay or a redrive can encounter those users at any time.
+    /// Every erasure, including those whose tombstones have expired. Stored records may still have an erased user
+    /// in <c>data.assignee</c>, so a replay or a redrive can encounter those users at any time.
     /// </summary>
     readonly Dictionary<(string Tenant, string Hash), List<Tombstone>> _erasures = [];
     readonly Dictionary<(string Tenant, string UserId), string> _hashes = [];
@@ -61,7 +61,7 @@ sealed class Tombstones
     public long Version => _version;
 
     /// <summary>Computes an HMAC of the user id, which doesn't reveal the user to anyone without the key.</summary>
-    /// <remarks>The id is normalized first. Erasures that predate id normalization hashed the raw id.</remarks>
+    /// <remarks>The id is normalized first. Some stored erasures hashed the raw id, and a hash can't be converted.</remarks>
     public static byte[] Hash(byte[] key, string tenant, string userId) =>
         HashRawId(key, tenant, IdText.Normal(userId));
 

@@ -162,7 +162,7 @@ public sealed class DeadLetterReaderTests
     [Theory]
     [InlineData("1000000\nc\nt\n3\n7", false)]
     [InlineData("1000000\nc\nt\n3\n7\n2000000", true)]
-    public void A_cursor_has_the_format_of_earlier_releases(string decoded, bool hasUntil)
+    public void A_cursor_is_written_and_read_with_or_without_its_end(string decoded, bool hasUntil)
     {
         var text = System.Buffers.Text.Base64Url.EncodeToString(Encoding.UTF8.GetBytes(decoded));
         var key = new DeadLetterCursor(

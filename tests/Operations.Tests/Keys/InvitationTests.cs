@@ -111,14 +111,6 @@ public sealed class InvitationTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_erasure_by_an_earlier_release_revokes_an_invitation()
-    {
-        var (_, secret) = await InviteAsync("anna");
-        await SqlAsync("UPDATE control.keys SET user_id = '', name = '' WHERE tenant = $1 AND user_id = 'anna'");
-        (await RedeemAsync(secret)).AssertProblem(410, "invitation_invalid");
-    }
-
-    [Fact]
     public async Task A_lead_manages_only_the_keys_and_invitations_of_the_tenants_annotators_and_clients()
     {
         string[] others =

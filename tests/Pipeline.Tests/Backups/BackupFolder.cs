@@ -32,8 +32,13 @@ sealed class BackupFolder(PipelineUnderTest pipeline) : IDisposable
     }
 
     /// <summary>Simulates replacing a lost server with one that has an empty database of the same name.</summary>
-    public Task LoseDatabaseAsync() =>
-        pipeline.Database.RowsAsync("DROP SCHEMA control, pipeline, rev_1 CASCADE", _ => 0);
+    public async Task LoseDatabaseAsync()
+    {
+        var revisions = await pipeline.Database.ValueAsync<string>(
+            "SELECT string_agg(nspname, ', ') FROM pg_namespace WHERE nspname LIKE 'rev%'"
+        );
+        await pipeline.Database.RowsAsync($"DROP SCHEMA control, pipeline, {revisions} CASCADE", _ => 0);
+    }
 
     public void Dispose() => Directory.Delete(Name, recursive: true);
 }

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text.Json;
 using Pipeline.Oracle;
+using Pipeline.Pipeline.Tests.Backups;
 using Pipeline.Pipeline.Tests.Metrics;
 using Pipeline.Pipeline.Tests.Replays;
 using Pipeline.Support;
@@ -11,8 +12,6 @@ namespace Pipeline.Pipeline.Tests.Compatibility;
 public sealed class FormatTests
 {
     const double FloatTolerance = 1e-12;
-
-    static readonly TimeSpan RecountTimeout = TimeSpan.FromSeconds(120);
 
     /// <summary>
     /// Fields whose recorded values were wrong, and why. They are compared with the oracle's values instead.
@@ -36,18 +35,9 @@ public sealed class FormatTests
     public async Task A_database_of_format_1_returns_the_recorded_responses()
     {
         await using var pipeline = await PipelineUnderTest.CreateAsync(1, isEmpty: true);
-        await RestoreAsync(pipeline.Database, Repository.Fixture("format-1/postgres.dump"));
+        var ingest = await OpenAsync(pipeline, "format-1");
         using var recordedFile = JsonDocument.Parse(
             await File.ReadAllBytesAsync(Repository.Fixture("format-1/answers.json"))
-        );
-        var ingest = await pipeline.StartIngestAsync(("Pipeline__Ingest__Operations", "true"));
-        await pipeline.StartProcessorsAsync(("Pipeline__Processors__DaysInterval", "00:00:01"));
-        await Until.TrueAsync("known objects are recounted", RecountTimeout, async () =>
-            await pipeline.Database.HasSchemaAsync()
-            && await pipeline.Database.ValueAsync<long>(
-                "SELECT count(*) FROM information_schema.columns WHERE table_schema = 'rev_1' AND column_name = 'objects_page'"
-            ) == 1
-            && await pipeline.Database.ValueAsync<bool>("SELECT objects_page IS NULL FROM rev_1.days_state")
         );
 
         await AssertRecordedOrCorrectedAsync(pipeline, ingest, recordedFile);
@@ -96,6 +86,39 @@ public sealed class FormatTests
                 StringComparison.Ordinal
             )
         );
+        await pipeline.Conservation.AssertAlwaysZeroAsync();
+    }
+
+    [Theory]
+    [Release]
+    [InlineData("format-1")]
+    [InlineData("format-2")]
+    [InlineData("format-3")]
+    [InlineData("format-4")]
+    [InlineData("format-5")]
+    [InlineData("format-6")]
+    public async Task A_restored_backup_of_each_release_returns_the_recorded_responses(string format)
+    {
+        await using var pipeline = await PipelineUnderTest.CreateAsync(1, isEmpty: true);
+        using var folder = new BackupFolder(pipeline);
+        await RestoreAsync(pipeline.Database, Repository.Fixture($"{format}/postgres.dump"));
+        var file = await folder.BackUpAsync();
+        await folder.LoseDatabaseAsync();
+
+        await folder.RestoreAsync(file);
+
+        Assert.Equal(0, await pipeline.Database.ValueAsync<long>("SELECT count(*) FROM control.conversions"));
+        await pipeline.Database.RowsAsync("UPDATE pipeline.offsets SET topic = $1", _ => 0, pipeline.Topic.Name);
+        var ingest = await pipeline.StartIngestAsync(("Pipeline__Ingest__Operations", "true"));
+        if (format == "format-1")
+        {
+            using var recorded = JsonDocument.Parse(
+                await File.ReadAllBytesAsync(Repository.Fixture("format-1/answers.json"))
+            );
+            await AssertRecordedOrCorrectedAsync(pipeline, ingest, recorded);
+        }
+        else
+            await AssertRecordedAsync(ingest, format);
         await pipeline.Conservation.AssertAlwaysZeroAsync();
     }
 

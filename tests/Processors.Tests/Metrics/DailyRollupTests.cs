@@ -151,7 +151,6 @@ public sealed class DailyRollupTests
     [InlineData(RollupFailpoint.InsideDays, 1)]
     [InlineData(RollupFailpoint.InsideDays, 2)]
     [InlineData(RollupFailpoint.InsideDays, 3)]
-    [InlineData(RollupFailpoint.InsideRecount, 1)]
     [InlineData(RollupFailpoint.InsideChanged, 1)]
     internal async Task A_crash_during_a_pass_changes_no_metric_and_the_next_pass_continues(
         RollupFailpoint point,

@@ -60,7 +60,7 @@ sealed class MetricsStore : IAsyncDisposable
     /// <summary>Runs the daily rollup as if it were the given time.</summary>
     public async Task<RollupPass> RollUpAsync(DateTime now, Action<RollupFailpoint>? failpoint = null)
     {
-        await using var session = (await DailyRollup.TryOpenSessionAsync(_store.Work, Cancellation))!;
+        await using var session = await DailyRollup.OpenSessionAsync(_store.Work, Cancellation);
         await session.Command(AllowPauses).RunAsync(Cancellation);
         try
         {
@@ -146,9 +146,9 @@ sealed class MetricsStore : IAsyncDisposable
     /// <summary>Updates task states, verdicts and times from the stored events, as a processor does.</summary>
     public async Task<FollowerPass> FollowAsync(Action<FollowerFailpoint>? failpoint = null, int rangeOffsets = 5000)
     {
-        await using var session = await TaskFollower.TryOpenSessionAsync(_store.Work, Cancellation);
-        await session!.Command(AllowPauses).RunAsync(Cancellation);
-        return await new TaskFollower(session!, failpoint, rangeOffsets).RunPassAsync(TimeSpan.Zero, Cancellation);
+        await using var session = await TaskFollower.OpenSessionAsync(_store.Work, Cancellation);
+        await session.Command(AllowPauses).RunAsync(Cancellation);
+        return await new TaskFollower(session, failpoint, rangeOffsets).RunPassAsync(TimeSpan.Zero, Cancellation);
     }
 
     public async Task<EventWriter> AcquireWriterAsync(int partition)

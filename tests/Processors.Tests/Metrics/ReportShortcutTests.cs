@@ -6,6 +6,7 @@ using Pipeline.Features.Statistics.Timesheets;
 using Pipeline.Metrics;
 using Pipeline.Oracle;
 using Pipeline.Sinks.Queries;
+using Pipeline.Support;
 
 namespace Pipeline.Processors.Tests.Metrics;
 
@@ -76,9 +77,12 @@ public sealed class ReportShortcutTests
 
         // As if an earlier release had rolled up the days.
         await store.RollUpAsync(DateTime.UtcNow);
-        await store.Database.RowsAsync("UPDATE rev_1.activity_days SET tool_sums = NULL, efficiency_sums = NULL", _ =>
-            0
+        await store.Database.StoreAsEarlierReleaseAsync(
+            "UPDATE rev_1.activity_days SET tool_sums = NULL, efficiency_sums = NULL"
         );
+        await store.Database.UpgradeAsync();
+        await AssertSameAsync();
+        await store.RollUpAsync(DateTime.UtcNow);
         await AssertSameAsync();
 
         async Task AssertSameAsync()

@@ -176,7 +176,7 @@ public sealed class SharedWorkTests
     {
         var trace = Projects(days: 2, "a");
         await using var store = await StoreAsync(trace);
-        await using var session = await TaskFollower.TryOpenSessionAsync(store.Work, Cancellation);
+        await using var session = await TaskFollower.OpenSessionAsync(store.Work, Cancellation);
         var follower = new TaskFollower(session!);
 
         Assert.True(await follower.RunPassAsync(TimeSpan.FromHours(1), Cancellation) is { Tasks: > 0, Days: 0 });
@@ -247,17 +247,7 @@ public sealed class SharedWorkTests
     }
 
     [Fact]
-    public async Task Processes_of_earlier_releases_never_work_at_the_same_time()
-    {
-        await using var store = await MetricsStore.CreateAsync();
-        await using var earlierRollup = await store.Work.TryLockExclusiveAsync("closed_days", "", Cancellation);
-        Assert.Null(await DailyRollup.TryOpenSessionAsync(store.Work, Cancellation));
-        await using var follower = await TaskFollower.TryOpenSessionAsync(store.Work, Cancellation);
-        Assert.Null(await store.Work.TryLockExclusiveAsync("followed_tasks", "", Cancellation));
-    }
-
-    [Fact]
-    public async Task Stored_reviewing_time_by_bucket_equals_the_recomputed_one()
+    public async Task Reviewing_time_by_bucket_adds_up_and_is_restored_for_rows_that_lack_it()
     {
         var trace = Projects(days: 10, "a");
         await using var store = await StoreAsync(trace);
@@ -275,11 +265,10 @@ public sealed class SharedWorkTests
             await store.Database.ValueAsync<long>("SELECT sum(reviewed_s) FROM rev_1.task_times WHERE reviewed_s > 0"),
             stored.Values.Sum()
         );
-        // As if an earlier release had written some of the rows.
-        await store.Database.RowsAsync(
-            "UPDATE rev_1.task_times SET reviewed_buckets = NULL WHERE hashtext(task_id) > 0",
-            _ => 0
+        await store.Database.StoreAsEarlierReleaseAsync(
+            "UPDATE rev_1.task_times SET reviewed_buckets = NULL WHERE hashtext(task_id) > 0"
         );
+        Assert.Contains("rev_1/review_buckets", await store.Database.UpgradeAsync());
         Assert.Equal(stored, await reader.ReadReviewSecondsAsync(query, users, Cancellation));
     }
 

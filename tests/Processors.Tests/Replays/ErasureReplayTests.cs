@@ -4,6 +4,7 @@ using Pipeline.Operations.Replays;
 using Pipeline.Operations.Replays.Diff;
 using Pipeline.Oracle;
 using Pipeline.Sinks.Queries;
+using Pipeline.Support;
 
 namespace Pipeline.Processors.Tests.Replays;
 
@@ -15,7 +16,7 @@ public sealed class ErasureReplayTests
     static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task The_diff_reports_a_lost_verdict_under_the_names_of_the_API_and_a_promotion_restores_it()
+    public async Task The_diff_reports_a_lost_verdict_under_the_names_of_the_API_and_the_upgrade_restores_it()
     {
         await using var store = await AgedStore.CreateAsync();
         await StoreAsync(store, TaskEvent(1, "bob", "submit"), TaskEvent(2, "rita", "mark_valid"));
@@ -40,6 +41,8 @@ public sealed class ErasureReplayTests
             diff.Changes
         );
 
+        await store.Database.StoreAsEarlierReleaseAsync("");
+        Assert.Contains($"{replay.Revision}/anonymous_steps", await store.Database.UpgradeAsync());
         await store.PromoteAsync(replay);
         var bob = await new MetricsReader(store.Pool).ReadAsync(new MetricsQuery("default", "bob", null), Cancellation);
         Assert.Equal(1, bob.Values().TasksAccepted);

@@ -84,34 +84,6 @@ public sealed class PartitionOwnershipTests
             );
     }
 
-    /// <summary>
-    /// During a rolling upgrade, the previous release dead-letters the record in <c>trying</c> after six tries.
-    /// </summary>
-    [Fact]
-    public async Task Crashes_with_group_marks_never_make_the_previous_release_dead_letter_a_record()
-    {
-        await using var store = await Store.MigratedAsync();
-        for (var i = 0; i < 12; i++)
-        {
-            await using var newer = store.Writer($"newer-{i}");
-            var fence = await newer.AcquireAsync(Store.PartitionOf(), new PartitionExtent(0, 10), Cancellation);
-            await newer.MarkRangeAttemptAsync(8, (i % 2) + 1, Cancellation);
-            // The statement with which the previous release acquires a partition.
-            var (tries, trying) = (
-                await store.Database.RowsAsync(
-                    """
-                    UPDATE rev_1.offsets SET epoch = epoch + 1, owner = $1,
-                        tries = CASE WHEN next_offset >= 10 THEN 0 WHEN owner <> $1 AND (trying IS NULL OR trying_epoch = epoch) THEN tries + 1 ELSE tries END
-                    RETURNING tries, trying
-                    """,
-                    r => (r.GetInt32(0), r.IsDBNull(1) ? (long?)null : r.GetInt64(1)),
-                    $"older-{i}"
-                )
-            ).Single();
-            Assert.Equal(((i % 2) + 2, null), (tries, trying));
-        }
-    }
-
     [Fact]
     public async Task Progress_a_release_and_reacquiring_do_not_count_as_crashes()
     {

@@ -18,7 +18,10 @@ public sealed class UnreadLossTests
         await using var store = await Store.MigratedAsync();
         Assert.Equal(5, await AcquireAsync(store, partition: 1, of: 2, start: 5));
         if (isKnownFromEarlierRelease)
-            await store.ExecuteAsync("DELETE FROM control.known_topics");
+        {
+            await store.Database.StoreAsEarlierReleaseAsync("DELETE FROM control.known_topics");
+            await store.Database.UpgradeAsync();
+        }
 
         var stopped = await Assert.ThrowsAsync<PartitionMismatchException>(() =>
             AcquireAsync(store, 2, of: 4, start: 25)

@@ -20,6 +20,8 @@ public sealed class TestDatabase : IAsyncDisposable
     /// <summary>The connection URI for the hosts.</summary>
     public string Uri { get; }
 
+    internal NpgsqlDataSource Source => _source;
+
     /// <param name="server">The URI of an existing database on a server other than the shared one.</param>
     /// <param name="options">The text that follows the name in CREATE DATABASE.</param>
     public static async Task<TestDatabase> CreateAsync(string name, string? server = null, string options = "")

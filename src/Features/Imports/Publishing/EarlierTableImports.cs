@@ -17,8 +17,8 @@ sealed record TableCopy(string Id, string UserId, DateTimeOffset Created, DateTi
 }
 
 /// <summary>
-/// Finds work that was imported as a table, which was the only way to import a flat Label Studio export in earlier
-/// releases. The event ids of such rows depend on a project that the user chose.
+/// Finds work that was imported from a flat Label Studio export as a table. The event ids of such rows depend on a
+/// project that the user chose. They can't be converted, because they are hashes and the files aren't stored.
 /// </summary>
 sealed class EarlierTableImports(NpgsqlDataSource database, Pseudonyms pseudonyms)
 {

@@ -51,7 +51,7 @@ sealed record NotComparedCount
 /// <param name="Projects">Their questions have no classes, confusions or review list, and only people who need help.</param>
 sealed record AgreementOverview(List<ProjectAgreement> Projects);
 
-/// <summary>New fields must not be required, because the stored results of earlier releases lack them.</summary>
+/// <summary>New fields must not be required, because stored results lack them.</summary>
 sealed record QuestionAgreement
 {
     public required string Question { get; init; }

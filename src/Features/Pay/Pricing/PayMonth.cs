@@ -13,7 +13,7 @@ sealed record PayMonth(DateOnly Month, DateTime StartsAt, DateTime EndsAt, strin
     /// <summary>Its <see cref="MonthFingerprint"/> when its adjustments were last booked, or null.</summary>
     public string? Fingerprint { get; init; }
 
-    /// <summary>False if a release before 0.4.0 closed it. Its unpaid work was never booked, so none is due.</summary>
+    /// <summary>False if it was closed without booking unpaid work. A closed month can't change, so none is due.</summary>
     public bool ListsUnpaid { get; init; } = true;
 
     public static string Format(DateOnly month) => month.ToString(Pattern, CultureInfo.InvariantCulture);

@@ -31,7 +31,7 @@ sealed class RateTable(IReadOnlyList<Rate> rates)
     /// <returns>A rate with an amount, or null if the work is unpriced.</returns>
     public Rate? Find(string personId, string projectId, DateOnly day)
     {
-        // Earlier releases stored project ids as they were sent.
+        // Stored events may have an id that isn't normalized. See MetricsQuery.For.
         projectId = IdText.Normal(projectId);
         return At(personId, projectId) ?? At(personId, "") ?? At("", projectId) ?? At("", "");
 

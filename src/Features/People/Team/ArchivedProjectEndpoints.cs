@@ -16,7 +16,7 @@ static class ArchivedProjectEndpoints
         WHERE p.tenant = $1 AND project_id > $2 ORDER BY 1 LIMIT $3
         """;
 
-    /// <summary>Earlier releases stored ids without normalizing them, so both spellings are selected.</summary>
+    /// <summary>Selects both spellings of the id, as <see cref="Sinks.Queries.MetricsQuery.For"/> does.</summary>
     const string OfProject = "WHERE tenant = $1 AND project_id IN ($2, $3)";
 
     const string ArchiveSql = $"""

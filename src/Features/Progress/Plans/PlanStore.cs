@@ -20,9 +20,7 @@ sealed record Plan(int? TotalTasks = null, DateOnly? DueDate = null, string? Don
 /// <summary>Table <c>control.plans</c>.</summary>
 sealed class PlanStore(NpgsqlDataSource database)
 {
-    /// <summary>An earlier release sets total_tasks without clearing total_objects.</summary>
-    public const string Columns =
-        "total_tasks, due_date, done_when, CASE WHEN total_tasks IS NULL THEN total_objects END AS total_objects";
+    public const string Columns = "total_tasks, due_date, done_when, total_objects";
 
     const string OfProject = "FROM control.plans WHERE tenant = $1 AND project_id = $2";
 

@@ -91,11 +91,11 @@ sealed class RedriveRecordBuilder(string topic, EventPatch? patch, bool allowPoi
             _ when deadLetter.Topic == topic && deadLetter.HeadersTrusted == false =>
                 $"The processors do not trust the headers of {topic} (TrustHeaders), "
                     + "so the event could be stored twice.",
+            // The setting at that time is unknown, so the missing value can't be filled in.
             _ when deadLetter.Topic != topic
                     && deadLetter.HeadersTrusted is null
                     && HeaderOf(deadLetter, Topics.IngestHeaderName) is not null =>
-                $"An older release wrote this dead letter and did not record whether "
-                    + $"it trusted the headers of {deadLetter.Topic}.",
+                $"This dead letter does not record whether the headers of {deadLetter.Topic} were trusted.",
             _ when patch is not null && deadLetter.Reason == PoisonReason =>
                 "This record crashed the processors, so it is not safe to parse. Redrive it without a patch.",
             _ => null,

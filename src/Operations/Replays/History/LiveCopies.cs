@@ -106,7 +106,7 @@ sealed class LiveCopies(NpgsqlDataSource database)
     }
 
     /// <summary>
-    /// Earlier releases rejected custom events, and events in envelopes. If an operator has closed such a dead letter,
+    /// A record that was rejected when it was first read may be valid now. If an operator has closed its dead letter,
     /// the replay must not store its record: it was discarded, or a redrive stored the event, possibly under another
     /// id. The same goes for the records of its failed redrives.
     /// </summary>

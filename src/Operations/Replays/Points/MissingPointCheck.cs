@@ -89,7 +89,7 @@ sealed class MissingPointCheck(NpgsqlDataSource database, PointLookup influx)
     Task<long?> ReadVersionAsync(CancellationToken cancellationToken) =>
         database.Command(SelectVersion).FirstOrDefaultAsync<long?>(cancellationToken);
 
-    /// <summary>A rewrite leaves out an event that only an earlier release accepted.</summary>
+    /// <summary>A rewrite leaves out a stored event that is no longer valid.</summary>
     static bool IsValid(Row row)
     {
         var parsed = default(ParsedEvent);

@@ -10,7 +10,7 @@ sealed class SubmissionChain
 
     public TaskStep? LastVerdict { get; private set; }
 
-    /// <summary>Takes over a submission that was stored without an id, such as one from an earlier release.</summary>
+    /// <summary>Takes over a submission that was stored without an id.</summary>
     public void Adopt(TaskAttempt submission) => Latest = submission;
 
     /// <summary>

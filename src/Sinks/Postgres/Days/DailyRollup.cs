@@ -10,7 +10,6 @@ enum RollupFailpoint
     InsideMove,
     InsideDays,
     InsideChanged,
-    InsideRecount,
 }
 
 /// <summary>The result of one pass.</summary>
@@ -32,23 +31,21 @@ sealed class DailyRollup(
     int keysPerTransaction = 50
 )
 {
-    const int MaxRecountsPerPass = 100;
-
     /// <summary>How long closing a day waits for running batches. New batches are blocked during that time.</summary>
     const int LockTimeoutMs = 1000;
 
     /// <summary>How long a day stays open after midnight UTC, because late events keep arriving.</summary>
     static readonly TimeSpan GracePeriod = TimeSpan.FromHours(6);
 
-    /// <summary>An SQL condition: the live revision has days to close or roll up, or objects to recount.</summary>
+    /// <summary>An SQL condition: the live revision has days to close or roll up.</summary>
     public static readonly string NeedsPass = $"""
         EXISTS (SELECT FROM pipeline.changed_days) OR EXISTS (SELECT FROM pipeline.days_state
-            WHERE added_up_before <> noted_before OR objects_page IS NOT NULL
+            WHERE added_up_before <> noted_before
                 OR noted_before <= now() - interval '{24
             + GracePeriod.Hours} hours' AND EXISTS (SELECT FROM pipeline.activity))
         """;
 
-    /// <summary>Held by the one process that closes days and recounts objects.</summary>
+    /// <summary>Held by the one process that closes days.</summary>
     const string ClosingLock = "hashtextextended('pipeline.closing_days', 0)";
 
     /// <summary>Lists the next distinct keys with a skip scan, because each key has many index entries.</summary>
@@ -86,19 +83,12 @@ sealed class DailyRollup(
         FROM days_state
         """;
 
-    readonly ObjectRecounter _recounter = new(session);
-
     /// <param name="NotedBefore">Earlier days are closed, so batches must record their changes to them.</param>
     /// <param name="AddedUpBefore">Earlier days are rolled up, so queries can use their rollups.</param>
     sealed record State(DateTime NotedBefore, DateTime AddedUpBefore, DateTime Now);
 
-    /// <summary>Opens a session, or returns null while an earlier release is running a pass.</summary>
-    public static Task<NpgsqlConnection?> TryOpenSessionAsync(
-        WorkSessions sessions,
-        CancellationToken cancellationToken
-    ) =>
-        sessions.TryLockSharedAsync(
-            "closed_days",
+    public static Task<NpgsqlConnection> OpenSessionAsync(WorkSessions sessions, CancellationToken cancellationToken) =>
+        sessions.OpenAsync(
             $"{BackgroundTransaction.SessionSettings}SET idle_session_timeout = '30s'; ",
             cancellationToken
         );
@@ -107,25 +97,16 @@ sealed class DailyRollup(
     public async Task<RollupPass> RunPassAsync(DateTime now, CancellationToken cancellationToken, string? replay = null)
     {
         var revision = await UseRevisionAsync(replay, cancellationToken);
-        DateTime? closedBefore = null;
         var hasClosingLock = await session
             .Command($"SELECT pg_try_advisory_lock({ClosingLock})")
             .SingleAsync<bool>(cancellationToken);
-        if (hasClosingLock)
-        {
-            // 1. Close the finished days and queue them. After a crash, readers don't use them yet.
-            closedBefore = await CloseAsync(now, cancellationToken);
-            // 2. Recount objects that were counted by the legacy rules. After a crash, the same pages are repeated.
-            for (var i = 0; i < MaxRecountsPerPass && await RecountAsync(cancellationToken); i++)
-            {
-                // Each call is its own transaction.
-            }
-        }
-        // 3. Roll up the queued days. After a crash, they are still queued, so queries use table activity.
+        // 1. Close the finished days and queue them. After a crash, readers don't use them yet.
+        var closedBefore = hasClosingLock ? await CloseAsync(now, cancellationToken) : null;
+        // 2. Roll up the queued days. After a crash, they are still queued, so queries use table activity.
         var rolledUp = 0;
         await foreach (var page in ChangedDays.Queue.SweepAsync(session, RollUpAsync, cancellationToken))
             rolledUp += page.Distinct().Count();
-        // 4. Let queries use the rollups of step 1's days. After a crash, those days are queued again.
+        // 3. Let queries use the rollups of step 1's days. After a crash, those days are queued again.
         if (closedBefore is not null)
             await session.Command("UPDATE days_state SET added_up_before = noted_before").RunAsync(cancellationToken);
         if (hasClosingLock)
@@ -222,16 +203,4 @@ sealed class DailyRollup(
         onFailpoint?.Invoke(RollupFailpoint.InsideDays);
         return keys.Count < keysPerTransaction ? null : keys[^1];
     }
-
-    Task<bool> RecountAsync(CancellationToken cancellationToken) =>
-        BackgroundTransaction.RunAsync(
-            session,
-            async () =>
-            {
-                var hasMore = await _recounter.RecountNextPagesAsync(cancellationToken);
-                onFailpoint?.Invoke(RollupFailpoint.InsideRecount);
-                return hasMore;
-            },
-            cancellationToken
-        );
 }

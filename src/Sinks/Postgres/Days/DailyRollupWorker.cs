@@ -49,9 +49,7 @@ sealed partial class DailyRollupWorker(
     {
         await liveLoad.YieldToBacklogAsync((_lastPassDuration * PauseFactor) - Interval, cancellationToken);
         var started = Clock.GetTimestamp();
-        await using var session = await DailyRollup.TryOpenSessionAsync(sessions, cancellationToken);
-        if (session is null)
-            return;
+        await using var session = await DailyRollup.OpenSessionAsync(sessions, cancellationToken);
         var rollup = new DailyRollup(session, failpoints.Of<RollupFailpoint>());
         foreach (var revision in (string?[])[null, .. await readReplays(session, MaxReplayLag, cancellationToken)])
             if (

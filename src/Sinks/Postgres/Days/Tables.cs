@@ -26,10 +26,7 @@ static partial class SinkTables
             InUseFilter = null,
             Replay = new(
                 "Reset to the first day",
-                """
-                UPDATE {table} SET noted_before = '2000-01-01 00:00Z', added_up_before = '2000-01-01 00:00Z',
-                    objects_page = 0
-                """
+                "UPDATE {table} SET noted_before = '2000-01-01 00:00Z', added_up_before = '2000-01-01 00:00Z'"
             ),
         };
 }

@@ -20,7 +20,10 @@ readonly record struct CountingRules(double MaxDurationMs, bool TasksOccupyDurat
     /// <summary>An upper bound on how long before its timestamp an event can occupy a time slot.</summary>
     public const long MaxLookbackUs = (MaxLimitMs * 1000L) + ActivityBuckets.BucketUs;
 
-    /// <summary>The rules that apply to offsets for which no rules were recorded.</summary>
+    /// <summary>
+    /// The rules for offsets without recorded ones. Their sums can't be recounted once the events have expired, so an
+    /// erasure must subtract what was added.
+    /// </summary>
     public static readonly CountingRules Legacy = new(DefaultLimitMs, TasksOccupyDuration: true);
 
     /// <summary>Converts to microseconds, rounding half up. Returns false for NaN or an outlier.</summary>

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text.RegularExpressions;
+using Pipeline.Sinks.Postgres.Schema.Declarations;
 
 namespace Pipeline.Sinks.Postgres.Schema;
 
@@ -18,6 +19,7 @@ sealed partial class Migrations(
 )
 {
     internal const long AdvisoryLock = 0x50_69_70_65_6C_69_6E_65;
+    public const string Sessions = "migration";
     const string FirstRevision = "rev_1";
 
     const string SelectRevisions = @"SELECT nspname::text FROM pg_namespace WHERE nspname ~ '^rev_\d+$' ORDER BY 1";
@@ -50,13 +52,24 @@ sealed partial class Migrations(
     internal string? RestoredRevision { get; init; }
 
     /// <summary>The <c>--migrate</c> command of both hosts.</summary>
-    public static async Task<int> RunAsync(NpgsqlDataSource database)
+    public static async Task<int> RunAsync(IServiceProvider services)
     {
-        var migrations = new Migrations(database, blocker => Console.WriteLine($"schema: waiting for {blocker}"));
-        var applied = await migrations.ApplyAsync(CancellationToken.None);
+        var applied = await new Migrations(services.GetRequiredKeyedService<NpgsqlDataSource>(Sessions), blocker =>
+            Console.WriteLine($"schema: waiting for {blocker}")
+        ).ApplyAndConvertAsync(services.GetRequiredService<DataCatalog>(), CancellationToken.None);
         Console.WriteLine(applied.Count == 0 ? "schema: up to date" : $"schema: applied {string.Join(", ", applied)}");
         return 0;
     }
+
+    /// <returns>The names of the applied files, and of the conversions that they requested.</returns>
+    public async Task<IReadOnlyList<string>> ApplyAndConvertAsync(
+        DataCatalog catalog,
+        CancellationToken cancellationToken
+    ) =>
+        [
+            .. await ApplyAsync(cancellationToken),
+            .. await PendingConversions.RunAsync(database, catalog, cancellationToken),
+        ];
 
     /// <summary>
     /// Applies the pending migrations. While a schema change waits for a long report or backup, all other queries on

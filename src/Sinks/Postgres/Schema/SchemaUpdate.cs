@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Pipeline.Sinks.Postgres.Schema.Declarations;
 
 namespace Pipeline.Sinks.Postgres.Schema;
 
@@ -8,7 +9,9 @@ sealed record SchemaRequirements(bool NeedsSessionState);
 /// <summary>Checks the server, and applies migrations if the host is configured to.</summary>
 sealed class SchemaUpdate(
     NpgsqlDataSource database,
+    [FromKeyedServices(Migrations.Sessions)] NpgsqlDataSource sessions,
     PostgresOptions options,
+    DataCatalog catalog,
     SchemaRequirements requirements,
     ILogger<SchemaUpdate> log
 )
@@ -19,7 +22,10 @@ sealed class SchemaUpdate(
             await ServerCheck.AssertStableSessionsAsync(database, cancellationToken);
         if (!options.MigrateAtStart)
             return;
-        var applied = await new Migrations(database, log.MigrationBlocked).ApplyAsync(cancellationToken);
+        var applied = await new Migrations(sessions, log.MigrationBlocked).ApplyAndConvertAsync(
+            catalog,
+            cancellationToken
+        );
         if (applied.Count > 0)
             log.Migrated(string.Join(", ", applied));
     }

@@ -11,6 +11,12 @@ static partial class SinkTables
             AfterRestore = new("Other revisions are removed"),
         };
 
+    static TableDeclaration Conversions =>
+        new("control.conversions", TableKind.State, "The conversions of stored data that have yet to run")
+        {
+            InUseFilter = null,
+        };
+
     static TableDeclaration Live =>
         new("control.live", TableKind.State, "The revision that is read and written")
         {

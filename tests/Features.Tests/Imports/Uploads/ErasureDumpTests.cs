@@ -115,7 +115,7 @@ public sealed class ErasureDumpTests
     }
 
     [Fact]
-    public async Task Ids_that_an_earlier_release_failed_to_erase_are_removed_when_a_processor_starts()
+    public async Task Ids_that_an_earlier_release_failed_to_erase_are_removed_by_the_upgrade()
     {
         await using var stores = await PipelineUnderTest.CreateAsync(1);
         var ingest = await stores.StartIngestAsync(("Pipeline__Ingest__Operations", "true"));
@@ -133,12 +133,15 @@ public sealed class ErasureDumpTests
         foreach (var user in people[..^1])
             await team.ChangeAsync("DELETE", $"events/events/{user}");
         // Release 0.3.0 finished these erasures without changing any of the rows.
-        await stores.Database.RowsAsync("UPDATE control.erasures SET finished_at = now(), user_id = NULL", _ => 0);
+        await stores.Database.StoreAsEarlierReleaseAsync(
+            "UPDATE control.erasures SET finished_at = now(), user_id = NULL"
+        );
         Assert.Equal(people, await FoundAsync());
 
-        await stores.StartProcessorsAsync();
+        var (exitCode, output) = await stores.CommandAsync("Processors", ["--migrate"]);
 
-        await Until.DoneAsync("the ids are gone", FoundAsync, found => found is ["stays"]);
+        Assert.True(exitCode == 0, output);
+        Assert.Equal(["stays"], await FoundAsync());
 
         async Task<string[]> FoundAsync()
         {

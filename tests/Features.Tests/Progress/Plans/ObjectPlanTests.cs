@@ -77,21 +77,6 @@ public sealed class ObjectPlanTests(AttentionStore store) : IClassFixture<Attent
         Assert.Equal("finished", (await OutlookAsync(team)).Progress().Status);
     }
 
-    [Fact]
-    public async Task A_total_in_tasks_from_an_earlier_release_replaces_the_one_in_objects()
-    {
-        var team = await store.AddTeamAsync(Boxes);
-        await store.PlanAsync(team, "streets", new(TotalObjects: 400));
-        Assert.Empty((await store.FindAsync(team, March(19))).Items);
-        await store
-            .Database.Command("UPDATE control.plans SET total_tasks = 7 WHERE tenant = $1", team)
-            .RunAsync(Cancellation);
-
-        Assert.Equal(new Plan(7), await new PlanStore(store.Database).ReadAsync(team, "streets", Cancellation));
-        Assert.True((await OutlookAsync(team)).Progress() is { Unit: "tasks", Left: 7 });
-        Assert.Single((await store.FindAsync(team, March(19))).Items);
-    }
-
     static PlainEvent Box(DateTime at, string user) =>
         new(
             "annotation",

@@ -4,7 +4,7 @@ using Pipeline.Features.Imports.Uploads.Api;
 
 namespace Pipeline.Features.Imports.Uploads.Earlier;
 
-/// <summary>Sums up the imported work that no listed upload stored, such as that of earlier releases.</summary>
+/// <summary>Sums up the imported work that no listed upload stored, such as that of webhooks.</summary>
 sealed class EarlierWork(NpgsqlDataSource database)
 {
     /// <summary>

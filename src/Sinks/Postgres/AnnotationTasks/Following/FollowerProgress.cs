@@ -20,12 +20,9 @@ sealed class FollowerProgress(NpgsqlConnection session)
         FROM {Partitions} WHERE o.next_offset > {PublishedOffset} ORDER BY random()
         """;
 
-    /// <summary>
-    /// Column <c>rules</c> is a version check. Followers of earlier releases write another value or none, so they fail
-    /// instead of skipping actions and rows that they don't support.
-    /// </summary>
+    /// <summary>Column <c>rules</c> is the followers' fence: its constraint rejects one with other rules.</summary>
     const string SetReadOffsets = $"""
-        INSERT INTO followed_logs (log_id, next_offset, read_offset, rules) SELECT *, 3 FROM {OffsetRange.UnnestSql}
+        INSERT INTO followed_logs (log_id, next_offset, read_offset, rules) SELECT *, 4 FROM {OffsetRange.UnnestSql}
         ON CONFLICT (log_id) DO UPDATE SET read_offset = excluded.read_offset
         """;
 

@@ -60,17 +60,12 @@ sealed class TaskFollower(
                 OR {FollowerProgress.IsOutdated(_liveRevision!)}
             """;
 
-    /// <summary>Opens a session, or returns null while a follower of an earlier release is running.</summary>
     /// <remarks>
     /// Query plans aren't cached: a plan made while the tables were empty would scan them in full during a large
     /// import.
     /// </remarks>
-    public static Task<NpgsqlConnection?> TryOpenSessionAsync(
-        WorkSessions sessions,
-        CancellationToken cancellationToken
-    ) =>
-        sessions.TryLockSharedAsync(
-            "followed_tasks",
+    public static Task<NpgsqlConnection> OpenSessionAsync(WorkSessions sessions, CancellationToken cancellationToken) =>
+        sessions.OpenAsync(
             $"{BackgroundTransaction.SessionSettings}SET plan_cache_mode = force_custom_plan; ",
             cancellationToken
         );

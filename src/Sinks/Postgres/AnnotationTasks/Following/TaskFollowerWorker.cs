@@ -27,7 +27,7 @@ sealed partial class TaskFollowerWorker(
 {
     public const string SessionsKey = "followed-tasks";
 
-    static readonly TimeSpan LockRetryInterval = TimeSpan.FromSeconds(10);
+    static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(10);
 
     /// <summary>
     /// The follower pauses for up to this long, so that a burst of events is stored at full speed. It then resumes, so
@@ -54,7 +54,7 @@ sealed partial class TaskFollowerWorker(
         "Updating annotation tasks failed. Their states will be out of date until it succeeds.";
 
     protected override TimeSpan NextDelay(TimeSpan elapsed, int failures) =>
-        _session is null ? LockRetryInterval
+        _session is null ? RetryInterval
         : !_isCaughtUp || (_isReplayBehind && !liveLoad.IsActive) ? TimeSpan.Zero
         : _passesWithEvents >= PassesUntilSteady ? SteadyInterval
         : Interval;
@@ -68,9 +68,7 @@ sealed partial class TaskFollowerWorker(
     {
         if (_isCaughtUp)
             await liveLoad.YieldToBacklogAsync(MaxPause, cancellationToken);
-        _session ??= await TaskFollower.TryOpenSessionAsync(sessions, cancellationToken);
-        if (_session is null)
-            return;
+        _session ??= await TaskFollower.OpenSessionAsync(sessions, cancellationToken);
         try
         {
             _follower ??= new TaskFollower(_session, failpoints.Of<FollowerFailpoint>());
@@ -117,15 +115,12 @@ sealed partial class TaskFollowerWorker(
     /// </summary>
     async Task<FollowerPass> RunSecondFollowerAsync(CancellationToken cancellationToken)
     {
-        await using var session = _isCaughtUp
-            ? null
-            : await TaskFollower.TryOpenSessionAsync(sessions, cancellationToken);
-        return session is null
-            ? new FollowerPass { IsCaughtUp = true }
-            : await new TaskFollower(session).RunPassAsync(recomputeDelay, cancellationToken);
+        if (_isCaughtUp)
+            return new FollowerPass { IsCaughtUp = true };
+        await using var session = await TaskFollower.OpenSessionAsync(sessions, cancellationToken);
+        return await new TaskFollower(session).RunPassAsync(recomputeDelay, cancellationToken);
     }
 
-    /// <summary>Closes the session, which releases its advisory lock.</summary>
     protected override async Task FinishAsync()
     {
         await using var session = _session;

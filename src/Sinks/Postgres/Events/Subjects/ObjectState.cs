@@ -16,12 +16,6 @@ sealed class ObjectState
     /// <summary>The time of the latest update, modify or delete by any user, whether or not it succeeded.</summary>
     public long? ChangedUs { get; set; }
 
-    /// <summary>
-    /// Whether the object is counted in <c>net_annotations</c> by the legacy rules. Under those rules, only a create
-    /// adds an object, and a delete subtracts it even if it was never added.
-    /// </summary>
-    public bool UsesLegacyRules { get; set; }
-
     public bool IsEmpty =>
         Created is null && Completed is null && Deleted is null && Saved is null && ChangedUs is null;
 
@@ -43,8 +37,6 @@ sealed class ObjectState
 
     public void Add(EventRow row)
     {
-        // The caller has subtracted the old counts. The new counts use the current rules.
-        UsesLegacyRules = false;
         if (IsChange(row.Action))
             ChangedUs = Math.Max(ChangedUs ?? long.MinValue, row.OccurredAtUs);
         if (!row.Success)
@@ -72,15 +64,13 @@ sealed class ObjectState
     /// </summary>
     public void AddCounts(SubjectKey key, ActivityBuckets buckets, int sign)
     {
-        var added = UsesLegacyRules ? Created : Completed;
-        if (added is not null)
-            buckets.GetOrAdd(key, added, EventType.Annotation).Net += sign;
-        if (Deleted is not null && (UsesLegacyRules || added is not null))
+        if (Completed is not null && Deleted is not null)
             buckets.GetOrAdd(key, Deleted, EventType.Annotation).Net -= sign;
         if (Completed is not null)
         {
             var sums = buckets.GetOrAdd(key, Completed, EventType.Annotation);
             var fromModel = Completed.Source == ObjectSource.Model;
+            sums.Net += sign;
             sums.Completed += sign;
             sums.Sourced += Completed.Source == ObjectSource.None ? 0 : sign;
             sums.FromModel += fromModel ? sign : 0;

@@ -9,9 +9,6 @@ namespace Pipeline.Sinks.Postgres.Events.Subjects;
 /// </summary>
 sealed class ObjectTable : SubjectTable<ObjectState>
 {
-    /// <summary>The value of column <c>rules</c>. Objects counted by the legacy rules have NULL instead.</summary>
-    const short CurrentRulesVersion = 2;
-
     const int TimestamptzOid = 1184,
         TextOid = 25,
         UuidOid = 2950,
@@ -19,17 +16,13 @@ sealed class ObjectTable : SubjectTable<ObjectState>
 
     const int FirstEventFields = 6;
 
-    /// <summary>Marks the objects with the keys in $1 as counted by the current rules.</summary>
-    public static readonly string MarkRecountedSql =
-        $"UPDATE objects SET rules = {CurrentRulesVersion} WHERE key = ANY ($1)";
-
     public static readonly ObjectTable Instance = new();
 
     public override string Select { get; } =
         SelectSql(
             "objects",
             "object_id",
-            $"{ExpandFields("created")}, {ExpandFields("completed")}, {ExpandFields("deleted")}, {ExpandFields("saved")}, changed_at, rules"
+            $"{ExpandFields("created")}, {ExpandFields("completed")}, {ExpandFields("deleted")}, {ExpandFields("saved")}, changed_at"
         );
 
     public override RowLayout Layout { get; } =
@@ -38,7 +31,7 @@ sealed class ObjectTable : SubjectTable<ObjectState>
             """
             key uuid, tenant text, project_id text, object_id text, created control.first_event,
             completed control.first_event, deleted control.first_event, saved control.first_event,
-            changed_at timestamptz, rules smallint
+            changed_at timestamptz
             """
         );
 
@@ -56,7 +49,6 @@ sealed class ObjectTable : SubjectTable<ObjectState>
             Deleted = ReadFirstEvent(reader, 3 + (2 * FirstEventFields)),
             Saved = ReadFirstEvent(reader, 3 + (3 * FirstEventFields)),
             ChangedUs = ReadUnixUsOrNull(reader, 3 + (4 * FirstEventFields)),
-            UsesLegacyRules = reader.IsDBNull(4 + (4 * FirstEventFields)),
         };
 
     protected override void Write(ObjectState state, RowBuffer buffer)
@@ -66,7 +58,6 @@ sealed class ObjectTable : SubjectTable<ObjectState>
         Write(buffer, state.Deleted);
         Write(buffer, state.Saved);
         buffer.WriteTimestampOrNull(state.ChangedUs);
-        buffer.WriteSmallInt(CurrentRulesVersion);
     }
 
     public override string Delete { get; } = DeleteSql("objects");
