@@ -6,6 +6,10 @@ namespace Pipeline.Contracts.Ids;
 /// Implements Unicode Normalization Form C (UAX #15). The hosts run without ICU, so <see cref="string.Normalize()"/>
 /// would return its input unchanged.
 /// </summary>
+/// <remarks>
+/// Ids must not depend on the machine. ICU 72 has a newer Unicode version than our table, and orders 10 marks
+/// differently. With it, .NET also throws for U+FFFE, which is valid in an id. Bundling ICU adds 37 MB per platform.
+/// </remarks>
 static class NfcNormalizer
 {
     /// <summary>A string whose characters are all below this code point is already normalized.</summary>

@@ -93,7 +93,8 @@ static class CsvText
 
     /// <summary>
     /// Picks the separator whose count per line is the same in the largest number of lines. Punctuation in titles, free
-    /// text and decimal numbers occurs irregularly, so it scores lower.
+    /// text and decimal numbers occurs irregularly, so it scores lower. CsvHelper's <c>DetectDelimiter</c> falls back
+    /// to the comma if the file starts with a title.
     /// </summary>
     static char DetectSeparator(string head)
     {
