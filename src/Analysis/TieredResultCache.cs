@@ -39,7 +39,7 @@ sealed class TieredResultCache(ResultCache cache, SharedCache? shared = null)
         {
             if (Owner is null)
                 return null;
-            if (Owner.Local.Find(Key) is { } localResult)
+            if (Owner.Local.Find(Key, Algorithm) is { } localResult)
                 return localResult;
             if (!IsShared || await Owner.Shared!.FindAsync(Key, cancellationToken) is not { } sharedResult)
                 return null;

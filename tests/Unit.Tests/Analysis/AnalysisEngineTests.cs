@@ -212,10 +212,15 @@ public sealed class AnalysisEngineTests
             engine.ExecuteAsync(Request($$$"""{"algorithm":"mean","input":{"values":[{{{value}}}]}}"""), Cancellation);
         for (var i = 0; i < 20; i++)
         {
+            clock.Advance(TimeSpan.FromSeconds(1));
             await RunAsync(i);
             Assert.True(cache.Statistics.Bytes <= _settings.CacheBytesMax);
         }
-        Assert.True((await RunAsync(19)).Metadata!.IsCached);
+        // A full cache makes room in the background.
+        await Until.TrueAsync("the newest result is cached", TimeSpan.FromSeconds(60), async () =>
+            (await RunAsync(19)).Metadata!.IsCached
+        );
+        Assert.NotEqual(0, cache.Statistics.Evicted);
         Assert.False((await RunAsync(0)).Metadata!.IsCached);
         clock.Advance(_settings.CacheFor);
         Assert.False((await RunAsync(19)).Metadata!.IsCached);
