@@ -2,7 +2,7 @@ namespace Pipeline.Features.Connectors.Tools;
 
 /// <summary>A check or a sync failed. Users see the message, so it must say what to do and contain no token.</summary>
 /// <param name="code">A stable error code.</param>
-sealed class ToolException(string code, string message) : Exception(message)
+sealed class ToolException(string code, string message, TimeSpan? retryAfter = null) : Exception(message)
 {
     public const string TokenRejected = "token_rejected",
         Forbidden = "tool_forbidden",
@@ -18,7 +18,7 @@ sealed class ToolException(string code, string message) : Exception(message)
     public string Code => code;
 
     /// <summary>The tool's <c>Retry-After</c>.</summary>
-    public TimeSpan? RetryAfter { get; init; }
+    public TimeSpan? RetryAfter => retryAfter;
 
     /// <summary>Clients read JSON without checking its shape, so its exceptions mean an unexpected response.</summary>
     /// <returns>Null if the exception has nothing to do with the tool.</returns>

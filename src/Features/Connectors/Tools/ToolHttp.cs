@@ -3,6 +3,8 @@ using System.Net.Http.Headers;
 using Pipeline.Contracts.Tls;
 using Pipeline.Features.People.Names;
 using Pipeline.Hosting;
+using Polly;
+using Polly.Retry;
 
 namespace Pipeline.Features.Connectors.Tools;
 
@@ -84,9 +86,9 @@ sealed class ToolHttp(ToolKind tool, Uri address, string token, TimeProvider clo
         CancellationToken cancellationToken
     ) => RetryAsync(new Call(method, Resolve(url), body, Authorize, null), cancellationToken);
 
-    /// <summary>Posts without the header <c>Authorization</c>. An <see cref="Authorizer"/> may call this.</summary>
+    /// <summary>Posts for an <see cref="Authorizer"/>. If it fails, the request that needed the token is retried.</summary>
     public Task<ToolResponse> LogInAsync(string url, object body, CancellationToken cancellationToken) =>
-        RetryAsync(new Call(HttpMethod.Post, Resolve(url), body, null, null), cancellationToken);
+        AttemptAsync(new Call(HttpMethod.Post, Resolve(url), body, null, null), cancellationToken);
 
     /// <param name="read">
     /// Reads the body of a successful response and must limit its size. It is called again if the connection breaks.
@@ -108,48 +110,57 @@ sealed class ToolHttp(ToolKind tool, Uri address, string token, TimeProvider clo
 
     async Task<ToolResponse> RetryAsync(Call call, CancellationToken cancellationToken)
     {
-        var (failures, rateLimits, redirects, isRenewed) = (0, 0, 0, false);
+        var (failures, rateLimits) = (0, 0);
+        var retry = new RetryStrategyOptions
+        {
+            MaxRetryAttempts = FailuresMax + RateLimitsMax,
+            ShouldHandle = attempt => new(attempt.Outcome.Exception is ToolException e && ShouldRetry(e)),
+            DelayGenerator = attempt =>
+                new(
+                    new[]
+                    {
+                        Backoff.After(attempt.AttemptNumber + 2),
+                        (attempt.Outcome.Exception as ToolException)?.RetryAfter,
+                    }.Max()
+                ),
+        };
+        return await new ResiliencePipelineBuilder { TimeProvider = clock }
+            .AddRetry(retry)
+            .Build()
+            .ExecuteAsync(async token => await AttemptAsync(call, token), cancellationToken);
+
+        bool ShouldRetry(ToolException e) =>
+            e.Code switch
+            {
+                _ when e.RetryAfter > RetryAfterMax => false,
+                ToolException.RateLimited => ++rateLimits < RateLimitsMax,
+                ToolException.Unreachable or ToolException.Failed => ++failures < FailuresMax
+                    && (!call.FailsFast || e.RetryAfter is not null),
+                _ => false,
+            };
+    }
+
+    /// <summary>Follows redirects, and renews a rejected token once.</summary>
+    async Task<ToolResponse> AttemptAsync(Call call, CancellationToken cancellationToken)
+    {
+        var (redirects, isRenewed) = (0, false);
         while (true)
         {
             var header = call.Authorize is null ? null : await call.Authorize(false, cancellationToken);
-            ToolResponse response;
-            HttpResponseHeaders headers;
-            try
-            {
-                (response, headers) = await SendOnceAsync(call, header, cancellationToken);
-            }
-            catch (ToolException e)
-                when (e.Code == ToolException.Unreachable && !call.FailsFast && ++failures < FailuresMax)
-            {
-                await Task.Delay(Backoff.After(failures + 1), clock, cancellationToken);
-                continue;
-            }
+            var (response, headers) = await SendOnceAsync(call, header, cancellationToken);
+            if (response.Status is 429 or >= 500)
+                throw response.ToError(
+                    headers.RetryAfter?.Delta ?? headers.RetryAfter?.Date - (ToolTime ?? clock.GetUtcNow())
+                );
             if (response.Status is >= 300 and < 400 && headers.Location is { } location && ++redirects <= RedirectsMax)
                 call = call with { Url = Follow(call.Url, location) };
-            else if (response.Status == 401 && call.Authorize is not null && !isRenewed)
-            {
+            else if (
+                response.Status == 401
+                && call.Authorize is not null
+                && !isRenewed
+                && !ReferenceEquals(await call.Authorize(true, cancellationToken), header)
+            )
                 isRenewed = true;
-                if (ReferenceEquals(await call.Authorize(true, cancellationToken), header))
-                    return response;
-            }
-            else if (response.Status is 429 or >= 500)
-            {
-                var retryAfter = headers.RetryAfter?.Delta
-                    ?? headers.RetryAfter?.Date - (ToolTime ?? clock.GetUtcNow());
-                var isLast =
-                    response.Status == 429
-                        ? ++rateLimits >= RateLimitsMax
-                        : ++failures >= FailuresMax || (call.FailsFast && retryAfter is null);
-                if (isLast || retryAfter > RetryAfterMax)
-                {
-                    var error = response.ToError();
-                    throw new ToolException(error.Code, error.Message) { RetryAfter = retryAfter };
-                }
-                var backoff = Backoff.After(failures + rateLimits + 1);
-                await Task.Delay(retryAfter > backoff ? retryAfter.Value : backoff, clock, cancellationToken);
-                // The token may have expired during the wait.
-                isRenewed = false;
-            }
             else
                 return response;
         }

@@ -12,15 +12,23 @@ sealed record ToolResponse(ToolKind Tool, string Request, int Status, JsonElemen
     public JsonElement RequireJson() => IsSuccess && Json.ValueKind != JsonValueKind.Undefined ? Json : throw ToError();
 
     /// <summary>Describes this response as a failure, whatever its status.</summary>
-    public ToolException ToError()
+    public ToolException ToError(TimeSpan? retryAfter = null)
     {
         var returned = $"{Request} returned {Status}{(Detail.Length > 0 ? $" ({Detail})" : "")}";
         return Status switch
         {
             401 => new(ToolException.TokenRejected, $"{Tool.Title} rejected the token: {returned}. {Tool.TokenHelp}"),
             403 => new(ToolException.Forbidden, $"{returned}. Use an account that may read all work in {Tool.Title}."),
-            429 => new(ToolException.RateLimited, $"{returned}. {Tool.Title} limits the rate of requests. Try later."),
-            >= 500 => new(ToolException.Failed, $"{returned}. Check that {Tool.Title} works, and see its log."),
+            429 => new(
+                ToolException.RateLimited,
+                $"{returned}. {Tool.Title} limits the rate of requests. Try later.",
+                retryAfter
+            ),
+            >= 500 => new(
+                ToolException.Failed,
+                $"{returned}. Check that {Tool.Title} works, and see its log.",
+                retryAfter
+            ),
             _ => new(
                 ToolException.UnexpectedResponse,
                 $"{returned}, but not the JSON of {Tool.Title}'s API. Check that the URL is the start page of "

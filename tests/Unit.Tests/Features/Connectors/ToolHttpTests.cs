@@ -38,6 +38,20 @@ public sealed class ToolHttpTests
     }
 
     [Fact]
+    public async Task A_failing_login_uses_the_attempts_of_the_request_that_needs_it()
+    {
+        await using var server = await StartAsync();
+        server.Fail("/api", 503, times: 100);
+        var http = Client(server);
+        http.Authorize = new LabelStudioLogin(http, Token).AuthorizeAsync;
+
+        var error = await Assert.ThrowsAsync<ToolException>(() => http.GetAsync("api/", default));
+
+        Assert.Equal(ToolException.Failed, error.Code);
+        Assert.Equal(Enumerable.Repeat("POST /api/token/refresh/", 5), server.Requests);
+    }
+
+    [Fact]
     public async Task A_short_Retry_After_is_honored_and_a_long_one_fails_the_sync()
     {
         await using var server = await StartAsync();
