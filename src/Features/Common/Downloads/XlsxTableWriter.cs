@@ -117,14 +117,7 @@ sealed partial class XlsxTableWriter(Stream body, IReadOnlyList<TableColumn> col
         if (summary is not null)
             await WriteSummaryAsync(summary, cancellationToken);
         await _file!.FinishAsync(cancellationToken);
-        if (summary is null)
-        {
-            await _buffer.DrainBufferAsync(body, cancellationToken);
-            return;
-        }
-        using var workbook = new MemoryStream();
-        await _buffer.DrainBufferAsync(workbook, cancellationToken);
-        await body.WriteAsync(SummarySheet.Activate(workbook), cancellationToken);
+        await _buffer.DrainBufferAsync(body, cancellationToken);
     }
 
     public async ValueTask DisposeAsync()

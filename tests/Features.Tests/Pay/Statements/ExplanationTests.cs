@@ -171,7 +171,7 @@ public sealed class ExplanationTests
     }
 
     [Fact]
-    public async Task The_workbook_opens_on_names_and_amounts_and_keeps_its_table_first()
+    public async Task The_workbook_has_its_table_first_and_then_names_and_amounts()
     {
         var team = await CreateTeamAsync();
         await team.SetRateAsync(10);
@@ -190,7 +190,6 @@ public sealed class ExplanationTests
             ["Table", "Pay 2025-11"],
             Find("workbook", "sheet").Select(sheet => sheet.Attribute("name")!.Value)
         );
-        Assert.Equal("1", Assert.Single(Find("workbook", "workbookView")).Attribute("activeTab")!.Value);
         Assert.StartsWith("'kind|'user_id|'user_name|", Rows(1)[0], StringComparison.Ordinal);
         Assert.Equal(
             ["'=1+1|15|1.5||'007", "'张伟 (E01)|20|2||'E01", "'张伟 (E02)|30|3||'E02", "'Total|65|6.5|0|"],
