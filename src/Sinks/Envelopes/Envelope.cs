@@ -10,14 +10,6 @@ sealed class Envelope
 
     const string BehindFrame = "behind a Schema Registry frame";
 
-    /// <summary>The headers in which Confluent's and Apicurio's serializers can put the schema id.</summary>
-    static readonly string[] SchemaIdHeaders =
-    [
-        "__value_schema_id",
-        "apicurio.value.globalId",
-        "apicurio.value.contentId",
-    ];
-
     CloudEventAttributes? _attributes;
 
     Envelope(byte[] value) => (Content, Members) = (value, JsonMembers.Read(value));
@@ -37,12 +29,6 @@ sealed class Envelope
     /// <summary>Where the content was found, for error messages. Null without an envelope.</summary>
     public string? Location { get; private set; }
 
-    /// <summary>The content's media type, if the producer declared it.</summary>
-    public string? ContentType { get; private set; }
-
-    /// <summary>Whether a frame or a header says that a schema registry's serializer wrote the content.</summary>
-    public bool HasSchemaId { get; private set; }
-
     public static Envelope Open(byte[]? value, IEnumerable<KeyValuePair<string, byte[]?>> headers)
     {
         var envelope = new Envelope(value ?? []);
@@ -61,8 +47,6 @@ sealed class Envelope
     {
         string? GetHeader(string name) =>
             headers.FindLast(h => h.Key == name).Value is { } bytes ? Encoding.UTF8.GetString(bytes) : null;
-        ContentType = GetHeader("content-type");
-        HasSchemaId = headers.Exists(h => SchemaIdHeaders.Contains(h.Key));
         _attributes = CloudEventAttributes.Read(name => GetHeader($"ce_{name}"));
     }
 
@@ -70,15 +54,12 @@ sealed class Envelope
     {
         // Don't remove two frames in a row. Avro and Protobuf payloads often start with a zero byte too.
         if (Location != BehindFrame && SchemaRegistryFrame.GetLength(Content) is { } length)
-        {
-            HasSchemaId = true;
             return Unwrap(BehindFrame, Content[length..]);
-        }
         if (Members is not { } members || IsEvent)
             return false;
         if (CloudEventAttributes.Read(members.GetText) is { } attributes)
         {
-            (_attributes, ContentType) = (attributes, members.GetText("datacontenttype"));
+            _attributes = attributes;
             var data = members.GetText("data_base64") is null
                 ? members.GetContent("data")
                 : members.DecodeBase64("data_base64");

@@ -4,13 +4,10 @@ namespace Pipeline.Sinks.Envelopes;
 
 /// <summary>
 /// A common kind of Kafka record that Pipeline recognizes but can't read. Its name is part of the dead letter's
-/// fingerprint. Null records and arrays keep the reason codes that earlier releases gave them.
+/// fingerprint.
 /// </summary>
 sealed record UnsupportedFormat(FaultReason Reason, string Name, string Message)
 {
-    const string UseJsonHint =
-        "Pipeline reads JSON, but not Avro or Protobuf. Configure the producer with a JSON or JSON Schema serializer.";
-
     const string OneEventHint = "A record must hold exactly one JSON object. Produce each element as its own record.";
 
     static readonly UnsupportedFormat Null = new(
@@ -40,16 +37,11 @@ sealed record UnsupportedFormat(FaultReason Reason, string Name, string Message)
             + "and set skipped.operations=u,d,t."
     );
 
-    static readonly UnsupportedFormat Avro = new(
+    static readonly UnsupportedFormat Binary = new(
         FaultReason.UnsupportedFormat,
-        "avro",
-        $"The record appears to be Avro. {UseJsonHint}"
-    );
-
-    static readonly UnsupportedFormat Protobuf = new(
-        FaultReason.UnsupportedFormat,
-        "protobuf",
-        $"The record appears to be Protobuf. {UseJsonHint}"
+        "binary",
+        "The record is not UTF-8 text. Pipeline reads JSON, but not Avro or Protobuf. Configure the producer with a "
+            + "JSON or JSON Schema serializer."
     );
 
     static readonly UnsupportedFormat CompressedGlue = new(
@@ -75,9 +67,10 @@ sealed record UnsupportedFormat(FaultReason Reason, string Name, string Message)
             return Null with { Reason = FaultReason.NotAnObject };
         if (IsArray(text))
             return Array;
+        if (SchemaRegistryFrame.IsCompressedGlue(envelope.Content))
+            return CompressedGlue;
         // For malformed JSON, the parser's error is more helpful.
-        var isJson = text is [(byte)'{' or (byte)'[', .. var rest] && (IsText(text) || rest.StartsWith("\""u8));
-        return isJson ? null : DetectBinary(envelope);
+        return IsText(text) || text is [(byte)'{' or (byte)'[', (byte)'"', ..] ? null : Binary;
     }
 
     static UnsupportedFormat? DetectObject(JsonMembers members)
@@ -87,25 +80,6 @@ sealed record UnsupportedFormat(FaultReason Reason, string Name, string Message)
         // Require only two of these fields. A truncate event lacks "before" and "after", and Debezium's CloudEvents
         // converter moves "op" and "source" into attributes.
         return ((string[])["op", "source", "before", "after"]).Count(members.Has) >= 2 ? Debezium : null;
-    }
-
-    static UnsupportedFormat? DetectBinary(Envelope envelope)
-    {
-        bool HasContentType(string format) =>
-            envelope.ContentType?.Contains(format, StringComparison.OrdinalIgnoreCase) == true;
-        ReadOnlySpan<byte> content = envelope.Content;
-        if (SchemaRegistryFrame.IsCompressedGlue(content))
-            return CompressedGlue;
-        // Avro's single-object encoding and its container file have markers.
-        if (HasContentType("avro") || content.StartsWith<byte>([0xC3, 0x01]) || content.StartsWith("Obj\u0001"u8))
-            return Avro;
-        if (HasContentType("protobuf") || (!IsText(content) && ProtobufWire.IsMessage(content)))
-            return Protobuf;
-        if (!envelope.HasSchemaId)
-            return null;
-        // Schema registries support JSON, Protobuf and Avro. Avro is the fallback, because it can't be recognized
-        // without its schema.
-        return ProtobufWire.IsPrefixedMessage(content) ? Protobuf : Avro;
     }
 
     static bool IsText(ReadOnlySpan<byte> content) =>

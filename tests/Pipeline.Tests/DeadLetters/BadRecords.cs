@@ -76,7 +76,7 @@ static class BadRecords
             var noise = new byte[random.Next(1, 400)];
             random.NextBytes(noise);
             noise[0] |= 0xF8;
-            yield return ("invalid_utf8", noise);
+            yield return ("unsupported_format", noise);
         }
         yield return ("malformed_json", good[..^1]);
         yield return ("malformed_json", [.. good, .. good]);

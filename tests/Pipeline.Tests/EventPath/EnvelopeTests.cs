@@ -81,8 +81,8 @@ public sealed class EnvelopeTests
         (string Fingerprint, TopicRecord Record)[] rejected =
         [
             ("conflicting_duplicate:event_id", CloudRecord(ContentMode.Structured, "1", Partial("other"))),
-            ("unsupported_format:avro", new(null, [.. Wrapped.Frame, .. Wrapped.Avro])),
-            ("unsupported_format:protobuf", new(null, [.. Wrapped.Frame, 0, .. Wrapped.Protobuf])),
+            ("unsupported_format:binary", new(null, [.. Wrapped.Frame, .. Wrapped.Avro])),
+            ("unsupported_format:binary", new(null, [.. Wrapped.Frame, 0, .. Wrapped.Protobuf])),
             ("malformed_json:null_record", new("ann"u8.ToArray(), null)),
             ("not_an_object:array", Record($"[{Event("ann")}]")),
             ("unsupported_format:debezium", Record(Wrapped.Connect(Wrapped.Debezium("c", "null", Event("row"))))),

@@ -139,7 +139,7 @@ public sealed class PostgresBatchBuilderTests
         headers.Add("nothing", null);
         var bad = Assert.Single(Builder.Build(new RecordBatch([Record(1, [0xFF, 0], headers)], 1, 2)).DeadLetters);
         Assert.Equal(
-            ("team", "invalid_utf8", "invalid", "processing"),
+            ("team", "unsupported_format", "invalid", "processing"),
             (bad.Tenant, bad.Fault.Code, bad.Kind, bad.Stage)
         );
         Assert.Equal([0xFF, 0], bad.Value);

@@ -140,17 +140,17 @@ public sealed class RecordParserTests
 
     static readonly (string Fingerprint, string ExpectedText, byte[]? Value)[] Rejections =
     [
-        ("unsupported_format:avro", "Avro", [.. Frame, .. Avro]),
-        ("unsupported_format:avro", "Avro", [.. Frame, 0, 0, 2, 0, 0, .. Avro]),
-        ("unsupported_format:avro", "Avro", [.. Frame, (byte)'{', .. Avro]),
-        ("unsupported_format:avro", "Avro", [0xC3, 1, 1, 2, 3, 4, 5, 6, 7, 8, .. Avro]),
-        ("unsupported_format:avro", "Avro", [.. "Obj\u0001"u8, 4, 22, .. "avro.schema"u8]),
-        ("unsupported_format:avro", "Avro", [3, 0, .. new byte[16], .. Avro]),
+        ("unsupported_format:binary", "Avro", [.. Frame, .. Avro]),
+        ("unsupported_format:binary", "Avro", [.. Frame, 0, 0, 2, 0, 0, .. Avro]),
+        ("unsupported_format:binary", "Avro", [.. Frame, (byte)'{', .. Avro]),
+        ("unsupported_format:binary", "Avro", [0xC3, 1, 1, 2, 3, 4, 5, 6, 7, 8, .. Avro]),
+        ("unsupported_format:binary", "Avro", [.. "Obj\u0001"u8, 4, 22, .. "avro.schema"u8]),
+        ("unsupported_format:binary", "Avro", [3, 0, .. new byte[16], .. Avro]),
         ("unsupported_format:glue_zlib", "AWS Glue", [3, 5, .. new byte[16], 0x78, 0x9C, 3, 0, 0, 0, 0, 1]),
-        ("unsupported_format:protobuf", "Protobuf", Protobuf),
-        ("unsupported_format:protobuf", "Protobuf", [.. Frame, 0, .. Protobuf]),
-        ("unsupported_format:protobuf", "Protobuf", [.. Frame, 4, 2, 0, .. Protobuf]),
-        ("unsupported_format:protobuf", "Protobuf", [0, 0, 0, 0, 0, 0, 0, 0, 7, 7, 0x0A, 5, .. "Event"u8, .. Protobuf]),
+        ("unsupported_format:binary", "Protobuf", Protobuf),
+        ("unsupported_format:binary", "Protobuf", [.. Frame, 0, .. Protobuf]),
+        ("unsupported_format:binary", "Protobuf", [.. Frame, 4, 2, 0, .. Protobuf]),
+        ("unsupported_format:binary", "Protobuf", [0, 0, 0, 0, 0, 0, 0, 0, 7, 7, 0x0A, 5, .. "Event"u8, .. Protobuf]),
         ("unsupported_format:debezium", "Debezium", Bytes(Debezium("c", "null", Event))),
         ("unsupported_format:debezium", "Debezium", Bytes(Connect(Debezium("d", Event, "null")))),
         ("unsupported_format:debezium", "Debezium", Framed("""{"source":{},"op":"t"}""")),
@@ -158,7 +158,7 @@ public sealed class RecordParserTests
         ("unsupported_format:batch", "batch", Bytes($$"""{"batch_id":"b","events":[{{Event}}]}""")),
         ("not_an_object:array", "array", Bytes($"[{Event}]")),
         ("not_an_object:array", "array", Framed($"[{CloudEvent(Event)}]")),
-        ("unsupported_format:avro", "Schema Registry frame", Framed("plain text")),
+        ("malformed_json", "Schema Registry frame", Framed("plain text")),
         ("malformed_json:null_record", "null record", null),
         ("not_an_object:null_record", "null record", Bytes("null\n")),
         ("malformed_json:null_record", "null record", Bytes("""{"schema":null,"payload":null}""")),
@@ -172,9 +172,9 @@ public sealed class RecordParserTests
         ("missing_field:event_type", "", Bytes($$"""{"schema":null,"payload":{{Event}},"payload":null}""")),
         ("missing_field:event_type", "", Bytes($$"""{"user_id":"ann","schema":null,"payload":{{Event}}}""")),
         ("malformed_json", "", Bytes(Connect(Event) + "{}")),
-        ("malformed_json", "", [3, 0, 1]),
+        ("unsupported_format:binary", "Avro", Avro),
         ("malformed_json", "", Bytes("plain text")),
-        ("malformed_json", "", Encoding.BigEndianUnicode.GetBytes("""{"user_id":"ann"}""")),
+        ("unsupported_format:binary", "UTF-8", Encoding.BigEndianUnicode.GetBytes("""{"user_id":"ann"}""")),
     ];
 
     public static TheoryData<int> RejectionIndexes => [.. Enumerable.Range(0, Rejections.Length)];
@@ -188,17 +188,6 @@ public sealed class RecordParserTests
         Assert.Equal(fingerprint, deadLetter.Fingerprint);
         Assert.Equal(expectedText == "", deadLetter.Message is null);
         Assert.Contains(expectedText, deadLetter.Message ?? "", StringComparison.Ordinal);
-    }
-
-    [Theory]
-    [InlineData("__value_schema_id", "1")]
-    [InlineData("apicurio.value.globalId", "1")]
-    [InlineData("content-type", "application/avro")]
-    public void A_header_identifies_Avro_that_has_no_marker_and_does_not_affect_JSON(string name, string value)
-    {
-        Assert.Equal("invalid_utf8", Rejected(Avro).Fingerprint);
-        Assert.Equal("unsupported_format:avro", Rejected(Avro, Headers((name, value))).Fingerprint);
-        Accepted(Bytes(Connect(Event)), Headers((name, value)));
     }
 
     [Fact]
