@@ -28,7 +28,6 @@ sealed class IngestMetrics
         "invalid_json",
         "invalid_parameter",
         "invalid_table",
-        "invalid_utf16",
         "invalid_utf8",
         "item_too_large",
         "malformed_json",

@@ -13,8 +13,6 @@ public static class NoteCodes
         EmptyText = "empty_text",
         LeftOut = "left_out",
         ByteOrderMark = "byte_order_mark",
-        Utf16 = "utf16",
-        Gzip = "gzip_without_header",
         Clock = "clock_corrected";
 }
 

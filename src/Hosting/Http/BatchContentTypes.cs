@@ -18,17 +18,7 @@ static class BatchContentTypes
         "application/jsonlines",
     ];
     static readonly string[] JsonTypes = ["application/json", "text/json", "text/plain", "application/octet-stream"];
-    static readonly string[] Charsets =
-    [
-        "utf-8",
-        "utf8",
-        "us-ascii",
-        "ascii",
-        "utf-16",
-        "utf-16le",
-        "utf-16be",
-        "utf16",
-    ];
+    static readonly string[] Charsets = ["utf-8", "utf8", "us-ascii", "ascii"];
 
     public static Problem? Read(string? contentType, out bool isNdjson)
     {

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.IO.Compression;
 using Microsoft.Net.Http.Headers;
 
 namespace Pipeline.Hosting.Http;
@@ -28,8 +27,7 @@ sealed class RequestBody(InFlightBytes budget, int maxBytes) : IDisposable
     /// <summary>The body as a writable span, for parsers that repair it in place.</summary>
     public Span<byte> Writable => _bytes.AsSpan(0, Length);
 
-    /// <summary>Warning codes for each way in which the body differed from plain UTF-8.</summary>
-    public List<string> EncodingWarnings { get; } = [];
+    public bool HadByteOrderMark { get; private set; }
 
     /// <summary>Fills the buffer with a body that Ingest created itself.</summary>
     /// <returns>Null on success, or a 503 problem if the in-flight budget is exhausted.</returns>
@@ -58,7 +56,9 @@ sealed class RequestBody(InFlightBytes budget, int maxBytes) : IDisposable
         {
             var expected =
                 encoding.Length == 0 && request.ContentLength is { } length ? (int)length + 1 : InitialCapacity;
-            return await FillAsync(decoder, Math.Min(expected, maxBytes + 1), cancellationToken);
+            return TryGrow(Math.Min(expected, maxBytes + 1))
+                ? await ReadAllAsync(decoder, cancellationToken)
+                : Overloaded();
         }
         catch (Exception e)
             when (e is InvalidDataException or InvalidOperationException && !ReferenceEquals(decoder, request.Body))
@@ -67,58 +67,23 @@ sealed class RequestBody(InFlightBytes budget, int maxBytes) : IDisposable
         }
     }
 
-    /// <summary>Reads a text body and converts it to UTF-8 without a byte order mark.</summary>
-    public async Task<Problem?> ReadTextAsync(HttpRequest request, CancellationToken cancellationToken) =>
-        await ReadAsync(request, cancellationToken)
-        ?? (request.Headers.ContentEncoding.Count == 0 ? await DecompressAsync(cancellationToken) : null)
-        ?? Decode();
-
-    /// <summary>Handles a .gz file that was sent without Content-Encoding.</summary>
-    async Task<Problem?> DecompressAsync(CancellationToken cancellationToken)
+    /// <summary>Reads UTF-8 JSON. A byte order mark becomes spaces, so that the offsets after it don't change.</summary>
+    public async Task<Problem?> ReadTextAsync(HttpRequest request, CancellationToken cancellationToken)
     {
-        if (!BodyEncodings.IsGzip(Span))
-            return null;
-        EncodingWarnings.Add(NoteCodes.Gzip);
-        var compressedBytes = Length;
-        if (!budget.TryReserve(compressedBytes))
-            return Overloaded();
-        try
-        {
-            await using var decoder = new GZipStream(new MemoryStream(Span.ToArray()), CompressionMode.Decompress);
-            Length = 0;
-            return await ReadAllAsync(decoder, cancellationToken);
-        }
-        catch (InvalidDataException)
-        {
-            return new Problem(400, "invalid_encoding", "The body starts with a gzip header but is not valid gzip.");
-        }
-        finally
-        {
-            budget.Release(compressedBytes);
-        }
+        if (await ReadAsync(request, cancellationToken) is { } problem)
+            return problem;
+        HadByteOrderMark = Span.StartsWith(Encoding.UTF8.Preamble);
+        if (HadByteOrderMark)
+            Writable[..Encoding.UTF8.Preamble.Length].Fill((byte)' ');
+        // No JSON starts with these bytes, but UTF-16 and gzip do.
+        return Span[..Math.Min(Length, 2)].ContainsAny<byte>(0x00, 0xFF, 0x1F)
+            ? new Problem(
+                400,
+                "invalid_encoding",
+                "The body is not UTF-8 text. Send UTF-8, and Content-Encoding if it is compressed."
+            )
+            : null;
     }
-
-    Problem? Decode()
-    {
-        if (BodyEncodings.BlankOutBom(Writable))
-            EncodingWarnings.Add(NoteCodes.ByteOrderMark);
-        if (BodyEncodings.DetectUtf16(Span) is not { } utf16)
-            return null;
-        EncodingWarnings.Add(NoteCodes.Utf16);
-        if (BodyEncodings.Transcode(utf16, Span) is not { } text)
-            return new Problem(400, "invalid_utf16", BodyEncodings.InvalidUtf16Message);
-        if (text.Length > maxBytes)
-            return TooLarge();
-        Length = 0;
-        if (text.Length > _bytes.Length && !TryGrow(text.Length))
-            return Overloaded();
-        text.CopyTo(_bytes, 0);
-        Length = text.Length;
-        return null;
-    }
-
-    async Task<Problem?> FillAsync(Stream source, int initialCapacity, CancellationToken cancellationToken) =>
-        TryGrow(initialCapacity) ? await ReadAllAsync(source, cancellationToken) : Overloaded();
 
     async Task<Problem?> ReadAllAsync(Stream source, CancellationToken cancellationToken)
     {

@@ -27,16 +27,6 @@ sealed class BatchWarningCollector
         Add(new ReadingNote(code, field, Contracts.NearNames.Shown(sent), readAs));
     }
 
-    /// <param name="codes">The warning codes for a body that was not plain UTF-8.</param>
-    public void AddEncodingWarnings(IEnumerable<string> codes)
-    {
-        foreach (var code in codes)
-        {
-            var (_, sent, readAs) = BodyEncodings.GetWarning(code);
-            AddBatchLevel(code, "", sent, readAs);
-        }
-    }
-
     public void Add(ReadingNote note, int count = 1)
     {
         var key = (note.Code, note.Field, note.Code is NoteCodes.Word or NoteCodes.UnknownWord ? note.Sent : "");

@@ -64,7 +64,8 @@ static class EventEndpoints
             await RejectRequestAsync(http, problem, metrics, options.Value);
             return;
         }
-        batch.Warnings.AddEncodingWarnings(body.EncodingWarnings);
+        if (body.HadByteOrderMark)
+            batch.Warnings.AddBatchLevel(NoteCodes.ByteOrderMark, "", "U+FEFF", "white space");
         // 4. Produce the valid events to Kafka. This continues even if the client disconnects, because some events may
         // already be in the topic.
         var delivery = await producer.ProduceAsync(

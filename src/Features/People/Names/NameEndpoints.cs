@@ -61,7 +61,7 @@ static class NameEndpoints
     )
     {
         using var body = new RequestBody(budget, BytesMax);
-        if (await body.ReadTextAsync(http.Request, http.RequestAborted) is { } unreadable)
+        if (await body.ReadAsync(http.Request, http.RequestAborted) is { } unreadable)
             return unreadable.Status == 503 ? unreadable with { RetryAfter = options.Value.RetryAfter } : unreadable;
         if (NameTableParser.Read(body.Span, out var read) is { } problem)
             return problem;

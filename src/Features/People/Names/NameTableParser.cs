@@ -1,5 +1,3 @@
-using System.Text.Unicode;
-
 namespace Pipeline.Features.People.Names;
 
 /// <summary>
@@ -17,9 +15,10 @@ static class NameTableParser
         names = [];
         if (body.StartsWith("PK\u0003\u0004"u8))
             return Invalid("The body is an XLSX or ZIP file. Save the table as CSV.");
-        if (!Utf8.IsValid(body))
+        // A byte order mark selects the encoding.
+        var text = new StreamReader(new MemoryStream(body.ToArray())).ReadToEnd();
+        if (text.AsSpan().ContainsAny('\uFFFD', '\0'))
             return Invalid("The table isn't valid UTF-8. Save it as CSV UTF-8.");
-        var text = Encoding.UTF8.GetString(body);
         Problem? problem;
         try
         {

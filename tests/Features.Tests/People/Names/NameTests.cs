@@ -34,6 +34,7 @@ public sealed class NameTests
                 "our own export",
                 Utf8("\uFEFFkind,id,name\r\nuser,5,Zoë Müller\r\nuser,6,\r\nproject,12,Street; north\r\n")
             },
+            { "UTF-16", Encoding.Unicode.GetBytes("\uFEFFuser\t5\tZoë Müller\nuser\t6\t\nproject\t12\tStreet; north") },
             { "no header", Utf8("user,5,Zoë Müller\nuser,6,\nproject,12,Street; north") },
             { "semicolons", Utf8("kind;id;name\r\nuser;5;Zoë Müller\r\nuser;6;\r\nproject;12;\"Street; north\"") },
             {

@@ -108,28 +108,27 @@ public sealed class BatchReaderTests
     }
 
     [Fact]
-    public async Task A_byte_order_mark_UTF_16_and_gzip_are_detected_without_a_header()
+    public async Task A_byte_order_mark_is_skipped_but_UTF_16_and_undeclared_gzip_are_rejected()
     {
         var text = Batch(Event("é漢😀"), Performance);
         var plain = await ReadAsync(text);
         Assert.Contains("none", plain, StringComparison.Ordinal);
+        Assert.Equal(plain, await ReadAsync("\ufeff" + text));
         foreach (
             var bytes in (byte[][])
                 [
-                    ("\ufeff" + text).Bytes(),
                     Encoding.Unicode.GetBytes("\ufeff" + text),
                     Encoding.BigEndianUnicode.GetBytes("\ufeff" + text),
                     Encoding.Unicode.GetBytes(text),
                     Gzip(text.Bytes()),
-                    Gzip(("\ufeff" + text).Bytes()),
+                    Encoding.BigEndianUnicode.GetBytes(text),
                 ]
         )
-            Assert.Equal(plain, await ReadAsync(new MemoryStream(bytes)));
-        Assert.Equal("400 invalid_utf16", await ReadAsync(new MemoryStream([0xFF, 0xFE, 0x00, 0xD8, (byte)'a', 0])));
-        Assert.Equal("400 invalid_encoding", await ReadAsync(new MemoryStream(Gzip(text.Bytes())[..^9])));
+            Assert.Equal("400 invalid_encoding", await ReadAsync(new MemoryStream(bytes)));
+        Assert.Equal("400 invalid_encoding", await ReadAsync(new MemoryStream(Gzip(text.Bytes())[..^9]), "gzip"));
         Assert.Equal(
             "413 body_too_large",
-            await ReadAsync(new MemoryStream(Gzip(new byte[1_000_000])), bytesMax: 100_000)
+            await ReadAsync(new MemoryStream(Gzip(new byte[1_000_000])), "gzip", bytesMax: 100_000)
         );
     }
 

@@ -28,16 +28,8 @@ public sealed class BodyFuzzTests
         );
 
     [Fact]
-    public Task Any_batch_in_UTF_8_UTF_16_or_undeclared_gzip_is_parsed_or_rejected() =>
-        Fuzz.StreamAsync(
-            [
-                .. Batches.Select(b => b.Bytes()),
-                .. Batches.Select(Encoding.Unicode.GetBytes),
-                .. Batches.Select(b => Gzip(b.Bytes())),
-            ],
-            body => IsAcceptedAsync(body, null),
-            inputs: 500
-        );
+    public Task Any_batch_is_parsed_or_rejected() =>
+        Fuzz.StreamAsync(Batches.Select(b => b.Bytes()), body => IsAcceptedAsync(body, null), inputs: 500);
 
     [Fact]
     public Task Any_NDJSON_body_is_parsed_or_rejected() =>
