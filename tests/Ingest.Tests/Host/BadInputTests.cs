@@ -161,7 +161,7 @@ public sealed class BadInputTests
         (await host.PostAsync(body, encoding: "br")).AssertProblem(400, "invalid_encoding");
         (await host.PostAsync(Gzip(body)[..^5], encoding: "gzip")).AssertProblem(400, "invalid_encoding");
         (await host.PostAsync(Brotli(body)[..^2], encoding: "br")).AssertProblem(400, "invalid_encoding");
-        (await host.PostAsync(Gzip(Gzip(body)), encoding: "gzip")).AssertProblem(400, "malformed_json");
+        (await host.PostAsync(Gzip(Gzip(body)), encoding: "gzip")).AssertProblem(400, "invalid_encoding");
         var unknown = await host.PostAsync(body, encoding: "zstd");
         unknown.AssertProblem(415, "unsupported_encoding");
         Assert.Equal("gzip, br", unknown.Header("Accept-Encoding"));

@@ -1,4 +1,3 @@
-using System.IO.Compression;
 using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
@@ -171,14 +170,6 @@ public sealed class ClientFormatTests
                 .GetProperty("refused_batches")
                 .TryGetProperty("unsupported_media_type", out _)
         );
-    }
-
-    static byte[] Gzip(string text)
-    {
-        using var target = new MemoryStream();
-        using (var gzip = new GZipStream(target, CompressionLevel.Fastest))
-            gzip.Write(Encoding.UTF8.GetBytes(text));
-        return target.ToArray();
     }
 
     static Task<JsonElement> PostAsync(HostProcess ingest, string body, string type = "application/json") =>

@@ -61,7 +61,7 @@ sealed class LabelStudioPull(IPull pull, LabelStudioApi api, ToolHttp http, Time
                 when (ToolException.From(thrown, LabelStudioClient.Kind) is { } e && IsOfOneProject(e))
             {
                 // One broken project must not stop the others.
-                failure ??= new ToolException(e.Code, $"Project {project}: {e.Message}") { RetryAfter = e.RetryAfter };
+                failure ??= new ToolException(e.Code, $"Project {project}: {e.Message}", e.RetryAfter);
                 if (e.RetryAfter is not null)
                     break;
             }

@@ -1,3 +1,5 @@
+using System.Text.Unicode;
+
 namespace Pipeline.Features.People.Names;
 
 /// <summary>
@@ -17,7 +19,7 @@ static class NameTableParser
             return Invalid("The body is an XLSX or ZIP file. Save the table as CSV.");
         // A byte order mark selects the encoding.
         var text = new StreamReader(new MemoryStream(body.ToArray())).ReadToEnd();
-        if (text.AsSpan().ContainsAny('\uFFFD', '\0'))
+        if (text.Contains('\0') || (text.Contains('\uFFFD') && !Utf8.IsValid(body)))
             return Invalid("The table isn't valid UTF-8. Save it as CSV UTF-8.");
         Problem? problem;
         try
