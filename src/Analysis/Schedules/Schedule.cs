@@ -124,9 +124,6 @@ sealed record Schedule(
             yield return time;
     }
 
-    public (NewJob Job, byte[] Request) Request(DateTime due, string? projectId, string? userId) =>
-        Request(new(Name, due, projectId, userId));
-
     /// <summary>Creates the job and request for one run. Every process computes the same bytes.</summary>
     public (NewJob Job, byte[] Request) Request(ScheduledRun run)
     {

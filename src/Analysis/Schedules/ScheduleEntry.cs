@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
+using Pipeline.Hosting.Yaml;
 using Pipeline.Sinks.NamedEvents;
-using YamlDotNet.RepresentationModel;
 
 namespace Pipeline.Analysis.Schedules;
 
@@ -49,7 +49,7 @@ static class ScheduleEntry
 
     /// <param name="file">The file's name, for the messages.</param>
     /// <exception cref="ScheduleException"/>
-    public static Schedule Read(string file, YamlNode node)
+    public static Schedule Read(string file, Node node)
     {
         var fields = new YamlFields(file, node, ScheduleFields);
         var name = fields.GetRequiredString("name");
@@ -72,7 +72,7 @@ static class ScheduleEntry
         )
         {
             Title = fields.GetString("title"),
-            Parameters = fields.GetJson("parameters") as JsonObject,
+            Parameters = fields.GetObject("parameters"),
             Priority = priority,
             TimeoutMs = fields.GetInt32("timeout_seconds", 300, AnalysisLimits.TimeoutMsMax / 1000) * 1000,
             RecentBuckets = fields.Has("recent_buckets") ? fields.GetInt32("recent_buckets", 1, 1000) : null,
@@ -100,7 +100,9 @@ static class ScheduleEntry
         if (isSilence)
             return schedule;
         // Validate a sample request now. Otherwise an invalid schedule would fail on every run.
-        var (_, request) = schedule.Request(DateTime.UnixEpoch, schedule.Input.ProjectId, schedule.Input.UserId);
+        var (_, request) = schedule.Request(
+            new(name, DateTime.UnixEpoch, schedule.Input.ProjectId, schedule.Input.UserId)
+        );
         return AnalysisRequestReader.Read(request, out _) is { } fault
             ? throw fields.Error(fault.Path.Split('/').ElementAtOrDefault(1) ?? "name", fault.Message)
             : schedule;
@@ -220,7 +222,7 @@ static class ScheduleEntry
             throw input.Error("least_users", "least_users can't be combined with name.");
         var json = new JsonObject
         {
-            ["filter"] = input.GetFilter("filter"),
+            ["filter"] = input.GetValue("filter"),
             ["group_by"] = input.GetValue("group_by"),
             ["share"] = input.GetValue("share"),
         };

@@ -1,5 +1,4 @@
-using YamlDotNet.Core;
-using YamlDotNet.RepresentationModel;
+using Pipeline.Hosting.Yaml;
 
 namespace Pipeline.Analysis.Schedules;
 
@@ -48,27 +47,21 @@ static class ScheduleFile
     /// <exception cref="ScheduleException"/>
     public static IReadOnlyList<Schedule> Parse(string text, string file)
     {
-        var yaml = new YamlStream();
-        try
-        {
-            yaml.Load(new StringReader(text));
-        }
-        catch (YamlException e)
-        {
-            throw new ScheduleException(file, e.Start.Line, e.Message);
-        }
-        catch (Exception e) when (e is InvalidOperationException or ArgumentException or FormatException)
-        {
-            // The parser throws these for some malformed input.
-            throw new ScheduleException(file, 0, $"the file is not valid YAML ({e.Message})");
-        }
-        if (yaml.Documents.Count == 0)
+        if (ParseYaml(text, file) is not { } root)
             return [];
-        if (yaml.Documents[0].RootNode is not YamlSequenceNode list)
-            throw new ScheduleException(file, 1, "the file must contain a list of schedules.");
-        var schedules = list.Children.Select(n => ScheduleEntry.Read(file, n)).ToList();
+        var list = root.Items ?? throw new ScheduleException(file, 1, "the file must contain a list of schedules.");
+        var schedules = list.ConvertAll(node => ScheduleEntry.Read(file, node));
         return schedules.CountBy(s => s.Name).FirstOrDefault(n => n.Value > 1) is { Key: { } duplicate }
             ? throw new ScheduleException(file, 1, $"two schedules are named {duplicate}. Names must be unique.")
             : schedules;
     }
+
+    /// <returns>The first document, if there is one.</returns>
+    /// <exception cref="ScheduleException"/>
+    public static Node? ParseYaml(string text, string file) =>
+        YamlTree
+            .Parse(text, 2 * AnalysisLimits.DepthMax, maxSize: 16 << 20, (line, _, problem) =>
+                throw new ScheduleException(file, line, problem)
+            )
+            ?.FirstOrDefault();
 }

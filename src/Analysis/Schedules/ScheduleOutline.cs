@@ -18,9 +18,7 @@ static class ScheduleOutline
         )
             return null;
         var fields = TextFields.Where(input.Has).ToDictionary(name => name, name => (JsonNode?)input.GetString(name));
-        if (input.Has("filter"))
-            fields["filter"] = input.GetFilter("filter");
-        foreach (var name in ((string[])["share", "group_by"]).Where(input.Has))
+        foreach (var name in ((string[])["filter", "share", "group_by"]).Where(input.Has))
             fields[name] = input.GetValue(name);
         var limits = schedule.Parameters?.Where(p =>
             p.Key is "min" or "max" && p.Value?.GetValueKind() == JsonValueKind.Number

@@ -2,8 +2,7 @@ using System.Security.Cryptography;
 using Pipeline.Analysis.NamedEvents;
 using Pipeline.Hosting.Http.Queries;
 using Pipeline.Hosting.Privacy;
-using YamlDotNet.Core;
-using YamlDotNet.RepresentationModel;
+using Pipeline.Hosting.Yaml;
 
 namespace Pipeline.Analysis.Schedules;
 
@@ -26,17 +25,18 @@ static class StoredSchedule
         // PostgreSQL can't store this character, so every run would fail.
         if (definition.GetRawText().Contains(@"\u0000", StringComparison.Ordinal))
             throw Invalid("it must not contain the character NUL.");
-        var entry = ToEntry(definition);
+        var entry = ToEntry(name, definition);
+        var fields = entry.Fields ?? throw Invalid("it must be an object.");
         foreach (var (field, value) in ((string, string)[])[("name", name), ("tenant", tenant), ("priority", "low")])
-            if (!entry.Children.TryAdd(field, value) && entry[field].ToString() != value)
+            if (!fields.TryAdd(field, new Node(1, 0, value)) && fields[field].Text != value)
                 throw Invalid($"{field} must be {NearNames.Shown(value)}, or be left out.");
-        entry.Children.TryAdd("timeout_seconds", $"{TimeoutSecondsMax}");
+        fields.TryAdd("timeout_seconds", new Node(1, 0, $"{TimeoutSecondsMax}"));
         var schedule = ScheduleEntry.Read(name, entry);
         if (schedule.TimeoutMs > TimeoutSecondsMax * 1000)
             throw Invalid($"timeout_seconds must be at most {TimeoutSecondsMax}. The schedules file allows more.");
         // In UTC, no change of the clocks shortens a gap. An expression repeats its minutes in every hour.
         var times = DueTimes
-            .Parse(entry["cron"].ToString())
+            .Parse(fields["cron"].Text!)
             .After(new DateTime(2001, 1, 1, 0, 0, 0, DateTimeKind.Utc))
             .Take(300)
             .ToList();
@@ -77,28 +77,14 @@ static class StoredSchedule
     static string[] Normalize(IEnumerable<string?> values) =>
         [.. values.OfType<string>().Select(IdText.Normal).Where(value => value.Length > 0)];
 
-    /// <summary>Leaves out the fields that are null, which YAML would read as the text "null".</summary>
-    static YamlMappingNode ToEntry(JsonElement json) =>
-        new(
-            from field in json.EnumerateObject()
-            where field.Value.ValueKind != JsonValueKind.Null
-            select KeyValuePair.Create<YamlNode, YamlNode>(
-                field.Name,
-                field is { Name: "input", Value.ValueKind: JsonValueKind.Object }
-                    ? ToEntry(field.Value)
-                    : ToYaml(field.Value)
-            )
-        );
-
-    static YamlNode ToYaml(JsonElement json) =>
-        json.ValueKind switch
-        {
-            JsonValueKind.Object => new YamlMappingNode(
-                json.EnumerateObject()
-                    .Select(field => KeyValuePair.Create<YamlNode, YamlNode>(field.Name, ToYaml(field.Value)))
-            ),
-            JsonValueKind.Array => new YamlSequenceNode(json.EnumerateArray().Select(ToYaml)),
-            JsonValueKind.String => new YamlScalarNode(json.GetString()) { Style = ScalarStyle.DoubleQuoted },
-            _ => new YamlScalarNode(json.GetRawText()) { Style = ScalarStyle.Plain },
-        };
+    /// <summary>JSON is YAML, once the serializer has escaped the characters that YAML reads as line breaks.</summary>
+    static Node ToEntry(string name, JsonElement definition)
+    {
+        var entry = ScheduleFile.ParseYaml(JsonSerializer.Serialize(definition), name) ?? new Node(1, 0);
+        // In JSON, null means that a field is left out.
+        foreach (var fields in new[] { entry.Fields, entry.Fields?.GetValueOrDefault("input")?.Fields })
+        foreach (var (field, _) in fields?.Where(f => f.Value.IsEmpty).ToList() ?? [])
+            fields!.Remove(field);
+        return entry;
+    }
 }

@@ -1,5 +1,4 @@
-using YamlDotNet.Core;
-using YamlDotNet.RepresentationModel;
+using Pipeline.Hosting.Yaml;
 
 namespace Pipeline.Analysis.Schedules;
 
@@ -7,32 +6,23 @@ namespace Pipeline.Analysis.Schedules;
 sealed class YamlFields
 {
     readonly string _file;
-    readonly YamlMappingNode _node;
+    readonly Node _node;
 
-    public YamlFields(string file, YamlNode node, string[] knownFields)
+    public YamlFields(string file, Node node, string[] knownFields)
     {
-        _file = file;
-        _node =
-            node as YamlMappingNode
-            ?? throw new ScheduleException(
-                file,
-                node.Start.Line,
-                $"expected a mapping with the fields {string.Join(", ", knownFields)}."
-            );
-        foreach (var key in _node.Children.Keys)
-            if (!knownFields.Contains(key.ToString()))
-                throw new ScheduleException(
-                    file,
-                    key.Start.Line,
-                    $"{key} is not a known field. Valid fields: {string.Join(", ", knownFields)}."
-                );
+        (_file, _node) = (file, node);
+        var valid = string.Join(", ", knownFields);
+        if (node.Fields is null)
+            throw new ScheduleException(file, node.Line, $"expected a mapping with the fields {valid}.");
+        if (node.Fields.Keys.Except(knownFields).FirstOrDefault() is { } unknown)
+            throw Error(unknown, $"{unknown} is not a known field. Valid fields: {valid}.");
     }
 
-    YamlNode? Find(string name) => _node.Children.FirstOrDefault(c => c.Key.ToString() == name).Value;
+    Node? Find(string name) => _node.Fields!.GetValueOrDefault(name);
 
     public bool Has(string name) => Find(name) is not null;
 
-    public long GetLine(string name) => (Find(name) ?? _node).Start.Line;
+    public long GetLine(string name) => (Find(name) ?? _node).Line;
 
     public ScheduleException Error(string name, string problem) => new(_file, GetLine(name), problem);
 
@@ -40,7 +30,7 @@ sealed class YamlFields
         Find(name) switch
         {
             null => null,
-            YamlScalarNode { Value: { Length: > 0 } text } => text,
+            { Scalar: { Length: > 0 } text } => text,
             _ => throw Error(name, $"{name} must be a non-empty string."),
         };
 
@@ -63,14 +53,9 @@ sealed class YamlFields
         Find(name) switch
         {
             null => null,
-            YamlSequenceNode list =>
-            [
-                .. list.Children.Select(c =>
-                    c is YamlScalarNode { Value: { Length: > 0 } text }
-                        ? text
-                        : throw Error(name, $"{name} must be a list of names.")
-                ),
-            ],
+            { Items: { } items } when items.TrueForAll(i => i.Scalar is { Length: > 0 }) => items.ConvertAll(i =>
+                i.Scalar!
+            ),
             _ => throw Error(name, $"{name} must be a list of names."),
         };
 
@@ -79,60 +64,36 @@ sealed class YamlFields
 
     public JsonNode? GetValue(string name) => Find(name) is { } node ? ToJson(node, 1) : null;
 
-    public JsonNode? GetJson(string name) =>
-        Find(name) is not { } node ? null
-        : node is YamlMappingNode ? ToJson(node, 1)
-        : throw Error(name, $"{name} must be a mapping.");
-
-    /// <summary>Also reads True and TRUE as booleans. In parameters, they stay texts for compatibility.</summary>
-    public JsonNode? GetFilter(string name)
-    {
-        var filter = GetValue(name);
-        if (filter is not JsonObject)
-            return filter;
-        foreach (var (key, value) in (YamlMappingNode)Find(name)!)
-            if (value is YamlScalarNode { Style: ScalarStyle.Plain } plain && bool.TryParse(plain.Value, out var flag))
-                filter[key.ToString()] = flag;
-        return filter;
-    }
+    public JsonObject? GetObject(string name) =>
+        Has(name) ? GetValue(name) as JsonObject ?? throw Error(name, $"{name} must be a mapping.") : null;
 
     /// <summary>Follows YAML's core schema: a quoted scalar is a string.</summary>
-    /// <param name="level">Limits the depth, because an alias can refer to the node that contains it.</param>
-    JsonNode? ToJson(YamlNode node, int level) =>
+    JsonNode? ToJson(Node node, int level) =>
         node switch
         {
-            YamlMappingNode or YamlSequenceNode when level >= AnalysisLimits.DepthMax => throw new ScheduleException(
+            { Scalar: null } when level >= AnalysisLimits.DepthMax => throw new ScheduleException(
                 _file,
-                node.Start.Line,
-                $"the value is nested deeper than {AnalysisLimits.DepthMax - 1} levels, or contains itself."
+                node.Line,
+                $"the value is nested deeper than {AnalysisLimits.DepthMax - 1} levels."
             ),
-            YamlMappingNode map => ToJson(map, level),
-            YamlSequenceNode list => new JsonArray([.. list.Children.Select(c => ToJson(c, level + 1))]),
-            YamlScalarNode { Style: ScalarStyle.Plain, Value: var text } => text switch
-            {
-                null or "" or "null" or "~" => null,
-                "true" => JsonValue.Create(true),
-                "false" => JsonValue.Create(false),
-                _ when long.TryParse(
-                        text,
-                        NumberStyles.AllowLeadingSign,
-                        CultureInfo.InvariantCulture,
-                        out var integer
-                    ) => JsonValue.Create(integer),
-                _ when double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number)
-                        && double.IsFinite(number) => JsonValue.Create(number),
-                _ => JsonValue.Create(text),
-            },
-            YamlScalarNode scalar => JsonValue.Create(scalar.Value),
-            _ => throw new ScheduleException(_file, node.Start.Line, "this kind of YAML node is not supported."),
+            { Fields: { } fields } => new JsonObject(
+                fields.Select(f => KeyValuePair.Create(f.Key, ToJson(f.Value, level + 1)))
+            ),
+            { Items: { } items } => new JsonArray([.. items.Select(item => ToJson(item, level + 1))]),
+            { IsPlain: true, Text: { } text } => ParsePlain(text),
+            _ => JsonValue.Create(node.Text),
         };
 
-    JsonObject ToJson(YamlMappingNode map, int level)
+    static JsonValue ParsePlain(string text)
     {
-        var json = new JsonObject();
-        foreach (var (name, value) in map.Children)
-            if (!json.TryAdd(name.ToString(), ToJson(value, level + 1)))
-                throw new ScheduleException(_file, name.Start.Line, $"{name} is given twice.");
-        return json;
+        if (bool.TryParse(text, out var flag))
+            return JsonValue.Create(flag);
+        if (long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var integer))
+            return JsonValue.Create(integer);
+        return
+            double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out var number)
+            && double.IsFinite(number)
+            ? JsonValue.Create(number)
+            : JsonValue.Create(text);
     }
 }

@@ -104,7 +104,7 @@ static class DeployCommands
                 $"There is no file {path}. Name a deployment file, or copy one from deploy/examples."
             );
         if (
-            YamlTree.Load(path, problems) is not { } root
+            DeploymentFile.Load(path, problems) is not { } root
             || new DeploymentReader(problems).Read(root) is not { } deployment
         )
             return null;

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Pipeline.Hosting.Yaml;
 using Pipeline.Processors;
 
 namespace Pipeline.Cli.Deploy.Reading;

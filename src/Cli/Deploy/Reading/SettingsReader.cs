@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using Pipeline.Hosting;
 using Pipeline.Hosting.Settings;
+using Pipeline.Hosting.Yaml;
 
 namespace Pipeline.Cli.Deploy.Reading;
 

@@ -39,7 +39,7 @@ public sealed class ScheduleFileTests
     public void Skip_empty_reaches_the_request_but_is_rejected_for_a_forecast()
     {
         var skipping = Good.Replace("least_days: 10", "skip_empty: true", StringComparison.Ordinal);
-        var (_, bytes) = Assert.Single(Read(skipping)).Request(DateTime.UnixEpoch, "p", "anna");
+        var (_, bytes) = Assert.Single(Read(skipping)).Request(new("speed", DateTime.UnixEpoch, "p", "anna"));
         Assert.Null(AnalysisRequestReader.Read(bytes, out var request));
         Assert.True(Assert.IsType<EventsInput>(request!.Input).SkipEmpty);
         Assert.Throws<ScheduleException>(() => Read(skipping.Replace("rows:", "ahead:", StringComparison.Ordinal)));
@@ -50,7 +50,7 @@ public sealed class ScheduleFileTests
     {
         var schedule = Assert.Single(Read(Good));
         var due = new DateTime(2026, 11, 22, 4, 20, 0, DateTimeKind.Utc);
-        var (job, bytes) = schedule.Request(due, "p", "anna");
+        var (job, bytes) = schedule.Request(new("speed", due, "p", "anna"));
         Assert.Null(AnalysisRequestReader.Read(bytes, out var request));
         Assert.Equal(
             (job.Key.RequestId, "anomaly_detection", AnalysisPriority.Low, 300_000),
@@ -66,16 +66,16 @@ public sealed class ScheduleFileTests
             new EventsInput("annotations_per_hour", "p", "anna", midnight.AddDays(-90), midnight, "day"),
             request.Input
         );
-        Assert.Equal(bytes, Read(Good).Single().Request(due, "p", "anna").Request);
+        Assert.Equal(bytes, Read(Good).Single().Request(new("speed", due, "p", "anna")).Request);
         Assert.DoesNotContain("anna", job.Key.RequestId, StringComparison.Ordinal);
         Assert.Equal(
             4,
             new[] { ("p", "anna"), ("p", "bert"), ("q", "anna"), ("p", null) }
-                .Select(w => schedule.Request(due, w.Item1, w.Item2).Job.Key)
+                .Select(w => schedule.Request(new("speed", due, w.Item1, w.Item2)).Job.Key)
                 .Distinct()
                 .Count()
         );
-        Assert.NotEqual(job.Key, schedule.Request(due.AddDays(1), "p", "anna").Job.Key);
+        Assert.NotEqual(job.Key, schedule.Request(new("speed", due.AddDays(1), "p", "anna")).Job.Key);
         Assert.InRange(job.Key.RequestId.Length, 1, AnalysisLimits.RequestIdCharactersMax);
         Assert.Empty(Read(""));
     }
@@ -84,12 +84,15 @@ public sealed class ScheduleFileTests
     [Fact]
     public void Encodings_and_line_endings_make_no_difference()
     {
-        var expected = Read(Good).Single().Request(DateTime.UnixEpoch, "p", null).Request;
+        var expected = Read(Good).Single().Request(new("speed", DateTime.UnixEpoch, "p", null)).Request;
         foreach (var encoding in (Encoding[])[new UTF8Encoding(true), Encoding.Unicode, Encoding.BigEndianUnicode])
         foreach (var lineEnd in (string[])["\n", "\r\n", "\r"])
             Assert.Equal(
                 expected,
-                Read(Good.ReplaceLineEndings(lineEnd), encoding).Single().Request(DateTime.UnixEpoch, "p", null).Request
+                Read(Good.ReplaceLineEndings(lineEnd), encoding)
+                    .Single()
+                    .Request(new("speed", DateTime.UnixEpoch, "p", null))
+                    .Request
             );
     }
 
@@ -123,7 +126,9 @@ public sealed class ScheduleFileTests
             [new DateTime(2026, 10, 25, 23, 0, 0), new DateTime(2026, 10, 26, 23, 0, 0)],
             schedule.EnumerateBuckets(schedule.GetWindow(due).To).Take(2)
         );
-        Assert.Null(AnalysisRequestReader.Read(schedule.Request(due, "p", "anna").Request, out var request));
+        Assert.Null(
+            AnalysisRequestReader.Read(schedule.Request(new("speed", due, "p", "anna")).Request, out var request)
+        );
         Assert.Equal("Europe/Berlin", Assert.IsType<EventsInput>(request!.Input).Zone);
     }
 
@@ -134,7 +139,7 @@ public sealed class ScheduleFileTests
     [InlineData("window: 90d", "window: 90", "line 8", "days or hours")]
     [InlineData("window: 90d", "windows: 90d", "line 8", "windows")]
     [InlineData("each: user", "each: team", "line 9", "project or user")]
-    [InlineData("    each: user\n    least_days: 10\n", "", "line 6", "required")]
+    [InlineData("    each: user\n    least_days: 10\n", "", "line 5", "required")]
     [InlineData("each: user", "each: user\n    user_id: u", "line 10", "can't be combined")]
     [InlineData("least_days: 10", "least_users: 10", "line 10", "each: project")]
     [InlineData("least_days: 10", "least_days: ten", "line 10", "whole number")]
@@ -142,8 +147,8 @@ public sealed class ScheduleFileTests
     [InlineData("rows: [scores]", "rows: scores", "line 11", "list")]
     [InlineData("rows: [scores]", "columns: [scores]", "line 11", "columns")]
     [InlineData("{ method: mad,", "{ method: mad, {", "", "not valid YAML")]
-    [InlineData("{ method: mad,", "&all { method: *all,", "line 3", "contains itself")]
-    [InlineData("{ method: mad,", "{ method: mad, !!str method: x,", "line 3", "method is given twice")]
+    [InlineData("{ method: mad,", "&all { method: *all,", "line 3", "no anchor")]
+    [InlineData("{ method: mad,", "{ method: mad, !!str method: x,", "line 3", "'method' is already given")]
     [InlineData("method: mad", "method: \"\\0\"", "line 1", "\\u0000")]
     [InlineData("algorithm: anomaly_detection", "algorithm: \"a\\tb\"", "line 2", "without control characters")]
     [InlineData("- name: speed", "- name: \"speed", "line", "")]
@@ -154,7 +159,7 @@ public sealed class ScheduleFileTests
     [InlineData("bucket: day\n    window: 90d", "bucket: hour\n    window: 417d", "line 8", "1 to 10000 buckets")]
     [InlineData("points:", "priority: urgent\n  points:", "line 11", "high, normal or low")]
     [InlineData("points:", "timeout_seconds: 0\n  points:", "line 11", "86400")]
-    [InlineData("each: user", "each: data.sensor", "line 6", "input.name")]
+    [InlineData("each: user", "each: data.sensor", "line 5", "input.name")]
     [InlineData("metric: annotations_per_hour", "name: e\n    filter: 7", "line 7", "filter")]
     public void An_error_names_its_line(string part, string wrong, string line, string text)
     {
@@ -201,6 +206,23 @@ public sealed class ScheduleFileTests
         var schedules = Read(Good.Replace("metric: annotations_per_hour", input, StringComparison.Ordinal));
 
         Assert.Equal(expected, schedules[0].Input.Event!.Filter!["data.x"]);
+    }
+
+    [Fact]
+    public void Deep_nesting_and_alias_bombs_are_rejected()
+    {
+        var bomb = Enumerable.Range(1, 40).Select(i => $"a{i}: &a{i} [*a{i - 1}, *a{i - 1}]");
+        foreach (
+            var (value, cause) in ((string, string)[])
+                [(new string('[', 100_000), "nested"), ($"&a0 x, {string.Join(", ", bomb)}", "aliases")]
+        )
+            Assert.Contains(
+                cause,
+                Assert
+                    .Throws<ScheduleException>(() => Read(Good.Replace("mad", value, StringComparison.Ordinal)))
+                    .Problem,
+                StringComparison.Ordinal
+            );
     }
 
     [Fact]

@@ -38,6 +38,17 @@ public sealed class StoredScheduleTests
         Assert.Equal(["1.10", "true", "😀"], schedule.Input.Event!.Filter!.Values);
     }
 
+    [Fact]
+    public void JSON_keeps_its_meaning_where_YAML_differs()
+    {
+        var parameters =
+            $$"""{"<<":{"a":"x\u0085 y\u2028 z"},"{{new string('k', 2000)}}":["null","True",null,1.5,"a: #b"]}""";
+
+        var schedule = Read($"'algorithm':'own','parameters':{parameters}");
+
+        Assert.Equal(JsonNode.Parse(parameters)!.ToJsonString(), schedule.Parameters!.ToJsonString());
+    }
+
     [Theory]
     [InlineData("'tenant':'other'", "", "tenant")]
     [InlineData("'name':'other'", "", "name")]

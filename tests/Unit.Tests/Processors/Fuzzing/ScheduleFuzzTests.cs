@@ -67,7 +67,12 @@ public sealed class ScheduleFuzzTests
                     {
                         var schedules = ScheduleFile.Read(path);
                         foreach (var schedule in schedules)
-                            Assert.Null(AnalysisRequestReader.Read(schedule.Request(Due, "p", null).Request, out _));
+                            Assert.Null(
+                                AnalysisRequestReader.Read(
+                                    schedule.Request(new("speed", Due, "p", null)).Request,
+                                    out _
+                                )
+                            );
                         return schedules.Count > 0;
                     }
                     catch (ScheduleException)

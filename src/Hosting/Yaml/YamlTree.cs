@@ -1,7 +1,7 @@
 using YamlDotNet.Core;
 using YamlDotNet.Core.Events;
 
-namespace Pipeline.Cli.Deploy.Reading;
+namespace Pipeline.Hosting.Yaml;
 
 /// <summary>A YAML node: a scalar, a list, a mapping or an empty value.</summary>
 /// <param name="Line">The node's line number. A field's value has the line number of its key.</param>
@@ -9,46 +9,49 @@ namespace Pipeline.Cli.Deploy.Reading;
 sealed record Node(
     int Line,
     long Size,
-    string? Text = null,
+    string? Scalar = null,
     List<Node>? Items = null,
     OrderedDictionary<string, Node>? Fields = null
 )
 {
+    /// <summary>Whether the scalar has no quotes.</summary>
+    public bool IsPlain { get; init; }
+
+    /// <summary>The scalar, unless it is YAML's null.</summary>
+    public string? Text => IsPlain && Scalar is "" or "~" or "null" ? null : Scalar;
+
     public bool IsEmpty => Text is null && Items is null && Fields is null;
 }
 
+delegate void YamlError(int line, string code, string message);
+
 /// <summary>
-/// Loads a YAML file. YamlDotNet's node model isn't used, because it stops at the first duplicate key and doesn't limit
+/// Parses YAML text. YamlDotNet's node model isn't used, because it stops at the first duplicate key and doesn't limit
 /// nesting depth or alias expansion.
 /// </summary>
-sealed class YamlTree(Parser parser, Problems problems)
+sealed class YamlTree(Parser parser, int maxDepth, int maxSize, YamlError report)
 {
-    const int MaxFileBytes = 64 * 1024,
-        MaxExpandedSize = 4 * MaxFileBytes,
-        MaxDepth = 16;
-
     readonly Dictionary<AnchorName, Node> _anchors = [];
 
-    /// <returns>Null if the file can't be parsed.</returns>
-    public static Node? Load(string path, Problems problems)
+    /// <param name="maxSize">The limit of <see cref="Node.Size"/>.</param>
+    /// <returns>The documents that aren't empty, or null if the text can't be parsed.</returns>
+    public static List<Node>? Parse(string text, int maxDepth, int maxSize, YamlError report)
     {
-        if (ReadText(path, problems) is not { } text)
-            return null;
         var parser = new Parser(new StringReader(text));
         try
         {
-            return new YamlTree(parser, problems).ReadDocument();
+            return new YamlTree(parser, maxDepth, maxSize, report).ReadDocuments();
         }
         catch (LimitException e)
         {
-            problems.Add(e.Line, "too_large", e.Message);
+            report(e.Line, "too_large", e.Message);
         }
         // The parser doesn't always throw YamlException for malformed input.
         catch (Exception e)
             when (e is YamlException or InvalidOperationException or ArgumentException or FormatException)
         {
             var (line, message) = Explain(e, text.Split('\n'), parser);
-            problems.Add(line, "syntax", message);
+            report(line, "syntax", message);
         }
         return null;
     }
@@ -68,72 +71,38 @@ sealed class YamlTree(Parser parser, Problems problems)
         return ((int)line, $"This is not valid YAML: {cause}. Check the indentation, brackets and quotes.");
     }
 
-    static string? ReadText(string path, Problems problems)
-    {
-        var bytes = new byte[MaxFileBytes + 1];
-        using var file = File.OpenRead(path);
-        var length = file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
-        if (length > MaxFileBytes)
-        {
-            problems.Add(
-                1,
-                "too_large",
-                $"The file is larger than {MaxFileBytes / 1024} KiB. Check that it is the right file."
-            );
-            return null;
-        }
-        using var reader = new StreamReader(new MemoryStream(bytes, 0, length), Encoding.UTF8);
-        var text = reader.ReadToEnd().ReplaceLineEndings("\n");
-        if (text.IndexOfAny(['\0', '\uFFFD']) is not (>= 0 and var invalid))
-            return text;
-        problems.Add(
-            text.AsSpan(0, invalid).Count('\n') + 1,
-            "syntax",
-            "The file is not UTF-8 text. Save it as UTF-8."
-        );
-        return null;
-    }
-
-    Node ReadDocument()
+    List<Node> ReadDocuments()
     {
         parser.Consume<StreamStart>();
-        var root = new Node(1, 0);
+        List<Node> documents = [];
         while (parser.TryConsume<DocumentStart>(out var start))
         {
-            var document = Read(0);
+            if (Read(0) is { IsEmpty: false } document)
+                documents.Add(documents.Count == 0 ? document : document with { Line = (int)start.Start.Line });
             parser.Consume<DocumentEnd>();
-            if (root.IsEmpty)
-                root = document;
-            else if (!document.IsEmpty)
-                problems.Add(
-                    (int)start.Start.Line,
-                    "syntax",
-                    "A second YAML document starts here. Give it its own file."
-                );
         }
-        return root;
+        return documents;
     }
 
     Node Read(int depth)
     {
         var start = parser.Consume<ParsingEvent>();
         var line = (int)start.Start.Line;
-        if (depth > MaxDepth)
-            throw new LimitException(line, $"The file is nested deeper than {MaxDepth} levels. Check the indentation.");
+        if (depth > maxDepth)
+            throw new LimitException(line, $"The file is nested deeper than {maxDepth} levels. Check the indentation.");
         var node = start switch
         {
             AnchorAlias alias => _anchors.GetValueOrDefault(alias.Value)
                 ?? throw new YamlException(start.Start, start.End, "the alias has no anchor before it"),
-            Scalar { Style: ScalarStyle.Plain, Value: "" or "~" or "null" } => new Node(line, 1),
-            Scalar scalar => new Node(line, 1 + scalar.Value.Length, scalar.Value),
+            Scalar scalar => new Node(line, 1 + scalar.Value.Length, scalar.Value)
+            {
+                IsPlain = scalar.Style == ScalarStyle.Plain,
+            },
             SequenceStart => ReadList(line, depth),
             _ => ReadMapping(line, depth),
         };
-        if (node.Size > MaxExpandedSize)
-            throw new LimitException(
-                line,
-                $"The aliases expand to more than {MaxExpandedSize / 1024} KiB. Use fewer of them."
-            );
+        if (node.Size > maxSize)
+            throw new LimitException(line, $"The aliases expand to more than {maxSize / 1024} KiB. Use fewer of them.");
         if (start is NodeEvent { Anchor.IsEmpty: false } anchored)
             _anchors[anchored.Anchor] = node;
         return node;
@@ -154,23 +123,23 @@ sealed class YamlTree(Parser parser, Problems problems)
         {
             var (key, value) = (Read(depth + 1), Read(depth + 1));
             size += key.Size + value.Size;
-            if (key.Text is null)
-                problems.Add(
+            if (key.Scalar is null)
+                report(
                     key.Line,
                     "syntax",
                     "A field has no name. Write name: value, and quote a value that starts with {."
                 );
             else if (
-                key.Text == "<<"
+                key is { Scalar: "<<", IsPlain: true }
                 && (value.Items ?? [value]) is var sources
                 && sources.TrueForAll(s => s.Fields is not null)
             )
                 merged.AddRange(sources);
-            else if (!fields.TryAdd(key.Text, value with { Line = key.Line }))
-                problems.Add(
+            else if (!fields.TryAdd(key.Scalar, value with { Line = key.Line }))
+                report(
                     key.Line,
                     "duplicate",
-                    $"{Problems.Quote(key.Text)} is already given on line {fields[key.Text].Line}. Remove one of them."
+                    $"'{NearNames.Shown(Passwords.Hide(key.Scalar))}' is already given on line {fields[key.Scalar].Line}. Remove one of them."
                 );
         }
         foreach (var (name, value) in merged.Distinct().SelectMany(m => m.Fields!))
