@@ -4,7 +4,7 @@ namespace Pipeline.Analysis.Jobs;
 
 /// <summary>
 /// A request that can't be parsed gets a row for its error. Unless its id is its record's key, the next different
-/// request with that id replaces it. Clients of earlier releases rely on both: only the key was reserved.
+/// request with that id replaces it.
 /// </summary>
 static class UnparsedJobs
 {

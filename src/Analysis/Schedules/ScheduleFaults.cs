@@ -4,7 +4,7 @@ using Pipeline.Metrics;
 namespace Pipeline.Analysis.Schedules;
 
 /// <summary>
-/// Finds settings under which no run can judge its data. They aren't invalid, because earlier releases load them.
+/// Finds settings under which no run can judge its data. They fail only their schedule, not the whole file.
 /// </summary>
 static class ScheduleFaults
 {

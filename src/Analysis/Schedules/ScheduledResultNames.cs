@@ -7,7 +7,7 @@ namespace Pipeline.Analysis.Schedules;
 
 /// <summary>
 /// Adds the schedule, project, user, group and metric to the results of scheduled jobs. They come from PostgreSQL, because
-/// processors of earlier releases would reject a request with new fields.
+/// anyone who can produce a request could claim them there.
 /// </summary>
 sealed class ScheduledResultNames(
     NpgsqlDataSource database,

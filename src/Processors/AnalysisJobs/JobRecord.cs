@@ -80,7 +80,7 @@ sealed record JobRecord(FailedRecord Record, NewJob Job, AnalysisRequest? Reques
     }
 
     /// <summary>Returns the id of a request that has no <c>request_id</c>.</summary>
-    public static string GetDefaultId(FailedRecord record) => GetIdFromKey(record.Key) ?? GetIdFromPosition(record);
+    static string GetDefaultId(FailedRecord record) => GetIdFromKey(record.Key) ?? GetIdFromPosition(record);
 
     /// <summary>Skips the ids of schedules, so that the error can't be mistaken for a run's result.</summary>
     static string GetInvalidRequestId(FailedRecord record) =>

@@ -18,20 +18,14 @@ public sealed class ScheduleRegistryTests
         )[0];
 
     [Fact]
-    public async Task An_old_run_is_judged_only_if_an_earlier_release_made_its_jobs()
+    public async Task A_new_schedule_does_not_catch_up_on_an_old_run()
     {
         await using var store = await Store.MigratedAsync();
-        await store.Database.RowsAsync(
-            "INSERT INTO control.scheduled_runs (tenant, request_id, digest, schedule, due_at) VALUES ('default', 'id', '', 'upgraded', $1)",
-            _ => 0,
-            _due
-        );
 
-        foreach (var name in (string[])["upgraded", "added"])
-            await new ScheduleRegistry(store.Pool).RegisterAsync(Read(name), isJustLoaded: true, default);
+        await new ScheduleRegistry(store.Pool).RegisterAsync(Read("added"), isJustLoaded: true, default);
 
-        var row = Assert.Single(await new ScheduleStore(store.Pool).ReadWorkAsync(default));
-        Assert.Equal(("upgraded", _due, 0), (row.Name, row.DueAt, row.RunId));
+        Assert.Single(await new ScheduleStates(store.Pool).ListAsync(null, default));
+        Assert.Empty(await new ScheduleStore(store.Pool).ReadWorkAsync(default));
     }
 
     [Theory]

@@ -17,30 +17,6 @@ public sealed class ReplayResponseTests
     static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task With_an_older_Ingest_a_single_topic_replay_fails_and_is_discarded_but_diff_works()
-    {
-        var discarded = new List<string>();
-        await using var ingest = CreateFakeIngest();
-        ingest.MapPost(Path, () => JsonResponse("""{"name":"rev_2","state":"requested"}"""));
-        ingest.MapDelete($"{Path}/{{name}}", (string name) =>
-        {
-            discarded.Add(name);
-            return JsonResponse("""{"name":"rev_2","state":"discarding"}""");
-        });
-        ingest.MapGet($"{Path}/{{name}}/diff", () =>
-            JsonResponse(
-                """{"replay":"rev_2","at_one_moment":true,"apart":0,"compared":7,"only_live":0,"only_replay":0,"differing":0,"metrics":[],"largest":[]}"""
-            )
-        );
-        await ingest.StartAsync(Cancellation);
-        Assert.Equal(1, (await RunAsync(ingest, "start", "--topic", "other")).Code);
-        Assert.Equal(["rev_2"], discarded);
-        var (code, output) = await RunAsync(ingest, "diff", "rev_2");
-        Assert.Equal(0, code);
-        Assert.StartsWith("0 of 7 15-minute buckets differ", output, StringComparison.Ordinal);
-    }
-
-    [Fact]
     public async Task Promote_with_wait_fails_if_another_promotion_supersedes_it()
     {
         await using var ingest = CreateFakeIngest();
@@ -72,20 +48,6 @@ public sealed class ReplayResponseTests
             response.Headers.RetryAfter = "1";
             return Results.StatusCode(StatusCodes.Status503ServiceUnavailable);
         }
-    }
-
-    [Fact]
-    public async Task Rollback_accepts_force_but_its_help_does_not_offer_it()
-    {
-        await using var ingest = CreateFakeIngest();
-        ingest.MapGet(Path, () =>
-            JsonResponse("""{"replays":[{"name":"a","state":"running","replaced_at":"2026-01-01T00:00:00Z"}]}""")
-        );
-        ingest.MapPost($"{Path}/a/promotion", () => JsonResponse("""{"name":"a","state":"live"}"""));
-        await ingest.StartAsync(Cancellation);
-
-        Assert.Equal(0, (await RunAsync(ingest, "rollback", "--force")).Code);
-        Assert.DoesNotContain("--force", (await RunAsync(ingest, "rollback", "--help")).Output);
     }
 
     [Fact]

@@ -31,15 +31,13 @@ sealed class ScheduleRegistry(NpgsqlDataSource database)
         SELECT tenant || '/' || name FROM current
         """;
 
-    /// <summary>A run that already has jobs is from an earlier release. Judging it continues its alerts.</summary>
     const string RegisterSql = $"""
         INSERT INTO control.schedules
             (tenant, name, title, outline, senders, digest, is_stored, is_personal, algorithm, metric, bucket, is_urgent, next_run_at, phase, due_at, run_id)
         SELECT @tenant, @name, @title::text, @outline::text::json, @senders::bytea, @digest, @isStored, @isPersonal, nullif(@algorithm, ''), @metric, @bucket, @isUrgent, @nextRunAt,
             (due IS NOT NULL)::int, due, CASE WHEN @runsAtOnce THEN {ScheduleStore.NewRunId} ELSE 0 END
         FROM (SELECT CASE WHEN @runsAtOnce THEN date_trunc('minute', now())
-            WHEN @latestDue::timestamptz > now() - @catchUpPeriod OR EXISTS (SELECT FROM control.scheduled_runs
-                WHERE tenant = @tenant AND schedule = @name AND due_at = @latestDue) THEN @latestDue END) AS first (due)
+            WHEN @latestDue::timestamptz > now() - @catchUpPeriod THEN @latestDue END) AS first (due)
         WHERE NOT @isStored OR EXISTS (SELECT FROM control.stored_schedules WHERE tenant = @tenant AND name = @name)
         ON CONFLICT (tenant, name) DO UPDATE SET {ScheduleStore.StartAgain}, due_at = date_trunc('minute', now()),
             digest = excluded.digest, is_stored = excluded.is_stored, is_personal = schedules.is_personal OR excluded.is_personal,

@@ -103,12 +103,6 @@ static class ReplayCommands
                 var topics = parsed.GetValue(Topic) is { Length: > 0 } t ? string.Join(',', t) : null;
                 var query = parsed.ToQuery(NameOption, From, To, Rate, LongestDuration);
                 var replay = await Resource.StartAsync(api, query.Append(new("topic", topics)), cancellationToken);
-                if (topics is not null && replay["topics"] is null)
-                {
-                    // An older Ingest ignores the unknown parameter and has started to replay all topics.
-                    await api.DeleteAsync(Resource.GetPath((string)replay["name"]!), cancellationToken);
-                    throw new CommandFailedException("this Ingest is too old to support --topic. Upgrade it first");
-                }
                 replay = await WaitAsync(api, (string)replay["name"]!, parsed.GetValue(Wait), cancellationToken);
                 if ((string?)replay["state"] == "running" && Array.Exists(Filters, f => replay[f] is not null))
                     Console.Error.WriteLine("pipeline: this replay is partial, so it can be compared but not promoted");

@@ -48,15 +48,7 @@ static class ReplayLifecycleCommands
         var rollback = new Command("rollback", "Makes a replaced revision live again, no matter how much it differs")
         {
             Arguments = { nameArgument },
-            // A rollback is always forced. The option is still accepted, because earlier releases had it.
-            Options =
-            {
-                new Option<bool>("--force") { Hidden = true },
-                WaitForPoints,
-                Yes,
-                IngestApi.Url,
-                Listing.Json,
-            },
+            Options = { WaitForPoints, Yes, IngestApi.Url, Listing.Json },
         };
         return rollback.WithApiAction(
             async (parsed, api, cancellationToken) =>

@@ -2,10 +2,7 @@ using System.Buffers.Text;
 
 namespace Pipeline.Hosting.Http.Queries;
 
-/// <summary>
-/// The sort key of the last row of a page. Don't change a key's parts, because during an upgrade one version of Ingest
-/// reads the cursors that another wrote.
-/// </summary>
+/// <summary>The sort key of the last row of a page.</summary>
 interface IPageKey<TSelf>
     where TSelf : class, IPageKey<TSelf>
 {

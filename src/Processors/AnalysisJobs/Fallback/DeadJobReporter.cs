@@ -19,16 +19,7 @@ sealed class DeadJobReporter(ResultProducer results)
             || record.Cause.Fingerprint == JobOutcomes.TooLate.Fingerprint
         )
             return Task.CompletedTask;
-        return results.ProduceAsync([CreateError(record)], cancellationToken);
-    }
-
-    public static TracedResult CreateError(FailedRecord record)
-    {
-        var request = JobRecord.Read(record);
-        // Only earlier releases publish an unparsed request to RabbitMQ. They ignored its request_id when they inserted
-        // the job's row, so that id may belong to another job.
-        if (request.IsUnparsed)
-            return InvalidRequestReporter.CreateError(request, JobRecord.GetDefaultId(record), record.Cause);
-        return new(request.Job.Key, JobOutcomes.SerializeAbandoned(request.Job.Key, record.Cause), record.TraceParent);
+        var error = InvalidRequestReporter.CreateError(JobRecord.Read(record), record.Cause);
+        return results.ProduceAsync([error], cancellationToken);
     }
 }

@@ -26,7 +26,7 @@ sealed class InvalidRequestReporter(DeadLetterStore deadLetters, ResultProducer 
                     Message = $"{cause.Message} No result was produced, because another job has this id.",
                 };
             else
-                errors.Add(CreateError(job, job.Job.Key.RequestId, cause));
+                errors.Add(CreateError(job, cause));
             rejected.Add(job.Record.WithFailedAttempt(cause, clock.GetUtcNow()).ToDeadLetter());
             admissions[i] = null;
         }
@@ -39,9 +39,9 @@ sealed class InvalidRequestReporter(DeadLetterStore deadLetters, ResultProducer 
     }
 
     /// <summary>A replaceable request's error has its digest, so that it can't finish a corrected job.</summary>
-    public static TracedResult CreateError(JobRecord request, string id, FailureCause cause)
+    public static TracedResult CreateError(JobRecord request, FailureCause cause)
     {
-        var key = request.Job.Key with { RequestId = id };
+        var key = request.Job.Key;
         return new TracedResult(key, JobOutcomes.SerializeAbandoned(key, cause), request.Record.TraceParent)
         {
             InvalidRequestDigest = request.Job.IsReplaceable ? Convert.ToHexStringLower(request.Job.Digest) : null,

@@ -4,7 +4,7 @@ using Pipeline.Analysis.Jobs;
 using Pipeline.Contracts.Analysis;
 using Pipeline.Contracts.Events;
 using Pipeline.Processors.AnalysisJobs;
-using Pipeline.Processors.AnalysisJobs.Fallback;
+using Pipeline.Processors.AnalysisJobs.Invalid;
 using Pipeline.Processors.Retries;
 using Pipeline.Sinks.Offsets;
 
@@ -79,11 +79,11 @@ public sealed class JobRecordTests
         Assert.Equal(Read("{").Job.Key, Read("{", "schedule/a"u8.ToArray()).Job.Key);
 
     [Fact]
-    public void An_invalid_request_that_an_earlier_release_queued_is_reported_under_the_id_of_its_row()
+    public void The_error_of_an_invalid_request_has_its_digest_so_that_it_cannot_finish_another_job()
     {
         var read = Read("""{"request_id":"another-job"}""", "key"u8.ToArray());
-        var error = DeadJobReporter.CreateError(read.Record);
-        Assert.Equal("key", error.Key.RequestId);
+        var error = InvalidRequestReporter.CreateError(read, JobRecord.PendingCause);
+        Assert.Equal("another-job", error.Key.RequestId);
         Assert.Equal(Convert.ToHexStringLower(read.Job.Digest), error.InvalidRequestDigest);
     }
 
