@@ -53,23 +53,4 @@ public static class TaskStates
 
     public static bool IsFinal(this TaskState state) =>
         state is TaskState.Completed or TaskState.Abandoned or TaskState.Cancelled;
-
-    /// <summary>
-    /// Returns whether a state transition is allowed. A request is consumed again after a crash, so any unfinished job
-    /// can be queued again or receive its result. A running job is scheduled again if its message is redelivered or
-    /// another process takes over.
-    /// </summary>
-    public static bool MayBecome(this TaskState from, TaskState to) =>
-        !from.IsFinal()
-        && to switch
-        {
-            TaskState.Submitted => from == TaskState.None,
-            TaskState.Queued => true,
-            TaskState.Scheduled => from is TaskState.Queued or TaskState.Retrying or TaskState.Running,
-            TaskState.Running => from is TaskState.Scheduled or TaskState.Queued or TaskState.Retrying,
-            TaskState.Failed => from == TaskState.Running,
-            TaskState.Retrying => from == TaskState.Failed,
-            TaskState.Completed or TaskState.Abandoned or TaskState.Cancelled => from != TaskState.None,
-            _ => false,
-        };
 }

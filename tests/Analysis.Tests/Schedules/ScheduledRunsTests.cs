@@ -8,6 +8,7 @@ using Pipeline.Features.People.Team;
 using Pipeline.Operations.Erasure;
 using Pipeline.Operations.Erasure.Postgres;
 using Pipeline.Sinks.AnalysisJobs;
+using Pipeline.Sinks.Postgres;
 using Pipeline.Support;
 
 namespace Pipeline.Analysis.Tests.Schedules;
@@ -98,7 +99,7 @@ public sealed class ScheduledRunsTests
         )[0];
         var run = new ScheduledRun("s", Due, null, null, "v", "data.k=v");
         var job = schedule.Request(run).Job;
-        var readAt = await runs.GetDatabaseTimeAsync(Cancellation);
+        var readAt = await store.Pool.Command("SELECT clock_timestamp()").SingleAsync<DateTime>(Cancellation);
         await SubmitAsync(store, "running", Run());
         await new ErasureRequests(store.Pool).CreateAsync("default", "anna", null, null, Cancellation);
         Assert.Null(await runs.SubmitAsync(schedule, true, readAt, [(job, run)], Cancellation));
@@ -108,7 +109,7 @@ public sealed class ScheduledRunsTests
             await runs.SubmitAsync(
                 schedule,
                 true,
-                await runs.GetDatabaseTimeAsync(Cancellation),
+                await store.Pool.Command("SELECT clock_timestamp()").SingleAsync<DateTime>(Cancellation),
                 [(job, run)],
                 Cancellation
             )

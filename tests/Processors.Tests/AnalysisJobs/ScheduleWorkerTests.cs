@@ -37,7 +37,7 @@ public sealed class ScheduleWorkerTests
     {
         await using var store = await Store.MigratedAsync();
         await using var topic = await TestTopic.CreateAsync($"schedules-{Guid.NewGuid():N}", 1);
-        var now = await new ScheduledRuns(store.Pool, new PersonMerges(store.Pool)).GetDatabaseTimeAsync(Cancellation);
+        var now = await store.Pool.Command("SELECT clock_timestamp()").SingleAsync<DateTime>(Cancellation);
         // Due daily, an hour ago. By the wrong clock, that is the same hour of another day.
         var due = new DateTime(now.Ticks - (now.Ticks % TimeSpan.TicksPerMinute), DateTimeKind.Utc).AddHours(-1);
         var settings = new AnalysisSettings { SchedulesFile = Path.GetTempFileName() };

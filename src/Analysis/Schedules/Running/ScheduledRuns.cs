@@ -104,9 +104,6 @@ sealed class ScheduledRuns(NpgsqlDataSource database, IPersonMerges merges)
             LIMIT {BatchSize} FOR UPDATE SKIP LOCKED)
         """;
 
-    public Task<DateTime> GetDatabaseTimeAsync(CancellationToken cancellationToken) =>
-        database.Command("SELECT clock_timestamp()").SingleAsync<DateTime>(cancellationToken);
-
     /// <summary>Resolves the ids in a schedule to the form in which they are stored, and a merged id to its person.</summary>
     public async Task<(string? ProjectId, string? UserId)> ResolveIdsAsync(
         string tenant,

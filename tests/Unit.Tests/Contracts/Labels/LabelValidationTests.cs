@@ -102,7 +102,7 @@ public sealed class LabelValidationTests
         {
             var parsed = default(ParsedEvent);
             var fault = EventParser.Parse(value, ref parsed);
-            _ = (LabelReader.Check(value), LabelEvents.IsLabel(value), FaultDetail.Of(fault, value));
+            _ = (LabelReader.Check(value), EventTypes.Peek(value), FaultDetail.Of(fault, value));
             if (fault.Exists || parsed.Type != EventType.Label)
                 return false;
             var label = LabelReader.Read(parsed.DataObject.Raw(parsed.Text(value)));
