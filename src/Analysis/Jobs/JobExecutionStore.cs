@@ -56,18 +56,19 @@ sealed class JobExecutionStore(NpgsqlDataSource database, string owner, TimeSpan
     const int MaxAdmitAttempts = 5;
 
     /// <summary>An unfinished job that has an error: see <see cref="Admission.Failed"/>.</summary>
-    const string HasFailed = "(t.state < 7 AND t.error_code IS NOT NULL)";
+    static readonly string HasFailed = $"(t.state < {JobColumns.FirstFinal} AND t.error_code IS NOT NULL)";
 
-    const string IsOwnedJob = "t.tenant = g.tenant AND t.request_id = g.request_id AND t.state = 4 AND t.owner = $3";
+    static readonly string IsOwnedJob =
+        $"t.tenant = g.tenant AND t.request_id = g.request_id AND t.state = {TaskState.Running:D} AND t.owner = $3";
 
-    const string IsAdmitted = """
-        t.tenant = f.tenant AND t.request_id = f.request_id AND f.same AND f.state < 7
+    static readonly string IsAdmitted = $"""
+        t.tenant = f.tenant AND t.request_id = f.request_id AND f.same AND f.state < {JobColumns.FirstFinal}
             AND NOT f.interrupted AND NOT f.has_result AND NOT f.failed
         """;
 
     const string SetPosition = "log_topic = f.log_topic, log_partition = f.log_partition, log_offset = f.log_offset";
 
-    const string ErrorsSql = $"""
+    static readonly string ErrorsSql = $"""
         SELECT tenant, request_id, error_code, error_message, error_path
         FROM control.tasks t JOIN unnest($1, $2) AS g(tenant, request_id) USING (tenant, request_id) WHERE {HasFailed}
         """;
@@ -85,15 +86,17 @@ sealed class JobExecutionStore(NpgsqlDataSource database, string owner, TimeSpan
         WITH {Given}, inserted AS (
             INSERT INTO control.tasks (tenant, request_id, digest, algorithm, priority, state, states, entered,
                 attempts, submitted_at, owner, lease_until, log_topic, log_partition, log_offset, is_replaceable)
-            SELECT tenant, request_id, digest, algorithm, priority, CASE WHEN runs THEN 4 ELSE 2 END,
-                CASE WHEN runs THEN ARRAY[1, 2, 4]::smallint[] ELSE ARRAY[1, 2]::smallint[] END,
+            SELECT tenant, request_id, digest, algorithm, priority,
+                CASE WHEN runs THEN {TaskState.Running:D} ELSE {TaskState.Queued:D} END,
+                CASE WHEN runs THEN ARRAY[{TaskState.Submitted:D}, {TaskState.Queued:D}, {TaskState.Running:D}]::smallint[]
+                    ELSE ARRAY[{TaskState.Submitted:D}, {TaskState.Queued:D}]::smallint[] END,
                 array_fill(clock_timestamp(), ARRAY[CASE WHEN runs THEN 3 ELSE 2 END]), runs::int,
                 least(clock_timestamp(), logged_at), CASE WHEN runs THEN @owner END,
                 CASE WHEN runs THEN {Lease.ExpiresAt("@leaseDuration")} END, log_topic, log_partition, log_offset,
                 is_replaceable
             FROM given ORDER BY tenant, request_id ON CONFLICT DO NOTHING RETURNING tenant, request_id
         )
-        SELECT i, 1 FROM given JOIN inserted USING (tenant, request_id)
+        SELECT i, {Admission.Execute:D} FROM given JOIN inserted USING (tenant, request_id)
         """;
 
     static readonly string AdmitExistingSql = $"""
@@ -101,42 +104,44 @@ sealed class JobExecutionStore(NpgsqlDataSource database, string owner, TimeSpan
         WITH {Given}, found AS (
             SELECT g.i, g.runs, t.tenant, t.request_id, t.state, t.digest = g.digest AS same,
                 g.log_topic, g.log_partition, g.log_offset, t.is_replaceable,
-                t.state = 4 AND t.owner IS DISTINCT FROM @owner AS interrupted,
-                t.state = 4 AND t.owner = @owner AND g.has_result AS has_result,
+                t.state = {TaskState.Running:D} AND t.owner IS DISTINCT FROM @owner AS interrupted,
+                t.state = {TaskState.Running:D} AND t.owner = @owner AND g.has_result AS has_result,
                 coalesce(t.error_code = '{JobResultStore.NotReadCode}', false) AS unread,
                 coalesce(t.tried_alone_at > clock_timestamp() - @isolationWindow, false) AS isolated,
                     {HasFailed} AS failed
             FROM given g JOIN control.tasks t USING (tenant, request_id)
             ORDER BY t.tenant, t.request_id FOR NO KEY UPDATE OF t
         ), queued AS (
-            UPDATE control.tasks t SET {JobColumns.TransitionTo(2)}, {Lease.Release}, {SetPosition}
-            FROM found f WHERE NOT f.runs AND {IsAdmitted} AND (t.state <> 4 OR {Lease.IsExpired})
+            UPDATE control.tasks t SET {JobColumns.TransitionTo(TaskState.Queued)}, {Lease.Release}, {SetPosition}
+            FROM found f WHERE NOT f.runs AND {IsAdmitted} AND (t.state <> {TaskState.Running:D} OR {Lease.IsExpired})
         ), running AS (
-            UPDATE control.tasks t SET {JobColumns.TransitionTo(2, 4)}, attempts = t.attempts + 1,
-                {Lease.Acquire("@owner", "@leaseDuration")}, {SetPosition}
+            UPDATE control.tasks t SET {JobColumns.TransitionTo(TaskState.Queued, TaskState.Running)},
+                attempts = t.attempts + 1, {Lease.Acquire("@owner", "@leaseDuration")}, {SetPosition}
             FROM found f WHERE f.runs AND {IsAdmitted}
         )
-        SELECT i, CASE WHEN NOT same THEN 3 WHEN unread THEN 5 WHEN state >= 7 THEN 2 WHEN failed THEN 7
-            WHEN has_result THEN 2 WHEN interrupted AND isolated THEN 6 WHEN interrupted THEN 4 ELSE 1 END
+        SELECT i, CASE WHEN NOT same THEN {Admission.Conflict:D} WHEN unread THEN {Admission.TooLate:D}
+            WHEN state >= {JobColumns.FirstFinal} THEN {Admission.Finished:D} WHEN failed THEN {Admission.Failed:D}
+            WHEN has_result THEN {Admission.Finished:D}
+            WHEN interrupted AND isolated THEN {Admission.InterruptedInIsolation:D}
+            WHEN interrupted THEN {Admission.Interrupted:D} ELSE {Admission.Execute:D} END
         FROM found WHERE same OR NOT is_replaceable
         """;
 
     static readonly string ClaimSql = $"""
         WITH seen AS (
-            SELECT state, state = 4 AND owner IS DISTINCT FROM $3 AS taken, {Lease.IsExpired} AS expired,
+            SELECT state, state = {TaskState.Running:D} AND owner IS DISTINCT FROM $3 AS taken, {Lease.IsExpired} AS expired,
                 digest = $6 AS same, {HasFailed} AS failed
             FROM control.tasks t WHERE tenant = $1 AND request_id = $2 FOR NO KEY UPDATE
         ), claimed AS (
-            UPDATE control.tasks t SET {JobColumns.TransitionTo(3, 4)}, attempts = t.attempts + 1, {Lease.Acquire(
-            "$3",
-            "$4"
-        )},
+            UPDATE control.tasks t SET {JobColumns.TransitionTo(TaskState.Scheduled, TaskState.Running)},
+                attempts = t.attempts + 1, {Lease.Acquire("$3", "$4")},
                 tried_alone_at = CASE WHEN $5 THEN clock_timestamp() ELSE t.tried_alone_at END
-            FROM seen WHERE t.tenant = $1 AND t.request_id = $2 AND seen.state < 7 AND seen.same AND NOT seen.failed
-                AND (NOT seen.taken OR (seen.expired AND $5))
+            FROM seen WHERE t.tenant = $1 AND t.request_id = $2 AND seen.state < {JobColumns.FirstFinal} AND seen.same
+                AND NOT seen.failed AND (NOT seen.taken OR (seen.expired AND $5))
         )
-        SELECT CASE WHEN state >= 7 OR NOT same THEN 2 WHEN failed THEN 5 WHEN NOT taken THEN 1
-            WHEN NOT expired THEN 3 WHEN $5 THEN 1 ELSE 4 END
+        SELECT CASE WHEN state >= {JobColumns.FirstFinal} OR NOT same THEN {Claim.Finished:D} WHEN failed THEN {Claim.Failed:D}
+            WHEN NOT taken THEN {Claim.Acquired:D} WHEN NOT expired THEN {Claim.Leased:D}
+            WHEN $5 THEN {Claim.Acquired:D} ELSE {Claim.LeaseExpired:D} END
         FROM seen
         """;
 
@@ -149,11 +154,11 @@ sealed class JobExecutionStore(NpgsqlDataSource database, string owner, TimeSpan
             WHERE {IsOwnedJob} AND t.lease_until < {Lease.ExpiresAt("$4 * 0.7")}
         )
         SELECT tenant, request_id FROM control.tasks JOIN given USING (tenant, request_id)
-        WHERE state >= 7 OR (state = 4 AND owner IS DISTINCT FROM $3)
+        WHERE state >= {JobColumns.FirstFinal} OR (state = {TaskState.Running:D} AND owner IS DISTINCT FROM $3)
         """;
 
-    static readonly string RequeueSql = ReleaseSql(2),
-        RetrySql = ReleaseSql(5, 6);
+    static readonly string RequeueSql = ReleaseSql(TaskState.Queued),
+        RetrySql = ReleaseSql(TaskState.Failed, TaskState.Retrying);
 
     public string Owner => owner;
 
@@ -254,7 +259,7 @@ sealed class JobExecutionStore(NpgsqlDataSource database, string owner, TimeSpan
         return rows.ConvertAll(r => (new JobKey(r.Tenant, r.Id), new JobError(r.Code, r.Message, r.Path)));
     }
 
-    static string ReleaseSql(params int[] states) =>
+    static string ReleaseSql(params TaskState[] states) =>
         $"""
             UPDATE control.tasks t SET {JobColumns.TransitionTo(states)}, {Lease.Release}, tried_alone_at = NULL
             FROM unnest($1, $2) AS g(tenant, request_id) WHERE {IsOwnedJob}

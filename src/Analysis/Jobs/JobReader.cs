@@ -94,25 +94,26 @@ sealed class JobReader(NpgsqlDataSource database)
         FROM control.tasks WHERE tenant = $1 AND request_id = $2
         """;
 
-    const string FinishedSql = """
+    static readonly string FinishedSql = $"""
         SELECT g.tenant, g.request_id
         FROM unnest($1, $2) AS g(tenant, request_id) LEFT JOIN control.tasks t USING (tenant, request_id)
-        WHERE t.state >= 7 OR t.state IS NULL
+        WHERE t.state >= {JobColumns.FirstFinal} OR t.state IS NULL
         """;
 
-    const string StatisticsSql = """
+    static readonly string StatisticsSql = $"""
         SELECT algorithm, tasks, unfinished, completed, abandoned, cancelled,
             abandoned::float8 / nullif(completed + abandoned, 0) AS failure_share,
             execution[1] AS p50_ms, execution[2] AS p95_ms, total[1] AS answered_p50_ms, total[2] AS answered_p95_ms
         FROM (
-            SELECT algorithm, count(*) AS tasks, count(*) FILTER (WHERE state < 7) AS unfinished,
-                count(*) FILTER (WHERE state = 7) AS completed, count(*) FILTER (WHERE state = 8) AS abandoned,
-                count(*) FILTER (WHERE state = 9) AS cancelled,
+            SELECT algorithm, count(*) AS tasks, count(*) FILTER (WHERE state < {JobColumns.FirstFinal}) AS unfinished,
+                count(*) FILTER (WHERE state = {TaskState.Completed:D}) AS completed,
+                count(*) FILTER (WHERE state = {TaskState.Abandoned:D}) AS abandoned,
+                count(*) FILTER (WHERE state = {TaskState.Cancelled:D}) AS cancelled,
                 percentile_cont(ARRAY[0.5, 0.95]) WITHIN GROUP (ORDER BY (metadata ->> 'duration_ms')::float8)
-                    FILTER (WHERE state = 7) AS execution,
+                    FILTER (WHERE state = {TaskState.Completed:D}) AS execution,
                 percentile_cont(ARRAY[0.5, 0.95])
                     WITHIN GROUP (ORDER BY extract(epoch FROM finished_at - submitted_at)::float8 * 1000)
-                    FILTER (WHERE state IN (7, 8)) AS total
+                    FILTER (WHERE state IN ({TaskState.Completed:D}, {TaskState.Abandoned:D})) AS total
             FROM control.tasks WHERE submitted_at > clock_timestamp() - $1 AND ($2::text IS NULL OR tenant = $2)
             GROUP BY algorithm
         ) a

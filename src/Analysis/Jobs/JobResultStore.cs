@@ -10,9 +10,11 @@ sealed class JobResultStore(NpgsqlDataSource database)
 
     const int BatchSize = 5000;
 
-    const string OverdueSql = """
+    static readonly string IsInProgress = $"state BETWEEN {TaskState.Queued:D} AND {TaskState.Retrying:D}";
+
+    static readonly string OverdueSql = $"""
         SELECT count(*) FROM control.tasks
-        WHERE submitted_at BETWEEN clock_timestamp() - $2 AND clock_timestamp() - $1 AND state BETWEEN 2 AND 6
+        WHERE submitted_at BETWEEN clock_timestamp() - $2 AND clock_timestamp() - $1 AND {IsInProgress}
         """;
 
     static readonly string WriteSql = $"""
@@ -21,26 +23,28 @@ sealed class JobResultStore(NpgsqlDataSource database)
             error_code = g.code, error_message = g.message, error_path = g.path, metadata = g.metadata
         FROM unnest(@tenants, @requestIds, @states, @results::json[], @codes, @messages, @paths, @metadata::json[],
             @digests) AS g(tenant, request_id, state, result, code, message, path, metadata, digest)
-        WHERE t.tenant = g.tenant AND t.request_id = g.request_id AND t.state < 7
+        WHERE t.tenant = g.tenant AND t.request_id = g.request_id AND t.state < {JobColumns.FirstFinal}
             AND (g.digest IS NULL OR g.digest = encode(t.digest, 'hex'))
         """;
 
     static readonly string AbandonUnreadSql = AbandonSql(
         "No processor read the job from its Kafka topic in time.",
-        "state = 1 AND submitted_at < clock_timestamp() - $1"
+        $"state = {TaskState.Submitted:D} AND submitted_at < clock_timestamp() - $1"
     );
 
     static readonly string AbandonLostSql = AbandonSql(
         "Kafka lost the request or the result of the job.",
-        """
-        state BETWEEN 2 AND 6 AND (lease_until > clock_timestamp()) IS NOT TRUE
+        $"""
+        {IsInProgress} AND (lease_until > clock_timestamp()) IS NOT TRUE
             AND submitted_at < $1 AND entered[cardinality(entered)] < $1
         """
     );
 
     static string AbandonSql(string cause, string condition) =>
         $"""
-            UPDATE control.tasks t SET {JobColumns.Finish("8")}, error_code = '{NotReadCode}', error_path = '',
+            UPDATE control.tasks t SET {JobColumns.Finish(
+                TaskState.Abandoned
+            )}, error_code = '{NotReadCode}', error_path = '',
                 error_message = '{cause} Send the same request again.'
             WHERE (tenant, request_id) IN (
                 SELECT tenant, request_id FROM control.tasks WHERE {condition}

@@ -18,11 +18,12 @@ sealed class JobSubmissionStore(NpgsqlDataSource database)
 {
     const string IsSameJob = "tenant = $1 AND request_id = $2 AND digest = $3";
 
-    const string IsAbandonedUnread = $"(state = 8 AND error_code = '{JobResultStore.NotReadCode}')";
+    static readonly string IsAbandonedUnread =
+        $"(state = {TaskState.Abandoned:D} AND error_code = '{JobResultStore.NotReadCode}')";
 
-    const string InsertSql = """
+    static readonly string InsertSql = $"""
         INSERT INTO control.tasks (tenant, request_id, digest, algorithm, priority, state, states, entered, submitted_at)
-        VALUES ($1, $2, $3, $4, $5, 1, '{1}', ARRAY[clock_timestamp()], clock_timestamp())
+        VALUES ($1, $2, $3, $4, $5, {TaskState.Submitted:D}, ARRAY[{TaskState.Submitted:D}], ARRAY[clock_timestamp()], clock_timestamp())
         ON CONFLICT DO NOTHING RETURNING submitted_at
         """;
 
@@ -31,15 +32,15 @@ sealed class JobSubmissionStore(NpgsqlDataSource database)
     /// keeps an earlier, failed submission from deleting the row. A job that has already timed out starts over, because
     /// it never ran.
     /// </summary>
-    const string ResubmitSql = $$"""
+    static readonly string ResubmitSql = $"""
         WITH again AS (
-            UPDATE control.tasks SET state = 1, states = '{1}', entered = ARRAY[clock_timestamp()],
-                submitted_at = clock_timestamp(), finished_at = NULL,
+            UPDATE control.tasks SET state = {TaskState.Submitted:D}, states = ARRAY[{TaskState.Submitted:D}],
+                entered = ARRAY[clock_timestamp()], submitted_at = clock_timestamp(), finished_at = NULL,
                 error_code = NULL, error_message = NULL, error_path = NULL
-            WHERE {{IsSameJob}} AND (state = 1 OR {{IsAbandonedUnread}}) RETURNING submitted_at
+            WHERE {IsSameJob} AND (state = {TaskState.Submitted:D} OR {IsAbandonedUnread}) RETURNING submitted_at
         )
         SELECT state, digest = $3 AS is_same, (SELECT submitted_at FROM again) AS resubmitted_at,
-            coalesce({{IsAbandonedUnread}}, false) AS is_unread, is_replaceable
+            coalesce({IsAbandonedUnread}, false) AS is_unread, is_replaceable
         FROM control.tasks t WHERE tenant = $1 AND request_id = $2
         """;
 
@@ -48,8 +49,8 @@ sealed class JobSubmissionStore(NpgsqlDataSource database)
         """;
 
     static readonly string CancelSql = $"""
-        UPDATE control.tasks t SET {JobColumns.Finish("9")}, lease_until = NULL
-        WHERE tenant = $1 AND request_id = $2 AND state < 7
+        UPDATE control.tasks t SET {JobColumns.Finish(TaskState.Cancelled)}, lease_until = NULL
+        WHERE tenant = $1 AND request_id = $2 AND state < {JobColumns.FirstFinal}
         """;
 
     /// <summary>
@@ -102,7 +103,11 @@ sealed class JobSubmissionStore(NpgsqlDataSource database)
     /// because that submission may have succeeded.
     /// </param>
     public Task RemoveAsync(NewJob job, DateTime submittedAt, CancellationToken cancellationToken) =>
-        Command($"DELETE FROM control.tasks WHERE {IsSameJob} AND submitted_at = $4 AND state = 1", job, submittedAt)
+        Command(
+                $"DELETE FROM control.tasks WHERE {IsSameJob} AND submitted_at = $4 AND state = {TaskState.Submitted:D}",
+                job,
+                submittedAt
+            )
             .RunAsync(cancellationToken);
 
     /// <returns>False if the job doesn't exist or has finished.</returns>

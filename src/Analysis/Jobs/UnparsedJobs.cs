@@ -8,8 +8,9 @@ namespace Pipeline.Analysis.Jobs;
 /// </summary>
 static class UnparsedJobs
 {
-    const string ReplaceSql = """
-        UPDATE control.tasks t SET digest = $3, algorithm = $4, priority = $5, state = 1, states = ARRAY[1],
+    static readonly string ReplaceSql = $"""
+        UPDATE control.tasks t SET digest = $3, algorithm = $4, priority = $5,
+            state = {TaskState.Submitted:D}, states = ARRAY[{TaskState.Submitted:D}],
             entered = ARRAY[clock_timestamp()], submitted_at = least(clock_timestamp(), $6), finished_at = NULL,
             result = NULL, metadata = NULL, error_code = NULL, error_message = NULL, error_path = NULL,
             log_topic = NULL, log_partition = NULL, log_offset = NULL, is_replaceable = $7

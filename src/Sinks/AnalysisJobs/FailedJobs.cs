@@ -1,3 +1,4 @@
+using Pipeline.Contracts.Analysis;
 using Pipeline.Sinks.Postgres.Events;
 using Pipeline.Sinks.Postgres.Events.Outcomes;
 
@@ -15,14 +16,14 @@ static class FailedJobs
     /// Returns the updated jobs, and those whose rows were deleted by retention or an erasure. A deleted job's dead
     /// letter is still stored, unless the erasure covers it.
     /// </summary>
-    const string RecordSql = """
+    static readonly string RecordSql = $"""
         WITH given AS (
             SELECT * FROM unnest($1, $2, $3, $4, $5, $6) WITH ORDINALITY
                 AS g(tenant, request_id, digest, code, message, path, i)
         ), recorded AS (
             UPDATE control.tasks t SET error_code = g.code, error_message = g.message, error_path = g.path FROM given g
-            WHERE t.tenant = g.tenant AND t.request_id = g.request_id AND t.digest = g.digest AND t.state < 7
-                AND (t.state <> 4 OR t.owner = $7)
+            WHERE t.tenant = g.tenant AND t.request_id = g.request_id AND t.digest = g.digest AND t.state < {JobColumns.FirstFinal}
+                AND (t.state <> {TaskState.Running:D} OR t.owner = $7)
             RETURNING g.i
         )
         SELECT i FROM recorded

@@ -1,9 +1,8 @@
+using Pipeline.Contracts.Analysis;
+
 namespace Pipeline.Sinks.AnalysisJobs;
 
-/// <summary>
-/// SQL for <c>control.tasks</c> under the alias <c>t</c>. States are the numbers of <c>TaskState</c>: 1 submitted,
-/// 2 queued, 3 scheduled, 4 running, 5 failed, 6 retrying, and the final ones 7 completed, 8 abandoned, 9 cancelled.
-/// </summary>
+/// <summary>SQL for <c>control.tasks</c> under the alias <c>t</c>. States are the numbers of <see cref="TaskState"/>.</summary>
 static class JobColumns
 {
     /// <summary>
@@ -11,6 +10,9 @@ static class JobColumns
     /// processes reaches the limit.
     /// </summary>
     const int MaxTransitions = 200;
+
+    /// <summary>A job has finished if its state is at least this.</summary>
+    public const int FirstFinal = (int)TaskState.Completed;
 
     /// <summary>
     /// Precedes a statement that joins a batch with the table. A plan that was cached while the table was small would
@@ -20,17 +22,20 @@ static class JobColumns
         "DO 'BEGIN SET LOCAL plan_cache_mode = force_custom_plan; SET LOCAL random_page_cost = 1.1; END';";
 
     /// <summary>Returns SET clauses that move a job through these states, ending in the last one.</summary>
-    public static string TransitionTo(params int[] states) =>
+    public static string TransitionTo(params TaskState[] states) =>
         $"""
-            state = {states[^1]},
+            state = {states[^1]:D},
             states = CASE WHEN cardinality(t.states) < {MaxTransitions}
-                THEN {AppendStates(string.Join(", ", states))} ELSE t.states END,
+                THEN {AppendStates(string.Join(", ", states.Select(s => (int)s)))} ELSE t.states END,
             entered = CASE WHEN cardinality(t.states) < {MaxTransitions} THEN {AppendTimestamps(
                 states.Length
             )} ELSE t.entered END
             """;
 
     /// <summary>Returns SET clauses for a final state, which is recorded even if the history is full.</summary>
+    public static string Finish(TaskState state) => Finish($"{state:D}");
+
+    /// <param name="state">An SQL expression.</param>
     public static string Finish(string state) =>
         $"state = {state}, states = {AppendStates(state)}, entered = {AppendTimestamps(1)}, finished_at = clock_timestamp()";
 

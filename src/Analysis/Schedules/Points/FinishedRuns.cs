@@ -41,7 +41,7 @@ sealed class FinishedRuns(WorkSessions sessions, TimeSpan writeTimeout)
                     AND l.user_id IS NOT DISTINCT FROM r.user_id AND l.group_label IS NOT DISTINCT FROM r.group_label
             ) AS is_latest
         FROM control.scheduled_runs r JOIN control.tasks t USING (tenant, request_id, digest)
-        WHERE r.points_at IS NULL AND t.state >= 7 AND r.tenant || '/' || r.schedule = ANY($1)
+        WHERE r.points_at IS NULL AND t.state >= {JobColumns.FirstFinal} AND r.tenant || '/' || r.schedule = ANY($1)
             -- An erasure deletes the points of all groups until it has finished.
             AND (r.group_label IS NULL
                 OR NOT EXISTS (SELECT FROM control.erasures e WHERE e.tenant = r.tenant AND e.finished_at IS NULL))

@@ -15,17 +15,18 @@ sealed class RunJobs(NpgsqlDataSource database)
         WHERE r.tenant = $1 AND r.schedule = $2 AND r.due_at = $3 AND r.run_id = $4
         """;
 
-    const string ErrorCode = "CASE t.state WHEN 8 THEN t.error_code WHEN 9 THEN 'cancelled' END";
+    static readonly string ErrorCode =
+        $"CASE t.state WHEN {TaskState.Abandoned:D} THEN t.error_code WHEN {TaskState.Cancelled:D} THEN 'cancelled' END";
 
-    const string ProgressSql = $"""
-        SELECT count(*) FILTER (WHERE t.state < 7) AS unfinished, bool_or({ErrorCode} = '{JobOutcome.Timeout}') IS TRUE AS has_timeout,
+    static readonly string ProgressSql = $"""
+        SELECT count(*) FILTER (WHERE t.state < {JobColumns.FirstFinal}) AS unfinished, bool_or({ErrorCode} = '{JobOutcome.Timeout}') IS TRUE AS has_timeout,
             bool_or({ErrorCode} = ANY ($5)) IS TRUE AS has_temporary_error, max(greatest(t.submitted_at, t.finished_at)) AS changed_at
         FROM {Jobs}
         """;
 
-    const string OutcomesSql = $"""
+    static readonly string OutcomesSql = $"""
         SELECT r.project_id, r.user_id, r.group_label, t.result::text, t.metadata::text, {ErrorCode}, t.error_message
-        FROM {Jobs} AND t.state >= 7 ORDER BY r.project_id, r.user_id, r.group_label
+        FROM {Jobs} AND t.state >= {JobColumns.FirstFinal} ORDER BY r.project_id, r.user_id, r.group_label
         """;
 
     /// <summary>
@@ -35,14 +36,16 @@ sealed class RunJobs(NpgsqlDataSource database)
         WITH ended AS (
             SELECT tenant, request_id FROM control.scheduled_runs r WHERE is_open AND NOT EXISTS (
                 SELECT FROM control.schedules s WHERE (s.tenant, s.name, s.due_at, s.run_id) = (r.tenant, r.schedule, r.due_at, r.run_id)
-                    AND s.phase <> 0 AND {ScheduleStates.IsActive} AND {ScheduleStates.IsListed})
+                    AND s.phase <> {RunPhase.Done:D} AND {ScheduleStates.IsActive} AND {ScheduleStates.IsListed})
             FOR UPDATE SKIP LOCKED
         ), closed AS (
             UPDATE control.scheduled_runs r SET is_open = false WHERE (tenant, request_id) IN (SELECT * FROM ended)
-                AND NOT EXISTS (SELECT FROM control.tasks t WHERE (t.tenant, t.request_id) = (r.tenant, r.request_id) AND state < 7)
+                AND NOT EXISTS (SELECT FROM control.tasks t WHERE (t.tenant, t.request_id) = (r.tenant, r.request_id) AND state < {JobColumns.FirstFinal})
         )
-        UPDATE control.tasks t SET {JobColumns.Finish("9")}, lease_until = NULL WHERE (tenant, request_id) IN (
-            SELECT tenant, request_id FROM control.tasks JOIN ended USING (tenant, request_id) WHERE state < 7
+        UPDATE control.tasks t SET {JobColumns.Finish(
+            TaskState.Cancelled
+        )}, lease_until = NULL WHERE (tenant, request_id) IN (
+            SELECT tenant, request_id FROM control.tasks JOIN ended USING (tenant, request_id) WHERE state < {JobColumns.FirstFinal}
             FOR NO KEY UPDATE OF tasks SKIP LOCKED)
         """;
 

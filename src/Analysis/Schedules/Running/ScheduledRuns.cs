@@ -18,7 +18,7 @@ sealed class ScheduledRuns(NpgsqlDataSource database, IPersonMerges merges)
     const int BatchSize = 500;
 
     /// <summary>Locks the member rows, so a concurrent erasure either waits or has already removed the user.</summary>
-    const string SubmitSql = """
+    static readonly string SubmitSql = $"""
         WITH given AS (
             SELECT * FROM unnest(@tenants, @requestIds, @digests, @algorithms, @priorities, @schedules, @dueAt,
                 @projectIds, @userIds, @groupValues, @groupLabels, @runIds)
@@ -46,7 +46,8 @@ sealed class ScheduledRuns(NpgsqlDataSource database, IPersonMerges merges)
         ), job AS (
             INSERT INTO control.tasks
                 (tenant, request_id, digest, algorithm, priority, state, states, entered, submitted_at)
-            SELECT tenant, request_id, digest, algorithm, priority, 1, '{1}', ARRAY[clock_timestamp()], clock_timestamp()
+            SELECT tenant, request_id, digest, algorithm, priority, {TaskState.Submitted:D}, ARRAY[{TaskState.Submitted:D}],
+                ARRAY[clock_timestamp()], clock_timestamp()
             FROM run JOIN given USING (tenant, request_id) ORDER BY tenant, request_id ON CONFLICT DO NOTHING
         )
         SELECT tenant, request_id FROM run
@@ -92,7 +93,7 @@ sealed class ScheduledRuns(NpgsqlDataSource database, IPersonMerges merges)
             SELECT r.tenant, r.request_id
             FROM control.scheduled_runs r JOIN control.tasks t USING (tenant, request_id, digest)
             WHERE r.produced_at IS NULL AND {Lease.IsExpiredSince("r.claimed_at", "$2")}
-                AND r.tenant || '/' || r.schedule = ANY($1) AND t.state = 1
+                AND r.tenant || '/' || r.schedule = ANY($1) AND t.state = {TaskState.Submitted:D}
             LIMIT {BatchSize} FOR UPDATE OF r SKIP LOCKED)
         RETURNING tenant, request_id, schedule, due_at, project_id, user_id, group_value, group_label, run_id, digest
         """;
