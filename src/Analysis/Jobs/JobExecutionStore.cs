@@ -129,8 +129,8 @@ sealed class JobExecutionStore(NpgsqlDataSource database, string owner, TimeSpan
 
     static readonly string ClaimSql = $"""
         WITH seen AS (
-            SELECT state, state = {TaskState.Running:D} AND owner IS DISTINCT FROM $3 AS taken, {Lease.IsExpired} AS expired,
-                digest = $6 AS same, {HasFailed} AS failed
+            SELECT state, state = {TaskState.Running:D} AND owner IS DISTINCT FROM $3 AS taken,
+                {Lease.IsExpired} AS expired, digest = $6 AS same, {HasFailed} AS failed
             FROM control.tasks t WHERE tenant = $1 AND request_id = $2 FOR NO KEY UPDATE
         ), claimed AS (
             UPDATE control.tasks t SET {JobColumns.TransitionTo(TaskState.Scheduled, TaskState.Running)},
@@ -139,9 +139,9 @@ sealed class JobExecutionStore(NpgsqlDataSource database, string owner, TimeSpan
             FROM seen WHERE t.tenant = $1 AND t.request_id = $2 AND seen.state < {JobColumns.FirstFinal} AND seen.same
                 AND NOT seen.failed AND (NOT seen.taken OR (seen.expired AND $5))
         )
-        SELECT CASE WHEN state >= {JobColumns.FirstFinal} OR NOT same THEN {Claim.Finished:D} WHEN failed THEN {Claim.Failed:D}
-            WHEN NOT taken THEN {Claim.Acquired:D} WHEN NOT expired THEN {Claim.Leased:D}
-            WHEN $5 THEN {Claim.Acquired:D} ELSE {Claim.LeaseExpired:D} END
+        SELECT CASE WHEN state >= {JobColumns.FirstFinal} OR NOT same THEN {Claim.Finished:D}
+            WHEN failed THEN {Claim.Failed:D} WHEN NOT taken THEN {Claim.Acquired:D}
+            WHEN NOT expired THEN {Claim.Leased:D} WHEN $5 THEN {Claim.Acquired:D} ELSE {Claim.LeaseExpired:D} END
         FROM seen
         """;
 

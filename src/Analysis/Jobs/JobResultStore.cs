@@ -42,9 +42,8 @@ sealed class JobResultStore(NpgsqlDataSource database)
 
     static string AbandonSql(string cause, string condition) =>
         $"""
-            UPDATE control.tasks t SET {JobColumns.Finish(
-                TaskState.Abandoned
-            )}, error_code = '{NotReadCode}', error_path = '',
+            UPDATE control.tasks t SET {JobColumns.Finish(TaskState.Abandoned)},
+                error_code = '{NotReadCode}', error_path = '',
                 error_message = '{cause} Send the same request again.'
             WHERE (tenant, request_id) IN (
                 SELECT tenant, request_id FROM control.tasks WHERE {condition}

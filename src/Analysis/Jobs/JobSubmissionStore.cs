@@ -23,7 +23,8 @@ sealed class JobSubmissionStore(NpgsqlDataSource database)
 
     static readonly string InsertSql = $"""
         INSERT INTO control.tasks (tenant, request_id, digest, algorithm, priority, state, states, entered, submitted_at)
-        VALUES ($1, $2, $3, $4, $5, {TaskState.Submitted:D}, ARRAY[{TaskState.Submitted:D}], ARRAY[clock_timestamp()], clock_timestamp())
+        VALUES ($1, $2, $3, $4, $5, {TaskState.Submitted:D}, ARRAY[{TaskState.Submitted:D}],
+            ARRAY[clock_timestamp()], clock_timestamp())
         ON CONFLICT DO NOTHING RETURNING submitted_at
         """;
 

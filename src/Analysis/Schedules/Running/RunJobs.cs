@@ -19,7 +19,8 @@ sealed class RunJobs(NpgsqlDataSource database)
         $"CASE t.state WHEN {TaskState.Abandoned:D} THEN t.error_code WHEN {TaskState.Cancelled:D} THEN 'cancelled' END";
 
     static readonly string ProgressSql = $"""
-        SELECT count(*) FILTER (WHERE t.state < {JobColumns.FirstFinal}) AS unfinished, bool_or({ErrorCode} = '{JobOutcome.Timeout}') IS TRUE AS has_timeout,
+        SELECT count(*) FILTER (WHERE t.state < {JobColumns.FirstFinal}) AS unfinished,
+            bool_or({ErrorCode} = '{JobOutcome.Timeout}') IS TRUE AS has_timeout,
             bool_or({ErrorCode} = ANY ($5)) IS TRUE AS has_temporary_error, max(greatest(t.submitted_at, t.finished_at)) AS changed_at
         FROM {Jobs}
         """;
@@ -40,12 +41,13 @@ sealed class RunJobs(NpgsqlDataSource database)
             FOR UPDATE SKIP LOCKED
         ), closed AS (
             UPDATE control.scheduled_runs r SET is_open = false WHERE (tenant, request_id) IN (SELECT * FROM ended)
-                AND NOT EXISTS (SELECT FROM control.tasks t WHERE (t.tenant, t.request_id) = (r.tenant, r.request_id) AND state < {JobColumns.FirstFinal})
+                AND NOT EXISTS (SELECT FROM control.tasks t WHERE (t.tenant, t.request_id) = (r.tenant, r.request_id)
+                    AND state < {JobColumns.FirstFinal})
         )
-        UPDATE control.tasks t SET {JobColumns.Finish(
-            TaskState.Cancelled
-        )}, lease_until = NULL WHERE (tenant, request_id) IN (
-            SELECT tenant, request_id FROM control.tasks JOIN ended USING (tenant, request_id) WHERE state < {JobColumns.FirstFinal}
+        UPDATE control.tasks t SET {JobColumns.Finish(TaskState.Cancelled)}, lease_until = NULL
+        WHERE (tenant, request_id) IN (
+            SELECT tenant, request_id FROM control.tasks JOIN ended USING (tenant, request_id)
+            WHERE state < {JobColumns.FirstFinal}
             FOR NO KEY UPDATE OF tasks SKIP LOCKED)
         """;
 

@@ -2,7 +2,10 @@ using System.Buffers.Text;
 
 namespace Pipeline.Hosting.Http.Queries;
 
-/// <summary>The sort key of the last row of a page.</summary>
+/// <summary>
+/// The sort key of the last row of a page. Don't change a key's parts, because during an upgrade one version of Ingest
+/// reads the cursors that another wrote.
+/// </summary>
 interface IPageKey<TSelf>
     where TSelf : class, IPageKey<TSelf>
 {
