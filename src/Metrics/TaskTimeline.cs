@@ -72,5 +72,7 @@ static class TaskTimeline
     }
 
     static string? Of(TaskMark? mark, long slot) =>
-        mark is { } known && known.StartUs > ((slot + 1) * SlotUs) - (Lookback.Ticks / 10) ? known.TaskId : null;
+        mark is { } known && known.StartUs > ((slot + 1) * SlotUs) - (long)Lookback.TotalMicroseconds
+            ? known.TaskId
+            : null;
 }

@@ -90,9 +90,8 @@ sealed class JsonFields(string path)
     }
 
     /// <summary>The range of <see cref="DateTimeOffset"/>. A UTC offset can push a valid time outside it.</summary>
-    static readonly long MinTimeUs =
-            (DateTimeOffset.MinValue - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond,
-        MaxTimeUs = (DateTimeOffset.MaxValue - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
+    static readonly long MinTimeUs = DateTimeOffset.MinValue.ToUnixUs(),
+        MaxTimeUs = DateTimeOffset.MaxValue.ToUnixUs();
 
     public DateTimeOffset? ReadTime(ref Utf8JsonReader reader)
     {

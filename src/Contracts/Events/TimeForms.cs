@@ -37,13 +37,10 @@ public static class TimeForms
 
     /// <summary>Formats a result of <see cref="TryParse"/> as RFC 3339.</summary>
     public static string Write(long unixMicroseconds) =>
-        DateTime
-            .UnixEpoch.AddTicks(unixMicroseconds * TimeSpan.TicksPerMicrosecond)
-            .ToString("yyyy-MM-dd'T'HH:mm:ss.ffffff'Z'", CultureInfo.InvariantCulture);
+        UnixTime.FromUs(unixMicroseconds).ToString("yyyy-MM-dd'T'HH:mm:ss.ffffff'Z'", CultureInfo.InvariantCulture);
 
     static bool IsInDateTimeRange(long us) =>
-        us >= (DateTime.MinValue - DateTime.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond
-        && us < (MaxSeconds + 1) * Rfc3339.MicrosecondsPerSecond;
+        us >= DateTime.MinValue.ToUnixUs() && us < (MaxSeconds + 1) * Rfc3339.MicrosecondsPerSecond;
 
     static bool TryParseUnixTime(ReadOnlySpan<byte> text, out long us)
     {

@@ -24,8 +24,6 @@ static class QueryTime
             : text;
     }
 
-    public static DateTime FromUnixUs(long us) => DateTime.UnixEpoch.AddTicks(us * 10);
-
     public static string Format(DateTime utc) =>
         utc.ToString("yyyy-MM-dd'T'HH:mm:ss.FFFFFF'Z'", CultureInfo.InvariantCulture);
 

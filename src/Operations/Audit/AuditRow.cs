@@ -49,7 +49,7 @@ sealed record AuditRow(string Kind, string MadeBy, string Method, string Path, s
     {
         using var content = new MemoryStream();
         Write(content, BigEndian(Id));
-        Write(content, BigEndian((At - DateTime.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond));
+        Write(content, BigEndian(At.ToUnixUs()));
         foreach (var text in (ReadOnlySpan<string?>)[Kind, MadeBy, Method, Path, Query, Body, Key])
             Write(content, text is null ? null : Encoding.UTF8.GetBytes(text));
         Write(content, Status is { } status ? BigEndian(status) : null);

@@ -47,7 +47,7 @@ static class TailEntries
         {
             Name = ReadName(parsed, text),
             Timestamp = parsed.TimestampUs is >= QueryTime.CalendarStartUs and < QueryTime.CalendarEndUs
-                ? QueryTime.FromUnixUs(parsed.TimestampUs)
+                ? UnixTime.FromUs(parsed.TimestampUs)
                 : null,
             CountedDurationMs = rules.GetRules(stored).TryConvertDuration(stored.Row.DurationMs, out var us)
                 ? us / 1000.0

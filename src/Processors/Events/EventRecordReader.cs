@@ -72,7 +72,7 @@ sealed class StoredConsumeResult : ConsumeResult<byte[], byte[]>
                     Tenant = record.Tenant ?? Topics.DefaultTenant,
                     TrustHeaders = record.HeadersTrusted,
                 },
-            LoggedAtUs = (record.LoggedAt - DateTime.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond,
+            LoggedAtUs = record.LoggedAt.ToUnixUs(),
             Message = new Message<byte[], byte[]>
             {
                 Key = record.Key!,

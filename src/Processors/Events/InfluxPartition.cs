@@ -290,9 +290,7 @@ sealed class InfluxPartition(
         }
         Add(index, batch);
         if (_tombstones.Contains(origin.Tenant, userId))
-            _maybeErased.Add(
-                (batch.Count - 1, origin.Tenant, origin.EventId, DateTime.UnixEpoch.AddTicks(origin.LoggedAtUs * 10))
-            );
+            _maybeErased.Add((batch.Count - 1, origin.Tenant, origin.EventId, UnixTime.FromUs(origin.LoggedAtUs)));
     }
 
     /// <summary>

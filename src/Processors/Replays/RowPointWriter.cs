@@ -78,15 +78,13 @@ sealed class RowPointWriter(PointWriter points, PointFields fields) : IRowPointW
             row.Tenant,
             row.Tool,
             row.Record.EventId!.Value,
-            ToUnixMicroseconds(row.Record.ReceivedAt),
-            ToUnixMicroseconds(row.Record.LoggedAt),
-            ToUnixMicroseconds(row.OccurredAt),
+            row.Record.ReceivedAt.ToUnixUs(),
+            row.Record.LoggedAt.ToUnixUs(),
+            row.OccurredAt.ToUnixUs(),
             IsTimeCorrected: false,
             Header: default
         )
         {
             HeadersTrusted = true,
         };
-
-    static long ToUnixMicroseconds(DateTime time) => (time - DateTime.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
 }

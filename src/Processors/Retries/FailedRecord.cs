@@ -112,7 +112,7 @@ sealed record FailedRecord
             Key = deadLetter.Key,
             Value = deadLetter.Value,
             Headers = deadLetter.Headers,
-            AppendedAt = DateTimeOffset.UnixEpoch.AddTicks(deadLetter.LoggedAtUs * TimeSpan.TicksPerMicrosecond),
+            AppendedAt = UnixTime.FromUs(deadLetter.LoggedAtUs),
             Cause = new FailureCause(
                 deadLetter.Stage,
                 deadLetter.Kind,
@@ -140,7 +140,7 @@ sealed record FailedRecord
             Key = Key,
             Value = Value,
             Headers = Headers,
-            LoggedAtUs = (AppendedAt - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond,
+            LoggedAtUs = AppendedAt.ToUnixUs(),
             FailedFirst = FirstFailedAt,
             FailedLast = LastFailedAt,
             Attempts = Attempt,

@@ -117,7 +117,7 @@ static class DeadLetterRow
             Value = stored.Value,
             Headers = [.. stored.Headers.Select(h => h.ToPair())],
             HeadersTrusted = stored.HeadersTrusted,
-            LoggedAtUs = (stored.LoggedAt - DateTime.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond,
+            LoggedAtUs = stored.LoggedAt.ToUnixUs(),
             FailedFirst = stored.FailedFirst,
             FailedLast = stored.FailedLast,
             Attempts = stored.Attempts,

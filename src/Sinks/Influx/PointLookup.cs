@@ -62,7 +62,7 @@ sealed class PointLookup(InfluxOptions options, TimeProvider clock) : IDisposabl
 
     static string BuildQuery(ExpectedPoint point, int index)
     {
-        var microseconds = (point.OccurredAt - DateTime.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
+        var microseconds = point.OccurredAt.ToUnixUs();
         var time = EventPoint.GetTimestamp(microseconds, point.EventId);
         return string.Create(
             CultureInfo.InvariantCulture,

@@ -33,13 +33,13 @@ static class TimeParameters
                 400,
                 "unaligned_time",
                 step == TimeSpan.FromMinutes(1)
-                    ? $"{name} must be a whole minute; the nearest is {QueryTime.Format(QueryTime.FromUnixUs(nearest))}."
-                    : $"{name} must be a multiple of 15 minutes; the nearest is {QueryTime.Format(QueryTime.FromUnixUs(nearest))}."
+                    ? $"{name} must be a whole minute; the nearest is {QueryTime.Format(UnixTime.FromUs(nearest))}."
+                    : $"{name} must be a multiple of 15 minutes; the nearest is {QueryTime.Format(UnixTime.FromUs(nearest))}."
             )
             {
                 Parameter = name,
             };
-        time = QueryTime.FromUnixUs(us);
+        time = UnixTime.FromUs(us);
         time =
             time < TimeLimits.Beginning ? TimeLimits.Beginning
             : time > TimeLimits.End ? TimeLimits.End

@@ -95,9 +95,9 @@ static class StoredEvents
             new EventContext(
                 reader.GetInt64(1),
                 reader.GetGuid(2),
-                ToUnixMicroseconds(reader.GetDateTime(3)),
-                ToUnixMicroseconds(reader.GetDateTime(4)),
-                ToUnixMicroseconds(reader.GetDateTime(5)),
+                reader.GetDateTime(3).ToUnixUs(),
+                reader.GetDateTime(4).ToUnixUs(),
+                reader.GetDateTime(5).ToUnixUs(),
                 reader.GetString(6),
                 reader.IsDBNull(7) ? null : reader.GetString(7),
                 default
@@ -112,6 +112,4 @@ static class StoredEvents
         row.DropValue();
         return new StoredEvent(reader.GetInt32(0), row, TaskReference.Read(parsed, parsed.Text(value)));
     }
-
-    static long ToUnixMicroseconds(DateTime time) => (time - DateTime.UnixEpoch).Ticks / 10;
 }

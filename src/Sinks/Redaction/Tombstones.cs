@@ -94,7 +94,7 @@ sealed class Tombstones
         await using var reader = await batch.ExecuteReaderAsync(cancellationToken);
         await reader.ReadAsync(cancellationToken);
         _key = reader.GetFieldValue<byte[]>(0);
-        _undoneUntilUs = reader.IsDBNull(1) ? long.MinValue : ToUnixMicroseconds(reader.GetDateTime(1));
+        _undoneUntilUs = reader.IsDBNull(1) ? long.MinValue : reader.GetDateTime(1).ToUnixUs();
         await AddNextResultAsync(reader, _tombstones, cancellationToken);
         _erasures.Clear();
         await AddNextResultAsync(reader, _erasures, cancellationToken);
@@ -117,9 +117,9 @@ sealed class Tombstones
                 tombstones.Add(key, list = []);
             list.Add(
                 new Tombstone(
-                    ToUnixMicroseconds(reader.GetDateTime(2)),
-                    reader.IsDBNull(3) ? long.MinValue : ToUnixMicroseconds(reader.GetDateTime(3)),
-                    reader.IsDBNull(4) ? long.MaxValue : ToUnixMicroseconds(reader.GetDateTime(4)),
+                    reader.GetDateTime(2).ToUnixUs(),
+                    reader.IsDBNull(3) ? long.MinValue : reader.GetDateTime(3).ToUnixUs(),
+                    reader.IsDBNull(4) ? long.MaxValue : reader.GetDateTime(4).ToUnixUs(),
                     reader.GetBoolean(5)
                 )
             );
@@ -134,8 +134,7 @@ sealed class Tombstones
 
     public bool WasErasedBefore(EventRow row, DateTime time) =>
         Find(_erasures, row.Tenant, row.UserId)
-            ?.Exists(t => t.ReceivedUntilUs < ToUnixMicroseconds(time) && t.Covers(row.ReceivedAtUs, row.OccurredAtUs))
-        == true;
+            ?.Exists(t => t.ReceivedUntilUs < time.ToUnixUs() && t.Covers(row.ReceivedAtUs, row.OccurredAtUs)) == true;
 
     /// <summary>
     /// Checks whether a dead letter belongs to an erased user or contains one of their events (for example, in a batch
@@ -267,6 +266,4 @@ sealed class Tombstones
             : legacy is null ? found
             : [.. found, .. legacy];
     }
-
-    static long ToUnixMicroseconds(DateTime time) => (time - DateTime.UnixEpoch).Ticks / 10;
 }

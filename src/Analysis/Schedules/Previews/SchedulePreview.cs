@@ -136,7 +136,7 @@ sealed class SchedulePreview(
             return clock.GetUtcNow().UtcDateTime;
         if (!QueryTime.TryRead(TimeParameters.ExpandDate(text, zone, isEnd: false), out var unixUs))
             return null;
-        var time = QueryTime.FromUnixUs(unixUs);
+        var time = UnixTime.FromUs(unixUs);
         return time > TimeLimits.Beginning && time < TimeLimits.End ? time : null;
     }
 }

@@ -15,8 +15,7 @@ sealed class LabelStudioEventFactory(ImportSession session, string project, stri
     /// <summary>The time distinguishes changes of one object, and objects that have the same id.</summary>
     public static string SourceKey(string kind, string id, DateTimeOffset at) => $"{kind}:{id}:{Format(at)}";
 
-    public static string Format(DateTimeOffset at) =>
-        TimeForms.Write((at - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond);
+    public static string Format(DateTimeOffset at) => TimeForms.Write(at.ToUnixUs());
 
     /// <summary>Describes an annotation for the reconciliation, even if it is invalid.</summary>
     public FileRow Row(string location, string? user, DateTimeOffset created, double? totalMs, bool isSkipped) =>

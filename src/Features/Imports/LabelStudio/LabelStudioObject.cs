@@ -138,7 +138,7 @@ sealed class LabelStudioObject(JsonElement json)
             TimeForms.TryParse(Encoding.UTF8.GetBytes(text), out var us)
             || TimeForms.TryParse(Encoding.UTF8.GetBytes(text + "Z"), out us)
         )
-            return DateTimeOffset.UnixEpoch.AddTicks(us * TimeSpan.TicksPerMicrosecond);
+            return UnixTime.FromUs(us);
         SetError(Invalid, $"{name} must be a time such as 2026-12-01T09:00:00Z, but it is {Describe(value)}.");
         return null;
     }

@@ -170,7 +170,7 @@ sealed class OutlierSearch(NpgsqlDataSource database, MetricsQuery query)
     void Add(Dictionary<Key, Group> groups, StoredEvent stored, CountingRules rules)
     {
         var e = stored.Row;
-        var bucket = TimeOf(ActivityBuckets.GetBucketStart(e.OccurredAtUs));
+        var bucket = UnixTime.FromUs(ActivityBuckets.GetBucketStart(e.OccurredAtUs));
         if (
             double.IsNaN(e.DurationMs)
             || rules.TryConvertDuration(e.DurationMs, out _)
@@ -183,12 +183,10 @@ sealed class OutlierSearch(NpgsqlDataSource database, MetricsQuery query)
             e is { DurationMs: > 0, ExcludesIdleTime: false, CountsAsActiveTime: true }
             && (e.Type == EventType.Annotation || EventIdentity.IsOfSource(e.EventId));
         // About 30 years, so that an absurd value doesn't make sums imprecise.
-        var (at, ms) = (TimeOf(e.OccurredAtUs), Math.Min(e.DurationMs, 1e12));
+        var (at, ms) = (UnixTime.FromUs(e.OccurredAtUs), Math.Min(e.DurationMs, 1e12));
         var id = Outlier.IdOf(query.Tenant, at, $"{e.EventId}\n{(long)ms}");
         group.Found[(stored.LogId, e.Offset)] = isWork
             ? new(id, e.UserId, e.ProjectId, at, ms) { EventId = e.EventId }
             : null;
     }
-
-    static DateTime TimeOf(long us) => DateTime.UnixEpoch.AddTicks(us * TimeSpan.TicksPerMicrosecond);
 }

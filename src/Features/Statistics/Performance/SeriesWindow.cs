@@ -131,7 +131,7 @@ sealed record SeriesWindow(string Text, DateTime From, DateTime To, TimeSpan Ste
     static bool TryTime(string text, out DateTime time)
     {
         var read = QueryTime.TryRead(text, out var us);
-        time = read ? QueryTime.FromUnixUs(us) : default;
+        time = read ? UnixTime.FromUs(us) : default;
         return read;
     }
 

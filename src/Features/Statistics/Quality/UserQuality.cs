@@ -76,7 +76,7 @@ sealed class UserQuality(
     void AddEvent(Row stored, CountingRules rules)
     {
         var sums = BucketOf(stored.ReceivedAt);
-        var (receivedUs, occurredUs) = (UnixUs(stored.ReceivedAt), UnixUs(stored.OccurredAt));
+        var (receivedUs, occurredUs) = (stored.ReceivedAt.ToUnixUs(), stored.OccurredAt.ToUnixUs());
         sums.Received++;
         sums.Late += receivedUs - occurredUs > QualityStatement.LateThresholdUs ? 1 : 0;
 
@@ -101,6 +101,4 @@ sealed class UserQuality(
     }
 
     QualitySums BucketOf(DateTime time) => buckets[_edges.BinarySearch(time) is var i && i >= 0 ? i : ~i - 1];
-
-    static long UnixUs(DateTime time) => (time - DateTime.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
 }

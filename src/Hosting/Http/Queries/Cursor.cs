@@ -44,10 +44,7 @@ sealed record Cursor<TKey>(TKey After) : IQueryValue
         Base64Url.EncodeToString(Encoding.UTF8.GetBytes(string.Join('\n', After.ToParts().Select(Format))));
 
     static string? Format(object part) =>
-        Convert.ToString(
-            part is DateTime time ? (time - DateTime.UnixEpoch).Ticks / 10 : part,
-            CultureInfo.InvariantCulture
-        );
+        Convert.ToString(part is DateTime time ? time.ToUnixUs() : part, CultureInfo.InvariantCulture);
 }
 
 /// <summary>Keyset paging. A query fetches <c>limit + 1</c> rows to find out whether another page follows.</summary>
@@ -72,6 +69,6 @@ static class Pager
     /// <summary>Reads a time in <see cref="IPageKey{TSelf}.FromParts"/>.</summary>
     public static DateTime? ParseTime(string part) =>
         ParseNumber(part) is >= QueryTime.CalendarStartUs and < QueryTime.CalendarEndUs and var us
-            ? QueryTime.FromUnixUs(us)
+            ? UnixTime.FromUs(us)
             : null;
 }

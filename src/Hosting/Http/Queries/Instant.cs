@@ -6,7 +6,7 @@ readonly record struct Instant(DateTime Utc) : IQueryValue
     public static bool TryParse(string? text, out Instant instant)
     {
         var isValid = QueryTime.TryRead(text ?? "", out var us);
-        instant = isValid ? new Instant(QueryTime.FromUnixUs(us)) : default;
+        instant = isValid ? new Instant(UnixTime.FromUs(us)) : default;
         return isValid;
     }
 

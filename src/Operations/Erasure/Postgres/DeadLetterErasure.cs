@@ -77,7 +77,7 @@ static class DeadLetterErasure
         request is { From: null, To: null }
         || (
             timestampUs is { } us
-            && DateTime.UnixEpoch.AddTicks(us * TimeSpan.TicksPerMicrosecond) is var at
+            && UnixTime.FromUs(us) is var at
             && at >= request.OccurredFrom
             && at < request.OccurredTo
         );

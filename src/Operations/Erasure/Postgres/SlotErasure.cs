@@ -19,7 +19,7 @@ static class SlotErasure
     /// <summary>The bucket of the earliest slot of any erased event. It can be before the range.</summary>
     public static DateTime Begin(ErasureRequest request, UserScan scan, StoredCountingRules rules)
     {
-        var from = (request.OccurredFrom - DateTime.UnixEpoch).Ticks / 10;
+        var from = request.OccurredFrom.ToUnixUs();
         var begin = scan
             .Erased.Select(e => ActivityBuckets.GetBucketStart(rules.GetRules(e).GetStartUs(e.Row)))
             .Append(from)
@@ -45,10 +45,7 @@ static class SlotErasure
             await session
                 .Command(Clear, request.Tenant, request.UserId, begin, request.OccurredFrom)
                 .RunAsync(cancellationToken);
-        var (beginUs, toUs) = (
-            (begin - DateTime.UnixEpoch).Ticks / 10,
-            (request.OccurredTo - DateTime.UnixEpoch).Ticks / 10
-        );
+        var (beginUs, toUs) = (begin.ToUnixUs(), request.OccurredTo.ToUnixUs());
         foreach (var stored in scan.Adjacent)
             // An event that ended before the cleared slots has none among them. A later event lost only the slots
             // that were in rows before the end of the range.

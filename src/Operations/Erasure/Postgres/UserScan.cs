@@ -11,9 +11,9 @@ namespace Pipeline.Operations.Erasure.Postgres;
 /// </summary>
 sealed class UserScan(ErasureRequest request)
 {
-    readonly long _from = Us(request.OccurredFrom),
-        _to = Us(request.OccurredTo),
-        _until = Us(request.ReceivedUntil);
+    readonly long _from = request.OccurredFrom.ToUnixUs(),
+        _to = request.OccurredTo.ToUnixUs(),
+        _until = request.ReceivedUntil.ToUnixUs();
     readonly HashSet<(bool IsTask, SubjectKey Key)> _subjects = [];
 
     /// <summary>The events to delete, without their bytes.</summary>
@@ -160,6 +160,4 @@ sealed class UserScan(ErasureRequest request)
         && stored.Row.ReceivedAtUs <= _until
         && stored.Row.OccurredAtUs >= _from
         && stored.Row.OccurredAtUs < _to;
-
-    static long Us(DateTime time) => (time - DateTime.UnixEpoch).Ticks / 10;
 }

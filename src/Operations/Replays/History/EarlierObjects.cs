@@ -25,7 +25,7 @@ sealed class EarlierObjects(NpgsqlConnection session, string revision, string li
     const string TaskTimes = "o.submitted_at, o.item_at, o.modified_at";
 
     readonly RowBuffer _buffer = new();
-    readonly long _beforeUs = (before - DateTime.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
+    readonly long _beforeUs = before.ToUnixUs();
 
     public async Task CopyAsync(CancellationToken cancellationToken)
     {

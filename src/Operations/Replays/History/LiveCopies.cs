@@ -102,7 +102,7 @@ sealed class LiveCopies(NpgsqlDataSource database)
         // Without broker timestamps, a record is logged when it is read. Erasures and data quality depend on that time.
         foreach (var deadLetter in batch.DeadLetters)
             if (deadLetters.TryGetValue(deadLetter.Offset, out var live))
-                deadLetter.LoggedAtUs = (live.LoggedAt - DateTime.UnixEpoch).Ticks / 10;
+                deadLetter.LoggedAtUs = live.LoggedAt.ToUnixUs();
     }
 
     /// <summary>

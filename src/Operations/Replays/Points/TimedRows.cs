@@ -20,7 +20,7 @@ sealed record TimedRow(
 {
     public OwnPoint ToPoint() =>
         new(
-            (long)EventPoint.GetTimestamp((OccurredAt - DateTime.UnixEpoch).Ticks / 10, Record.EventId!.Value),
+            (long)EventPoint.GetTimestamp(OccurredAt.ToUnixUs(), Record.EventId!.Value),
             LineProtocol.TagAsStored(IdText.Normal(UserId)),
             LineProtocol.TagAsStored(IdText.Normal(ProjectId)),
             LineProtocol.TagAsStored(Tool ?? "")

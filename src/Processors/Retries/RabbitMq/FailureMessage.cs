@@ -68,7 +68,7 @@ static class FailureMessage
             [Prefix + "partition"] = record.Source.Partition,
             [Prefix + "offset"] = record.Offset,
             [Prefix + "tenant"] = Truncate(record.Tenant, frameBytes / 4),
-            [Prefix + "logged-at"] = ToUnixMicroseconds(record.AppendedAt),
+            [Prefix + "logged-at"] = record.AppendedAt.ToUnixUs(),
             [Prefix + "body"] =
                 isFramed ? "framed"
                 : record.Value is null ? "none"
@@ -78,8 +78,8 @@ static class FailureMessage
             [Prefix + "reason"] = new EventFault(record.Cause.Reason).Code,
             [Prefix + "message"] = Truncate(record.Cause.Message, frameBytes / 8, MaxErrorLength),
             [Prefix + "fingerprint"] = Truncate(record.Fingerprint, frameBytes / 32),
-            [Prefix + "failed-first"] = ToUnixMicroseconds(record.FirstFailedAt),
-            [Prefix + "failed-last"] = ToUnixMicroseconds(record.LastFailedAt),
+            [Prefix + "failed-first"] = record.FirstFailedAt.ToUnixUs(),
+            [Prefix + "failed-last"] = record.LastFailedAt.ToUnixUs(),
             [Prefix + "attempt"] = record.Attempt,
         };
         if (record.Algorithm is { } algorithm)
@@ -269,9 +269,6 @@ static class FailureMessage
         Utf8.FromUtf16(start, new byte[maxBytes - "…"u8.Length], out var length, out _, isFinalBlock: false);
         return text[..length] + "…";
     }
-
-    static long ToUnixMicroseconds(DateTimeOffset time) =>
-        (time - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
 
     /// <summary>Reads AMQP headers, in which strings arrive as bytes and integers can have any width.</summary>
     sealed class HeaderFields(IDictionary<string, object?> headers)

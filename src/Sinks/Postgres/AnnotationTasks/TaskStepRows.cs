@@ -154,7 +154,7 @@ static class TaskStepRows
     static string? ReadStringOrNull(NpgsqlDataReader reader, int column) =>
         reader.IsDBNull(column) ? null : reader.GetString(column);
 
-    public static long ToUnixUs(DateTime time) => (time - DateTime.UnixEpoch).Ticks / 10;
+    public static long ToUnixUs(DateTime time) => time.ToUnixUs();
 
     /// <summary>Returns arrays of the tenants, projects and task ids, for the parameters $1 to $3.</summary>
     public static (object, NpgsqlDbType)[] KeyArrays(IEnumerable<AnnotationTaskKey> tasks)

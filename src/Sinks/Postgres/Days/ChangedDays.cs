@@ -31,7 +31,7 @@ static class ChangedDays
     /// <returns>Null if no bucket is in a closed day, which is the usual case.</returns>
     public static NpgsqlBatchCommand? Record(ActivityBuckets buckets, DateTime closedBefore)
     {
-        var beforeUs = (closedBefore - DateTime.UnixEpoch).Ticks / 10;
+        var beforeUs = closedBefore.ToUnixUs();
         return Record([
             .. buckets
                 .Keys.Where(k => k.BucketUs < beforeUs)

@@ -67,7 +67,7 @@ sealed class SlotUnion
         return runs;
     }
 
-    public static long SlotOf(DateTime time) => SlotBits.SlotOf((time - DateTime.UnixEpoch).Ticks / 10);
+    public static long SlotOf(DateTime time) => SlotBits.SlotOf(time.ToUnixUs());
 
     /// <param name="bucket">The start of the row's bucket.</param>
     /// <param name="row">The row's slot bitmap, starting with the earliest slot.</param>

@@ -16,5 +16,5 @@ static class EventStatements
         SET enable_seqscan = off; SET jit = off;
         """;
 
-    public static DateTime ToDateTime(long unixUs) => DateTime.UnixEpoch.AddTicks(unixUs * 10);
+    public static DateTime ToDateTime(long unixUs) => UnixTime.FromUs(unixUs);
 }

@@ -111,7 +111,7 @@ sealed partial record ParsedTime
         }
         if (!Unix().IsMatch(text) || !TimeForms.TryParse(Encoding.ASCII.GetBytes(text), out var us))
             return false;
-        var utc = QueryTime.FromUnixUs(us);
+        var utc = UnixTime.FromUs(us);
         (_date, TimeOfDay, Offset) = (DateOnly.FromDateTime(utc), utc.TimeOfDay, TimeSpan.Zero);
         return true;
     }

@@ -20,10 +20,6 @@ sealed class StoredTimes(NpgsqlDataSource database)
         var rows = await session
             .Command(Sql, ids.Select(i => i.Tenant).ToArray(), ids.Select(i => i.EventId).ToArray())
             .PrepareAndListAsync<(string Tenant, Guid EventId, DateTime OccurredAt)>(cancellationToken);
-        return rows.Distinct()
-            .ToDictionary(
-                r => (r.Tenant, r.EventId),
-                r => (r.OccurredAt - DateTime.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond
-            );
+        return rows.Distinct().ToDictionary(r => (r.Tenant, r.EventId), r => r.OccurredAt.ToUnixUs());
     }
 }

@@ -90,7 +90,7 @@ abstract class SubjectTable<TState>
     public abstract string Delete { get; }
     public abstract void AddCounts(TState state, SubjectKey key, ActivityBuckets buckets, int sign);
 
-    protected static long ToUnixUs(DateTime time) => (time - DateTime.UnixEpoch).Ticks / 10;
+    protected static long ToUnixUs(DateTime time) => time.ToUnixUs();
 
     protected static long? ReadUnixUsOrNull(NpgsqlDataReader reader, int column) =>
         reader.IsDBNull(column) ? null : ToUnixUs(reader.GetDateTime(column));
