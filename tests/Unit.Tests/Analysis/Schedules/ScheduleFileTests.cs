@@ -189,7 +189,7 @@ public sealed class ScheduleFileTests
         Assert.Contains(cause, ScheduleFaults.Find(schedules[0], DateTime.UnixEpoch), StringComparison.Ordinal);
         Assert.EndsWith(" e", schedules[0].Input.MetricLabel, StringComparison.Ordinal);
         var warning = Assert.Single(ScheduleNameValidator.FindUnknown(schedules, "f", new(), runsAnalyses: false));
-        Assert.Matches("^f, line [67], speed: ", warning);
+        Assert.Matches("^f, line [57], speed: ", warning);
     }
 
     [Theory]
@@ -214,7 +214,7 @@ public sealed class ScheduleFileTests
         var bomb = Enumerable.Range(1, 40).Select(i => $"a{i}: &a{i} [*a{i - 1}, *a{i - 1}]");
         foreach (
             var (value, cause) in ((string, string)[])
-                [(new string('[', 100_000), "nested"), ($"&a0 x, {string.Join(", ", bomb)}", "aliases")]
+                [(new string('[', 100_000), "nested"), ($"&a0 [x], {string.Join(", ", bomb)}", "aliases")]
         )
             Assert.Contains(
                 cause,
