@@ -1,3 +1,5 @@
+using Pipeline.Hosting.Http;
+
 namespace Pipeline.Hosting;
 
 /// <summary>Endpoint metadata for the query parameters that the handler reads as arrays.</summary>
@@ -38,13 +40,7 @@ static class RepeatedParameters
             _ => "invalid_parameter",
         };
         var shown = NearNames.Shown(name);
-        return Results
-            .Problem(
-                $"{shown} is given more than once. Give each parameter once.",
-                statusCode: StatusCodes.Status400BadRequest,
-                type: $"urn:pipeline:problem:{code}",
-                extensions: new Dictionary<string, object?> { ["code"] = code, ["parameter"] = shown }
-            )
-            .ExecuteAsync(http);
+        var problem = new Problem(400, code, $"{shown} is given more than once. Give each parameter once.");
+        return (problem with { Parameter = shown }).WriteAsync(http);
     }
 }

@@ -80,17 +80,8 @@ static class AnalysisEndpoints
         );
     }
 
-    static object DescribeCache(CacheStatistics local, (long Hits, long Misses) shared) =>
-        new
-        {
-            local.Entries,
-            local.Bytes,
-            local.Hits,
-            local.Misses,
-            local.Evicted,
-            shared_hits = shared.Hits,
-            shared_misses = shared.Misses,
-        };
+    static EngineCacheStatistics DescribeCache(CacheStatistics local, (long Hits, long Misses) shared) =>
+        new(local.Entries, local.Bytes, local.Hits, local.Misses, local.Evicted, shared.Hits, shared.Misses);
 
     static Task AnalyzeAsync(HttpContext http, IAnalysisEngine engine, JsonBodyReader bodyReader) =>
         bodyReader.ReadAsync(

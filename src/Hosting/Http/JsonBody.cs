@@ -45,6 +45,7 @@ static class JsonBody
         }
         catch (Exception e) when (e is JsonException or IndexOutOfRangeException)
         {
+            // The exception's message could quote a secret.
             var error = e is JsonException { Path: { Length: > 1 } path }
                 ? $"The body is invalid at {NearNames.Shown(path)}."
                 : "The body is not a JSON object with all required properties.";

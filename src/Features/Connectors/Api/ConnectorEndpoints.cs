@@ -1,18 +1,8 @@
-using System.Text.Json.Serialization;
-using Microsoft.AspNetCore.Http.Features;
-
 namespace Pipeline.Features.Connectors.Api;
 
 /// <summary><c>/api/v1/connectors</c>. Operators can read and sync connectors, and only admins can change them.</summary>
 static class ConnectorEndpoints
 {
-    const int BodyBytesMax = 64 * 1024;
-
-    static readonly JsonSerializerOptions Strict = new(ApiJson.Options)
-    {
-        UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
-    };
-
     /// <param name="audited">A group that records changes in the audit log.</param>
     public static void Map(IEndpointRouteBuilder audited)
     {
@@ -106,27 +96,10 @@ static class ConnectorEndpoints
         ConnectorSetup setup
     )
     {
-        if (http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } size)
-            size.MaxRequestBodySize = BodyBytesMax;
-        ConnectorRequest request;
-        try
-        {
-            request = await JsonSerializer.DeserializeAsync<ConnectorRequest>(
-                http.Request.Body,
-                Strict,
-                http.RequestAborted
-            ) ?? new();
-        }
-        catch (Exception e) when (e is JsonException or IndexOutOfRangeException)
-        {
-            // The exception's message could contain a part of the token.
-            return new Problem(
-                400,
-                "malformed_json",
-                $"The body is invalid at {NearNames.Shown((e as JsonException)?.Path ?? "$")}. Send a JSON object with "
-                    + "kind, url and token, and optionally projects, organization and interval_s."
-            );
-        }
+        const string Fields = "kind, url and token, and optionally projects, organization and interval_s";
+        var (request, unreadable) = await JsonBody.ReadPartialAsync<ConnectorRequest>(http, Fields);
+        if (request is null)
+            return unreadable!;
         if (ConnectorDefinition.TryCreate(http.Tenant(), name, request, out var definition) is var (field, error))
             return Problem.InvalidParameter(field, error);
         var token = request.Token?.Trim();
