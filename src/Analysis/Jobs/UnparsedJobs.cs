@@ -4,12 +4,13 @@ namespace Pipeline.Analysis.Jobs;
 
 /// <summary>
 /// A request that can't be parsed gets a row for its error. Unless its id is its record's key, the next different
-/// request with that id replaces it. Clients of earlier releases rely on both: only the key was reserved.
+/// request with that id replaces it.
 /// </summary>
 static class UnparsedJobs
 {
-    const string ReplaceSql = """
-        UPDATE control.tasks t SET digest = $3, algorithm = $4, priority = $5, state = 1, states = ARRAY[1],
+    static readonly string ReplaceSql = $"""
+        UPDATE control.tasks t SET digest = $3, algorithm = $4, priority = $5,
+            state = {TaskState.Submitted:D}, states = ARRAY[{TaskState.Submitted:D}],
             entered = ARRAY[clock_timestamp()], submitted_at = least(clock_timestamp(), $6), finished_at = NULL,
             result = NULL, metadata = NULL, error_code = NULL, error_message = NULL, error_path = NULL,
             log_topic = NULL, log_partition = NULL, log_offset = NULL, is_replaceable = $7
