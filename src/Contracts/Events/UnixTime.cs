@@ -1,7 +1,7 @@
 namespace Pipeline.Contracts.Events;
 
 /// <summary>Converts between times and microseconds since 1970, the precision of events and of PostgreSQL.</summary>
-public static class UnixTime
+static class UnixTime
 {
     public static long ToUnixUs(this DateTime utc) => (utc - DateTime.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond;
 

@@ -14,11 +14,9 @@ sealed record KeySource(
 
 /// <summary>Reloads the API keys every few seconds, so that new keys and revocations take effect.</summary>
 sealed class KeyWatch(KeySource source, KnownKeys keys, TimeProvider clock, ILogger<KeyWatch> log)
-    : BackgroundService,
+    : PeriodicWorker(clock, log),
         IUpkeep
 {
-    static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
-
     static readonly TimeSpan MinReloadInterval = TimeSpan.FromSeconds(1);
 
     const int ReadsPerUsageUpdate = 12;
@@ -29,7 +27,13 @@ sealed class KeyWatch(KeySource source, KnownKeys keys, TimeProvider clock, ILog
     Task<bool> _reload = Task.FromResult(true);
     long _reloadStartedAt,
         _lastStartedRead,
-        _lastAppliedRead;
+        _lastAppliedRead,
+        _periodicReads;
+
+    protected override TimeSpan Interval => TimeSpan.FromSeconds(5);
+
+    protected override string FailureMessage =>
+        "Reading the API keys from PostgreSQL failed. The last known keys stay in effect.";
 
     public async Task ReadAsync(CancellationToken stop)
     {
@@ -52,7 +56,7 @@ sealed class KeyWatch(KeySource source, KnownKeys keys, TimeProvider clock, ILog
     {
         try
         {
-            using var deadline = new CancellationTokenSource(ReadTimeout, clock);
+            using var deadline = new CancellationTokenSource(ReadTimeout, Clock);
             await ReadAsync(deadline.Token);
             return true;
         }
@@ -87,24 +91,17 @@ sealed class KeyWatch(KeySource source, KnownKeys keys, TimeProvider clock, ILog
 
     async Task<bool> ReloadThrottledAsync()
     {
-        if (_reloadStartedAt != 0 && MinReloadInterval - clock.GetElapsedTime(_reloadStartedAt) is { Ticks: > 0 } pause)
-            await Task.Delay(pause, clock);
-        _reloadStartedAt = clock.GetTimestamp();
+        if (_reloadStartedAt != 0 && MinReloadInterval - Clock.GetElapsedTime(_reloadStartedAt) is { Ticks: > 0 } pause)
+            await Task.Delay(pause, Clock);
+        _reloadStartedAt = Clock.GetTimestamp();
         return await TryReadAsync();
     }
 
-    protected override Task ExecuteAsync(CancellationToken stoppingToken)
+    protected override async Task RunOnceAsync(CancellationToken cancellationToken)
     {
-        const string Failure = "Reading the API keys from PostgreSQL failed. The last known keys stay in effect.";
-        var reads = 0;
-        return new PeriodicLoop(Interval, Failure, RefreshAsync, clock, log).RunAsync(stoppingToken);
-
-        async Task RefreshAsync(CancellationToken cancellationToken)
-        {
-            await ReadAsync(cancellationToken);
-            if (++reads % ReadsPerUsageUpdate == 0)
-                await RecordUsageAsync(cancellationToken);
-        }
+        await ReadAsync(cancellationToken);
+        if (++_periodicReads % ReadsPerUsageUpdate == 0)
+            await RecordUsageAsync(cancellationToken);
     }
 
     async Task RecordUsageAsync(CancellationToken cancellationToken)

@@ -4,24 +4,24 @@ namespace Pipeline.Hosting.Access;
 
 /// <summary>Writes failed logins to the audit log, once a minute and when the host stops.</summary>
 sealed class LoginWatch(KeySource source, FailedLogins logins, TimeProvider clock, ILogger<LoginWatch> log)
-    : BackgroundService,
+    : PeriodicWorker(clock, log),
         IUpkeep
 {
-    static readonly TimeSpan Interval = TimeSpan.FromMinutes(1),
-        ShutdownTimeout = TimeSpan.FromSeconds(2);
+    static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(2);
 
     bool _isFailing;
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        const string Failure = "Failed logins could not be written to the audit log.";
-        await new PeriodicLoop(Interval, Failure, _ => FlushAsync(Interval), clock, log).RunAsync(stoppingToken);
-        await FlushAsync(ShutdownTimeout);
-    }
+    protected override TimeSpan Interval => TimeSpan.FromMinutes(1);
+
+    protected override string FailureMessage => "Failed logins could not be written to the audit log.";
+
+    protected override Task RunOnceAsync(CancellationToken cancellationToken) => FlushAsync(Interval);
+
+    protected override Task FinishAsync() => FlushAsync(ShutdownTimeout);
 
     async Task FlushAsync(TimeSpan timeout)
     {
-        using var deadline = new CancellationTokenSource(timeout, clock);
+        using var deadline = new CancellationTokenSource(timeout, Clock);
         await EnterAsync(deadline.Token);
     }
 
@@ -40,7 +40,7 @@ sealed class LoginWatch(KeySource source, FailedLogins logins, TimeProvider cloc
             foreach (var login in pending)
                 logins.Add(login);
             if (!_isFailing)
-                log.LoginAuditFailed(e.Message);
+                Logger.LoginAuditFailed(e.Message);
             _isFailing = true;
         }
     }

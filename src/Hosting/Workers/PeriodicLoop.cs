@@ -1,6 +1,6 @@
 namespace Pipeline.Hosting.Workers;
 
-/// <summary>A <see cref="PeriodicWorker"/> for public services, which can't derive from an internal class.</summary>
+/// <summary>A <see cref="PeriodicWorker"/> for a service that runs several loops.</summary>
 sealed class PeriodicLoop(
     TimeSpan interval,
     string failureMessage,

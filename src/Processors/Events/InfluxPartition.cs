@@ -274,7 +274,7 @@ sealed class InfluxPartition(
         batch.Add(index, _reader!);
         var (id, receivedUs) = (_reader!.Origin.EventId, _reader.Origin.ReceivedAtUs);
         if (_tombstones.MayBeUndone(id, receivedUs))
-            _maybeUndone.Add((batch.Count - 1, new(_reader.Origin.Tenant, id, EventStatements.ToDateTime(receivedUs))));
+            _maybeUndone.Add((batch.Count - 1, new(_reader.Origin.Tenant, id, UnixTime.FromUs(receivedUs))));
     }
 
     void AddUnlessErased(int index, PointBatch batch)

@@ -41,7 +41,7 @@ static class UndoneEvents
         var copies = candidates.ConvertAll(r => new EventCopy(
             r.Tenant,
             r.EventId,
-            EventStatements.ToDateTime(r.ReceivedAtUs)
+            UnixTime.FromUs(r.ReceivedAtUs)
         ));
         foreach (var (index, undoneAt) in await FindAsync(session, copies, cancellationToken))
         {

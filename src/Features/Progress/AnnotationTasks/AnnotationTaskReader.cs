@@ -138,7 +138,7 @@ sealed class AnnotationTaskReader(NpgsqlDataSource database)
         foreach (var row in await reader.ToListAsync<SlotsRow>(cancellationToken))
             slots.Add(row.Bucket, row.Slots.AsSpan());
         var marks = (await reader.ToListAsync<MarksRow>(cancellationToken))
-            .SelectMany(row => row.Begun.Select(us => new TaskMark(TaskStepRows.ToUnixUs(row.Bucket) + us, row.TaskId)))
+            .SelectMany(row => row.Begun.Select(us => new TaskMark(row.Bucket.ToUnixUs() + us, row.TaskId)))
             .ToList();
         var (first, last) = (SlotUnion.SlotOf(query.Edges[0]), SlotUnion.SlotOf(query.Edges[^1]) - 1);
         return

@@ -52,6 +52,6 @@ sealed class ActivityErasure(
     bool IsOwn(ActivityBuckets.Key key) =>
         key.Tenant == request.Tenant
         && key.UserId == request.UserId
-        && EventStatements.ToDateTime(key.BucketUs) >= request.OccurredFrom
-        && EventStatements.ToDateTime(key.BucketUs) < request.OccurredTo;
+        && UnixTime.FromUs(key.BucketUs) >= request.OccurredFrom
+        && UnixTime.FromUs(key.BucketUs) < request.OccurredTo;
 }

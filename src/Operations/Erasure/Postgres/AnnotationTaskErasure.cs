@@ -134,7 +134,7 @@ sealed class AnnotationTaskErasure(NpgsqlConnection session, Guid salt)
         {
             var task = new AnnotationTaskKey(mark.Tenant, mark.ProjectId, mark.TaskId);
             tasks.Add(task);
-            changes.UnionWith(mark.Changed.Select(us => (task, TaskStepRows.ToUnixUs(mark.Bucket) + us)));
+            changes.UnionWith(mark.Changed.Select(us => (task, mark.Bucket.ToUnixUs() + us)));
         }
         await TaskMarkRows.AddAsync(session, kept, cancellationToken);
         changes.ExceptWith(kept.Where(e => e.ChangesObject).Select(e => (e.Task, e.OccurredAtUs)));

@@ -55,7 +55,7 @@ sealed class Recount(NpgsqlConnection session)
                 """,
                 events.Select(e => e.LogId).ToArray(),
                 events.Select(e => e.Row.Offset).ToArray(),
-                events.Select(e => EventStatements.ToDateTime(e.Row.LoggedAtUs)).ToArray()
+                events.Select(e => UnixTime.FromUs(e.Row.LoggedAtUs)).ToArray()
             )
             .RunAsync(cancellationToken);
 
@@ -172,6 +172,6 @@ sealed class Recount(NpgsqlConnection session)
     )
     {
         public ActivityBuckets.Key Key =>
-            new(Tenant, UserId, ProjectId, TaskStepRows.ToUnixUs(Bucket), EventType, Tool, AnnotationType);
+            new(Tenant, UserId, ProjectId, Bucket.ToUnixUs(), EventType, Tool, AnnotationType);
     }
 }

@@ -171,7 +171,7 @@ sealed class RevisionEraser(
 
     async Task<long> DeleteRowsAsync(List<StoredEvent> erased, CancellationToken cancellationToken)
     {
-        var loggedAt = erased.Select(e => EventStatements.ToDateTime(e.Row.LoggedAtUs)).ToArray();
+        var loggedAt = erased.Select(e => UnixTime.FromUs(e.Row.LoggedAtUs)).ToArray();
         var ids = erased.Select(e => e.Row.EventId).ToArray();
         var tenants = erased.Select(e => e.Row.Tenant).ToArray();
         var rows = await _recount.DeleteRowsAsync(erased, cancellationToken);

@@ -24,7 +24,7 @@ static class SlotErasure
             .Erased.Select(e => ActivityBuckets.GetBucketStart(rules.GetRules(e).GetStartUs(e.Row)))
             .Append(from)
             .Min();
-        return request.From is null ? request.OccurredFrom : EventStatements.ToDateTime(begin);
+        return request.From is null ? request.OccurredFrom : UnixTime.FromUs(begin);
     }
 
     /// <summary>

@@ -120,7 +120,7 @@ static class TaskStepRows
         await using (var reader = await command.ExecuteReaderAsync(cancellationToken))
             while (await reader.ReadAsync(cancellationToken))
             {
-                var (bucket, user) = (ToUnixUs(reader.GetDateTime(3)), reader.GetString(5));
+                var (bucket, user) = (reader.GetDateTime(3).ToUnixUs(), reader.GetString(5));
                 GetOrAdd(changes, ReadKey(reader))
                     .AddRange(reader.GetFieldValue<int[]>(4).Select(us => (bucket + us, user)));
             }
@@ -138,7 +138,7 @@ static class TaskStepRows
 
     static TaskStep ReadStep(NpgsqlDataReader reader) =>
         new(
-            ToUnixUs(reader.GetDateTime(3)),
+            reader.GetDateTime(3).ToUnixUs(),
             reader.GetGuid(4),
             (TaskAction)reader.GetInt16(5),
             TaskPerson.Create(ReadStringOrNull(reader, 6), reader.IsDBNull(7) ? null : reader.GetGuid(7)),
@@ -148,13 +148,11 @@ static class TaskStepRows
         {
             SubmissionId = ReadStringOrNull(reader, 10),
             Resets = reader.GetBoolean(11),
-            ReceivedAtUs = reader.IsDBNull(12) ? null : ToUnixUs(reader.GetDateTime(12)),
+            ReceivedAtUs = reader.IsDBNull(12) ? null : reader.GetDateTime(12).ToUnixUs(),
         };
 
     static string? ReadStringOrNull(NpgsqlDataReader reader, int column) =>
         reader.IsDBNull(column) ? null : reader.GetString(column);
-
-    public static long ToUnixUs(DateTime time) => time.ToUnixUs();
 
     /// <summary>Returns arrays of the tenants, projects and task ids, for the parameters $1 to $3.</summary>
     public static (object, NpgsqlDbType)[] KeyArrays(IEnumerable<AnnotationTaskKey> tasks)
@@ -175,11 +173,11 @@ static class TaskStepRows
         (numbers.ToArray(), NpgsqlDbType.Array | NpgsqlDbType.Integer);
 
     public static (object, NpgsqlDbType) TimestampArray(IEnumerable<long> us) =>
-        (us.Select(EventStatements.ToDateTime).ToArray(), NpgsqlDbType.Array | NpgsqlDbType.TimestampTz);
+        (us.Select(UnixTime.FromUs).ToArray(), NpgsqlDbType.Array | NpgsqlDbType.TimestampTz);
 
     public static (object, NpgsqlDbType) TimestampArray(IEnumerable<long?> us) =>
         (
-            us.Select(t => t is { } time ? EventStatements.ToDateTime(time) : (DateTime?)null).ToArray(),
+            us.Select(t => t is { } time ? UnixTime.FromUs(time) : (DateTime?)null).ToArray(),
             NpgsqlDbType.Array | NpgsqlDbType.TimestampTz
         );
 }

@@ -37,7 +37,7 @@ static class ChangedDays
                 .Keys.Where(k => k.BucketUs < beforeUs)
                 .Select(k => new PersonDay(
                     new(k.Tenant, k.UserId, k.ProjectId),
-                    EventStatements.ToDateTime(ActivityBuckets.FloorTo(k.BucketUs, DayUs))
+                    UnixTime.FromUs(ActivityBuckets.FloorTo(k.BucketUs, DayUs))
                 ))
                 .Distinct(),
         ]);

@@ -15,6 +15,4 @@ static class EventStatements
         SET idle_in_transaction_session_timeout = '5s'; SET client_min_messages = warning; SET random_page_cost = 1.1;
         SET enable_seqscan = off; SET jit = off;
         """;
-
-    public static DateTime ToDateTime(long unixUs) => UnixTime.FromUs(unixUs);
 }

@@ -110,7 +110,7 @@ sealed class PostgresEventStore(
                     continue;
                 await using var command = new NpgsqlCommand("SELECT ensure_week($1)", connection)
                 {
-                    Parameters = { new() { Value = EventStatements.ToDateTime(time) } },
+                    Parameters = { new() { Value = UnixTime.FromUs(time) } },
                 };
                 await FenceIfRevisionDroppedAsync(command.ExecuteNonQueryAsync(cancellationToken));
                 _existingWeeks.Add(week);

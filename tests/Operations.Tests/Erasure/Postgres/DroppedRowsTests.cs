@@ -140,7 +140,7 @@ public sealed class DroppedRowsTests
             ),
             Cancellation
         );
-        await WeekRetentionTests.DropAsync(store, EventStatements.ToDateTime(Monday + weekUs));
+        await WeekRetentionTests.DropAsync(store, UnixTime.FromUs(Monday + weekUs));
         Assert.Equal(2, await store.CountAsync("pipeline.events"));
         var others = await OthersAsync(store);
 
@@ -202,7 +202,7 @@ public sealed class DroppedRowsTests
             Cancellation
         );
         var requests = new ErasureRequests(store.Pool);
-        var (monday, third) = (EventStatements.ToDateTime(Monday), EventStatements.ToDateTime(Monday + (2 * weekUs)));
+        var (monday, third) = (UnixTime.FromUs(Monday), UnixTime.FromUs(Monday + (2 * weekUs)));
         var id = await requests.CreateAsync("default", "u", monday.AddHours(5), monday.AddHours(6), Cancellation);
         await using (var session = await store.Sessions.OpenConnectionAsync(Cancellation))
         {
@@ -250,11 +250,11 @@ public sealed class DroppedRowsTests
         const long weekUs = 7 * 24 * HourUs;
         await writer.WriteAsync(Batch(0, 2, Work(0, "u", "a"), Work(1, "u", "b", at: Monday + weekUs)), Cancellation);
         var reader = new TombstoneReader(store.Pool);
-        var (monday, later) = (EventStatements.ToDateTime(Monday), EventStatements.ToDateTime(Monday + (2 * weekUs)));
+        var (monday, later) = (UnixTime.FromUs(Monday), UnixTime.FromUs(Monday + (2 * weekUs)));
         Task<IReadOnlySet<Guid>> FindAsync(DateTime at) =>
             reader.FindErasedAsync("default", [(Id(0), at), (Id(1), at), (Id(2), at)], Cancellation);
         Assert.Empty(await FindAsync(later));
-        await WeekRetentionTests.DropAsync(store, EventStatements.ToDateTime(Monday + weekUs));
+        await WeekRetentionTests.DropAsync(store, UnixTime.FromUs(Monday + weekUs));
         Assert.Equal([Id(0)], await FindAsync(later));
         // The same record, read again.
         Assert.Empty(await FindAsync(monday));
@@ -300,7 +300,7 @@ public sealed class DroppedRowsTests
     {
         var about = subject is null ? "" : $",\"objectId\":\"{subject}\"";
         var value = $$$"""
-            {"event_type":"annotation","timestamp":"{{{EventStatements.ToDateTime(
+            {"event_type":"annotation","timestamp":"{{{UnixTime.FromUs(
                 at
             ):yyyy-MM-ddTHH:mm:ssZ}}}","user_id":"{{{user}}}","project_id":"p","data":{"type":"{{{action.ToString().ToLowerInvariant()}}}","annotationType":"box","duration":1000,"success":true{{{about}}}}}
             """;

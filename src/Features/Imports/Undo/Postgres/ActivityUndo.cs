@@ -61,7 +61,7 @@ sealed class ActivityUndo(NpgsqlConnection session, Recount recount, StoredCount
             tenant,
             _cells.Select(c => c.UserId).ToArray(),
             _cells.Select(c => c.ProjectId).ToArray(),
-            _cells.Select(c => EventStatements.ToDateTime(c.BucketUs)).ToArray(),
+            _cells.Select(c => UnixTime.FromUs(c.BucketUs)).ToArray(),
             _cells.Select(c => c.Tool).ToArray(),
         ];
         if ((await recount.DeleteActivityAsync(Touched, cells, rebuilt, cancellationToken)).Events > counted.Count)

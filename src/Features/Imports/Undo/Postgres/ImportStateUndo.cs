@@ -49,8 +49,8 @@ static class ImportStateUndo
     {
         Task DeleteAsync(string sql, object[] values) =>
             session.Command(sql, [undo.Tenant, .. values]).RunAsync(cancellationToken);
-        var occurred = removed.Select(r => EventStatements.ToDateTime(r.OccurredAtUs)).ToArray();
-        var received = removed.Select(r => EventStatements.ToDateTime(r.ReceivedAtUs)).ToArray();
+        var occurred = removed.Select(r => UnixTime.FromUs(r.OccurredAtUs)).ToArray();
+        var received = removed.Select(r => UnixTime.FromUs(r.ReceivedAtUs)).ToArray();
         await DeleteAsync(DeleteRowsById, [slice.Ids, slice.ReceivedFrom, slice.ReceivedUntil]);
         if (undo.OccurredFrom is not null)
             await DeleteAsync(DeleteRowsByEnd, [removed.Select(r => r.UserId).ToArray(), occurred, received]);

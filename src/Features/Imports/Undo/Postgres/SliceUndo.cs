@@ -110,7 +110,7 @@ sealed class SliceUndo(
         var removed = scans[0].Scan.Removed.ConvertAll(e => e.Row);
         var count = await RemoveRestAsync(scans.ConvertAll(s => s.Revision), removed, cancellationToken);
         // 5. Add the tombstones. Incrementing the tombstone version makes each partition's next batch check them.
-        var latest = EventStatements.ToDateTime(removed.Select(r => r.ReceivedAtUs).DefaultIfEmpty().Max());
+        var latest = UnixTime.FromUs(removed.Select(r => r.ReceivedAtUs).DefaultIfEmpty().Max());
         await session
             .Command(AddTombstones, undo.UndoId, undo.Tenant, slice.Ids, slice.ReceivedFrom, latest, count)
             .RunAsync(cancellationToken);

@@ -73,9 +73,9 @@ static class TotalsUndo
                 UpdateEvents,
                 regrown.Keys.Select(e => e.LogId).ToArray(),
                 regrown.Keys.Select(e => e.Row.Offset).ToArray(),
-                regrown.Keys.Select(e => EventStatements.ToDateTime(e.Row.LoggedAtUs)).ToArray(),
+                regrown.Keys.Select(e => UnixTime.FromUs(e.Row.LoggedAtUs)).ToArray(),
                 regrown.Values.ToArray(),
-                regrown.Keys.Select(e => EventStatements.ToDateTime(rules.GetRules(e).GetStartUs(e.Row))).ToArray()
+                regrown.Keys.Select(e => UnixTime.FromUs(rules.GetRules(e).GetStartUs(e.Row))).ToArray()
             )
             .RunAsync(cancellationToken);
     }

@@ -183,5 +183,5 @@ sealed class UndoScan(NpgsqlConnection session, UndoSlice slice)
     static (string, string, DateTime)[] DaysAround(EventRow row) => [DayOf(row, -ReachUs), DayOf(row, ReachUs)];
 
     static (string, string, DateTime) DayOf(EventRow row, long shiftUs) =>
-        (row.UserId, row.ProjectId, EventStatements.ToDateTime(row.OccurredAtUs + shiftUs).Date);
+        (row.UserId, row.ProjectId, UnixTime.FromUs(row.OccurredAtUs + shiftUs).Date);
 }

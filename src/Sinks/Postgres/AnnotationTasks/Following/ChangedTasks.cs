@@ -18,7 +18,7 @@ sealed class ChangedTasks
         ["tenant", "project_id", "task_id"],
         TaskStateRows.ClaimName,
         PageRows: 1000,
-        row => (TaskStepRows.ReadKey(row), row.IsDBNull(3) ? null : TaskStepRows.ToUnixUs(row.GetDateTime(3)))
+        row => (TaskStepRows.ReadKey(row), row.IsDBNull(3) ? null : row.GetDateTime(3).ToUnixUs())
     )
     {
         ValueColumns = ["roles_changed_at"],

@@ -55,7 +55,7 @@ static class TaskTimeCalculator
         var tasks = new HashSet<AnnotationTaskKey>();
         await ReadAsync(MarksSql, (range, row) =>
         {
-            var (bucketUs, taskId) = (TaskStepRows.ToUnixUs(row.GetDateTime(1)), row.GetString(2));
+            var (bucketUs, taskId) = (row.GetDateTime(1).ToUnixUs(), row.GetString(2));
             tasks.Add(range.GetTaskKey(taskId));
             foreach (var us in row.GetFieldValue<int[]>(3))
                 range.Marks.Add(new TaskMark(bucketUs + us, taskId));

@@ -90,7 +90,7 @@ static class DeadLetterStatement
                     .ToArray(),
                 NpgsqlDbType.Array | NpgsqlDbType.Bytea
             ),
-            loggedAt = (EventStatements.ToDateTime(deadLetter.LoggedAtUs), NpgsqlDbType.TimestampTz),
+            loggedAt = (UnixTime.FromUs(deadLetter.LoggedAtUs), NpgsqlDbType.TimestampTz),
             failedFirst = (deadLetter.FailedFirst?.UtcDateTime, NpgsqlDbType.TimestampTz),
             failedLast = (deadLetter.FailedLast?.UtcDateTime, NpgsqlDbType.TimestampTz),
             attempts = (deadLetter.Attempts, NpgsqlDbType.Integer),

@@ -97,7 +97,7 @@ static class ParserNoteStatements
     static void Count(Dictionary<Key, long> counts, Key key) => counts[key] = counts.GetValueOrDefault(key) + 1;
 
     static DateTime[] SelectTimes(Dictionary<Key, long> counts) =>
-        [.. counts.Keys.Select(k => EventStatements.ToDateTime(k.TimeUs))];
+        [.. counts.Keys.Select(k => UnixTime.FromUs(k.TimeUs))];
 
     static string[] SelectStrings(Dictionary<Key, long> counts, Func<Key, string> selector) =>
         [.. counts.Keys.Select(selector)];

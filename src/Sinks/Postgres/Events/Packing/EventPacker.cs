@@ -60,7 +60,7 @@ ref struct EventPacker
         packer.Replace(part[..length]);
         Utf8.TryWrite(part, $"\",\"event_type\":\"{row.Type.Name()}\",\"timestamp\":\"", out length);
         packer.Replace(part[..length]);
-        EventStatements.ToDateTime(row.OccurredAtUs).TryFormat(part, out _, "O");
+        UnixTime.FromUs(row.OccurredAtUs).TryFormat(part, out _, "O");
         packer.Replace(part[.."2026-01-01T00:00:00.000".Length]);
         Utf8.TryWrite(part, $"Z\",\"user_id\":\"{row.UserId}\",\"project_id\":\"{row.ProjectId}", out length);
         packer.Replace(part[..length]);

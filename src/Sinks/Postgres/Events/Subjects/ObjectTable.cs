@@ -81,7 +81,7 @@ sealed class ObjectTable : SubjectTable<ObjectState>
         reader.IsDBNull(ordinal)
             ? null
             : new FirstEvent(
-                ToUnixUs(reader.GetDateTime(ordinal)),
+                reader.GetDateTime(ordinal).ToUnixUs(),
                 reader.GetString(ordinal + 1),
                 reader.GetGuid(ordinal + 2),
                 reader.GetString(ordinal + 3),
@@ -98,7 +98,7 @@ sealed class ObjectTable : SubjectTable<ObjectState>
         }
         if (!buffer.IsCopying)
         {
-            var time = EventStatements.ToDateTime(first.OccurredAtUs).ToString("O");
+            var time = UnixTime.FromUs(first.OccurredAtUs).ToString("O");
             buffer.WriteText(
                 $"({time},{Quote(first.UserId)},{first.EventId},{Quote(first.Tool)},{Quote(first.AnnotationType)},{(short)first.Source})"
             );
@@ -180,7 +180,7 @@ sealed class TaskTable : SubjectTable<TaskSubjectState>
         reader.IsDBNull(ordinal)
             ? null
             : new FirstEvent(
-                ToUnixUs(reader.GetDateTime(ordinal)),
+                reader.GetDateTime(ordinal).ToUnixUs(),
                 reader.GetString(ordinal + 1),
                 reader.GetGuid(ordinal + 2),
                 reader.GetString(ordinal + 3),

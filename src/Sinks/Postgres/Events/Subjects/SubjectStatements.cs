@@ -90,10 +90,8 @@ abstract class SubjectTable<TState>
     public abstract string Delete { get; }
     public abstract void AddCounts(TState state, SubjectKey key, ActivityBuckets buckets, int sign);
 
-    protected static long ToUnixUs(DateTime time) => time.ToUnixUs();
-
     protected static long? ReadUnixUsOrNull(NpgsqlDataReader reader, int column) =>
-        reader.IsDBNull(column) ? null : ToUnixUs(reader.GetDateTime(column));
+        reader.IsDBNull(column) ? null : reader.GetDateTime(column).ToUnixUs();
 
     protected static string SelectSql(string table, string idColumn, string columns) =>
         $"SELECT tenant, project_id, {idColumn}, {columns} FROM {table} WHERE key = ANY ($1)";

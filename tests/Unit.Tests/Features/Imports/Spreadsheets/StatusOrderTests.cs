@@ -30,7 +30,7 @@ public sealed class StatusOrderTests
 
     static TaskStep StepOf(ImportedEvent e) =>
         new(
-            TaskStepRows.ToUnixUs(e.At.UtcDateTime),
+            e.At.UtcDateTime.ToUnixUs(),
             Guid.Empty,
             Enum.Parse<TaskAction>(EventWords.Task.Find($"{e.Data["type"]}")!.Replace("_", ""), ignoreCase: true),
             TaskPerson.Create(e.UserId, null),
