@@ -1,6 +1,7 @@
 using Pipeline.Features.Common.Downloads;
 using Pipeline.Features.People.Names;
 using Pipeline.Features.People.Team;
+using Pipeline.Features.Statistics;
 
 namespace Pipeline.Features.Progress.AnnotationTasks;
 
@@ -36,10 +37,7 @@ static class OpenTasksEndpoint
             .WithName("GetOpenTasks")
             .ConfinedBy("user_id", "project_id")
             .WithSummary("List a user's returned, started and assigned annotation tasks in all projects")
-            .AddEndpointFilter<StoreFilter>()
-            .ReadsFromReplica()
-            .Produces<OpenTaskList>(200, "application/json", "text/csv")
-            .ProducesProblems(400, 503);
+            .AsReport<OpenTaskList>("text/csv");
 
     static async Task<Results<JsonHttpResult<OpenTaskList>, TableStream, Problem>> GetAsync(
         [FromRoute(Name = "user_id")] string userId,

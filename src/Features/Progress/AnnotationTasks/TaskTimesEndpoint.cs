@@ -1,4 +1,5 @@
 using Pipeline.Features.People.Names;
+using Pipeline.Features.Statistics;
 using Pipeline.Features.Statistics.Windows;
 
 namespace Pipeline.Features.Progress.AnnotationTasks;
@@ -27,10 +28,7 @@ static class TaskTimesEndpoint
             .WithName("GetTaskTimes")
             .ConfinedBy("project_id", "user_id")
             .WithSummary("Get a user's active time in a project by task; the parts add up to active_time_s")
-            .AddEndpointFilter<StoreFilter>()
-            .ReadsFromReplica()
-            .Produces<PersonTaskTimes>()
-            .ProducesProblems(400, 503);
+            .AsReport<PersonTaskTimes>();
 
     static async Task<Results<JsonHttpResult<PersonTaskTimes>, Problem>> GetAsync(
         [FromRoute(Name = "project_id")] string projectId,

@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using Pipeline.Features.People.Names;
+using Pipeline.Features.Statistics;
 using Pipeline.Features.Statistics.Windows;
 
 namespace Pipeline.Features.Progress.AnnotationTasks;
@@ -58,10 +59,7 @@ static class ThroughputEndpoint
             .WithName("GetThroughput")
             .ConfinedBy("project_id")
             .WithSummary("Get a project's submitted, reviewed and remaining tasks and its review wait times, over time")
-            .AddEndpointFilter<StoreFilter>()
-            .ReadsFromReplica()
-            .Produces<ProjectThroughput>()
-            .ProducesProblems(400, 503);
+            .AsReport<ProjectThroughput>();
 
     static async Task<Results<JsonHttpResult<ProjectThroughput>, Problem>> GetAsync(
         [FromRoute(Name = "project_id")] string projectId,

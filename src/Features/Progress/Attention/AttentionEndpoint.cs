@@ -1,5 +1,6 @@
 using Pipeline.Features.Labels.Agreement;
 using Pipeline.Features.People.Team;
+using Pipeline.Features.Statistics;
 using Pipeline.Features.Statistics.Completeness;
 using Pipeline.Features.Statistics.Windows;
 
@@ -14,10 +15,7 @@ static class AttentionEndpoint
             .WithMetadata(new NeedsArchive())
             .ConfinedBy("project_id")
             .WithSummary("List up to five problems that need a team lead's attention, with their evidence")
-            .AddEndpointFilter<StoreFilter>()
-            .ReadsFromReplica()
-            .Produces<AttentionList>()
-            .ProducesProblems(400, 503);
+            .AsReport<AttentionList>();
 
     static async Task<Results<JsonHttpResult<AttentionList>, Problem>> GetAsync(
         [FromQuery(Name = "project_id"), Description("Check only this project. Default: all projects.")]

@@ -1,4 +1,5 @@
 using Pipeline.Features.People.Team;
+using Pipeline.Features.Statistics;
 using Pipeline.Features.Statistics.Completeness;
 using Pipeline.Features.Statistics.Efficiency;
 using Pipeline.Features.Statistics.PayableHours;
@@ -61,20 +62,14 @@ static class ForecastEndpoints
             .AlsoAllows(Scope.Progress)
             .ConfinedBy("project_id")
             .WithSummary("Get a project's progress by day, and its expected finish date with a range")
-            .AddEndpointFilter<StoreFilter>()
-            .ReadsFromReplica()
-            .Produces<ProjectForecast>()
-            .ProducesProblems(400, 503);
+            .AsReport<ProjectForecast>();
         api.MapLazyGet("stats/projects", GetAllAsync)
             .WithName("GetProjectOverview")
             .AlsoAllows(Scope.Progress)
             .WithMetadata(new NeedsArchive())
             .ConfinedBy("project_id")
             .WithSummary("List all projects with their progress, plan and forecast, late ones first")
-            .AddEndpointFilter<StoreFilter>()
-            .ReadsFromReplica()
-            .Produces<ProjectOverview>()
-            .ProducesProblems(400, 503);
+            .AsReport<ProjectOverview>();
     }
 
     static async Task<Results<JsonHttpResult<ProjectForecast>, Problem>> GetOneAsync(

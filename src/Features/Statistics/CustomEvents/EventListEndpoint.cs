@@ -41,10 +41,7 @@ static class EventListEndpoint
             .WithName("GetEventNames")
             .ConfinedBy("user_id", "project_id")
             .WithSummary("List the names and fields of custom events and interactions")
-            .AddEndpointFilter<StoreFilter>()
-            .ReadsFromReplica()
-            .Produces<EventList>()
-            .ProducesProblems(400, 503);
+            .AsReport<EventList>();
 
     static async Task<Results<JsonHttpResult<EventList>, Problem>> GetAsync(
         [AsParameters] EventListQuery parameters,

@@ -74,10 +74,7 @@ static class EventSeriesEndpoint
             .ConfinedBy("user_id", "project_id")
             .WithSummary("Count a custom event or an interaction, and measure one of its fields, by time and group")
             .WithMetadata(new RepeatableParameters("filter", "share"))
-            .AddEndpointFilter<StoreFilter>()
-            .ReadsFromReplica()
-            .Produces<EventSeries>(200, "application/json", "text/csv")
-            .ProducesProblems(400, 503);
+            .AsReport<EventSeries>("text/csv");
 
     static async Task<Results<JsonHttpResult<EventSeries>, TableStream, Problem>> GetAsync(
         [AsParameters] EventSeriesQuery parameters,

@@ -17,10 +17,7 @@ static class EfficiencyEndpoint
             .WithName("GetEfficiency")
             .ConfinedBy("user_id", "project_id")
             .WithSummary("Get efficiency and tool performance, with the previous period and over time")
-            .AddEndpointFilter<StoreFilter>()
-            .ReadsFromReplica()
-            .Produces<EfficiencyReport>()
-            .ProducesProblems(400, 503);
+            .AsReport<EfficiencyReport>();
 
     static async Task<Results<JsonHttpResult<EfficiencyReport>, Problem>> GetAsync(
         [AsParameters] EfficiencyQuery parameters,

@@ -13,8 +13,6 @@ static class ExportEndpoint
             .WithName("ExportStatistics")
             .ConfinedBy("project_id", "user_id")
             .WithSummary("Export every metric by user, project and bucket, as CSV, XLSX or JSON")
-            .AddEndpointFilter<StoreFilter>()
-            .ReadsFromReplica()
             .WithDescription(
                 "Returns one row per user, project and bucket with any activity. Without bucket, a row covers the "
                     + "whole window. Without user_id and project_id, all users and projects are included. Each row "
@@ -22,8 +20,7 @@ static class ExportEndpoint
                     + "aborted. Definitions: "
                     + MetricDefinitions.Path
             )
-            .Produces<IReadOnlyList<MemberRow>>(200, "application/json", "text/csv")
-            .ProducesProblems(400, 503);
+            .AsReport<IReadOnlyList<MemberRow>>("text/csv");
 
     static async Task<Results<TableStream, Problem>> GetAsync(
         [AsParameters] StatisticsQuery parameters,

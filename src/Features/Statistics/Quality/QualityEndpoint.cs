@@ -66,10 +66,7 @@ static class QualityEndpoint
             .WithName("GetQuality")
             .ConfinedBy("project_id", "user_id")
             .WithSummary("Get data quality: events that arrived late, with a wrong clock, twice, or not at all")
-            .AddEndpointFilter<StoreFilter>()
-            .ReadsFromReplica()
-            .Produces<QualityResponse>()
-            .ProducesProblems(400, 503);
+            .AsReport<QualityResponse>();
 
     static async Task<Results<JsonHttpResult<QualityResponse>, Problem>> GetAsync(
         [AsParameters] QualityQuery parameters,

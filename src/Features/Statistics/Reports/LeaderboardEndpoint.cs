@@ -34,10 +34,7 @@ static class LeaderboardEndpoint
             .WithName("GetLeaderboard")
             .ConfinedBy("project_id")
             .WithSummary("Rank the members of a project by one metric")
-            .AddEndpointFilter<StoreFilter>()
-            .ReadsFromReplica()
-            .Produces<Leaderboard>()
-            .ProducesProblems(400, 503);
+            .AsReport<Leaderboard>();
 
     static async Task<Results<JsonHttpResult<Leaderboard>, Problem>> GetAsync(
         [FromRoute(Name = "project_id")] string projectId,

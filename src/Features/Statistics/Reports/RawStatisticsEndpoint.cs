@@ -89,10 +89,7 @@ static class RawStatisticsEndpoint
             .WithName("GetRawStatistics")
             .ConfinedBy("user_id", "project_id")
             .WithSummary("Count a user's stored events by type, project, tool and annotation type")
-            .AddEndpointFilter<StoreFilter>()
-            .ReadsFromReplica()
-            .Produces<RawStatistics>()
-            .ProducesProblems(400, 503);
+            .AsReport<RawStatistics>();
 
     static async Task<Results<JsonHttpResult<RawStatistics>, Problem>> GetAsync(
         [FromRoute(Name = "user_id")] string userId,

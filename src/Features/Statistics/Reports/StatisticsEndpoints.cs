@@ -13,18 +13,12 @@ static class StatisticsEndpoints
             .WithName("GetUserStatistics")
             .ConfinedBy("user_id", "project_id")
             .WithSummary("Get the metrics of one user")
-            .AddEndpointFilter<StoreFilter>()
-            .ReadsFromReplica()
-            .Produces<UserStatistics>()
-            .ProducesProblems(400, 503);
+            .AsReport<UserStatistics>();
         api.MapLazyGet("stats/projects/{project_id}", ProjectAsync)
             .WithName("GetProjectStatistics")
             .ConfinedBy("project_id")
             .WithSummary("Get the metrics of one project")
-            .AddEndpointFilter<StoreFilter>()
-            .ReadsFromReplica()
-            .Produces<ProjectStatistics>()
-            .ProducesProblems(400, 503);
+            .AsReport<ProjectStatistics>();
         EfficiencyEndpoint.Map(api);
         TeamEndpoint.Map(api);
         LeaderboardEndpoint.Map(api);

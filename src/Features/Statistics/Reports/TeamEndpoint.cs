@@ -40,10 +40,7 @@ static class TeamEndpoint
             .WithName("GetTeam")
             .ConfinedBy("project_id")
             .WithSummary("List the metrics of each member of a project")
-            .AddEndpointFilter<StoreFilter>()
-            .ReadsFromReplica()
-            .Produces<Team>()
-            .ProducesProblems(400, 503);
+            .AsReport<Team>();
 
     static async Task<Results<JsonHttpResult<Team>, Problem>> GetAsync(
         [FromRoute(Name = "project_id")] string projectId,

@@ -53,10 +53,7 @@ static class TimesheetEndpoint
             .WithDescription(
                 "Returns one row for each user and bucket with activity. date is the bucket's first day in tz. active_hours is the active time in all selected projects, with overlapping time counted once. payable_hours counts imported table rows with exactly their stated hours. A user's rows add up to their total for the window. The headers X-Is-Complete and X-Incomplete-Reasons report whether work may be missing."
             )
-            .AddEndpointFilter<StoreFilter>()
-            .ReadsFromReplica()
-            .Produces<IReadOnlyList<TimesheetRow>>(200, "application/json", "text/csv")
-            .ProducesProblems(400, 503);
+            .AsReport<IReadOnlyList<TimesheetRow>>("text/csv");
 
     static async Task<Results<TableStream, Problem>> GetAsync(
         [AsParameters] TimesheetWindow parameters,

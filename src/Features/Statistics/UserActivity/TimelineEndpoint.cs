@@ -52,10 +52,7 @@ static class TimelineEndpoint
             .WithName("GetUserTimeline")
             .ConfinedBy("user_id", "project_id")
             .WithSummary("Get a user's active time and pauses as intervals, for up to 31 days (default: 1)")
-            .AddEndpointFilter<StoreFilter>()
-            .ReadsFromReplica()
-            .Produces<UserTimeline>()
-            .ProducesProblems(400, 503);
+            .AsReport<UserTimeline>();
 
     static async Task<Results<JsonHttpResult<UserTimeline>, Problem>> GetAsync(
         [FromRoute(Name = "user_id")] string userId,

@@ -34,10 +34,7 @@ static class UserSummaryEndpoint
             .WithName("GetUserSummary")
             .ConfinedBy("user_id", "project_id")
             .WithSummary("Get a user's metrics today, this week, this month, in a window and in the window before it")
-            .AddEndpointFilter<StoreFilter>()
-            .ReadsFromReplica()
-            .Produces<UserSummary>()
-            .ProducesProblems(400, 503);
+            .AsReport<UserSummary>();
 
     static async Task<Results<JsonHttpResult<UserSummary>, Problem>> GetAsync(
         [FromRoute(Name = "user_id")] string userId,

@@ -100,20 +100,14 @@ static class DirectoryEndpoints
             .WithMetadata(new NeedsArchive())
             .ConfinedBy("project_id")
             .WithSummary("List all users who have events, with their last activity")
-            .AddEndpointFilter<StoreFilter>()
-            .ReadsFromReplica()
-            .Produces<KnownUsers>()
-            .ProducesProblems(400, 503);
+            .AsReport<KnownUsers>();
         api.MapLazyGet("projects", ProjectsAsync)
             .WithName("GetProjects")
             .WithMetadata(new NeedsArchive())
             .ConfinedBy("user_id")
             .WithMetadata(new FiltersByCaller("project_id"))
             .WithSummary("List all projects that have events, with their last activity")
-            .AddEndpointFilter<StoreFilter>()
-            .ReadsFromReplica()
-            .Produces<KnownProjects>()
-            .ProducesProblems(400, 503);
+            .AsReport<KnownProjects>();
     }
 
     static async Task<Results<JsonHttpResult<KnownUsers>, Problem>> UsersAsync(

@@ -63,10 +63,7 @@ static class PeopleEndpoints
             .WithName("GetPeople")
             .ConfinedBy("project_id")
             .WithSummary("List all users with their hours, tasks, reviews and times, sorted by any column")
-            .AddEndpointFilter<StoreFilter>()
-            .ReadsFromReplica()
-            .Produces<PeopleTable>(200, "application/json", "text/csv")
-            .ProducesProblems(400, 503);
+            .AsReport<PeopleTable>("text/csv");
         PeopleSummaryEndpoint.Map(api);
         TimesheetEndpoint.Map(api);
         TimesheetSummaryEndpoint.Map(api);

@@ -79,10 +79,7 @@ static class PeopleSummaryEndpoint
             .WithMetadata(new NeedsArchive())
             .ConfinedBy("project_id")
             .WithSummary("List everyone's hours, submissions and reviews, with the previous period and hours by day")
-            .AddEndpointFilter<StoreFilter>()
-            .ReadsFromReplica()
-            .Produces<PeopleSummary>()
-            .ProducesProblems(400, 503);
+            .AsReport<PeopleSummary>();
 
     static async Task<Results<JsonHttpResult<PeopleSummary>, Problem>> GetAsync(
         [AsParameters] SummaryWindow parameters,
