@@ -64,9 +64,6 @@ sealed record ImportedUntil(Dictionary<string, DateTime> Sources, Dictionary<str
         return until;
     }
 
-    public static DateOnly DateOf(DateTime time, TimeZoneInfo zone) =>
-        DateOnly.FromDateTime(TimeZoneInfo.ConvertTimeFromUtc(time, zone));
-
     /// <summary>False if the tool has sent work outside its files, as through a webhook.</summary>
     /// <param name="latest">The time of some of the tool's latest work.</param>
     public bool IsFromFile(string projectId, string tool, DateTime latest) =>

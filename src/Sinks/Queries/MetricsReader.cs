@@ -98,7 +98,7 @@ sealed class MetricsReader(NpgsqlDataSource database)
     }
 
     /// <returns>An empty array for NULL.</returns>
-    internal static byte[] GetBytes(NpgsqlDataReader reader, int column) =>
+    static byte[] GetBytes(NpgsqlDataReader reader, int column) =>
         reader.IsDBNull(column) ? [] : reader.GetFieldValue<byte[]>(column);
 
     async Task<TaskSnapshot> ReadTaskSnapshotAsync(CancellationToken cancellationToken) =>

@@ -72,17 +72,4 @@ static class MetricsSql
         );
         return sql.BatchCommand($"SELECT r.* FROM {rows}{RollupSql.OrderByPerson(query)}");
     }
-
-    /// <summary>Counts annotation events and completions by 15-minute bucket.</summary>
-    public static NpgsqlBatchCommand AnnotationsByBucket(MetricsQuery query)
-    {
-        var sql = new QuerySql(query);
-        return sql.BatchCommand(
-            $"""
-            SELECT bucket, coalesce(sum(events) FILTER (WHERE event_type = 1), 0)::bigint AS annotations,
-                coalesce(sum(completed), 0) AS completed
-            FROM {sql.Activity()} GROUP BY 1
-            """
-        );
-    }
 }

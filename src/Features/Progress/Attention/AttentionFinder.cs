@@ -2,6 +2,7 @@ using Pipeline.Features.Labels.Agreement;
 using Pipeline.Features.Statistics.Completeness;
 using Pipeline.Features.Statistics.Timesheets;
 using Pipeline.Features.Statistics.ToolErrors;
+using Pipeline.Features.Statistics.Windows;
 
 namespace Pipeline.Features.Progress.Attention;
 
@@ -69,7 +70,7 @@ sealed class AttentionFinder(TeamHistoryReader histories, ErrorMessageReader err
             reasons
         )
         {
-            DataUntil = lastImported < history.DayStarts[^1] ? ImportedUntil.DateOf(lastImported.Value, zone) : null,
+            DataUntil = lastImported < history.DayStarts[^1] ? Periods.DateOf(lastImported.Value, zone) : null,
         };
     }
 

@@ -1,6 +1,7 @@
 using Pipeline.Features.People.Calendar;
 using Pipeline.Features.Progress.Plans;
 using Pipeline.Features.Statistics.Timesheets;
+using Pipeline.Features.Statistics.Windows;
 
 namespace Pipeline.Features.Progress.Attention;
 
@@ -88,7 +89,7 @@ sealed record TeamHistory(
             ? workingDays
             : [.. WorkDays.SameWeekdays(day, first).Where(d => !Schedule.SpecialDates.ContainsKey(DateOf(d)))];
 
-    DateOnly DateOf(int day) => DateOnly.FromDateTime(TimeZoneInfo.ConvertTimeFromUtc(DayStarts[day], Zone));
+    DateOnly DateOf(int day) => Periods.DateOf(DayStarts[day], Zone);
 
     public bool IsFinished(string projectId) =>
         ObjectsLeft.TryGetValue(projectId, out var left)

@@ -36,7 +36,7 @@ sealed class ForecastQuery
             return invalidTime;
         // Days that haven't happened yet would count as days without work.
         var now = Clock.GetUtcNow().UtcDateTime;
-        var today = DateOnly.FromDateTime(TimeZoneInfo.ConvertTimeFromUtc(to < now ? to : now, zone));
+        var today = Periods.DateOf(to < now ? to : now, zone);
         moment = new ForecastMoment(to < now ? to : WindowTimes.Now(Clock), today, zone);
         return null;
     }

@@ -1,3 +1,5 @@
+using Pipeline.Features.Statistics.Windows;
+
 namespace Pipeline.Features.Progress.Plans;
 
 /// <summary>Keeps days that aren't imported yet out of a project's forecast and status.</summary>
@@ -47,7 +49,7 @@ sealed class OutlookReader(NpgsqlDataSource database)
         var progress = outlook.Progress();
         if (!imported.Projects.TryGetValue(progress.ProjectId, out var latest))
             return (progress, outlook);
-        var lastDay = ImportedUntil.DateOf(latest, moment.Zone);
+        var lastDay = Periods.DateOf(latest, moment.Zone);
         var missingDays = moment.Today.DayNumber - lastDay.DayNumber - 1;
         if (missingDays >= 0)
             progress = progress with { DataUntil = lastDay };

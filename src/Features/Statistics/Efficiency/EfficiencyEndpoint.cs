@@ -34,11 +34,9 @@ static class EfficiencyEndpoint
     {
         if (parameters.Read(userId, projectId, out var query) is { } problem)
             return problem;
-        if (TimeParameters.ReadZone(parameters.Zone, out var zone) is { } invalidZone)
-            return invalidZone;
         if (parameters.SplitIntoBuckets(bucket, ref query) is { } invalidBuckets)
             return invalidBuckets;
-        var before = Periods.PreviousQuery(query, parameters.Period, zone);
+        var before = Periods.PreviousQuery(query, parameters.Period, parameters.TimeZone);
 
         var split = groupBy switch
         {
@@ -57,7 +55,7 @@ static class EfficiencyEndpoint
                 before is null ? null : ReportWindow.Of(before),
                 current.Total(),
                 previous?.Total(),
-                [.. starts.Select(start => DateOnly.FromDateTime(TimeZoneInfo.ConvertTimeFromUtc(start, zone)))],
+                [.. starts.Select(start => Periods.DateOf(start, parameters.TimeZone))],
                 current.Series(starts.Count),
                 groups,
                 omitted,

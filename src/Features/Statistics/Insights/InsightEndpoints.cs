@@ -105,10 +105,8 @@ static class InsightEndpoints
     {
         if (parameters.Read(out var query) is { } problem)
             return problem;
-        if (TimeParameters.ReadZone(parameters.Zone, out var zone) is { } invalidZone)
-            return invalidZone;
         var result = await metrics.ReadAsync(query with { Split = MetricsSplit.Project }, http.RequestAborted);
-        var pattern = await patterns.ReadAsync(query, zone, http.RequestAborted);
+        var pattern = await patterns.ReadAsync(query, parameters.TimeZone, http.RequestAborted);
         var values = result.Values();
         return Json(
             new UserBehavior(

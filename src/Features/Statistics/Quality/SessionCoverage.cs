@@ -66,7 +66,7 @@ sealed class SessionCoverage(IReadOnlyList<DateTime> edges)
         foreach (var slot in _present.Slots)
         {
             if (sessions.Count == 0 || slot - sessions[^1].Last > Gap)
-                sessions.Add(new Session(BucketOf(slot), slot, false));
+                sessions.Add(new Session(ActiveTime.BucketOf(slot, _edges), slot, false));
             while (next < _performance.Slots.Count && _performance.Slots[next] < slot)
                 next++;
             sessions[^1] = sessions[^1] with
@@ -77,13 +77,5 @@ sealed class SessionCoverage(IReadOnlyList<DateTime> edges)
             };
         }
         return sessions;
-    }
-
-    int BucketOf(long slot)
-    {
-        if (slot < _edges[0] || slot >= _edges[^1])
-            return -1;
-        var found = Array.BinarySearch(_edges, slot);
-        return found >= 0 ? found : ~found - 1;
     }
 }

@@ -71,15 +71,13 @@ static class TimesheetEndpoint
         if ((parameters.Read(userId, projectId, out var query) ?? team.Check(query)) is { } problem)
             return problem;
         query = await team.ApplyAsync(query);
-        if (TimeParameters.ReadZone(parameters.Zone, out var zone) is { } invalidZone)
-            return invalidZone;
         if (parameters.SplitIntoBuckets(bucket ?? "day", ref query) is { } invalidBuckets)
             return invalidBuckets;
         var scope = new CompletenessScope(parameters.Http, query) { IsPeriodTotal = true, NeedsTaskTimes = true };
         var reasons = await completeness.RunAsync(scope, cancellationToken);
         var table = await format.StreamAsync(
             "timesheet",
-            entries.PagesAsync(query, zone, cancellationToken),
+            entries.PagesAsync(query, parameters.TimeZone, cancellationToken),
             TableFormat.Csv
         );
         CompletenessHeaders.Add(parameters.Http.Response, reasons);

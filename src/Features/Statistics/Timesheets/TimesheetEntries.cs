@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Pipeline.Features.People.Names;
 using Pipeline.Features.Statistics.PayableHours;
+using Pipeline.Features.Statistics.Windows;
 using Pipeline.Features.Statistics.Workloads;
 
 namespace Pipeline.Features.Statistics.Timesheets;
@@ -59,7 +60,7 @@ sealed class TimesheetEntries(
                 .Order(StringComparer.Ordinal)
                 .ToList()
             select new TimesheetRow(
-                DateOnly.FromDateTime(TimeZoneInfo.ConvertTimeFromUtc(query.Edges[row.Bucket], zone)),
+                Periods.DateOf(query.Edges[row.Bucket], zone),
                 row.UserId,
                 row.UserName,
                 row.Values.ActiveTimeS!.Value / SecondsPerHour,

@@ -107,11 +107,12 @@ static class TimesheetSummaryEndpoint
         if ((parameters.Read(userId, projectId, out var query) ?? team.Check(query)) is { } problem)
             return problem;
         query = await team.ApplyAsync(query);
-        if (TimeParameters.ReadZone(parameters.Zone, out var zone) is { } invalidZone)
-            return invalidZone;
         // The same window as that of the daily rows.
         if (parameters.StartsWithWholeBucket)
-            query = query with { Edges = [TimeBuckets.Begin(query.Edges[0], BucketUnit.Day, zone), query.Edges[^1]] };
+            query = query with
+            {
+                Edges = [TimeBuckets.Begin(query.Edges[0], BucketUnit.Day, parameters.TimeZone), query.Edges[^1]],
+            };
         var (unit, caller) = (payBy ?? Hour, parameters.Http.Caller());
 
         var scope = new CompletenessScope(parameters.Http, query)
@@ -120,7 +121,7 @@ static class TimesheetSummaryEndpoint
             NeedsVerdicts = unit == AcceptedTask,
         };
         var reasons = await completeness.RunAsync(scope, cancellationToken);
-        var periodOf = RowDates.ByNoon(query.Edges, zone, parameters.Clock);
+        var periodOf = RowDates.ByNoon(query.Edges, parameters.TimeZone, parameters.Clock);
         var (work, statedOutliers) = await pay.ReadAsync(query, periodOf, cancellationToken);
         var namesakes = await names.ReadNamesakesAsync(query.Tenant, cancellationToken);
         var people = work.OrderBy(p => p.UserName ?? p.UserId, StringComparer.OrdinalIgnoreCase)

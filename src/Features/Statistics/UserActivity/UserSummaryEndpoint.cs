@@ -49,10 +49,8 @@ static class UserSummaryEndpoint
         userId = http.GetRawSegment(fromEnd: 1) ?? userId;
         if (parameters.Read(userId, projectId, out var query) is { } problem)
             return problem;
-        if (TimeParameters.ReadZone(parameters.Zone, out var zone) is { } invalidZone)
-            return invalidZone;
         var now = WindowTimes.Now(parameters.Clock);
-        var previous = Periods.PreviousQuery(query, parameters.Period, zone);
+        var previous = Periods.PreviousQuery(query, parameters.Period, parameters.TimeZone);
         var current = await metrics.ReadAsync(query, http.RequestAborted);
         var projects = await directory.ReadAsync(
             query.Tenant,
@@ -72,9 +70,9 @@ static class UserSummaryEndpoint
                 current.Known,
                 latest?.LastActivity,
                 latest?.TimeUnknown ?? false,
-                await ReadAsync(In(Periods.Resolve("today", now, zone))),
-                await ReadAsync(In(Periods.Resolve("this_week", now, zone))),
-                await ReadAsync(In(Periods.Resolve("this_month", now, zone))),
+                await ReadAsync(In(Periods.Resolve("today", now, parameters.TimeZone))),
+                await ReadAsync(In(Periods.Resolve("this_week", now, parameters.TimeZone))),
+                await ReadAsync(In(Periods.Resolve("this_month", now, parameters.TimeZone))),
                 ReportWindow.Of(query),
                 current.Values(),
                 previous is null ? null : ReportWindow.Of(previous),

@@ -7,8 +7,6 @@ namespace Pipeline.Features.Statistics.Windows;
 /// <remarks><c>from</c> and <c>to</c> are strings because the meaning of a date depends on <c>tz</c>.</remarks>
 class WindowQuery
 {
-    TimeZoneInfo? _zone;
-
     [FromQuery(Name = "from")]
     [Description(
         "The start of the window: an RFC 3339 time that is a multiple of 15 minutes, or a date, which starts at "
@@ -58,6 +56,9 @@ class WindowQuery
     /// <summary>Identifies the caller and the tenant.</summary>
     public required HttpContext Http { get; init; }
 
+    /// <summary>The zone that <c>tz</c> names. It is set by <c>Read</c>.</summary>
+    internal TimeZoneInfo TimeZone { get; private set; } = TimeZoneInfo.Utc;
+
     /// <summary>The times in <c>from</c> and <c>to</c> must be multiples of this.</summary>
     internal virtual TimeSpan Step => TimeParameters.Step;
 
@@ -74,12 +75,7 @@ class WindowQuery
     internal bool IsClosed => Days is not null || DefaultDays is not null || From is not null || Period is not null;
 
     /// <summary>Returns the date of a UTC time in <c>tz</c>. The parameters must be valid.</summary>
-    internal DateOnly? LocalDate(DateTime? time)
-    {
-        if (_zone is null)
-            TimeParameters.ReadZone(Zone, out _zone);
-        return time is { } utc ? Periods.DateOf(utc, _zone) : null;
-    }
+    internal DateOnly? LocalDate(DateTime? time) => time is { } utc ? Periods.DateOf(utc, TimeZone) : null;
 
     /// <returns>Null if the parameters are valid.</returns>
     internal virtual Problem? Read(string? userId, string? projectId, out MetricsQuery query)
@@ -89,6 +85,7 @@ class WindowQuery
             return invalidId;
         if (TimeParameters.ReadZone(Zone, out var zone) is { } invalidZone)
             return invalidZone;
+        TimeZone = zone;
         if (WindowTimes.Read(this, zone, out var window) is { } invalidWindow)
             return invalidWindow;
         query = query with
@@ -115,11 +112,9 @@ class WindowQuery
             edges = [edges[0], WindowTimes.Now(Clock)];
         if (edges[0] >= edges[^1])
             return QueryTime.ReversedRange("invalid_range", edges[0], edges[^1]);
-        if (TimeParameters.ReadZone(Zone, out var zone) is { } invalidZone)
-            return invalidZone;
         var unit = Enum.Parse<BucketUnit>(bucket, ignoreCase: true);
-        var from = StartsWithWholeBucket ? TimeBuckets.Begin(edges[0], unit, zone) : edges[0];
-        if (TimeBuckets.Edges(from, edges[^1], unit, zone) is not { } found)
+        var from = StartsWithWholeBucket ? TimeBuckets.Begin(edges[0], unit, TimeZone) : edges[0];
+        if (TimeBuckets.Edges(from, edges[^1], unit, TimeZone) is not { } found)
             return new Problem(
                 400,
                 "too_many_buckets",

@@ -98,8 +98,6 @@ static class PeopleSummaryEndpoint
         if ((parameters.Read(null, projectId, out var query) ?? team.Check(query)) is { } problem)
             return problem;
         query = await team.ApplyAsync(query);
-        if (TimeParameters.ReadZone(parameters.Zone, out var zone) is { } invalidZone)
-            return invalidZone;
         if (parameters.SplitIntoBuckets(bucket, ref query) is { } invalidBuckets)
             return invalidBuckets;
         MetricsQuery? previousQuery = null;
@@ -110,7 +108,7 @@ static class PeopleSummaryEndpoint
                     "compare",
                     $"requires a window of at most {TimeParameters.MaxDays} days."
                 );
-            var before = Periods.Previous((query.Edges[0], query.Edges[^1]), parameters.Period, zone);
+            var before = Periods.Previous((query.Edges[0], query.Edges[^1]), parameters.Period, parameters.TimeZone);
             previousQuery = query with { Edges = [before.From, before.To] };
         }
 
@@ -123,7 +121,7 @@ static class PeopleSummaryEndpoint
                 projectId,
                 ReportWindow.Of(query),
                 previousQuery is null ? null : ReportWindow.Of(previousQuery),
-                [.. starts.Select(start => DateOnly.FromDateTime(TimeZoneInfo.ConvertTimeFromUtc(start, zone)))],
+                [.. starts.Select(start => Periods.DateOf(start, parameters.TimeZone))],
                 Workload.Of(current),
                 previous is null ? null : Workload.Of(previous),
                 Compare(current, previous, starts.Count, parameters.Http.Archive()),
