@@ -1,5 +1,3 @@
-using NpgsqlTypes;
-
 namespace Pipeline.Features.Progress.Plans;
 
 /// <summary>A project's goal. All values are null if the project has no plan.</summary>
@@ -39,15 +37,7 @@ sealed class PlanStore(NpgsqlDataSource database)
 
     public Task SetAsync(string tenant, string projectId, Plan plan, CancellationToken cancellationToken) =>
         database
-            .Command(
-                SetSql,
-                (tenant, NpgsqlDbType.Text),
-                (projectId, NpgsqlDbType.Text),
-                (plan.TotalTasks, NpgsqlDbType.Integer),
-                (plan.DueDate, NpgsqlDbType.Date),
-                (plan.DoneWhen, NpgsqlDbType.Text),
-                (plan.TotalObjects, NpgsqlDbType.Integer)
-            )
+            .Command(SetSql, tenant, projectId, plan.TotalTasks, plan.DueDate, plan.DoneWhen, plan.TotalObjects)
             .RunAsync(cancellationToken);
 
     public Task RemoveAsync(string tenant, string projectId, CancellationToken cancellationToken) =>
