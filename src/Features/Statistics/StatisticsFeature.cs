@@ -62,7 +62,8 @@ static class StatisticsFeature
         routes.Reports.MapReports();
         routes.Reports.MapQuality();
         routes.Reports.MapInsights();
-        routes.Reports.MapUserActivity();
+        UserSummaryEndpoint.Map(routes.Reports);
+        TimelineEndpoint.Map(routes.Reports);
         routes.Reports.MapWorkloads();
         EventListEndpoint.Map(routes.Reports);
         EventSeriesEndpoint.Map(routes.Reports);

@@ -8,8 +8,6 @@ namespace Pipeline.Operations.Backups;
 /// </summary>
 static class BackupFile
 {
-    public const string Extension = ".dump";
-
     const string Checksum = ".sha256",
         TempSuffix = ".part";
 

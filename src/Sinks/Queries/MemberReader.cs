@@ -24,19 +24,6 @@ sealed class MemberReader(NpgsqlDataSource database)
         };
     }
 
-    /// <summary>Lists members by their stored ids, without applying merges.</summary>
-    /// <param name="projectId">Null for all.</param>
-    /// <param name="userId">Null for all.</param>
-    /// <param name="after">Null for the first page.</param>
-    public Task<IReadOnlyList<Member>> ReadAsync(
-        string tenant,
-        string? projectId,
-        string? userId,
-        Member? after,
-        int limit,
-        CancellationToken cancellationToken
-    ) => ReadAsync(new MetricsQuery(tenant, userId, projectId), after, limit, cancellationToken);
-
     /// <summary>Lists each person once per project. Ignores the query's time range and raw ids.</summary>
     public async Task<IReadOnlyList<Member>> ReadAsync(
         MetricsQuery query,

@@ -94,7 +94,7 @@ public sealed class AgreementTests
         var all = new List<Member>();
         for (Member? after = null; ; after = all[^1])
         {
-            var page = await reader.ReadAsync(Topics.DefaultTenant, null, null, after, 3, cancellationToken);
+            var page = await reader.ReadAsync(new(Topics.DefaultTenant, null, null), after, 3, cancellationToken);
             all.AddRange(page);
             if (page.Count < 3)
                 break;
@@ -107,7 +107,7 @@ public sealed class AgreementTests
         {
             Assert.Equal(
                 all.Where(m => m.UserId == user),
-                await reader.ReadAsync(Topics.DefaultTenant, null, user, null, 100, cancellationToken)
+                await reader.ReadAsync(new(Topics.DefaultTenant, user, null), null, 100, cancellationToken)
             );
             var query = new MetricsQuery(Topics.DefaultTenant, user, null);
             var tools = await store.Reader.ReadAsync(query with { Split = MetricsSplit.Tool }, cancellationToken);
