@@ -1,4 +1,5 @@
 using Pipeline.Features.People.Team;
+using Pipeline.Features.Statistics;
 using Pipeline.Features.Statistics.Completeness;
 using Pipeline.Features.Statistics.Efficiency;
 using Pipeline.Features.Statistics.PayableHours;
@@ -35,7 +36,7 @@ sealed class ForecastQuery
             return invalidTime;
         // Days that haven't happened yet would count as days without work.
         var now = Clock.GetUtcNow().UtcDateTime;
-        var today = DateOnly.FromDateTime(TimeZoneInfo.ConvertTimeFromUtc(to < now ? to : now, zone));
+        var today = Periods.DateOf(to < now ? to : now, zone);
         moment = new ForecastMoment(to < now ? to : WindowTimes.Now(Clock), today, zone);
         return null;
     }
@@ -61,20 +62,14 @@ static class ForecastEndpoints
             .AlsoAllows(Scope.Progress)
             .ConfinedBy("project_id")
             .WithSummary("Get a project's progress by day, and its expected finish date with a range")
-            .AddEndpointFilter<StoreFilter>()
-            .ReadsFromReplica()
-            .Produces<ProjectForecast>()
-            .ProducesProblems(400, 503);
+            .AsReport<ProjectForecast>();
         api.MapLazyGet("stats/projects", GetAllAsync)
             .WithName("GetProjectOverview")
             .AlsoAllows(Scope.Progress)
             .WithMetadata(new NeedsArchive())
             .ConfinedBy("project_id")
             .WithSummary("List all projects with their progress, plan and forecast, late ones first")
-            .AddEndpointFilter<StoreFilter>()
-            .ReadsFromReplica()
-            .Produces<ProjectOverview>()
-            .ProducesProblems(400, 503);
+            .AsReport<ProjectOverview>();
     }
 
     static async Task<Results<JsonHttpResult<ProjectForecast>, Problem>> GetOneAsync(

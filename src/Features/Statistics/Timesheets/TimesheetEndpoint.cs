@@ -53,10 +53,7 @@ static class TimesheetEndpoint
             .WithDescription(
                 "Returns one row for each user and bucket with activity. date is the bucket's first day in tz. active_hours is the active time in all selected projects, with overlapping time counted once. payable_hours counts imported table rows with exactly their stated hours. A user's rows add up to their total for the window. The headers X-Is-Complete and X-Incomplete-Reasons report whether work may be missing."
             )
-            .AddEndpointFilter<StoreFilter>()
-            .ReadsFromReplica()
-            .Produces<IReadOnlyList<TimesheetRow>>(200, "application/json", "text/csv")
-            .ProducesProblems(400, 503);
+            .AsReport<IReadOnlyList<TimesheetRow>>("text/csv");
 
     static async Task<Results<TableStream, Problem>> GetAsync(
         [AsParameters] TimesheetWindow parameters,
@@ -74,15 +71,13 @@ static class TimesheetEndpoint
         if ((parameters.Read(userId, projectId, out var query) ?? team.Check(query)) is { } problem)
             return problem;
         query = await team.ApplyAsync(query);
-        if (TimeParameters.ReadZone(parameters.Zone, out var zone) is { } invalidZone)
-            return invalidZone;
         if (parameters.SplitIntoBuckets(bucket ?? "day", ref query) is { } invalidBuckets)
             return invalidBuckets;
         var scope = new CompletenessScope(parameters.Http, query) { IsPeriodTotal = true, NeedsTaskTimes = true };
         var reasons = await completeness.RunAsync(scope, cancellationToken);
         var table = await format.StreamAsync(
             "timesheet",
-            entries.PagesAsync(query, zone, cancellationToken),
+            entries.PagesAsync(query, parameters.TimeZone, cancellationToken),
             TableFormat.Csv
         );
         CompletenessHeaders.Add(parameters.Http.Response, reasons);
