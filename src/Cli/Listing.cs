@@ -1,4 +1,3 @@
-using Pipeline.Operations.Doctor;
 using Spectre.Console;
 
 namespace Pipeline.Cli;
@@ -43,5 +42,20 @@ static class Listing
 
     public static void Write(JsonNode json) => Console.WriteLine(json.ToJsonString(Indented));
 
-    public static string Text(JsonNode? row, string field) => JsonFields.Text(row, field);
+    /// <param name="field">A name, or a path with dots.</param>
+    /// <returns>The value as text for people, or an empty string if it is missing.</returns>
+    public static string Text(JsonNode? row, string field) =>
+        field.Split('.').Aggregate(row, (node, name) => (node as JsonObject)?[name]) switch
+        {
+            null => "",
+            JsonValue value when value.TryGetValue<string>(out var text) => ShortenTime(text),
+            var other => other.ToJsonString(),
+        };
+
+    static string ShortenTime(string text) =>
+        text.Length > 19
+        && text[10] == 'T'
+        && DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
+            ? $"{time:u}"
+            : text;
 }

@@ -1,14 +1,7 @@
 using System.Collections.Concurrent;
+using Pipeline.Operations.Health;
 
 namespace Pipeline.Processors;
-
-/// <param name="Tenant">The tenant, or <c>*</c> for all tenants that exceed the limit on buckets.</param>
-/// <param name="Refused">True if the tenant's points are skipped, or false if the write is still being retried.</param>
-sealed record BucketFailure(string Tenant, string Problem, DateTimeOffset Since, bool Refused)
-{
-    /// <summary>The time until which points are skipped without calling InfluxDB.</summary>
-    internal DateTimeOffset RetryAt { get; init; }
-}
 
 /// <summary>Tracks InfluxDB write failures of individual tenants, for <c>/health</c> and the log.</summary>
 sealed class BucketFailures(TimeProvider clock, ILogger<BucketFailures> log)

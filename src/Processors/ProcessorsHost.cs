@@ -5,6 +5,7 @@ using Pipeline.Analysis.Grpc;
 using Pipeline.Analysis.Http;
 using Pipeline.Analysis.Schedules;
 using Pipeline.Features;
+using Pipeline.Features.Alerts;
 using Pipeline.Features.Imports;
 using Pipeline.Features.Labels;
 using Pipeline.Features.People;
@@ -13,7 +14,6 @@ using Pipeline.Hosting.Access;
 using Pipeline.Hosting.Health;
 using Pipeline.Hosting.Http;
 using Pipeline.Operations.Advisor;
-using Pipeline.Operations.Advisor.Alerts;
 using Pipeline.Operations.Audit;
 using Pipeline.Operations.Discovery;
 using Pipeline.Operations.Erasure;
@@ -126,7 +126,7 @@ static class ProcessorsHost
             services.AddInflux();
         services.AddHealth();
         services.AddAdvisor(ProcessorSnapshots.Describe);
-        services.AddSingleton<AlertWorker>().AddHostedService(p => p.GetRequiredService<AlertWorker>());
+        services.AddAlertSending();
         services.AddTelemetry("System.Runtime");
         builder.WebHost.ConfigureKestrel(kestrel => kestrel.AddServerHeader = false);
     }

@@ -34,13 +34,6 @@ test_sources() { (cd "$REPO/tests" && find "$@" \( -name bin -o -name obj \) -pr
 test_add_filter() {
   local name=${1%.Tests} all matches
   mapfile -t all < <(test_projects)
-  # The names of these test projects in release 0.3.0 keep working.
-  case ${name,,} in
-    reporting) folders+=(Features Metrics) && return ;;
-    importers) name=Features ;;
-    contracts) folders+=(Lint) ;;
-    tidy) name=Lint ;;
-  esac
   if [[ $name == */* ]]; then
     name=${name/.Tests/}
     name=${name//\//.}

@@ -1,8 +1,11 @@
 using Pipeline.Cli.Hosts;
-using Pipeline.Features.Connectors;
 using Pipeline.Hosting;
 using Pipeline.Hosting.Access;
+using Pipeline.Hosting.Http;
+using Pipeline.Ingest.Doctor;
+using Pipeline.Ingest.Health;
 using Pipeline.Operations.Doctor;
+using Pipeline.Operations.Health;
 
 namespace Pipeline.Cli.Commands;
 
@@ -44,131 +47,60 @@ static class DoctorCommand
                 result.AddError("Use either --python or --servers, not both.");
         });
         doctor.SetAction(
-            async (parsed, cancellationToken) =>
-            {
-                if (parsed.GetValue(Python))
-                    return await PythonDoctor.RunAsync(settings, parsed.GetValue(Listing.Json), cancellationToken);
-                if (!IngestApi.TryReadKey(out var key))
-                    return CommandLine.UsageError;
-                var givenUrl = parsed.GetValue(ProcessorsUrl)
-                    ?? ProcessContext.Current.GetEnvironmentVariable(UrlVariable);
-                var processorsUrl = givenUrl ?? DefaultUrl;
-                // health/servers is slow if a server hangs, so run it concurrently with the other requests.
-                var servers = TryGetAsync(processorsUrl, "health/servers", key, cancellationToken);
-                if (parsed.GetValue(Servers))
-                    return ListServers(parsed, processorsUrl, await servers);
-                var findings = new List<Finding>();
-                var delivery = TryGetAsync(IngestApi.GetAddress(parsed), "health/delivery", key, cancellationToken);
-                var instances = TryGetAsync(IngestApi.GetAddress(parsed), "health/instances", key, cancellationToken);
-                var ingestHealth = TryGetAsync(IngestApi.GetAddress(parsed), "health", key, cancellationToken);
-                var processorsHealth = TryGetAsync(processorsUrl, "health", key, cancellationToken);
-                var deadAddresses = GetStrings(await instances, "dead_addresses");
-                if (await processorsHealth is null && MustRespond(givenUrl, await instances))
-                    deadAddresses.Add(processorsUrl);
-                InstanceFindings.RemoveEngines(await ingestHealth, deadAddresses);
-                findings.AddRange(
-                    IngestFindings.Of(await ingestHealth, await delivery, ConnectorFindings.Of(await delivery))
-                );
-                findings.AddRange(
-                    GetProcessorFindings(await processorsHealth, await servers, await instances, givenUrl)
-                );
-                Listing.Write(
-                    parsed,
-                    parsed.GetValue(Listing.Json)
-                        ? findings.Select(ToJson)
-                        : FindingGroup.Of(findings).Select(group => ToRow(group, IngestApi.GetAddress(parsed))),
-                    ("host", "host"),
-                    ("finding", "finding"),
-                    ("fix", "mend")
-                );
-                if (!parsed.GetValue(Listing.Json))
-                    foreach (var note in ServerFindings.Notes((await servers)?["servers"] as JsonArray))
-                        Console.Error.WriteLine(TerminalText.Escape($"note: {note.Host}: {note.What}; {note.Fix}"));
-                return findings.Exists(Causes.IsFault) ? CommandLine.Failure : CommandLine.Success;
-            }
+            (parsed, cancellationToken) =>
+                parsed.GetValue(Python)
+                    ? PythonDoctor.RunAsync(settings, parsed.GetValue(Listing.Json), cancellationToken)
+                    : RunAsync(parsed, cancellationToken)
         );
         return doctor;
     }
 
-    /// <summary>
-    /// Merges the findings of the processor at <c>--processors-url</c> with those from the heartbeats. The direct
-    /// response takes priority, because it is newer and is available even if PostgreSQL is down.
-    /// </summary>
-    /// <param name="instances">The response of <c>/health/instances</c>.</param>
-    static IEnumerable<Finding> GetProcessorFindings(
-        JsonObject? health,
-        JsonObject? servers,
-        JsonObject? instances,
-        string? givenUrl
-    )
+    static async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellationToken)
     {
-        var names = GetStrings(instances, "processors");
-        var heartbeatFindings = (instances?["findings"] as JsonArray ?? []).Select(f => new Finding(
-            JsonFields.Text(f, "host"),
-            JsonFields.Text(f, "finding"),
-            JsonFields.Text(f, "fix"),
-            Causes.Parse(JsonFields.Text(f, "cause")),
-            JsonFields.Text(f, "subject")
-        )
-        {
-            Processor = (string?)f!["processor"],
-        });
-        if (!MustRespond(givenUrl, instances) && health?["roads"] is null)
-            return heartbeatFindings;
-        if (health is null && IsReportedAsDead(givenUrl ?? DefaultUrl, instances))
-            return heartbeatFindings;
-        List<Finding> directFindings =
-        [
-            .. ProcessorFindings.Of(health, servers),
-            .. ServerFindings.Of(servers?["servers"] as JsonArray),
-        ];
-        var name = JsonFields.Text(health, "instance");
-        // Don't report missing roles if this processor is unregistered, because it may run them. If there is no
-        // processor at all, the "is not responding" finding already covers them.
-        var areRolesKnown = health?["roads"] is null ? names.Count > 0 : names.Contains(name);
-        // Prefer the direct server checks, because heartbeats are up to a minute old. If there are other processors,
-        // keep their findings too, because their settings may differ.
-        var checkedServers = (servers?["servers"] as JsonArray ?? [])
-            .Where(server => names.All(other => other == name) && JsonFields.Text(server, "address").Length > 0)
-            .Select(server => JsonFields.Text(server, "server"))
-            .Concat(directFindings.Select(finding => finding.Host))
-            .ToHashSet();
-        return directFindings.Concat(
-            heartbeatFindings.Where(f =>
-                f switch
-                {
-                    { Processor: not null } => f.Processor != name,
-                    { Host: "processors" } => areRolesKnown,
-                    { Host: "ingest" or "instances" } => true,
-                    _ => !checkedServers.Contains(f.Host),
-                }
+        if (!IngestApi.TryReadKey(out var key))
+            return CommandLine.UsageError;
+        Task<string?> GetAsync(string url, string path) => TryGetAsync(url, path, key, cancellationToken);
+        var givenUrl = parsed.GetValue(ProcessorsUrl) ?? ProcessContext.Current.GetEnvironmentVariable(UrlVariable);
+        var (ingestUrl, processorsUrl) = (IngestApi.GetAddress(parsed), givenUrl ?? DefaultUrl);
+        if (parsed.GetValue(Servers))
+            return ListServers(parsed, processorsUrl, await GetAsync(processorsUrl, "health/servers"));
+
+        // health/servers is slow if a server hangs, so the requests run concurrently.
+        var servers = GetAsync(processorsUrl, "health/servers");
+        var processorHealth = GetAsync(processorsUrl, "health");
+        var ingestHealth = GetAsync(ingestUrl, "health");
+        var delivery = GetAsync(ingestUrl, "health/delivery");
+        var instances = GetAsync(ingestUrl, "health/instances");
+        var deliveryError = Parse<Problem>(await delivery);
+        var ingest = new IngestReport(
+            Parse<IngestHealth>(await ingestHealth),
+            Parse<DeliveryHealth>(await delivery),
+            Parse<InstanceHealth>(await instances),
+            deliveryError?.Code == "store_unavailable",
+            HostFindings.NoAccess("ingest", Parse<BriefHealth>(await ingestHealth), deliveryError)
+        );
+        var processor = new ProcessorReport(
+            processorsUrl,
+            givenUrl is not null,
+            Parse<ProcessorHealth>(await processorHealth),
+            Parse<ServerList>(await servers)?.Servers ?? [],
+            HostFindings.NoAccess(
+                "processors",
+                Parse<BriefHealth>(await processorHealth),
+                Parse<Problem>(await servers)
             )
         );
+
+        var (findings, asJson) = (Checkup.Merge(ingest, processor), parsed.GetValue(Listing.Json));
+        var rows = asJson ? findings.Select(ToJson) : FindingGroup.Of(findings).Select(g => ToRow(g, ingestUrl));
+        Listing.Write(parsed, rows, ("host", "host"), ("finding", "finding"), ("fix", "mend"));
+        foreach (var note in asJson ? [] : ServerFindings.Notes(processor.Servers))
+            Console.Error.WriteLine(TerminalText.Escape($"note: {note.Host}: {note.What}; {note.Fix}"));
+        return findings.Exists(Causes.IsFault) ? CommandLine.Failure : CommandLine.Success;
     }
 
-    /// <summary>
-    /// Returns whether it is a problem if the processors URL doesn't respond. A heartbeat isn't proof of health,
-    /// because it stays live for some seconds after a crash. The default URL is exempt if all processors have
-    /// registered other addresses.
-    /// </summary>
-    static bool MustRespond(string? givenUrl, JsonObject? instances) =>
-        givenUrl is not null
-        || GetStrings(instances, "processors").Count == 0
-        || GetStrings(instances, "addresses").Exists(a => InstanceFindings.IsSameAddress(a, DefaultUrl));
-
-    /// <summary>
-    /// Returns true if any processor is dead and no live processor has registered this URL. An unregistered URL, such
-    /// as a service name, may point to the dead processor.
-    /// </summary>
-    static bool IsReportedAsDead(string url, JsonObject? instances) =>
-        GetStrings(instances, "dead_addresses") is [_, ..] dead
-        && !GetStrings(instances, "addresses").Except(dead).Any(live => InstanceFindings.IsSameAddress(live, url));
-
-    static List<string> GetStrings(JsonObject? response, string field) =>
-        [.. (response?[field] as JsonArray ?? []).Select(item => $"{item}")];
-
-    static JsonNode ToJson(Finding finding) =>
-        new JsonObject
+    static JsonObject ToJson(Finding finding) =>
+        new()
         {
             ["host"] = finding.Host,
             ["finding"] = finding.What,
@@ -188,20 +120,20 @@ static class DoctorCommand
                 : group.Fix,
         };
 
-    static int ListServers(ParseResult parsed, string processorsUrl, JsonObject? response)
+    static int ListServers(ParseResult parsed, string processorsUrl, string? response)
     {
-        if (response?["servers"] is not JsonArray servers)
+        if (Parse<ServerList>(response) is not { } list)
         {
             Console.Error.WriteLine(
-                response?["detail"] is { } detail
-                    ? $"pipeline: {TerminalText.Escape($"{detail}")}"
+                Parse<Problem>(response)?.Detail is { } detail
+                    ? $"pipeline: {TerminalText.Escape(detail)}"
                     : $"pipeline: no response from the processors at {TerminalText.RedactUrl(processorsUrl)}. Check that they are running, or set their address with --processors-url or {UrlVariable}."
             );
             return CommandLine.NoResponse;
         }
         Listing.Write(
             parsed,
-            servers,
+            list.Servers.Select(server => JsonSerializer.SerializeToNode(server, ApiJson.Options)),
             ("server", "server"),
             ("address", "address"),
             ("version", "version"),
@@ -213,8 +145,22 @@ static class DoctorCommand
         return CommandLine.Success;
     }
 
-    /// <returns>Null if the address is invalid, the request fails, or the response is not a JSON object.</returns>
-    static async Task<JsonObject?> TryGetAsync(
+    /// <returns>Null if there is no response, or if it is something else, such as an error.</returns>
+    static T? Parse<T>(string? response)
+        where T : class
+    {
+        try
+        {
+            return JsonSerializer.Deserialize<T>(response ?? "null", ApiJson.Options);
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+
+    /// <returns>Null if the address is invalid or the request fails.</returns>
+    static async Task<string?> TryGetAsync(
         string address,
         string path,
         string? key,
@@ -230,10 +176,10 @@ static class DoctorCommand
             if (key is { Length: > 0 })
                 http.DefaultRequestHeaders.Add(IngestApi.KeyHeader, key);
             using var response = await http.GetAsync(url, cancellationToken);
-            return JsonNode.Parse(await response.Content.ReadAsStringAsync(cancellationToken)) as JsonObject;
+            return await response.Content.ReadAsStringAsync(cancellationToken);
         }
         catch (Exception e)
-            when (e is HttpRequestException or JsonException or NotSupportedException or TaskCanceledException
+            when (e is HttpRequestException or NotSupportedException or TaskCanceledException
                 && !cancellationToken.IsCancellationRequested
             )
         {

@@ -1,9 +1,10 @@
 using Pipeline.Analysis.Schedules.Running;
+using Pipeline.Features.Alerts.Sending;
 using Pipeline.Sinks.Schedules;
 
 namespace Pipeline.Features.Alerts;
 
-/// <summary>The API of schedules: their states, and the schedules that are kept in the database.</summary>
+/// <summary>The API of schedules, and sending the alerts of schedules and of the advisor.</summary>
 static class AlertsFeature
 {
     public static void AddAlerts(this IServiceCollection services) =>
@@ -13,6 +14,9 @@ static class AlertsFeature
             .AddSingleton<ScheduleStore>()
             .AddSingleton<Dismissals>()
             .AddSingleton<ScheduleReader>();
+
+    public static void AddAlertSending(this IServiceCollection services) =>
+        services.AddSingleton<AlertWorker>().AddHostedService(p => p.GetRequiredService<AlertWorker>());
 
     public static void MapAlerts(this FeatureRoutes routes)
     {

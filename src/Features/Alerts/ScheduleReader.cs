@@ -1,5 +1,4 @@
 using Pipeline.Analysis.Schedules.Running;
-using Pipeline.Operations.Doctor;
 using Pipeline.Operations.Instances;
 using Pipeline.Sinks.Schedules;
 
@@ -102,14 +101,9 @@ sealed class ScheduleReader(ScheduleStates states, ScheduleRegistry registry, In
     public async Task<Notifications> ReadNotificationsAsync(CancellationToken cancellationToken)
     {
         var senders = (await instances.ListAsync(cancellationToken))
-            .Where(instance => instance.IsLive)
-            .Select(instance => instance.Heartbeat.Health["alerts"])
-            .Where(alerts => JsonFields.Text(alerts, "is_configured") == "true")
+            .Where(instance => instance is { IsLive: true, Heartbeat.Health.Alerts.IsConfigured: true })
+            .Select(instance => instance.Heartbeat.Health.Alerts!)
             .ToList();
-        return new(
-            senders.Count > 0,
-            senders.Exists(alerts => JsonFields.Text(alerts, "error").Length > 0),
-            senders.Exists(alerts => JsonFields.Text(alerts, "includes_users") == "true")
-        );
+        return new(senders.Count > 0, senders.Exists(s => s.Error is not null), senders.Exists(s => s.IncludesUsers));
     }
 }

@@ -1,28 +1,38 @@
+using Pipeline.Features.Connectors.Api;
 using Pipeline.Operations.Doctor;
 
 namespace Pipeline.Features.Connectors;
+
+/// <summary>A connector in <c>/health/delivery</c>.</summary>
+sealed record ConnectorHealth(
+    string Name,
+    string Tenant,
+    DateTime? LastSyncAt,
+    bool IsBehind,
+    bool OwnWorkOnly,
+    ConnectorError? Error
+);
 
 /// <summary>Turns the connectors in <c>/health/delivery</c> into findings.</summary>
 static class ConnectorFindings
 {
     const string Host = "ingest";
 
-    public static IEnumerable<Finding> Of(JsonObject? delivery)
+    public static IEnumerable<Finding> Of(IEnumerable<ConnectorHealth> connectors)
     {
-        foreach (var connector in delivery?["connectors"] as JsonArray ?? [])
+        foreach (var (name, tenant, lastSyncAt, isBehind, ownWorkOnly, error) in connectors)
         {
-            var (name, tenant) = (JsonFields.Text(connector, "name"), JsonFields.Text(connector, "tenant"));
             var subject = tenant == Topics.DefaultTenant ? $"connector {name}" : $"connector {name} of tenant {tenant}";
-            var lastSync = JsonFields.Text(connector, "last_sync_at") is { Length: > 0 } at ? at : "never";
-            if (JsonFields.Text(connector, "error.detail") is { Length: > 0 } error)
+            var lastSync = lastSyncAt is null ? "never" : $"{lastSyncAt:u}";
+            if (error is not null)
                 yield return new Finding(
                     Host,
-                    $"{subject} is failing (last sync: {lastSync}): {error}",
+                    $"{subject} is failing (last sync: {lastSync}): {error.Detail}",
                     "fix the cause, and the connector catches up; see docs/import/connectors.md, \"Troubleshooting\"",
                     Causes.Connector,
                     $"{tenant}/{name}"
                 );
-            else if (JsonFields.Text(connector, "is_behind") == "true")
+            else if (isBehind)
                 yield return new Finding(
                     Host,
                     $"{subject} is behind (last sync: {lastSync})",
@@ -30,7 +40,7 @@ static class ConnectorFindings
                     Causes.Connector,
                     $"{tenant}/{name}"
                 );
-            if (JsonFields.Text(connector, "own_work_only") == "true")
+            if (ownWorkOnly)
                 yield return new Finding(
                     Host,
                     $"the account of {subject} sees only its own work",

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Pipeline.Features.Connectors;
 using Pipeline.Features.Connectors.Api;
 using Pipeline.Features.Statistics.Performance;
@@ -26,6 +27,21 @@ static class DeliveryEndpoint
             .ExcludeFromDescription();
 }
 
+sealed record DeliveryHealth(
+    [property: JsonRequired] IReadOnlyList<RuleHealth> TrafficRules,
+    IReadOnlyList<DeadLetterCount> OpenDeadLetters,
+    IReadOnlyList<ConnectorHealth> Connectors,
+    IReadOnlyList<FailingSchedule> FailingSchedules,
+    IReadOnlyList<Incident> Incidents,
+    string? InfluxdbError
+);
+
+sealed record RuleHealth(int Id, string Kind, long? Events, DateTime ExpiresAt);
+
+sealed record DeadLetterCount(string Reason, long Count);
+
+sealed record FailingSchedule(string Name, string Tenant, string Reason);
+
 sealed class DeliveryHealthReader(
     TrafficRuleStore rules,
     DeadLetterReader deadLetters,
@@ -35,47 +51,38 @@ sealed class DeliveryHealthReader(
     PerformanceReader? influx = null
 )
 {
-    public async Task<object> ReadAsync(CancellationToken cancellationToken)
+    public async Task<DeliveryHealth> ReadAsync(CancellationToken cancellationToken)
     {
         var influxError = CheckInfluxAsync(influx, cancellationToken);
         var activeRules = await rules.ListAsync(all: false, cancellationToken);
         var groups = await deadLetters.CountOpenAsync(cancellationToken);
-        return new
-        {
-            traffic_rules = activeRules
-                .Where(r => r.Kind != "pause")
-                .Select(r => new
-                {
-                    r.Id,
-                    r.Kind,
-                    r.Events,
-                    r.ExpiresAt,
-                }),
-            open_dead_letters = groups
-                .GroupBy(g => g.Reason, (reason, matching) => new { reason, count = matching.Sum(g => g.Count) })
-                .OrderByDescending(g => g.count),
-            connectors = (await connectors.ListAsync(null, cancellationToken))
-                .Select(ConnectorStatus.Of)
-                .Select(c => new
-                {
+        var statuses = (await connectors.ListAsync(null, cancellationToken)).Select(ConnectorStatus.Of);
+        var failing = (await schedules.ListAsync(null, cancellationToken)).Where(s => s.State == ScheduleState.Failing);
+        return new(
+            [
+                .. activeRules
+                    .Where(r => r.Kind != "pause")
+                    .Select(r => new RuleHealth(r.Id, r.Kind, r.Events, r.ExpiresAt)),
+            ],
+            [
+                .. groups
+                    .GroupBy(g => g.Reason, (reason, same) => new DeadLetterCount(reason, same.Sum(g => g.Count)))
+                    .OrderByDescending(g => g.Count),
+            ],
+            [
+                .. statuses.Select(c => new ConnectorHealth(
                     c.Name,
                     c.Tenant,
                     c.LastSyncAt,
                     c.IsBehind,
                     c.OwnWorkOnly,
-                    c.Error,
-                }),
-            failing_schedules = (await schedules.ListAsync(null, cancellationToken))
-                .Where(s => s.State == ScheduleState.Failing)
-                .Select(s => new
-                {
-                    s.Name,
-                    s.Tenant,
-                    s.Reason,
-                }),
-            incidents = await incidents.ListAsync(all: false, cancellationToken),
-            influxdb_error = await influxError,
-        };
+                    c.Error
+                )),
+            ],
+            [.. failing.Select(s => new FailingSchedule(s.Name, s.Tenant, s.Reason))],
+            await incidents.ListAsync(all: false, cancellationToken),
+            await influxError
+        );
     }
 
     /// <summary>Checks InfluxDB with a query that matches nothing, because a ping doesn't check the token.</summary>

@@ -1,12 +1,28 @@
+using System.Text.Json.Serialization;
 using Pipeline.Analysis.Gateway;
 using Pipeline.Features.Imports.Pending;
 using Pipeline.Hosting.Health;
 using Pipeline.Hosting.Kafka.Watchdog;
 using Pipeline.Ingest.Backlog;
 using Pipeline.Ingest.Events;
+using Pipeline.Operations.Health;
 using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Ingest.Health;
+
+/// <summary>Ingest's <c>/health</c>. A response without the bytes in flight comes from another program.</summary>
+sealed record IngestHealth(
+    IReadOnlyList<FloodHealth> Floods,
+    BacklogState? Backlog,
+    ClientError? KafkaClient,
+    int UnderReplicatedPartitions,
+    IReadOnlyList<EngineState> Engines,
+    long WaitingBatches,
+    [property: JsonRequired] long InFlightBytes,
+    long InFlightLimitBytes
+) : HostHealth;
+
+sealed record FloodHealth(string Tenant, long DeadLetters, long Records, DateTime Until);
 
 /// <summary>Builds the response of <c>/health</c> from in-memory state.</summary>
 sealed class HealthDetails(
@@ -35,30 +51,23 @@ sealed class HealthDetails(
             ? "healthy"
         : "degraded";
 
-    public object Describe() =>
-        new
+    public IngestHealth Describe() =>
+        new(
+            [.. floods.ActiveFloods.Select(f => new FloodHealth(f.Tenant, f.DeadLetters, f.Records, f.Until))],
+            backlog.State,
+            kafka.LastError,
+            kafka.UnderReplicatedPartitions,
+            engines.States,
+            pendingBatches.Count,
+            budget.Bytes,
+            budget.Max
+        )
         {
-            status = Status,
-            // A documented field. A host for which it would be true doesn't start.
-            open_to_all = false,
-            rejected_sources = rejectedSources.Recent,
-            dependencies = monitor.Dependencies.ToDictionary(d => d.Name, d => d.State),
-            not_configured = missingServers,
-            floods = floods.ActiveFloods.Select(f => new
-            {
-                f.Tenant,
-                f.DeadLetters,
-                f.Records,
-                f.Until,
-            }),
-            backlog = backlog.State,
-            kafka_client = kafka.LastError,
-            stuck_kafka_clients = watchdog.Stuck,
-            under_replicated_partitions = kafka.UnderReplicatedPartitions,
-            clock_skew_s = skew.Seconds,
-            engines = engines.States,
-            waiting_batches = pendingBatches.Count,
-            in_flight_bytes = budget.Bytes,
-            in_flight_limit_bytes = budget.Max,
+            Status = Status,
+            RejectedSources = rejectedSources.Recent,
+            Dependencies = monitor.Dependencies.ToDictionary(d => d.Name, d => d.State),
+            NotConfigured = missingServers,
+            StuckKafkaClients = watchdog.Stuck,
+            ClockSkewS = skew.Seconds,
         };
 }

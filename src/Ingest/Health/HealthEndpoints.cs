@@ -1,5 +1,6 @@
 using Pipeline.Hosting.Health;
 using Pipeline.Ingest.Backlog;
+using Pipeline.Operations.Health;
 
 namespace Pipeline.Ingest.Health;
 
@@ -25,7 +26,7 @@ static class HealthEndpoints
         app.MapLazyGet("health", (HttpContext http, Readiness readiness, HealthDetails health) =>
                 CreateResponse(
                     readiness.Reason is null,
-                    http.MayWatch() ? health.Describe() : new { status = health.Status }
+                    http.MayWatch() ? health.Describe() : new BriefHealth(health.Status)
                 )
             )
             .AllowAnonymous()

@@ -1,6 +1,5 @@
 using Pipeline.Hosting.Health;
 using Pipeline.Hosting.Kafka;
-using Pipeline.Operations.Doctor;
 using Pipeline.Operations.Instances;
 
 namespace Pipeline.Ingest.Status;
@@ -177,17 +176,14 @@ sealed class StatusBuilder(
     StoreStatus? DescribeStore(string name, List<ConsumerStatus> consumers)
     {
         var states = LiveHeartbeats
-            .Select(h => h.Health["dependencies"]?[name]?.Deserialize<DependencyState>(ApiJson.Options))
+            .Select(h => h.Health.Dependencies.GetValueOrDefault(name))
             .Prepend(probes.GetValueOrDefault(name))
             .OfType<DependencyState>()
             .ToList();
         if (states.Count == 0)
             return null;
-        var breakers = LiveHeartbeats
-            .Select(h => h.Health["breakers"]?[name])
-            .ToLookup(b => JsonFields.Text(b, "state"));
+        var breakers = LiveHeartbeats.Select(h => h.Health.Breakers.GetValueOrDefault(name)).ToLookup(b => b?.State);
         var failed = states.Find(s => !s.Healthy);
-        var breakerError = breakers["open"].Select(b => JsonFields.Text(b, "last_error")).FirstOrDefault();
         var writer = consumers.Find(c =>
             (name, c.Consumer) is (Dependencies.Postgres, EventsPostgres) or (Dependencies.Influx, EventsInflux)
         );
@@ -198,7 +194,7 @@ sealed class StatusBuilder(
             BreakersWorstFirst.FirstOrDefault(breakers.Contains),
             name == Dependencies.Kafka ? SumRates([topic?.RatePerS]) : writer?.RatePerS,
             writer?.Lag,
-            failed?.LastError ?? breakerError
+            failed?.LastError ?? breakers["open"].FirstOrDefault()?.LastError
         );
     }
 

@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Http.HttpResults;
 using Pipeline.Features.Statistics.Completeness;
+using Pipeline.Ingest.Doctor;
 using Pipeline.Ingest.Status.Overview;
 using Pipeline.Operations.Discovery;
 using Pipeline.Sinks.Postgres;
@@ -49,11 +50,7 @@ static class StatusEndpoints
     static async Task<JsonHttpResult<FindingList>> ListFindingsAsync(
         FindingsReader reader,
         CancellationToken cancellationToken
-    )
-    {
-        var (findings, isComplete) = await reader.ReadAsync(cancellationToken);
-        return TypedResults.Json(new FindingList(findings.ConvertAll(FindingResponse.Of), isComplete), ApiJson.Options);
-    }
+    ) => TypedResults.Json(await reader.ReadAsync(cancellationToken), ApiJson.Options);
 
     static async Task<JsonHttpResult<PipelineStatus>> GetStatusAsync(
         HttpContext http,

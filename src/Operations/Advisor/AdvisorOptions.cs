@@ -1,4 +1,4 @@
-using Pipeline.Operations.Advisor.Alerts;
+using System.Text.RegularExpressions;
 
 namespace Pipeline.Operations.Advisor;
 
@@ -63,15 +63,33 @@ sealed class AdvisorOptions : IValidatableObject
     public IEnumerable<ValidationResult> Validate(ValidationContext validationContext)
     {
         // The value isn't shown, because it may contain a password.
-        if (AlertmanagerClient.ParseUrls(AlertmanagerUrl) is null)
+        if (ParseUrls(AlertmanagerUrl) is null)
             yield return new ValidationResult(
                 "Expected an http or https URL without a query, such as http://alertmanager:9093, or several separated by commas. Percent-encode special characters in a password.",
                 [nameof(AlertmanagerUrl)]
             );
-        if (AlertmanagerClient.ParseUrls(GrafanaUrl) is not ([] or [{ UserInfo: "" }]))
+        if (ParseUrls(GrafanaUrl) is not ([] or [{ UserInfo: "" }]))
             yield return new ValidationResult(
                 "Expected one http or https URL without a user or a query, such as https://grafana.example.com.",
                 [nameof(GrafanaUrl)]
             );
     }
+
+    /// <returns>The URLs of a comma-separated list, or null if one is invalid.</returns>
+    public static List<Uri>? ParseUrls(string? text)
+    {
+        // A comma that no scheme follows is part of a password or a path.
+        var parts = string.IsNullOrEmpty(text) ? [] : Regex.Split(text, @",(?=\s*\w+://)");
+        var urls = parts.Select(ParseUrl).OfType<Uri>().ToList();
+        return urls.Count == parts.Length ? urls : null;
+    }
+
+    /// <returns>The URL with a slash at its end, or null if it is invalid.</returns>
+    static Uri? ParseUrl(string text) =>
+        Addresses.TryRead(text.Trim().TrimEnd('/') + "/", out var url)
+        && url is { Scheme: "http" or "https", Query: "", Fragment: "", Port: > 0 }
+        // An unescaped slash in a password would make its start the port, which errors show.
+        && !url.AbsolutePath.Contains('@')
+            ? url
+            : null;
 }

@@ -78,9 +78,6 @@ static class Causes
         "engine",
     ];
 
-    /// <returns><see cref="Other"/> for a code of another release, or none.</returns>
-    public static string Parse(string code) => Critical.Contains(code) || Warnings.Contains(code) ? code : Other;
-
     /// <summary>Queries fall back to the primary, so a replica's outage stops nothing.</summary>
     public static bool IsCritical(Finding finding) =>
         Critical.Contains(finding.Cause) && finding.Subject != Sinks.Postgres.ReadReplica.Key;

@@ -1,11 +1,18 @@
+using System.Text.Json.Serialization;
+
 namespace Pipeline.Operations.Doctor;
 
-/// <summary>A problem as one host reports it. <see cref="FindingGroup"/> combines those with the same cause.</summary>
-/// <param name="Fix">What the operator should do.</param>
-/// <param name="Cause">One of <see cref="Causes"/>.</param>
-/// <param name="Subject">The server, consumer or other thing that the cause applies to, or empty.</param>
-sealed record Finding(string Host, string What, string Fix, string Cause = Causes.Other, string Subject = "")
-{
-    /// <summary>The name of the processor that it is about, if that is known.</summary>
-    public string? Processor { get; init; }
-}
+/// <summary>A problem as one host reports it.</summary>
+/// <param name="Host">ingest, processors, instances, or a server such as kafka.</param>
+/// <param name="Fix">The action that the operator should take.</param>
+/// <param name="Cause">A stable code for the kind of problem, such as server_down.</param>
+/// <param name="Subject">What the cause applies to, such as influxdb. It may be empty.</param>
+/// <param name="Processor">The name of the processor that the finding is about, or null.</param>
+sealed record Finding(
+    string Host,
+    [property: JsonPropertyName("finding")] string What,
+    string Fix,
+    string Cause = Causes.Other,
+    string Subject = "",
+    string? Processor = null
+);

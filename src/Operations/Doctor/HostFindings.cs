@@ -1,6 +1,6 @@
 using Pipeline.Hosting.Health;
 using Pipeline.Hosting.Kafka;
-using static Pipeline.Operations.Doctor.JsonFields;
+using Pipeline.Operations.Health;
 
 namespace Pipeline.Operations.Doctor;
 
@@ -10,41 +10,32 @@ static class HostFindings
     /// <summary>A smaller difference between the clocks hardly changes the statistics.</summary>
     const double ClockSkewMaxS = 5;
 
-    public static IEnumerable<Finding> Of(string host, JsonObject health)
+    public static IEnumerable<Finding> Of(string host, HostHealth health)
     {
-        foreach (var (name, state) in health["dependencies"] as JsonObject ?? [])
-            if (state?["healthy"]?.GetValue<bool>() == false)
-                yield return Unavailable(host, name, Text(state, "last_error"));
-        foreach (var stuck in health["stuck_kafka_clients"] as JsonArray ?? [])
+        foreach (var (name, state) in health.Dependencies)
+            if (state is { Healthy: false })
+                yield return Unavailable(host, name, state.LastError ?? "");
+        foreach (var (client, problem) in health.StuckKafkaClients)
             yield return new Finding(
                 host,
-                $"the Kafka client {Text(stuck, "client")} {Text(stuck, "problem")} although Kafka responds, and was recreated",
+                $"the Kafka client {client} {problem} although Kafka responds, and was recreated",
                 "wait a minute; if this persists, check the brokers' logs and restart the host"
             );
-        if (Math.Abs(Number(health, "clock_skew_s") ?? 0) > ClockSkewMaxS)
+        if (Math.Abs(health.ClockSkewS ?? 0) > ClockSkewMaxS)
             yield return new Finding(
                 host,
-                $"its clock differs from PostgreSQL's by {Text(health, "clock_skew_s")} s",
+                $"its clock differs from PostgreSQL's by {health.ClockSkewS} s",
                 "synchronize both clocks with NTP"
             );
-        foreach (var source in health["rejected_sources"] as JsonArray ?? [])
-            yield return new Finding(
-                host,
-                Text(source, "problem"),
-                Text(source, "fix"),
-                Causes.SourceRejected,
-                Text(source, "subject")
-            );
+        foreach (var source in health.RejectedSources)
+            yield return new Finding(host, source.Problem, source.Fix, Causes.SourceRejected, source.Subject);
     }
 
-    /// <summary>A host shows only its status to a caller without the scope <c>metrics</c>.</summary>
-    public static bool HidesDetails(JsonObject? health) => health is { Count: 1 } && health.ContainsKey("status");
-
-    /// <param name="problem">
-    /// The error from a protected route. Unlike <c>/health</c>, it says why access is denied.
-    /// </param>
-    public static Finding NoAccess(string host, JsonObject health, JsonObject? problem) =>
-        Text(problem, "code") == "keys_unavailable"
+    /// <param name="problem">The error from a protected route. Unlike <c>/health</c>, it says why access is denied.</param>
+    /// <returns>Null unless the host hides its details.</returns>
+    public static Finding? NoAccess(string host, BriefHealth? health, Problem? problem) =>
+        health is null ? null
+        : problem?.Code == "keys_unavailable"
             ? new(
                 host,
                 "cannot read the keys because PostgreSQL is unavailable",
@@ -52,11 +43,11 @@ static class HostFindings
                 Causes.ServerDown,
                 Dependencies.Postgres
             )
-            : new(
-                host,
-                $"is {Text(health, "status")} and shows no details. {Text(problem, "detail")}".TrimEnd(),
-                "set PIPELINE_API_KEY to a key that has the metrics scope and covers all tenants"
-            );
+        : new(
+            host,
+            $"is {health.Status} and shows no details. {problem?.Detail}".TrimEnd(),
+            "set PIPELINE_API_KEY to a key that has the metrics scope and covers all tenants"
+        );
 
     static Finding Unavailable(string host, string server, string error) =>
         MissingTopic.MatchesMessage(error)

@@ -24,8 +24,7 @@ static class InstanceFindings
             .OrderBy(h => h.Name, StringComparer.Ordinal)
             .ToList();
         // The processors share their servers, so each server is checked once.
-        var servers = live.SelectMany(h => h.Servers)
-            .DistinctBy(s => (JsonFields.Text(s, "server"), JsonFields.Text(s, "address")));
+        var servers = live.SelectMany(h => h.Servers).DistinctBy(s => (s.Server, s.Address));
         // The engine of "pipeline all" serves the Ingest in its own process, so a loopback address is enough.
         var engines = live.Where(h =>
             h.IsEngine && !instances.Exists(i => i.Heartbeat.IsIngest && i.Heartbeat.Name == h.Name)
@@ -36,21 +35,10 @@ static class InstanceFindings
             .. MissingRoles([.. processors.Select(i => i.Heartbeat)], ingestServers),
             .. MixedVersions(instances),
             .. engines.Where(h => usesRegistered && h.ReachableAddress() is null).Select(UnusableEngine),
-            .. live.SelectMany(
-                h => ProcessorFindings.Of(h.Health, null),
-                (h, found) => found with { Processor = h.Name }
-            ),
-            .. ServerFindings.Of([.. servers.Select(s => s?.DeepClone())]),
+            .. live.SelectMany(h => ProcessorFindings.Of(h.Health), (h, found) => found with { Processor = h.Name }),
+            .. ServerFindings.Of([.. servers]),
         ];
     }
-
-    /// <summary>
-    /// Removes the engines of dead processors from Ingest's <c>/health</c>, because each has a finding of its own.
-    /// </summary>
-    public static void RemoveEngines(JsonObject? ingestHealth, IReadOnlyList<string> deadAddresses) =>
-        (ingestHealth?["engines"] as JsonArray)?.RemoveAll(engine =>
-            deadAddresses.Any(dead => IsSameAddress(dead, JsonFields.Text(engine, "address")))
-        );
 
     public static bool IsSameAddress(string one, string other) => Normalize(one) == Normalize(other);
 
@@ -62,10 +50,7 @@ static class InstanceFindings
     {
         string[] roles = ["events-postgres", "events-influx", "analysis", "results-postgres", "failures", "schedules"];
         var role = roles.Intersect(dead.Roles).Except(live.SelectMany(h => h.Roles)).FirstOrDefault("engine");
-        return new Finding(Processors, "is not responding", Start, Causes.ProcessorsDown, role)
-        {
-            Processor = dead.Name,
-        };
+        return new Finding(Processors, "is not responding", Start, Causes.ProcessorsDown, role, dead.Name);
     }
 
     /// <summary>The same rules as in <c>pipeline deploy check</c>. A silent processor has its own finding.</summary>
@@ -73,7 +58,7 @@ static class InstanceFindings
     {
         var roles = processors.SelectMany(h => h.Roles).ToHashSet();
         bool Uses(string server) =>
-            ingestServers.Contains(server) || processors.Exists(h => h.Health["dependencies"]?[server] is not null);
+            ingestServers.Contains(server) || processors.Exists(h => h.Health.Dependencies.ContainsKey(server));
         (string Role, bool IsNeeded, string Effect)[] rules =
         [
             ("events-influx", Uses(Dependencies.Influx), "InfluxDB gets no events"),

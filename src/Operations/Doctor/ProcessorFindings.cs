@@ -1,5 +1,6 @@
+using Pipeline.Hosting.Health;
 using Pipeline.Hosting.Kafka;
-using static Pipeline.Operations.Doctor.JsonFields;
+using Pipeline.Operations.Health;
 
 namespace Pipeline.Operations.Doctor;
 
@@ -8,23 +9,10 @@ static class ProcessorFindings
 {
     const string Host = "processors";
 
-    /// <param name="servers">The response of <c>/health/servers</c>.</param>
-    public static IEnumerable<Finding> Of(JsonObject? health, JsonObject? servers)
+    public static IEnumerable<Finding> Of(ProcessorHealth health)
     {
-        if (HostFindings.HidesDetails(health))
-            return [HostFindings.NoAccess(Host, health!, servers)];
-        if (health?["roads"] is null)
-            return
-            [
-                new Finding(
-                    Host,
-                    "is not responding",
-                    "start the processors, or set their address with --processors-url; accepted events wait in Kafka until then",
-                    Causes.ProcessorsDown
-                ),
-            ];
         List<Finding> found = [.. HostFindings.Of(Host, health), .. Read(health)];
-        if (!found.Exists(Causes.IsFault) && Text(health, "status") == "unhealthy")
+        if (!found.Exists(Causes.IsFault) && health.Status == "unhealthy")
             found.Add(
                 new Finding(
                     Host,
@@ -35,32 +23,26 @@ static class ProcessorFindings
         return found;
     }
 
-    static IEnumerable<Finding> Read(JsonObject health)
+    static IEnumerable<Finding> Read(ProcessorHealth health)
     {
-        foreach (var topic in health["missing_topics"] as JsonArray ?? [])
-            yield return new Finding(
-                Host,
-                $"{topic}",
-                MissingTopic.Fix,
-                Causes.TopicMissing,
-                MissingTopic.NameIn($"{topic}")
-            );
-        if (Text(health, "schedules.error") is { Length: > 0 } schedulesError)
+        foreach (var topic in health.MissingTopics)
+            yield return new Finding(Host, topic, MissingTopic.Fix, Causes.TopicMissing, MissingTopic.NameIn(topic));
+        if (health.Schedules is { Error: { } schedulesError } schedules)
             yield return new Finding(
                 Host,
                 $"uses its previous schedules, because the file is invalid: {schedulesError}",
-                $"correct {Text(health, "schedules.file")}; until then, this processor can't be restarted"
+                $"correct {schedules.File}; until then, this processor can't be restarted"
             );
-        if (Text(health, "alerts.error") is { Length: > 0 } alertsError)
+        if (health.Alerts?.Error is { } alertsError)
             yield return new Finding(
                 Host,
                 $"cannot send alerts, so nobody is notified of what schedules find: {alertsError}",
                 "start Alertmanager, or correct Pipeline:Advisor:AlertmanagerUrl",
                 Causes.AlertsUndelivered
             );
-        var isKafkaDown = (bool?)health["dependencies"]?["kafka"]?["healthy"] == false;
-        foreach (var (consumer, group) in health["groups"] as JsonObject ?? [])
-            if (!isKafkaDown && Text(group, "join_error") is { Length: > 0 } error)
+        var isKafkaDown = health.Dependencies.GetValueOrDefault(Dependencies.Kafka) is { Healthy: false };
+        foreach (var (consumer, group) in health.Groups)
+            if (!isKafkaDown && group.JoinError is { } error)
                 yield return new Finding(
                     Host,
                     $"{consumer} cannot join its consumer group: {error}",
@@ -72,17 +54,17 @@ static class ProcessorFindings
                     Causes.ConsumerFailing,
                     consumer
                 );
-        foreach (var (consumer, partitions) in health["roads"] as JsonObject ?? [])
-        foreach (var partition in (partitions as JsonArray ?? []).Where(p => Text(p, "state") == "stopped"))
+        foreach (var (consumer, partitions) in health.Roads)
+        foreach (var partition in partitions.Where(p => p.State == "stopped"))
             yield return new Finding(
                 Host,
-                $"{consumer} stopped at {Text(partition, "topic")}[{Text(partition, "partition")}]: {Text(partition, "last_error")}",
+                $"{consumer} stopped at {partition.Topic}[{partition.Partition}]: {partition.LastError}",
                 FixForStopped(partition),
                 Causes.PartitionStopped,
                 consumer
             );
-        foreach (var (consumer, partitions) in health["roads"] as JsonObject ?? [])
-            if ((partitions as JsonArray ?? []).Count(p => Text(p, "state") == "paused") is > 0 and var paused)
+        foreach (var (consumer, partitions) in health.Roads)
+            if (partitions.Count(p => p.State == "paused") is > 0 and var paused)
                 yield return new Finding(
                     Host,
                     $"{consumer} is paused by an operator: {paused} partitions",
@@ -90,35 +72,38 @@ static class ProcessorFindings
                     Causes.Paused,
                     consumer
                 );
-        foreach (var (dependency, breaker) in health["breakers"] as JsonObject ?? [])
-            if (Text(breaker, "state") == "open")
+        foreach (var (dependency, breaker) in health.Breakers)
+            if (breaker.State == "open")
                 yield return new Finding(
                     Host,
-                    $"the circuit breaker of {dependency} is open. Last error: {Text(breaker, "last_error")}",
-                    Remedies.For(dependency, Text(breaker, "last_error")),
+                    $"the circuit breaker of {dependency} is open. Last error: {breaker.LastError}",
+                    Remedies.For(dependency, breaker.LastError ?? ""),
                     Causes.ServerFailing,
                     dependency
                 );
-        foreach (var (consumer, partitions) in health["roads"] as JsonObject ?? [])
-            if (
-                (partitions as JsonArray ?? []).Where(p => Text(p, "state") == "waiting").ToList()
-                is [var first, ..] waiting
-            )
+        foreach (var (consumer, partitions) in health.Roads)
+            if (partitions.FindAll(p => p.State == "waiting") is [var first, ..] waiting)
                 yield return Retrying(consumer, waiting.Count, first);
-        foreach (var group in health["shared_groups"] as JsonArray ?? [])
+        foreach (var group in health.SharedGroups)
             yield return new Finding(
                 Host,
                 $"the consumer group {group} has members that don't report to this database, and they get some of its records",
                 "if another installation uses this Kafka, give it its own Pipeline:Kafka:GroupPrefix and analysis topics; then, if you use InfluxDB, run pipeline tenants rewrite"
             );
-        foreach (var trouble in health["point_troubles"] as JsonArray ?? [])
+        foreach (var trouble in health.PointTroubles ?? [])
             yield return new Finding(
                 Host,
-                $"cannot write InfluxDB points for tenant {Text(trouble, "tenant")}: {Text(trouble, "problem")}",
+                $"cannot write InfluxDB points for tenant {trouble.Tenant}: {trouble.Problem}",
                 "see docs/install/rabbitmq-and-influxdb.md, \"Tenant buckets\""
             );
-        foreach (var field in (string[])["ledger_held_by", "rows_held_by", "last_error"])
-            if (Text(health["retention"], field) is { Length: > 0 } held)
+        (string, string?)[] causes =
+        [
+            ("ledger_held_by", health.Retention?.LedgerHeldBy),
+            ("rows_held_by", health.Retention?.RowsHeldBy),
+            ("last_error", health.Retention?.LastError),
+        ];
+        foreach (var (field, held) in causes)
+            if (held is not null)
                 yield return new Finding(
                     Host,
                     $"retention: {held}",
@@ -128,16 +113,16 @@ static class ProcessorFindings
                 );
     }
 
-    static Finding Retrying(string consumer, int partitions, JsonNode? first)
+    static Finding Retrying(string consumer, int partitions, PartitionHealth first)
     {
         var finding = new Finding(
             Host,
-            $"{consumer} is retrying on {partitions} partitions: {Text(first, "last_error")}",
+            $"{consumer} is retrying on {partitions} partitions: {first.LastError}",
             "fix the cause; the records wait in Kafka until then",
             Causes.ConsumerFailing,
             consumer
         );
-        return Text(first, "failures.dependency") is { Length: > 0 } server
+        return first.Failures.Dependency is { } server
             ? finding with
             {
                 Cause = Causes.ServerFailing,
@@ -147,12 +132,9 @@ static class ProcessorFindings
     }
 
     /// <summary>The command that resumes a stopped partition, chosen by the code at the end of its error.</summary>
-    static string FixForStopped(JsonNode? partition)
+    static string FixForStopped(PartitionHealth partition)
     {
-        var (error, position) = (
-            Text(partition, "last_error"),
-            $"{Text(partition, "topic")} {Text(partition, "partition")}"
-        );
+        var (error, position) = (partition.LastError ?? "", $"{partition.Topic} {partition.Partition}");
         return error.Contains("(topic_changed)", StringComparison.Ordinal)
                 ? $"if the topic was recreated on purpose, run pipeline process --accept new_log {position}"
             : error.Contains("(records_expired)", StringComparison.Ordinal)

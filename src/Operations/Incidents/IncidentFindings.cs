@@ -1,5 +1,4 @@
 using Pipeline.Operations.Doctor;
-using static Pipeline.Operations.Doctor.JsonFields;
 
 namespace Pipeline.Operations.Incidents;
 
@@ -7,27 +6,22 @@ namespace Pipeline.Operations.Incidents;
 static class IncidentFindings
 {
     /// <summary>One restore causes an incident in every partition, so each topic gets one finding.</summary>
-    public static IEnumerable<Finding> Of(JsonArray? incidents) =>
-        (incidents ?? []).GroupBy(
-            i => (Kind: Text(i, "kind"), Topic: Text(i, "topic")),
-            (key, same) => Describe(key.Kind, key.Topic, [.. same])
-        );
+    public static IEnumerable<Finding> Of(IEnumerable<Incident> incidents) =>
+        incidents.GroupBy(i => (i.Kind, i.Topic), (key, same) => Describe(key.Kind, key.Topic, [.. same]));
 
-    static Finding Describe(string kind, string topic, List<JsonNode?> incidents)
+    static Finding Describe(string kind, string topic, List<Incident> incidents)
     {
-        IEnumerable<string> Values(string field) => incidents.Select(i => Text(i, field));
         var ranges = incidents.Select(i =>
-            $"partition {Text(i, "partition")}, offsets {Text(i, "from_offset")} "
-            + (kind == "recreation" ? "and later" : $"to {(long?)i?["to_offset"] - 1}")
+            $"partition {i.Partition}, offsets {i.FromOffset} {(kind == "recreation" ? "and later" : $"to {i.ToOffset - 1}")}"
         );
-        // The times sort as text, and an unknown one is empty.
-        var from = Values("lost_after").Min(StringComparer.Ordinal);
-        var until = Values("detected_at").Max(StringComparer.Ordinal);
-        var period = string.IsNullOrEmpty(from) ? $"before {until}" : $"between {from} and {until}";
-        var (lost, resend) = Values("is_event_topic").Contains("true")
+        var until = incidents.Max(i => i.DetectedAt);
+        var period = incidents.Exists(i => i.LostAfter is null)
+            ? $"before {until:u}"
+            : $"between {incidents.Min(i => i.LostAfter):u} and {until:u}";
+        var (lost, resend) = incidents.Exists(i => i.IsEventTopic)
             ? ("Events", "send the events of that period again")
             : ("Analysis jobs or results", "submit the unfinished jobs of that period again");
-        var effect = Values("stops_partition").Contains("true")
+        var effect = incidents.Exists(i => i.StopsPartition)
             ? ", which also resumes the stopped partitions and may store some old events twice"
             : "";
         const string Stopped = "docs/operate/lost-records.md#a-partition-stopped";
@@ -46,7 +40,7 @@ static class IncidentFindings
         return new Finding(
             "kafka",
             $"topic {topic} {what} ({string.Join("; ", ranges)}). {lost} that were accepted {period} and not yet stored may be missing",
-            $"{firstStep}{resend}, then run pipeline incidents acknowledge {string.Join(' ', Values("id"))}{effect}; see {guide}",
+            $"{firstStep}{resend}, then run pipeline incidents acknowledge {string.Join(' ', incidents.Select(i => i.Id))}{effect}; see {guide}",
             Causes.RecordsLost,
             $"{topic} {kind}"
         );

@@ -1,40 +1,36 @@
 using System.Text.Json.Serialization;
 using Pipeline.Operations.Discovery;
+using Pipeline.Operations.Health;
 
 namespace Pipeline.Operations.Instances;
 
-/// <summary>
-/// What a process reports about itself. Hosts of other versions read it during an upgrade, so only add fields.
-/// </summary>
+/// <summary>What a process reports about itself. An Ingest leaves the parts about consumers and servers empty.</summary>
 /// <param name="Name">The machine's name and the process id.</param>
-/// <param name="Consumers">The names of its consumers, including those that have no partition.</param>
-/// <param name="Health">The response of <c>/health</c>.</param>
-/// <param name="Servers">The list in the response of <c>/health/servers</c>.</param>
-/// <param name="Address">Its base URL. Earlier builds register none.</param>
-/// <param name="IsEventTopicMissing">Whether Kafka lacks or denies one of its event topics.</param>
-/// <param name="AcceptedPerS">The rate at which an Ingest accepts events.</param>
-/// <param name="RabbitMq">Null for Ingest and earlier builds.</param>
-/// <param name="Topics">The topics that a processor's roles use, even if they don't exist.</param>
-sealed record Heartbeat(
-    string Name,
-    string Version,
-    DateTimeOffset StartedAt,
-    IReadOnlyList<string> Roles,
-    IReadOnlyList<string> Consumers,
-    IReadOnlyList<PartitionProgress> Partitions,
-    JsonObject Health,
-    JsonArray Servers,
-    string? Address = null,
-    int Weight = 1,
-    bool IsEventTopicMissing = false,
-    double? AcceptedPerS = null,
-    RabbitMqLoad? RabbitMq = null,
-    IReadOnlyList<TopicUse>? Topics = null
-)
+sealed record Heartbeat(string Name, string Version, DateTimeOffset StartedAt, IReadOnlyList<string> Roles)
 {
     public const string IngestRole = "ingest";
 
     public static string OwnName => ProcessContext.Current.Name;
+
+    /// <summary>Its base URL, or null if it listens only on Unix sockets.</summary>
+    public string? Address { get; init; }
+    public int Weight { get; init; } = 1;
+
+    /// <summary>The rate at which an Ingest accepts events.</summary>
+    public double? AcceptedPerS { get; init; }
+
+    /// <summary>The names of its consumers, including those that have no partition.</summary>
+    public IReadOnlyList<string> Consumers { get; init; } = [];
+    public IReadOnlyList<PartitionProgress> Partitions { get; init; } = [];
+    public ProcessorHealth Health { get; init; } = new();
+    public IReadOnlyList<ServerState> Servers { get; init; } = [];
+    public RabbitMqLoad? RabbitMq { get; init; }
+
+    /// <summary>The topics that its roles use, even if they don't exist.</summary>
+    public IReadOnlyList<TopicUse> Topics { get; init; } = [];
+
+    /// <summary>Whether Kafka lacks or denies one of its event topics.</summary>
+    public bool IsEventTopicMissing { get; init; }
 
     [JsonIgnore]
     public bool IsIngest => Roles.Contains(IngestRole);

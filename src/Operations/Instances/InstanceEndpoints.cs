@@ -13,7 +13,7 @@ sealed record InstanceList(
 
 /// <param name="Name">The machine's name and the process id.</param>
 /// <param name="Roles">ingest, or the roles of a processor.</param>
-/// <param name="Address">Null if it listens only on a Unix socket, or is an earlier build.</param>
+/// <param name="Address">Null if it listens only on a Unix socket.</param>
 /// <param name="IsLive">Whether its last heartbeat is at most 15 seconds old.</param>
 sealed record InstanceStatus(
     string Name,

@@ -1,10 +1,9 @@
-using System.Text.Json.Serialization;
-using Pipeline.Analysis;
 using Pipeline.Analysis.Schedules.Running;
+using Pipeline.Features.Alerts.Sending;
 using Pipeline.Hosting.Access;
 using Pipeline.Hosting.Health;
 using Pipeline.Hosting.Kafka.Watchdog;
-using Pipeline.Operations.Advisor.Alerts;
+using Pipeline.Operations.Health;
 using Pipeline.Operations.Instances;
 using Pipeline.Operations.Retention;
 using Pipeline.Processors.Consuming;
@@ -26,93 +25,63 @@ sealed class HealthDetails(
     IServiceProvider services
 )
 {
-    public static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web)
-    {
-        PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower,
-        Converters = { new JsonStringEnumConverter(JsonNamingPolicy.SnakeCaseLower) },
-    };
-
     public bool HasProbeResults => dependencyMonitor.Dependencies.All(d => d.State is not null);
 
     public List<ConsumerHost> Consumers => [.. services.GetServices<IHostedService>().OfType<ConsumerHost>()];
 
-    /// <param name="analysis">The state of the analysis engine, which the heartbeat leaves out.</param>
-    public (string Status, object Details) Describe(EngineState? analysis = null)
+    public ProcessorHealth Describe()
     {
-        var consumers = Consumers;
-        var partitions = consumers.ToDictionary(c => c.Name, DescribePartitions);
-        var stuck = watchdog.Stuck;
+        var (consumers, stuck) = (Consumers, watchdog.Stuck);
         var isHealthy =
             readiness.IsReady
             && stuck.Count == 0
             && consumers.TrueForAll(c => c.Group.JoinError is null)
-            && !consumers.Exists(c => c.Workers.Any(w => w.KeepsFailing))
-            && partitions.Values.All(all => all.TrueForAll(p => p.State != PartitionState.Stopped));
-        var details = new
+            && !consumers.Exists(c => c.Workers.Any(w => w.KeepsFailing || w.State == PartitionState.Stopped));
+        return new()
         {
-            status = isHealthy ? "healthy" : "unhealthy",
-            instance = Heartbeat.OwnName,
-            // A documented field. A host for which it would be true doesn't start.
-            open_to_all = false,
-            rejected_sources = services.GetRequiredService<RejectedSources>().Recent,
-            dependencies = dependencyMonitor.Dependencies.ToDictionary(d => d.Name, d => d.State),
-            not_configured = missingServers,
-            missing_topics = services.GetRequiredService<KafkaProbe>().MissingTopicMessages,
-            clock_skew_s = skew.Seconds,
-            breakers = breakers.All.ToDictionary(
+            Status = isHealthy ? "healthy" : "unhealthy",
+            Instance = Heartbeat.OwnName,
+            RejectedSources = services.GetRequiredService<RejectedSources>().Recent,
+            Dependencies = dependencyMonitor.Dependencies.ToDictionary(d => d.Name, d => d.State),
+            NotConfigured = missingServers,
+            MissingTopics = services.GetRequiredService<KafkaProbe>().MissingTopicMessages,
+            ClockSkewS = skew.Seconds,
+            Breakers = breakers.All.ToDictionary(
                 b => b.Dependency,
-                b => new
-                {
-                    state = b.State,
-                    opened = b.Opened,
-                    opened_at = b.OpenedAt,
-                    last_error = b.LastError,
-                }
+                b => new BreakerHealth(NameOf(b.State), b.Opened, b.OpenedAt, b.LastError)
             ),
-            stuck_kafka_clients = stuck,
-            groups = consumers.ToDictionary(c => c.Name, c => c.Group),
-            shared_groups = services.GetRequiredService<SharedGroupMonitor>().SharedGroups,
-            // The partitions of each consumer. The field's name is part of the released API.
-            roads = partitions,
-            failures = services.GetService<FailureWorkerSupervisor>()?.States,
-            retention = services.GetService<RetentionStatus>()?.State,
-            point_troubles = services.GetService<BucketFailures>()?.All,
-            schedules = services.GetService<ScheduleList>()?.State,
-            alerts = services.GetService<AlertWorker>()?.Delivery,
-            analysis,
+            StuckKafkaClients = stuck,
+            Groups = consumers.ToDictionary(c => c.Name, c => Describe(c.Group)),
+            SharedGroups = services.GetRequiredService<SharedGroupMonitor>().SharedGroups,
+            Roads = consumers.ToDictionary(c => c.Name, DescribePartitions),
+            Failures = services.GetService<FailureWorkerSupervisor>()?.States,
+            Retention = services.GetService<RetentionStatus>()?.State,
+            PointTroubles = services.GetService<BucketFailures>()?.All,
+            Schedules = services.GetService<ScheduleList>()?.State is { } s ? new(s.File, s.Names, s.Error) : null,
+            Alerts = services.GetService<AlertWorker>()?.Delivery,
         };
-        return (details.status, details);
     }
+
+    static GroupHealth Describe(GroupState g) =>
+        new(g.JoinState, g.Rebalances, g.Assigned, g.Reason, g.JoinError, g.IsJoining);
 
     static List<PartitionHealth> DescribePartitions(ConsumerHost consumer) =>
         [
-            .. consumer
+            .. from worker in consumer
                 .Workers.OrderBy(w => w.Partition.Topic, StringComparer.Ordinal)
                 .ThenBy(w => w.Partition.Partition.Value)
-                .Select(PartitionHealth.From),
-        ];
-
-    sealed record PartitionHealth(
-        string Topic,
-        int Partition,
-        PartitionState State,
-        long NextOffset,
-        int Queued,
-        PartitionCounts Counts,
-        string? LastError,
-        PartitionFailures Failures
-    )
-    {
-        public static PartitionHealth From(PartitionWorker worker) =>
-            new(
+            let failures = worker.Failures
+            select new PartitionHealth(
                 worker.Partition.Topic,
                 worker.Partition.Partition.Value,
-                worker.State,
+                NameOf(worker.State),
                 worker.NextOffset,
                 worker.Queue.Count,
                 worker.Counts,
                 worker.LastError,
-                worker.Failures
-            );
-    }
+                new(failures.Count, failures.Last, failures.LastAt, failures.Dependency)
+            ),
+        ];
+
+    static string NameOf(Enum state) => JsonNamingPolicy.SnakeCaseLower.ConvertName($"{state}");
 }

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Pipeline.Analysis;
@@ -8,6 +9,7 @@ using Pipeline.Hosting.Engines;
 using Pipeline.Hosting.Health;
 using Pipeline.Hosting.Http;
 using Pipeline.Operations.Discovery;
+using Pipeline.Operations.Health;
 using Pipeline.Processors.AnalysisJobs.Fallback;
 using Pipeline.Processors.Retries;
 using Pipeline.Processors.Servers;
@@ -17,7 +19,10 @@ namespace Pipeline.Processors.Health;
 
 static class HealthEndpoints
 {
-    static JsonSerializerOptions Json => HealthDetails.Json;
+    static readonly JsonSerializerOptions Json = new(ApiJson.Options)
+    {
+        Converters = { new JsonStringEnumConverter(JsonNamingPolicy.SnakeCaseLower) },
+    };
 
     /// <summary>
     /// Maps the health endpoints. <c>health/live</c> succeeds while the process responds. <c>health/ready</c> also
@@ -45,11 +50,11 @@ static class HealthEndpoints
 
     static IResult GetHealth(HttpContext http, HealthDetails health, IServiceProvider services)
     {
-        var (status, details) = health.Describe(GetEngineState(services));
-        return TypedResults.Json(
-            http.MayWatch() ? details : new { status },
+        var details = health.Describe() with { Analysis = GetEngineState(services) };
+        return TypedResults.Json<object>(
+            http.MayWatch() ? details : new BriefHealth(details.Status),
             Json,
-            statusCode: status == "healthy" ? 200 : 503
+            statusCode: details.Status == "healthy" ? 200 : 503
         );
     }
 
@@ -62,7 +67,7 @@ static class HealthEndpoints
                     CancellationToken cancellationToken
                 ) =>
                     TypedResults.Json(
-                        new { servers = await ServerStates.ReadAsync(servers, clock, cancellationToken) },
+                        new ServerList(await ServerStates.ReadAsync(servers, clock, cancellationToken)),
                         Json
                     )
             )

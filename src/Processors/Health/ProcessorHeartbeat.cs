@@ -34,23 +34,25 @@ sealed class ProcessorHeartbeat(
         if (!health.HasProbeResults)
             return null;
         var consumers = health.Consumers;
-        return new Heartbeat(
+        return new(
             Heartbeat.OwnName,
             ProcessorsHost.Version,
             StartedAt,
-            [.. options.RoleSet.Order(StringComparer.Ordinal)],
-            [.. consumers.Select(c => c.Name)],
-            progress.Measure(consumers),
-            JsonSerializer.SerializeToNode(health.Describe().Details, HealthDetails.Json)!.AsObject(),
-            JsonSerializer.SerializeToNode(servers.States, HealthDetails.Json)!.AsArray(),
-            IsEventTopicMissing: kafka.IsEventTopicMissing,
-            RabbitMq: new RabbitMqLoad(
+            [.. options.RoleSet.Order(StringComparer.Ordinal)]
+        )
+        {
+            Consumers = [.. consumers.Select(c => c.Name)],
+            Partitions = progress.Measure(consumers),
+            Health = health.Describe(),
+            Servers = servers.States,
+            IsEventTopicMissing = kafka.IsEventTopicMissing,
+            RabbitMq = new RabbitMqLoad(
                 _published.Add(retries.PublishedTotal),
                 retries.QueueLengths.Where(q => RabbitMqNames.IsRetryQueue(q.Key)).Sum(q => q.Value),
                 retries.OutboxBacklog
             ),
-            Topics: [.. ListTopics(options.RoleSet)]
-        );
+            Topics = [.. ListTopics(options.RoleSet)],
+        };
     }
 
     IEnumerable<TopicUse> ListTopics(IReadOnlySet<string> roles) =>

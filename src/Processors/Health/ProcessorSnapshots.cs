@@ -1,4 +1,5 @@
 using Pipeline.Operations.Advisor.Snapshots;
+using Pipeline.Operations.Health;
 using Pipeline.Processors.Servers;
 
 namespace Pipeline.Processors.Health;

@@ -41,13 +41,13 @@ sealed class SharedGroupMonitor(
         var detections = new Dictionary<string, int>();
         foreach (var consumer in services.GetServices<IHostedService>().OfType<ConsumerHost>())
         {
-            var members = live.Select(i => i.Heartbeat.Health["roads"]?[consumer.Name]).OfType<JsonArray>().ToList();
+            var members = live.ConvertAll(i => i.Heartbeat).FindAll(h => h.Consumers.Contains(consumer.Name));
             if (consumer.Group.IsJoining || members.Count == 0)
                 continue;
             var group = kafka.GroupOf(consumer.Name);
             foreach (var topic in consumer.TopicNames)
                 if (
-                    members.Sum(owned => owned.Count(p => (string?)p!["topic"] == topic))
+                    members.Sum(h => h.Partitions.Count(p => p.Consumer == consumer.Name && p.Topic == topic))
                     < await CountPartitionsAsync(topic)
                 )
                     detections[group] = _consecutiveDetections.GetValueOrDefault(group) + 1;

@@ -1,4 +1,5 @@
 using Pipeline.Hosting.Health;
+using Pipeline.Operations.Health;
 using Pipeline.Operations.Replays.Points;
 using Pipeline.Sinks.Influx;
 

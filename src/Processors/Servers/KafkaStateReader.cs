@@ -1,6 +1,7 @@
 using Confluent.Kafka;
 using Pipeline.Hosting.Health;
 using Pipeline.Hosting.Kafka;
+using Pipeline.Operations.Health;
 
 namespace Pipeline.Processors.Servers;
 

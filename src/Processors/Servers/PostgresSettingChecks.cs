@@ -1,3 +1,5 @@
+using Pipeline.Operations.Health;
+
 namespace Pipeline.Processors.Servers;
 
 /// <summary>Checks the settings that <see cref="SessionSettings"/> can't set.</summary>

@@ -1,4 +1,5 @@
 using Pipeline.Hosting.Health;
+using Pipeline.Operations.Health;
 using Pipeline.Sinks.Postgres.Schema;
 
 namespace Pipeline.Processors.Servers;

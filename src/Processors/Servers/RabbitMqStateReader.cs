@@ -1,5 +1,6 @@
 using System.Net.Http.Headers;
 using Pipeline.Hosting.Health;
+using Pipeline.Operations.Health;
 using Pipeline.Processors.Retries.RabbitMq;
 
 namespace Pipeline.Processors.Servers;

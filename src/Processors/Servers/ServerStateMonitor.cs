@@ -1,5 +1,6 @@
 using Pipeline.Hosting.Health;
 using Pipeline.Hosting.Workers;
+using Pipeline.Operations.Health;
 using Pipeline.Sinks.Postgres.Schema;
 
 namespace Pipeline.Processors.Servers;

@@ -1,6 +1,16 @@
 using Pipeline.Hosting.Health;
+using Pipeline.Operations.Health;
 
 namespace Pipeline.Processors.Servers;
+
+/// <summary>Reads the state of all servers of one dependency, such as Kafka's brokers.</summary>
+interface IServerStateReader
+{
+    /// <summary>The dependency's name in <c>/health</c>.</summary>
+    string Server { get; }
+
+    Task<IReadOnlyList<ServerState>> ReadAsync(CancellationToken cancellationToken);
+}
 
 /// <summary>Reads the versions and disk usage of all servers on demand.</summary>
 static class ServerStates

@@ -1,3 +1,4 @@
+using Pipeline.Operations.Health;
 using Pipeline.Operations.Retention;
 
 namespace Pipeline.Processors.Servers;

@@ -1,5 +1,6 @@
 using Confluent.Kafka;
 using Pipeline.Hosting.Kafka;
+using Pipeline.Operations.Health;
 using Pipeline.Operations.Retention;
 using Pipeline.Processors.Consuming;
 

@@ -30,7 +30,7 @@ public sealed class InstanceStoreTests
         async Task SaveAsync(string name, int minutesAgo, params string[] roles)
         {
             var id = Guid.NewGuid();
-            await instances.SaveAsync(id, new Heartbeat(name, "1", default, roles, roles, [], [], []), Cancellation);
+            await instances.SaveAsync(id, new Heartbeat(name, "1", default, roles), Cancellation);
             await store.ExecuteAsync(
                 "UPDATE control.instances SET seen_at = now() - $2 WHERE id = $1",
                 id,

@@ -145,7 +145,11 @@ public sealed class CompletenessTests : IAsyncLifetime
 
         string[] roles = ["events-postgres"];
         var stopped = new PartitionProgress(roles[0], _pipeline.Topic.Name, 0, "stopped", null, null);
-        var heartbeat = new Heartbeat("host:1", "1", DateTimeOffset.UtcNow, roles, roles, [stopped], [], []);
+        var heartbeat = new Heartbeat("host:1", "1", DateTimeOffset.UtcNow, roles)
+        {
+            Consumers = roles,
+            Partitions = [stopped],
+        };
         await new InstanceStore(_database).SaveAsync(Guid.NewGuid(), heartbeat, Cancellation);
         await RunAsync("UPDATE control.instances SET seen_at = now() + interval '1 hour'");
         Assert.Empty((await ExpectAsync("partition_stopped"))[Attention]["items"]!.AsArray());

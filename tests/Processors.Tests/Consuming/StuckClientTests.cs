@@ -1,5 +1,3 @@
-using System.Text.Json;
-using System.Text.Json.Nodes;
 using Confluent.Kafka;
 using Microsoft.Extensions.DependencyInjection;
 using Pipeline.Analysis.Replays;
@@ -8,7 +6,6 @@ using Pipeline.Hosting.Kafka.Watchdog;
 using Pipeline.Operations.Doctor;
 using Pipeline.Processors.AnalysisJobs.Adapters;
 using Pipeline.Processors.Consuming;
-using Pipeline.Processors.Health;
 using Pipeline.Support;
 
 namespace Pipeline.Processors.Tests.Consuming;
@@ -130,14 +127,9 @@ public sealed class StuckClientTests : IAsyncLifetime
 
         await CheckUntilStuckAsync("consumer");
 
-        var health = new JsonObject
-        {
-            ["roads"] = new JsonObject(),
-            ["stuck_kafka_clients"] = JsonSerializer.SerializeToNode(Watchdog.Stuck, HealthDetails.Json),
-        };
         Assert.Contains(
             "consumer could not join",
-            Assert.Single(ProcessorFindings.Of(health, null)).What,
+            Assert.Single(ProcessorFindings.Of(new() { StuckKafkaClients = Watchdog.Stuck })).What,
             StringComparison.Ordinal
         );
     }

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Npgsql;
+using Pipeline.Operations.Health;
 using Pipeline.Processors.Servers;
 using Pipeline.Sinks.Postgres;
 using Pipeline.Support;

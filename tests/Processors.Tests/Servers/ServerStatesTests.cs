@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Confluent.Kafka;
 using Pipeline.Hosting.Health;
+using Pipeline.Operations.Health;
 using Pipeline.Processors.Retries.RabbitMq;
 using Pipeline.Processors.Servers;
 using Pipeline.Support;

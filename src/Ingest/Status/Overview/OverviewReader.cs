@@ -1,4 +1,5 @@
 using Pipeline.Ingest.Backlog;
+using Pipeline.Ingest.Doctor;
 using Pipeline.Operations.Doctor;
 using Pipeline.Operations.Instances;
 

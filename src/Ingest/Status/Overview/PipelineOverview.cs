@@ -46,7 +46,7 @@ sealed record PipelineProblem(
     bool IsCritical,
     string Fix,
     string? Page,
-    IReadOnlyList<FindingResponse> Findings
+    IReadOnlyList<Finding> Findings
 )
 {
     public static PipelineProblem Of(FindingGroup group) =>
@@ -56,6 +56,6 @@ sealed record PipelineProblem(
             Causes.IsCritical(group.Main),
             group.Fix,
             Causes.PageOf(group.Main.Cause),
-            [.. group.Related.Prepend(group.Main).Select(FindingResponse.Of)]
+            [group.Main, .. group.Related]
         );
 }

@@ -4,7 +4,7 @@ namespace Pipeline.Operations.Advisor.Snapshots;
 
 /// <summary>
 /// What one host measured during one interval. Counts and durations cover the interval, and other values are from its
-/// end. Other versions read it for 90 days, so only add fields, and make them optional.
+/// end. It is stored for 90 days, so a new field must be optional.
 /// </summary>
 /// <param name="Name">The machine's name and the process id.</param>
 /// <param name="Roles">Comma-separated, or <c>ingest</c>.</param>

@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using Pipeline.Hosting.Health;
 using Pipeline.Ingest.Backlog;
 using Pipeline.Ingest.Status;
@@ -121,7 +120,11 @@ public sealed class StatusBuilderTests
     static Instance Processor(params PartitionProgress[] partitions)
     {
         string[] consumers = [.. partitions.Select(p => p.Consumer).Distinct()];
-        return new(new Heartbeat("host:1", "1", Now, consumers, consumers, partitions, [], []), Now.UtcDateTime, true);
+        return new(
+            new Heartbeat("host:1", "1", Now, consumers) { Consumers = consumers, Partitions = partitions },
+            Now.UtcDateTime,
+            true
+        );
     }
 
     static Instance Silent(Instance instance) => instance with { IsLive = false };
@@ -129,11 +132,8 @@ public sealed class StatusBuilderTests
     static Instance WithInflux(Instance instance, bool healthy, string breaker)
     {
         var health = instance.Heartbeat.Health;
-        health["dependencies"] = new JsonObject
-        {
-            ["influxdb"] = new JsonObject { ["healthy"] = healthy, ["last_error"] = "refused" },
-        };
-        health["breakers"] = new JsonObject { ["influxdb"] = new JsonObject { ["state"] = breaker } };
+        health.Dependencies["influxdb"] = new(healthy, 0, "refused", null);
+        health.Breakers["influxdb"] = new(breaker, 0, null, null);
         return instance;
     }
 

@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Pipeline.Operations.Advisor.Rules;
 using Pipeline.Operations.Doctor;
@@ -21,7 +20,7 @@ public sealed class InstanceFindingsTests
     public void A_role_is_missing_only_if_something_needs_it(string roles, string server, string missing)
     {
         var processor = Process("a:1", roles);
-        processor.Heartbeat.Health["dependencies"] = new JsonObject { [server] = new JsonObject() };
+        processor.Heartbeat.Health.Dependencies[server] = new(true, 0, null, null);
         var findings = InstanceFindings.Of([Ingest, processor], [], usesRegistered: true);
         Assert.Equal(missing, string.Join(' ', findings.Select(f => Regex.Match(f.What, @"role (\S+)").Groups[1])));
     }
@@ -77,17 +76,7 @@ public sealed class InstanceFindingsTests
 
     static Instance Process(string name, string roles, string version = "1") =>
         new(
-            new Heartbeat(
-                name,
-                version,
-                default,
-                roles.Split(','),
-                [],
-                [],
-                new() { ["roads"] = new JsonObject() },
-                [],
-                "http://host.example/"
-            ),
+            new Heartbeat(name, version, default, roles.Split(',')) { Address = "http://host.example/" },
             default,
             IsLive: true
         );

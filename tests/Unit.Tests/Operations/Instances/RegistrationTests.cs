@@ -1,6 +1,4 @@
 using System.Net;
-using System.Text.Json;
-using Pipeline.Hosting.Http;
 using Pipeline.Operations.Instances;
 
 namespace Pipeline.Unit.Tests.Operations.Instances;
@@ -40,30 +38,8 @@ public sealed class RegistrationTests
     [InlineData(true, "file:///engine", false)]
     public void A_loopback_address_is_reachable_only_on_its_machine(bool isLocal, string address, bool isReachable)
     {
-        var heartbeat = new Heartbeat(
-            isLocal ? Heartbeat.OwnName : $"not-{Heartbeat.OwnName}",
-            "1",
-            default,
-            [],
-            [],
-            [],
-            [],
-            [],
-            address
-        );
+        var name = isLocal ? Heartbeat.OwnName : $"not-{Heartbeat.OwnName}";
+        var heartbeat = new Heartbeat(name, "1", default, []) { Address = address };
         Assert.Equal(isReachable, heartbeat.ReachableAddress() is not null);
-    }
-
-    [Fact]
-    public void A_heartbeat_without_address_and_weight_is_read()
-    {
-        var heartbeat = JsonSerializer.Deserialize<Heartbeat>(
-            """
-            {"name":"a:1","version":"1","started_at":"2026-01-01T00:00:00Z","roles":["analysis"],"consumers":[],
-            "partitions":[],"health":{},"servers":[]}
-            """,
-            ApiJson.Options
-        )!;
-        Assert.Equal((true, null, 1), (heartbeat.IsEngine, heartbeat.ReachableAddress(), heartbeat.Weight));
     }
 }

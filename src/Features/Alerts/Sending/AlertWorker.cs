@@ -1,12 +1,11 @@
+using Pipeline.Hosting;
 using Pipeline.Hosting.Workers;
+using Pipeline.Operations.Advisor;
+using Pipeline.Operations.Health;
 using Pipeline.Sinks.Postgres.Schema;
 using Pipeline.Sinks.Schedules;
 
-namespace Pipeline.Operations.Advisor.Alerts;
-
-/// <summary>The section <c>alerts</c> of <c>/health</c>.</summary>
-/// <param name="Error">Why the latest attempt to send the alerts failed, or null.</param>
-sealed record AlertDelivery(bool IsConfigured, bool IncludesUsers, string? Error);
+namespace Pipeline.Features.Alerts.Sending;
 
 /// <summary>
 /// Sends all current findings in each snapshot interval, and at once when the alert of a schedule starts or ends. An
@@ -29,7 +28,7 @@ sealed class AlertWorker(
 
     readonly AdviceReader _advice = new(database, options);
     readonly ScheduleAlerts _schedules = new(new ScheduleStates(database), options);
-    readonly List<Uri> _urls = AlertmanagerClient.ParseUrls(options.AlertmanagerUrl) ?? [];
+    readonly List<Uri> _urls = AdvisorOptions.ParseUrls(options.AlertmanagerUrl) ?? [];
 
     /// <summary>The alerts of schedules that were last sent.</summary>
     List<Alert> _sent = [];

@@ -1,4 +1,4 @@
-namespace Pipeline.Operations.Advisor.Alerts;
+namespace Pipeline.Features.Alerts.Sending;
 
 /// <summary>A finding that holds now. Each name has a section in <c>docs/alerts.md</c>.</summary>
 /// <param name="Labels">

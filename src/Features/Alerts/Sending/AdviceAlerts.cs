@@ -1,4 +1,7 @@
-namespace Pipeline.Operations.Advisor.Alerts;
+using Pipeline.Operations.Advisor;
+using Pipeline.Operations.Advisor.Rules;
+
+namespace Pipeline.Features.Alerts.Sending;
 
 /// <summary>Selects the parts of the advice that someone should act on.</summary>
 static class AdviceAlerts
@@ -18,7 +21,7 @@ static class AdviceAlerts
         foreach (var forecast in advice.Forecasts.Where(f => f.IsUrgent))
             yield return new Alert(
                 "SpaceRunsOut",
-                $"{Rules.Wording.ServerName(forecast.Server)} is running out of space or retention",
+                $"{Wording.ServerName(forecast.Server)} is running out of space or retention",
                 forecast.Address is null ? forecast.Summary : $"{forecast.Address}: {forecast.Summary}",
                 ("kind", forecast.Kind),
                 ("server", forecast.Server),

@@ -2,7 +2,7 @@ using System.Text.Json;
 using Pipeline.Operations.Advisor.Snapshots;
 using Pipeline.Support;
 
-namespace Pipeline.Operations.Tests.Advisor.Alerts;
+namespace Pipeline.Features.Tests.Alerts.Sending;
 
 /// <summary>Stores what the alerts are derived from.</summary>
 static class StoredFindings

@@ -1,4 +1,9 @@
-namespace Pipeline.Processors.Servers;
+using System.Text.Json.Serialization;
+
+namespace Pipeline.Operations.Health;
+
+/// <summary>The response of <c>/health/servers</c>.</summary>
+sealed record ServerList([property: JsonRequired] IReadOnlyList<ServerState> Servers);
 
 /// <summary>A server's version, disk usage and problems. Values that the server doesn't report are null.</summary>
 /// <param name="Server">The dependency's name in <c>/health</c>.</param>
@@ -23,12 +28,3 @@ sealed record ServerState(
 /// <summary>A problem with a server's settings or data that only an operator can fix.</summary>
 /// <param name="IsNote">True if it may be deliberate. <c>pipeline doctor</c> then shows it but doesn't fail.</param>
 sealed record SettingProblem(string Problem, string Fix, bool IsNote = false);
-
-/// <summary>Reads the state of all servers of one dependency, such as Kafka's brokers.</summary>
-interface IServerStateReader
-{
-    /// <summary>The dependency's name in <c>/health</c>.</summary>
-    string Server { get; }
-
-    Task<IReadOnlyList<ServerState>> ReadAsync(CancellationToken cancellationToken);
-}

@@ -1,6 +1,7 @@
+using Pipeline.Operations.Advisor;
 using Pipeline.Sinks.Schedules;
 
-namespace Pipeline.Operations.Advisor.Alerts;
+namespace Pipeline.Features.Alerts.Sending;
 
 /// <summary>Turns the states of schedules into alerts.</summary>
 sealed class ScheduleAlerts(ScheduleStates states, AdvisorOptions options)

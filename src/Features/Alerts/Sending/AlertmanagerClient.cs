@@ -1,7 +1,8 @@
 using System.Net.Http.Headers;
 using System.Text.RegularExpressions;
+using Pipeline.Hosting;
 
-namespace Pipeline.Operations.Advisor.Alerts;
+namespace Pipeline.Features.Alerts.Sending;
 
 /// <summary>Posts to <see href="https://prometheus.io/docs/alerting/latest/alerts_api/">the Alerts API</see>.</summary>
 sealed partial class AlertmanagerClient : IDisposable
@@ -28,24 +29,6 @@ sealed partial class AlertmanagerClient : IDisposable
                 Convert.ToBase64String(Encoding.UTF8.GetBytes(Uri.UnescapeDataString(url.UserInfo)))
             );
     }
-
-    /// <returns>The URLs of a comma-separated list, or null if one is invalid.</returns>
-    public static List<Uri>? ParseUrls(string? text)
-    {
-        // A comma that no scheme follows is part of a password or a path.
-        var parts = string.IsNullOrEmpty(text) ? [] : Regex.Split(text, @",(?=\s*\w+://)");
-        var urls = parts.Select(ParseUrl).OfType<Uri>().ToList();
-        return urls.Count == parts.Length ? urls : null;
-    }
-
-    /// <returns>The URL with a slash at its end, or null if it is invalid.</returns>
-    static Uri? ParseUrl(string text) =>
-        Addresses.TryRead(text.Trim().TrimEnd('/') + "/", out var url)
-        && url is { Scheme: "http" or "https", Query: "", Fragment: "", Port: > 0 }
-        // An unescaped slash in a password would make its start the port, which errors show.
-        && !url.AbsolutePath.Contains('@')
-            ? url
-            : null;
 
     /// <summary>Alertmanager merges alerts with the same labels, and keeps the earliest start.</summary>
     public async Task PostAsync(

@@ -1,9 +1,10 @@
+using Pipeline.Features.Alerts.Sending;
 using Pipeline.Operations.Advisor;
-using Pipeline.Operations.Advisor.Alerts;
+using Pipeline.Operations.Health;
 using Pipeline.Sinks.Postgres.Schema;
 using Pipeline.Support;
 
-namespace Pipeline.Operations.Tests.Advisor.Alerts;
+namespace Pipeline.Features.Tests.Alerts.Sending;
 
 public sealed class AlertWorkerTests
 {

@@ -1,9 +1,9 @@
+using Pipeline.Features.Alerts.Sending;
 using Pipeline.Operations.Advisor;
-using Pipeline.Operations.Advisor.Alerts;
 using Pipeline.Sinks.Schedules;
 using Pipeline.Support;
 
-namespace Pipeline.Operations.Tests.Advisor.Alerts;
+namespace Pipeline.Features.Tests.Alerts.Sending;
 
 public sealed class AlertSelectionTests
 {

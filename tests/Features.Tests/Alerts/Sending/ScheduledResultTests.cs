@@ -1,6 +1,6 @@
 using Pipeline.Support;
 
-namespace Pipeline.Operations.Tests.Advisor.Alerts;
+namespace Pipeline.Features.Tests.Alerts.Sending;
 
 /// <summary>The fields of a result decide what is charted, whichever algorithm returned them.</summary>
 public sealed class ScheduledResultTests
