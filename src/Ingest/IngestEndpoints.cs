@@ -50,8 +50,7 @@ static class IngestEndpoints
         if (auth.IsOn)
             OriginPolicy.WarnAboutBlockedOrigins(app);
         app.MapHealth();
-        app.MapDeliveryHealth();
-        app.MapInstanceHealth();
+        app.MapDoctorRoutes();
         app.MapMetrics();
         app.MapRoot();
         app.MapApiDocs();

@@ -106,7 +106,7 @@ static class DoctorCommand
             ["finding"] = finding.What,
             ["mend"] = finding.Fix,
             ["processor"] = finding.Processor,
-            ["cause"] = finding.Cause,
+            ["cause"] = JsonSerializer.SerializeToNode(finding.Cause),
             ["subject"] = finding.Subject,
         };
 

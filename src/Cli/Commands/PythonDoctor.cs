@@ -1,19 +1,18 @@
 using Pipeline.Cli.Hosts;
+using Pipeline.Hosting.Http;
 
 namespace Pipeline.Cli.Commands;
 
 /// <summary><c>pipeline doctor --python</c>: checks the Python setup without a running host or server.</summary>
 static class PythonDoctor
 {
-    static readonly JsonSerializerOptions SnakeCase = new() { PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower };
-
     public static async Task<int> RunAsync(HostSettings settings, bool asJson, CancellationToken cancellationToken)
     {
         if (settings.ReadPython() is not { } options)
             return CommandLine.UsageError;
         var report = await PythonCheck.RunAsync(options, cancellationToken);
         if (asJson)
-            Listing.Write(JsonSerializer.SerializeToNode(report, SnakeCase)!);
+            Listing.Write(JsonSerializer.SerializeToNode(report, ApiJson.Options)!);
         else
             Print(report);
         return report.Problems.Count > 0 ? CommandLine.Failure : CommandLine.Success;

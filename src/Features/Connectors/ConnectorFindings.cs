@@ -29,7 +29,7 @@ static class ConnectorFindings
                     Host,
                     $"{subject} is failing (last sync: {lastSync}): {error.Detail}",
                     "fix the cause, and the connector catches up; see docs/import/connectors.md, \"Troubleshooting\"",
-                    Causes.Connector,
+                    Cause.Connector,
                     $"{tenant}/{name}"
                 );
             else if (isBehind)
@@ -37,7 +37,7 @@ static class ConnectorFindings
                     Host,
                     $"{subject} is behind (last sync: {lastSync})",
                     "pipeline connect list shows its progress; check the load on the tool, and pipeline lag",
-                    Causes.Connector,
+                    Cause.Connector,
                     $"{tenant}/{name}"
                 );
             if (ownWorkOnly)
@@ -45,7 +45,7 @@ static class ConnectorFindings
                     Host,
                     $"the account of {subject} sees only its own work",
                     "connect again with the token of an administrator, or of an owner or maintainer of the organization",
-                    Causes.Connector,
+                    Cause.Connector,
                     $"{tenant}/{name} account"
                 );
         }

@@ -44,14 +44,14 @@ static class Checkup
         "ingest",
         "is not responding",
         "start Ingest, or set its address with --url; no events are accepted while it is down",
-        Causes.IngestDown
+        Cause.IngestDown
     );
 
     static readonly Finding ProcessorsDown = new(
         "processors",
         "is not responding",
         "start the processors, or set their address with --processors-url; accepted events wait in Kafka until then",
-        Causes.ProcessorsDown
+        Cause.ProcessorsDown
     );
 
     public static List<Finding> Merge(IngestReport ingest, ProcessorReport? processor = null)

@@ -17,7 +17,7 @@ static class DeliveryFindings
                 "schedules",
                 $"schedule {name} of tenant {tenant} is failing: {reason}",
                 "it raises no new alerts until you fix the cause; see docs/alerts.md, \"ScheduleFailing\"",
-                Causes.ScheduleFailing,
+                Cause.ScheduleFailing,
                 $"{tenant}/{name}"
             );
         foreach (var finding in IncidentFindings.Of(delivery.Incidents))
@@ -28,7 +28,7 @@ static class DeliveryFindings
                 $"{kind} rule {id} {(kind == "redirect" ? "turns events into dead letters" : "discards events")} "
                     + $"until {expiresAt:u}: {events} so far",
                 $"pipeline switch list shows which events and why; pipeline switch end {id} ends it",
-                Causes.TrafficRule,
+                Cause.TrafficRule,
                 $"{id}"
             );
         if (delivery.OpenDeadLetters is { Count: > 0 } reasons)
@@ -37,14 +37,14 @@ static class DeliveryFindings
                 $"open dead letters: {reasons.Sum(r => r.Count)} "
                     + $"({string.Join(", ", reasons.Select(r => $"{r.Count} {r.Reason}"))})",
                 "inspect them with pipeline dlq groups, then run pipeline dlq redrive or pipeline dlq discard; analysis jobs must be resubmitted instead of redriven",
-                Causes.DeadLetters
+                Cause.DeadLetters
             );
         if (delivery.InfluxdbError is { } error)
             yield return new Finding(
                 Host,
                 $"cannot query InfluxDB: {error}",
                 Remedies.For("influxdb", error),
-                Causes.ServerFailing,
+                Cause.ServerFailing,
                 "influxdb"
             );
         foreach (var finding in ConnectorFindings.Of(delivery.Connectors))

@@ -30,7 +30,7 @@ static class IngestFindings
                     Host,
                     $"analysis engine {address} is unavailable: {error}",
                     "start it, or correct its address in Pipeline:Analysis:Engines, in DNS or in its Pipeline:Discovery:Address",
-                    Causes.EngineDown,
+                    Cause.EngineDown,
                     address
                 );
         foreach (var flood in health.Floods)
@@ -38,7 +38,7 @@ static class IngestFindings
                 Host,
                 $"tenant {flood.Tenant} is causing a flood of dead letters: {flood.DeadLetters} of {flood.Records} records",
                 "find the cause with pipeline dlq groups, then fix the sender",
-                Causes.DeadLetterFlood,
+                Cause.DeadLetterFlood,
                 flood.Tenant
             );
         if (health.Backlog?.ClosedPartitions > 0)
@@ -46,7 +46,7 @@ static class IngestFindings
                 Host,
                 $"{health.Backlog.ClosedPartitions} partitions reject new events because their backlog of unstored events is full",
                 "wait for the processors to catch up; pipeline lag shows their progress",
-                Causes.BacklogFull
+                Cause.BacklogFull
             );
         if (health.Backlog?.Warning is { } warning)
             yield return new Finding(Host, $"the events topic: {warning}", "see docs/install/kafka-brokers.md");
@@ -56,21 +56,21 @@ static class IngestFindings
                 "a producer's open transaction holds back later events in the events topic "
                     + $"({string.Join("; ", transactions.Select(t => $"partition {t.Partition} from offset {t.Offset}"))})",
                 "let the producer commit or abort it; kafka-transactions.sh describe-producers names the producer",
-                Causes.OpenTransaction
+                Cause.OpenTransaction
             );
         if (health.UnderReplicatedPartitions > 0)
             yield return new Finding(
                 Host,
                 $"{health.UnderReplicatedPartitions} partitions are under-replicated",
                 "check the Kafka brokers; one of them is down or slow",
-                Causes.UnderReplicated
+                Cause.UnderReplicated
             );
         if (health.WaitingBatches > 0)
             yield return new Finding(
                 Host,
                 $"{health.WaitingBatches} imported batches are queued in PostgreSQL, waiting for Kafka",
                 "nothing is lost; Ingest sends them as soon as Kafka is available",
-                Causes.BatchesWaiting
+                Cause.BatchesWaiting
             );
     }
 }

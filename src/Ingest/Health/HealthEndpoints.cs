@@ -1,6 +1,8 @@
 using Pipeline.Hosting.Health;
 using Pipeline.Ingest.Backlog;
+using Pipeline.Ingest.Doctor;
 using Pipeline.Operations.Health;
+using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Ingest.Health;
 
@@ -31,6 +33,21 @@ static class HealthEndpoints
             )
             .AllowAnonymous()
             .ExcludeFromDescription();
+    }
+
+    /// <summary>Maps the routes that query the databases for <c>pipeline doctor</c>, without the operations API.</summary>
+    public static void MapDoctorRoutes(this IEndpointRouteBuilder app)
+    {
+        var checks = app.MapGroup("/health")
+            .AddEndpointFilter<StoreFilter>()
+            .ExcludeFromDescription()
+            .Needs(Scope.Metrics, forAllTenants: true);
+        checks.MapLazyGet("delivery", async (DeliveryHealthReader reader, CancellationToken cancellationToken) =>
+            TypedResults.Json(await reader.ReadAsync(cancellationToken), ApiJson.Options)
+        );
+        checks.MapLazyGet("instances", async (FindingsReader reader, CancellationToken cancellationToken) =>
+            TypedResults.Json(await reader.CheckInstancesAsync(cancellationToken), ApiJson.Options)
+        );
     }
 
     static IResult CreateResponse(bool isReady, object state) =>

@@ -198,15 +198,11 @@ sealed class StatusBuilder(
         );
     }
 
-    static ProcessorStatus DescribeProcessor(Instance instance) =>
-        new(
-            instance.Heartbeat.Name,
-            instance.IsLive,
-            instance.Heartbeat.Version,
-            instance.Heartbeat.Roles,
-            instance.Heartbeat.StartedAt,
-            instance.SeenAt
-        );
+    static ProcessorStatus DescribeProcessor(Instance instance)
+    {
+        var (h, seenAt, isLive) = instance;
+        return new(h.Name, isLive, h.Version, h.Roles, h.StartedAt, seenAt);
+    }
 
     static double? SumRates(IEnumerable<double?> rates) =>
         rates.OfType<double>().ToList() is { Count: > 0 } known ? Math.Round(known.Sum(), 1) : null;

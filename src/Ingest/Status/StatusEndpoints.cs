@@ -21,15 +21,6 @@ static class StatusEndpoints
         services.AddOverview();
     }
 
-    /// <summary>Maps a route for <c>pipeline doctor</c> that needs neither the operations API nor its scope.</summary>
-    public static void MapInstanceHealth(this IEndpointRouteBuilder app) =>
-        app.MapLazyGet("health/instances", async (FindingsReader reader, CancellationToken cancellationToken) =>
-                TypedResults.Json(await reader.CheckInstancesAsync(cancellationToken), ApiJson.Options)
-            )
-            .AddEndpointFilter<StoreFilter>()
-            .Needs(Scope.Metrics, forAllTenants: true)
-            .ExcludeFromDescription();
-
     public static void MapStatus(this IEndpointRouteBuilder operations)
     {
         operations

@@ -12,7 +12,7 @@ sealed record Finding(
     string Host,
     [property: JsonPropertyName("finding")] string What,
     string Fix,
-    string Cause = Causes.Other,
+    Cause Cause = Cause.Other,
     string Subject = "",
     string? Processor = null
 );

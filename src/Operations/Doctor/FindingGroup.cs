@@ -9,7 +9,7 @@ sealed record FindingGroup(Finding Main, List<Finding> Related)
     public string Fix =>
         string.Join(
             "; ",
-            Related.Where(f => f.Cause == Causes.PartitionStopped).Prepend(Main).Select(f => f.Fix).Distinct()
+            Related.Where(f => f.Cause == Cause.PartitionStopped).Prepend(Main).Select(f => f.Fix).Distinct()
         );
 
     public IEnumerable<string> Reporters =>
@@ -29,7 +29,7 @@ sealed record FindingGroup(Finding Main, List<Finding> Related)
 
     /// <summary>A server's own check says the most about its failure, and Ingest's failed query the least.</summary>
     static int RankReporter(Finding finding) =>
-        finding.Cause != Causes.ServerFailing || finding.Host == finding.Subject ? 0
+        finding.Cause != Cause.ServerFailing || finding.Host == finding.Subject ? 0
         : finding.Host == "ingest" ? 2
         : 1;
 }

@@ -28,7 +28,7 @@ static class HostFindings
                 "synchronize both clocks with NTP"
             );
         foreach (var source in health.RejectedSources)
-            yield return new Finding(host, source.Problem, source.Fix, Causes.SourceRejected, source.Subject);
+            yield return new Finding(host, source.Problem, source.Fix, Cause.SourceRejected, source.Subject);
     }
 
     /// <param name="problem">The error from a protected route. Unlike <c>/health</c>, it says why access is denied.</param>
@@ -40,7 +40,7 @@ static class HostFindings
                 host,
                 "cannot read the keys because PostgreSQL is unavailable",
                 "start PostgreSQL, or correct Pipeline:Postgres:ConnectionString; the host's log has the error",
-                Causes.ServerDown,
+                Cause.ServerDown,
                 Dependencies.Postgres
             )
         : new(
@@ -51,12 +51,12 @@ static class HostFindings
 
     static Finding Unavailable(string host, string server, string error) =>
         MissingTopic.MatchesMessage(error)
-            ? new(host, error, MissingTopic.Fix, Causes.TopicMissing, MissingTopic.NameIn(error))
+            ? new(host, error, MissingTopic.Fix, Cause.TopicMissing, MissingTopic.NameIn(error))
             : new(
                 host,
                 $"{server} is unavailable: {error}",
                 Remedies.For(server, error),
-                Remedies.IsRejection(error) ? Causes.ServerFailing : Causes.ServerDown,
+                Remedies.IsRejection(error) ? Cause.ServerFailing : Cause.ServerDown,
                 server
             );
 }

@@ -50,7 +50,7 @@ static class InstanceFindings
     {
         string[] roles = ["events-postgres", "events-influx", "analysis", "results-postgres", "failures", "schedules"];
         var role = roles.Intersect(dead.Roles).Except(live.SelectMany(h => h.Roles)).FirstOrDefault("engine");
-        return new Finding(Processors, "is not responding", Start, Causes.ProcessorsDown, role, dead.Name);
+        return new Finding(Processors, "is not responding", Start, Cause.ProcessorsDown, role, dead.Name);
     }
 
     /// <summary>The same rules as in <c>pipeline deploy check</c>. A silent processor has its own finding.</summary>
@@ -75,14 +75,14 @@ static class InstanceFindings
                 Processors,
                 "no processor with the role events-postgres is running",
                 Start,
-                Causes.ProcessorsDown
+                Cause.ProcessorsDown
             );
         foreach (var (role, _, effect) in rules.Where(r => r.IsNeeded && roles.Count > 0 && !roles.Contains(r.Role)))
             yield return new Finding(
                 Processors,
                 $"no processor with the role {role} is running, so {effect}",
                 $"start one, or add {role} to Pipeline:Processors:Roles of a processor",
-                Causes.RoleMissing,
+                Cause.RoleMissing,
                 role
             );
     }

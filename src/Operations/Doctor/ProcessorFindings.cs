@@ -26,7 +26,7 @@ static class ProcessorFindings
     static IEnumerable<Finding> Read(ProcessorHealth health)
     {
         foreach (var topic in health.MissingTopics)
-            yield return new Finding(Host, topic, MissingTopic.Fix, Causes.TopicMissing, MissingTopic.NameIn(topic));
+            yield return new Finding(Host, topic, MissingTopic.Fix, Cause.TopicMissing, MissingTopic.NameIn(topic));
         if (health.Schedules is { Error: { } schedulesError } schedules)
             yield return new Finding(
                 Host,
@@ -38,7 +38,7 @@ static class ProcessorFindings
                 Host,
                 $"cannot send alerts, so nobody is notified of what schedules find: {alertsError}",
                 "start Alertmanager, or correct Pipeline:Advisor:AlertmanagerUrl",
-                Causes.AlertsUndelivered
+                Cause.AlertsUndelivered
             );
         var isKafkaDown = health.Dependencies.GetValueOrDefault(Dependencies.Kafka) is { Healthy: false };
         foreach (var (consumer, group) in health.Groups)
@@ -51,7 +51,7 @@ static class ProcessorFindings
                         : error.Contains("(GroupCoordinatorNotAvailable)", StringComparison.Ordinal)
                             ? "check that the topic __consumer_offsets exists and that its leaders are reachable"
                         : "check Pipeline:Kafka:GroupPrefix, the group's ACLs and the brokers' group.max.size",
-                    Causes.ConsumerFailing,
+                    Cause.ConsumerFailing,
                     consumer
                 );
         foreach (var (consumer, partitions) in health.Roads)
@@ -60,7 +60,7 @@ static class ProcessorFindings
                 Host,
                 $"{consumer} stopped at {partition.Topic}[{partition.Partition}]: {partition.LastError}",
                 FixForStopped(partition),
-                Causes.PartitionStopped,
+                Cause.PartitionStopped,
                 consumer
             );
         foreach (var (consumer, partitions) in health.Roads)
@@ -69,7 +69,7 @@ static class ProcessorFindings
                     Host,
                     $"{consumer} is paused by an operator: {paused} partitions",
                     "pipeline switch list shows who paused it and until when; pipeline switch end ID resumes it",
-                    Causes.Paused,
+                    Cause.Paused,
                     consumer
                 );
         foreach (var (dependency, breaker) in health.Breakers)
@@ -78,7 +78,7 @@ static class ProcessorFindings
                     Host,
                     $"the circuit breaker of {dependency} is open. Last error: {breaker.LastError}",
                     Remedies.For(dependency, breaker.LastError ?? ""),
-                    Causes.ServerFailing,
+                    Cause.ServerFailing,
                     dependency
                 );
         foreach (var (consumer, partitions) in health.Roads)
@@ -108,28 +108,19 @@ static class ProcessorFindings
                     Host,
                     $"retention: {held}",
                     "see docs/operate/retention.md",
-                    Causes.Retention,
+                    Cause.Retention,
                     field
                 );
     }
 
-    static Finding Retrying(string consumer, int partitions, PartitionHealth first)
-    {
-        var finding = new Finding(
+    static Finding Retrying(string consumer, int partitions, PartitionHealth first) =>
+        new(
             Host,
             $"{consumer} is retrying on {partitions} partitions: {first.LastError}",
             "fix the cause; the records wait in Kafka until then",
-            Causes.ConsumerFailing,
-            consumer
+            first.Failures.Dependency is null ? Cause.ConsumerFailing : Cause.ServerFailing,
+            first.Failures.Dependency ?? consumer
         );
-        return first.Failures.Dependency is { } server
-            ? finding with
-            {
-                Cause = Causes.ServerFailing,
-                Subject = server,
-            }
-            : finding;
-    }
 
     /// <summary>The command that resumes a stopped partition, chosen by the code at the end of its error.</summary>
     static string FixForStopped(PartitionHealth partition)

@@ -32,7 +32,7 @@ static class ServerFindings
                     kind,
                     $"{address} rejects writes: {error}",
                     Remedies.For(kind, error),
-                    Causes.ServerFailing,
+                    Cause.ServerFailing,
                     kind
                 );
             if (server.FreeBytes is not { } free)
@@ -46,7 +46,7 @@ static class ServerFindings
                             kind,
                             $"cannot read the free disk space: {problem}",
                             "correct Pipeline:RabbitMq:ManagementUrl, or give its user the monitoring tag",
-                            Causes.DiskUnknown,
+                            Cause.DiskUnknown,
                             kind
                         );
             }

@@ -41,7 +41,7 @@ static class IncidentFindings
             "kafka",
             $"topic {topic} {what} ({string.Join("; ", ranges)}). {lost} that were accepted {period} and not yet stored may be missing",
             $"{firstStep}{resend}, then run pipeline incidents acknowledge {string.Join(' ', incidents.Select(i => i.Id))}{effect}; see {guide}",
-            Causes.RecordsLost,
+            Cause.RecordsLost,
             $"{topic} {kind}"
         );
     }

@@ -33,7 +33,7 @@ static class HealthEndpoints
     {
         app.MapLazyGet("health/live", () => TypedResults.Ok(new { status = "live" })).AllowAnonymous();
         app.MapLazyGet("health/ready", GetReadiness).AllowAnonymous();
-        MapServers(app);
+        app.MapLazyGet("health/servers", GetServersAsync).Needs(Scope.Metrics, forAllTenants: true);
         app.MapLazyGet("health", GetHealth).AllowAnonymous();
     }
 
@@ -58,20 +58,8 @@ static class HealthEndpoints
         );
     }
 
-    static void MapServers(IEndpointRouteBuilder app) =>
-        app.MapLazyGet(
-                "health/servers",
-                async (
-                    IEnumerable<IServerStateReader> servers,
-                    TimeProvider clock,
-                    CancellationToken cancellationToken
-                ) =>
-                    TypedResults.Json(
-                        new ServerList(await ServerStates.ReadAsync(servers, clock, cancellationToken)),
-                        Json
-                    )
-            )
-            .Needs(Scope.Metrics, forAllTenants: true);
+    static async Task<IResult> GetServersAsync(ServerStates servers, CancellationToken cancellationToken) =>
+        TypedResults.Json(new ServerList(await servers.ReadAsync(cancellationToken)), Json);
 
     /// <summary>Maps the endpoints from which Ingest reads the state of this engine's workers and queues.</summary>
     public static void MapEngineState(this IEndpointRouteBuilder app)

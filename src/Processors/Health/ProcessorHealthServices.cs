@@ -16,7 +16,7 @@ static class ProcessorHealthServices
             .AddSingleton<IServerStateReader, KafkaStateReader>()
             .AddSingleton<IServerStateReader, PostgresStateReader>();
         services.AddSingleton<Readiness>().AddHealthChecks().AddCheck<Readiness>("ready");
-        services.AddSingleton<HealthDetails>().AddSingleton<ProgressMeter>();
+        services.AddSingleton<HealthDetails>().AddSingleton<ProgressMeter>().AddSingleton<ServerStates>();
         services.AddSingleton<ServerStateMonitor>().AddHostedService(p => p.GetRequiredService<ServerStateMonitor>());
         services.AddSingleton<SharedGroupMonitor>().AddHostedService(p => p.GetRequiredService<SharedGroupMonitor>());
         services.AddRegistration<ProcessorHeartbeat>();

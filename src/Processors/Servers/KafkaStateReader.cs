@@ -20,24 +20,8 @@ sealed class KafkaStateReader(KafkaOptions kafka, SharedClient<IAdminClient> adm
     {
         var cluster = await Task.Run(() => admin.Use(client => client.GetMetadata(MetadataTimeout)), cancellationToken);
         var topicCheck = CheckTopicsAsync(cluster, cancellationToken);
-        var isPlaintext =
-            !ClientSettings.Named(kafka.Client).TryGetValue("security.protocol", out var protocol)
-            || protocol.Equals("plaintext", StringComparison.OrdinalIgnoreCase);
-        var states = await Task.WhenAll(
-            cluster
-                .Brokers.OrderBy(b => b.BrokerId)
-                .Select(b =>
-                    isPlaintext
-                        ? ReadAsync(b, cancellationToken)
-                        : Task.FromResult<IEnumerable<ServerState>>([
-                            new ServerState(
-                                Server,
-                                FormatAddress(b),
-                                Problem: "disk usage is not available over TLS or SASL"
-                            ),
-                        ])
-                )
-        );
+        var brokers = cluster.Brokers.OrderBy(b => b.BrokerId);
+        var states = await Task.WhenAll(brokers.Select(b => ReadAsync(b, cancellationToken)));
         // Topics belong to the whole cluster, so report their problems only with the first broker.
         var problems = await topicCheck;
         return [.. states.SelectMany(s => s).Select((s, i) => i == 0 ? s with { Settings = problems } : s)];
@@ -61,6 +45,11 @@ sealed class KafkaStateReader(KafkaOptions kafka, SharedClient<IAdminClient> adm
     /// </summary>
     internal async Task<IEnumerable<ServerState>> ReadAsync(BrokerMetadata broker, CancellationToken cancellationToken)
     {
+        if (
+            ClientSettings.Named(kafka.Client).TryGetValue("security.protocol", out var protocol)
+            && !protocol.Equals("plaintext", StringComparison.OrdinalIgnoreCase)
+        )
+            return [new(Server, FormatAddress(broker), Problem: "disk usage is not available over TLS or SASL")];
         try
         {
             var directories = await LogDirectories.ReadAsync(broker.Host, broker.Port, cancellationToken);

@@ -10,7 +10,7 @@ namespace Pipeline.Processors.Servers;
 /// problem with a setting when it first appears.
 /// </summary>
 sealed partial class ServerStateMonitor(
-    IEnumerable<IServerStateReader> servers,
+    ServerStates servers,
     SchemaReady schema,
     TimeProvider clock,
     ILogger<ServerStateMonitor> log
@@ -33,7 +33,7 @@ sealed partial class ServerStateMonitor(
     protected override async Task RunOnceAsync(CancellationToken cancellationToken)
     {
         var known = States.SelectMany(s => s.Settings ?? []).ToList();
-        States = await ServerStates.ReadAsync(servers, Clock, cancellationToken);
+        States = await servers.ReadAsync(cancellationToken);
         foreach (var state in States)
         foreach (var (problem, fix, isNote) in (state.Settings ?? []).Except(known))
             LogSetting(Logger, isNote ? LogLevel.Information : LogLevel.Warning, state.Server, problem, fix);

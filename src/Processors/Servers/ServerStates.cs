@@ -13,26 +13,18 @@ interface IServerStateReader
 }
 
 /// <summary>Reads the versions and disk usage of all servers on demand.</summary>
-static class ServerStates
+sealed class ServerStates(IEnumerable<IServerStateReader> readers, TimeProvider clock)
 {
     static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>Queries the servers in parallel. One failure or timeout doesn't hide the other results.</summary>
-    public static async Task<IReadOnlyList<ServerState>> ReadAsync(
-        IEnumerable<IServerStateReader> readers,
-        TimeProvider clock,
-        CancellationToken cancellationToken
-    )
+    public async Task<IReadOnlyList<ServerState>> ReadAsync(CancellationToken cancellationToken)
     {
-        var states = await Task.WhenAll(readers.Select(s => ReadAsync(s, clock, cancellationToken)));
+        var states = await Task.WhenAll(readers.Select(s => ReadAsync(s, cancellationToken)));
         return [.. states.SelectMany(s => s).OrderBy(s => Array.IndexOf(Dependencies.All, s.Server))];
     }
 
-    static async Task<IReadOnlyList<ServerState>> ReadAsync(
-        IServerStateReader reader,
-        TimeProvider clock,
-        CancellationToken cancellationToken
-    )
+    async Task<IReadOnlyList<ServerState>> ReadAsync(IServerStateReader reader, CancellationToken cancellationToken)
     {
         using var deadline = new CancellationTokenSource(ReadTimeout, clock);
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
@@ -42,14 +34,8 @@ static class ServerStates
         }
         catch (Exception e) when (!cancellationToken.IsCancellationRequested)
         {
-            return
-            [
-                new ServerState(
-                    reader.Server,
-                    null,
-                    Problem: deadline.IsCancellationRequested ? "the request timed out" : e.Message
-                ),
-            ];
+            var problem = deadline.IsCancellationRequested ? "the request timed out" : e.Message;
+            return [new ServerState(reader.Server, null, Problem: problem)];
         }
     }
 }

@@ -76,6 +76,6 @@ public sealed class ServerStatesTests
     static async Task<IReadOnlyList<ServerState>> ReadAsync(RabbitMqOptions options)
     {
         using var rabbit = new RabbitMqStateReader(options);
-        return await ServerStates.ReadAsync([rabbit], TimeProvider.System, Cancellation);
+        return await new ServerStates([rabbit], TimeProvider.System).ReadAsync(Cancellation);
     }
 }

@@ -41,7 +41,7 @@ sealed record PipelineOverview(
 /// <param name="Page">The page of the console on which an operator can fix it, or null.</param>
 /// <param name="Findings">The first names the cause. The others are from other hosts, or are its symptoms.</param>
 sealed record PipelineProblem(
-    string Cause,
+    Cause Cause,
     string Subject,
     bool IsCritical,
     string Fix,

@@ -14,16 +14,16 @@ static class Outages
         var groups = FindingGroup.Of([
             .. InstanceFindings
                 .Of(instances, ingestServers: [], usesRegistered: false)
-                .Where(found => found is not { Cause: Causes.ProcessorsDown, Subject: "engine" }),
+                .Where(found => found is not { Cause: Cause.ProcessorsDown, Subject: "engine" }),
         ]);
         if (groups.Find(group => Causes.IsCritical(group.Main)) is not { Main: var finding, Fix: var fix })
             return null;
         var (kind, summary) = finding.Cause switch
         {
-            Causes.ServerDown => (finding.Subject, $"{ServerName(finding.Subject)} is unavailable."),
-            Causes.ServerFailing => (finding.Subject, $"Requests to {ServerName(finding.Subject)} are failing."),
-            Causes.TopicMissing => (Dependencies.Kafka, $"The Kafka topic {finding.Subject} is missing or denied."),
-            Causes.ProcessorsDown when !instances.Exists(i => i.IsLive && !i.Heartbeat.IsIngest) => (
+            Cause.ServerDown => (finding.Subject, $"{ServerName(finding.Subject)} is unavailable."),
+            Cause.ServerFailing => (finding.Subject, $"Requests to {ServerName(finding.Subject)} are failing."),
+            Cause.TopicMissing => (Dependencies.Kafka, $"The Kafka topic {finding.Subject} is missing or denied."),
+            Cause.ProcessorsDown when !instances.Exists(i => i.IsLive && !i.Heartbeat.IsIngest) => (
                 "consumer_stopped",
                 "No processor is running."
             ),

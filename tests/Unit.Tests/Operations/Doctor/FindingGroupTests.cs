@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Pipeline.Operations.Doctor;
 
 namespace Pipeline.Unit.Tests.Operations.Doctor;
@@ -28,7 +29,13 @@ public sealed class FindingGroupTests
     {
         var found = findings
             .Split(' ')
-            .Select(f => new Finding("host", f, "fix", f.Split(':')[0], f.Split(':')[1]))
+            .Select(f => new Finding(
+                "host",
+                f,
+                "fix",
+                JsonSerializer.Deserialize<Cause>($"\"{f.Split(':')[0]}\""),
+                f.Split(':')[1]
+            ))
             .ToList();
 
         Assert.Equal(
@@ -43,7 +50,7 @@ public sealed class FindingGroupTests
         var group = Assert.Single(
             FindingGroup.Of(
                 from fix in (string[])["accept 0", "accept 1"]
-                select new Finding("processors", "stopped", fix, Causes.PartitionStopped, "events-postgres")
+                select new Finding("processors", "stopped", fix, Cause.PartitionStopped, "events-postgres")
                 {
                     Processor = fix,
                 }

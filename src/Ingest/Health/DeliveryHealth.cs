@@ -6,27 +6,14 @@ using Pipeline.Operations.DeadLetters;
 using Pipeline.Operations.Incidents;
 using Pipeline.Operations.TrafficRules;
 using Pipeline.Sinks.Influx;
-using Pipeline.Sinks.Postgres;
 using Pipeline.Sinks.Schedules;
 
 namespace Pipeline.Ingest.Health;
 
 /// <summary>
-/// Reports why accepted events may be missing from results even though every server responds. Unlike <c>/health</c>,
-/// this endpoint queries the databases. Callers don't need the operations scope, so the response names no users or
-/// projects.
+/// Why accepted events may be missing from results even though every server responds. Callers don't need the operations
+/// scope, so it names no users or projects.
 /// </summary>
-static class DeliveryEndpoint
-{
-    public static void MapDeliveryHealth(this IEndpointRouteBuilder app) =>
-        app.MapLazyGet("health/delivery", async (DeliveryHealthReader reader, CancellationToken cancellationToken) =>
-                TypedResults.Json(await reader.ReadAsync(cancellationToken), ApiJson.Options)
-            )
-            .AddEndpointFilter<StoreFilter>()
-            .Needs(Scope.Metrics, forAllTenants: true)
-            .ExcludeFromDescription();
-}
-
 sealed record DeliveryHealth(
     [property: JsonRequired] IReadOnlyList<RuleHealth> TrafficRules,
     IReadOnlyList<DeadLetterCount> OpenDeadLetters,
