@@ -6,7 +6,7 @@ import { compileMessage, languages, readCatalog } from '../tools/i18n/catalogs.j
 import { scan } from '../tools/i18n/sources.js';
 import { adminKey, api, createTenant, dryRun, expect, MARKUP, open, QUOTED, test } from './support.js';
 
-const { api: templates, pages } = readCatalog('zh-CN');
+const { api: templates, codes, pages } = readCatalog('zh-CN');
 
 function isControl(parameter) {
   const [name, choice] = parameter.split('=');
@@ -93,10 +93,11 @@ test('messages about faulty files have no English left in Chinese', async () => 
   }
 });
 
-test('metric definitions have no English left in Chinese', async () => {
+test('every metric has a Chinese definition', async () => {
   const { metrics, quality } = await api(adminKey, 'GET', 'metrics/definitions');
   expect(metrics).not.toEqual([]);
-  for (const { text } of [...metrics, ...quality]) expect.soft(translate(text)).not.toMatch(ENGLISH);
+  const translated = Object.keys(codes).filter(key => key.startsWith('metric:'));
+  expect(new Set(translated)).toEqual(new Set([...metrics, ...quality].map(({ name }) => `metric:${name}`)));
 });
 
 test("users' text and unknown sentences stay as they are", () => {
@@ -145,7 +146,8 @@ test.describe('in a Chinese browser', () => {
 
 test("the console's copy of the reasons for incomplete data has the API's text", () => {
   const path = 'src/shell/incompleteReasons.ts';
-  const sentences = scan(path, readFileSync(path, 'utf8')).messages.flatMap(({ text }) => text.split(/(?<=\.) /));
-  expect(sentences).not.toEqual([]);
-  expect(sentences.filter(sentence => !(sentence in templates))).toEqual([]);
+  const texts = scan(path, readFileSync(path, 'utf8')).messages.map(({ text }) => text);
+  const source = readFileSync('../Features/Statistics/Completeness/IncompleteReason.cs', 'utf8');
+  expect(texts).not.toEqual([]);
+  expect(texts.filter(text => !source.includes(`"${text}"`))).toEqual([]);
 });

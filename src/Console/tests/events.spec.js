@@ -254,7 +254,7 @@ test('the page names a field that no event has, and says who may list events', a
   const team = await createTenant();
   await track(page, team, (tracker, [fields]) => tracker.trackCustom('load', fields), [{ ms: 1 }]);
   const reader = await createKey('reader', { tenant: team.tenant });
-  await open(page, reader, `events?filter=${JSON.stringify({ 'data.sensor': 'front' })}`);
+  await open(page, reader, `events?filter=${JSON.stringify([['data.sensor', '=', 'front']])}`);
   await expect(page.getByText('No event in this period has data.sensor.')).toBeVisible();
   await button(page, 'List events').click();
   await expect(page.getByRole('dialog')).toContainText('ops/custom-event-rows');

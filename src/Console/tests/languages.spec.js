@@ -45,6 +45,23 @@ test("the switch downloads a language and remembers it, and an English page keep
   await expect(title(page)).toHaveText('People');
 });
 
+for (const [locale, errorTitle] of [
+  ['en', ''],
+  ['zh-CN', '此密钥不存在、已撤销或已过期。 '],
+])
+  test.describe(locale, () => {
+    test.use({ locale });
+
+    test('an error has its English detail, after a title in other languages', async ({ page }) => {
+      const detail = 'The API key is unknown, revoked or expired.';
+      await page.goto('/console/');
+      await page.locator('[name=credential]').fill('plk_wrong');
+      await page.keyboard.press('Enter');
+      await expect(page.getByRole('alert')).toHaveText(errorTitle + detail);
+      await expect(page.getByRole('alert').locator('[lang=en]')).toHaveText(detail);
+    });
+  });
+
 test.describe('in a Chinese browser', () => {
   test.use({ locale: 'zh-CN' });
 
@@ -58,7 +75,7 @@ test.describe('in a Chinese browser', () => {
   });
 
   test('a warning about incomplete data needs no further download', async ({ page }) => {
-    await page.route('**/api-zh-CN-*.js', route => route.abort());
+    await page.route('**/codes-zh-CN-*.js', route => route.abort());
     await open(page, adminKey, 'timesheet?period=this_month');
     await expect(page.getByText('此时段尚未结束，可能还会有新的工作。')).toBeVisible();
   });

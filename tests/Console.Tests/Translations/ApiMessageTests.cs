@@ -13,37 +13,20 @@ public sealed class ApiMessageTests
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
     };
 
+    static string Source => Path.Combine(Repository.Root, "src");
+
     [Fact]
-    public void Each_language_translates_the_current_API_messages()
-    {
-        var source = Path.Combine(Repository.Root, "src");
-        var templates = ApiMessages.Templates(source);
+    public void Each_language_translates_the_API_messages_about_imports_and_pay() =>
+        AssertTranslated("api", _ => ApiMessages.Templates(Source));
 
-        Assert.All(Directory.GetFiles(Path.Combine(source, "Console/locales"), "*.json"), path =>
-        {
-            var catalog = JsonNode.Parse(File.ReadAllText(path))!;
-            var entries = catalog["api"].Deserialize<Dictionary<string, string>>() ?? [];
-            if (Environment.GetEnvironmentVariable("PIPELINE_WRITE_PAGES") == "1")
-            {
-                entries = templates.ToDictionary(text => text, text => entries.GetValueOrDefault(text, ""));
-                catalog["api"] = JsonSerializer.SerializeToNode(entries);
-                File.WriteAllText(path, catalog.ToJsonString(Readable) + "\n");
-            }
-
-            string[] problems =
+    [Fact]
+    public void Each_language_has_a_title_for_every_error_code() =>
+        AssertTranslated("codes", known =>
             [
-                .. templates
-                    .Where(text => entries.GetValueOrDefault(text) is null or "")
-                    .Select(text => $"Missing: {text}"),
-                .. entries.Keys.Except(templates).Select(text => $"Unused: {text}"),
-            ];
-            Assert.True(
-                problems.Length == 0,
-                "Run PIPELINE_WRITE_PAGES=1 ./dev test ApiMessage, and translate the empty entries.\n"
-                    + string.Join('\n', problems)
-            );
-        });
-    }
+                .. ErrorCodes.In(Source).Select(code => $"error:{code}"),
+                .. known.Where(key => !key.StartsWith("error:", StringComparison.Ordinal)),
+            ]
+        );
 
     [Theory]
     [InlineData("""Warn("no_date", $"{cell} has " + "no date. Fix it.");""", "{0} has no date.", "Fix it.")]
@@ -53,4 +36,30 @@ public sealed class ApiMessageTests
     [InlineData("""log.LogWarning("It failed."); route.WithSummary("List rows"); Run("SELECT id FROM rows");""")]
     public void Each_sentence_for_users_is_one_template(string code, params string[] expected) =>
         Assert.Equal(expected, MessageTemplates.In(code));
+
+    /// <param name="expect">Returns the keys that the section must have, given those that it has.</param>
+    static void AssertTranslated(string section, Func<IEnumerable<string>, List<string>> expect) =>
+        Assert.All(Directory.GetFiles(Path.Combine(Source, "Console/locales"), "*.json"), path =>
+        {
+            var catalog = JsonNode.Parse(File.ReadAllText(path))!;
+            var entries = catalog[section].Deserialize<Dictionary<string, string>>() ?? [];
+            var keys = expect(entries.Keys);
+            if (Environment.GetEnvironmentVariable("PIPELINE_WRITE_PAGES") == "1")
+            {
+                entries = keys.ToDictionary(key => key, key => entries.GetValueOrDefault(key, ""));
+                catalog[section] = JsonSerializer.SerializeToNode(entries);
+                File.WriteAllText(path, catalog.ToJsonString(Readable) + "\n");
+            }
+
+            string[] problems =
+            [
+                .. keys.Where(key => entries.GetValueOrDefault(key) is null or "").Select(key => $"Missing: {key}"),
+                .. entries.Keys.Except(keys).Select(key => $"Unused: {key}"),
+            ];
+            Assert.True(
+                problems.Length == 0,
+                "Run PIPELINE_WRITE_PAGES=1 ./dev test ApiMessage, and translate the empty entries.\n"
+                    + string.Join('\n', problems)
+            );
+        });
 }

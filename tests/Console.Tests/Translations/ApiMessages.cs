@@ -1,54 +1,19 @@
 namespace Pipeline.Console.Tests.Translations;
 
-/// <summary>Which of the API's text the console translates. Paths are prefixes below <c>src</c>.</summary>
+/// <summary>The API's text about imports and pay, which the console translates. Paths are prefixes below <c>src</c>.</summary>
 static class ApiMessages
 {
     /// <summary>Import messages contain phrases such as "row 3", and the console also shows phrases alone.</summary>
-    static readonly string[] PhrasesAndSentences =
-    [
-        "Features/Connectors/",
-        "Features/Imports/",
-        "Features/Labels/LabelSourceEndpoints",
-        "Hosting/Http/Queries/QueryRule",
-    ];
+    static readonly string[] PhrasesAndSentences = ["Features/Imports/", "Hosting/Http/Queries/QueryRule"];
 
     static readonly string[] Sentences =
     [
-        "Analysis/Labels/",
-        "Analysis/NamedEvents/NamedEventInputs",
-        "Analysis/NamedEvents/NamedEventSeries",
-        "Analysis/Native/",
-        "Analysis/Schedules/Judging/",
-        "Analysis/Schedules/Running/ScheduleRunner",
-        "Analysis/Schedules/ScheduleFaults",
-        "Features/Labels/",
         "Features/Pay/",
-        "Features/People/Calendar/",
-        "Features/People/Invitations/",
-        "Features/People/Team/",
-        "Features/Progress/AnnotationTasks/AnnotationTaskEndpoints",
-        "Features/Progress/Plans/PlanEndpoints",
-        "Features/Statistics/Completeness/",
-        "Features/Statistics/Quality/QualityMetrics",
-        "Features/Statistics/Windows/Window",
-        "Hosting/Access/AccessRefusal",
-        "Hosting/Access/BoundAccess",
-        "Hosting/Access/EndpointAccess",
-        "Hosting/Access/TokenAuthentication",
         "Hosting/Http/CsvText",
         "Hosting/Http/IdRules",
-        "Hosting/Http/JsonBody",
         "Hosting/Http/RequestBody",
-        "Ingest/Backlog/BacklogFilter",
-        "Ingest/Limits/KeyRateLimiter",
-        "Metrics/MetricValues",
-        "Sinks/Postgres/StoreFilter",
-        "Sinks/Postgres/TenantQueryLimit",
         "Sinks/Queries/TimeParameters",
     ];
-
-    /// <summary>These are the definitions of findings. The console words the findings themselves.</summary>
-    static readonly string[] SentencesWithoutValues = ["Features/Progress/Attention/"];
 
     /// <summary>Files with words that importers look for, or with text that the console doesn't show.</summary>
     static readonly string[] SkippedFiles =
@@ -57,9 +22,6 @@ static class ApiMessages
         "ChineseText",
         "ColumnGuesses",
         "ColumnNames",
-        "ConnectorFindings",
-        "ConnectorMetrics",
-        "ConnectorOptions",
         "CvatMapping",
         "ImportReport",
         "InformalDurations",
@@ -87,11 +49,6 @@ static class ApiMessages
         "{0} and {1} look alike but are counted separately",
         "{0} and {1}, {2} and {3} look alike but are counted separately",
         "{0} and {1}, {2} and {3}, {4} and {5} look alike but are counted separately",
-        "An erasure deleted the results, so the latest run is being repeated.",
-        "An erasure removed the details.",
-        "No processor has started the run that is due.",
-        "No processor with the role schedules runs this schedule.",
-        "The schedule has not run yet.",
         "Add up {0} and {1}",
         "Deduct {0} ({1})",
         "Durations are written like 90 min or 1:30:00, and ranges like 9:00-17:00, 22:00-6:00 or 9 AM-5 PM.",
@@ -106,7 +63,6 @@ static class ApiMessages
         "submit and mark_valid",
         "Table",
         "The last attempt failed: {0}",
-        "Your key is bound to {0} '{1}'",
         "timestamp must be between the year 2000 and 24 hours after the event is received; {0} was sent.",
         "If the client's clock may be wrong, send its current time in the X-Sent-At header.",
     ];
@@ -121,16 +77,7 @@ static class ApiMessages
             .Order(StringComparer.Ordinal)
             .ToList();
 
-        return
-        [
-            .. In(PhrasesAndSentences)
-                .Union(In(Sentences).Where(text => text.EndsWith('.')))
-                .Union(
-                    In(SentencesWithoutValues)
-                        .Where(text => text.EndsWith('.') && !text.Contains('{', StringComparison.Ordinal))
-                )
-                .Union(Additions),
-        ];
+        return [.. In(PhrasesAndSentences).Union(In(Sentences).Where(text => text.EndsWith('.'))).Union(Additions)];
 
         IEnumerable<string> In(string[] prefixes) =>
             files

@@ -69,15 +69,11 @@ static partial class MessageTemplates
     static bool IsNeverShown(SyntaxNode node) =>
         node switch
         {
-            // Descriptions are for OpenAPI, but those of metrics are also their definitions.
-            AttributeSyntax attribute => $"{attribute.Name}" != "Description" || !IsMetric(attribute.Parent!.Parent!),
+            AttributeSyntax => true,
             ArgumentListSyntax => InternalName().IsMatch(node.GetFirstToken().GetPreviousToken().Text),
             PropertyDeclarationSyntax property => InternalName().IsMatch(property.Identifier.Text),
             _ => false,
         };
-
-    static bool IsMetric(SyntaxNode member) =>
-        member.DescendantNodes().OfType<AttributeSyntax>().Any(attribute => $"{attribute.Name}" == "Metric");
 
     static string NumberPlaceholders(string text) =>
         string.Concat(text.Split(Placeholder).Select((part, i) => i == 0 ? part : $"{{{i - 1}}}{part}"));

@@ -30,7 +30,7 @@ export function InvitePeople({ options, onCreated, onClose }: InviteProps): VNod
       } catch (error) {
         if (links.invitations.length === 0) throw error;
         // The links that were created can't be read again, so they must still be shown.
-        links.failure = { name, message: (error as Error).message };
+        links.failure = { name, error: error as Error };
         break;
       }
     onCreated(links);

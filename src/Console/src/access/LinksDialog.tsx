@@ -1,19 +1,18 @@
 import type { VNode } from 'preact';
 import type { Schema } from '../api/client';
-import { apiText } from '../i18n/apiText';
 import { t } from '../i18n/messages';
 import { rootUrl } from '../shell/location';
 import { Dialog } from '../ui/Dialog';
 import { saveCsv } from '../ui/files';
-import { formatDate, sentences } from '../ui/format';
+import { formatDate } from '../ui/format';
 import { Icon } from '../ui/Icon';
-import { Banner } from '../ui/Messages';
+import { Banner, ErrorText } from '../ui/Messages';
 import { CopyField } from './CopyField';
 
 export interface NewLinks {
   invitations: (Schema<'Invitation'> & { name: string })[];
   /** Why further links are missing. */
-  failure?: { name: string; message: string };
+  failure?: { name: string; error: Error };
 }
 
 const link = (secret: string): string => `${rootUrl}console/invitation#${secret}`;
@@ -25,10 +24,8 @@ export function LinksDialog({ invitations, failure, onClose }: NewLinks & { onCl
     <Dialog title={t('{count, plural, one {Send this link} other {Send these # links}}', { count })} onClose={onClose}>
       {failure && (
         <Banner tone="bad">
-          {sentences(
-            t("{name} and the remaining people weren't invited.", { name: failure.name }),
-            apiText(failure.message),
-          )}
+          {t("{name} and the remaining people weren't invited.", { name: failure.name })}{' '}
+          <ErrorText error={failure.error} />
         </Banner>
       )}
       <p>

@@ -1,7 +1,8 @@
 // Words the reason of a state in the reader's language, units and time zone.
+import type { ComponentChildren } from 'preact';
 import type { Schema } from '../api/client';
 import { formatStatistic } from '../events/view';
-import { apiText } from '../i18n/apiText';
+import { english } from '../i18n/english';
 import { t } from '../i18n/messages';
 import { formatDate, formatDateTime, sentences } from '../ui/format';
 import { formatExact } from './definition';
@@ -13,14 +14,15 @@ type Finding = Schema<'AlertFinding'>;
 export function describeReason(
   { reason, finding }: { reason: string; finding?: Finding | null },
   namesGroup = true,
-): string {
-  if (!finding) return apiText(reason);
+): ComponentChildren {
+  if (!finding) return english(reason);
   const [group, text] = [namesGroup && groupName(finding.subject), describeFinding(finding)];
-  return sentences(
+  const rest = reason.slice(finding.text.length);
+  const worded = sentences(
     group ? t('{group}: {text}', { group, text }) : text,
     finding.is_late && t('It changed after it was first checked.'),
-    apiText(reason.slice(finding.text.length).trim()),
   );
+  return [worded, rest && english(rest)];
 }
 
 function describeFinding({ kind, at, date, value, limit }: Finding): string {

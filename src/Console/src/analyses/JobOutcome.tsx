@@ -3,10 +3,9 @@ import { useEffect } from 'preact/hooks';
 import { ApiError } from '../api/ApiError';
 import { request, type Schema } from '../api/client';
 import { type Query, useQuery } from '../api/useQuery';
-import { apiText } from '../i18n/apiText';
 import { t } from '../i18n/messages';
 import { ActionButton } from '../ui/Form';
-import { Banner, Load } from '../ui/Messages';
+import { Banner, ErrorDetail, Load } from '../ui/Messages';
 import type { AnalysisRequest, Outcome } from './engine';
 import { ResultView } from './result/ResultView';
 import { useJob } from './useJob';
@@ -36,7 +35,7 @@ export function JobOutcome({ id, onMissing }: { id: string; onMissing: (id: stri
     const isTooSmall = data.error?.code === 'too_few_values';
     return (
       <Banner tone="bad" title={isTooSmall ? t("There isn't enough data yet.") : t('This analysis failed.')}>
-        {apiText(data.error?.message ?? '')}
+        {data.error && <ErrorDetail code={data.error.code} detail={data.error.message} />}
       </Banner>
     );
   }

@@ -1,5 +1,6 @@
 // How algorithms are named and grouped on every page.
-import { apiText } from '../i18n/apiText';
+import type { ComponentChildren } from 'preact';
+import { english } from '../i18n/english';
 import { t } from '../i18n/messages';
 import { compareText, formatCode } from '../ui/format';
 import type { Algorithm } from './engine';
@@ -35,14 +36,14 @@ const PURPOSES: [label: string, names: string][] = [
 ];
 
 export function algorithmName(algorithm: string): string {
-  return NAMES.get(algorithm) ?? apiText(formatCode(algorithm));
+  return NAMES.get(algorithm) ?? formatCode(algorithm);
 }
 
 /** The form starts with `anomalies`, whose own summary is written for statisticians. */
-export function describeAlgorithm({ name, summary }: Algorithm): string {
+export function describeAlgorithm({ name, summary }: Algorithm): ComponentChildren {
   return name === 'anomalies'
     ? t('Finds values that are far from the usual ones, such as a very slow day.')
-    : apiText(summary);
+    : english(summary);
 }
 
 /** The last group has all other algorithms, including the user's own. */

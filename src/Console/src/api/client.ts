@@ -132,5 +132,7 @@ async function fetchWith(url: URL, init: RequestInit, credential: string | null)
   if (problem.code === 'no_key' && credential)
     throw new ApiError(401, 'wrong_key', t("This isn't a valid API key. A key starts with plk_. Copy it again."));
   const message = problem.detail ?? t('The request failed with HTTP status {status}.', { status: response.status });
-  throw new ApiError(response.status, problem.code ?? 'unknown', message, problem);
+  const error = new ApiError(response.status, problem.code ?? 'unknown', message, problem);
+  if (problem.detail) error.path = url.pathname;
+  throw error;
 }

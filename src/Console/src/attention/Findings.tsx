@@ -1,7 +1,7 @@
 import type { VNode } from 'preact';
 import type { Schema } from '../api/client';
 import { canManage, me } from '../api/identity';
-import { apiText } from '../i18n/apiText';
+import { codeText } from '../i18n/apiText';
 import { t } from '../i18n/messages';
 import { PersonLink, ProjectLink, TaskLink } from '../shell/links';
 import { pageUrl } from '../shell/location';
@@ -40,7 +40,7 @@ function Finding(item: Item): VNode {
     <li>
       <div>
         <Badge tone={kind?.tone ?? 'warn'}>{label}</Badge>
-        <Definition label={label} definition={() => apiText(item.definition)} />
+        <Definition label={label} definition={() => codeText('attention', item.kind) ?? item.definition} />
       </div>
       <div>
         <p class="strong">
@@ -50,7 +50,7 @@ function Finding(item: Item): VNode {
               {' · '}
             </>
           )}
-          {kind?.text(evidence, item) || item.text}
+          {kind?.text(evidence, item) ?? item.text}
         </p>
         <p class="muted">{kind?.detail?.(evidence, item)}</p>
         {projectId && taskIds.length > 0 && (

@@ -11,8 +11,8 @@ type Evidence = (name: string) => number;
 interface Kind {
   label: string;
   tone: Tone;
-  /** The finding without its project. It is empty if the item comes from a release that lacks a needed field. */
-  text: (evidence: Evidence, item: Item) => string | false | null | undefined;
+  /** The finding without its project. */
+  text: (evidence: Evidence, item: Item) => string;
   /** The evidence in words. */
   detail?: (evidence: Evidence, item: Item) => string;
 }
@@ -21,6 +21,7 @@ const HELP = { label: t('May need help'), tone: 'accent' } as const;
 
 const dayOf = (item: Item): string => formatDate(item.since, { weekday: 'long' });
 const nameOf = (item: Item): string => item.user_name ?? item.user_id ?? '';
+const measureOf = (item: Item): string => item.measure ?? '';
 const toolOf = (item: Item): string => item.tool ?? t('The annotation tool');
 
 function rates(e: Evidence, item: Item): Record<string, string | number> {
@@ -71,11 +72,10 @@ export const KINDS: Record<string, Kind> = {
     label: t('Failing tool'),
     tone: 'bad',
     text: (e, item) =>
-      item.measure &&
       sentences(
         t(
           '{tool} has reported {count, number} {measure, select, errors {errors} other {failed actions}} since {day}.',
-          { tool: toolOf(item), count: e('count'), measure: item.measure, day: dayOf(item) },
+          { tool: toolOf(item), count: e('count'), measure: measureOf(item), day: dayOf(item) },
         ),
         'usual_count' in item.evidence &&
           t('It normally reports {usual, plural, =0 {none} other {about #}}.', { usual: e('usual_count') }),
@@ -90,7 +90,6 @@ export const KINDS: Record<string, Kind> = {
     label: t('Slow tool'),
     tone: 'warn',
     text: (e, item) =>
-      item.measure &&
       t(
         '{tool} has {rank, select, p50 {typically} other {often}} taken {duration} to ' +
           '{measure, select, load {load} save {save} other {switch frames}} since {day}, against {usual} ' +
@@ -99,7 +98,7 @@ export const KINDS: Record<string, Kind> = {
           tool: toolOf(item),
           rank: `p${e('percentile')}`,
           duration: formatDuration(e('duration_ms') / 1000),
-          measure: item.measure,
+          measure: measureOf(item),
           day: dayOf(item),
           usual: formatDuration(e('usual_duration_ms') / 1000),
         },
@@ -129,7 +128,6 @@ export const KINDS: Record<string, Kind> = {
   acceptance_drop: {
     ...HELP,
     text: (e, item) =>
-      e('days') > 0 &&
       t("{name}'s acceptance rate fell from {baseline} to {rate} in the last {days, number} days.", rates(e, item)),
     detail: e => t('Accepted: {own}. Before: {baseline}.', verdicts(e)),
   },
@@ -175,8 +173,7 @@ export const KINDS: Record<string, Kind> = {
     label: t('Unusual day'),
     tone: 'neutral',
     text: (e, item) => {
-      if (!item.measure) return null;
-      const values = { day: dayOf(item), measure: item.measure, count: e('count'), usual: e('usual_count') };
+      const values = { day: dayOf(item), measure: measureOf(item), count: e('count'), usual: e('usual_count') };
       return values.count < values.usual
         ? t(
             '{day} was unusually quiet: {measure, select, objects {completed objects} other {submitted tasks}} ' +

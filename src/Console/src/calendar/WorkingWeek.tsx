@@ -6,6 +6,7 @@ import { Card, Properties } from '../ui/Card';
 import { Dialog } from '../ui/Dialog';
 import { Field, Form } from '../ui/Form';
 import { DATE_LOCALE, formatList } from '../ui/format';
+import { toOptions } from '../ui/options';
 import { formatZone, listTimeZones } from '../ui/timeZones';
 import type { CalendarProps } from './props';
 
@@ -48,11 +49,10 @@ export function WorkingWeek({ calendar: { time_zone, working_weekdays }, save }:
             >
               <select name="zone">
                 <option value="">{NO_ZONE}</option>
-                {[...zones].map(zone => (
-                  <option key={zone} value={zone} selected={zone === time_zone}>
-                    {zone.replaceAll('_', ' ')}
-                  </option>
-                ))}
+                {toOptions(
+                  [...zones].map(zone => [zone, zone.replaceAll('_', ' ')]),
+                  time_zone,
+                )}
               </select>
             </Field>
             <fieldset class="weekdays">

@@ -1,4 +1,5 @@
 import type { VNode } from 'preact';
+import { toOptions } from '../ui/options';
 import { type EventField, isEdited, type Mode } from './patch';
 
 const MODES: Record<Mode, string> = { text: 'Text', json: 'Number or JSON', copy: 'Copy of field', remove: 'Remove' };
@@ -32,11 +33,7 @@ export function FieldEditor({ fields, onChange }: FieldEditorProps): VNode {
                 value={field.mode}
                 onChange={e => change({ mode: e.currentTarget.value as Mode })}
               >
-                {Object.entries(MODES).map(([mode, label]) => (
-                  <option key={mode} value={mode}>
-                    {label}
-                  </option>
-                ))}
+                {toOptions(Object.entries(MODES))}
               </select>
               <textarea
                 aria-label={`Value of ${name}`}

@@ -6,6 +6,7 @@ import { rangeParams } from '../shell/selection';
 import { Card } from '../ui/Card';
 import { addDays, formatDate, localDate } from '../ui/format';
 import { Banner, Load } from '../ui/Messages';
+import { toOptions } from '../ui/options';
 import { describeWindows } from './measure';
 import { type Report, useReport } from './report';
 import { Trends } from './Trends';
@@ -41,11 +42,7 @@ function Work({ report, userId }: { report: Report; userId?: string }): VNode | 
   const typeFilter = types.length > 1 && (
     <select aria-label={t('Annotation type')} value={type} onChange={e => setType(e.currentTarget.value)}>
       <option value="">{t('All annotation types')}</option>
-      {types.map(({ name }) => (
-        <option key={name} value={name}>
-          {name}
-        </option>
-      ))}
+      {toOptions(types.map(({ name }) => name))}
     </select>
   );
   const count = report.current.objects_without_time;

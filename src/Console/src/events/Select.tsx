@@ -1,5 +1,6 @@
 import type { VNode } from 'preact';
 import { Field } from '../ui/Form';
+import { toOptions } from '../ui/options';
 import { keyName } from './groups';
 
 export type Option = [value: string, label: string];
@@ -15,11 +16,7 @@ export function Select({ label, value, options, onChange }: SelectProps): VNode 
   return (
     <Field label={label}>
       <select value={value} onChange={e => onChange(e.currentTarget.value)}>
-        {options.map(([option, text]) => (
-          <option key={option} value={option}>
-            {text}
-          </option>
-        ))}
+        {toOptions(options)}
       </select>
     </Field>
   );

@@ -49,12 +49,9 @@ export function writeFilters(filters: Filter[]): string | null {
   return filters.length > 0 ? JSON.stringify(filters) : null;
 }
 
-/** Links of release 0.4.0 have an object with the value of each key. */
 export function readFilters(text = '[]'): Filter[] {
   try {
-    const parsed = JSON.parse(text);
-    const list: unknown[][] = Array.isArray(parsed) ? parsed : Object.entries(parsed).map(([k, v]) => [k, '=', v]);
-    return list
+    return (JSON.parse(text) as unknown[][])
       .filter(([, operator]) => Object.hasOwn(OPERATORS, `${operator}`))
       .map(
         ([key, operator, value, isExact]) =>

@@ -1,25 +1,35 @@
+import { catalogs } from 'virtual:catalogs';
 import { ENGLISH, language } from './messages';
 
-/** Dispatched on `window` when `apiText` starts to return translations, so that the page can render again. */
+/** Dispatched on `window` when more translations have arrived, so that the page can render again. */
 export const API_TEXT_LOADED = 'api-text-loaded';
 
-let translate = (text: string): string => text;
-let download: Promise<void> | undefined;
+const codes = onDemand(async () => (await catalogs[language]?.codes())?.default);
+const translator = onDemand(async () => (await import('./apiCatalog')).loadTranslator());
 
-/** Translates text that the API wrote in English. Call it while rendering. Unknown sentences stay as they are. */
-export function apiText(text: string): string {
-  void loadApiText();
-  return translate(text);
+/** The translation for a code or a name of the API. There is none in English. Call it while rendering. */
+export function codeText(kind: string, code: string): string | undefined {
+  return codes()?.[`${kind}:${code}`];
 }
 
-/** Downloads the translations once. If that fails, the text stays English. */
-function loadApiText(): Promise<void> {
-  if (language === ENGLISH) return Promise.resolve();
-  download ??= import('./apiCatalog')
-    .then(async ({ loadTranslator }) => {
-      translate = await loadTranslator();
-      dispatchEvent(new Event(API_TEXT_LOADED));
-    })
-    .catch(() => undefined);
-  return download;
+/** Translates the API's sentences about imports and pay. Unknown ones stay as they are. Call it while rendering. */
+export function apiText(text: string): string {
+  return translator()?.(text) ?? text;
+}
+
+/** The first call starts the download. Until it ends, and if it fails, the text stays English. */
+function onDemand<Value>(load: () => Promise<Value>): () => Value | undefined {
+  let value: Value | undefined;
+  let isStarted = false;
+  return () => {
+    if (!isStarted && language !== ENGLISH)
+      load()
+        .then(loaded => {
+          value = loaded;
+          dispatchEvent(new Event(API_TEXT_LOADED));
+        })
+        .catch(() => undefined);
+    isStarted = true;
+    return value;
+  };
 }

@@ -10,6 +10,7 @@ import { Dialog } from '../ui/Dialog';
 import { Field } from '../ui/Form';
 import { addDays, formatDate, localDate } from '../ui/format';
 import { Banner, Empty, Load } from '../ui/Messages';
+import { toOptions } from '../ui/options';
 import { Table } from '../ui/Table';
 import { DAY, HOURS, OBJECTS, PERSON, rowButton } from './columns';
 import { describeSum } from './describe';
@@ -39,12 +40,8 @@ export function EarlierImports({ around, onClose }: { around?: string; onClose: 
     value: { ...filter, source }[name] ?? '',
     onChange: (event: Event) => setFilter({ ...filter, [name]: (event.target as HTMLInputElement).value }),
   });
-  const options = (values: (string | undefined)[]): VNode[] =>
-    [...new Set(values.filter(Boolean))].sort().map(value => (
-      <option key={value} value={value}>
-        {value}
-      </option>
-    ));
+  const choices = (values: (string | undefined)[]): VNode[] =>
+    toOptions([...new Set(values.flatMap(value => value || []))].sort());
   const dayButton = (day: Day): VNode =>
     rowButton(t('Take back'), t('{person} on {date}', { person: day.user_id, date: formatDate(day.date) }), () =>
       setChosen({ selection: { source, user_id: day.user_id, from: day.date, to: day.date }, days: [day] }),
@@ -75,12 +72,12 @@ export function EarlierImports({ around, onClose }: { around?: string; onClose: 
           <input type="date" {...control('to')} />
         </Field>
         <Field label={t('Source')}>
-          <select {...control('source')}>{options([source, ...all.map(day => day.source)])}</select>
+          <select {...control('source')}>{choices([source, ...all.map(day => day.source)])}</select>
         </Field>
         <Field label={t('Person')}>
           <select {...control('user_id')}>
             <option value="">{t('Everyone')}</option>
-            {options([filter.user_id, ...ofSource.map(day => day.user_id)])}
+            {choices([filter.user_id, ...ofSource.map(day => day.user_id)])}
           </select>
         </Field>
       </div>

@@ -102,10 +102,7 @@ export function FileImport({ undoneId, workUrl }: FileImportProps): VNode {
         <Banner tone="accent">{t('Importing {name}. Stay on this page.', { name: sent.file.name })}</Banner>
       )}
       {sent && upload.error && (
-        <ErrorMessage
-          error={new Error(reword(upload.error.message))}
-          onRetry={() => upload.run(sent.file, sent.settings)}
-        />
+        <ErrorMessage error={upload.error} reword={reword} onRetry={() => upload.run(sent.file, sent.settings)} />
       )}
       {sent?.report && sent.report.import_id !== undoneId && (
         <Result name={sent.file.name} report={sent.report} workUrl={workUrl} />

@@ -90,7 +90,8 @@ export function ImportPreview({ file, onConfirm, onClose }: ImportPreviewProps):
           </Banner>
         ) : error ? (
           <ErrorMessage
-            error={new Error(reword(error.message))}
+            error={error}
+            reword={reword}
             onRetry={error.status >= 400 && error.status < 500 ? undefined : preview.reload}
           />
         ) : (

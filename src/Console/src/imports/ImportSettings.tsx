@@ -5,6 +5,7 @@ import { t } from '../i18n/messages';
 import { timeZone } from '../shell/selection';
 import { Card } from '../ui/Card';
 import { Field } from '../ui/Form';
+import { toOptions } from '../ui/options';
 import { listTimeZones } from '../ui/timeZones';
 import { CHOICES, FIELDS, OPTIONS, type Settings } from './settings';
 import type { Sheet } from './usePreview';
@@ -64,11 +65,7 @@ export function ImportSettings({
         value={settings[name] ?? AUTOMATIC}
         onChange={({ currentTarget: { value } }) => set(value === AUTOMATIC ? undefined : value)}
       >
-        {Object.entries(choices).map(([value, label]) => (
-          <option key={value} value={value}>
-            {label}
-          </option>
-        ))}
+        {toOptions(Object.entries(choices))}
       </select>
     ) : (
       <input

@@ -7,6 +7,7 @@ import { t } from '../i18n/messages';
 import { timeZone } from '../shell/selection';
 import { formatHourCount } from '../ui/format';
 import { Banner } from '../ui/Messages';
+import { toOptions } from '../ui/options';
 import { formatZone, listTimeZones } from '../ui/timeZones';
 import { EarlierImports } from './EarlierImports';
 import { CHOICES, OPTIONS } from './settings';
@@ -50,11 +51,7 @@ export function Question({ question, onAnswer, onRetry }: QuestionProps): VNode 
         {asksForZone && (
           <select aria-label={t('Another time zone')} onChange={e => onAnswer(zoneChoice(e.currentTarget.value))}>
             <option>{t('Another time zone')}</option>
-            {listTimeZones().map(zone => (
-              <option key={zone} value={zone}>
-                {zone.replaceAll('_', ' ')}
-              </option>
-            ))}
+            {toOptions(listTimeZones().map(zone => [zone, zone.replaceAll('_', ' ')]))}
           </select>
         )}
         {unlistedDay && canCorrect() && (
@@ -116,11 +113,7 @@ export function EncodingQuestion({ encoding, error, onChange }: EncodingProps): 
       <div class="import-choices">
         <select aria-label={OPTIONS.encoding} value={encoding ?? ''} onChange={e => onChange(e.currentTarget.value)}>
           {!encoding && <option value="">{t('Choose an encoding')}</option>}
-          {Object.entries(encodings).map(([value, label]) => (
-            <option key={value} value={value}>
-              {label}
-            </option>
-          ))}
+          {toOptions(Object.entries(encodings))}
         </select>
       </div>
     </Banner>

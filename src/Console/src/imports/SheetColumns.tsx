@@ -3,6 +3,7 @@ import { useRef } from 'preact/hooks';
 import { t } from '../i18n/messages';
 import { Card } from '../ui/Card';
 import { sentences } from '../ui/format';
+import { toOptions } from '../ui/options';
 import { columnsOf, FIELDS, isList, type Settings } from './settings';
 import type { Sheet } from './usePreview';
 import { reword } from './wording';
@@ -98,11 +99,7 @@ export function SheetColumns({ sheet, missing, settings, onChange, onReset }: Sh
                     onChange={event => pick(column, event.currentTarget.value)}
                   >
                     <option value="">{t('Not used')}</option>
-                    {Object.entries(FIELDS).map(([value, label]) => (
-                      <option key={value} value={value}>
-                        {label}
-                      </option>
-                    ))}
+                    {toOptions(Object.entries(FIELDS))}
                   </select>
                   <bdi>{column.label}</bdi>
                 </th>

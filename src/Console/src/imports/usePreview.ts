@@ -1,7 +1,6 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { ApiError } from '../api/ApiError';
 import { request, type Schema } from '../api/client';
-import { me } from '../api/identity';
 import { type Query, useAsync } from '../api/useQuery';
 import type { Settings } from './settings';
 
@@ -45,10 +44,6 @@ const NAMES_UTC = /(^|[^a-z])(utc|gmt)(?![a-z]| ?[+＋−-] ?0?[1-9])/i;
 
 /** Two sheets of a workbook can have the same header, while a person or a month is remembered for only one. */
 const identify = (sheet?: Sheet): string => JSON.stringify([sheet?.header, sheet?.remembered_settings]);
-
-/** Releases up to 0.4.0 remembered settings in the browser. They apply until the server has some. */
-const recallFromBrowser = ({ header }: Sheet): Settings | null =>
-  JSON.parse(localStorage.getItem(`pipeline.import.${JSON.stringify([me.tenant, header])}`) ?? 'null');
 
 export function sendFile({ name, body }: ChosenFile, settings: Settings, signal?: AbortSignal): Promise<Report> {
   return request('post', '/api/v1/sources', { query: { ...settings, file_name: name }, body }, signal);
@@ -122,7 +117,7 @@ export function usePreview(file: ChosenFile): Preview {
   // Another sheet or encoding can have other columns, which the settings so far don't fit.
   // A column in UTC may come into use only when the user maps it.
   useLayoutEffect(() => {
-    if (sheet && !isSameSheet) startWith(sheet.remembered_settings ?? recallFromBrowser(sheet));
+    if (sheet && !isSameSheet) startWith(sheet.remembered_settings);
     else if (usesUtcColumn && !isRecalled && !settings.time_zone) change({ ...settings, time_zone: 'UTC' });
   }, [latest.current?.reading, usesUtcColumn]);
 

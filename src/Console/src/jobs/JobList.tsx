@@ -6,6 +6,7 @@ import { useQuery } from '../api/useQuery';
 import { currentUrl, param, setParams } from '../shell/location';
 import { formatCode, formatDateTime, formatDuration } from '../ui/format';
 import { Empty, ErrorMessage } from '../ui/Messages';
+import { toOptions } from '../ui/options';
 import { type Column, downloadRows, Table } from '../ui/Table';
 import { describeState, REFRESH_MS, STATES, StateBadge } from './states';
 
@@ -110,11 +111,7 @@ function Filter({ name, options }: { name: string; options: [value: string, labe
       onChange={event => setParams({ [name]: event.currentTarget.value, cursor: null })}
     >
       <option value="">All {name}s</option>
-      {options.map(([value, label]) => (
-        <option key={value} value={value}>
-          {label}
-        </option>
-      ))}
+      {toOptions(options)}
     </select>
   );
 }

@@ -9,6 +9,7 @@ import { ActionButton } from '../ui/Form';
 import { localDate } from '../ui/format';
 import { Icon } from '../ui/Icon';
 import { Empty, ErrorMessage, Load } from '../ui/Messages';
+import { toOptions } from '../ui/options';
 import { formatZone } from '../ui/timeZones';
 import { Closing } from './Closing';
 import { StatementView } from './StatementView';
@@ -108,11 +109,7 @@ function MonthSelect({
   };
   return (
     <select aria-label={t('Month')} value={month} onChange={event => setParams({ month: event.currentTarget.value })}>
-      {options.map(option => (
-        <option key={option} value={option}>
-          {label(option)}
-        </option>
-      ))}
+      {toOptions(options.map(option => [option, label(option)]))}
     </select>
   );
 }

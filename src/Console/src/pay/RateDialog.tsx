@@ -7,6 +7,7 @@ import { PersonAndProjectFields } from '../shell/IdFields';
 import { Dialog } from '../ui/Dialog';
 import { Field, Form } from '../ui/Form';
 import { NumberInput } from '../ui/NumberInput';
+import { toOptions } from '../ui/options';
 import { Effect } from './Effect';
 import { UNITS } from './wording';
 
@@ -42,11 +43,7 @@ export function SetRateDialog({
         hint={unit === 'annotation' && t('In Label Studio, a whole annotation counts as one object.')}
       >
         <select value={unit} onChange={event => setUnit(event.currentTarget.value)}>
-          {Object.entries(UNITS).map(([value, { label }]) => (
-            <option key={value} value={value}>
-              {label}
-            </option>
-          ))}
+          {toOptions(Object.entries(UNITS).map(([value, { label }]) => [value, label]))}
           <option value="">{t('End the earlier rate')}</option>
         </select>
       </Field>

@@ -10,6 +10,7 @@ import { Dialog } from '../ui/Dialog';
 import { Field, Form } from '../ui/Form';
 import { personName } from '../ui/format';
 import { Banner, ErrorMessage } from '../ui/Messages';
+import { toOptions } from '../ui/options';
 import { listProfiles, nameAndId, type Profile } from './profiles';
 
 interface MergeProps {
@@ -57,15 +58,7 @@ function OtherPerson({ person, selected, onSelect }: OtherPersonProps): VNode {
     .filter(ids => ids.includes(person.user_id))
     .flat();
   const group = (label: string, people: Profile[]): VNode | false =>
-    people.length > 0 && (
-      <optgroup label={label}>
-        {people.map(p => (
-          <option key={p.user_id} value={p.user_id}>
-            {nameAndId(p)}
-          </option>
-        ))}
-      </optgroup>
-    );
+    people.length > 0 && <optgroup label={label}>{toOptions(people.map(p => [p.user_id, nameAndId(p)]))}</optgroup>;
   return (
     <>
       <Field label={t('Same person as')}>

@@ -3,6 +3,7 @@ import { me } from '../api/identity';
 import { useQuery } from '../api/useQuery';
 import { t } from '../i18n/messages';
 import { param, setParams } from '../shell/location';
+import { toOptions } from '../ui/options';
 
 export function useTeams(): string[] {
   const isServed = me.requires_key || me.operations_api;
@@ -18,11 +19,7 @@ export function TeamFilter(): VNode | null {
   return (
     <select aria-label={t('Team')} value={selected ?? ''} onChange={e => setParams({ team: e.currentTarget.value })}>
       <option value="">{t('All teams')}</option>
-      {[...teams].map(team => (
-        <option key={team} value={team}>
-          {team}
-        </option>
-      ))}
+      {toOptions(teams)}
     </select>
   );
 }

@@ -6,11 +6,12 @@ import { Dialog } from '../ui/Dialog';
 import { Field, Form } from '../ui/Form';
 import { projectName, sentences } from '../ui/format';
 import { NumberInput } from '../ui/NumberInput';
+import { toOptions } from '../ui/options';
 import { formatAmount, hasOnlyObjects, MEANINGS, type Project } from './progress';
 
 const ROUTE = '/api/v1/projects/{project_id}/plan';
 
-const DONE_RULES = [
+const DONE_RULES: [value: string, label: string][] = [
   ['', t('Accepted, if the project has reviews')],
   ['accepted', t('Accepted')],
   ['submitted', t('Submitted')],
@@ -73,13 +74,7 @@ export function PlanDialog({ project, onChange, onClose }: PlanDialogProps): VNo
         </Field>
         {!inObjects && (
           <Field label={t('A task is done when it is')} hint={t('Choose Submitted if you review only a sample.')}>
-            <select name="done">
-              {DONE_RULES.map(([value, label]) => (
-                <option key={value} value={value} selected={value === (plan.done_when ?? '')}>
-                  {label}
-                </option>
-              ))}
-            </select>
+            <select name="done">{toOptions(DONE_RULES, plan.done_when ?? '')}</select>
           </Field>
         )}
       </Form>

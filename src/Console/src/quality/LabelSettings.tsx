@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks';
 import { request, type Schema } from '../api/client';
 import { canManage } from '../api/identity';
 import { useAsync } from '../api/useQuery';
-import { apiText } from '../i18n/apiText';
+import { english } from '../i18n/english';
 import { rich, t } from '../i18n/messages';
 import { listProjects } from '../shell/Filters';
 import { currentUrl, navigate } from '../shell/location';
@@ -93,7 +93,7 @@ export function Scale({ group, question, onChange }: SettingsProps & { question:
               isDetected ? t('Pipeline detected this scale.') : t('A lead chose this scale.'),
               !!scale_note && t('If they are ratings, the verdict may be too low, and a lead should change the scale.'),
             )
-          : apiText(scale_note ?? '')}
+          : english(scale_note ?? '')}
       </Banner>
       {isOpen && (
         <Dialog title={t('Change scale')} onClose={close}>

@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 import type { Schema } from '../api/client';
-import { apiText } from '../i18n/apiText';
+import { codeText } from '../i18n/apiText';
 import { t } from '../i18n/messages';
 import { formatList } from '../ui/format';
 import { Banner } from '../ui/Messages';
@@ -16,7 +16,7 @@ export function NotCompared({ counts }: { counts: Schema<'NotComparedCount'>[] }
         const parts = counts
           .filter(part => part.reason === reason)
           .map(({ count, question }) => t('{count, number} in “{question}”', { count, question }));
-        const text = `${t('Not compared: {parts}.', { parts: formatList(parts) })} ${apiText(detail)}`;
+        const text = `${t('Not compared: {parts}.', { parts: formatList(parts) })} ${codeText('not_compared', reason) ?? detail}`;
         return reason === SAME_USER ? (
           <Banner key={reason} tone="warn">
             {text}

@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 import { canManage, me } from '../api/identity';
-import { apiText } from '../i18n/apiText';
+import { english } from '../i18n/english';
 import { rich, t } from '../i18n/messages';
 import { pageUrl, param, setParams } from '../shell/location';
 import { Page } from '../shell/Page';
@@ -126,7 +126,7 @@ function NoResult({ has_labels, computed_at, error }: Group): VNode {
   if (error)
     return (
       <Banner tone="bad" title={t("The labels couldn't be analyzed")}>
-        {apiText(error)}
+        {english(error)}
       </Banner>
     );
   return computed_at ? (

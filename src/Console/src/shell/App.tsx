@@ -34,7 +34,7 @@ interface Session {
 
 export function App(): VNode | null {
   const [, setUrl] = useState(location.href);
-  const [, setHasApiText] = useState(false);
+  const [, setDownloads] = useState(0);
   const [session, setSession] = useState<Session>({
     number: 0,
     progress: companySettings && pageName() === REDIRECT_PAGE ? t('Signing in…') : undefined,
@@ -46,7 +46,7 @@ export function App(): VNode | null {
 
   useLayoutEffect(() => {
     for (const type of [NAVIGATED, 'popstate']) addEventListener(type, () => setUrl(location.href));
-    addEventListener(API_TEXT_LOADED, () => setHasApiText(true));
+    addEventListener(API_TEXT_LOADED, () => setDownloads(count => count + 1));
     addEventListener('click', followLink);
     addEventListener(UNAUTHORIZED, event => {
       if (readCredential()) return restart();

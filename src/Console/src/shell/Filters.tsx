@@ -7,6 +7,7 @@ import { t } from '../i18n/messages';
 import { Dialog } from '../ui/Dialog';
 import { Field, Form } from '../ui/Form';
 import { compareText, formatDate, localDate, projectName } from '../ui/format';
+import { toOptions } from '../ui/options';
 import { formatZone, listTimeZones } from '../ui/timeZones';
 import { currentUrl, navigate, pageName, setParams } from './location';
 import { PERIODS, periodParams, rangeParams, selectedProject, selectedWindow, timeZone } from './selection';
@@ -51,20 +52,16 @@ export function ProjectFilter({ additional = [] }: { additional?: Project[] }): 
     <select ref={list} aria-label={t('Project')} value={selected ?? ''} onChange={e => select(e.currentTarget.value)}>
       <option value="">{t('All projects')}</option>
       {selected && !projects.some(p => p.project_id === selected) && <option value={selected}>{selected}</option>}
-      {options(projects.filter(p => !p.archived))}
+      {projectOptions(projects.filter(p => !p.archived))}
       {projects.some(p => p.archived) && (
-        <optgroup label={t('Archived')}>{options(projects.filter(p => p.archived))}</optgroup>
+        <optgroup label={t('Archived')}>{projectOptions(projects.filter(p => p.archived))}</optgroup>
       )}
     </select>
   );
 }
 
-function options(projects: Project[]): VNode[] {
-  return projects.map(project => (
-    <option key={project.project_id} value={project.project_id}>
-      {projectName(project)}
-    </option>
-  ));
+function projectOptions(projects: Project[]): VNode[] {
+  return toOptions(projects.map(project => [project.project_id, projectName(project)]));
 }
 
 export async function listProjects(signal: AbortSignal): Promise<Schema<'KnownProject'>[]> {
@@ -103,11 +100,7 @@ export function PeriodFilter({ defaultPeriod }: { defaultPeriod?: string }): VNo
           value === NEW_RANGE ? setIsChoosing(true) : setParams(periodParams(value))
         }
       >
-        {Object.entries(PERIODS).map(([value, label]) => (
-          <option key={value} value={value}>
-            {label}
-          </option>
-        ))}
+        {toOptions(Object.entries(PERIODS))}
         {!period && <option value={SELECTED_RANGE}>{`${formatDate(from)} – ${formatDate(to)}`}</option>}
         <option value={NEW_RANGE}>{t('Choose dates…')}</option>
       </select>
@@ -146,11 +139,12 @@ export function TimeZoneFilter(): VNode {
       value={timeZone()}
       onChange={e => setParams({ tz: e.currentTarget.value })}
     >
-      {[...zones].map(zone => (
-        <option key={zone} value={zone}>
-          {zone === me.time_zone ? t('{zone} (team)', { zone: formatZone(zone) }) : label(zone)}
-        </option>
-      ))}
+      {toOptions(
+        [...zones].map(zone => [
+          zone,
+          zone === me.time_zone ? t('{zone} (team)', { zone: formatZone(zone) }) : label(zone),
+        ]),
+      )}
     </select>
   );
 }

@@ -5,6 +5,7 @@ import { useAsync, useQuery } from '../api/useQuery';
 import { t } from '../i18n/messages';
 import { Field } from '../ui/Form';
 import { personName, projectName } from '../ui/format';
+import { toOptions } from '../ui/options';
 import { listProjects } from './Filters';
 
 interface FieldsProps {
@@ -89,23 +90,13 @@ function IdField({ label, name, initial, placeholder, known, unknownHint }: IdFi
         <Field key={typed} label={t('Which one do you mean?')}>
           <select name={name} required>
             <option value="" />
-            {matches.map(one => (
-              <option key={one[0]} value={one[0]}>
-                {describe(one)}
-              </option>
-            ))}
+            {toOptions(matches.map(one => [one[0], describe(one)]))}
           </select>
         </Field>
       ) : (
         <input type="hidden" name={name} value={match?.[0] ?? typed} />
       )}
-      <datalist id={listId}>
-        {known?.map(([id, shown]) => (
-          <option key={id} value={id}>
-            {shown}
-          </option>
-        ))}
-      </datalist>
+      <datalist id={listId}>{toOptions(known ?? [])}</datalist>
     </>
   );
 }

@@ -1,9 +1,9 @@
 import type { Schema } from '../api/client';
 import { canOperate } from '../api/identity';
-import { apiText } from '../i18n/apiText';
+import { codeText } from '../i18n/apiText';
 import { t } from '../i18n/messages';
 
-/** A first page can show these, and must not need the large catalog of the API's text for them. */
+/** A first page can show these, and must not need another download for them. */
 const REASONS: Record<string, string> = {
   period_not_over: t("The period isn't over, so more work may be added."),
   events_waiting: t("Some events have arrived but aren't stored yet. Check again in a few minutes."),
@@ -46,5 +46,5 @@ export function isNearlyComplete(reasons: Schema<'IncompleteReason'>[]): boolean
 export function describeReason({ code, detail }: Schema<'IncompleteReason'>): string {
   // For an operator, the text can include why an undo failed.
   const hasCause = code === 'undo_in_progress' && canOperate();
-  return (!hasCause && REASONS[code]) || apiText(detail);
+  return (!hasCause && REASONS[code]) || codeText('incomplete', code) || detail;
 }

@@ -1,7 +1,7 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { request, type Schema } from '../api/client';
-import { apiText } from '../i18n/apiText';
+import { apiText, codeText } from '../i18n/apiText';
 import { t } from '../i18n/messages';
 import { Code } from '../ui/Card';
 import { Dialog } from '../ui/Dialog';
@@ -120,9 +120,9 @@ function CheckResult({ account, projects, warnings }: Schema<'ConnectorCheck'>):
         })}
       </Banner>
       {lines.length > 0 && <Code value={lines.join('\n')} />}
-      {warnings.map(({ detail }) => (
+      {warnings.map(({ reason, detail }) => (
         <Banner key={detail} tone="warn">
-          {apiText(detail)}
+          {codeText('warning', reason) ?? apiText(detail)}
         </Banner>
       ))}
     </>

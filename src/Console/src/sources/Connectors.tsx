@@ -1,16 +1,16 @@
-import type { VNode } from 'preact';
+import type { ComponentChildren, VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { request, type Schema } from '../api/client';
 import { can } from '../api/identity';
 import { useAction } from '../api/useAction';
 import type { Query } from '../api/useQuery';
-import { apiText } from '../i18n/apiText';
+import { apiText, codeText } from '../i18n/apiText';
 import { t } from '../i18n/messages';
 import { rowButton } from '../imports/columns';
 import { lazy } from '../shell/lazy';
 import { Confirm } from '../ui/Confirm';
 import { formatAgo, formatCode, sentences } from '../ui/format';
-import { Badge, Banner, ErrorMessage, Load, type Tone } from '../ui/Messages';
+import { Badge, Banner, ErrorDetail, ErrorMessage, Load, type Tone } from '../ui/Messages';
 import { Progress } from '../ui/Stat';
 import { type Column, Table } from '../ui/Table';
 import { TOOLS } from './tools';
@@ -147,10 +147,17 @@ function State({ connector: { state, progress } }: { connector: Connector }): VN
   );
 }
 
-function messages({ name, error, warnings }: Connector): VNode[] {
-  return [...(error ? [error] : []), ...warnings].map(message => (
-    <Banner key={message.detail} tone={message === error ? 'bad' : 'warn'}>
-      <strong>{name}:</strong> {apiText(message.detail)}
-    </Banner>
-  ));
+function messages({ name, error, warnings }: Connector): ComponentChildren {
+  return [
+    error && (
+      <Banner key={error.code} tone="bad">
+        <strong>{name}:</strong> <ErrorDetail {...error} />
+      </Banner>
+    ),
+    warnings.map(({ reason, detail }) => (
+      <Banner key={detail} tone="warn">
+        <strong>{name}:</strong> {codeText('warning', reason) ?? apiText(detail)}
+      </Banner>
+    )),
+  ];
 }

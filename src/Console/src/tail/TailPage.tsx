@@ -5,6 +5,7 @@ import { t } from '../i18n/messages';
 import { param, setParams } from '../shell/location';
 import { Page } from '../shell/Page';
 import { Banner, Empty, Load } from '../ui/Messages';
+import { toOptions } from '../ui/options';
 import { Table } from '../ui/Table';
 import { COLUMNS } from './columns';
 import { Rejections } from './Rejections';
@@ -51,9 +52,7 @@ export function TailPage(): VNode {
           onChange={e => setParams({ type: e.currentTarget.value })}
         >
           <option value="">{t('All types')}</option>
-          {TYPES.map(type => (
-            <option key={type}>{type}</option>
-          ))}
+          {toOptions(TYPES)}
         </select>
       </search>
       <div class="tail">

@@ -3,7 +3,6 @@ import { ApiError } from '../api/ApiError';
 import type { Schema } from '../api/client';
 import { canSeeTeam, me } from '../api/identity';
 import { useQuery } from '../api/useQuery';
-import { apiText } from '../i18n/apiText';
 import { rich, t } from '../i18n/messages';
 import { PersonLink } from '../shell/links';
 import { pageUrl, param } from '../shell/location';
@@ -18,7 +17,7 @@ import {
   projectName,
   sentences,
 } from '../ui/format';
-import { Banner, Empty, Load } from '../ui/Messages';
+import { Banner, Empty, ErrorText, Load } from '../ui/Messages';
 import { Stat, Stats } from '../ui/Stat';
 import { type Column, Table } from '../ui/Table';
 import { ANNOTATING, REVIEWING, StateBadge, stateLabel, stateTone, timeColumns } from './taskParts';
@@ -41,7 +40,7 @@ export function TaskPage(): VNode {
     <Page title={t('Task {id}', { id: task_id ?? '' })} parent={parent} subtitle={!canSeeTeam() && project}>
       {isMissing ? (
         <Empty title={t('Task not found')}>
-          {sentences(details.error && apiText(details.error.message), t('Go back and choose a task from the list.'))}
+          <ErrorText error={details.error} /> {t('Go back and choose a task from the list.')}
         </Empty>
       ) : (
         <Load query={details}>{data => <Task {...data} />}</Load>

@@ -4,6 +4,7 @@ import { t } from '../i18n/messages';
 import { UNITS, type Unit } from '../pay/wording';
 import { currentUrl, navigate, pageUrl, param } from '../shell/location';
 import { NumberInput } from '../ui/NumberInput';
+import { toOptions } from '../ui/options';
 import './timesheet.css';
 
 const RATE_MAX = 1e9;
@@ -40,11 +41,7 @@ export function PayForm(): VNode {
         value={pay_by}
         onChange={event => apply({ pay_by: event.currentTarget.value })}
       >
-        {Object.entries(UNITS).map(([value, { label }]) => (
-          <option key={value} value={value}>
-            {label}
-          </option>
-        ))}
+        {toOptions(Object.entries(UNITS).map(([value, { label }]) => [value, label]))}
       </select>
       {canManage('pay') && (
         <span class="muted">

@@ -1,7 +1,7 @@
 import type { VNode } from 'preact';
 import { useId, useRef, useState } from 'preact/hooks';
 import { useQuery } from '../api/useQuery';
-import { apiText } from '../i18n/apiText';
+import { codeText } from '../i18n/apiText';
 import { t } from '../i18n/messages';
 import { Icon } from './Icon';
 
@@ -56,7 +56,7 @@ export function Definition({ label, definition, metric }: Meaning & { label: str
           <>
             <strong>{label}</strong>
             {definition && <span>{typeof definition === 'string' ? definition : definition()}</span>}
-            {entry && <span class={definition && 'muted'}>{apiText(entry.text)}</span>}
+            {entry && <span class={definition && 'muted'}>{codeText('metric', entry.name) ?? entry.text}</span>}
             {entry && <code>{entry.formula ? `${entry.name} = ${entry.formula}` : entry.name}</code>}
           </>
         )}

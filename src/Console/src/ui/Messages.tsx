@@ -1,7 +1,8 @@
 import type { ComponentChildren, VNode } from 'preact';
+import { ApiError } from '../api/ApiError';
 import type { Query } from '../api/useQuery';
-import { apiText } from '../i18n/apiText';
-import { t } from '../i18n/messages';
+import { apiText, codeText } from '../i18n/apiText';
+import { ENGLISH, language, t } from '../i18n/messages';
 import { Icon, type IconName } from './Icon';
 
 /** Colors other than the accent only ever show a state, and always come with words. */
@@ -34,7 +35,30 @@ export function Banner({ tone, title, action, children }: BannerProps): VNode {
   );
 }
 
-export function ErrorMessage({ error, onRetry }: { error?: Error; onRetry?: () => void }): VNode | null {
+/** In English, an error of the API is its detail. Other languages put the title of its code first. */
+export function ErrorDetail({ code, detail, text = detail }: { code: string; detail: string; text?: string }): VNode {
+  const title = codeText('error', code) ?? codeText('error', 'unknown');
+  return (
+    <>
+      {title && <strong lang={language}>{title} </strong>}
+      <span lang={text === detail ? ENGLISH : language}>{text}</span>
+    </>
+  );
+}
+
+interface ErrorProps {
+  error?: Error;
+  /** Rewords or translates the detail of an error about imports or pay. */
+  reword?: (detail: string) => string;
+}
+
+export function ErrorText({ error, reword = apiText }: ErrorProps): ComponentChildren {
+  if (!(error instanceof ApiError && error.path)) return error?.message;
+  const text = /\/api\/v1\/(sources|imports|pay)\b/.test(error.path) ? reword(error.message) : undefined;
+  return <ErrorDetail code={error.code} detail={error.message} text={text} />;
+}
+
+export function ErrorMessage({ error, reword, onRetry }: ErrorProps & { onRetry?: () => void }): VNode | null {
   const retry = onRetry && (
     <button type="button" onClick={onRetry}>
       {t('Try again')}
@@ -42,7 +66,7 @@ export function ErrorMessage({ error, onRetry }: { error?: Error; onRetry?: () =
   );
   return error ? (
     <Banner tone="bad" action={retry}>
-      {apiText(error.message)}
+      <ErrorText error={error} reword={reword} />
     </Banner>
   ) : null;
 }

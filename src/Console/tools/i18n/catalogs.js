@@ -17,13 +17,13 @@ export const catalogPath = tag => `locales/${tag}.json`;
 
 /**
  * @param {string} tag
- * @returns {Record<'pages' | 'api', Record<string, string>>} The translations by their English text.
+ * @returns {Record<'pages' | 'codes' | 'api', Record<string, string>>} The translations by English text or code.
  */
 export function readCatalog(tag) {
   try {
     // The decoder drops a byte order mark, and rejects a file that was saved in another encoding.
     const text = new TextDecoder('utf-8', { fatal: true }).decode(readFileSync(catalogPath(tag)));
-    return { pages: {}, api: {}, ...JSON.parse(text) };
+    return { pages: {}, codes: {}, api: {}, ...JSON.parse(text) };
   } catch (error) {
     throw new Error(`${catalogPath(tag)} must be JSON in UTF-8. ${error.message}`);
   }

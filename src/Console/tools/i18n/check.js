@@ -27,15 +27,17 @@ for (const text of used.keys())
   if (byId.get(messageId(text)) !== text) problems.push(`"${text}" has the id of another message. Reword it.`);
 
 const apiTemplates = new Set(languages().flatMap(tag => Object.keys(readCatalog(tag).api)));
+const apiCodes = new Set(languages().flatMap(tag => Object.keys(readCatalog(tag).codes)));
 for (const tag of languages()) {
   if (process.argv.includes('--write')) update(tag);
-  const { pages, api } = readCatalog(tag);
+  const { pages, codes, api } = readCatalog(tag);
   for (const text of Object.keys(pages)) if (!used.has(text)) problems.push(`${tag} has an unused message: ${text}`);
   for (const [text, path] of used) {
     if (!pages[text]) problems.push(`${path}: ${tag} lacks "${text}"`);
     else if (`${argumentsOf(text)}` !== `${argumentsOf(pages[text])}`)
       problems.push(`${path}: "${pages[text]}" must have the same arguments as "${text}"`);
   }
+  for (const code of apiCodes) if (!codes[code]) problems.push(`codes: ${tag} lacks "${code}"`);
   for (const text of apiTemplates) {
     // A translation may leave out advice that is meant for programs.
     const unknown =
@@ -51,9 +53,13 @@ process.exitCode = problems.length ? 1 : 0;
 
 /** @param {string} tag */
 function update(tag) {
-  const { pages, api } = readCatalog(tag);
+  const { pages, codes, api } = readCatalog(tag);
   const section = (texts, known) => Object.fromEntries([...texts].map(text => [text, known[text] ?? '']));
-  const catalog = { pages: section(used.keys(), pages), api: section(apiTemplates, api) };
+  const catalog = {
+    pages: section(used.keys(), pages),
+    codes: section(apiCodes, codes),
+    api: section(apiTemplates, api),
+  };
   writeFileSync(catalogPath(tag), `${JSON.stringify(catalog, null, 2)}\n`);
 }
 

@@ -15,16 +15,19 @@ export const messages = {
 
   load(id) {
     if (!id.startsWith(`\0${MODULE}`)) return null;
-    const [, section, tag] = /\/(pages|api)-(.+)/.exec(id) ?? [];
+    const [, section, tag] = /\/(pages|codes|api)-(.+)/.exec(id) ?? [];
     if (!tag) {
       const loaders = language =>
-        ['pages', 'api'].map(name => `${name}: () => import('${MODULE}/${name}-${language}')`);
+        ['pages', 'codes', 'api'].map(name => `${name}: () => import('${MODULE}/${name}-${language}')`);
       return `export const catalogs = {${languages().map(language => `'${language}': {${loaders(language)}}`)}};`;
     }
     this.addWatchFile(resolve(catalogPath(tag)));
     const entries = Object.entries(readCatalog(tag)[section])
       .filter(([, translation]) => translation)
-      .map(([english, translation]) => [section === 'api' ? english : messageId(english), compileMessage(translation)]);
+      .map(([key, text]) => [
+        section === 'pages' ? messageId(key) : key,
+        section === 'codes' ? text : compileMessage(text),
+      ]);
     return `export default ${JSON.stringify(Object.fromEntries(entries))};`;
   },
 

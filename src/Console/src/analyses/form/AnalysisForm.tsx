@@ -7,6 +7,7 @@ import { listProjects } from '../../shell/Filters';
 import { param } from '../../shell/location';
 import { Card } from '../../ui/Card';
 import { Field, Form } from '../../ui/Form';
+import { toOptions } from '../../ui/options';
 import { algorithmName, describeAlgorithm, groupByPurpose } from '../algorithms';
 import type { Algorithm, AnalysisRequest } from '../engine';
 import { INPUTS } from './inputs';
@@ -43,11 +44,7 @@ export function AnalysisForm({ algorithms, onSubmit }: AnalysisFormProps): VNode
             <select value={algorithm.name} onChange={event => setName(event.currentTarget.value)}>
               {groupByPurpose(algorithms.map(one => one.name)).map(([purpose, names]) => (
                 <optgroup key={purpose} label={purpose}>
-                  {names.map(one => (
-                    <option key={one} value={one}>
-                      {algorithmName(one)}
-                    </option>
-                  ))}
+                  {toOptions(names.map(one => [one, algorithmName(one)]))}
                 </optgroup>
               ))}
             </select>
@@ -55,11 +52,7 @@ export function AnalysisForm({ algorithms, onSubmit }: AnalysisFormProps): VNode
           {input && (
             <Field label={t('Data')}>
               <select value={input.id} onChange={event => setInputId(event.currentTarget.value)}>
-                {inputs.map(({ id, label }) => (
-                  <option key={id} value={id}>
-                    {label}
-                  </option>
-                ))}
+                {toOptions(inputs.map(({ id, label }) => [id, label]))}
               </select>
             </Field>
           )}

@@ -14,8 +14,8 @@ import { selectedProject } from '../../shell/selection';
 import { Field } from '../../ui/Form';
 import { compareText } from '../../ui/format';
 import { ErrorMessage } from '../../ui/Messages';
+import { toOptions } from '../../ui/options';
 import type { Algorithm, AnalysisInput } from '../engine';
-import { options } from './options';
 import { initialDays, readWindow, WindowFields } from './window';
 
 export function CustomEventFields({ algorithm }: { algorithm: Algorithm }): VNode {
@@ -68,7 +68,7 @@ export function CustomEventFields({ algorithm }: { algorithm: Algorithm }): VNod
           required={field === 'name'}
           onChange={event => setChosen({ ...kept, [field]: event.currentTarget.value })}
         >
-          {options(choices)}
+          {toOptions(choices)}
         </select>
       </Field>
     );

@@ -1,5 +1,5 @@
 import type { VNode } from 'preact';
-import { apiText } from '../../i18n/apiText';
+import { english } from '../../i18n/english';
 import { t } from '../../i18n/messages';
 import { Field } from '../../ui/Form';
 import { NumberInput } from '../../ui/NumberInput';
@@ -30,7 +30,7 @@ export function ParameterFields({ algorithm }: { algorithm: Algorithm }): VNode 
     listOf(algorithm)
       .filter(([name, parameter]) => (hasDefault(name, parameter) && !required.includes(name)) === isFolded)
       .map(([name, parameter]) => (
-        <Field key={name} label={name} hint={parameter.description && apiText(parameter.description)}>
+        <Field key={name} label={name} hint={parameter.description && english(parameter.description)}>
           <Control name={name} parameter={parameter} isRequired={required.includes(name)} />
         </Field>
       )),

@@ -3,15 +3,15 @@ import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { canSeeTeam, me } from '../../api/identity';
 import { useQuery } from '../../api/useQuery';
-import { apiText } from '../../i18n/apiText';
+import { codeText } from '../../i18n/apiText';
 import { t } from '../../i18n/messages';
 import { selectedProject } from '../../shell/selection';
 import { Field } from '../../ui/Form';
 import { compareText, projectName } from '../../ui/format';
+import { toOptions } from '../../ui/options';
 import type { Algorithm, AnalysisInput } from '../engine';
 import { COMMON_METRICS, metricName } from '../metrics';
 import { usePersonNames, useProjectNames } from '../names';
-import { options } from './options';
 import { readWindow, WindowFields } from './window';
 
 /** The only stored input with several columns. */
@@ -34,19 +34,22 @@ export function EventFields({ algorithm }: { algorithm: Algorithm }): VNode {
   const others = named.filter(([name]) => !COMMON_METRICS.has(name)).sort((a, b) => compareText(a[1], b[1]));
   const metric = metrics.includes(chosen) ? chosen : metrics[0];
   const definition = definitions.find(({ name }) => name === metric);
-  const hint = definition?.over_nothing === 0 ? t('Days without work count as 0.') : apiText(definition?.text ?? '');
+  const hint =
+    definition?.over_nothing === 0
+      ? t('Days without work count as 0.')
+      : definition && (codeText('metric', definition.name) ?? definition.text);
   return (
     <div class="analysis-fields">
       <Field label={t('Metric')} hint={HINTS[metric ?? ''] ?? hint}>
         <select name="metric" value={metric} onChange={event => setChosen(event.currentTarget.value)}>
-          <optgroup label={t('Most used')}>{options(named.filter(([name]) => COMMON_METRICS.has(name)))}</optgroup>
-          {others[0] && <optgroup label={t('More metrics')}>{options(others)}</optgroup>}
+          <optgroup label={t('Most used')}>{toOptions(named.filter(([name]) => COMMON_METRICS.has(name)))}</optgroup>
+          {others[0] && <optgroup label={t('More metrics')}>{toOptions(others)}</optgroup>}
         </select>
       </Field>
       <ProjectField names={projects} isRequired={metric === FEATURES} />
       {metric !== FEATURES && (
         <Field label={t('Person')}>
-          <select name="user_id">{options([['', t('Everyone')], ...people])}</select>
+          <select name="user_id">{toOptions([['', t('Everyone')], ...people])}</select>
         </Field>
       )}
       <WindowFields isSeries={metric !== FEATURES && metric !== 'durations'} />
@@ -96,7 +99,7 @@ function ProjectField({ names, isRequired, hint }: ProjectFieldProps): VNode {
   return (
     <Field label={t('Project')} hint={hint}>
       <select name="project_id" required={isRequired} value={value} onChange={e => setChosen(e.currentTarget.value)}>
-        {options(projects)}
+        {toOptions(projects)}
       </select>
     </Field>
   );

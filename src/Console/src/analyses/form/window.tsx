@@ -7,9 +7,9 @@ import { timeZone } from '../../shell/selection';
 import { Field } from '../../ui/Form';
 import { formatDate, localDate, sentences } from '../../ui/format';
 import { NumberInput } from '../../ui/NumberInput';
+import { toOptions } from '../../ui/options';
 import type { Algorithm } from '../engine';
 import { coveredDays } from './coveredDays';
-import { options } from './options';
 import { acceptsMissingValues } from './parameters';
 
 const DAYS_MAX = 3650;
@@ -51,7 +51,7 @@ export function WindowFields({ isSeries, onDays }: { isSeries: boolean; onDays?:
       {isSeries && (
         <Field label={t('series::Interval')}>
           <select name="bucket" value={bucket} onChange={event => setBucket(event.currentTarget.value)}>
-            {options(Object.entries(BUCKETS))}
+            {toOptions(Object.entries(BUCKETS))}
           </select>
         </Field>
       )}
