@@ -144,7 +144,7 @@ public sealed class AlertWorkerTests
     public void A_password_may_contain_a_comma() =>
         Assert.Equal(
             ["ada:a,b", ""],
-            AlertmanagerClient.ParseUrls("http://ada:a,b@127.0.0.1:1/,http://127.0.0.1:2")!.Select(url => url.UserInfo)
+            AdvisorOptions.ParseUrls("http://ada:a,b@127.0.0.1:1/,http://127.0.0.1:2")!.Select(url => url.UserInfo)
         );
 
     [Theory]
