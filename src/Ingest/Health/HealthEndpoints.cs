@@ -1,5 +1,8 @@
 using Pipeline.Hosting.Health;
 using Pipeline.Ingest.Backlog;
+using Pipeline.Ingest.Doctor;
+using Pipeline.Operations.Health;
+using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Ingest.Health;
 
@@ -25,11 +28,26 @@ static class HealthEndpoints
         app.MapLazyGet("health", (HttpContext http, Readiness readiness, HealthDetails health) =>
                 CreateResponse(
                     readiness.Reason is null,
-                    http.MayWatch() ? health.Describe() : new { status = health.Status }
+                    http.MayWatch() ? health.Describe() : new BriefHealth(health.Status)
                 )
             )
             .AllowAnonymous()
             .ExcludeFromDescription();
+    }
+
+    /// <summary>Maps the routes that query the databases for <c>pipeline doctor</c>, without the operations API.</summary>
+    public static void MapDoctorRoutes(this IEndpointRouteBuilder app)
+    {
+        var checks = app.MapGroup("/health")
+            .AddEndpointFilter<StoreFilter>()
+            .ExcludeFromDescription()
+            .Needs(Scope.Metrics, forAllTenants: true);
+        checks.MapLazyGet("delivery", async (DeliveryHealthReader reader, CancellationToken cancellationToken) =>
+            TypedResults.Json(await reader.ReadAsync(cancellationToken), ApiJson.Options)
+        );
+        checks.MapLazyGet("instances", async (FindingsReader reader, CancellationToken cancellationToken) =>
+            TypedResults.Json(await reader.CheckInstancesAsync(cancellationToken), ApiJson.Options)
+        );
     }
 
     static IResult CreateResponse(bool isReady, object state) =>

@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Http.HttpResults;
 using Pipeline.Features.Statistics.Completeness;
+using Pipeline.Ingest.Doctor;
 using Pipeline.Ingest.Status.Overview;
 using Pipeline.Operations.Discovery;
 using Pipeline.Sinks.Postgres;
@@ -19,15 +20,6 @@ static class StatusEndpoints
         services.AddSingleton<BacklogSampler>().AddSingleton<IPendingWork, PendingWork>();
         services.AddOverview();
     }
-
-    /// <summary>Maps a route for <c>pipeline doctor</c> that needs neither the operations API nor its scope.</summary>
-    public static void MapInstanceHealth(this IEndpointRouteBuilder app) =>
-        app.MapLazyGet("health/instances", async (FindingsReader reader, CancellationToken cancellationToken) =>
-                TypedResults.Json(await reader.CheckInstancesAsync(cancellationToken), ApiJson.Options)
-            )
-            .AddEndpointFilter<StoreFilter>()
-            .Needs(Scope.Metrics, forAllTenants: true)
-            .ExcludeFromDescription();
 
     public static void MapStatus(this IEndpointRouteBuilder operations)
     {
@@ -49,11 +41,7 @@ static class StatusEndpoints
     static async Task<JsonHttpResult<FindingList>> ListFindingsAsync(
         FindingsReader reader,
         CancellationToken cancellationToken
-    )
-    {
-        var (findings, isComplete) = await reader.ReadAsync(cancellationToken);
-        return TypedResults.Json(new FindingList(findings.ConvertAll(FindingResponse.Of), isComplete), ApiJson.Options);
-    }
+    ) => TypedResults.Json(await reader.ReadAsync(cancellationToken), ApiJson.Options);
 
     static async Task<JsonHttpResult<PipelineStatus>> GetStatusAsync(
         HttpContext http,

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Confluent.Kafka;
 using Pipeline.Hosting.Health;
+using Pipeline.Operations.Health;
 using Pipeline.Processors.Retries.RabbitMq;
 using Pipeline.Processors.Servers;
 using Pipeline.Support;
@@ -75,6 +76,6 @@ public sealed class ServerStatesTests
     static async Task<IReadOnlyList<ServerState>> ReadAsync(RabbitMqOptions options)
     {
         using var rabbit = new RabbitMqStateReader(options);
-        return await ServerStates.ReadAsync([rabbit], TimeProvider.System, Cancellation);
+        return await new ServerStates([rabbit], TimeProvider.System).ReadAsync(Cancellation);
     }
 }

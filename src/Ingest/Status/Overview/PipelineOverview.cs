@@ -41,12 +41,12 @@ sealed record PipelineOverview(
 /// <param name="Page">The page of the console on which an operator can fix it, or null.</param>
 /// <param name="Findings">The first names the cause. The others are from other hosts, or are its symptoms.</param>
 sealed record PipelineProblem(
-    string Cause,
+    Cause Cause,
     string Subject,
     bool IsCritical,
     string Fix,
     string? Page,
-    IReadOnlyList<FindingResponse> Findings
+    IReadOnlyList<Finding> Findings
 )
 {
     public static PipelineProblem Of(FindingGroup group) =>
@@ -56,6 +56,6 @@ sealed record PipelineProblem(
             Causes.IsCritical(group.Main),
             group.Fix,
             Causes.PageOf(group.Main.Cause),
-            [.. group.Related.Prepend(group.Main).Select(FindingResponse.Of)]
+            [group.Main, .. group.Related]
         );
 }

@@ -1,9 +1,10 @@
+using Pipeline.Features.Alerts.Sending;
 using Pipeline.Operations.Advisor;
-using Pipeline.Operations.Advisor.Alerts;
+using Pipeline.Operations.Health;
 using Pipeline.Sinks.Postgres.Schema;
 using Pipeline.Support;
 
-namespace Pipeline.Operations.Tests.Advisor.Alerts;
+namespace Pipeline.Features.Tests.Alerts.Sending;
 
 public sealed class AlertWorkerTests
 {
@@ -143,7 +144,7 @@ public sealed class AlertWorkerTests
     public void A_password_may_contain_a_comma() =>
         Assert.Equal(
             ["ada:a,b", ""],
-            AlertmanagerClient.ParseUrls("http://ada:a,b@127.0.0.1:1/,http://127.0.0.1:2")!.Select(url => url.UserInfo)
+            AdvisorOptions.ParseUrls("http://ada:a,b@127.0.0.1:1/,http://127.0.0.1:2")!.Select(url => url.UserInfo)
         );
 
     [Theory]
