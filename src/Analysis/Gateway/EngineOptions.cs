@@ -53,7 +53,7 @@ sealed class EngineOptions : IValidatableObject
     public IEnumerable<ValidationResult> Validate(ValidationContext validationContext)
     {
         foreach (var engine in Engines)
-            if (!Addresses.TryRead(engine, out var address) || address.Scheme is not ("http" or "https"))
+            if (!Uri.TryCreate(engine, UriKind.Absolute, out var address) || address.Scheme is not ("http" or "https"))
                 yield return new ValidationResult($"{engine} is not an http or https URL.", [nameof(Engines)]);
         if (BodyBytesMax > InFlightBytesMax)
             yield return new ValidationResult("BodyBytesMax must not exceed InFlightBytesMax.", [nameof(BodyBytesMax)]);

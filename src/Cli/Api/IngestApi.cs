@@ -92,7 +92,7 @@ sealed class IngestApi(Uri address, string? key, string urlOption) : IDisposable
     {
         var text = GetAddress(parsed);
         var urlOption = parsed.CommandResult.Command.Options.Contains(Url) ? Url.Name : IngestUrl.Name;
-        if (!Addresses.TryRead(text.TrimEnd('/') + "/", out var address) || address.Scheme is not ("http" or "https"))
+        if (!Uri.TryCreate(text.TrimEnd('/') + "/", UriKind.Absolute, out var address) || address.Scheme is not ("http" or "https"))
         {
             Console.Error.WriteLine(
                 $"pipeline: {TerminalText.RedactUrl(text)} is not an http or https URL. Check {urlOption} or {UrlVariable}."

@@ -167,7 +167,7 @@ static class DoctorCommand
         CancellationToken cancellationToken
     )
     {
-        if (!Addresses.TryRead($"{address.TrimEnd('/')}/{path}", out var url))
+        if (!Uri.TryCreate($"{address.TrimEnd('/')}/{path}", UriKind.Absolute, out var url))
             return null;
         using var http = new HttpClient(new ConnectErrors(new SocketsHttpHandler())) { Timeout = RequestTimeout };
         http.DefaultRequestHeaders.Add(HostNameCheck.ClientHeader, "cli");

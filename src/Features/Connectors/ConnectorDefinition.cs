@@ -44,7 +44,7 @@ sealed record ConnectorDefinition(
         // The URL isn't repeated, because it may contain a password.
         if (
             request.Url?.Length > TextCharactersMax
-            || !Addresses.TryRead(request.Url, out var url)
+            || !Uri.TryCreate(request.Url, UriKind.Absolute, out var url)
             || url.Scheme is not ("http" or "https")
         )
             return ("url", $"must be the address of {tool.Title}, such as http://127.0.0.1:8080.");

@@ -16,7 +16,7 @@ sealed class IssuerKeys(AuthOptions options, TokenLog log, TimeProvider clock)
 
     /// <summary>Returns whether keys from this URL are safe from tampering in transit.</summary>
     public static bool IsSecure(string? text) =>
-        Addresses.TryRead(text, out var url) && (url.Scheme == "https" || (url.Scheme == "http" && url.IsLoopback));
+        Uri.TryCreate(text, UriKind.Absolute, out var url) && (url.Scheme == "https" || (url.Scheme == "http" && url.IsLoopback));
 
     public ConfigurationManager<OpenIdConnectConfiguration> CreateManager()
     {
@@ -26,7 +26,7 @@ sealed class IssuerKeys(AuthOptions options, TokenLog log, TimeProvider clock)
         return new(
             address,
             this,
-            Addresses.TryRead(address, out var url) && !url.IsFile
+            Uri.TryCreate(address, UriKind.Absolute, out var url) && !url.IsFile
                 ? new HttpDocumentRetriever(new HttpClient { Timeout = Timeout })
                 {
                     RequireHttps = url.Scheme != "http",

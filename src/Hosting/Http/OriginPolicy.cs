@@ -55,7 +55,7 @@ sealed class OriginPolicy(IEnumerable<string> allowed)
                 var origin = http.Request.Headers.Origin.ToString();
                 if (
                     HttpMethods.IsPost(http.Request.Method)
-                    && Addresses.TryRead(origin, out var page)
+                    && Uri.TryCreate(origin, UriKind.Absolute, out var page)
                     && origins.IsForeign(http.Request)
                     && warned.Count < MaxWarnings
                     && warned.TryAdd(origin, true)

@@ -86,7 +86,7 @@ sealed class AdvisorOptions : IValidatableObject
 
     /// <returns>The URL with a slash at its end, or null if it is invalid.</returns>
     static Uri? ParseUrl(string text) =>
-        Addresses.TryRead(text.Trim().TrimEnd('/') + "/", out var url)
+        Uri.TryCreate(text.Trim().TrimEnd('/') + "/", UriKind.Absolute, out var url)
         && url is { Scheme: "http" or "https", Query: "", Fragment: "", Port: > 0 }
         // An unescaped slash in a password would make its start the port, which errors show.
         && !url.AbsolutePath.Contains('@')

@@ -43,7 +43,7 @@ sealed class DiscoveryOptions : IValidatableObject
 
     /// <returns>The URL with a slash at its end, or null if an engine can't have this address.</returns>
     public static Uri? ParseUrl(string? text) =>
-        Addresses.TryRead(text?.Trim().TrimEnd('/') + "/", out var url)
+        Uri.TryCreate(text?.Trim().TrimEnd('/') + "/", UriKind.Absolute, out var url)
         && url is { Scheme: "http" or "https", UserInfo: "", Query: "", Fragment: "", Port: > 0 }
         && url.Host is not ("0.0.0.0" or "[::]")
             ? url

@@ -101,7 +101,7 @@ sealed class ToolHttp(ToolKind tool, Uri address, string token, TimeProvider clo
 
     Uri Resolve(string url) =>
         Uri.TryCreate(address, url, out var full)
-        && Addresses.TryRead(address.GetLeftPart(UriPartial.Authority) + full.PathAndQuery, out var own)
+        && Uri.TryCreate(address.GetLeftPart(UriPartial.Authority) + full.PathAndQuery, UriKind.Absolute, out var own)
         && IsOwnOrigin(own)
             ? own
             : throw new ToolException(ToolException.UnexpectedResponse, $"{tool.Title} returned an invalid URL.");
