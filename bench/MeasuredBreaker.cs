@@ -1,7 +1,7 @@
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Logging.Abstractions;
-using Pipeline.Hosting;
-using Pipeline.Processors.Consuming;
+using Pipeline.Hosting.Resilience;
+using Pipeline.Processors.Consuming.Failures;
 
 namespace Pipeline.Benchmarks;
 

@@ -1,3 +1,5 @@
+using Pipeline.Hosting.Telemetry;
+
 namespace Pipeline.Analysis;
 
 /// <summary>Wraps an algorithm's execution in a tracing span that is named after the algorithm.</summary>

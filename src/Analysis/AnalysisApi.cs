@@ -2,6 +2,7 @@ using Pipeline.Analysis.Cache;
 using Pipeline.Analysis.Gateway;
 using Pipeline.Analysis.Jobs;
 using Pipeline.Analysis.Replays;
+using Pipeline.Hosting.Settings;
 
 namespace Pipeline.Analysis;
 

@@ -8,6 +8,8 @@ using Pipeline.Analysis.NamedEvents;
 using Pipeline.Analysis.Python;
 using Pipeline.Analysis.Schedules;
 using Pipeline.Analysis.Schedules.Previews;
+using Pipeline.Hosting.Http;
+using Pipeline.Hosting.Settings;
 using Pipeline.Sinks.NamedEvents;
 using Pipeline.Sinks.Queries;
 

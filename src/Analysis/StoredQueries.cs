@@ -1,4 +1,5 @@
 using Pipeline.Hosting.Health;
+using Pipeline.Hosting.Resilience;
 
 namespace Pipeline.Analysis;
 

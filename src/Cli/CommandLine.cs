@@ -6,7 +6,7 @@ using Pipeline.Cli.Commands.Replays;
 using Pipeline.Cli.Demo;
 using Pipeline.Cli.Deploy;
 using Pipeline.Cli.Hosts;
-using Pipeline.Hosting;
+using Pipeline.Hosting.Lifetime;
 using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Cli;

@@ -4,7 +4,9 @@ using OpenTelemetry.Metrics;
 using Pipeline.Hosting.Access;
 using Pipeline.Hosting.Http;
 using Pipeline.Hosting.Https;
+using Pipeline.Hosting.Lifetime;
 using Pipeline.Hosting.Settings;
+using Pipeline.Hosting.Telemetry;
 
 namespace Pipeline.Hosting;
 

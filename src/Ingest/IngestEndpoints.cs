@@ -5,6 +5,7 @@ using Pipeline.Analysis.Replays;
 using Pipeline.Features;
 using Pipeline.Features.People.Calendar;
 using Pipeline.Hosting.Http.Queries;
+using Pipeline.Hosting.Telemetry;
 using Pipeline.Ingest.Demo;
 using Pipeline.Ingest.Docs;
 using Pipeline.Ingest.Events;

@@ -11,6 +11,8 @@ using Pipeline.Features.Connectors;
 using Pipeline.Features.Imports.Publishing;
 using Pipeline.Features.People.Names;
 using Pipeline.Hosting.Privacy;
+using Pipeline.Hosting.Settings;
+using Pipeline.Hosting.Telemetry;
 using Pipeline.Ingest.Backlog;
 using Pipeline.Ingest.Docs;
 using Pipeline.Ingest.Events;

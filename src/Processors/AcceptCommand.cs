@@ -1,4 +1,5 @@
-using Pipeline.Processors.Consuming;
+using Pipeline.Hosting.Lifetime;
+using Pipeline.Processors.Consuming.Cluster;
 
 namespace Pipeline.Processors;
 

@@ -1,4 +1,6 @@
 using Pipeline.Hosting.Health;
+using Pipeline.Hosting.Resilience;
+using Pipeline.Hosting.Settings;
 using Pipeline.Operations.Replays.Points;
 using Pipeline.Operations.Tenants;
 using Pipeline.Processors.Servers;

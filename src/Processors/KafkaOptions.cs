@@ -2,7 +2,7 @@ using System.ComponentModel.DataAnnotations;
 using Confluent.Kafka;
 using Pipeline.Hosting.Kafka;
 using Pipeline.Processors.AnalysisJobs;
-using Pipeline.Processors.Consuming;
+using Pipeline.Processors.Consuming.Polling;
 
 namespace Pipeline.Processors;
 

@@ -1,3 +1,4 @@
+using Pipeline.Hosting.Lifetime;
 using Pipeline.Hosting.Settings;
 using Pipeline.Sinks.Queries;
 

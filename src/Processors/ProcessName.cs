@@ -1,3 +1,5 @@
+using Pipeline.Hosting.Lifetime;
+
 namespace Pipeline.Processors;
 
 /// <summary>

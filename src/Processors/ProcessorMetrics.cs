@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using Confluent.Kafka;
 using Pipeline.Hosting.Health;
 using Pipeline.Processors.Consuming;
+using Pipeline.Processors.Consuming.Failures;
 using Pipeline.Processors.DeadLetters;
 using Pipeline.Sinks.Postgres.Events;
 

@@ -1,4 +1,5 @@
 using System.ComponentModel.DataAnnotations;
+using Pipeline.Hosting.Lifetime;
 using Pipeline.Operations.Advisor.Snapshots;
 using Pipeline.Operations.Advisor.Tuning;
 

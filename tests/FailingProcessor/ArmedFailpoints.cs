@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Text;
 using Pipeline.Hosting;
-using Pipeline.Processors.Consuming;
+using Pipeline.Processors.Consuming.Failures;
 
 namespace Pipeline.FailingProcessor;
 

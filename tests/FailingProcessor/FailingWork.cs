@@ -4,9 +4,10 @@ using Confluent.Kafka;
 using Npgsql;
 using Pipeline.Contracts;
 using Pipeline.Contracts.Events;
-using Pipeline.Hosting;
 using Pipeline.Hosting.Health;
-using Pipeline.Processors.Consuming;
+using Pipeline.Hosting.Resilience;
+using Pipeline.Hosting.Telemetry;
+using Pipeline.Processors.Consuming.Failures;
 using Pipeline.Processors.Retries;
 using Pipeline.Sinks.Offsets;
 

@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.Logging.Abstractions;
 using Pipeline.Hosting;
+using Pipeline.Hosting.Resilience;
 
 namespace Pipeline.Helpers;
 

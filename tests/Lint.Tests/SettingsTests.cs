@@ -114,7 +114,7 @@ public sealed partial class SettingsTests
     [Fact]
     public void The_list_of_known_settings_matches_the_options() =>
         GeneratedFile.AssertCurrent(
-            "src/Hosting/Settings.txt",
+            "src/Hosting/Settings/Settings.txt",
             string.Concat(All().Select(s => s.Name).Distinct().Order(StringComparer.Ordinal).Select(n => n + "\n")),
             "Lint"
         );

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Pipeline.Hosting.Health;
+using Pipeline.Hosting.Resilience;
 
 namespace Pipeline.Analysis.Cache;
 

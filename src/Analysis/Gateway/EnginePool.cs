@@ -1,6 +1,7 @@
 using System.Net;
 using Microsoft.Extensions.Options;
 using Pipeline.Hosting.Engines;
+using Pipeline.Hosting.Http;
 
 namespace Pipeline.Analysis.Gateway;
 

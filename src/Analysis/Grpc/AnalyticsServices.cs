@@ -3,6 +3,7 @@ using Grpc.AspNetCore.Server;
 using Grpc.Net.Compression;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Pipeline.Hosting.Access;
+using Pipeline.Hosting.Lifetime;
 
 namespace Pipeline.Analysis.Grpc;
 

@@ -3,6 +3,7 @@ using System.Buffers.Binary;
 using System.IO.Pipelines;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http.Features;
+using Pipeline.Hosting.Http;
 
 namespace Pipeline.Analysis.Grpc;
 

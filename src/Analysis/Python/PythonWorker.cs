@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
+using Pipeline.Hosting.Telemetry;
 
 namespace Pipeline.Analysis.Python;
 

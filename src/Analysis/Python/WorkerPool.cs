@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Threading.Channels;
+using Pipeline.Hosting.Telemetry;
 
 namespace Pipeline.Analysis.Python;
 

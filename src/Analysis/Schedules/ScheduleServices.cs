@@ -3,6 +3,7 @@ using Microsoft.Extensions.Options;
 using Pipeline.Analysis.Schedules.Judging;
 using Pipeline.Analysis.Schedules.Points;
 using Pipeline.Analysis.Schedules.Running;
+using Pipeline.Hosting.Telemetry;
 using Pipeline.Sinks.Influx;
 using Pipeline.Sinks.NamedEvents;
 using Pipeline.Sinks.Schedules;

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Runtime.InteropServices;
 using Pipeline.Hosting.Health;
+using Pipeline.Hosting.Resilience;
 using Pipeline.Sinks.AnalysisJobs;
 
 namespace Pipeline.Analysis.Schedules;

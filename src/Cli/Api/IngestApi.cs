@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.Http.Headers;
 using Pipeline.Contracts.Tls;
-using Pipeline.Hosting;
 using Pipeline.Hosting.Access;
+using Pipeline.Hosting.Lifetime;
 using Pipeline.Operations.Audit;
 
 namespace Pipeline.Cli.Api;
@@ -92,7 +92,10 @@ sealed class IngestApi(Uri address, string? key, string urlOption) : IDisposable
     {
         var text = GetAddress(parsed);
         var urlOption = parsed.CommandResult.Command.Options.Contains(Url) ? Url.Name : IngestUrl.Name;
-        if (!Uri.TryCreate(text.TrimEnd('/') + "/", UriKind.Absolute, out var address) || address.Scheme is not ("http" or "https"))
+        if (
+            !Uri.TryCreate(text.TrimEnd('/') + "/", UriKind.Absolute, out var address)
+            || address.Scheme is not ("http" or "https")
+        )
         {
             Console.Error.WriteLine(
                 $"pipeline: {TerminalText.RedactUrl(text)} is not an http or https URL. Check {urlOption} or {UrlVariable}."

@@ -1,7 +1,7 @@
 using Pipeline.Cli.Hosts;
-using Pipeline.Hosting;
 using Pipeline.Hosting.Access;
 using Pipeline.Hosting.Http;
+using Pipeline.Hosting.Lifetime;
 using Pipeline.Ingest.Doctor;
 using Pipeline.Ingest.Health;
 using Pipeline.Operations.Doctor;

@@ -1,5 +1,5 @@
 using Pipeline.Features.Statistics.Completeness;
-using Pipeline.Hosting;
+using Pipeline.Hosting.Lifetime;
 
 namespace Pipeline.Cli.Commands;
 

@@ -1,7 +1,8 @@
 using System.Runtime.InteropServices;
 using Pipeline.Cli.Demo.Shared;
 using Pipeline.Cli.Hosts;
-using Pipeline.Hosting;
+using Pipeline.Hosting.Lifetime;
+using Pipeline.Hosting.Settings;
 using Pipeline.Sinks.Postgres;
 
 namespace Pipeline.Cli.Demo;

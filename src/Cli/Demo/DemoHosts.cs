@@ -4,6 +4,7 @@ using Npgsql;
 using OpenTelemetry.Metrics;
 using Pipeline.Cli.Demo.Shared;
 using Pipeline.Hosting;
+using Pipeline.Hosting.Lifetime;
 using Pipeline.Ingest;
 using Pipeline.Processors;
 using Pipeline.Sinks.Postgres;

@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Configuration.Memory;
 using Pipeline.Hosting;
+using Pipeline.Hosting.Lifetime;
 using Pipeline.Ingest;
 using Pipeline.Processors;
 using Pipeline.Sinks.Postgres;

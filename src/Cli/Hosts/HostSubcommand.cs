@@ -23,7 +23,9 @@ static class HostSubcommands
             AllHosts.RunAsync
         ),
         new("migrate", "Updates the PostgreSQL schema. Uses the hosts' settings", args =>
-            Processors.ProcessorsHost.Program("pipeline migrate").MainAsync([.. args, Hosting.HostCommands.Migrate])
+            Processors
+                .ProcessorsHost.Program("pipeline migrate")
+                .MainAsync([.. args, Hosting.Lifetime.HostCommands.Migrate])
         ),
     ];
 

@@ -1,5 +1,4 @@
 using Pipeline.Features.Connectors.Tools;
-using Pipeline.Hosting;
 
 namespace Pipeline.Features.Connectors;
 

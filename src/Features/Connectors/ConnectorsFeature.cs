@@ -1,6 +1,6 @@
 using Pipeline.Features.Connectors.Api;
 using Pipeline.Features.Connectors.Syncing;
-using Pipeline.Hosting;
+using Pipeline.Hosting.Settings;
 
 namespace Pipeline.Features.Connectors;
 

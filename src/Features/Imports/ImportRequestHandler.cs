@@ -4,7 +4,7 @@ using Pipeline.Features.Imports.Recognition;
 using Pipeline.Features.Imports.Uploads;
 using Pipeline.Features.Imports.Uploads.Api;
 using Pipeline.Features.People.Names;
-using Pipeline.Hosting;
+using Pipeline.Hosting.Lifetime;
 
 namespace Pipeline.Features.Imports;
 

@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Authorization;
+using Pipeline.Hosting.Telemetry;
 
 namespace Pipeline.Hosting.Access;
 

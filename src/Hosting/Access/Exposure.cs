@@ -1,4 +1,5 @@
 using System.Net;
+using Pipeline.Hosting.Lifetime;
 
 namespace Pipeline.Hosting.Access;
 

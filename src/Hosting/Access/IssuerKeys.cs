@@ -1,6 +1,7 @@
 using Microsoft.IdentityModel.Protocols;
 using Microsoft.IdentityModel.Protocols.OpenIdConnect;
 using Microsoft.IdentityModel.Tokens;
+using Pipeline.Hosting.Settings;
 
 namespace Pipeline.Hosting.Access;
 
@@ -16,7 +17,8 @@ sealed class IssuerKeys(AuthOptions options, TokenLog log, TimeProvider clock)
 
     /// <summary>Returns whether keys from this URL are safe from tampering in transit.</summary>
     public static bool IsSecure(string? text) =>
-        Uri.TryCreate(text, UriKind.Absolute, out var url) && (url.Scheme == "https" || (url.Scheme == "http" && url.IsLoopback));
+        Uri.TryCreate(text, UriKind.Absolute, out var url)
+        && (url.Scheme == "https" || (url.Scheme == "http" && url.IsLoopback));
 
     public ConfigurationManager<OpenIdConnectConfiguration> CreateManager()
     {

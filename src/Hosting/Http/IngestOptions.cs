@@ -1,4 +1,5 @@
 using System.ComponentModel.DataAnnotations;
+using Pipeline.Hosting.Lifetime;
 
 namespace Pipeline.Hosting.Http;
 

@@ -1,4 +1,5 @@
 using Confluent.Kafka;
+using Pipeline.Hosting.Settings;
 
 namespace Pipeline.Hosting.Kafka;
 

@@ -1,6 +1,7 @@
 using System.ComponentModel.DataAnnotations;
 using System.Reflection;
 using Microsoft.Extensions.Options;
+using Pipeline.Hosting.Telemetry;
 
 namespace Pipeline.Hosting.Settings;
 

@@ -1,3 +1,4 @@
+using Pipeline.Hosting.Settings;
 using YamlDotNet.Core;
 using YamlDotNet.Core.Events;
 

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Security.Cryptography;
+using Pipeline.Hosting.Telemetry;
 using Pipeline.Ingest.Backlog;
 
 namespace Pipeline.Ingest.Events;

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Options;
+using Pipeline.Hosting.Resilience;
 using Pipeline.Ingest.Backlog;
 using Pipeline.Ingest.Limits;
 using Pipeline.Ingest.Privacy;

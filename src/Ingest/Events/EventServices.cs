@@ -1,4 +1,5 @@
 using Pipeline.Hosting.Kafka.Watchdog;
+using Pipeline.Hosting.Resilience;
 using Pipeline.Sinks.DeadLetters;
 using Pipeline.Sinks.IngestCounts;
 

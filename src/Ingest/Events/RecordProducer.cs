@@ -1,6 +1,7 @@
 using Confluent.Kafka;
 using Microsoft.Extensions.Options;
 using Pipeline.Hosting.Kafka;
+using Pipeline.Hosting.Telemetry;
 
 namespace Pipeline.Ingest.Events;
 

@@ -1,3 +1,5 @@
+using Pipeline.Hosting.Settings;
+
 namespace Pipeline.Ingest.Limits;
 
 static class LimitServices

@@ -1,4 +1,5 @@
 using Pipeline.Features.Statistics.Completeness;
+using Pipeline.Hosting.Resilience;
 
 namespace Pipeline.Ingest.Status;
 

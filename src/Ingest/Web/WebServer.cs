@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Pipeline.Hosting.Lifetime;
 
 namespace Pipeline.Ingest.Web;
 

@@ -1,3 +1,4 @@
+using Pipeline.Hosting.Settings;
 using Pipeline.Operations.Advisor.Snapshots;
 using Pipeline.Operations.Advisor.Tuning;
 

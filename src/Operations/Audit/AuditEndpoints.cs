@@ -1,3 +1,5 @@
+using Pipeline.Hosting.Settings;
+
 namespace Pipeline.Operations.Audit;
 
 /// <param name="NextBefore">Pass it as <c>before</c> to get the next page. Null on the last page.</param>

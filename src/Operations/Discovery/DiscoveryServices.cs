@@ -1,4 +1,5 @@
 using Pipeline.Hosting.Engines;
+using Pipeline.Hosting.Settings;
 using Pipeline.Operations.Instances;
 
 namespace Pipeline.Operations.Discovery;

@@ -1,3 +1,4 @@
+using Pipeline.Hosting.Resilience;
 using Pipeline.Operations.Erasure.Postgres;
 using Pipeline.Operations.Replays;
 using Pipeline.Sinks.DeadLetters;

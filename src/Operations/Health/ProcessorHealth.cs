@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Pipeline.Hosting.Resilience;
 using Pipeline.Operations.Retention;
 
 namespace Pipeline.Operations.Health;

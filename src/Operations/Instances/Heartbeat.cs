@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Pipeline.Hosting.Lifetime;
 using Pipeline.Operations.Discovery;
 using Pipeline.Operations.Health;
 

@@ -1,3 +1,4 @@
+using Pipeline.Hosting.Resilience;
 using Pipeline.Sinks.Offsets;
 using Pipeline.Sinks.Postgres.Schema.Declarations;
 

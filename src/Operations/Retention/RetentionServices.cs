@@ -1,3 +1,4 @@
+using Pipeline.Hosting.Settings;
 using Pipeline.Sinks.Influx;
 
 namespace Pipeline.Operations.Retention;

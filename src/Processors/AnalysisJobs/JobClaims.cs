@@ -1,5 +1,6 @@
 using Pipeline.Analysis.Jobs;
 using Pipeline.Hosting.Health;
+using Pipeline.Hosting.Resilience;
 using Pipeline.Sinks.AnalysisJobs;
 
 namespace Pipeline.Processors.AnalysisJobs;

@@ -2,8 +2,12 @@ using Confluent.Kafka;
 using Pipeline.Analysis;
 using Pipeline.Analysis.Python;
 using Pipeline.Contracts.Analysis;
+using Pipeline.Hosting.Telemetry;
 using Pipeline.Processors.AnalysisJobs.Fallback;
 using Pipeline.Processors.Consuming;
+using Pipeline.Processors.Consuming.Batches;
+using Pipeline.Processors.Consuming.Failures;
+using Pipeline.Processors.Consuming.Polling;
 using Pipeline.Processors.Retries;
 using Pipeline.Processors.Verification;
 

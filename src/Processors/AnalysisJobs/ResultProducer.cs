@@ -1,6 +1,7 @@
 using Confluent.Kafka;
 using Pipeline.Analysis.Schedules;
 using Pipeline.Hosting.Kafka;
+using Pipeline.Hosting.Telemetry;
 using Pipeline.Processors.Servers;
 using Pipeline.Sinks.AnalysisJobs;
 

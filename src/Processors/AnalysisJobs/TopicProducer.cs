@@ -3,6 +3,7 @@ using Confluent.Kafka;
 using Pipeline.Hosting.Health;
 using Pipeline.Hosting.Kafka;
 using Pipeline.Hosting.Kafka.Watchdog;
+using Pipeline.Hosting.Resilience;
 
 namespace Pipeline.Processors.AnalysisJobs;
 

@@ -1,6 +1,12 @@
 using Confluent.Kafka;
 using Pipeline.Hosting.Kafka.Watchdog;
+using Pipeline.Hosting.Lifetime;
+using Pipeline.Hosting.Resilience;
+using Pipeline.Hosting.Telemetry;
 using Pipeline.Operations.TrafficRules;
+using Pipeline.Processors.Consuming.Cluster;
+using Pipeline.Processors.Consuming.Failures;
+using Pipeline.Processors.Consuming.Polling;
 using Pipeline.Processors.Consuming.Rounds;
 using Pipeline.Sinks.Postgres.Schema;
 

@@ -1,7 +1,11 @@
 using Pipeline.Hosting.Access;
 using Pipeline.Hosting.Kafka.Watchdog;
+using Pipeline.Hosting.Settings;
 using Pipeline.Operations;
 using Pipeline.Operations.TrafficRules;
+using Pipeline.Processors.Consuming.Cluster;
+using Pipeline.Processors.Consuming.Failures;
+using Pipeline.Processors.Consuming.Polling;
 using Pipeline.Processors.Verification;
 
 namespace Pipeline.Processors.Consuming;

@@ -1,4 +1,6 @@
 using Confluent.Kafka;
+using Pipeline.Processors.Consuming.Batches;
+using Pipeline.Processors.Consuming.Polling;
 using Pipeline.Processors.Consuming.Rounds;
 using Pipeline.Processors.Verification;
 

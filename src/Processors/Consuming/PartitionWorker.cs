@@ -1,4 +1,9 @@
 using Confluent.Kafka;
+using Pipeline.Hosting.Resilience;
+using Pipeline.Hosting.Telemetry;
+using Pipeline.Processors.Consuming.Batches;
+using Pipeline.Processors.Consuming.Failures;
+using Pipeline.Processors.Consuming.Polling;
 using Pipeline.Processors.Consuming.Rounds;
 using Pipeline.Processors.Verification;
 

@@ -1,4 +1,6 @@
 using Confluent.Kafka;
+using Pipeline.Hosting.Resilience;
+using Pipeline.Hosting.Telemetry;
 using Pipeline.Processors.Consuming.Rounds;
 
 namespace Pipeline.Processors.Consuming;

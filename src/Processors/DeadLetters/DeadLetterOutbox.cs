@@ -1,3 +1,4 @@
+using Pipeline.Hosting.Resilience;
 using Pipeline.Hosting.Workers;
 using Pipeline.Processors.Retries;
 using Pipeline.Processors.Retries.RabbitMq;

@@ -1,3 +1,4 @@
+using Pipeline.Hosting.Telemetry;
 using Pipeline.Processors.Retries;
 using Pipeline.Processors.Retries.RabbitMq;
 using RabbitMQ.Client;

@@ -1,3 +1,4 @@
+using Pipeline.Hosting.Settings;
 using Pipeline.Processors.Retries;
 using Pipeline.Sinks.DeadLetters;
 

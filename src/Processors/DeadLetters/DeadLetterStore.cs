@@ -1,4 +1,5 @@
 using Pipeline.Hosting.Health;
+using Pipeline.Hosting.Resilience;
 using Pipeline.Processors.Retries;
 using Pipeline.Sinks.AnalysisJobs;
 using Pipeline.Sinks.DeadLetters;

@@ -1,5 +1,6 @@
 using Pipeline.Hosting.Health;
-using Pipeline.Processors.Consuming;
+using Pipeline.Hosting.Resilience;
+using Pipeline.Processors.Consuming.Batches;
 using Pipeline.Processors.Servers;
 
 namespace Pipeline.Processors.Events;

@@ -1,6 +1,7 @@
 using Confluent.Kafka;
 using Pipeline.Operations.Replays.Reading;
-using Pipeline.Processors.Consuming;
+using Pipeline.Processors.Consuming.Batches;
+using Pipeline.Processors.Consuming.Failures;
 using Pipeline.Sinks;
 using Pipeline.Sinks.Envelopes;
 

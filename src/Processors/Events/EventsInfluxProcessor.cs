@@ -2,6 +2,8 @@ using System.Collections.Concurrent;
 using Confluent.Kafka;
 using Pipeline.Operations.TrafficRules;
 using Pipeline.Processors.Consuming;
+using Pipeline.Processors.Consuming.Failures;
+using Pipeline.Processors.Consuming.Polling;
 using Pipeline.Processors.Consuming.Rounds;
 using Pipeline.Processors.Verification;
 

@@ -1,6 +1,10 @@
 using Confluent.Kafka;
 using Pipeline.Hosting.Health;
+using Pipeline.Hosting.Resilience;
 using Pipeline.Processors.Consuming;
+using Pipeline.Processors.Consuming.Cluster;
+using Pipeline.Processors.Consuming.Failures;
+using Pipeline.Processors.Consuming.Polling;
 using Pipeline.Processors.Consuming.Rounds;
 using Pipeline.Processors.Replays;
 using Pipeline.Sinks.Postgres.Events;

@@ -1,4 +1,5 @@
 using Pipeline.Hosting.Health;
+using Pipeline.Hosting.Resilience;
 using Pipeline.Sinks.Postgres.Events.Ledger;
 using Pipeline.Sinks.Redaction;
 using Pipeline.Sinks.Undo;

@@ -1,5 +1,6 @@
 using Confluent.Kafka;
-using Pipeline.Processors.Consuming;
+using Pipeline.Processors.Consuming.Batches;
+using Pipeline.Processors.Consuming.Cluster;
 using Pipeline.Processors.Verification;
 using Pipeline.Sinks.Postgres.Events;
 

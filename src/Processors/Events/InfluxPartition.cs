@@ -1,8 +1,12 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using Confluent.Kafka;
+using Pipeline.Hosting.Telemetry;
 using Pipeline.Operations.TrafficRules;
 using Pipeline.Processors.Consuming;
+using Pipeline.Processors.Consuming.Batches;
+using Pipeline.Processors.Consuming.Failures;
+using Pipeline.Processors.Consuming.Polling;
 using Pipeline.Processors.Verification;
 using Pipeline.Sinks.Postgres.Events;
 using Pipeline.Sinks.Redaction;

@@ -1,6 +1,6 @@
 using Confluent.Kafka;
 using Pipeline.Operations.TrafficRules;
-using Pipeline.Processors.Consuming;
+using Pipeline.Processors.Consuming.Batches;
 using Pipeline.Processors.Verification;
 using Pipeline.Sinks.Postgres.Events;
 using Pipeline.Sinks.TrafficRules;

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Npgsql;
 using Pipeline.Hosting.Health;
+using Pipeline.Hosting.Resilience;
 using Pipeline.Sinks.Influx;
 
 namespace Pipeline.Processors.Events;

@@ -1,6 +1,11 @@
 using System.Diagnostics;
 using Confluent.Kafka;
+using Pipeline.Hosting.Resilience;
+using Pipeline.Hosting.Telemetry;
 using Pipeline.Processors.Consuming;
+using Pipeline.Processors.Consuming.Batches;
+using Pipeline.Processors.Consuming.Cluster;
+using Pipeline.Processors.Consuming.Failures;
 using Pipeline.Processors.Verification;
 using Pipeline.Sinks.Postgres.Events;
 

@@ -1,5 +1,7 @@
 using Pipeline.Hosting.Health;
-using Pipeline.Processors.Consuming;
+using Pipeline.Hosting.Resilience;
+using Pipeline.Processors.Consuming.Cluster;
+using Pipeline.Processors.Consuming.Failures;
 using Pipeline.Processors.Consuming.Rounds;
 using Pipeline.Processors.Verification;
 

@@ -1,5 +1,5 @@
 using Pipeline.Operations.Advisor.Snapshots;
-using Pipeline.Processors.Consuming;
+using Pipeline.Processors.Consuming.Batches;
 using Pipeline.Processors.DeadLetters;
 using Pipeline.Sinks.Postgres.Events;
 using Pipeline.Sinks.Postgres.Queues;

@@ -3,10 +3,13 @@ using Pipeline.Features.Alerts.Sending;
 using Pipeline.Hosting.Access;
 using Pipeline.Hosting.Health;
 using Pipeline.Hosting.Kafka.Watchdog;
+using Pipeline.Hosting.Resilience;
 using Pipeline.Operations.Health;
 using Pipeline.Operations.Instances;
 using Pipeline.Operations.Retention;
 using Pipeline.Processors.Consuming;
+using Pipeline.Processors.Consuming.Cluster;
+using Pipeline.Processors.Consuming.Polling;
 using Pipeline.Processors.Retries;
 
 namespace Pipeline.Processors.Health;

@@ -1,5 +1,6 @@
 using Pipeline.Hosting.Health;
-using Pipeline.Processors.Consuming;
+using Pipeline.Processors.Consuming.Cluster;
+using Pipeline.Processors.Consuming.Failures;
 
 namespace Pipeline.Processors.Health;
 

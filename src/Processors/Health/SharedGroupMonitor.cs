@@ -1,6 +1,7 @@
 using Pipeline.Hosting.Workers;
 using Pipeline.Operations.Instances;
 using Pipeline.Processors.Consuming;
+using Pipeline.Processors.Consuming.Cluster;
 using Pipeline.Sinks.Postgres.Schema;
 
 namespace Pipeline.Processors.Health;

@@ -1,6 +1,7 @@
 using Pipeline.Hosting.Workers;
 using Pipeline.Operations.Replays;
 using Pipeline.Processors.Consuming;
+using Pipeline.Processors.Consuming.Failures;
 using Pipeline.Processors.Events;
 using Pipeline.Sinks.Postgres.Schema;
 

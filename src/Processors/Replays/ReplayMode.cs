@@ -1,5 +1,5 @@
 using Confluent.Kafka;
-using Pipeline.Processors.Consuming;
+using Pipeline.Processors.Consuming.Cluster;
 using Pipeline.Processors.Events;
 using Pipeline.Sinks.Postgres.Events;
 using Pipeline.Sinks.TrafficRules;

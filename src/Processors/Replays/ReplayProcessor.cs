@@ -1,7 +1,10 @@
 using Confluent.Kafka;
+using Pipeline.Hosting.Resilience;
 using Pipeline.Operations.Replays;
 using Pipeline.Operations.Replays.Reading;
 using Pipeline.Processors.Consuming;
+using Pipeline.Processors.Consuming.Cluster;
+using Pipeline.Processors.Consuming.Polling;
 using Pipeline.Processors.Events;
 using Pipeline.Processors.Verification;
 using Pipeline.Sinks.Postgres.Queues;

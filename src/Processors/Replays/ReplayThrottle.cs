@@ -1,3 +1,4 @@
+using Pipeline.Hosting.Resilience;
 using Pipeline.Sinks.Postgres.Queues;
 
 namespace Pipeline.Processors.Replays;

@@ -1,6 +1,6 @@
 using Confluent.Kafka;
 using Pipeline.Operations.Replays.Reading;
-using Pipeline.Processors.Consuming;
+using Pipeline.Processors.Consuming.Cluster;
 
 namespace Pipeline.Processors.Replays;
 

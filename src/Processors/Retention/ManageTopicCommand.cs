@@ -1,8 +1,9 @@
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 using Pipeline.Hosting.Kafka;
+using Pipeline.Hosting.Lifetime;
 using Pipeline.Operations.Retention;
-using Pipeline.Processors.Consuming;
+using Pipeline.Processors.Consuming.Cluster;
 using Pipeline.Processors.Servers;
 
 namespace Pipeline.Processors.Retention;

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Confluent.Kafka;
-using Pipeline.Processors.Consuming;
+using Pipeline.Hosting.Telemetry;
+using Pipeline.Processors.Consuming.Batches;
 using Pipeline.Sinks.Postgres.Events;
 
 namespace Pipeline.Processors.Retries;

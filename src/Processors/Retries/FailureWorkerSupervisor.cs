@@ -1,4 +1,6 @@
 using System.Collections.Concurrent;
+using Pipeline.Hosting.Lifetime;
+using Pipeline.Hosting.Resilience;
 
 namespace Pipeline.Processors.Retries;
 

@@ -1,3 +1,5 @@
+using Pipeline.Hosting.Resilience;
+using Pipeline.Hosting.Telemetry;
 using Pipeline.Processors.DeadLetters;
 using Pipeline.Processors.Retries.RabbitMq;
 

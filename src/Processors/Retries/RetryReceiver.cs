@@ -1,3 +1,4 @@
+using Pipeline.Hosting.Resilience;
 using Pipeline.Processors.Retries.RabbitMq;
 using RabbitMQ.Client;
 

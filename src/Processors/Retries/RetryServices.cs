@@ -1,4 +1,5 @@
 using Pipeline.Hosting.Health;
+using Pipeline.Hosting.Settings;
 using Pipeline.Processors.Retries.RabbitMq;
 using Pipeline.Processors.Servers;
 

@@ -1,3 +1,5 @@
+using Pipeline.Hosting.Lifetime;
+using Pipeline.Hosting.Resilience;
 using Pipeline.Processors.Retries.RabbitMq;
 
 namespace Pipeline.Processors.Retries;

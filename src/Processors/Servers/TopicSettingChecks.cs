@@ -2,7 +2,7 @@ using Confluent.Kafka;
 using Pipeline.Hosting.Kafka;
 using Pipeline.Operations.Health;
 using Pipeline.Operations.Retention;
-using Pipeline.Processors.Consuming;
+using Pipeline.Processors.Consuming.Cluster;
 
 namespace Pipeline.Processors.Servers;
 

@@ -1,6 +1,6 @@
 using Confluent.Kafka;
 using Pipeline.Hosting.Kafka;
-using Pipeline.Processors.Consuming;
+using Pipeline.Processors.Consuming.Polling;
 
 namespace Pipeline.Processors.Verification;
 

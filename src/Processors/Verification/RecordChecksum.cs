@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Numerics;
 using Confluent.Kafka;
-using Pipeline.Processors.Consuming;
+using Pipeline.Processors.Consuming.Batches;
 
 namespace Pipeline.Processors.Verification;
 

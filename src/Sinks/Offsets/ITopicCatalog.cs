@@ -8,7 +8,7 @@ sealed class TopicUnavailableException(string message, Exception? inner = null) 
 /// <summary>
 /// Kafka's topics, for libraries that have no Kafka client. The host implements it. Every method throws
 /// <see cref="TopicUnavailableException"/> if the topic is missing or the cluster doesn't respond, and may throw
-/// <see cref="Hosting.DependencyUnavailableException"/> while Kafka's circuit breaker is open.
+/// <see cref="Hosting.Resilience.DependencyUnavailableException"/> while Kafka's circuit breaker is open.
 /// </summary>
 interface ITopicCatalog
 {

@@ -1,5 +1,5 @@
-using Pipeline.Hosting;
 using Pipeline.Hosting.Health;
+using Pipeline.Hosting.Resilience;
 
 namespace Pipeline.Sinks.Offsets;
 

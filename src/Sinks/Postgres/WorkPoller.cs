@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Pipeline.Hosting;
 using Pipeline.Hosting.Workers;
 
 namespace Pipeline.Sinks.Postgres;

@@ -38,11 +38,7 @@ static class UndoneEvents
     {
         if (rows.FindAll(row => tombstones.MayBeUndone(row.EventId, row.ReceivedAtUs)) is not [_, ..] candidates)
             return;
-        var copies = candidates.ConvertAll(r => new EventCopy(
-            r.Tenant,
-            r.EventId,
-            UnixTime.FromUs(r.ReceivedAtUs)
-        ));
+        var copies = candidates.ConvertAll(r => new EventCopy(r.Tenant, r.EventId, UnixTime.FromUs(r.ReceivedAtUs)));
         foreach (var (index, undoneAt) in await FindAsync(session, copies, cancellationToken))
         {
             // If the event was both erased and undone, the earlier operation determines whether its id can be reused.

@@ -5,8 +5,8 @@ using Pipeline.Analysis.Cache;
 using Pipeline.Analysis.Python;
 using Pipeline.Contracts.Analysis;
 using Pipeline.Helpers.Algorithms;
-using Pipeline.Hosting;
 using Pipeline.Hosting.Health;
+using Pipeline.Hosting.Resilience;
 using Pipeline.Support;
 
 namespace Pipeline.Analysis.Tests.Cache;

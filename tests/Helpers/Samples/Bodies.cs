@@ -1,7 +1,6 @@
 using System.IO.Compression;
 using System.Text;
 using Microsoft.AspNetCore.Http;
-using Pipeline.Hosting;
 using Pipeline.Hosting.Http;
 using Pipeline.Ingest.Events;
 

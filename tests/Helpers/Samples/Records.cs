@@ -1,7 +1,7 @@
 using System.Text;
 using Confluent.Kafka;
-using Pipeline.Hosting;
-using Pipeline.Processors.Consuming;
+using Pipeline.Hosting.Resilience;
+using Pipeline.Processors.Consuming.Failures;
 
 namespace Pipeline.Helpers.Samples;
 

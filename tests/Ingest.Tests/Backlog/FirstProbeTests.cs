@@ -3,7 +3,6 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Pipeline.Contracts;
 using Pipeline.Helpers.Samples;
-using Pipeline.Hosting;
 using Pipeline.Hosting.Http;
 using Pipeline.Ingest.Backlog;
 using Pipeline.Ingest.Events;

@@ -2,7 +2,7 @@ using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 using Pipeline.Operations.Retention;
 using Pipeline.Processors;
-using Pipeline.Processors.Consuming;
+using Pipeline.Processors.Consuming.Cluster;
 using Pipeline.Sinks.Offsets;
 using Pipeline.Support;
 

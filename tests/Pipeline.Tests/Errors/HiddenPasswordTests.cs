@@ -1,4 +1,4 @@
-using Pipeline.Hosting;
+using Pipeline.Hosting.Settings;
 using Pipeline.Support;
 
 namespace Pipeline.Pipeline.Tests.Errors;

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Text;
 using System.Text.RegularExpressions;
-using Pipeline.Hosting;
+using Pipeline.Hosting.Lifetime;
 
 namespace Pipeline.Pipeline.Tests.Reference;
 

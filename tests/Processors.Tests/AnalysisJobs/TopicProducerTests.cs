@@ -1,6 +1,6 @@
 using Confluent.Kafka;
 using Microsoft.Extensions.Logging.Abstractions;
-using Pipeline.Hosting;
+using Pipeline.Hosting.Resilience;
 using Pipeline.Processors.AnalysisJobs;
 using Pipeline.Processors.Tests.Retries.RabbitMq;
 using Pipeline.Support;

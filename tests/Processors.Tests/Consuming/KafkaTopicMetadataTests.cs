@@ -1,8 +1,8 @@
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
-using Pipeline.Hosting;
 using Pipeline.Hosting.Health;
-using Pipeline.Processors.Consuming;
+using Pipeline.Hosting.Resilience;
+using Pipeline.Processors.Consuming.Cluster;
 using Pipeline.Sinks.Offsets;
 using Pipeline.Support;
 

@@ -1,7 +1,10 @@
 using Confluent.Kafka;
 using Microsoft.Extensions.DependencyInjection;
 using Pipeline.Hosting;
+using Pipeline.Hosting.Resilience;
 using Pipeline.Processors.Consuming;
+using Pipeline.Processors.Consuming.Batches;
+using Pipeline.Processors.Consuming.Polling;
 using Pipeline.Support;
 
 namespace Pipeline.Processors.Tests.Consuming;

@@ -5,7 +5,8 @@ using Pipeline.Hosting.Kafka;
 using Pipeline.Hosting.Kafka.Watchdog;
 using Pipeline.Operations.Doctor;
 using Pipeline.Processors.AnalysisJobs.Adapters;
-using Pipeline.Processors.Consuming;
+using Pipeline.Processors.Consuming.Cluster;
+using Pipeline.Processors.Consuming.Polling;
 using Pipeline.Support;
 
 namespace Pipeline.Processors.Tests.Consuming;

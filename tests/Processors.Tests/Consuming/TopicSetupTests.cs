@@ -1,6 +1,6 @@
 using Confluent.Kafka;
 using Pipeline.Operations.Retention;
-using Pipeline.Processors.Consuming;
+using Pipeline.Processors.Consuming.Cluster;
 using Pipeline.Support;
 
 namespace Pipeline.Processors.Tests.Consuming;

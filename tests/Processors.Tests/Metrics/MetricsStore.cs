@@ -8,7 +8,7 @@ using Pipeline.Operations.Erasure;
 using Pipeline.Operations.Erasure.Postgres;
 using Pipeline.Operations.Retention;
 using Pipeline.Oracle;
-using Pipeline.Processors.Consuming;
+using Pipeline.Processors.Consuming.Batches;
 using Pipeline.Processors.Events;
 using Pipeline.Sinks.Offsets;
 using Pipeline.Sinks.Postgres;

@@ -1,13 +1,13 @@
 using Confluent.Kafka;
 using Microsoft.Extensions.Logging.Abstractions;
 using Pipeline.Helpers.Samples;
-using Pipeline.Hosting;
 using Pipeline.Hosting.Health;
 using Pipeline.Hosting.Kafka;
+using Pipeline.Hosting.Resilience;
 using Pipeline.Operations.Replays;
 using Pipeline.Operations.Replays.History;
 using Pipeline.Operations.Replays.Reading;
-using Pipeline.Processors.Consuming;
+using Pipeline.Processors.Consuming.Failures;
 using Pipeline.Processors.Events;
 using Pipeline.Processors.Replays;
 using Pipeline.Processors.Verification;

@@ -12,7 +12,7 @@ using Pipeline.Operations.Replays.History;
 using Pipeline.Operations.Replays.Reading;
 using Pipeline.Operations.Retention;
 using Pipeline.Oracle;
-using Pipeline.Processors.Consuming;
+using Pipeline.Processors.Consuming.Batches;
 using Pipeline.Processors.Events;
 using Pipeline.Processors.Replays;
 using Pipeline.Sinks.DeadLetters;

@@ -1,5 +1,5 @@
 using Microsoft.Extensions.Logging.Abstractions;
-using Pipeline.Hosting;
+using Pipeline.Hosting.Resilience;
 using Pipeline.Processors.Verification;
 using Pipeline.Sinks.Offsets;
 using Pipeline.Support;

@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging.Abstractions;
-using Pipeline.Hosting;
-using Pipeline.Processors.Consuming;
+using Pipeline.Hosting.Resilience;
+using Pipeline.Processors.Consuming.Batches;
 using Pipeline.Processors.Verification;
 using Pipeline.Sinks.Offsets;
 using Pipeline.Sinks.Postgres;

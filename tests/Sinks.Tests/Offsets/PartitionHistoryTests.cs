@@ -1,4 +1,4 @@
-using Pipeline.Hosting;
+using Pipeline.Hosting.Resilience;
 using Pipeline.Sinks.Offsets;
 using Pipeline.Sinks.Redaction;
 using Pipeline.Support;

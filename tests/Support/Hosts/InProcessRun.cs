@@ -6,7 +6,7 @@ using Microsoft.Extensions.Configuration.EnvironmentVariables;
 using Microsoft.Extensions.Configuration.Memory;
 using Microsoft.Extensions.DependencyInjection;
 using Pipeline.Cli;
-using Pipeline.Hosting;
+using Pipeline.Hosting.Lifetime;
 using Pipeline.Ingest;
 using Pipeline.Processors;
 

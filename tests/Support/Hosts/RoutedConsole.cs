@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Text;
-using Pipeline.Hosting;
+using Pipeline.Hosting.Lifetime;
 
 namespace Pipeline.Support;
 

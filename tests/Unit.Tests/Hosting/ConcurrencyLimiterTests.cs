@@ -1,4 +1,4 @@
-using Pipeline.Hosting;
+using Pipeline.Hosting.Resilience;
 
 namespace Pipeline.Unit.Tests.Hosting;
 

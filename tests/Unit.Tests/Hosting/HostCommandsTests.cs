@@ -1,4 +1,4 @@
-using Pipeline.Hosting;
+using Pipeline.Hosting.Lifetime;
 
 namespace Pipeline.Unit.Tests.Hosting;
 

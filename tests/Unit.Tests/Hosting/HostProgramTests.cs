@@ -2,6 +2,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Pipeline.Hosting;
+using Pipeline.Hosting.Lifetime;
 
 namespace Pipeline.Unit.Tests.Hosting;
 

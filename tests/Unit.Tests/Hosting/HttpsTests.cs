@@ -7,8 +7,8 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;
-using Pipeline.Hosting;
 using Pipeline.Hosting.Https;
+using Pipeline.Hosting.Settings;
 
 namespace Pipeline.Unit.Tests.Hosting;
 

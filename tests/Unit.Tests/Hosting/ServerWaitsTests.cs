@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Time.Testing;
-using Pipeline.Hosting;
 using Pipeline.Hosting.Health;
+using Pipeline.Hosting.Telemetry;
 
 namespace Pipeline.Unit.Tests.Hosting;
 

@@ -2,7 +2,7 @@ using System.Diagnostics.Metrics;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.Logging;
-using Pipeline.Hosting;
+using Pipeline.Hosting.Telemetry;
 
 namespace Pipeline.Unit.Tests.Hosting;
 

@@ -1,3 +1,4 @@
+using Pipeline.Hosting.Resilience;
 using Pipeline.Metrics;
 using Pipeline.Sinks.AnalysisJobs;
 using Pipeline.Sinks.Offsets;

@@ -1,4 +1,5 @@
 using Pipeline.Hosting.Health;
+using Pipeline.Hosting.Resilience;
 using Pipeline.Sinks.AnalysisJobs;
 
 namespace Pipeline.Analysis.Schedules.Running;

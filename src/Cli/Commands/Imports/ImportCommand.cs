@@ -2,7 +2,7 @@ using Microsoft.AspNetCore.WebUtilities;
 using Pipeline.Features.Imports;
 using Pipeline.Features.Imports.Files;
 using Pipeline.Features.Imports.LabelStudio;
-using Pipeline.Hosting;
+using Pipeline.Hosting.Settings;
 
 namespace Pipeline.Cli.Commands.Imports;
 

@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using Pipeline.Cli.Deploy.Reading;
 using Pipeline.Hosting;
+using Pipeline.Hosting.Settings;
 using Pipeline.Ingest;
 using Pipeline.Processors;
 

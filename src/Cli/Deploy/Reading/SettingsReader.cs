@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Pipeline.Hosting;
 using Pipeline.Hosting.Settings;
 using Pipeline.Hosting.Yaml;
 

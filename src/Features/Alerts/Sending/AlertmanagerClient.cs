@@ -1,6 +1,5 @@
 using System.Net.Http.Headers;
 using System.Text.RegularExpressions;
-using Pipeline.Hosting;
 
 namespace Pipeline.Features.Alerts.Sending;
 

@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.Http.Headers;
 using Pipeline.Contracts.Tls;
 using Pipeline.Features.People.Names;
-using Pipeline.Hosting;
+using Pipeline.Hosting.Resilience;
 using Polly;
 using Polly.Retry;
 

@@ -1,5 +1,4 @@
 using Pipeline.Features.Labels.Agreement;
-using Pipeline.Hosting;
 using Pipeline.Hosting.Workers;
 using Pipeline.Sinks.Postgres.Schema;
 

@@ -5,7 +5,7 @@ using Pipeline.Contracts.Analysis;
 using Pipeline.Contracts.Labels;
 using Pipeline.Features.Labels.Agreement;
 using Pipeline.Features.People.Team;
-using Pipeline.Hosting;
+using Pipeline.Hosting.Resilience;
 
 namespace Pipeline.Features.Labels.Scoring;
 

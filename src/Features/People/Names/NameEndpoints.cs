@@ -1,7 +1,6 @@
 using System.Text.Json.Serialization;
 using Microsoft.Extensions.Options;
 using Pipeline.Features.Common.Downloads;
-using Pipeline.Hosting;
 
 namespace Pipeline.Features.People.Names;
 

@@ -1,4 +1,3 @@
-using Pipeline.Hosting;
 using Pipeline.Hosting.Workers;
 using Pipeline.Sinks.Postgres.Schema;
 

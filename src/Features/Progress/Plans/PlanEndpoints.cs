@@ -1,5 +1,4 @@
 using System.Text.Json.Serialization;
-using Pipeline.Hosting;
 
 namespace Pipeline.Features.Progress.Plans;
 

@@ -2,7 +2,6 @@ using Pipeline.Features.Common.Downloads;
 using Pipeline.Features.People.Names;
 using Pipeline.Features.Statistics.Completeness;
 using Pipeline.Features.Statistics.Windows;
-using Pipeline.Hosting;
 using Pipeline.Operations.Audit;
 using Pipeline.Sinks.NamedEvents;
 

@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Options;
-using Pipeline.Hosting;
 using Pipeline.Hosting.Health;
 using Pipeline.Hosting.Privacy;
+using Pipeline.Hosting.Settings;
 using Pipeline.Sinks.Influx;
 
 namespace Pipeline.Features.Statistics.Performance;

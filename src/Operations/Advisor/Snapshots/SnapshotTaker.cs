@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using Pipeline.Hosting.Health;
 using Pipeline.Hosting.Kafka;
+using Pipeline.Hosting.Lifetime;
 
 namespace Pipeline.Operations.Advisor.Snapshots;
 

@@ -1,3 +1,4 @@
+using Pipeline.Hosting.Lifetime;
 using Pipeline.Hosting.Workers;
 using Pipeline.Sinks.Postgres.Schema;
 

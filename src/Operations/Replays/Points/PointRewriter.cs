@@ -1,3 +1,4 @@
+using Pipeline.Hosting.Lifetime;
 using Pipeline.Sinks.Influx;
 using Pipeline.Sinks.Offsets;
 

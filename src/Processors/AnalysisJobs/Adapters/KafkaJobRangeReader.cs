@@ -2,7 +2,8 @@ using Confluent.Kafka;
 using Pipeline.Analysis.Replays;
 using Pipeline.Hosting.Kafka;
 using Pipeline.Hosting.Kafka.Watchdog;
-using Pipeline.Processors.Consuming;
+using Pipeline.Processors.Consuming.Failures;
+using Pipeline.Processors.Consuming.Polling;
 using Pipeline.Processors.Retries;
 
 namespace Pipeline.Processors.AnalysisJobs.Adapters;

@@ -1,7 +1,8 @@
 using Pipeline.Analysis;
 using Pipeline.Analysis.Jobs;
 using Pipeline.Contracts.Analysis;
-using Pipeline.Processors.Consuming;
+using Pipeline.Hosting.Resilience;
+using Pipeline.Processors.Consuming.Failures;
 using Pipeline.Processors.Retries;
 
 namespace Pipeline.Processors.AnalysisJobs.Fallback;

@@ -1,6 +1,7 @@
 using Pipeline.Analysis;
 using Pipeline.Analysis.Jobs;
 using Pipeline.Analysis.Python;
+using Pipeline.Hosting.Resilience;
 
 namespace Pipeline.Processors.AnalysisJobs.Fallback;
 

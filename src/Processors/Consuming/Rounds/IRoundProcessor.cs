@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Pipeline.Processors.Consuming.Batches;
 
 namespace Pipeline.Processors.Consuming.Rounds;
 

@@ -1,3 +1,7 @@
+using Pipeline.Hosting.Telemetry;
+using Pipeline.Processors.Consuming.Batches;
+using Pipeline.Processors.Consuming.Failures;
+
 namespace Pipeline.Processors.Consuming.Rounds;
 
 /// <summary>

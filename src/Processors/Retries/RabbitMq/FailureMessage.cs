@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Text.Unicode;
+using Pipeline.Hosting.Telemetry;
 using RabbitMQ.Client;
 
 namespace Pipeline.Processors.Retries.RabbitMq;

@@ -101,7 +101,11 @@ sealed class RabbitMqOptions : IValidatableObject
     /// <summary>Validates the URI, including the client's own rules, such as at most one path segment.</summary>
     static bool IsValidAmqpUri(string text)
     {
-        if (!Uri.TryCreate(text, UriKind.Absolute, out var uri) || uri.Scheme is not ("amqp" or "amqps") || uri.Host.Length == 0)
+        if (
+            !System.Uri.TryCreate(text, UriKind.Absolute, out var uri)
+            || uri.Scheme is not ("amqp" or "amqps")
+            || uri.Host.Length == 0
+        )
             return false;
         try
         {
@@ -124,7 +128,7 @@ sealed class RabbitMqOptions : IValidatableObject
             );
         if (
             ManagementUrl.Length > 0
-            && !(Uri.TryCreate(ManagementUrl, UriKind.Absolute, out var api) && api.Scheme is "http" or "https")
+            && !(System.Uri.TryCreate(ManagementUrl, UriKind.Absolute, out var api) && api.Scheme is "http" or "https")
         )
             yield return new ValidationResult(
                 "ManagementUrl must begin with http:// or https://.",

@@ -1,5 +1,7 @@
 using System.Diagnostics;
 using Pipeline.Hosting.Health;
+using Pipeline.Hosting.Resilience;
+using Pipeline.Hosting.Telemetry;
 using RabbitMQ.Client;
 using RabbitMQ.Client.Exceptions;
 

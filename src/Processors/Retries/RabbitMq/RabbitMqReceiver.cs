@@ -3,6 +3,7 @@ using System.Security.Authentication;
 using MassTransit;
 using MassTransit.Configuration;
 using MassTransit.RabbitMqTransport;
+using Pipeline.Hosting.Telemetry;
 
 namespace Pipeline.Processors.Retries.RabbitMq;
 

@@ -1,5 +1,5 @@
 using Pipeline.Contracts.Tls;
-using Pipeline.Hosting;
+using Pipeline.Hosting.Lifetime;
 
 namespace Pipeline.Sinks.Postgres.Schema;
 

@@ -7,7 +7,6 @@ using Pipeline.Features.Imports.LabelStudio;
 using Pipeline.Features.Imports.Publishing;
 using Pipeline.Helpers.Fuzzing;
 using Pipeline.Helpers.Imports;
-using Pipeline.Hosting;
 using Pipeline.Hosting.Http;
 using Pipeline.Ingest.Events;
 

@@ -1,7 +1,7 @@
 using System.Text;
 using Pipeline.Helpers.Fuzzing;
-using Pipeline.Hosting;
 using Pipeline.Hosting.Access;
+using Pipeline.Hosting.Telemetry;
 
 namespace Pipeline.Unit.Tests.Hosting.Fuzzing;
 

@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Configuration;
-using Pipeline.Hosting;
 using Pipeline.Hosting.Settings;
 
 namespace Pipeline.Unit.Tests.Hosting.Settings;

@@ -2,8 +2,8 @@ using System.ComponentModel.DataAnnotations;
 using System.Globalization;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
-using Pipeline.Hosting;
 using Pipeline.Hosting.Access;
+using Pipeline.Hosting.Settings;
 
 namespace Pipeline.Unit.Tests.Hosting.Settings;
 

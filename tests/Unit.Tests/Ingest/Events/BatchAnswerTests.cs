@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Pipeline.Contracts.Events;
 using Pipeline.Helpers.Samples;
-using Pipeline.Hosting;
 using Pipeline.Hosting.Http;
 using Pipeline.Ingest.Events;
 using static Pipeline.Helpers.Samples.Bodies;

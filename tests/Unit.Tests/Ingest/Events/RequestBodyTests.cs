@@ -1,6 +1,5 @@
 using System.Text;
 using Pipeline.Helpers.Samples;
-using Pipeline.Hosting;
 using Pipeline.Hosting.Http;
 using static Pipeline.Helpers.Samples.Bodies;
 

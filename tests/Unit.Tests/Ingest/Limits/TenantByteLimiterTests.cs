@@ -1,6 +1,5 @@
 using System.Text;
 using Microsoft.Extensions.Options;
-using Pipeline.Hosting;
 using Pipeline.Hosting.Http;
 using Pipeline.Ingest.Events;
 using Pipeline.Ingest.Limits;

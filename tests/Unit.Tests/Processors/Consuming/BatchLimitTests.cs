@@ -1,5 +1,5 @@
 using Npgsql;
-using Pipeline.Processors.Consuming;
+using Pipeline.Processors.Consuming.Batches;
 
 namespace Pipeline.Unit.Tests.Processors.Consuming;
 

@@ -1,8 +1,8 @@
 using Confluent.Kafka;
 using Npgsql;
-using Pipeline.Hosting;
 using Pipeline.Hosting.Health;
-using Pipeline.Processors.Consuming;
+using Pipeline.Hosting.Resilience;
+using Pipeline.Processors.Consuming.Failures;
 using Pipeline.Sinks.Influx;
 using Pipeline.Sinks.Offsets;
 using Pipeline.Sinks.Postgres;

@@ -1,4 +1,4 @@
-using Pipeline.Processors.Consuming;
+using Pipeline.Processors.Consuming.Polling;
 
 namespace Pipeline.Unit.Tests.Processors.Consuming;
 

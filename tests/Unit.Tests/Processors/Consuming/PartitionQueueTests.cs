@@ -1,5 +1,5 @@
 using Pipeline.Helpers.Samples;
-using Pipeline.Processors.Consuming;
+using Pipeline.Processors.Consuming.Batches;
 using Pipeline.Sinks.Offsets;
 using static Pipeline.Helpers.Samples.Records;
 

@@ -3,9 +3,12 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 using Npgsql;
 using Pipeline.Helpers.Samples;
-using Pipeline.Hosting;
+using Pipeline.Hosting.Resilience;
+using Pipeline.Hosting.Telemetry;
 using Pipeline.Processors;
 using Pipeline.Processors.Consuming;
+using Pipeline.Processors.Consuming.Batches;
+using Pipeline.Processors.Consuming.Polling;
 using static Pipeline.Helpers.Samples.Records;
 
 namespace Pipeline.Unit.Tests.Processors.Consuming;

@@ -1,5 +1,6 @@
 using Pipeline.Helpers.Samples;
-using Pipeline.Processors.Consuming;
+using Pipeline.Processors.Consuming.Batches;
+using Pipeline.Processors.Consuming.Failures;
 using Pipeline.Sinks.Offsets;
 
 namespace Pipeline.Unit.Tests.Processors.Consuming;

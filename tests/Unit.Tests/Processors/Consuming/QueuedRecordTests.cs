@@ -1,6 +1,6 @@
 using Confluent.Kafka;
 using Pipeline.Helpers.Samples;
-using Pipeline.Processors.Consuming;
+using Pipeline.Processors.Consuming.Batches;
 using Pipeline.Sinks;
 
 namespace Pipeline.Unit.Tests.Processors.Consuming;

@@ -1,4 +1,4 @@
-using Pipeline.Processors.Consuming;
+using Pipeline.Processors.Consuming.Batches;
 using static Pipeline.Helpers.Samples.Records;
 
 namespace Pipeline.Unit.Tests.Processors.Consuming;

@@ -1,7 +1,9 @@
 using Microsoft.Extensions.Logging.Abstractions;
-using Pipeline.Hosting;
+using Pipeline.Hosting.Resilience;
+using Pipeline.Hosting.Telemetry;
 using Pipeline.Processors;
 using Pipeline.Processors.Consuming;
+using Pipeline.Processors.Consuming.Batches;
 using Pipeline.Processors.Consuming.Rounds;
 
 namespace Pipeline.Unit.Tests.Processors.Consuming;

@@ -2,7 +2,7 @@ using Confluent.Kafka;
 using Pipeline.Contracts.Events;
 using Pipeline.Helpers.Samples;
 using Pipeline.Processors;
-using Pipeline.Processors.Consuming;
+using Pipeline.Processors.Consuming.Batches;
 using Pipeline.Processors.Events;
 using static Pipeline.Helpers.Samples.Records;
 

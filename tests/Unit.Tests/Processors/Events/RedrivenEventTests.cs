@@ -3,7 +3,7 @@ using Pipeline.Contracts;
 using Pipeline.Contracts.Events;
 using Pipeline.Helpers.Samples;
 using Pipeline.Processors;
-using Pipeline.Processors.Consuming;
+using Pipeline.Processors.Consuming.Batches;
 using Pipeline.Processors.Events;
 using Pipeline.Sinks.Postgres.Events;
 using static Pipeline.Helpers.Samples.Records;

@@ -1,4 +1,6 @@
 using Pipeline.Processors.Consuming;
+using Pipeline.Processors.Consuming.Batches;
+using Pipeline.Processors.Consuming.Failures;
 using Pipeline.Processors.Consuming.Rounds;
 using Pipeline.Processors.Verification;
 using Pipeline.Sinks.Offsets;

@@ -1,6 +1,6 @@
 using Confluent.Kafka;
 using Pipeline.Contracts;
-using Pipeline.Processors.Consuming;
+using Pipeline.Processors.Consuming.Cluster;
 using Pipeline.Processors.Verification;
 using Pipeline.Sinks.Offsets;
 

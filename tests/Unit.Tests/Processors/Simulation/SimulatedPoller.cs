@@ -1,5 +1,6 @@
 using Confluent.Kafka;
 using Pipeline.Processors.Consuming;
+using Pipeline.Processors.Consuming.Polling;
 
 namespace Pipeline.Unit.Tests.Processors.Simulation;
 

@@ -1,9 +1,12 @@
 using Confluent.Kafka;
 using Microsoft.Extensions.Logging.Abstractions;
-using Pipeline.Hosting;
 using Pipeline.Hosting.Health;
+using Pipeline.Hosting.Resilience;
 using Pipeline.Processors;
 using Pipeline.Processors.Consuming;
+using Pipeline.Processors.Consuming.Batches;
+using Pipeline.Processors.Consuming.Cluster;
+using Pipeline.Processors.Consuming.Failures;
 using Pipeline.Processors.Consuming.Rounds;
 using Pipeline.Processors.Events;
 using Pipeline.Processors.Verification;

@@ -1,5 +1,5 @@
 using Pipeline.Processors;
-using Pipeline.Processors.Consuming;
+using Pipeline.Processors.Consuming.Failures;
 
 namespace Pipeline.Unit.Tests.Processors.Simulation;
 

@@ -1,5 +1,5 @@
 using Pipeline.Features.Imports.Uploads.Api;
-using Pipeline.Hosting;
+using Pipeline.Hosting.Lifetime;
 using Pipeline.Hosting.Privacy;
 
 namespace Pipeline.Features.Imports.Uploads.Entries;

@@ -2,7 +2,7 @@ using Pipeline.Features.Imports.Accounting;
 using Pipeline.Features.Imports.Uploads.Api;
 using Pipeline.Features.Imports.Uploads.Held;
 using Pipeline.Features.Statistics.Outliers;
-using Pipeline.Hosting;
+using Pipeline.Hosting.Lifetime;
 using Pipeline.Hosting.Privacy;
 
 namespace Pipeline.Features.Imports.Uploads.Uncounted;

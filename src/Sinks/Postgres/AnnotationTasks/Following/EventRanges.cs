@@ -78,7 +78,7 @@ sealed class EventRanges(NpgsqlConnection session, List<OffsetRange> ranges)
         }
 
         long[] ReadTimes(int column) =>
-            row.IsDBNull(column) ? [] : Array.ConvertAll(row.GetFieldValue<DateTime[]>(column), TaskStepRows.ToUnixUs);
+            row.IsDBNull(column) ? [] : Array.ConvertAll(row.GetFieldValue<DateTime[]>(column), UnixTime.ToUnixUs);
     }
 
     /// <summary>Extracts steps and marks from the events' JSON. Skips events that it can't parse.</summary>
