@@ -1,3 +1,4 @@
+using Pipeline.Operations.Doctor;
 using Pipeline.Operations.Instances;
 using Pipeline.Support;
 
@@ -37,5 +38,24 @@ public sealed class InstanceStoreTests
                 TimeSpan.FromMinutes(minutesAgo)
             );
         }
+    }
+
+    /// <summary>A process that was killed during an upgrade leaves its row for an hour.</summary>
+    [Fact]
+    public async Task The_heartbeats_that_release_0_5_0_stored_are_read()
+    {
+        await using var store = await Store.MigratedAsync();
+        foreach (var row in File.ReadLines(Repository.Fixture("heartbeats-0.5.0.ndjson")))
+            await store.ExecuteAsync(
+                "INSERT INTO control.instances VALUES (gen_random_uuid(), now() + interval '1 hour', $1::text::json)",
+                row
+            );
+
+        var instances = await new InstanceStore(store.Pool).ListAsync(Cancellation);
+
+        Assert.Equal(2, instances.Count);
+        Assert.Empty(instances.SelectMany(i => i.Heartbeat.Topics));
+        Assert.NotEmpty(Assert.Single(instances, i => !i.Heartbeat.IsIngest).Heartbeat.Health.Roads["events-postgres"]);
+        Assert.Empty(InstanceFindings.Of(instances, [], usesRegistered: false));
     }
 }
