@@ -118,6 +118,13 @@ CREATE TABLE control.connectors (
     PRIMARY KEY (tenant, name)
 );
 
+-- The conversions of stored data that have yet to run.
+CREATE TABLE control.conversions (
+    name text COLLATE "C" NOT NULL,
+    schema text COLLATE "C" NOT NULL,
+    PRIMARY KEY (name, schema)
+);
+
 -- The events of corrected rows, until the correction is undone.
 CREATE TABLE control.corrected_rows (
     row_id uuid NOT NULL,
@@ -617,7 +624,8 @@ CREATE TABLE control.plans (
     project_id text COLLATE "C" NOT NULL,
     done_when text,
     total_objects integer,
-    PRIMARY KEY (tenant, project_id)
+    PRIMARY KEY (tenant, project_id),
+    CHECK (total_tasks IS NULL OR total_objects IS NULL)
 );
 
 -- The tenants that have an InfluxDB bucket.
@@ -1288,7 +1296,6 @@ CREATE TABLE rev_1.days_state (
     is_only boolean NOT NULL DEFAULT true,
     noted_before timestamp with time zone NOT NULL,
     added_up_before timestamp with time zone NOT NULL,
-    objects_page bigint DEFAULT 0,
     PRIMARY KEY (is_only),
     CHECK (added_up_before <= noted_before),
     CHECK (is_only)
@@ -1381,7 +1388,7 @@ CREATE TABLE rev_1.followed_logs (
     rules smallint NOT NULL,
     read_offset bigint,
     PRIMARY KEY (log_id),
-    CHECK (rules >= 3)
+    CHECK (rules >= 4)
 );
 
 -- How many labels each user has in a project.
@@ -1450,7 +1457,7 @@ CREATE TABLE rev_1.named_events (
 ) PARTITION BY LIST (event_type);
 CREATE INDEX named_events_name ON ONLY rev_1.named_events (tenant, name, bucket);
 
--- Until when `named_events` lacks the interactions of earlier releases.
+-- Until when `named_events` lacks interactions.
 CREATE TABLE rev_1.named_events_gap (
     ends_at timestamp with time zone NOT NULL,
     PRIMARY KEY (ends_at)
@@ -1467,7 +1474,6 @@ CREATE TABLE rev_1.objects (
     completed control.first_event,
     deleted control.first_event,
     saved control.first_event,
-    rules smallint,
     PRIMARY KEY (key)
 ) WITH (fillfactor=80);
 
@@ -1729,6 +1735,12 @@ ALTER TABLE control.schedule_groups
 ALTER TABLE control.schedule_history
     ADD FOREIGN KEY (tenant, schedule) REFERENCES control.schedules(tenant, name) ON DELETE CASCADE;
 
+ALTER TABLE rev_1.activity_days
+    ADD CHECK (tool_sums IS NOT NULL AND efficiency_sums IS NOT NULL) NOT VALID;
+
+ALTER TABLE rev_1.task_times
+    ADD CHECK (reviewed_s = 0 OR reviewed_buckets IS NOT NULL) NOT VALID;
+
 CREATE OR REPLACE FUNCTION rev_1.advance_batch(p_log_id integer, p_epoch bigint, p_from bigint, p_to bigint, OUT o_noted_before timestamp with time zone, OUT o_duration_max_ms integer)
  RETURNS record
  LANGUAGE plpgsql
@@ -1759,15 +1771,6 @@ CREATE OR REPLACE FUNCTION rev_1.bin_value(bin integer)
 AS $function$
     SELECT CASE WHEN bin < 128 THEN bin ELSE (((bin % 64 + 64)::bigint << (bin / 64 - 1)) + ((1::bigint << (bin / 64 - 1)) - 1) / 2.0) END::double precision
 $function$;
-
-CREATE OR REPLACE FUNCTION rev_1.clear_read_offset()
- RETURNS trigger
- LANGUAGE plpgsql
-AS $function$
-BEGIN
-    NEW.read_offset := NULL;
-    RETURN NEW;
-END $function$;
 
 CREATE OR REPLACE FUNCTION rev_1.compact_bins(entries bytea)
  RETURNS bytea
@@ -1919,5 +1922,3 @@ CREATE OR REPLACE FUNCTION rev_1.add_bins(a bytea, b bytea)
 RETURN CASE WHEN (a IS NULL) THEN b WHEN (b IS NULL) THEN a WHEN (length(a) < 24576) THEN (a || b) ELSE rev_1.compact_bins((a || b)) END;
 
 CREATE TRIGGER deleted AFTER DELETE ON rev_1.events REFERENCING OLD TABLE AS deleted FOR EACH STATEMENT EXECUTE FUNCTION rev_1.on_events_delete();
-
-CREATE TRIGGER followed_logs_rewound BEFORE UPDATE OF next_offset ON rev_1.followed_logs FOR EACH ROW WHEN (new.next_offset <= old.next_offset) EXECUTE FUNCTION rev_1.clear_read_offset();

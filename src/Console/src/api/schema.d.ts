@@ -743,6 +743,7 @@ export interface components {
             misses: number;
             evicted: number;
         };
+        Cause: "ingest_down" | "server_down" | "topic_missing" | "processors_down" | "partition_stopped" | "paused" | "server_failing" | "consumer_failing" | "role_missing" | "open_transaction" | "backlog_full" | "records_lost" | "dead_letter_flood" | "traffic_rule" | "engine_down" | "alerts_undelivered" | "schedule_failing" | "connector" | "under_replicated" | "batches_waiting" | "retention" | "other" | "disk_unknown" | "dead_letters" | "source_rejected";
         ClassConfusion: {
             class: string;
             other_class: string;
@@ -1112,15 +1113,15 @@ export interface components {
             steps: components["schemas"]["TrailStep"][];
             dead_letters: components["schemas"]["DeadLetterPosition"][];
         };
-        FindingKind: "value" | "share" | "silence" | "unlisted";
-        FindingResponse: {
+        Finding: {
             host: string;
-            processor: null | string;
             finding: string;
             fix: string;
-            cause: string;
+            cause: components["schemas"]["Cause"];
             subject: string;
+            processor?: null | string;
         };
+        FindingKind: "value" | "share" | "silence" | "unlisted";
         Forecast: {
             code: string;
             finish_p10?: null | string;
@@ -1779,12 +1780,12 @@ export interface components {
             rabbitmq: null | components["schemas"]["RabbitMqLoad"];
         };
         PipelineProblem: {
-            cause: string;
+            cause: components["schemas"]["Cause"];
             subject: string;
             is_critical: boolean;
             fix: string;
             page: null | string;
-            findings: components["schemas"]["FindingResponse"][];
+            findings: components["schemas"]["Finding"][];
         };
         Plan: {
             total_tasks?: null | number;

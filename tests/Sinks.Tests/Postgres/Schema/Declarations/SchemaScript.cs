@@ -46,7 +46,7 @@ static class SchemaScript
         SELECT concat('CREATE ', CASE relpersistence WHEN 'u' THEN 'UNLOGGED ' END, 'TABLE ', $1, E' (\n', {Columns},
             (SELECT string_agg(E',\n    ' || def, '' ORDER BY contype <> 'p', def COLLATE "C")
                 FROM pg_constraint k, pg_get_constraintdef(k.oid, true) AS def
-                WHERE conrelid = c.oid AND contype NOT IN ('n', 'f')),
+                WHERE conrelid = c.oid AND contype NOT IN ('n', 'f') AND convalidated),
             E'\n)', ' PARTITION BY ' || pg_get_partkeydef(c.oid),
             ' WITH (' || array_to_string(reloptions, ', ') || ')', ';',
             (SELECT string_agg(E'\n' || replace(def, ' USING btree', '') || ';', '' ORDER BY def COLLATE "C")
@@ -56,9 +56,10 @@ static class SchemaScript
         FROM pg_class c WHERE c.oid = to_regclass($1)
         """;
 
-    const string ForeignKeys = $"""
+    /// <summary>CREATE TABLE ignores NOT VALID, so such constraints are added with the foreign keys.</summary>
+    const string LateConstraints = $"""
         SELECT format(E'ALTER TABLE %s\n    ADD %s;', conrelid::regclass, pg_get_constraintdef(oid, true))
-        FROM pg_constraint WHERE contype = 'f' AND connamespace IN {Schemas}
+        FROM pg_constraint WHERE (contype = 'f' OR NOT convalidated) AND connamespace IN {Schemas}
         """;
 
     /// <summary>A body in standard SQL is checked at once, so it comes after the functions that it may call.</summary>
@@ -77,7 +78,7 @@ static class SchemaScript
         List<string> parts = [Header, .. await SortedAsync(TypesAndSequences)];
         foreach (var table in AllFeatures.Catalog.Tables)
             parts.Add($"-- {table.Purpose}.\n{await database.ValueAsync<string>(Table, table.NameIn("rev_1"))}");
-        parts.AddRange(await SortedAsync(ForeignKeys));
+        parts.AddRange(await SortedAsync(LateConstraints));
         parts.AddRange(await SortedAsync(Functions, false));
         parts.AddRange(await SortedAsync(Functions, true));
         parts.AddRange(await SortedAsync(Triggers));

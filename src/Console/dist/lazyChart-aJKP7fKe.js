@@ -1,1 +1,0 @@
-export{t as Chart}from"./Chart-CFYK27Qv.js";
